@@ -156,6 +156,9 @@ func (l *load) run(ctx context.Context, i, port int, call func(context.Context, 
 
 // failure reports one of the first failed calls.
 func (l *load) failure(format string, args ...any) {
+	if l.t.Context().Err() != nil { // the test has ended, and its processes are being killed
+		return
+	}
 	if n := l.wrong.Add(1); n <= 10 {
 		l.t.Errorf(time.Now().Format("15:04:05.000 ")+format, args...)
 	}
