@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"flag"
 	"fmt"
 	"math"
 	"os"
@@ -19,11 +20,9 @@ const (
 	sendTime    = 0.8e-9 // per byte
 )
 
-// Of each server.
-const (
-	bandwidth  = 10e9 / 8 // in each direction, in bytes per second
-	processors = 4
-)
+const processors = 4 // of each server
+
+var gbits = flag.Float64("gbits", 0, "TestScaling also simulates servers with this bandwidth, in Gbit/s")
 
 // With more texts, times and sizes grow less than in proportion, because each has fewer new words
 // than those before it. After this number, simulated texts have no new ones.
@@ -33,9 +32,9 @@ const differentTexts = 10_000
 func work(step, texts float64) float64 { return step * math.Pow(min(texts, differentTexts), 0.83) }
 
 // sending returns how long a server sends or receives the diff of a number of texts.
-func sending(texts float64) float64 {
+func (c *cluster) sending(texts float64) float64 {
 	bytes := 7000 * math.Pow(min(texts, differentTexts), 0.7)
-	return max(bytes/bandwidth, (connectTime+sendTime*bytes)/processors)
+	return max(8*bytes/(1e9*c.gbits), (connectTime+sendTime*bytes)/processors)
 }
 
 // cluster is a simulated cluster whose servers learn texts all the time. It is a tree: each
@@ -44,6 +43,7 @@ type cluster struct {
 	servers  int
 	branches int     // of each server, at most
 	rate     float64 // texts that each server learns per second
+	gbits    float64 // per second that each server can send, and receive
 }
 
 // below returns the servers that are the branches of another one.
@@ -66,7 +66,7 @@ func (c *cluster) collect(server int, texts float64) (ready, all float64) {
 	received := 0.0
 	for _, b := range branches {
 		sent, n := c.collect(b, texts)
-		received = max(received, sent) + sending(n)
+		received = max(received, sent) + c.sending(n)
 		ready = max(ready, received) + work(foldTime, n)
 		all += n
 	}
@@ -78,7 +78,7 @@ func (c *cluster) collect(server int, texts float64) (ready, all float64) {
 func (c *cluster) distribute(server int, received, texts float64) (end float64) {
 	end = received + work(applyTime, texts)
 	for _, b := range c.below(server) {
-		received += sending(texts)
+		received += c.sending(texts)
 		end = max(end, c.distribute(b, received, texts))
 	}
 	return end
@@ -103,14 +103,24 @@ func TestScaling(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	if table := largestClusters(10) + largestClusters(1); !strings.Contains(string(page), table) {
+		t.Errorf("docs/performance.md does not have this table:\n%s", table)
+	}
+	if *gbits > 0 {
+		t.Log("\n" + largestClusters(*gbits))
+	}
+}
+
+// largestClusters returns the rows of that table for a bandwidth.
+func largestClusters(gbits float64) string {
 	var table strings.Builder
 	for _, rate := range []float64{0.1, 1, 10, 100} {
-		fmt.Fprintf(&table, "| %v |", rate)
+		fmt.Fprintf(&table, "| %v | %v |", gbits, rate)
 		for _, limit := range []float64{1, 60} {
 			for _, branches := range []int{1000, 8} {
 				most := 0
 				for _, n := range []int{1, 2, 3, 5, 7, 10, 15, 20, 30, 50, 70, 100, 150, 200, 300, 500, 700, 1000} {
-					if c := (cluster{n, branches, rate}); c.delay() > limit {
+					if c := (cluster{n, branches, rate, gbits}); c.delay() > limit {
 						break
 					}
 					most = n
@@ -120,7 +130,5 @@ func TestScaling(t *testing.T) {
 		}
 		table.WriteByte('\n')
 	}
-	if !strings.Contains(string(page), table.String()) {
-		t.Errorf("docs/performance.md does not have this table:\n%s", table.String())
-	}
+	return table.String()
 }
