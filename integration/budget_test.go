@@ -2,6 +2,7 @@ package integration
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"net"
@@ -141,15 +142,11 @@ func TestBudgets(t *testing.T) {
 		t.Run(attack.name, func(t *testing.T) {
 			// Other tests may run on the same processors.
 			for tries := 3; ; tries-- {
-				m := meter(s.addr)
+				stop := meter(t, s, "classify", listOf(strDatum("text", "buy")))
 				for began := time.Now(); time.Since(began) < 2*time.Second; {
 					attack.run(t)
 				}
-				took := m.stop()
-				slices.Sort(took)
-				if len(took) == 0 {
-					t.Fatal("no other call was answered")
-				}
+				took := stop()
 				p99, longest := took[len(took)*99/100], took[len(took)-1]
 				t.Logf("%d other calls: p99 %v, maximum %v; %d MB", len(took), p99, longest, memory(t, s.Process.Pid)>>20)
 				if p99 <= 50*time.Millisecond {
@@ -226,47 +223,29 @@ func launchInGroup(t *testing.T, limit int, name string, args ...string) *proces
 	return p
 }
 
-// latencies are those of calls that one client makes all the time.
-type latencies struct {
-	end   chan struct{}
-	ended chan []time.Duration
-}
-
-// meter classifies a datum every 2 ms.
-func meter(addr string) latencies {
-	m := latencies{make(chan struct{}), make(chan []time.Duration, 1)}
-	go func() {
-		var all []time.Duration
-		defer func() { m.ended <- all }()
-		conn, err := net.Dial("tcp", addr)
-		if err != nil {
-			return
-		}
-		defer conn.Close()
-		classify, reply := request("classify", listOf(strDatum("text", "buy"))), make([]byte, 1<<20)
-		for {
-			select {
-			case <-m.end:
-				return
-			case <-time.After(2 * time.Millisecond):
-			}
+// meter makes a call every 2 ms, none of which may fail. stop returns their durations, sorted.
+func meter(t *testing.T, s *server, method string, arg []byte) (stop func() []time.Duration) {
+	c, params := s.dial(t), listOf(mpack.AppendRaw(nil, ""), arg)
+	ctx, cancel := context.WithCancel(t.Context())
+	var took []time.Duration
+	var calling sync.WaitGroup
+	t.Cleanup(calling.Wait)
+	calling.Go(func() {
+		for ; ctx.Err() == nil || len(took) == 0; time.Sleep(2 * time.Millisecond) {
 			began := time.Now()
-			conn.SetDeadline(began.Add(timeout)) //nolint:errcheck // the next call fails, too
-			if _, err := conn.Write(classify); err != nil {
+			_, err := c.Call(t.Context(), method, params)
+			if took = append(took, time.Since(began)); err != nil {
+				t.Errorf("%s: %v", method, err)
 				return
 			}
-			if _, err := conn.Read(reply); err != nil {
-				return
-			}
-			all = append(all, time.Since(began))
 		}
-	}()
-	return m
-}
-
-func (m latencies) stop() []time.Duration {
-	close(m.end)
-	return <-m.ended
+	})
+	return func() []time.Duration {
+		cancel()
+		calling.Wait()
+		slices.Sort(took)
+		return took
+	}
 }
 
 func connect(t testing.TB, addr string) net.Conn {

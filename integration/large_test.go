@@ -4,7 +4,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -40,6 +42,54 @@ func TestTortureLargeModel(t *testing.T) {
 	}
 	t.Setenv("GOGC", "30") // for the servers
 	joinWithModel(t, 48, 64<<20)
+}
+
+// Updates continue while a checkpoint of 1 GB is written.
+func TestTortureLargeCheckpoint(t *testing.T) {
+	if os.Getenv("JUBATUS_TORTURE") != "1" || procinfo.MemoryLimit() < 12<<30 {
+		t.Skip("a model of 1 GB needs 12 GiB of memory; JUBATUS_TORTURE=1 runs it")
+	}
+	const config = `{"method": "AROW", "parameter": {"regularization_weight": 1}, "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`
+	state := filepath.Join(t.TempDir(), "state")
+	s := serve(t, "jubaclassifier", config, "--state", state)
+	train := func(label string, datum []byte) {
+		if err := callRaw(s.addr, request("train", listOf(pair(label, datum))), time.Minute); err != nil {
+			t.Fatal(err)
+		}
+	}
+	names := make([]string, 10_000)
+	for i := range 1000 {
+		for j := range names {
+			names[j] = fmt.Sprintf("%040d", i*len(names)+j)
+		}
+		train(fmt.Sprint(i%2), numDatum(names...))
+	}
+	s.stop(t)
+	s = serve(t, "jubaclassifier", config, "--state", state)
+	c := s.client(t, "")
+	t.Log("restored in", poll.Within(t, 5*time.Minute, "the model is restored", func() bool { return c.status().Get("state_error") == "" }))
+	number := func(key string) float64 {
+		x, err := strconv.ParseFloat(c.status().Get(key).(string), 64)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return x
+	}
+	// The next checkpoint is due when the journal is as large as the model.
+	size, ignored := number("checkpoint_bytes"), strings.Repeat("x", 1<<20)
+	for number("journal_bytes") < size-float64(2*len(ignored)) {
+		train("0", strDatum("ignored", ignored))
+	}
+	syscall.Sync()
+	stop := meter(t, s, "train", listOf(pair("0", numDatum(names[:20]...))))
+	poll.Within(t, 5*time.Minute, "there is a new checkpoint", func() bool { return number("checkpoint_seconds") > 0 })
+	took, pause := stop(), number("checkpoint_pause_seconds")
+	p999 := took[len(took)*999/1000]
+	t.Logf("%.0f MB in %.1f s with a pause of %.3f s; %d updates: p99.9 %v, maximum %v",
+		size/1e6, number("checkpoint_seconds"), pause, len(took), p999, took[len(took)-1])
+	if size < 1e9 || pause >= 0.02 || p999 >= 20*time.Millisecond {
+		t.Error("want 1 GB, and less than 20 ms")
+	}
 }
 
 // joinWithModel starts a server, gives it a model that consists of n diffs of the given size,

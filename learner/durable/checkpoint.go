@@ -42,6 +42,9 @@ const (
 	// checkpointBytes is the size of the journal after which one is written earlier, unless the
 	// model is larger than that.
 	checkpointBytes = 256 << 20
+	// checkpointRecords is the number of records after which one is written earlier, unless the
+	// model is larger than these.
+	checkpointRecords = 1_000_000
 	// pauseShare limits the time for which changes wait to 1/pauseShare.
 	pauseShare = 40
 	// mostGrowth limits what is expected of the model's growth after another one was loaded.
@@ -53,8 +56,9 @@ const (
 // due reports whether it is time for a checkpoint, after records of this size in total. changed
 // is set if MIX has changed the model since the last one.
 func (c *checkpointed) due(now time.Time, period time.Duration, next uint64, written int64, changed bool) bool {
-	age := now.Sub(c.at)
-	return (next > c.next || changed) && (age >= period || written-c.written >= max(checkpointBytes, c.size)) && age >= pauseShare*c.paused
+	age, grown := now.Sub(c.at), written-c.written
+	long := (grown >= checkpointBytes || next >= c.next+checkpointRecords) && grown >= c.size
+	return (next > c.next || changed) && (age >= period || long) && age >= pauseShare*c.paused
 }
 
 // expect returns the size that the next checkpoint will probably have, but not more than the
