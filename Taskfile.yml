@@ -36,13 +36,13 @@ tasks:
       - .ci/fuzz
 
   torture:
-    desc: Test servers and a cluster's coordination with random faults, with fixed seeds, for half an hour
+    desc: Test servers and a cluster's coordination with random faults, with fixed seeds, for about an hour
     env:
       JUBATUS_TORTURE: "1"
     cmds:
       - go test -timeout 30m ./integration/crash
       - go test -run Simulation -timeout 30m ./coord/member
-      - go test -run TestTorture -timeout 40m ./integration
+      - go test -run TestTorture -timeout 90m ./integration
 
   ci:
     desc: All of it, as CI does

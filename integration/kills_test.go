@@ -25,14 +25,12 @@ import (
 // However the processes of a cluster whose servers have state directories are killed, each
 // answered call is counted once, and each other one once or not at all.
 func TestTortureKills(t *testing.T) {
-	seeds, torture := 1, os.Getenv("JUBATUS_TORTURE") == "1"
-	if torture {
-		seeds = 10
-	} else {
+	torture := os.Getenv("JUBATUS_TORTURE") == "1"
+	if !torture {
 		skipUnderRace(t)
 	}
 	for i, s := range countingEngines(t, torture) {
-		for seed := range uint64(seeds) {
+		for seed := range killSeeds() {
 			t.Run(fmt.Sprintf("%s/seed=%d", s.name, seed), func(t *testing.T) {
 				if i > 0 && !torture {
 					onlyInCI(t)
@@ -42,6 +40,14 @@ func TestTortureKills(t *testing.T) {
 			})
 		}
 	}
+}
+
+// killSeeds returns the number of clusters to test with each engine.
+func killSeeds() uint64 {
+	if os.Getenv("JUBATUS_TORTURE") == "1" {
+		return 10
+	}
+	return 1
 }
 
 // tally has how often something may be in a model: as often as it was in answered calls, and in
@@ -171,6 +177,16 @@ func (k *killed) runs(t *testing.T, i int) bool {
 }
 
 func (k *killed) test(t *testing.T) {
+	k.run(t, func(pool *rpc.Pool, client int, random *rand.Rand, n int) {
+		k.call(t, pool, uint64(client), k.update(random, fmt.Sprintf("c%dn%d", client, n)))
+	})
+	k.check(t)
+}
+
+const killedClients = 4
+
+// run kills and restarts processes while clients make calls, which they number from 0.
+func (k *killed) run(t *testing.T, call func(pool *rpc.Pool, client int, random *rand.Rand, n int)) {
 	for i := range proxyNumber + 1 {
 		k.begin(t, i)
 	}
@@ -188,13 +204,13 @@ func (k *killed) test(t *testing.T) {
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer stop()
-	pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: timeout}, Conns: 4})
+	pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: timeout}, Conns: killedClients})
 	defer pool.Close()
-	for i := range 4 {
+	for i := range killedClients {
 		random := rand.New(rand.NewPCG(k.random.Uint64(), 0))
 		clients.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
-				k.call(t, pool, uint64(i), k.update(random, fmt.Sprintf("c%dn%d", i, n)))
+				call(pool, i, random, n)
 				time.Sleep(time.Duration(random.IntN(4)) * time.Millisecond)
 			}
 		})
@@ -207,7 +223,6 @@ func (k *killed) test(t *testing.T) {
 	stop()
 	clients.Wait()
 	k.share(t)
-	k.check(t)
 }
 
 // pause returns a random time.

@@ -113,7 +113,7 @@ func (c *cluster) attach(n *Node) (err error) {
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
 		Engine: n.engine, Model: &n.model, Server: n.server, Shared: &n.common, State: n.durable,
-		Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
+		Ready: n.mayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
 		Log: c.Log,
 	})
 	return err

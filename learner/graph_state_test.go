@@ -3,12 +3,9 @@ package learner
 import (
 	"fmt"
 	"math/rand/v2"
-	"path/filepath"
 	"slices"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -59,24 +56,10 @@ func (g graphs) settle(t *testing.T) {
 // A graph server that was killed returns with all changes that others have made meanwhile.
 func TestGraphServersReturn(t *testing.T) {
 	t.Parallel()
-	service := coordtest.NewFake()
-	c := service.Open()
-	defer c.Close()
-	if err := coord.Prepare(t.Context(), c, "graph", "test"); err != nil {
-		t.Fatal(err)
-	}
-	config := `{"method":"graph_wo_index","parameter":{"damping_factor":0.9,"landmark_num":5}}`
-	if err := coord.WriteConfig(t.Context(), c, "graph", "test", []byte(config)); err != nil {
-		t.Fatal(err)
-	}
-	member := func(state string) *running {
-		r := prepareMember(t, service, func(o *Options) { o.Type, o.State, o.Threads = "graph", state, 4 })
-		r.run(t)
-		return r
-	}
+	member := durableCluster(t, "graph", `{"method":"graph_wo_index","parameter":{"damping_factor":0.9,"landmark_num":5}}`)
 	var nodes graphs
 	for range 4 {
-		nodes = append(nodes, member(filepath.Join(t.TempDir(), "state")))
+		nodes = append(nodes, member(""))
 	}
 	nodes.settle(t)
 

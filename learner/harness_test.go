@@ -27,6 +27,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/graph"
 	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/learner/nearestneighbor"
+	"github.com/jubatus/jubatus-go/learner/recommender"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -42,7 +44,9 @@ const (
 )
 
 // factories are the engines of test nodes. That of type stat is a fake.
-var factories = map[string]engine.Factory{"classifier": classifier.New, "graph": graph.New, "stat": newSums}
+var factories = map[string]engine.Factory{
+	"classifier": classifier.New, "graph": graph.New, "nearest_neighbor": nearestneighbor.New, "recommender": recommender.New, "stat": newSums,
+}
 
 // journal is a log that tests look into.
 type journal struct {

@@ -61,6 +61,8 @@ type Node struct {
 	// superseding is set while calls for an earlier process with this address may
 	// arrive although the node is not active yet.
 	superseding atomic.Bool
+	// compared is set when a node that returns has compared its data for the first time.
+	compared atomic.Bool
 }
 
 // Server returns the RPC server with the node's methods.
@@ -139,7 +141,7 @@ func (n *Node) open(ctx context.Context) (net.Listener, error) {
 		listener.Close()
 		return nil, err
 	}
-	n.superseding.Store(supersedes || n.returns())
+	n.superseding.Store(supersedes)
 	return listener, nil
 }
 
@@ -148,8 +150,8 @@ func (n *Node) open(ctx context.Context) (net.Listener, error) {
 func (n *Node) serve(ctx context.Context, served <-chan error) error {
 	var shutdownRequested <-chan struct{}
 	if n.cluster != nil {
-		if n.returns() { // before others can copy what was cleared
-			if err := n.durable.ClearOutdated(ctx); err != nil {
+		if n.returns() {
+			if err := n.prepareReturn(ctx); err != nil {
 				return err
 			}
 		}
@@ -161,6 +163,7 @@ func (n *Node) serve(ctx context.Context, served <-chan error) error {
 			if err := n.compare(ctx); err != nil {
 				return err
 			}
+			n.compared.Store(true)
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -199,6 +199,7 @@ func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) 
 	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote}
 	if n.cluster != nil {
 		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, n.cluster
+		env.Clears = func() uint64 { return n.common.Clears }
 	}
 	return n.factory(cfg, env)
 }

@@ -112,6 +112,16 @@ func (n *Node) returns() bool {
 	return ok && n.durable != nil
 }
 
+// prepareReturn keeps clients and other nodes from reading outdated data.
+func (n *Node) prepareReturn(ctx context.Context) error {
+	n.model.RLock()
+	if n.common.Name != 0 || n.common.Clears != 0 { // else the state directory is new
+		n.superseding.Store(true)
+	}
+	n.model.RUnlock()
+	return n.durable.ClearOutdated(ctx)
+}
+
 const (
 	returnAttempts = 3
 	returnPause    = time.Second
@@ -184,10 +194,25 @@ func (n *Node) tryCompare(ctx context.Context) error {
 	c.Begin(&n.model, service.None)
 	c.Record(n.durable, "", n.durable.NextCall())
 	defer c.Recorded()
-	if err := n.engine.(engine.Returner).Return(c); err != nil {
+	err := n.engine.(engine.Returner).Return(c)
+	if c.Learned > 0 {
+		n.cluster.mixer.Updated(c.Learned)
+	}
+	return errors.Join(err, n.durable.Commit())
+}
+
+// mayMix returns an error while a MIX would share outdated data, or make the node active with them.
+func (n *Node) mayMix() error {
+	if n.durable == nil {
+		return nil
+	}
+	if err := n.durable.Ready(); err != nil {
 		return err
 	}
-	return n.durable.Commit()
+	if n.returns() && !n.compared.Load() {
+		return errors.New("the server is comparing its data with those of the others")
+	}
+	return nil
 }
 
 // alone is a durable.Pauser for a call that no client has made.

@@ -87,6 +87,7 @@ func (a *Anomaly) addHere(c *engine.Call, s *call) (float64, error) {
 		return 0, err
 	}
 	c.Lock()
+	a.begin(c, s.id)
 	score, err := a.Model.add(s.id, &s.sample)
 	c.Unlock()
 	return score, err
@@ -168,6 +169,7 @@ func (a *Anomaly) addBulk(c *engine.Call) error {
 		}
 	}
 	c.Lock()
+	a.begin(c, nil)
 	stored, err := a.Model.addAll(ids, list)
 	c.Unlock()
 	if err != nil {

@@ -28,9 +28,16 @@ type Anomaly struct {
 	*vectors.Engine[method]
 	peers engine.Peers // nil if standalone
 	log   *slog.Logger
+	homes *similar.Homes // nil if the method stores no original features
 
 	nextID atomic.Uint64 // for the next row, if standalone
 	calls  sync.Pool     // of *call, for add
+}
+
+// withHomes is the engine of a cluster whose method stores original features.
+type withHomes struct {
+	*Anomaly
+	*similar.Homes
 }
 
 // method is a method of scoring rows.
@@ -39,6 +46,10 @@ type method interface {
 
 	// prepare does the work that does not need the model.
 	prepare(x *sample)
+
+	// begin is called before a call changes the row with an id, or adds several if that is nil. It
+	// returns false if the call repeats a change that another node has replaced since.
+	begin(c *engine.Call, id []byte) bool
 
 	// update merges a vector into a row, overwrite replaces the row with it,
 	// and add does one of these for a new row. They return the row's score.
@@ -97,21 +108,26 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	e.Converter.Weights().CountOccurrences(env.Foreign)
-	return &Anomaly{Engine: e, peers: env.Peers, log: env.Log}, nil
+	a := &Anomaly{Engine: e, peers: env.Peers, log: env.Log}
+	if l, ok := e.Model.(*fullLOF); ok && env.Peers != nil {
+		a.homes = similar.NewHomes(l.index, l.restore, l.discard)
+		return withHomes{a, a.homes}, nil
+	}
+	return a, nil
 }
 
 // Handlers implements engine.Engine.
 func (a *Anomaly) Handlers() map[string]engine.Handler {
-	return map[string]engine.Handler{
+	return a.homes.AddHandlers(map[string]engine.Handler{
 		"add":          a.add,
 		"add_bulk":     a.addBulk,
 		"update":       engine.Handle(a.store(method.update), readID, a.readUpdate),
 		"overwrite":    engine.Handle(a.store(method.overwrite), readID, a.readUpdate),
-		"clear_row":    engine.Do1(a.clearRow),
+		"clear_row":    engine.Handle(a.clearRow, readID),
 		"clear":        a.Clear, // ids are not reused
 		"calc_score":   engine.Handle(a.score, a.readDatum),
 		"get_all_rows": engine.Append0(a.ids),
-	}
+	})
 }
 
 func readID(r *mpack.Reader, c *call) (err error) {
@@ -151,6 +167,9 @@ func (a *Anomaly) readDatum(r *mpack.Reader, c *call) error {
 // store stores a datum in the row with an id and returns the score of the row.
 func (a *Anomaly) store(how func(m method, id []byte, x *sample) (float64, error)) func(out []byte, c *call) ([]byte, error) {
 	return func(out []byte, c *call) ([]byte, error) {
+		if !a.begin(c.Call, c.id) {
+			return out, nil
+		}
 		score, err := how(a.Model, c.id, &c.sample)
 		return mpack.AppendFloat64(out, score), err
 	}
@@ -162,7 +181,15 @@ func (a *Anomaly) score(out []byte, c *call) ([]byte, error) {
 	return mpack.AppendFloat64(out, score), err
 }
 
-func (a *Anomaly) clearRow(id []byte) (bool, error) { return true, a.Model.remove(id) }
+func (a *Anomaly) clearRow(out []byte, c *call) ([]byte, error) {
+	a.begin(c.Call, c.id)
+	return mpack.AppendBool(out, true), a.Model.remove(c.id)
+}
+
+// begin is that of the method in a cluster. Standalone servers need no times.
+func (a *Anomaly) begin(c *engine.Call, id []byte) bool {
+	return a.peers == nil || a.Model.begin(c, id)
+}
 
 // ids appends the ids of all rows except those whose values are all 0: they do not
 // exist in the original, and clients rely on that.

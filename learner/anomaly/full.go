@@ -66,11 +66,17 @@ func (l *fullLOF) adding() string     { return "update" }
 func (l *fullLOF) prepare(*sample)    {}
 func (l *fullLOF) rows() similar.Rows { return l.index.Rows }
 
+func (l *fullLOF) begin(c *engine.Call, _ []byte) bool {
+	l.index.Begin(c)
+	return true
+}
+
 func (l *fullLOF) add(id []byte, x *sample) (float64, error) { return l.update(id, x) }
 
 // overwrite replaces a row. The old row is removed even if the new one is
 // ignored.
 func (l *fullLOF) overwrite(id []byte, x *sample) (float64, error) {
+	l.index.MarkRemoved(id)
 	l.drop(id)
 	return l.update(id, x)
 }
@@ -82,13 +88,8 @@ func (l *fullLOF) update(id []byte, x *sample) (float64, error) {
 	if l.same(id, x) {
 		return l.score(&l.merged)
 	}
-	l.affected.reset()
-	if err := l.put(id, x); err != nil {
+	if err := l.store(id, &x.vector); err != nil {
 		return 0, err
-	}
-	l.refresh()
-	if l.unlearner != nil {
-		l.unlearner.Touch(id)
 	}
 	if l.stale || !l.total {
 		l.around = append(l.around[:0], l.nearestTo(id, l.k+1)...)
@@ -97,13 +98,34 @@ func (l *fullLOF) update(id []byte, x *sample) (float64, error) {
 	return l.judge(lof.Others(l.around, l.stats.Find(id)))
 }
 
+// restore merges another node's copy into a row.
+func (l *fullLOF) restore(id []byte, v *fv.Vector) error {
+	if l.unlearner != nil && !l.unlearner.CanTouch(id) {
+		return unlearner.Full("row", id)
+	}
+	return l.store(id, v)
+}
+
+// store merges a vector into a row and updates the statistics.
+func (l *fullLOF) store(id []byte, v *fv.Vector) error {
+	l.affected.reset()
+	if err := l.put(id, v); err != nil {
+		return err
+	}
+	l.refresh()
+	if l.unlearner != nil {
+		l.unlearner.Touch(id)
+	}
+	return nil
+}
+
 // put stores a vector and collects the affected rows, which may have its row as
 // a neighbor, before or after the change. It sets l.around.
-func (l *fullLOF) put(id []byte, x *sample) error {
+func (l *fullLOF) put(id []byte, v *fv.Vector) error {
 	if l.index.HasOriginal(id) {
 		l.affect(l.nearestTo(id, l.reverse))
 	}
-	if err := l.index.Update(id, &x.vector); err != nil {
+	if err := l.index.Update(id, v); err != nil {
 		return err
 	}
 	// If possible, use one ranking for both the affected rows and the score.
@@ -224,7 +246,7 @@ func (l *fullLOF) addAll(ids [][]byte, list []*sample) (stored []int, err error)
 		if l.unlearner != nil && !l.unlearner.CanTouch(ids[i]) || l.same(ids[i], x) {
 			continue
 		}
-		if err = l.put(ids[i], x); err != nil {
+		if err = l.put(ids[i], &x.vector); err != nil {
 			break
 		}
 		if l.unlearner != nil {
@@ -237,11 +259,17 @@ func (l *fullLOF) addAll(ids [][]byte, list []*sample) (stored []int, err error)
 }
 
 func (l *fullLOF) remove(id []byte) error {
+	l.index.MarkRemoved(id)
+	l.discard(id)
+	return nil
+}
+
+// discard removes a row, also from the unlearner.
+func (l *fullLOF) discard(id []byte) {
 	l.drop(id)
 	if l.unlearner != nil {
 		l.unlearner.Remove(id)
 	}
-	return nil
 }
 
 // drop removes an evicted row.

@@ -67,6 +67,8 @@ func (l *lightLOF) rows() similar.Rows { return l.index }
 func (l *lightLOF) update([]byte, *sample) (float64, error) { return 0, unsupported("update_row") }
 func (l *lightLOF) remove([]byte) error                     { return unsupported("clear_row") }
 
+func (l *lightLOF) begin(c *engine.Call, id []byte) bool { return !l.index.Superseded(c, id) }
+
 func (l *lightLOF) add(id []byte, x *sample) (float64, error) { return l.overwrite(id, x) }
 
 func (l *lightLOF) overwrite(id []byte, x *sample) (float64, error) {

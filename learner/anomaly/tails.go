@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/tails"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -56,7 +57,8 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 	learn := engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
 		return mpack.AppendFloat64(out, t.Learn(&c.datum, c.Call.Time(t.now), &c.scratch)), nil
 	}, skipID, readFinite)
-	return map[string]engine.Handler{
+	var none *similar.Homes
+	return none.AddHandlers(map[string]engine.Handler{
 		"add":       t.add,
 		"add_bulk":  t.addBulk,
 		"update":    learn,
@@ -70,7 +72,7 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 			return mpack.AppendFloat64(out, t.Score(&c.datum, t.now(), &c.scratch)), nil
 		}, readFinite),
 		"get_all_rows": engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
-	}
+	})
 }
 
 // readFinite reads a datum. All numbers must be finite.

@@ -97,7 +97,7 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 	}
 	clears := s.Shared.Clears
 	s.incomplete = true
-	replace()
+	s.replaceShared(replace)
 	s.sent.Store(false)
 	if repeated, err = s.complete(context.WithoutCancel(ctx), clears); err != nil {
 		return repeated, fmt.Errorf("repeat what the model lacks: %w", err)
@@ -105,6 +105,25 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 	s.incomplete = false
 	write = s.copyTaken(ctx) // now, because no clients call this server yet
 	return repeated, nil
+}
+
+// replaceShared calls replace, but keeps what only this server has, unless that is from before the
+// model was cleared.
+func (s *Store) replaceShared(replace func()) {
+	home, ok := s.Engine.(engine.Home)
+	if !ok {
+		replace()
+		return
+	}
+	s.Model.RLock()
+	clears, restore := s.Shared.Clears, home.KeepOwn()
+	s.Model.RUnlock()
+	replace()
+	s.Model.Lock()
+	defer s.Model.Unlock()
+	if s.Shared.Clears == clears {
+		restore()
+	}
 }
 
 // copyTaken copies a model that was taken, to which the journal does not lead. It returns a function that
@@ -126,11 +145,11 @@ func (s *Store) copyTaken(ctx context.Context) (write func() error) {
 // complete adds to another server's model what it lacks of this server. The model before had been
 // cleared that often.
 func (s *Store) complete(ctx context.Context, clears uint64) (repeated int, err error) {
-	if _, ok := s.Engine.(engine.Returner); ok { // which finds out itself what was cleared
-		return 0, nil
-	}
+	_, returns := s.Engine.(engine.Returner)
 	_, keeps := s.Engine.(engine.Keeper)
 	switch {
+	case keeps && returns: // which finds out itself what was cleared
+		return 0, nil
 	case s.Shared.Clears != clears:
 		return 0, s.outdate(ctx, keeps)
 	case keeps:
@@ -140,9 +159,9 @@ func (s *Store) complete(ctx context.Context, clears uint64) (repeated int, err 
 }
 
 // ClearOutdated clears the model if that of the cluster was cleared or replaced while this server was
-// away, as far as the floor shows that.
+// away, as far as the floor shows that. Only an engine.Keeper needs that.
 func (s *Store) ClearOutdated(ctx context.Context) error {
-	if s.Floor == nil {
+	if _, keeps := s.Engine.(engine.Keeper); !keeps || s.Floor == nil {
 		return nil
 	}
 	floor, err := s.Floor(ctx)

@@ -25,6 +25,9 @@ type Env struct {
 	Now     func() time.Time
 	Log     *slog.Logger
 
+	// Clears returns how often the cluster's model was cleared or replaced (shared lock). It may be nil.
+	Clears func() uint64
+
 	// Combine is set for an engine that answers no calls, but makes a model for this node of those
 	// that the nodes of another cluster have saved. Unpack is called with one after the other. It
 	// adds the data that belong to this node, and replaces what all nodes share.

@@ -38,20 +38,6 @@ type Peer struct {
 	Self bool   // whether it is this node
 }
 
-// Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX.
-// A node that returns to its cluster with the data that it had compares it with that of the others.
-type Returner interface {
-	Keeper
-
-	// Return gets what has changed, and removes what was removed meanwhile. It also sends the other
-	// nodes what they lack. It is called before the node is active, when it is on the ring and
-	// answers other nodes, and again some seconds later, when all processes know the ring.
-	//
-	// The call has a context, the model and a recorder, but no method, and the model is not
-	// locked. After an error, the engine may lack changes of the nodes that the error names.
-	Return(c *Call) error
-}
-
 // Alone is the Peers of an engine that repeats the changes of a node outside of its cluster. It has
 // no other nodes and no ring.
 type Alone struct{}

@@ -35,6 +35,7 @@ type rows interface {
 	All(yield func(row int, id []byte) bool)
 	Find(id []byte) (row int, ok bool)
 	ID(row int) []byte
+	Superseded(c *engine.Call, id []byte) bool
 }
 
 // methods are the metrics by the names of methods.

@@ -274,17 +274,17 @@ func (g *Graph) handleRemoveNode(c *engine.Call) error {
 	return nil
 }
 
-// removeNodeHere removes a node without edges, and notes that.
+// removeNodeHere removes a node without edges, and notes that. If it has edges, it also stays
+// although another server, which lacks these, has removed it.
 func (g *Graph) removeNodeHere(q request) error {
-	changed := uint64(0)
-	if n := g.nodes.get(q.id); n != nil {
-		changed = n.changed
+	switch n := g.nodes.get(q.id); {
+	case n == nil || q.at == 0:
+	case n.used():
+		n.changed, n.refused = max(n.changed, g.removed.renewed(q.id)), true
+	default:
+		g.removed.add(q.id, q.after(n.changed))
 	}
-	err := g.removeNode(q.id)
-	if err == nil && q.at > 0 {
-		g.removed.add(q.id, q.after(changed))
-	}
-	return err
+	return g.removeNode(q.id)
 }
 
 // removeEdgeHere removes an edge, and notes that.

@@ -201,9 +201,12 @@ func (g *Graph) handleRemoveGlobalNode(c *engine.Call) error {
 		g.removed.add(q.id, at)
 		switch n := g.nodes.get(q.id); {
 		case n == nil:
-		case n.used():
-			n.changed = max(n.changed, at+1)
-		case g.substitutes(c, q.key):
+		case n.used(): // unless the call has failed here, the edges are outdated
+			if decided(c, func() bool { return n.refused }) {
+				n.changed, n.refused = max(n.changed, at+1), false
+			}
+		case decided(c, func() bool { return !g.peers.Owns(q.key, replicas) }):
+			// It is only here because one of its servers was away. The others get calls to remove it.
 			g.nodeRemoved(q.id, at)
 		}
 	}
@@ -214,14 +217,13 @@ func (g *Graph) handleRemoveGlobalNode(c *engine.Call) error {
 	return nil
 }
 
-// substitutes reports whether a node is only here because one of its servers was away. The others
-// get calls to remove it.
-func (g *Graph) substitutes(c *engine.Call, key []byte) bool {
+// decided is like c.Number for a condition.
+func decided(c *engine.Call, holds func() bool) bool {
 	n, err := c.Number(func() (uint64, error) {
-		if g.peers.Owns(key, replicas) {
-			return 0, nil
+		if holds() {
+			return 1, nil
 		}
-		return 1, nil
+		return 0, nil
 	})
 	return err == nil && n == 1
 }

@@ -1,10 +1,6 @@
 package graph
 
 import (
-	"context"
-	"errors"
-	"fmt"
-	"math"
 	"slices"
 	"strconv"
 	"time"
@@ -29,63 +25,38 @@ import (
 type comparison struct {
 	*Graph
 	call   *engine.Call
-	others []*other
+	others *engine.Others[received]
 }
 
 // other is another server that takes part.
-type other struct {
-	engine.Peer
-	answered bool
+type other = engine.Other[received]
+
+type received struct {
 	removals remembered
 	digests  map[uint64]uint64 // of its nodes
 }
 
 // Return implements engine.Returner.
 func (g *Graph) Return(c *engine.Call) error {
-	if g.peers == nil {
-		return nil
-	}
-	owners, err := g.peers.Owners(c.Context, []byte("0"), math.MaxInt)
+	others, err := engine.NewOthers[received](c.Context, g.peers)
 	if err != nil {
 		return err
 	}
-	x := comparison{Graph: g, call: c}
-	for _, o := range owners {
-		if !o.Self {
-			x.others = append(x.others, &other{Peer: o})
-		}
-	}
-	errs := x.each(x.readRemovals)
-	if len(x.others) == 0 {
-		return errs
+	x := comparison{Graph: g, call: c, others: others}
+	if others.Each(x.readRemovals); len(others.List) == 0 {
+		return others.Err()
 	}
 	known := x.begin()
 	x.applyRemovals()
-	errs = errors.Join(errs, x.each(x.sendRemovals), x.each(x.copyNodes), x.each(x.sendNodes))
+	others.Each(x.sendRemovals)
+	others.Each(x.copyNodes)
+	others.Each(x.sendNodes)
 	if known {
-		errs = errors.Join(errs, x.each(x.releaseThere))
+		others.Each(x.releaseThere)
 		x.releaseHere()
 	}
-	return errs
+	return others.Err()
 }
-
-// each calls a function for all other servers. Those for which it fails take part
-// no longer.
-func (x *comparison) each(do func(o *other) error) error {
-	var errs []error
-	x.others = slices.DeleteFunc(x.others, func(o *other) bool {
-		err := do(o)
-		if err != nil && err.Error() != errNoMethod {
-			errs = append(errs, fmt.Errorf("%s: %w", o.Addr, err))
-		}
-		return err != nil
-	})
-	return errors.Join(errs...)
-}
-
-// errNoMethod is the text of the error of servers without a method: those of the
-// original and of earlier versions.
-const errNoMethod = "no method error"
 
 // ringDelay is how long it takes until all processes know that a server is back, at most.
 const ringDelay = 5 * time.Second
@@ -105,7 +76,7 @@ func (x *comparison) begin() (known bool) {
 
 // copyNodes merges nodes that belong here and differ on another server.
 func (x *comparison) copyNodes(o *other) error {
-	o.digests = map[uint64]uint64{}
+	o.Data.digests = map[uint64]uint64{}
 	for from := uint64(0); ; {
 		list, err := x.list(o, "list_nodes_here", from, 1)
 		if err != nil {
@@ -114,7 +85,7 @@ func (x *comparison) copyNodes(o *other) error {
 		var different []uint64
 		for i := 1; i < len(list); i += 2 {
 			id, digest := list[i], list[i+1]
-			o.digests[id] = digest
+			o.Data.digests[id] = digest
 			if x.owns(id) && x.digestOf(id) != digest {
 				different = append(different, id)
 			}
@@ -138,7 +109,7 @@ const atOnce = 1000
 
 // copySome merges the first of some nodes, and returns how many.
 func (x *comparison) copySome(o *other, ids []uint64) (int, error) {
-	answer, err := x.ask(o, "get_nodes_here", appendNumbers(nil, ids...))
+	answer, err := o.Call(x.call.Context, "get_nodes_here", appendNumbers(nil, ids...))
 	if err != nil {
 		return 0, err
 	}
@@ -156,7 +127,7 @@ func (x *comparison) copySome(o *other, ids []uint64) (int, error) {
 // sendNodes sends another server the nodes that belong there and differ.
 func (x *comparison) sendNodes(o *other) error {
 	different := slices.DeleteFunc(x.ids(), func(id uint64) bool {
-		if x.digestOf(id) == o.digests[id] {
+		if x.digestOf(id) == o.Data.digests[id] {
 			return true
 		}
 		there, _ := x.belongs(id, o.ID)
@@ -166,7 +137,7 @@ func (x *comparison) sendNodes(o *other) error {
 		x.call.RLock()
 		nodes, n := x.copyFirst(different)
 		x.call.Unlock()
-		if _, err := x.ask(o, "put_nodes_here", nodes, noNumbers, noNumbers); err != nil {
+		if _, err := o.Call(x.call.Context, "put_nodes_here", nodes, noNumbers, noNumbers); err != nil {
 			return err
 		}
 		different = different[n:]
@@ -184,13 +155,13 @@ func (x *comparison) ids() []uint64 {
 // have not changed since they were copied.
 func (x *comparison) releaseThere(o *other) error {
 	var stored []uint64
-	for id, digest := range o.digests {
+	for id, digest := range o.Data.digests {
 		if there, complete := x.belongs(id, o.ID); !there && complete && x.owns(id) {
 			stored = append(stored, id, digest)
 		}
 	}
 	for list := range slices.Chunk(stored, 2*atOnce) {
-		if _, err := x.ask(o, "put_nodes_here", noNumbers, noNumbers, appendNumbers(nil, list...)); err != nil {
+		if _, err := o.Call(x.call.Context, "put_nodes_here", noNumbers, noNumbers, appendNumbers(nil, list...)); err != nil {
 			return err
 		}
 	}
@@ -217,7 +188,7 @@ func (x *comparison) belongs(id uint64, server string) (there, complete bool) {
 	complete = err == nil
 	for _, owner := range owners {
 		there = there || owner.ID == server
-		complete = complete && (owner.Self || slices.ContainsFunc(x.others, func(o *other) bool { return o.ID == owner.ID }))
+		complete = complete && (owner.Self || slices.ContainsFunc(x.others.List, func(o *other) bool { return o.ID == owner.ID }))
 	}
 	return there, complete
 }
@@ -242,29 +213,9 @@ func (x *comparison) put(nodes, removed, stored []byte) error {
 	return err
 }
 
-// answerTimeout limits the wait for an answer of another server that has answered before.
-// Until then, askTimeout does, because the server may have failed.
-const answerTimeout = 10 * time.Second
-
-// ask calls a method of another server, if necessary twice.
-func (x *comparison) ask(o *other, method string, args ...[]byte) ([]byte, error) {
-	timeout := askTimeout
-	if o.answered {
-		timeout = answerTimeout
-	}
-	ctx, cancel := context.WithTimeout(x.call.Context, timeout)
-	defer cancel()
-	answer, err := x.peers.Call(ctx, o.Peer, method, args...)
-	if err != nil && err.Error() != errNoMethod {
-		answer, err = x.peers.Call(ctx, o.Peer, method, args...)
-	}
-	o.answered = err == nil
-	return answer, err
-}
-
 // list calls a method that returns some numbers, followed by pairs.
 func (x *comparison) list(o *other, method string, from uint64, numbers int) ([]uint64, error) {
-	answer, err := x.ask(o, method, mpack.AppendUint(nil, from))
+	answer, err := o.Call(x.call.Context, method, mpack.AppendUint(nil, from))
 	if err != nil {
 		return nil, err
 	}

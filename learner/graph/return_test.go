@@ -134,6 +134,27 @@ func TestReturn(t *testing.T) {
 	}
 }
 
+// A substitute's copy with outdated edges does not bring back a node that was removed.
+func TestOutdatedSubstitute(t *testing.T) {
+	m := newMoving(t, 3)
+	for range 6 {
+		m.must(t, "0", "create_node", 1)
+	}
+	m.leave(0)
+	m.must(t, "3", "update_node", 2, "3", props("new"))
+	m.must(t, "3", "create_edge", 1, "3", edgeOf(nil, "3", "6")) // 7
+	delete(m.away, 0)
+	if err := m.Return(0); err != nil { // after which server 2 still has its copy
+		t.Fatal(err)
+	}
+	m.must(t, "3", "remove_edge", 2, "3", int64(7))
+	m.must(t, "3", "remove_node", 2, "3")
+	m.back(t, 0)
+	if got := m.stored(3); got != nil {
+		t.Errorf("servers %v have the node", got)
+	}
+}
+
 // A server that has lost its data, or was away as well, is no proof that anything
 // was removed.
 func TestReturnToEmptyServers(t *testing.T) {
@@ -278,7 +299,7 @@ type oldPeers struct{ engine.Peers }
 func (p oldPeers) Call(ctx context.Context, to engine.Peer, method string, args ...[]byte) ([]byte, error) {
 	switch method {
 	case "list_nodes_here", "list_removed_here", "get_nodes_here", "put_nodes_here":
-		return nil, errors.New(errNoMethod)
+		return nil, errors.New("no method error")
 	case "get_node":
 		args = [][]byte{args[0], nested}
 	}

@@ -23,7 +23,7 @@ func (x *comparison) readRemovals(o *other) error {
 		}
 		r.all, r.allAt, r.smallest = list[0], list[1], list[2]
 		if len(list) == 3 {
-			o.removals = r
+			o.Data.removals = r
 			return nil
 		}
 		for i := 3; i < len(list); i += 2 {
@@ -36,8 +36,8 @@ func (x *comparison) readRemovals(o *other) error {
 // applyRemovals removes what was removed on other servers.
 func (x *comparison) applyRemovals() {
 	times := map[uint64]uint64{}
-	for _, o := range x.others {
-		for id, at := range o.removals.times {
+	for _, o := range x.others.List {
+		for id, at := range o.Data.removals.times {
 			times[id] = max(times[id], at)
 		}
 	}
@@ -61,10 +61,10 @@ func (x *comparison) applyRemovals() {
 // sendRemovals sends another server the removals that it does not remember.
 func (x *comparison) sendRemovals(o *other) error {
 	x.call.RLock()
-	pairs := newer(x.removed.times, o.removals.times)
+	pairs := newer(x.removed.times, o.Data.removals.times)
 	x.call.Unlock()
 	for list := range slices.Chunk(pairs, 2*listedRemovals) {
-		if _, err := x.ask(o, "put_nodes_here", noNumbers, appendRemovals(list), noNumbers); err != nil {
+		if _, err := o.Call(x.call.Context, "put_nodes_here", noNumbers, appendRemovals(list), noNumbers); err != nil {
 			return err
 		}
 	}
@@ -100,15 +100,15 @@ const sameClear = uint64(time.Minute)
 // removals, if this server has not executed it. If one of the others has older
 // nodes, it was not meant for all.
 func (x *comparison) missedClear() (below, at uint64) {
-	for _, o := range x.others {
-		at = max(at, o.removals.allAt)
+	for _, o := range x.others.List {
+		at = max(at, o.Data.removals.allAt)
 	}
 	if at <= x.removed.allAt+sameClear {
 		return 0, 0
 	}
 	oldest := uint64(math.MaxUint64) // on servers that have not executed it either
-	for _, o := range x.others {
-		if r := &o.removals; r.allAt+sameClear >= at {
+	for _, o := range x.others.List {
+		if r := &o.Data.removals; r.allAt+sameClear >= at {
 			below = max(below, r.all)
 		} else {
 			oldest = min(oldest, r.smallest)

@@ -49,6 +49,7 @@ type node struct {
 	changed    uint64 // when it was updated, as in removals; 0 if never, or if standalone
 	properties properties
 	in, out    []uint32
+	refused    bool // whether remove_node has failed here, but may succeed on another server
 }
 
 // used reports whether the node has edges.

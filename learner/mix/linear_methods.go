@@ -39,7 +39,7 @@ func (m *linear) diff(compact bool, working func()) (b []byte, err error) {
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
 	if m.State != nil {
-		if err := m.State.Ready(); err != nil {
+		if err := m.Ready(); err != nil {
 			return nil, err
 		}
 		defer m.State.Pause(m.ctx)()
@@ -92,6 +92,11 @@ func (m *linear) putDiff(_ context.Context, req *rpc.Request, out []byte) ([]byt
 func (m *linear) receive(diff, message []byte, from origin, working func()) error {
 	if len(m.mixables) == 0 {
 		return errConfigNotSet
+	}
+	if m.State != nil {
+		if err := m.Ready(); err != nil {
+			return err
+		}
 	}
 	parts, err := split(diff, len(m.mixables), errShape)
 	if err != nil {

@@ -107,6 +107,8 @@ type Node struct {
 	Shared *changes.Model
 	// State keeps the changes that this node makes; nil if it keeps none.
 	State *durable.Store
+	// Ready returns an error while a node with State must not take part in a MIX.
+	Ready func() error
 
 	// FinishUpdates is called before the last MIX, when the node is no longer
 	// listed as active. It waits until no client updates the model.

@@ -26,12 +26,15 @@ type NearestNeighbor struct{ *vectors.Engine[*model] }
 type model struct {
 	store
 	updates uint64
+	cluster bool
 }
 
 type store interface {
 	similar.Rows
 	// NearestTo is like Nearest for the stored data of a row.
 	NearestTo(row, limit int, dst []topk.Match) []topk.Match
+	// Superseded is as in package rowtable.
+	Superseded(c *engine.Call, id []byte) bool
 }
 
 // New builds a nearest neighbor engine from its configuration. Errors are those
@@ -39,7 +42,7 @@ type store interface {
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	e, err := vectors.New(cfg, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
 		rows, err := newRows(method, parameter, env)
-		return &model{store: rows}, err
+		return &model{store: rows, cluster: env.Cluster}, err
 	}, "euclid", "cosine")
 	if err != nil {
 		return nil, err
@@ -116,6 +119,9 @@ func (n NearestNeighbor) reader(convert func(*datum.Datum, *fv.Vector) error) fu
 }
 
 func (n NearestNeighbor) set(out []byte, c *call) ([]byte, error) {
+	if n.Model.cluster && n.Model.Superseded(c.Call, c.id) {
+		return out, nil
+	}
 	if err := n.Model.Set(c.id, &c.query); err != nil {
 		return nil, err
 	}

@@ -17,7 +17,10 @@ import (
 )
 
 // Recommender is the engine of the recommender service.
-type Recommender struct{ *vectors.Engine[*model] }
+type Recommender struct {
+	*vectors.Engine[*model]
+	*similar.Homes
+}
 
 // model consists of the rows and the number of changes by clients since the
 // start or the last clear.
@@ -36,7 +39,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	return Recommender{e}, nil
+	return Recommender{e, similar.NewHomes(e.Model.Index, e.Model.Update, e.Model.Remove)}, nil
 }
 
 // call contains the arguments of a call and reusable memory.
@@ -51,9 +54,9 @@ type call struct {
 
 // Handlers implements engine.Engine.
 func (r Recommender) Handlers() map[string]engine.Handler {
-	return map[string]engine.Handler{
+	return r.AddHandlers(map[string]engine.Handler{
 		"update_row":                       engine.Handle(r.update, readID, r.readUpdate),
-		"clear_row":                        engine.Do1(r.clearRow),
+		"clear_row":                        engine.Handle(r.clearRow, readID),
 		"clear":                            r.Clear,
 		"decode_row":                       engine.Handle(r.decode, readID),
 		"complete_row_from_id":             engine.Handle(r.completeRow, readID),
@@ -67,7 +70,7 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 		"get_all_rows":                     engine.Append0(r.ids),
 		"calc_similarity":                  engine.Handle(calcSimilarity, r.readDatum, r.readOther),
 		"calc_l2norm":                      engine.Handle(calcNorm, r.readDatum),
-	}
+	})
 }
 
 func readID(r *mpack.Reader, c *call) (err error) {
@@ -100,6 +103,7 @@ func (r Recommender) convert(args *mpack.Reader, c *call, v *fv.Vector) error {
 }
 
 func (r Recommender) update(out []byte, c *call) ([]byte, error) {
+	r.Model.Begin(c.Call)
 	if err := r.Model.Update(c.id, &c.vector); err != nil {
 		return nil, err
 	}
@@ -107,10 +111,12 @@ func (r Recommender) update(out []byte, c *call) ([]byte, error) {
 	return mpack.AppendBool(out, true), nil
 }
 
-func (r Recommender) clearRow(id []byte) (bool, error) {
-	r.Model.Remove(id)
+func (r Recommender) clearRow(out []byte, c *call) ([]byte, error) {
+	r.Model.Begin(c.Call)
+	r.Model.MarkRemoved(c.id)
+	r.Model.Remove(c.id)
 	r.Model.removals++
-	return true, nil
+	return mpack.AppendBool(out, true), nil
 }
 
 func (r Recommender) ids(out []byte) []byte { return similar.AppendIDs(out, r.Model.Rows) }

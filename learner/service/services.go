@@ -32,6 +32,19 @@ var (
 	features     = result{"features", "[feature]", "The features in order of their names; those of weight 0 are left out."}
 )
 
+// The methods with which servers compare the original data of their rows.
+var (
+	clears   = entry{"clears", "uint64", "How often the caller's model was cleared or replaced."}
+	listRows = asked("list_rows_here", "Returns digests of rows on this server.",
+		args{clears, {"part", "uint32", "Which part of the rows, from 0."}, {"parts", "uint32", "The number of parts."}},
+		result{"rows", "string", "The number of all rows and the digests of this part, encoded."})
+	getRows = asked("get_rows_here", "Returns rows with the times of their values, for put_rows_here.",
+		args{{"ids", "[string]", "The ids of the rows."}},
+		result{"rows", "[string]", "The rows, encoded; those at the end can be left out."})
+	putRows = internal("put_rows_here", "Merges rows of another server into those of this one.",
+		args{clears, {"rows", "[string]", "The rows, encoded."}}, done)
+)
+
 var services = []*Service{
 	{
 		Type: "anomaly", Ring: true, IDs: true, Divided: true,
@@ -54,6 +67,7 @@ var services = []*Service{
 			query("calc_score", "Returns the outlier score of a datum without adding it.",
 				args{{"row", "datum", "The datum."}}, outlier),
 			allRows,
+			listRows, getRows, putRows,
 		},
 	},
 	{
@@ -257,6 +271,7 @@ var services = []*Service{
 				result{"similarity", "double", "The cosine of the angle between them, 0 if one is empty."}),
 			query("calc_l2norm", "Returns the norm of a datum.", args{{"row", "datum", "The datum."}},
 				result{"norm", "double", "The Euclidean norm of its features."}),
+			listRows, getRows, putRows,
 		},
 	},
 	{

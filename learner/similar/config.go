@@ -50,7 +50,7 @@ func New(name string, parameter *config.Value, path string, env engine.Env) (*In
 	if settings.ParameterOnly() && name != "nearest_neighbor_recommender" {
 		return nil, config.Invalid("unlearner_parameter is set but unlearner is not found")
 	}
-	x := &Index{originals: sparse.New()}
+	x := &Index{originals: sparse.New(), env: env}
 	var err error
 	if x.unlearner, err = unlearner.NewForRows(settings, env.Now); err != nil {
 		return nil, err
@@ -85,7 +85,9 @@ func readExact(name string) func(o *config.Reader, env engine.Env) func(x *Index
 		return func(x *Index) error {
 			rows := exact.New(name, env)
 			rows.OnRemove(func(id []byte) {
-				x.originals.Remove(id)
+				if !x.setAgain(id) {
+					x.originals.Remove(id)
+				}
 				if x.unlearner != nil {
 					x.unlearner.Remove(id)
 				}

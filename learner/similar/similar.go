@@ -82,6 +82,7 @@ type Index struct {
 	engine.Parts      // [originals, rows], preceded by the unlearner if there is one
 	originals    *sparse.Store
 	unlearner    unlearner.Unlearner // nil for none
+	env          engine.Env
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
 	// original features of the row are used.
@@ -89,6 +90,7 @@ type Index struct {
 	merges     bool // whether Rows.Set keeps other features of a row
 	touchFirst bool // whether the unlearner makes room before a row is set
 
+	now    uint64          // see Begin
 	query  signature.Query // memory of Update
 	vector fv.Vector
 }
@@ -131,6 +133,25 @@ func (x *Index) Original(id []byte, v *fv.Vector) { x.originals.Vector(id, v) }
 func (x *Index) HasOriginal(id []byte) bool {
 	row, _ := x.originals.Row(id)
 	return len(row) > 0
+}
+
+// Begin is called before a client's call changes rows. In a cluster, they get its time.
+func (x *Index) Begin(c *engine.Call) {
+	if x.env.Peers != nil {
+		x.now = uint64(c.Time(x.env.Now).UnixNano())
+		x.originals.SetTime(x.now)
+	}
+}
+
+// MarkRemoved records that this call removes a row, so that older copies do not bring it back.
+func (x *Index) MarkRemoved(id []byte) { x.originals.MarkRemoved(id, x.now) }
+
+// setAgain reports whether a client has removed a row and set it again. Its original features then
+// stay if MIX removes it, because another node can share that removal late. With an unlearner, they
+// do not: it may have been evicted.
+func (x *Index) setAgain(id []byte) bool {
+	_, removed := x.originals.Times(id)
+	return removed > 0 && x.unlearner == nil && x.HasOriginal(id)
 }
 
 // Update merges the features of a vector into the row with an id and adds the

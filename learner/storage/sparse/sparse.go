@@ -18,12 +18,14 @@ import (
 // exclusive access; the others may be called concurrently.
 type Store struct {
 	content
+	now      uint64  // see SetTime
 	incoming []Entry // memory of Merge
 }
 
 type content struct {
 	features *numbering.Numbering
 	rows     map[string]Row
+	times
 }
 
 // Entry is the number and the value of a feature.
@@ -39,7 +41,7 @@ type Row []Entry
 func New() *Store { return &Store{content: newContent()} }
 
 func newContent() content {
-	return content{numbering.New(), map[string]Row{}}
+	return content{numbering.New(), map[string]Row{}, times{set: map[string]Times{}, removed: map[string]uint64{}}}
 }
 
 // Row returns the features of a row, or false if there is no such row. The
@@ -48,6 +50,9 @@ func (s *Store) Row(id []byte) (Row, bool) {
 	row, ok := s.rows[string(id)]
 	return row, ok
 }
+
+// Len returns the number of rows.
+func (s *Store) Len() int { return len(s.rows) }
 
 // IDs yields the ids of all rows in any order.
 func (s *Store) IDs(yield func(id string) bool) { maps.Keys(s.rows)(yield) }
@@ -70,8 +75,14 @@ func (s *Store) Merge(id []byte, v *fv.Vector) {
 	}
 	s.incoming = in
 	row, ok := s.rows[string(id)]
-	if merged, fresh := row.merge(in); !ok || fresh {
+	merged, fresh := row.merge(in)
+	if !ok || fresh {
 		s.rows[string(id)] = merged
+	}
+	if s.now != 0 {
+		s.stamp(id, row, in, merged)
+	} else {
+		delete(s.set, string(id))
 	}
 	if cap(in) > 1<<16 {
 		s.incoming = nil
@@ -156,6 +167,7 @@ func (s *Store) Vector(id []byte, v *fv.Vector) {
 func (s *Store) Remove(id []byte) bool {
 	_, ok := s.rows[string(id)]
 	delete(s.rows, string(id))
+	delete(s.set, string(id))
 	return ok
 }
 

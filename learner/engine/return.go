@@ -1,0 +1,105 @@
+package engine
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"time"
+)
+
+// Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX.
+// A node that returns to its cluster with the data that it had compares it with that of the others.
+type Returner interface {
+	// Return gets what has changed, and removes what was removed meanwhile. It also sends the other
+	// nodes what they lack. It is called before the node is active, when it is on the ring and
+	// answers other nodes, and again some seconds later, when all processes know the ring.
+	//
+	// The call has a context, the model and a recorder, but no method, and the model is not
+	// locked. After an error, the engine may lack changes of the nodes that the error names.
+	Return(c *Call) error
+}
+
+// Home is an Engine that shares only a part of what it learns through MIX.
+type Home interface {
+	// KeepOwn is called before the model is replaced by that of a peer (shared lock). Afterwards,
+	// restore puts back the part that is not shared (exclusive lock).
+	KeepOwn() (restore func())
+}
+
+// ErrNotComparable is the error of a node that has no data to compare with those of the caller.
+var ErrNotComparable = errors.New("this server has another model")
+
+// noMethod is the text of the error of servers without a method: those of the original and of
+// earlier versions.
+const noMethod = "no method error"
+
+// Others are the nodes with which a Returner compares its data.
+type Others[T any] struct {
+	List []*Other[T] // those that still take part
+	errs []error
+}
+
+// Other is one of them.
+type Other[T any] struct {
+	Peer
+	Data T // what the Returner has received from it
+
+	peers    Peers
+	answered bool
+}
+
+// NewOthers returns all other nodes on the ring, or none if peers is nil.
+func NewOthers[T any](ctx context.Context, peers Peers) (*Others[T], error) {
+	x := new(Others[T])
+	if peers == nil {
+		return x, nil
+	}
+	all, err := peers.Owners(ctx, []byte("0"), math.MaxInt)
+	for _, p := range all {
+		if !p.Self {
+			x.List = append(x.List, &Other[T]{Peer: p, peers: peers})
+		}
+	}
+	return x, err
+}
+
+// Each calls a function for each node. Those for which it fails no longer take part.
+func (x *Others[T]) Each(do func(o *Other[T]) error) {
+	x.List = slices.DeleteFunc(slices.Clone(x.List), func(o *Other[T]) bool {
+		err := do(o)
+		if failed(err) {
+			x.errs = append(x.errs, fmt.Errorf("%s: %w", o.Addr, err))
+		}
+		return err != nil
+	})
+}
+
+// Err returns the errors in all calls of Each, except for those of nodes with nothing to compare.
+func (x *Others[T]) Err() error { return errors.Join(x.errs...) }
+
+const (
+	firstTimeout  = 2 * time.Second  // for a node that may have failed
+	answerTimeout = 10 * time.Second // for one that has answered before
+)
+
+// Call calls a method of the node, twice if necessary.
+func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]byte, error) {
+	timeout := firstTimeout
+	if o.answered {
+		timeout = answerTimeout
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
+	defer cancel()
+	answer, err := o.peers.Call(ctx, o.Peer, method, args...)
+	if failed(err) {
+		answer, err = o.peers.Call(ctx, o.Peer, method, args...)
+	}
+	o.answered = err == nil
+	return answer, err
+}
+
+func failed(err error) bool {
+	return err != nil && err.Error() != noMethod && err.Error() != ErrNotComparable.Error()
+}

@@ -1,0 +1,192 @@
+package similar
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Return implements engine.Returner. It compares digests of the rows that this node has or should
+// have, merges all copies of those that differ, and stores the result on their homes.
+func (h *Homes) Return(c *engine.Call) error {
+	others, err := engine.NewOthers[listing](c.Context, h.index.env.Peers)
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	x := comparison{Homes: h, call: c, others: others, generation: h.clears(), rows: h.index.originals.Len()}
+	c.Unlock()
+	x.listOthers(0, 0) // only their sizes
+	parts := uint32(1 + x.rows/listedRows)
+	for part := uint32(0); part < parts && len(others.List) > 0; part++ {
+		x.listOthers(part, parts)
+		x.own = h.digests(c, part, parts)
+		for ids := range slices.Chunk(x.different(), atOnce) {
+			x.repair(ids)
+		}
+	}
+	h.returned = true
+	return others.Err()
+}
+
+// listedRows is about the largest number of digests in a message.
+const listedRows = 1 << 17
+
+// comparison is the state of a call of Return.
+type comparison struct {
+	*Homes
+	call       *engine.Call
+	others     *engine.Others[listing]
+	own        listing
+	generation uint64
+	rows       int // of the node with the most
+}
+
+// listing has the digests of some of a node's rows, by id.
+type listing map[string]uint64
+
+type other = engine.Other[listing]
+
+// listOthers gets the digests of the rows in one of several parts.
+func (x *comparison) listOthers(part, parts uint32) {
+	x.others.Each(func(o *other) error {
+		answer, err := o.Call(x.call.Context, listRows,
+			mpack.AppendUint(nil, x.generation), mpack.AppendUint(nil, uint64(part)), mpack.AppendUint(nil, uint64(parts)))
+		if err != nil {
+			return err
+		}
+		r := mpack.NewReader(answer)
+		if answer, err = r.Raw(); err != nil {
+			return err
+		}
+		r = mpack.NewReader(answer)
+		d := mpack.Decode(&r)
+		d.ArrayOf(2)
+		x.rows, o.Data = max(x.rows, int(d.Uint32())), listing{}
+		for range d.Map() {
+			id := d.String()
+			o.Data[id] = d.Uint64()
+		}
+		return d.Err()
+	})
+}
+
+// different returns the ids of rows that this node has or should have, and that another node
+// has with other values, or lacks although it is a home. They include those that MIX has overruled.
+func (x *comparison) different() []string {
+	ids := map[string]bool{}
+	for _, o := range x.others.List {
+		for id, digest := range o.Data {
+			if own, ok := x.own[id]; own != digest && (ok || x.index.env.Owns([]byte(id), copies)) {
+				ids[id] = true
+			}
+		}
+	}
+	for id, digest := range x.own {
+		if slices.ContainsFunc(x.otherHomes(id), func(o *other) bool { return o.Data[id] != digest }) || x.overruled(id) {
+			ids[id] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(ids))
+}
+
+// overruled reports whether MIX has removed a row of this home that was set again, or added one that
+// was removed. That can happen if different nodes receive the two calls, because the ring changes.
+func (x *comparison) overruled(name string) bool {
+	id := []byte(name)
+	x.call.RLock()
+	_, exists := x.index.Rows.Find(id)
+	_, removed := x.index.originals.Times(id)
+	has := x.index.HasOriginal(id)
+	differs := has && !exists || !has && exists && removed > 0
+	x.call.Unlock()
+	return differs && x.index.env.Owns(id, copies) && len(x.otherHomes(name)) == copies-1
+}
+
+// otherHomes returns the homes of a row that take part, except for this node.
+func (x *comparison) otherHomes(id string) (homes []*other) {
+	owners, _ := x.index.env.Peers.Owners(x.call.Context, []byte(id), copies) // none without a ring
+	for _, o := range x.others.List {
+		if slices.Contains(owners, o.Peer) {
+			homes = append(homes, o)
+		}
+	}
+	return homes
+}
+
+// repair merges all copies of some rows, and stores the result where it is missing.
+func (x *comparison) repair(ids []string) {
+	merged := make(map[string]rowCopy, len(ids))
+	x.call.RLock()
+	for _, id := range ids {
+		merged[id] = x.index.copyOf([]byte(id))
+	}
+	x.call.Unlock()
+	x.others.Each(func(o *other) error { return x.fetch(o, ids, merged) })
+	missing := map[*other][]rowCopy{}
+	for _, id := range ids {
+		row := merged[id]
+		digest := row.digest()
+		// An outdated copy here must not reach others through MIX. Later, it may have: then the homes,
+		// which get all updates, share theirs again.
+		outdated := x.own[id] != digest
+		shareAgain := outdated && x.returned && !x.index.env.Owns(row.id, copies)
+		if outdated && !shareAgain || x.overruled(id) {
+			x.store(x.call, x.generation, row)
+		}
+		for _, o := range x.otherHomes(id) {
+			if shareAgain || o.Data[id] != digest {
+				missing[o] = append(missing[o], row)
+			}
+		}
+	}
+	x.others.Each(func(o *other) error { return x.send(o, missing[o]) })
+}
+
+// fetch merges another node's copies of rows into merged.
+func (x *comparison) fetch(o *other, ids []string, merged map[string]rowCopy) error {
+	ids = slices.DeleteFunc(slices.Clone(ids), func(id string) bool {
+		_, ok := o.Data[id]
+		return !ok
+	})
+	for len(ids) > 0 {
+		list := mpack.AppendArrayHeader(nil, len(ids))
+		for _, id := range ids {
+			list = mpack.AppendRaw(list, id)
+		}
+		answer, err := o.Call(x.call.Context, getRows, list)
+		if err != nil {
+			return err
+		}
+		r := mpack.NewReader(answer)
+		d := mpack.Decode(&r)
+		rows := mpack.List(d, readCopy)
+		if len(rows) == 0 || len(rows) > len(ids) {
+			d.Fail(mpack.ErrLength)
+		}
+		if err := d.Err(); err != nil {
+			return err
+		}
+		for i, row := range rows {
+			merged[ids[i]] = merged[ids[i]].merge(row)
+		}
+		ids = ids[len(rows):]
+	}
+	return nil
+}
+
+// send sends copies of rows to another node.
+func (x *comparison) send(o *other, rows []rowCopy) error {
+	for len(rows) > 0 {
+		var list copyList
+		for ; len(rows) > 0 && !list.full(); rows = rows[1:] {
+			list.add(rows[0])
+		}
+		if _, err := o.Call(x.call.Context, putRows, mpack.AppendUint(nil, x.generation), list.append(nil)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
