@@ -96,3 +96,24 @@ func TestOriginalRowsStay(t *testing.T) {
 		})
 	}
 }
+
+// A row whose values are all 0 has no features, but is not removed.
+func TestZeroRowsStay(t *testing.T) {
+	for _, method := range []string{"euclid", "inverted_index_euclid"} {
+		t.Run(method, func(t *testing.T) {
+			t.Parallel()
+			member := durableCluster(t, "recommender", rowsConfig(method))
+			a, b := member(""), member("")
+			a.must(t, "update_row", "", "row", rowOf("x", 1))
+			a.mix(t)
+			state := a.kill(t)
+			b.must(t, "clear_row", "", "row")
+			b.must(t, "update_row", "", "row", rowOf("x", 0))
+			b.mix(t)
+			member(state).mix(t)
+			if got := fmt.Sprint(b.must(t, "similar_row_from_datum", "", rowOf("x", -1), 9)); got != "[[row -1]]" {
+				t.Errorf("rows %s", got)
+			}
+		})
+	}
+}

@@ -91,6 +91,9 @@ func (v *Vector) Dense() bool { return v.dense }
 // 0. Other vectors without features are those of data that have no values.
 func (v *Vector) Zero() bool { return v.zero }
 
+// SetZero makes Zero return true.
+func (v *Vector) SetZero() { v.zero = true }
+
 // Key returns the key of feature i. It is valid until the vector changes.
 func (v *Vector) Key(i int) []byte { return v.key(v.features[i]) }
 

@@ -22,19 +22,25 @@ type value struct {
 	time    uint64
 }
 
+// noFeature is the feature of the only value in the copy of a row that exists, but has no features.
+const noFeature = ""
+
 // copyOf returns this node's copy of a row. It has no values if there is none.
 func (x *Index) copyOf(id []byte) rowCopy {
-	row, _ := x.originals.Row(id)
+	row, exists := x.originals.Row(id)
 	times, removed := x.originals.Times(id)
 	c := rowCopy{id, removed, make([]value, len(row))}
 	for i, e := range row {
 		c.values[i] = value{x.originals.Name(e.Feature), e.Value, times.At(i)}
 	}
+	if exists && len(row) == 0 {
+		c.values = []value{{noFeature, 0, times.At(0)}}
+	}
 	return c
 }
 
-// merge returns the latest value of each feature, unless the row was removed later. The result
-// does not depend on the order in which copies are merged.
+// merge returns the latest value of each feature, unless the row was removed later. Of equally
+// old values, all nodes choose the same.
 func (c rowCopy) merge(other rowCopy) rowCopy {
 	c.removed = max(c.removed, other.removed)
 	all := slices.DeleteFunc(slices.Concat(c.values, other.values), func(v value) bool { return v.time < c.removed })
@@ -42,6 +48,9 @@ func (c rowCopy) merge(other rowCopy) rowCopy {
 		return cmp.Or(cmp.Compare(a.feature, b.feature), cmp.Compare(b.time, a.time), cmp.Compare(b.number, a.number))
 	})
 	c.values = slices.CompactFunc(all, func(a, b value) bool { return a.feature == b.feature })
+	if len(c.values) > 1 && c.values[0].feature == noFeature {
+		c.values = c.values[1:]
+	}
 	return c
 }
 

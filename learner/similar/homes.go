@@ -128,7 +128,7 @@ func (h *Homes) digests(c *engine.Call, part, parts uint32) map[string]uint64 {
 // the model of a peer.
 func (h *Homes) offers(id []byte) bool {
 	x := h.index
-	if !x.HasOriginal(id) || x.setAgain(id) {
+	if _, stored := x.originals.Row(id); !stored || x.setAgain(id) {
 		return true // they may lack the removal
 	}
 	times, _ := x.originals.Times(id)
@@ -191,7 +191,11 @@ func (h *Homes) replace(old, row rowCopy) {
 	var vector fv.Vector
 	times := make(map[string]uint64, len(row.values))
 	for _, v := range row.values {
-		vector.AppendString(v.feature, v.number)
+		if v.feature == noFeature {
+			vector.SetZero()
+		} else {
+			vector.AppendString(v.feature, v.number)
+		}
 		times[v.feature] = v.time
 	}
 	gone := func(v value) bool {

@@ -99,8 +99,8 @@ func (x *comparison) overruled(name string) bool {
 	x.call.RLock()
 	_, exists := x.index.Rows.Find(id)
 	_, removed := x.index.originals.Times(id)
-	has := x.index.HasOriginal(id)
-	differs := has && !exists || !has && exists && removed > 0
+	row, stored := x.index.originals.Row(id)
+	differs := len(row) > 0 && !exists || !stored && exists && removed > 0
 	x.call.Unlock()
 	return differs && x.index.env.Owns(id, copies) && len(x.otherHomes(name)) == copies-1
 }

@@ -37,14 +37,18 @@ func (s *Store) Times(id []byte) (set Times, removed uint64) {
 	return s.set[string(id)], s.removed[string(id)]
 }
 
-// SetTimes replaces the times of a row's values.
+// SetTimes replaces the times of a row's values. A row without any gets that of the feature "".
 func (s *Store) SetTimes(id []byte, of func(feature string) uint64) {
+	row, ok := s.rows[string(id)]
+	if !ok {
+		return
+	}
 	var list Times
-	for _, e := range s.rows[string(id)] {
+	for _, e := range row {
 		list = append(list, of(s.Name(e.Feature)))
 	}
 	if len(list) == 0 {
-		return
+		list = Times{of("")}
 	}
 	if slices.Min(list) == slices.Max(list) {
 		list = Times{list[0]}
