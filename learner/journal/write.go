@@ -61,6 +61,7 @@ type Log struct {
 
 	written, syncs, took atomic.Int64 // for Stats
 
+	failed        chan struct{} // wakes work after an error
 	stop, stopped chan struct{}
 }
 
@@ -70,7 +71,7 @@ func Open(dir string, next uint64, s Sync) (*Log, error) {
 	rand.Read(run[:]) //nolint:errcheck // it never fails
 	l := &Log{
 		dir: dir, sync: s, run: binary.LittleEndian.Uint64(run[:]), boot: currentBoot(), start: next, next: next, ending: next,
-		stop: make(chan struct{}), stopped: make(chan struct{}),
+		failed: make(chan struct{}, 1), stop: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	l.appended.Store(next)
 	l.committed.Store(next)
@@ -178,7 +179,13 @@ func (l *Log) write(sync bool) error {
 	return nil
 }
 
-func (l *Log) fail(err error) { l.failure.Store(&err) }
+func (l *Log) fail(err error) {
+	l.failure.Store(&err)
+	select {
+	case l.failed <- struct{}{}:
+	default:
+	}
+}
 
 func (l *Log) tryWrite() error {
 	if l.broken != nil {
@@ -302,19 +309,24 @@ func (l *Log) Skip() error {
 // work syncs regularly, if demanded, and writes again after errors.
 func (l *Log) work() {
 	defer close(l.stopped)
-	tick := time.NewTicker(retryPeriod)
-	defer tick.Stop()
-	synced := time.Now()
+	var regular, retry <-chan time.Time
+	if l.sync == Second {
+		regular = time.Tick(syncPeriod)
+	}
 	for {
+		if retry == nil && l.Err() != nil {
+			retry = time.After(retryPeriod)
+		}
 		select {
 		case <-l.stop:
 			return
-		case now := <-tick.C:
-			if l.sync == Second && now.Sub(synced) >= syncPeriod || l.Err() != nil {
-				synced = now
-				l.Flush() //nolint:errcheck // Err returns it
-			}
+		case <-l.failed:
+			continue
+		case <-regular:
+		case <-retry:
+			retry = nil
 		}
+		l.Flush() //nolint:errcheck // Err returns it
 	}
 }
 
