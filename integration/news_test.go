@@ -242,13 +242,13 @@ func TestTwentyNewsgroupsShared(t *testing.T) {
 }
 
 // Each server receives a random third of the documents, so the accuracy varies:
-// from 0.568 to 0.604 in six runs. A single server that learns all documents
+// from 0.535 to 0.604 in 20 runs. A single server that learns all documents
 // has 0.581, and one that learns a third has 0.38.
 const (
 	clusterTrained = 3000
 	clusterTested  = 1500
-	clusterRight   = 0.585
-	clusterSpread  = 0.04
+	clusterRight   = 0.575
+	clusterSpread  = 0.06 // three standard deviations
 )
 
 // Three servers behind a proxy learn 20 Newsgroups, each a third of it. After

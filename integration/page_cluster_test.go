@@ -77,6 +77,12 @@ func TestCostOfOpenPages(t *testing.T) {
 	const pages, share, every = 200, 0.02, 5
 	g := startGroup(t, embedded(t).location, read(t, "docs/examples/classifier/arow.json"), 3)
 	s := g.servers[0]
+	usage := func(during func()) float64 {
+		before, began := cpu(t, s.Process.Pid), time.Now()
+		during()
+		return cpu(t, s.Process.Pid).since(before).total().Seconds() / time.Since(began).Seconds()
+	}
+	idle := usage(func() { time.Sleep(5 * time.Second) })
 	ctx, stop := context.WithCancel(t.Context())
 	var open sync.WaitGroup
 	defer open.Wait()
@@ -141,11 +147,14 @@ func TestCostOfOpenPages(t *testing.T) {
 		}
 	}
 	receive(6 * pages) // the first events and evaluations are larger
-	before, began := cpu(t, s.Process.Pid), time.Now()
-	receive(10 * pages)
-	used, took := cpu(t, s.Process.Pid).since(before).total(), time.Since(began)
-	t.Logf("%d open pages cost %.2f %% of a core", pages, 100*used.Seconds()/took.Seconds())
-	if used.Seconds() > share*took.Seconds() {
-		t.Errorf("%d open pages use %v of processor time in %v, want at most %.0f %%", pages, used, took.Round(time.Millisecond), 100*share)
+
+	// On a busy machine, the same work needs more processor time.
+	for range 3 {
+		cost := usage(func() { receive(10 * pages) }) - idle
+		t.Logf("%d open pages cost %.2f %% of a core, besides %.2f %% without them", pages, 100*cost, 100*idle)
+		if cost <= share {
+			return
+		}
 	}
+	t.Errorf("want at most %.0f %%", 100*share)
 }
