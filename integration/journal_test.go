@@ -68,6 +68,7 @@ func TestUndoWrongExamples(t *testing.T) {
 
 // Once a server has learned 256 MB, another process writes a checkpoint.
 func TestCheckpointProcess(t *testing.T) {
+	skipUnderRace(t)
 	t.Parallel()
 	const config = `{"method": "PA", "converter": "auto"}`
 	state := filepath.Join(t.TempDir(), "state")

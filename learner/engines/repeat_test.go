@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -48,6 +49,9 @@ func route(c *goldentest.Cluster, random *rand.Rand, call calltest.Call) {
 // nodes, also if calls between nodes have failed. They include the results of MIX. The same
 // is true for those since a checkpoint, except for rounding.
 func TestRepeat(t *testing.T) {
+	if race.Enabled {
+		t.Skip("takes minutes with the race detector, and makes no concurrent calls")
+	}
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))
