@@ -109,6 +109,14 @@ func (c *httpConn) Write(b []byte) (int, error) {
 	return n, err
 }
 
+// CloseWrite lets the HTTP server signal the end of a connection while the client is still sending.
+func (c *httpConn) CloseWrite() error {
+	if half, ok := c.Conn.(interface{ CloseWrite() error }); ok {
+		return half.CloseWrite()
+	}
+	return errors.ErrUnsupported
+}
+
 func (c *httpConn) setState(state http.ConnState) {
 	c.state.Store(int32(state))
 	if state == http.StateClosed || state == http.StateHijacked {

@@ -24,10 +24,9 @@ var errLarge = &callError{status: http.StatusRequestEntityTooLarge, Code: "too_l
 // body reads a request's body, within limits of size and time. Memory is
 // allocated for what arrives, not for the size that a client declares.
 type body struct {
-	from    io.Reader
+	*input
 	length  int64 // that the client declares; -1: none
 	ctx     context.Context
-	ctrl    *http.ResponseController
 	reading atomic.Bool
 	text    []byte
 	refused bool // before it had arrived completely
@@ -39,14 +38,9 @@ type body struct {
 // newBody returns the body of a request. Its memory must be closed after the response has
 // been written.
 func (s *site) newBody(w http.ResponseWriter, r *http.Request) *body {
-	b := &body{from: r.Body, length: r.ContentLength, ctx: r.Context(), ctrl: http.NewResponseController(w)}
-	b.memory = s.server.Memory().Account(b.reading.Load, func() { interrupt(b.ctrl) })
+	b := &body{input: newInput(w, r), length: r.ContentLength, ctx: r.Context()}
+	b.memory = s.server.Memory().Account(b.reading.Load, b.interrupt)
 	return b
-}
-
-// interrupt makes reading a request fail.
-func interrupt(ctrl *http.ResponseController) {
-	ctrl.SetReadDeadline(time.Unix(1, 0)) //nolint:errcheck // it works for all connections of the server
 }
 
 func (b *body) read() error {
@@ -67,7 +61,7 @@ func (b *body) read() error {
 			b.refused = true
 			return b.memory.Refusal()
 		}
-		n, err := b.from.Read(b.text[len(b.text):cap(b.text)])
+		n, err := b.Read(b.text[len(b.text):cap(b.text)])
 		b.text = b.text[:len(b.text)+n]
 		switch {
 		case errors.Is(err, io.EOF):
@@ -106,27 +100,11 @@ func (b *body) hold(n int) {
 	b.held = n
 }
 
-// skip reads the rest of a request that was refused and has been answered: many clients
-// only read the response when they have sent everything.
+// skip releases the memory of a request that was refused, and discards the rest of it.
 func (b *body) skip(closing context.Context) {
 	b.text = nil
 	b.hold(0)
-	if b.ctrl.Flush() != nil {
-		return
-	}
-	defer context.AfterFunc(closing, func() { interrupt(b.ctrl) })()
-	buf := make([]byte, 32<<10)
-	start := time.Now()
-	for skipped := 0; skipped < rpc.DefaultMaxFrame; {
-		if b.ctrl.SetReadDeadline(start.Add(rpc.Allowance(skipped))) != nil || closing.Err() != nil {
-			return
-		}
-		n, err := b.from.Read(buf)
-		if err != nil {
-			return
-		}
-		skipped += n
-	}
+	b.discard(closing)
 }
 
 // copyOf returns a copy of an error, which explain may complete.

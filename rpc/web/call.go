@@ -47,7 +47,9 @@ func (s *site) call(w http.ResponseWriter, r *http.Request) {
 	}
 	b := s.newBody(w, r)
 	defer b.memory.Close()
+	defer b.finish()
 	result, err := s.answer(w, r, t, b)
+	b.closeIfFailed()
 	switch {
 	case err == nil:
 		reply(w, http.StatusOK, result)

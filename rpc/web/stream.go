@@ -32,8 +32,7 @@ const (
 // client does not read the results, no more lines are read.
 type stream struct {
 	target
-	w    http.ResponseWriter
-	ctrl *http.ResponseController
+	*input
 	pool *rpc.Pool
 	sent chan sentLine
 
@@ -50,7 +49,7 @@ type sentLine struct {
 
 func (s *site) stream(w http.ResponseWriter, r *http.Request, t target) {
 	st := &stream{
-		target: t, w: w, ctrl: http.NewResponseController(w), sent: make(chan sentLine, window),
+		target: t, input: newInput(w, r), sent: make(chan sentLine, window),
 		pool:    rpc.NewPool(rpc.PoolOptions{Client: s.client(r), Expire: 24 * time.Hour}),
 		results: s.server.Memory(),
 	}
@@ -60,6 +59,7 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target) {
 		fail(w, explain(err, t.Name))
 		return
 	}
+	defer st.finish()
 	h := w.Header()
 	h.Set("Content-Type", "application/x-ndjson")
 	h.Set("Cache-Control", "no-store")
@@ -71,16 +71,22 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target) {
 		defer close(done)
 		defer close(st.sent)
 		defer st.lines.Close()
-		st.send(ctx, &pausing{r.Body, st, s.closing})
+		st.send(ctx, &pausing{st, ctx, s.closing})
 	}()
 	defer context.AfterFunc(s.closing, st.interrupt)()
-	st.receive(ctx)
+	answered := st.receive(ctx)
 	cancel()
-	st.interrupt()
+	if !answered {
+		st.interrupt() // the sender may be waiting for a line
+	}
 	<-done
 	for l := range st.sent { // unless the client has disconnected, there are none
 		l.drop(ctx)
 	}
+	if ended, failed := st.state(); !ended && !failed { // a line was refused
+		st.discard(s.closing)
+	}
+	limitWriting(w, 0) // for the end of the response
 }
 
 // drop releases a result that is not needed. The context has ended.
@@ -89,9 +95,6 @@ func (l sentLine) drop(ctx context.Context) {
 		l.call.Wait(ctx) //nolint:errcheck // likewise
 	}
 }
-
-// interrupt makes the sender stop waiting for a line.
-func (s *stream) interrupt() { interrupt(s.ctrl) }
 
 // send sends a call for each line.
 func (s *stream) send(ctx context.Context, from io.Reader) {
@@ -139,8 +142,8 @@ func (s *stream) queue(ctx context.Context, l sentLine) bool {
 	}
 }
 
-// receive writes the results in the order of the lines.
-func (s *stream) receive(ctx context.Context) {
+// receive writes the results in the order of the lines. It reports whether all were written.
+func (s *stream) receive(ctx context.Context) bool {
 	var out []byte
 	held := 0
 	hold := func(n int) {
@@ -162,12 +165,13 @@ func (s *stream) receive(ctx context.Context) {
 		}
 		s.ctrl.SetWriteDeadline(time.Now().Add(pause)) //nolint:errcheck // EnableFullDuplex worked as well
 		if _, err := s.w.Write(out); err != nil || s.ctrl.Flush() != nil {
-			return
+			return false
 		}
 		if out = out[:0]; cap(out) > 4*maxAnswers {
 			out = nil
 		}
 	}
+	return true
 }
 
 func (s *stream) answer(ctx context.Context, l sentLine) ([]byte, error) {
@@ -209,8 +213,8 @@ func (s *stream) readLine(ctx context.Context, in *bufio.Reader) ([]byte, error)
 // pausing reads from a client that may pause, but not forever, and not when the
 // server stops.
 type pausing struct {
-	io.Reader
 	*stream
+	ctx     context.Context // ends when no more results can be written
 	closing context.Context
 }
 
@@ -224,13 +228,16 @@ func (p *pausing) Read(b []byte) (int, error) {
 	}
 	p.reading.Store(true)
 	defer p.reading.Store(false)
+	if err := p.ctx.Err(); err != nil {
+		return 0, err
+	}
 	if p.closing.Err() != nil {
 		return 0, copyOf(errClosing)
 	}
 	if p.lines.Refused() {
 		return 0, p.lines.Refusal()
 	}
-	n, err := p.Reader.Read(b)
+	n, err := p.input.Read(b)
 	if err != nil && p.lines.Refused() {
 		return n, p.lines.Refusal()
 	}
