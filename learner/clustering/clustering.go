@@ -22,7 +22,7 @@ import (
 type Clustering struct{ *vectors.Engine[*model] }
 
 // KeepsOwn implements engine.Keeper.
-func (*Clustering) KeepsOwn() {}
+func (Clustering) KeepsOwn() {}
 
 // New builds a clustering from its configuration. Errors are those of package
 // config.
