@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -120,7 +121,10 @@ func (a *Agent) Run(ctx context.Context) error {
 		listener.Close()
 		return a.fail("directory for the state of the agent: "+err.Error(), err)
 	}
-	a.adopt()
+	if err := a.adopt(); err != nil {
+		listener.Close()
+		return a.fail(err.Error(), err)
+	}
 	a.overview.Start()
 	defer a.overview.Close()
 	serving := make(chan struct{})
@@ -264,6 +268,9 @@ func (a *Agent) releaseWaiters() {
 // spawn starts a child's process.
 func (a *Agent) spawn(c *child) error {
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
+	if a.serves(c.Cluster) { // otherwise, it was adopted while it ran, and stays in its own cluster
+		c.Cluster, c.Args = locate(a.Where), a.command(&c.server)
+	}
 	a.save() // in case the agent is killed before the process id is recorded
 	out, err := openAppend(a.outputPath(c), a.outputMode())
 	if err != nil {
@@ -405,46 +412,63 @@ func (a *Agent) save() {
 	if a.Resume && a.closing {
 		return // it starts those that this one stops now
 	}
-	err := a.state.save(savedState{Boot: a.boot, Where: a.Where, Children: a.plan.children})
+	err := a.state.save(savedState{Boot: a.boot, Children: a.plan.children})
 	if err != nil {
 		a.Log.Error(err.Error())
 	}
 }
 
-// adopt takes over the children of the previous agent.
-func (a *Agent) adopt() {
+// adopt takes over the children of the previous agent. After an error, it has changed nothing.
+func (a *Agent) adopt() error {
 	left, err := a.state.load()
+	if errors.Is(err, errLaterVersion) {
+		return err
+	}
 	if err != nil {
 		// Its children continue without an agent. Their ports are in use, so
 		// new children get others.
 		a.Log.Error("children of the previous agent are unknown: "+err.Error(), "kept", a.state.setAside())
 	}
+	kept := ""
+	if slices.ContainsFunc(left.Children, func(c *child) bool { return !a.valid(c) || !a.serves(c.Cluster) }) {
+		if kept, err = a.state.keepCopy(); err != nil {
+			return err
+		}
+	}
 	sameBoot := left.Boot == a.boot
 	for _, c := range left.Children {
-		if c == nil || c.Type == "" || a.Programs[c.Program] != c.Type || len(c.Args) == 0 || checkName(c.Name) != nil {
-			a.Log.Error("the state file has an invalid child", "file", a.state.path)
+		if !a.valid(c) {
+			a.Log.Error("the state file has an invalid child", "kept", kept)
 			continue
 		}
 		var p *process
-		if sameBoot {
+		if sameBoot && len(c.Args) > 0 {
 			p = find(c)
 		}
-		if p == nil && (!sameBoot && !a.Resume || !slices.Equal(left.Where, a.Where)) {
-			a.Log.Info(c.label() + " has ended and is not started again: the machine was booted, or the agent has another cluster")
-			continue
-		}
-		if p != nil {
+		switch {
+		case p != nil:
 			c.PID, c.StartTime = p.pid, p.startTime
 			a.observe(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
-		}
-		if p == nil && a.Resume && c.State != Stopping {
+			a.act(a.plan.adopt(c, true, time.Now()))
+		case !a.serves(c.Cluster):
+			a.Log.Warn(fmt.Sprintf("%s has ended and is not started again: it belongs to another cluster, at %s",
+				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
+		case !sameBoot && !a.Resume:
+			a.Log.Info(c.label() + " has ended and is not started again: the machine was booted")
+		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))
 			a.plan.resume(c, time.Now())
-			continue
+		default:
+			a.act(a.plan.adopt(c, false, time.Now()))
 		}
-		a.act(a.plan.adopt(c, p != nil, time.Now()))
 	}
+	return nil
+}
+
+// valid reports whether a child in a state file is a server that the agent may start.
+func (a *Agent) valid(c *child) bool {
+	return c != nil && c.Type != "" && a.Programs[c.Program] == c.Type && checkName(c.Name) == nil
 }
 
 // usable reports whether no process listens on a port.

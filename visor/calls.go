@@ -10,7 +10,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -162,7 +161,6 @@ func (a *Agent) start(target string, number uint32, o *StartOptions) error {
 		return errEnding
 	}
 	host, bind := a.Host, "0.0.0.0" // the server's public address and the one to listen on
-	var more []string
 	switch {
 	case o.BindInterface != "":
 		addr, err := a.Address(o.BindInterface)
@@ -172,10 +170,6 @@ func (a *Agent) start(target string, number uint32, o *StartOptions) error {
 		host, bind = addr, addr
 	case a.DefaultBind != "":
 		bind = a.DefaultBind
-		more = []string{"-b", a.DefaultBind}
-	}
-	if a.FileMode != files.Private {
-		more = append(more, "--file_mode", fmt.Sprintf("%04o", a.FileMode))
 	}
 	a.Log.Info(fmt.Sprintf("starting %d processes on %s", number, target))
 	actions, err := a.plan.start(program, name, int(number),
@@ -183,7 +177,7 @@ func (a *Agent) start(target string, number uint32, o *StartOptions) error {
 		func(port int) server {
 			return server{
 				Program: program, Type: typ, Name: name, Host: host, Port: port,
-				Args: o.arguments(program, name, port, a.Where, more),
+				Cluster: locate(a.Where), Options: o.own(),
 			}
 		})
 	if err != nil {

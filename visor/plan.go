@@ -29,12 +29,18 @@ var defaultBackoff = backoff{
 
 // server describes a process to start.
 type server struct {
-	Program string   `json:"program"`
-	Type    string   `json:"type"`
-	Name    string   `json:"name"`
-	Host    string   `json:"host"` // of its identity
-	Port    int      `json:"port"`
-	Args    []string `json:"argv"` // with the program
+	Program string `json:"program"`
+	Type    string `json:"type"`
+	Name    string `json:"name"`
+	Host    string `json:"host"` // of its identity
+	Port    int    `json:"port"`
+
+	Cluster location      `json:"cluster"`
+	Options serverOptions `json:"options"`
+
+	// Args is the command line of the last process, with the program. The next agent recognizes
+	// the process by it.
+	Args []string `json:"argv"`
 }
 
 // child is a server and its state.

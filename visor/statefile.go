@@ -27,28 +27,78 @@ type stateFile struct {
 	written string // its content
 }
 
+// stateVersion is the version of the state file's format. A file without one has version 1, in
+// which a server's options are only part of its command line.
+const stateVersion = 2
+
 // savedState is the content of a state file.
 type savedState struct {
-	Boot     string   `json:"boot"`  // id of the boot, until the end of which process ids are valid
-	Where    []string `json:"where"` // options of the children about the coordination service
+	Boot     string   `json:"boot"`            // id of the boot, until the end of which process ids are valid
+	Where    []string `json:"where,omitempty"` // version 1: options of the children about the coordination service
 	Children []*child `json:"children"`
 }
+
+// errLaterVersion is the error for a state file that a later release has written.
+var errLaterVersion = errors.New("start the release that wrote it, or a later one")
 
 // load reads the state that the previous agent saved. A missing file is not an
 // error.
 func (f *stateFile) load() (savedState, error) {
-	var r savedState
 	text, err := os.ReadFile(f.path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return r, nil
+		return savedState{}, nil
 	}
 	if err != nil {
-		return r, fmt.Errorf("read children: %w", err)
+		return savedState{}, fmt.Errorf("read children: %w", err)
 	}
-	if err := json.Unmarshal(text, &r); err != nil {
+	r, err := decodeState(text)
+	if err != nil {
 		return savedState{}, fmt.Errorf("read children from %s: %w", f.path, err)
 	}
 	return r, nil
+}
+
+// decodeState decodes a state file of any version up to stateVersion. A child that cannot be
+// converted is nil.
+func decodeState(text []byte) (r savedState, err error) {
+	var head struct {
+		Version int `json:"version"`
+	}
+	if err := json.Unmarshal(text, &head); err != nil {
+		return r, err
+	}
+	if head.Version > stateVersion {
+		return r, fmt.Errorf("the file has format version %d, and this program reads versions up to %d: %w", head.Version, stateVersion, errLaterVersion)
+	}
+	if err := json.Unmarshal(text, &r); err != nil || head.Version == stateVersion {
+		return r, err
+	}
+	for i, c := range r.Children {
+		if c == nil {
+			continue
+		}
+		var ok bool
+		c.Cluster = locate(r.Where)
+		if c.Options, ok = parseOptions(&c.server); !ok {
+			r.Children[i] = nil
+		}
+	}
+	r.Where = nil
+	return r, nil
+}
+
+// keepCopy copies the file, because some of its children will not be recorded again. It returns the
+// name of the copy.
+func (f *stateFile) keepCopy() (string, error) {
+	path := f.path + ".old"
+	text, err := os.ReadFile(f.path)
+	if err == nil {
+		err = files.Replace(path, text)
+	}
+	if err != nil {
+		return "", fmt.Errorf("copy the state file: %w", err)
+	}
+	return path, nil
 }
 
 // setAside renames a file that cannot be read and returns its new name.
@@ -62,7 +112,10 @@ func (f *stateFile) setAside() string {
 
 // save replaces the file if the state has changed.
 func (f *stateFile) save(r savedState) error {
-	text, err := json.MarshalIndent(r, "", "\t")
+	text, err := json.MarshalIndent(struct {
+		Version int `json:"version"`
+		savedState
+	}{stateVersion, r}, "", "\t")
 	if err != nil {
 		return fmt.Errorf("record children: %w", err)
 	}

@@ -1,0 +1,118 @@
+package visor
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+)
+
+// serverOptions are the options that a controller has chosen for a server. All others are the
+// agent's, and are added each time the server starts.
+type serverOptions struct {
+	BindInterface       string `json:"listen_if"`
+	Threads             int    `json:"threads"`
+	Timeout             int    `json:"timeout"`
+	ZooKeeperTimeout    int    `json:"zookeeper_timeout"`
+	InterconnectTimeout int    `json:"interconnect_timeout"`
+	DataDir             string `json:"datadir"`
+	LogDir              string `json:"logdir"`
+	LogConfig           string `json:"log_config"`
+	Intervals           bool   `json:"intervals"`
+	IntervalSec         int    `json:"interval_sec"`
+	IntervalCount       int    `json:"interval_count"`
+	Mixer               string `json:"mixer"`
+}
+
+// own returns the options that belong to a server.
+func (o *StartOptions) own() serverOptions {
+	return serverOptions{
+		o.BindInterface, o.Threads, o.Timeout, o.ZooKeeperTimeout, o.InterconnectTimeout,
+		o.DataDir, o.LogDir, o.LogConfig, o.Intervals, o.IntervalSec, o.IntervalCount, o.Mixer,
+	}
+}
+
+// start is the inverse of StartOptions.own.
+func (s *serverOptions) start() *StartOptions {
+	return &StartOptions{
+		BindInterface: s.BindInterface, Threads: s.Threads, Timeout: s.Timeout,
+		ZooKeeperTimeout: s.ZooKeeperTimeout, InterconnectTimeout: s.InterconnectTimeout,
+		DataDir: s.DataDir, LogDir: s.LogDir, LogConfig: s.LogConfig,
+		Intervals: s.Intervals, IntervalSec: s.IntervalSec, IntervalCount: s.IntervalCount, Mixer: s.Mixer,
+	}
+}
+
+// command returns the command line with which an agent with these options starts a server.
+func (o *Options) command(s *server) []string {
+	var more []string
+	if s.Options.BindInterface == "" && o.DefaultBind != "" {
+		more = []string{"-b", o.DefaultBind}
+	}
+	if o.FileMode != files.Private {
+		more = append(more, "--file_mode", fmt.Sprintf("%04o", o.FileMode))
+	}
+	return s.Options.start().arguments(s.Program, s.Name, s.Port, o.Where, more)
+}
+
+// parseOptions returns a server's own options from its command line, which is all that version 1 of
+// the state file has. ok is false if the command line is not one of this server.
+func parseOptions(s *server) (_ serverOptions, ok bool) {
+	o := DefaultStartOptions()
+	texts := map[string]*string{"-B": &o.BindInterface, "-d": &o.DataDir, "-l": &o.LogDir, "-g": &o.LogConfig, "-x": &o.Mixer}
+	numbers := map[string]*int{
+		"-c": &o.Threads, "-t": &o.Timeout, "-Z": &o.ZooKeeperTimeout, "-I": &o.InterconnectTimeout,
+		"-s": &o.IntervalSec, "-i": &o.IntervalCount,
+	}
+	// The agent's options for the coordination service come first. All later ones have a value.
+	first := []string{"-n", s.Name, "-p", strconv.Itoa(s.Port)}
+	args := s.Args
+	for len(args) >= len(first) && !slices.Equal(args[:len(first)], first) {
+		args = args[1:]
+	}
+	if len(args) < len(first) {
+		return serverOptions{}, false
+	}
+	for ; len(args) >= 2; args = args[2:] {
+		option, value := args[0], args[1]
+		if text := texts[option]; text != nil {
+			*text = value
+		}
+		if number := numbers[option]; number != nil {
+			n, err := strconv.Atoi(value)
+			if err != nil {
+				return serverOptions{}, false
+			}
+			*number = n
+		}
+		o.Intervals = o.Intervals || option == "-s"
+	}
+	return o.own(), true
+}
+
+// location identifies the coordination service of a server.
+type location struct {
+	Embedded bool     `json:"embedded"` // false: ZooKeeper
+	Hosts    []string `json:"hosts"`
+}
+
+// locate returns the location in options like Options.Where.
+func locate(where []string) location {
+	for i := 0; i+1 < len(where); i++ {
+		switch where[i] {
+		case "-z", "--zookeeper", "--cluster":
+			return location{where[i] == "--cluster", strings.Split(where[i+1], ",")}
+		}
+	}
+	return location{}
+}
+
+// serves reports whether an agent with these options belongs to the cluster at a location. Lists of
+// hosts name the same service if they have one in common. An agent that resumes keeps its state
+// with that of its embedded ensemble, whose addresses may therefore change.
+func (o *Options) serves(l location) bool {
+	own := locate(o.Where)
+	shared := slices.ContainsFunc(l.Hosts, func(host string) bool { return slices.Contains(own.Hosts, host) })
+	return l.Embedded == own.Embedded && (shared || len(l.Hosts)+len(own.Hosts) == 0 || own.Embedded && o.Resume)
+}
