@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replay"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -92,9 +93,7 @@ func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
 		return n.whenRestored(n.handler(m, h))
 	}
 	handle := n.handler(m, func(c *engine.Call) error {
-		c.Record(n.durable, m.Name, n.durable.NextCall())
-		defer c.Recorded()
-		return h(c)
+		return replay.Record(n.durable, m.Name, n.durable.NextCall(), c, h)
 	})
 	return n.whenRestored(func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if err := n.durable.Begin(req); err != nil {

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/format"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/web"
@@ -421,7 +422,7 @@ func (a *Agent) save() {
 // adopt takes over the children of the previous agent. After an error, it has changed nothing.
 func (a *Agent) adopt() error {
 	left, err := a.state.load()
-	if errors.Is(err, errLaterVersion) {
+	if later := (*format.LaterError)(nil); errors.As(err, &later) {
 		return err
 	}
 	if err != nil {

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/format"
 )
 
 // DefaultStateDir returns the directory for the state files of agents:
@@ -38,9 +39,6 @@ type savedState struct {
 	Children []*child `json:"children"`
 }
 
-// errLaterVersion is the error for a state file that a later release has written.
-var errLaterVersion = errors.New("start the release that wrote it, or a later one")
-
 // load reads the state that the previous agent saved. A missing file is not an
 // error.
 func (f *stateFile) load() (savedState, error) {
@@ -62,13 +60,13 @@ func (f *stateFile) load() (savedState, error) {
 // converted is nil.
 func decodeState(text []byte) (r savedState, err error) {
 	var head struct {
-		Version int `json:"version"`
+		Version uint64 `json:"version"`
 	}
 	if err := json.Unmarshal(text, &head); err != nil {
 		return r, err
 	}
-	if head.Version > stateVersion {
-		return r, fmt.Errorf("the file has format version %d, and this program reads versions up to %d: %w", head.Version, stateVersion, errLaterVersion)
+	if err := format.Check("the file", head.Version, stateVersion); err != nil {
+		return r, err
 	}
 	if err := json.Unmarshal(text, &r); err != nil || head.Version == stateVersion {
 		return r, err

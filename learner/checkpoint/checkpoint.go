@@ -52,7 +52,8 @@ func Write(dir string, next uint64, system modelfile.System, packed, rest []byte
 	return nil
 }
 
-// List returns the numbers of all checkpoints, the newest first.
+// List returns the numbers of all checkpoints, the newest first. It fails if any has a later format
+// than this program reads, so that such a checkpoint is never taken for a damaged one.
 func List(dir string) ([]uint64, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
@@ -60,9 +61,14 @@ func List(dir string) ([]uint64, error) {
 	}
 	var list []uint64
 	for _, e := range entries {
-		number, ok := strings.CutPrefix(strings.TrimSuffix(e.Name(), models), prefix)
-		next, err := strconv.ParseUint(number, 10, 64)
-		if ok && err == nil && path(dir, next, models) == filepath.Join(dir, e.Name()) {
+		if !strings.HasPrefix(e.Name(), prefix) {
+			continue
+		}
+		if err := checkVersion(filepath.Join(dir, e.Name())); err != nil {
+			return nil, err
+		}
+		next, err := strconv.ParseUint(strings.TrimSuffix(e.Name()[len(prefix):], models), 10, 64)
+		if err == nil && path(dir, next, models) == filepath.Join(dir, e.Name()) {
 			list = append(list, next)
 		}
 	}

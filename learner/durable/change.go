@@ -72,7 +72,9 @@ func (s *Store) reconfigure(ctx context.Context, other *configError) (next uint6
 	}
 	o.Model, o.Config, o.Text = new(sync.RWMutex), before, text
 	old := New(o)
+	old.purpose = s.purpose
 	if next, err = old.restore(ctx); err == nil {
+		s.lost.Add(old.lost.Load())
 		err = old.packTo(ctx, next)
 	}
 	if err == nil {

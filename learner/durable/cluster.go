@@ -219,11 +219,8 @@ func (s *Store) repeatMissing(ctx context.Context) (repeated int, err error) {
 		return 0, err
 	}
 	defer v.Close()
-	calls := survey{ended: make(map[uint64]bool)}
-	if err := readAll(v, from, func(number uint64, content []byte) error {
-		calls.add(number, content)
-		return nil
-	}); err != nil {
+	calls := newSurvey()
+	if err := readAll(v, from, calls.add); err != nil {
 		return 0, err
 	}
 	err = readAll(v, from, func(number uint64, content []byte) error {
@@ -235,9 +232,9 @@ func (s *Store) repeatMissing(ctx context.Context) (repeated int, err error) {
 			return err
 		}
 		repeated++
-		return errors.Join(ctx.Err(), s.repeat(ctx, number, content, calls.ended))
+		return errors.Join(ctx.Err(), s.repeat(ctx, number, content, calls))
 	})
-	return repeated, err
+	return repeated, errors.Join(err, s.reportLosses(calls.audit.Losses(), s.journal.Stats().Next))
 }
 
 // readAll reads all records from a number on. It continues after one that was left out, because

@@ -101,7 +101,8 @@ type Store struct {
 	origin string // the cluster to which the last checkpoint belongs
 
 	sent    atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
-	partial bool        // whether to restore only what a checkpoint can have; see Repeat
+	purpose purpose
+	lost    atomic.Int64 // calls that have failed only when they were replayed
 
 	writing sync.Mutex     // one checkpoint at a time; guards what follows
 	copies  *packed.Copies // of the model
@@ -179,18 +180,19 @@ func (s *Store) Restore(ctx context.Context) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
 	}
+	s.purpose = toRead
 	_, err := s.restore(ctx)
 	return errors.Join(err, s.lock.Close())
 }
 
 // Repeat restores the model from the directory and writes a checkpoint of it. The store cannot
 // be opened afterwards. If a MIX has not ended, the checkpoint has the model before it: models do
-// not say what was sent.
+// not say what was sent. Repeat fails if a call does that succeeded when it was made.
 func (s *Store) Repeat(ctx context.Context) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
 	}
-	s.partial = true
+	s.purpose = toCheckpoint
 	next, err := s.restore(ctx)
 	if err == nil {
 		err = s.packTo(ctx, next)
@@ -261,7 +263,7 @@ func (s *Store) Changed(c engine.Change) {
 func (s *Store) record(c engine.Change) {
 	if c.Method == "" { // the model is not locked
 		c.Time = s.Now().UnixNano()
-		s.journal.Append(appendHead(nil, &c))
+		s.journal.Append(appendHead(nil, &c), c.Args)
 		return
 	}
 	if c.Time == 0 {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replay"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -21,10 +22,7 @@ const reportPeriod = 5 * time.Second
 // the number of the next record. In a new directory, it writes the first checkpoint.
 func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 	start := time.Now()
-	if err := errors.Join(checkpoint.RemoveRemains(s.Dir), os.RemoveAll(s.apart())); err != nil {
-		return 0, fmt.Errorf("delete an incomplete checkpoint: %w", err)
-	}
-	list, err := checkpoint.List(s.Dir)
+	list, err := s.checkpoints()
 	if err != nil {
 		return 0, err
 	}
@@ -42,9 +40,12 @@ func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	if err := s.removeRemains(); err != nil {
+		return 0, err
+	}
 	reported, read := start, int64(0)
 	end, err := journal.Read(s.Dir, next, func(number uint64, content []byte, p journal.Progress) error {
-		if s.partial && number == calls.unmixed {
+		if s.purpose == toCheckpoint && number == calls.unmixed {
 			return errUnmixed
 		}
 		s.progress.Store(&p)
@@ -56,12 +57,15 @@ func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		if err := s.repeat(ctx, number, content, calls.ended); err != nil {
+		if err := s.repeat(ctx, number, content, calls); err != nil {
 			return fmt.Errorf("repeat record %d of the journal: %w", number, err)
 		}
 		return nil
 	})
 	if err != nil && !errors.Is(err, errUnmixed) {
+		return 0, err
+	}
+	if err := s.reportLosses(calls.audit.Losses(), end.Next); err != nil {
 		return 0, err
 	}
 	for _, from := range damaged {
@@ -78,6 +82,25 @@ func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 	s.Log.Info(fmt.Sprintf("restored the model from %s: a checkpoint and %d later changes, in %.1f s",
 		s.Dir, end.Next-next, time.Since(start).Seconds()))
 	return end.Next, nil
+}
+
+// checkpoints returns the numbers of all checkpoints, the newest first. It fails if any file in the
+// directory has a later format.
+func (s *Store) checkpoints() ([]uint64, error) {
+	v, err := journal.Look(s.Dir)
+	if err != nil {
+		return nil, err
+	}
+	v.Close()
+	return checkpoint.List(s.Dir)
+}
+
+// removeRemains deletes the files of checkpoints that were not completed.
+func (s *Store) removeRemains() error {
+	if err := errors.Join(checkpoint.RemoveRemains(s.Dir), os.RemoveAll(s.apart())); err != nil {
+		return fmt.Errorf("delete an incomplete checkpoint: %w", err)
+	}
+	return nil
 }
 
 // loadNewest loads the first checkpoint of a list that can be loaded, and also returns those
@@ -107,19 +130,26 @@ type survey struct {
 	// unmixed is the number of the first record of a MIX whose result is not in the journal, or 0. Its
 	// diff was sent.
 	unmixed uint64
+	// audit knows the calls that have failed.
+	audit replay.Audit
 }
 
-func (x *survey) add(number uint64, content []byte) {
+func newSurvey() *survey { return &survey{ended: make(map[uint64]bool)} }
+
+func (x *survey) add(number uint64, content []byte) error {
 	c, err := ReadRecord(content)
 	switch {
-	case err != nil: // which repeat returns, too
+	case err != nil:
+		return fmt.Errorf("read record %d of the journal: %w", number, err)
 	case c.Method == "":
 		x.ended[c.Call] = true
+		x.audit.Note(&c)
 	case c.Method == getDiff && x.unmixed == 0:
 		x.unmixed = number
 	case c.Method == putDiff:
 		x.unmixed = 0
 	}
+	return nil
 }
 
 // errUnmixed ends reading at survey.unmixed.
@@ -127,11 +157,10 @@ var errUnmixed = errors.New("the result of a MIX is missing")
 
 // survey reads the journal from a number on. It also returns the size of incomplete records at the
 // end, which it has removed.
-func (s *Store) survey(from uint64) (x survey, removed int64, err error) {
-	x.ended = make(map[uint64]bool)
+func (s *Store) survey(from uint64) (x *survey, removed int64, err error) {
+	x = newSurvey()
 	end, err := journal.Read(s.Dir, from, func(number uint64, content []byte, _ journal.Progress) error {
-		x.add(number, content)
-		return nil
+		return x.add(number, content)
 	})
 	return x, end.Incomplete, err
 }
@@ -142,6 +171,9 @@ func (s *Store) first(ctx context.Context) (next uint64, err error) {
 	end, err := journal.Read(s.Dir, 1, func(uint64, []byte, journal.Progress) error { return nil })
 	if err != nil || end.Next > 1 {
 		return 0, errors.Join(err, fmt.Errorf("the state directory %s has a journal, but no checkpoint to begin with", s.Dir))
+	}
+	if err := s.removeRemains(); err != nil {
+		return 0, err
 	}
 	s.origin = s.Cluster
 	if s.First != nil {

@@ -26,6 +26,8 @@ var (
 		"Times that the journal was synced to the disk.")
 	journalSyncDuration = metrics.Counter("jubatus_journal_sync_duration_seconds_total",
 		"Time that these took.")
+	replayFailures = metrics.Counter("jubatus_replay_failures_total",
+		"Calls that succeeded when they were made, but failed when the journal was replayed, so that the model lacks them.")
 	journalFailing = metrics.Gauge("jubatus_journal_failing",
 		"1 while the journal cannot be written, so that the server learns nothing, and 0 otherwise.")
 )
@@ -65,6 +67,7 @@ func (s *Store) Status(set func(key, value string)) {
 	set("checkpoint_pause_seconds", strconv.FormatFloat(last.paused.Seconds(), 'f', 3, 64))
 	number("journal_records", int64(stats.Next-last.next))
 	number("journal_bytes", stats.Bytes-last.written)
+	number("replay_failures", s.lost.Load())
 	number("journal_syncs", stats.Syncs)
 	set("journal_sync_seconds", strconv.FormatFloat(stats.Took.Seconds(), 'f', 3, 64))
 }
@@ -88,5 +91,6 @@ func (s *Store) Metrics(set metrics.Set) {
 	set(journalSize, float64(stats.Bytes-last.written))
 	set(journalSyncs, float64(stats.Syncs))
 	set(journalSyncDuration, stats.Took.Seconds())
+	set(replayFailures, float64(s.lost.Load()))
 	set(journalFailing, metrics.Flag(s.failure() != nil))
 }

@@ -10,7 +10,7 @@ import (
 // calls again, on an engine with the same model and state, repeats the changes.
 type Recorder interface {
 	// Changed is called after each change, with the model still locked, and without a method
-	// at the end of a call that has made its changes in parts.
+	// at the end of a call that has made its changes in parts or has failed.
 	Changed(c Change)
 	// Between is called between two parts of such a call, with the model unlocked.
 	Between()
@@ -68,7 +68,8 @@ func (c *Call) Repeat(change Change) {
 }
 
 // Repeated reports whether c repeats a change. The handler must then make the same change to this
-// node's model as before, without calling other nodes.
+// node's model as before, without calling other nodes. It must skip checks that only admit new input
+// before the model is locked: the change has passed those of the release that recorded it.
 func (c *Call) Repeated() bool { return c.record.repeat != nil }
 
 // Instead declares that the next change is recorded as a call of another method, which changes the

@@ -94,7 +94,7 @@ func (h header) append(b []byte) []byte {
 	return binary.LittleEndian.AppendUint32(b, crc32.Checksum(b[start:], castagnoli))
 }
 
-var errHeader = errors.New("this is not a journal, or one of a later version")
+var errHeader = errors.New("this is not the header of a journal")
 
 func readHeader(b []byte) (header, error) {
 	if len(b) < headerSize || string(b[:8]) != magic ||

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
+
+	"github.com/jubatus/jubatus-go/internal/format"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -186,6 +188,9 @@ func TestDamage(t *testing.T) {
 			t.Fatal(err)
 		}
 		got, _, err := contents(t, dir, 1)
+		if later := (*format.LaterError)(nil); i == len(magic)-1 && errors.As(err, &later) { // the byte with the version
+			continue
+		}
 		var damaged *DamagedError
 		if !errors.As(err, &damaged) || damaged.Path != path || int(damaged.Number) != len(got)+1 || damaged.Offset > int64(i) {
 			t.Errorf("byte %d: %q, %v", i, got, err)

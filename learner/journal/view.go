@@ -6,6 +6,8 @@ import (
 	"io/fs"
 	"os"
 	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/format"
 )
 
 // View is a journal at one moment. Reading it changes nothing, and another process may
@@ -24,7 +26,8 @@ type opened struct {
 	size int64 // when it was opened
 }
 
-// Look opens the journal in a directory for reading.
+// Look opens the journal in a directory for reading. It fails if a segment has a later format than
+// this program reads.
 func Look(dir string) (*View, error) {
 	list, err := segments(dir)
 	if err != nil {
@@ -42,6 +45,9 @@ func Look(dir string) (*View, error) {
 			v.segments = append(v.segments, opened{segment: s, file: f})
 			info, err = f.Stat()
 		}
+		if err == nil {
+			err = checkVersion(f)
+		}
 		if err != nil {
 			v.Close()
 			return nil, fmt.Errorf("read the journal: %w", err)
@@ -51,6 +57,13 @@ func Look(dir string) (*View, error) {
 	}
 	v.Segments = len(v.segments)
 	return v, nil
+}
+
+// checkVersion returns a *format.LaterError if a segment has a later format.
+func checkVersion(f *os.File) error {
+	var b [len(magic)]byte
+	n, _ := f.ReadAt(b[:], 0) //nolint:errcheck // reading the records reports it
+	return format.CheckMagic(f.Name(), b[:n], magic)
 }
 
 // Close closes the files.

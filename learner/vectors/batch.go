@@ -166,6 +166,9 @@ func (b *batch[H, S]) check(
 	read func(r *mpack.Reader) (H, error),
 	convert func(d *datum.Datum, v *fv.Vector) error,
 ) (extreme error) {
+	if call.Repeated() { // the list was admitted when it was recorded
+		return nil
+	}
 	r := call.Args
 	for range n {
 		if err := b.decodePair(&r, 0, read); err != nil {
@@ -223,7 +226,7 @@ func (b *batch[H, S]) learn(
 			}
 			b.ends[i] = r.Pos() - start
 		}
-		for i := 0; i < m && 1 < n && n <= Chunk; i++ {
+		for i := 0; i < m && 1 < n && n <= Chunk && !call.Repeated(); i++ {
 			if err := checkNumbers(call, &b.data[i], convert); err != nil {
 				return 0, err
 			}

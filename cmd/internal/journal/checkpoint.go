@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/exec"
 	"strconv"
@@ -57,7 +58,7 @@ func CheckpointCommand() *cli.Command {
 				os.Exit(1)
 			}()
 			yield()
-			store, err := newStore(c.Args().Get(0), c.Args().Get(1))
+			store, err := newStore(c.Args().Get(0), c.Args().Get(1), slog.New(slog.DiscardHandler))
 			if err != nil {
 				return err
 			}

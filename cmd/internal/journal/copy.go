@@ -23,11 +23,11 @@ const attempts = 3
 
 // copyState writes everything before a point to a new state directory, or the model that results
 // from it to a model file. If resume is not zero, that includes everything from there on.
-func copyState(ctx context.Context, out io.Writer, dir, to string, until, resume point) error {
+func copyState(ctx context.Context, out, warnings io.Writer, dir, to string, until, resume point) error {
 	for i := 1; ; i++ {
 		s, err := open(dir)
 		if err == nil {
-			err = s.copy(ctx, out, to, until, resume)
+			err = s.copy(ctx, out, warnings, to, until, resume)
 			s.journal.Close()
 		}
 		// The server may have written new checkpoints and deleted the one to copy.
@@ -38,7 +38,7 @@ func copyState(ctx context.Context, out io.Writer, dir, to string, until, resume
 }
 
 // copy is copyState for an open state directory.
-func (s *state) copy(ctx context.Context, out io.Writer, to string, until, resume point) error {
+func (s *state) copy(ctx context.Context, out, warnings io.Writer, to string, until, resume point) error {
 	to, err := filepath.Abs(to)
 	if err != nil {
 		return err
@@ -62,7 +62,7 @@ func (s *state) copy(ctx context.Context, out io.Writer, to string, until, resum
 		return err
 	}
 	if model {
-		if err := saveModel(ctx, dir, to); err != nil {
+		if err := saveModel(ctx, warnings, dir, to); err != nil {
 			return err
 		}
 		_, err = fmt.Fprintf(out, "%s has the model with %s\n", to, result)

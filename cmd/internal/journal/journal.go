@@ -77,7 +77,7 @@ func action(c *cli.Context) error {
 	}
 	dir := c.Args().First()
 	if output != "" {
-		return copyState(c.Context, c.App.Writer, dir, output, until, resume)
+		return copyState(c.Context, c.App.Writer, c.App.ErrWriter, dir, output, until, resume)
 	}
 	s, err := open(dir)
 	if err != nil {

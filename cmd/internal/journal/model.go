@@ -3,6 +3,7 @@ package journal
 import (
 	"context"
 	"fmt"
+	"io"
 	"log/slog"
 	"path/filepath"
 	"strings"
@@ -22,7 +23,7 @@ import (
 const extension = ".jubatus"
 
 // newStore returns the store of a state directory, as a server with the given id has it.
-func newStore(dir, id string) (*durable.Store, error) {
+func newStore(dir, id string, log *slog.Logger) (*durable.Store, error) {
 	s, err := open(dir)
 	if err != nil {
 		return nil, err
@@ -37,7 +38,6 @@ func newStore(dir, id string) (*durable.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	log := slog.New(slog.DiscardHandler)
 	factory, _ := engines.Lookup(s.service.Type)
 	env := engine.Env{ID: id, Now: time.Now, Log: log}
 	if o.Cluster != "" {
@@ -53,9 +53,10 @@ func newStore(dir, id string) (*durable.Store, error) {
 	}), nil
 }
 
-// saveModel restores the model from a state directory, as a server does, and saves it.
-func saveModel(ctx context.Context, dir, path string) error {
-	store, err := newStore(dir, "journal")
+// saveModel restores the model from a state directory, as a server does, and saves it. It reports
+// calls that fail to warnings.
+func saveModel(ctx context.Context, warnings io.Writer, dir, path string) error {
+	store, err := newStore(dir, "journal", slog.New(slog.NewTextHandler(warnings, &slog.HandlerOptions{Level: slog.LevelWarn})))
 	if err != nil {
 		return err
 	}

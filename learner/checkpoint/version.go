@@ -1,0 +1,77 @@
+package checkpoint
+
+import (
+	"cmp"
+	"encoding/binary"
+	"io"
+	"math"
+	"os"
+	"strings"
+	"syscall"
+
+	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// checkVersion returns a *format.LaterError if a file of a checkpoint has a later format. Files that
+// cannot be read are reported when they are loaded.
+func checkVersion(path string) error {
+	isState := strings.HasSuffix(path, states)
+	if !isState && !strings.HasSuffix(path, models) {
+		return nil
+	}
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil //nolint:nilerr // see above
+	}
+	defer f.Close()
+	if isState {
+		return format.CheckMagic(path, readAt(f, 0, len(magic)), magic)
+	}
+	return checkModelVersion(f)
+}
+
+// checkModelVersion checks the three versions in a model file, whose layout package modelfile
+// describes.
+func checkModelVersion(f *os.File) error {
+	const headerSize = 48
+	header := readAt(f, 0, headerSize)
+	if len(header) < headerSize || string(header[:8]) != "jubatus\x00" {
+		return nil
+	}
+	if err := format.Check(f.Name(), binary.BigEndian.Uint64(header[8:]), modelfile.FormatVersion); err != nil {
+		return err
+	}
+	systemSize := min(binary.BigEndian.Uint64(header[32:]), math.MaxInt32)
+	err := cmp.Or(
+		format.Check("the system data in "+f.Name(), versionAt(f, headerSize), modelfile.SystemVersion),
+		format.Check("the model in "+f.Name(), versionAt(f, headerSize+int64(systemSize)), modelfile.UserVersion))
+	if err == nil {
+		return nil
+	}
+	if _, damaged := modelfile.Copy(io.Discard, f.Name()); damaged != nil {
+		return nil //nolint:nilerr // the checksum shows that the version is the result of damage
+	}
+	return err
+}
+
+// versionAt returns the first element of the array at an offset, or 0 if that is not a number.
+func versionAt(f *os.File, offset int64) uint64 {
+	r := mpack.NewReader(readAt(f, offset, 64))
+	if _, err := r.ArrayHeader(); err != nil {
+		return 0
+	}
+	version, err := r.Uint64()
+	if err != nil {
+		return 0
+	}
+	return version
+}
+
+// readAt returns up to n bytes at an offset.
+func readAt(f *os.File, offset int64, n int) []byte {
+	b := make([]byte, n)
+	n, _ = f.ReadAt(b, offset) //nolint:errcheck // a short result is no later version
+	return b[:n]
+}
