@@ -39,6 +39,8 @@ const (
 	// growthPeriod is the time between checks. Within it, a model can grow by some ten
 	// megabytes.
 	growthPeriod = 250 * time.Millisecond
+	// fastPeriod replaces it while that would be a large part of what the model may have.
+	fastPeriod = growthPeriod / 10
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
 	collectionShare = 10
@@ -57,7 +59,7 @@ func (g *growth) start() (stop func()) {
 		defer close(ended)
 		tick := time.NewTicker(growthPeriod)
 		defer tick.Stop()
-		for {
+		for before := int64(0); ; {
 			select {
 			case <-end:
 				return
@@ -65,6 +67,9 @@ func (g *growth) start() (stop func()) {
 				if !g.loading() {
 					g.check(g.heap, runtime.GC)
 				}
+				all := g.heap().all
+				tick.Reset(g.period(all - before))
+				before = all
 			}
 		}
 	}()
@@ -72,6 +77,14 @@ func (g *growth) start() (stop func()) {
 		close(end)
 		<-ended
 	}
+}
+
+// period returns the time until the next check, if the heap has changed by some bytes since the last.
+func (g *growth) period(change int64) time.Duration {
+	if max(change, -change) > g.max/256 {
+		return fastPeriod
+	}
+	return growthPeriod
 }
 
 // check measures the model, if necessary after a garbage collection.

@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"runtime/debug"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
@@ -24,8 +23,6 @@ const (
 	// mostRepeated is the size of the journal since the last checkpoint above which the other
 	// process is too slow. Then the model is copied, however large it is.
 	mostRepeated = 2 << 30
-	// apartCopies is how much memory the other process needs, as a multiple of the model's size.
-	apartCopies = 3
 )
 
 // apart is the directory in which the other process works. It has links to the files that are needed.
@@ -42,9 +39,9 @@ func (s *Store) next(ctx context.Context) error {
 	if err := saves.CheckSpace(s.Dir, s.last.Load().size); err != nil {
 		return err // before calls wait, or another process starts
 	}
-	if s.repeatable() {
+	if m, ok := s.repeatable(); ok {
 		last := s.last.Load()
-		err := s.repeatApart(ctx, last)
+		err := s.repeatApart(ctx, last, m)
 		switch {
 		case s.last.Load() != last: // also if another model was loaded meanwhile
 			return nil
@@ -69,18 +66,19 @@ func (s *Store) awaitMix(ctx context.Context) {
 	}
 }
 
-// repeatable reports whether another process should write the next checkpoint.
-func (s *Store) repeatable() bool {
+// repeatable reports whether another process should write the next checkpoint, and returns the
+// memory on which that depends.
+func (s *Store) repeatable() (memory, bool) {
 	if s.Checkpoint == nil || s.mustSave() || s.foreign() {
-		return false
+		return memory{}, false
 	}
-	used := memoryUsed()
-	size := s.last.Load().expect(s.journal.Stats().Bytes, used)
-	return size > mostCopied && used+apartCopies*size <= debug.SetMemoryLimit(-1)
+	last, written, m := s.last.Load(), s.journal.Stats().Bytes, measureMemory()
+	likely := min(last.size+int64(last.growth*float64(written-last.written)), m.used)
+	return m, likely > mostCopied && m.fitsApart(last.expect(written, m))
 }
 
 // repeatApart lets another process write a checkpoint with all changes until now.
-func (s *Store) repeatApart(ctx context.Context, last *checkpointed) error {
+func (s *Store) repeatApart(ctx context.Context, last *checkpointed, m memory) error {
 	defer os.RemoveAll(s.apart()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
 	c, err := s.part(ctx, last)
@@ -98,7 +96,7 @@ func (s *Store) repeatApart(ctx context.Context, last *checkpointed) error {
 	if err := s.adopt(&c, last); err != nil {
 		return err
 	}
-	c.took = time.Since(start)
+	c.took, c.used = time.Since(start), m.used
 	s.finish(c)
 	return nil
 }

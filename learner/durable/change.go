@@ -75,7 +75,7 @@ func (s *Store) reconfigure(ctx context.Context, other *configError) (next uint6
 	old.purpose = s.purpose
 	if next, err = old.restore(ctx); err == nil {
 		s.lost.Add(old.lost.Load())
-		err = old.packTo(ctx, next)
+		err = old.packTo(next)
 	}
 	if err == nil {
 		err = s.load(next, text)
@@ -84,5 +84,5 @@ func (s *Store) reconfigure(ctx context.Context, other *configError) (next uint6
 		return 0, err
 	}
 	s.Log.Info("the configuration has changed, and the model is kept")
-	return next, s.packTo(ctx, next)
+	return next, s.packTo(next)
 }

@@ -1,11 +1,10 @@
 package durable
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"runtime/debug"
-	"runtime/metrics"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -13,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
@@ -29,6 +27,7 @@ type checkpointed struct {
 	at      time.Time
 	took    time.Duration // to pack and write it
 	size    int64
+	used    int64       // memory of the process with this model; 0 if it was not measured
 	growth  float64     // of the size for each byte of the journal
 	mixed   changes.Set // that it has of all servers
 	kept    changes.Set // that this one and those before have; nil if that is not known
@@ -47,10 +46,10 @@ const (
 	checkpointRecords = 1_000_000
 	// pauseShare limits the time for which changes wait to 1/pauseShare.
 	pauseShare = 40
-	// mostGrowth limits what is expected of the model's growth after another one was loaded.
-	mostGrowth = 10
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
+	// memoryPeriod replaces it if there was no memory, which takes a garbage collection to find out.
+	memoryPeriod = time.Minute
 )
 
 // due reports whether it is time for a checkpoint, after records of this size in total. changed
@@ -61,39 +60,37 @@ func (c *checkpointed) due(now time.Time, period time.Duration, next uint64, wri
 	return (next > c.next || changed) && (age >= period || long) && age >= pauseShare*c.paused
 }
 
-// expect returns the size that the next checkpoint will probably have, but not more than the
-// memory in use.
-func (c *checkpointed) expect(written, used int64) int64 {
-	return min(c.size+int64(c.growth*float64(written-c.written)), used)
-}
-
-// follow sets the growth since the checkpoint before.
-func (c *checkpointed) follow(last *checkpointed) {
-	if c.growth = last.growth; c.written > last.written {
-		c.growth = min(max(float64(c.size-last.size)/float64(c.written-last.written), 0), mostGrowth)
-	}
-}
-
 // work writes checkpoints until ctx ends.
 func (s *Store) work(ctx context.Context) {
 	defer close(s.stopped)
 	tick := time.NewTicker(min(time.Second, s.Period))
 	defer tick.Stop()
-	for failed := (time.Time{}); ; {
+	for retry := (time.Time{}); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case now := <-tick.C:
-			stats := s.journal.Stats()
-			if now.Sub(failed) < retryPeriod || !s.mustSave() && !s.last.Load().due(now, s.Period, stats.Next, stats.Bytes, s.mixed()) {
+			if now.Before(retry) || !s.wanted(now) {
 				continue
 			}
 			if err := s.next(ctx); err != nil && ctx.Err() == nil {
 				s.Log.Error("no checkpoint was written: " + err.Error())
-				failed = now
+				if retry = now.Add(retryPeriod); errors.Is(err, errMemory) {
+					retry = now.Add(memoryPeriod)
+				}
 			}
 		}
 	}
+}
+
+// wanted reports whether a checkpoint should be written now.
+func (s *Store) wanted(now time.Time) bool {
+	last, stats := s.last.Load(), s.journal.Stats()
+	if s.mustSave() || last.due(now, s.Period, stats.Next, stats.Bytes, s.mixed()) {
+		return true
+	}
+	return last.due(now, 0, stats.Next, stats.Bytes, false) &&
+		last.pressing(stats.Bytes, lastMemory()) && last.pressing(stats.Bytes, measureMemory())
 }
 
 // checkpoint writes a checkpoint if anything has changed since the last one.
@@ -108,19 +105,20 @@ func (s *Store) checkpoint(ctx context.Context) error {
 			return err
 		}
 		defer s.gate.open()
-		return s.save(ctx)
+		return s.save()
 	}
 	if s.journal.Stats().Next == s.last.Load().next && !s.mixed() {
 		return nil
 	}
-	if err := s.checkMemory(); err != nil {
+	m := measureMemory()
+	if err := s.checkMemory(m); err != nil {
 		return err
 	}
 	c, err := s.cut(ctx)
 	if err != nil {
 		return err
 	}
-	write, err := s.copy(ctx, c)
+	write, err := s.copy(c, m)
 	s.gate.open()
 	if err != nil {
 		return err
@@ -158,55 +156,39 @@ func (s *Store) cutHere() (c checkpointed, err error) {
 }
 
 // copy copies the model for a checkpoint, and returns a function that writes it. The gate is shut.
-func (s *Store) copy(ctx context.Context, c checkpointed) (write func() error, err error) {
+func (s *Store) copy(c checkpointed, m memory) (write func() error, err error) {
 	start := time.Now()
-	model, state, err := s.pack(ctx)
+	model, state, err := s.pack(c.written, m)
 	if err != nil {
 		return nil, err
 	}
-	c.paused += time.Since(start)
-	return func() error {
-		defer model.Release()
-		return s.write(c, start, model.Bytes, state)
-	}, nil
+	c.paused, c.used = c.paused+time.Since(start), m.used
+	return func() error { return s.write(c, start, model, state) }, nil
 }
 
-// checkMemory returns an error if the process has no memory for a copy of the model. Without
-// checkpoints, the journal grows, but nothing is lost.
-func (s *Store) checkMemory() error {
-	limit, used, size := debug.SetMemoryLimit(-1), memoryUsed(), s.last.Load().size
-	if used+size+size/4 <= limit {
-		return nil
-	}
-	return fmt.Errorf("there is no memory for a copy of the model, which had %d MB: %d of %d MB are in use (--memory)",
-		size>>20, used>>20, limit>>20)
-}
-
-func memoryUsed() int64 {
-	live := []metrics.Sample{{Name: "/gc/heap/live:bytes"}}
-	metrics.Read(live)
-	return int64(live[0].Value.Uint64())
-}
-
-// pack returns a copy of the model and what it lacks. The gate is shut, but MIX can change the
-// model at any time.
-func (s *Store) pack(ctx context.Context) (model *packed.Copy, state []byte, err error) {
+// pack returns a copy of the model and what it lacks, which must be passed to write. The gate is shut,
+// but MIX can change the model at any time.
+func (s *Store) pack(written int64, m memory) (model, state []byte, err error) {
 	defer func() {
 		if p := recover(); p != nil { // the server can continue without checkpoints
-			if model != nil {
-				model.Release()
-			}
-			model, err = nil, fmt.Errorf("panic while the model was copied: %v", p)
+			err = fmt.Errorf("panic while the model was copied: %v", p)
 		}
+		s.copied.Store(int64(cap(model)))
 	}()
-	if model, err = s.copies.Get(ctx); err != nil {
-		return nil, nil, err
-	}
-	return model, s.state, nil
+	room := cmp.Or(s.last.Load(), &checkpointed{}).room(written, m)
+	s.copied.Store(room)
+	b := make([]byte, 0, room)
+	s.Model.RLock()
+	defer s.Model.RUnlock()
+	o := Origin{s.Cluster, s.Foreign, *s.Shared, s.since}
+	state = engine.AppendState(o.append(nil), s.Engine)
+	s.packed = s.Shared.Changes
+	return s.Engine.Pack(b), state, nil
 }
 
 // write writes a checkpoint that was begun at start.
 func (s *Store) write(c checkpointed, start time.Time, model, state []byte) error {
+	defer s.copied.Store(0)
 	if err := saves.CheckSpace(s.Dir, int64(len(model)+len(state))); err != nil {
 		return err
 	}
@@ -257,7 +239,7 @@ func (s *Store) Replace(ctx context.Context, size int, commit func()) error {
 	commit()
 	s.since, s.incomplete = s.journal.Stats().Next, false
 	s.Model.Unlock()
-	return s.save(ctx)
+	return s.save()
 }
 
 var errUnsaved = errors.New("it is being written")
@@ -273,16 +255,15 @@ func (s *Store) mustSave() bool { return s.unsaved.Load() != nil || s.journal.Br
 
 // save writes a checkpoint that replaces the journal. Its number is one that no record gets, so
 // that the records before and after it are never repeated together. The gate is shut.
-func (s *Store) save(ctx context.Context) error {
+func (s *Store) save() error {
 	err := func() error {
 		start, stats := time.Now(), s.journal.Stats()
-		model, state, err := s.pack(ctx)
+		model, state, err := s.pack(stats.Bytes, lastMemory())
 		if err != nil {
 			return err
 		}
-		defer model.Release()
 		c := checkpointed{next: stats.Next + 1, written: stats.Bytes, paused: time.Since(start)}
-		if err := s.write(c, start, model.Bytes, state); err != nil {
+		if err := s.write(c, start, model, state); err != nil {
 			return err
 		}
 		return s.journal.Skip()

@@ -103,7 +103,7 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 		return repeated, fmt.Errorf("repeat what the model lacks: %w", err)
 	}
 	s.incomplete = false
-	write = s.copyTaken(ctx) // now, because no clients call this server yet
+	write = s.copyTaken() // now, because no clients call this server yet
 	return repeated, nil
 }
 
@@ -128,12 +128,13 @@ func (s *Store) replaceShared(replace func()) {
 
 // copyTaken copies a model that was taken, to which the journal does not lead. It returns a function that
 // writes the checkpoint.
-func (s *Store) copyTaken(ctx context.Context) (write func() error) {
-	err := s.checkMemory()
+func (s *Store) copyTaken() (write func() error) {
+	m := measureMemory()
+	err := s.checkMemory(m)
 	if err == nil {
 		var c checkpointed
 		if c, err = s.cutHere(); err == nil {
-			write, err = s.copy(ctx, c)
+			write, err = s.copy(c, m)
 		}
 	}
 	if err != nil {
@@ -300,17 +301,9 @@ func (s *Store) foreign() bool {
 	return s.Shared.Foreign
 }
 
-// packAll appends the model, and keeps what it lacks. The model is locked for reading.
-func (s *Store) packAll(b []byte) []byte {
-	o := Origin{s.Cluster, s.Foreign, *s.Shared, s.since}
-	s.state = engine.AppendState(o.append(nil), s.Engine)
-	s.packed = s.Shared.Changes
-	return s.Engine.Pack(b)
-}
-
 // move takes over the model of a server that belonged to another cluster or to none, and now
 // begins a new journal, whose next record is next. What it had in common with others is its own.
-func (s *Store) move(ctx context.Context, next uint64) error {
+func (s *Store) move(next uint64) error {
 	if s.origin == s.Cluster {
 		return nil
 	}
@@ -320,7 +313,7 @@ func (s *Store) move(ctx context.Context, next uint64) error {
 	}
 	s.Log.Info(fmt.Sprintf("the model is that of %s", place(s.origin)))
 	*s.Shared, s.since = changes.Model{}, next
-	return s.packTo(ctx, next)
+	return s.packTo(next)
 }
 
 func place(cluster string) string {

@@ -19,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/journal"
-	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -104,10 +103,10 @@ type Store struct {
 	purpose purpose
 	lost    atomic.Int64 // calls that have failed only when they were replayed
 
-	writing sync.Mutex     // one checkpoint at a time; guards what follows
-	copies  *packed.Copies // of the model
-	state   []byte         // what the last copy lacks
-	packed  changes.Set    // that it has of all servers
+	copied atomic.Int64 // memory of the copy of the model that is being written
+
+	writing sync.Mutex  // one checkpoint at a time; guards what follows
+	packed  changes.Set // that the last copy has of all servers
 
 	// incomplete is set if Take has failed: the model is not what the journal leads to, so there are
 	// no checkpoints until another model replaces it.
@@ -138,7 +137,6 @@ func New(o Options) *Store {
 			s.methods[m.Name] = method{m.Lock, m.Routing == service.Broadcast, handlers[m.Name]}
 		}
 	}
-	s.copies = &packed.Copies{Model: o.Model, Pack: s.packAll}
 	return s
 }
 
@@ -156,7 +154,7 @@ func (s *Store) Open(ctx context.Context) error {
 		next, err = s.renew(ctx, other)
 	}
 	if err == nil {
-		err = s.move(ctx, next)
+		err = s.move(next)
 	}
 	if err == nil {
 		s.begin = next
@@ -195,7 +193,7 @@ func (s *Store) Repeat(ctx context.Context) error {
 	s.purpose = toCheckpoint
 	next, err := s.restore(ctx)
 	if err == nil {
-		err = s.packTo(ctx, next)
+		err = s.packTo(next)
 	}
 	return errors.Join(err, s.lock.Close())
 }

@@ -36,6 +36,10 @@ func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 	if err != nil {
 		return 0, err
 	}
+	last := *s.last.Load()
+	if last.size > mostCopied {
+		last.used = measureMemory().used
+	}
 	calls, removed, err := s.survey(next)
 	if err != nil {
 		return 0, err
@@ -73,7 +77,6 @@ func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 			return 0, err
 		}
 	}
-	last := *s.last.Load()
 	last.written = -read // the journal counts from now on
 	s.last.Store(&last)
 	if removed > 0 {
@@ -185,19 +188,18 @@ func (s *Store) first(ctx context.Context) (next uint64, err error) {
 		s.since, *s.Shared = 0, model
 		s.Model.Unlock()
 	}
-	return 1, s.packTo(ctx, 1)
+	return 1, s.packTo(1)
 }
 
 // packTo writes a checkpoint of the present model, which has all changes before next. Nothing
 // else uses the store.
-func (s *Store) packTo(ctx context.Context, next uint64) error {
+func (s *Store) packTo(next uint64) error {
 	start := time.Now()
-	model, state, err := s.pack(ctx)
+	model, state, err := s.pack(0, lastMemory())
 	if err != nil {
 		return err
 	}
-	defer model.Release()
-	return s.write(checkpointed{next: next, growth: 1}, start, model.Bytes, state)
+	return s.write(checkpointed{next: next, growth: 1}, start, model, state)
 }
 
 // load replaces the model with that of a checkpoint, which has the present configuration or

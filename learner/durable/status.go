@@ -44,7 +44,7 @@ func (s *Store) Ready() error {
 }
 
 // Copies returns the size of the copies of the model that are being written.
-func (s *Store) Copies() int { return s.copies.Size() }
+func (s *Store) Copies() int { return int(s.copied.Load()) }
 
 // Status reports the keys of get_status.
 func (s *Store) Status(set func(key, value string)) {

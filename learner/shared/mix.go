@@ -143,7 +143,9 @@ func (t *Table[V]) AppendDiff(b []byte) []byte {
 
 // ReadCommon reads what AppendCommon wrote.
 func (t *Table[V]) ReadCommon(d *mpack.Decoder) {
-	for _, e := range t.read(d) {
+	entries := t.read(d)
+	t.reserve(len(entries))
+	for _, e := range entries {
 		t.add(&t.rows[t.Row(e.id)], common, e.value)
 	}
 }
@@ -151,12 +153,18 @@ func (t *Table[V]) ReadCommon(d *mpack.Decoder) {
 // ReadDiff reads what AppendDiff wrote. The diff of a peer is left out: the peer
 // will share it itself.
 func (t *Table[V]) ReadDiff(d *mpack.Decoder, from engine.Source) {
-	for _, e := range t.read(d) {
-		if from == engine.FromFile {
-			*t.Own(t.Row(e.id)) = e.value
-		}
+	entries := t.read(d)
+	if from != engine.FromFile {
+		return
+	}
+	t.reserve(len(entries))
+	for _, e := range entries {
+		*t.Own(t.Row(e.id)) = e.value
 	}
 }
+
+// reserve makes room for n rows in total. Growing step by step would need memory for two arrays.
+func (t *Table[V]) reserve(n int) { t.rows = slices.Grow(t.rows, max(n-len(t.rows), 0)) }
 
 type entry[V any] struct {
 	id    []byte
