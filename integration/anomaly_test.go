@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -22,7 +23,7 @@ import (
 // prevent that.
 func flowers(t testing.TB) (list []goldentest.Value) {
 	t.Helper()
-	f, err := os.Open(data(t, "iris.csv"))
+	f, err := os.Open(need.Data(t, "iris.csv"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -195,7 +196,7 @@ func numberDatum(x float64) goldentest.Value {
 // The servers of all clusters are destroyed, and others continue from a backup: with other
 // addresses, and also more or fewer.
 func TestBackup(t *testing.T) {
-	onlyInCI(t)
+	need.System(t)
 	engines := []savedEngine{savedClassifier, savedStat, savedGraph, savedRecommender, savedClustering, savedBandit, savedAnomaly, savedBurst}
 	file := filepath.Join(t.TempDir(), "backup.tar")
 	before := make([]map[string]goldentest.Value, len(engines))
@@ -237,7 +238,7 @@ func TestBackup(t *testing.T) {
 // After a restore, a server of the old cluster returns. It has learned after the backup, and its
 // model was cleared more often, but it takes over the restored model.
 func TestReturnAfterRestore(t *testing.T) {
-	onlyInCI(t)
+	need.System(t)
 	for _, e := range []savedEngine{savedClassifier, savedStat, savedGraph} {
 		t.Run(e.typ, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "backup.tar")

@@ -11,6 +11,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -25,8 +26,8 @@ type tab struct {
 // user's browser.
 func browse(t testing.TB) context.Context {
 	t.Helper()
-	skipUnderRace(t)
-	need(t, "chromium")
+	need.NoRace(t, longScenario)
+	need.Tools(t, "chromium")
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.DisableGPU, chromedp.Flag("user-data-dir", t.TempDir()),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))

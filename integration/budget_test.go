@@ -15,6 +15,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -38,9 +40,15 @@ const greedy = `{
 }`
 
 // No client can disturb others much: while some do their worst in a process with 512 MiB,
-// the calls of another are answered soon.
+// no call of another fails.
 func TestBudgets(t *testing.T) {
-	onlyInCI(t)
+	need.System(t)
+	budgets(t)
+}
+
+func BenchmarkGoalBudgets(b *testing.B) { budgets(b) }
+
+func budgets(t testing.TB) {
 	s := &server{addr: freeAddr(t), dir: t.TempDir()}
 	_, port, _ := strings.Cut(s.addr, ":")
 	s.process = launchInGroup(t, 512<<20, "jubaclassifier",
@@ -54,23 +62,23 @@ func TestBudgets(t *testing.T) {
 	longKey := request("train", listOf(pair("spam", numDatum(strings.Repeat("x", 50<<20)))))
 	for _, attack := range []struct {
 		name string
-		run  func(t *testing.T)
+		run  func(t testing.TB)
 	}{
-		{"nothing", func(*testing.T) { time.Sleep(time.Second) }},
-		{"unfinished requests", func(t *testing.T) {
+		{"nothing", func(testing.TB) { time.Sleep(time.Second) }},
+		{"unfinished requests", func(t testing.TB) {
 			const size = 591 << 20 / 8
 			hold(t, s.addr, 8, 3*time.Second, append(mpack.AppendRawHeader([]byte("\x94\x00\x01\xa5train\x92\xa0"), 2*size), make([]byte, size)...))
 		}},
-		{"medium unfinished requests", func(t *testing.T) {
+		{"medium unfinished requests", func(t testing.TB) {
 			const size = 1 << 20
 			hold(t, s.addr, 600, 3*time.Second, append(mpack.AppendRawHeader([]byte("\x94\x00\x01\xa5train\x92\xa0"), 2*size), make([]byte, size)...))
 		}},
-		{"long keys", func(t *testing.T) {
+		{"long keys", func(t testing.TB) {
 			for range 5 {
 				refused(t, s.addr, longKey, "max_features", "--memory")
 			}
 		}},
-		{"slow expressions", func(t *testing.T) {
+		{"slow expressions", func(t testing.TB) {
 			slow := request("classify", listOf(strDatum("slow", strings.Repeat("a", 60))))
 			for range 6 {
 				conn := connect(t, s.addr)
@@ -85,7 +93,7 @@ func TestBudgets(t *testing.T) {
 			}
 			calls.Wait()
 		}},
-		{"saves", func(t *testing.T) {
+		{"saves", func(t testing.TB) {
 			var calls sync.WaitGroup
 			for i := range 40 {
 				calls.Go(func() {
@@ -96,7 +104,7 @@ func TestBudgets(t *testing.T) {
 			}
 			calls.Wait()
 		}},
-		{"combinations", func(t *testing.T) {
+		{"combinations", func(t testing.TB) {
 			var names []string
 			for i := range 5700 {
 				names = append(names, fmt.Sprint("c", i))
@@ -105,7 +113,7 @@ func TestBudgets(t *testing.T) {
 				refused(t, s.addr, request("classify", listOf(numDatum(names...))), "max_features")
 			}
 		}},
-		{"long n-grams", func(t *testing.T) {
+		{"long n-grams", func(t testing.TB) {
 			var text []byte
 			for i := 0; len(text) < 300<<10; i++ {
 				text = fmt.Append(text, i)
@@ -114,7 +122,7 @@ func TestBudgets(t *testing.T) {
 				refused(t, s.addr, request("classify", listOf(strDatum("long", string(text)))), "max_features")
 			}
 		}},
-		{"labels", func(t *testing.T) {
+		{"labels", func(t testing.TB) {
 			began := time.Now()
 			var examples [][]byte
 			for i := range 20000 {
@@ -128,7 +136,7 @@ func TestBudgets(t *testing.T) {
 				t.Error(err)
 			}
 		}},
-		{"large replies", func(t *testing.T) {
+		{"large replies", func(t testing.TB) {
 			var examples [][]byte
 			for i := range 5000 {
 				examples = append(examples, pair(fmt.Sprint("label", i), strDatum("text", "common")))
@@ -139,24 +147,13 @@ func TestBudgets(t *testing.T) {
 			refused(t, s.addr, request("classify", listOf(slices.Repeat([][]byte{strDatum("text", "common")}, 3000)...)), "--memory")
 		}},
 	} {
-		t.Run(attack.name, func(t *testing.T) {
-			// Other tests may run on the same processors.
-			for tries := 3; ; tries-- {
-				stop := meter(t, s, "classify", listOf(strDatum("text", "buy")))
-				for began := time.Now(); time.Since(began) < 2*time.Second; {
-					attack.run(t)
-				}
-				took := stop()
-				p99, longest := took[len(took)*99/100], took[len(took)-1]
-				t.Logf("%d other calls: p99 %v, maximum %v; %d MB", len(took), p99, longest, memory(t, s.Process.Pid)>>20)
-				if p99 <= 50*time.Millisecond {
-					return
-				}
-				if tries == 1 {
-					t.Fatalf("p99 of other calls: %v", p99)
-				}
-			}
-		})
+		stop, began := meter(t, s, "classify", listOf(strDatum("text", "buy"))), time.Now()
+		attack.run(t)
+		for goal.Measuring(t) && time.Since(began) < 2*time.Second {
+			attack.run(t)
+		}
+		took := stop()
+		goal.Time(t, "p99 of calls beside "+attack.name, took[len(took)*99/100], 50*time.Millisecond)
 	}
 	s.stop(t)
 }
@@ -197,7 +194,7 @@ func TestModelLimit(t *testing.T) {
 
 // launchInGroup starts the program in a control group with a limited memory. Without the
 // permission for that, the limit is an option.
-func launchInGroup(t *testing.T, limit int, name string, args ...string) *process {
+func launchInGroup(t testing.TB, limit int, name string, args ...string) *process {
 	t.Helper()
 	group, file := filepath.Join("/sys/fs/cgroup/memory", fmt.Sprint("jubatus-test-", os.Getpid())), "memory.limit_in_bytes"
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
@@ -224,7 +221,7 @@ func launchInGroup(t *testing.T, limit int, name string, args ...string) *proces
 }
 
 // meter makes a call every 2 ms, none of which may fail. stop returns their durations, sorted.
-func meter(t *testing.T, s *server, method string, arg []byte) (stop func() []time.Duration) {
+func meter(t testing.TB, s *server, method string, arg []byte) (stop func() []time.Duration) {
 	c, params := s.dial(t), listOf(mpack.AppendRaw(nil, ""), arg)
 	ctx, cancel := context.WithCancel(t.Context())
 	var took []time.Duration
@@ -280,13 +277,9 @@ func hold(t testing.TB, addr string, connections int, wait time.Duration, b []by
 // refused demands that a call fails with an error that contains one of the texts.
 func refused(t testing.TB, addr string, request []byte, texts ...string) {
 	t.Helper()
-	began := time.Now()
 	err := callRaw(addr, request, time.Minute)
 	if err == nil || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) }) {
 		t.Errorf("error %.300v, want one with %q", err, texts)
-	}
-	if took := time.Since(began); took > 20*time.Second {
-		t.Errorf("the error came after %v", took)
 	}
 }
 

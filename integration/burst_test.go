@@ -161,10 +161,7 @@ func TestBurst(t *testing.T) {
 // a group burst when it starts.
 func TestBurstNews(t *testing.T) {
 	t.Parallel()
-	files, err := untar(data(t, "20news-bydate.tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := newsFiles(t)
 	type article struct {
 		group string
 		text  []byte

@@ -16,7 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -34,18 +34,18 @@ type service struct {
 }
 
 // services starts a service of either kind.
-var services = map[string]func(*testing.T) *service{
+var services = map[string]func(testing.TB) *service{
 	"cluster":   embedded,
 	"zookeeper": external,
 }
 
 // embedded starts an ensemble of one slot, hosted by a process that is not part
 // of the test otherwise.
-func embedded(t *testing.T) *service { return embeddedAfter(t, func([]string) {}) }
+func embedded(t testing.TB) *service { return embeddedAfter(t, func([]string) {}) }
 
 // embeddedAfter is like embedded, but first calls prepare with the options of a process that hosts
 // the slot.
-func embeddedAfter(t *testing.T, prepare func(location []string)) *service {
+func embeddedAfter(t testing.TB, prepare func(location []string)) *service {
 	t.Helper()
 	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
 	location := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}
@@ -68,7 +68,7 @@ func embeddedAfter(t *testing.T, prepare func(location []string)) *service {
 }
 
 // external starts a ZooKeeper server.
-func external(t *testing.T) *service {
+func external(t testing.TB) *service {
 	t.Helper()
 	z := zktest.Start(t)
 	return &service{
@@ -93,7 +93,7 @@ func kill(t testing.TB, p *process) {
 }
 
 // tree returns a client of the service.
-func (s *service) tree(t *testing.T) coord.Coordinator {
+func (s *service) tree(t testing.TB) coord.Coordinator {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
@@ -115,7 +115,7 @@ type group struct {
 
 // startGroup starts n servers and a proxy. The servers have their configuration
 // in a file, and further options.
-func startGroup(t *testing.T, location []string, config string, n int, options ...string) *group {
+func startGroup(t testing.TB, location []string, config string, n int, options ...string) *group {
 	t.Helper()
 	g := &group{name: "test", location: location}
 	path := writeFile(t, "config.json", config)
@@ -130,7 +130,7 @@ func startGroup(t *testing.T, location []string, config string, n int, options .
 }
 
 // server starts a server of the group.
-func (g *group) server(t *testing.T, addr string, options ...string) *server {
+func (g *group) server(t testing.TB, addr string, options ...string) *server {
 	t.Helper()
 	dir := t.TempDir()
 	s := g.start(t, "jubaclassifier", addr, append([]string{"-n", g.name, "-d", dir, "-Z", seconds(sessionTimeout)}, options...)...)
@@ -221,8 +221,12 @@ func (s *server) mix(t testing.TB) {
 
 // While clients call, the server that hosts the cluster's coordination is
 // killed, and then another one. No call fails, no session is lost, and the
-// coordination answers again within a second.
-func TestKilledServers(t *testing.T) {
+// coordination answers again.
+func TestKilledServers(t *testing.T) { killedServers(t) }
+
+func BenchmarkGoalKilledServers(b *testing.B) { killedServers(b) }
+
+func killedServers(t testing.TB) {
 	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
 	location := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}
 	g := startGroup(t, location, clusterConfig, 3)
@@ -248,11 +252,7 @@ func TestKilledServers(t *testing.T) {
 			_, err := c.Get(ctx, coord.ConfigPath("classifier", g.name))
 			return err == nil
 		})
-		took := time.Since(began)
-		t.Logf("the coordination answers %v after server %d was killed", took.Round(time.Millisecond), i)
-		if limit := time.Second; took > limit && !race.Enabled {
-			t.Errorf("the coordination did not answer for %v, want at most %v", took, limit)
-		}
+		goal.Time(t, "the coordination answers after its host was killed", time.Since(began), time.Second)
 		x.moreAnalyzed(t, 1000)
 	}
 	// Only the sessions of the killed servers end.
@@ -272,7 +272,7 @@ func TestKilledServers(t *testing.T) {
 
 // trainAndMix trains through the proxy and mixes, so that every server can
 // classify.
-func trainAndMix(t *testing.T, g *group) {
+func trainAndMix(t testing.TB, g *group) {
 	t.Helper()
 	x := startTraffic(t, g.proxy.addr, g.name, 2)
 	x.more(t, 20)

@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -183,7 +184,7 @@ func threeBlobs(n int, deviation float64) (places, centers []place) {
 // recordedPlaces reads a set of places.
 func recordedPlaces(t testing.TB, file string) (places []place) {
 	t.Helper()
-	f, err := os.Open(data(t, file))
+	f, err := os.Open(need.Data(t, file))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -386,7 +387,7 @@ func TestBlobsCluster(t *testing.T) {
 // The example in the documentation works as described.
 func TestClusteringDocument(t *testing.T) {
 	t.Parallel()
-	need(t, "bash")
+	need.Tools(t, "bash")
 	text, err := os.ReadFile("../docs/engines/clustering.md")
 	if err != nil {
 		t.Fatal(err)

@@ -4,12 +4,14 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The shell completes commands, subcommands, and the options of the original's
 // programs, however they are called.
 func TestCompletion(t *testing.T) {
-	need(t, "bash")
+	need.Tools(t, "bash")
 	_, script, _ := result(t, "", "jubatus", "completion", "bash")
 	for _, test := range []struct{ typed, want string }{
 		{"jubatus jubacl", "jubaclassifier jubaclustering jubaclassifier_proxy jubaclustering_proxy"},

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -36,7 +38,13 @@ func classifyText(key, text string) []byte {
 // Calls that take long do not delay others, and end soon after their clients have
 // disconnected.
 func TestDelays(t *testing.T) {
-	onlyInCI(t)
+	need.System(t)
+	delays(t)
+}
+
+func BenchmarkGoalDelays(b *testing.B) { delays(b) }
+
+func delays(t testing.TB) {
 	s := serve(t, "jubaclassifier", patient)
 	slow := classifyText("slow", strings.Repeat("a", 46))
 	letters := make([]byte, 1_000_000)
@@ -58,11 +66,15 @@ func TestDelays(t *testing.T) {
 	if _, err := quick.CallArgs(t.Context(), "train", "", []any{[]any{"x", []any{[]any{[]any{"text", "x y"}}, []any{}, []any{}}}}); err != nil {
 		t.Fatal(err)
 	}
+	period := time.Second
+	if goal.Measuring(t) {
+		period *= 5
+	}
 	for _, load := range []struct {
 		name string
 		run  func(ctx context.Context)
 	}{
-		{"none", func(ctx context.Context) { <-ctx.Done() }},
+		{"idle clients", func(ctx context.Context) { <-ctx.Done() }},
 		{"slow regular expressions", call(slow)},
 		{"clients that close their connections", func(ctx context.Context) {
 			for ctx.Err() == nil {
@@ -75,35 +87,29 @@ func TestDelays(t *testing.T) {
 		}},
 		{"large data", call(long)},
 	} {
-		t.Run(load.name, func(t *testing.T) {
-			ctx, cancel := context.WithCancel(t.Context())
-			var clients sync.WaitGroup
-			for range 6 {
-				clients.Go(func() { load.run(ctx) })
+		ctx, cancel := context.WithCancel(t.Context())
+		var clients sync.WaitGroup
+		for range 6 {
+			clients.Go(func() { load.run(ctx) })
+		}
+		var took []time.Duration
+		for began := time.Now(); time.Since(began) < period; time.Sleep(time.Millisecond) {
+			start := time.Now()
+			if _, err := quick.Call(t.Context(), "classify", classifyText("text", "x y z")); err != nil {
+				t.Fatal(err)
 			}
-			var took []time.Duration
-			for began := time.Now(); time.Since(began) < 5*time.Second; time.Sleep(time.Millisecond) {
-				start := time.Now()
-				if _, err := quick.Call(t.Context(), "classify", classifyText("text", "x y z")); err != nil {
-					t.Fatal(err)
-				}
-				took = append(took, time.Since(start))
-			}
-			cancel()
-			clients.Wait()
-			slices.Sort(took)
-			p99 := took[len(took)*99/100]
-			t.Logf("%d calls: median %v, p99 %v, most %v", len(took), took[len(took)/2], p99, took[len(took)-1])
-			if p99 > 50*time.Millisecond {
-				t.Errorf("the p99 is %v", p99)
-			}
-			ended := time.Now()
-			poll.Until(t, "the calls end", func() bool {
-				before := cpu(t, s.Process.Pid)
-				time.Sleep(200 * time.Millisecond)
-				return cpu(t, s.Process.Pid).since(before).total() < 50*time.Millisecond
-			})
-			t.Logf("the calls ended within %v", time.Since(ended))
+			took = append(took, time.Since(start))
+		}
+		cancel()
+		clients.Wait()
+		slices.Sort(took)
+		goal.Time(t, "p99 of calls beside "+load.name, took[len(took)*99/100], 50*time.Millisecond)
+		ended := time.Now()
+		poll.Until(t, "the calls end", func() bool {
+			before := cpu(t, s.Process.Pid)
+			time.Sleep(200 * time.Millisecond)
+			return cpu(t, s.Process.Pid).since(before).total() < 50*time.Millisecond
 		})
+		t.Logf("the calls ended within %v", time.Since(ended))
 	}
 }

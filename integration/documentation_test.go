@@ -60,7 +60,7 @@ func TestDocumentationLinks(t *testing.T) {
 	}
 }
 
-func read(t *testing.T, name string) string {
+func read(t testing.TB, name string) string {
 	t.Helper()
 	text, err := os.ReadFile(filepath.Join("..", name))
 	if err != nil {

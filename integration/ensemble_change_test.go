@@ -7,21 +7,29 @@ import (
 	"time"
 
 	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The ensemble grows from one slot to five and shrinks to three others; then a
 // machine is destroyed and another one takes its place.
 func TestChangingMembers(t *testing.T) {
-	skipUnderRace(t)
+	need.System(t)
+	t.Parallel()
+	changingMembers(t)
+}
+
+func BenchmarkGoalChangingMembers(b *testing.B) { changingMembers(b) }
+
+func changingMembers(t testing.TB) {
 	onSite(t, 1, func(x *site) {
-		x.scenario("one to three", func(t *testing.T) { x.grow(t, 2) })
-		x.scenario("three to five", func(t *testing.T) { x.grow(t, 2) })
-		x.scenario("five to three", func(t *testing.T) {
+		x.scenario("one to three", func(t testing.TB) { x.grow(t, 2) })
+		x.scenario("three to five", func(t testing.TB) { x.grow(t, 2) })
+		x.scenario("five to three", func(t testing.TB) {
 			x.cluster(t, "remove", x.machines[0], x.machines[3])
 			x.vote(t, time.Now(), x.machines[1], x.machines[2], x.machines[4])
 			x.verify(t)
 		})
-		x.scenario("replaced", func(t *testing.T) {
+		x.scenario("replaced", func(t testing.TB) {
 			fresh := x.replace(t, x.machines[1])
 			x.resume(t, time.Now(), x.machines[1], x.machines[3], fresh)
 		})
@@ -29,7 +37,7 @@ func TestChangingMembers(t *testing.T) {
 }
 
 // replace destroys a machine and gives its slot to a new one.
-func (x *site) replace(t *testing.T, old *machine) (fresh *machine) {
+func (x *site) replace(t testing.TB, old *machine) (fresh *machine) {
 	t.Helper()
 	x.destroy(t, old)
 	fresh = x.join(t, 1)[0]
@@ -38,7 +46,7 @@ func (x *site) replace(t *testing.T, old *machine) (fresh *machine) {
 }
 
 // grow adds machines, each with a slot.
-func (x *site) grow(t *testing.T, n int) {
+func (x *site) grow(t testing.TB, n int) {
 	t.Helper()
 	fresh := x.join(t, n)
 	x.serve(t)
@@ -49,7 +57,7 @@ func (x *site) grow(t *testing.T, n int) {
 
 // join starts further machines, with a list of all machines. They are only
 // clients until the ensemble wants their slots.
-func (x *site) join(t *testing.T, n int) (fresh []*machine) {
+func (x *site) join(t testing.TB, n int) (fresh []*machine) {
 	t.Helper()
 	for range n {
 		fresh = append(fresh, x.add(x.t))
@@ -61,7 +69,7 @@ func (x *site) join(t *testing.T, n int) (fresh []*machine) {
 
 // cluster changes the ensemble's members by the command line, on a machine with
 // a member that stays.
-func (x *site) cluster(t *testing.T, change string, machines ...*machine) {
+func (x *site) cluster(t testing.TB, change string, machines ...*machine) {
 	t.Helper()
 	args := []string{"cluster", change}
 	for _, m := range machines {
@@ -82,7 +90,7 @@ func (x *site) cluster(t *testing.T, change string, machines ...*machine) {
 
 // destroy disconnects machines forever, before their processes can close any
 // connection.
-func (x *site) destroy(t *testing.T, lost ...*machine) {
+func (x *site) destroy(t testing.TB, lost ...*machine) {
 	t.Helper()
 	x.beginLossy(t)
 	for _, m := range lost {

@@ -9,23 +9,31 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // A slot whose data is lost or damaged, or whose disk is full, heals by itself.
 func TestHealing(t *testing.T) {
-	skipUnderRace(t)
+	need.System(t)
+	t.Parallel()
+	heal(t)
+}
+
+func BenchmarkGoalHealing(b *testing.B) { heal(b) }
+
+func heal(t testing.TB) {
 	onSite(t, 3, func(x *site) {
-		x.scenario("deleted", func(t *testing.T) { x.deleted(t, x.machines[1]) })
-		x.scenario("full disk", func(t *testing.T) { x.fullDisk(t, x.machines[2]) })
+		x.scenario("deleted", func(t testing.TB) { x.deleted(t, x.machines[1]) })
+		x.scenario("full disk", func(t testing.TB) { x.fullDisk(t, x.machines[2]) })
 		for i, d := range damages {
-			x.scenario("damaged "+d.name, func(t *testing.T) { x.damaged(t, x.machines[i%2], d) })
+			x.scenario("damaged "+d.name, func(t testing.TB) { x.damaged(t, x.machines[i%2], d) })
 		}
 	})
 }
 
 // deleted deletes a slot's folder before the machine is killed.
-func (x *site) deleted(t *testing.T, m *machine) {
+func (x *site) deleted(t testing.TB, m *machine) {
 	// Standbys may write to it at the same time.
 	poll.Until(t, "the folder is deleted", func() bool { return os.RemoveAll(m.folder()) == nil })
 	x.crash(t, m)
@@ -34,7 +42,7 @@ func (x *site) deleted(t *testing.T, m *machine) {
 
 // fullDisk moves a slot to a small disk and fills that while the slot is in
 // use, and again before the machine starts.
-func (x *site) fullDisk(t *testing.T, m *machine) {
+func (x *site) fullDisk(t testing.TB, m *machine) {
 	x.crash(t, m)
 	disk := filepath.Dir(m.folder())
 	if err := os.RemoveAll(disk); err != nil {
@@ -76,7 +84,7 @@ func (x *site) fullDisk(t *testing.T, m *machine) {
 }
 
 // fill writes a file until its disk is full.
-func fill(t *testing.T, path string) {
+func fill(t testing.TB, path string) {
 	t.Helper()
 	f, err := os.Create(path)
 	if err != nil {
@@ -119,7 +127,7 @@ var damages = func() (all []damage) {
 }()
 
 // damaged damages a slot's file while its machine is down.
-func (x *site) damaged(t *testing.T, m *machine, d damage) {
+func (x *site) damaged(t testing.TB, m *machine, d damage) {
 	x.crash(t, m)
 	files, err := filepath.Glob(filepath.Join(m.folder(), d.pattern))
 	if err != nil || len(files) == 0 {

@@ -32,7 +32,7 @@ const (
 // Training is counted in phases, each with a label of its own, so that the test
 // can determine what was lost and when.
 type load struct {
-	t    *testing.T
+	t    testing.TB
 	stop context.CancelFunc
 	wg   sync.WaitGroup
 
@@ -69,7 +69,7 @@ type home struct {
 
 // startLoad starts the clients, which wait until use is called. One of them
 // creates nodes of a graph, for which the cluster issues ids.
-func startLoad(t *testing.T) *load {
+func startLoad(t testing.TB) *load {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	l := &load{t: t, stop: stop, drawn: make(map[string]bool)}
@@ -252,7 +252,7 @@ func (l *load) forget() {
 }
 
 // more waits for some more calls of the current phase.
-func (l *load) more(t *testing.T) {
+func (l *load) more(t testing.TB) {
 	t.Helper()
 	l.gate.RLock()
 	now := l.phases[len(l.phases)-1]
@@ -263,7 +263,7 @@ func (l *load) more(t *testing.T) {
 
 // shared waits until all servers have learned exactly what was acknowledged
 // before the current phase. servers returns their addresses.
-func (l *load) shared(t *testing.T, servers func() []string) {
+func (l *load) shared(t testing.TB, servers func() []string) {
 	t.Helper()
 	l.gate.RLock()
 	phases := l.phases[:len(l.phases)-1]

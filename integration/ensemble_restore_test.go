@@ -9,19 +9,27 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // The addresses of all machines change, and with them the list, twice. The
 // second time, each gets the old address of another one.
 func TestNewAddresses(t *testing.T) {
-	skipUnderRace(t)
+	need.System(t)
+	t.Parallel()
+	newAddresses(t)
+}
+
+func BenchmarkGoalNewAddresses(b *testing.B) { newAddresses(b) }
+
+func newAddresses(t testing.TB) {
 	onSite(t, 3, func(x *site) {
 		for round, addresses := range [][]string{
 			{"192.168.0.21", "192.168.0.22", "192.168.0.23"},
 			{"192.168.0.22", "192.168.0.23", "192.168.0.21"},
 		} {
-			x.scenario(fmt.Sprint("round ", round+1), func(t *testing.T) {
+			x.scenario(fmt.Sprint("round ", round+1), func(t testing.TB) {
 				x.halt(t)
 				x.move(t, addresses...)
 				x.list(x.machines...)
@@ -34,7 +42,14 @@ func TestNewAddresses(t *testing.T) {
 // All data is lost, and a backup is restored. Then the majority is lost
 // forever, and the ensemble is recovered from one slot.
 func TestRestoring(t *testing.T) {
-	skipUnderRace(t)
+	need.System(t)
+	t.Parallel()
+	restoring(t)
+}
+
+func BenchmarkGoalRestoring(b *testing.B) { restoring(b) }
+
+func restoring(t testing.TB) {
 	onSite(t, 3, func(x *site) {
 		x.scenario("restored", x.restored)
 		x.scenario("recovered", x.recovered)
@@ -43,7 +58,7 @@ func TestRestoring(t *testing.T) {
 
 // restored makes a backup and restores it on empty machines. Ids that are
 // issued in between must not be issued again.
-func (x *site) restored(t *testing.T) {
+func (x *site) restored(t testing.TB) {
 	file := filepath.Join(t.TempDir(), "backup")
 	x.machines[1].run(t, "jubatus", append([]string{"cluster", "backup", file}, x.location...)...)
 	x.verify(t)
@@ -65,7 +80,7 @@ func (x *site) restored(t *testing.T) {
 }
 
 // recovered destroys all machines but the first, which continues alone.
-func (x *site) recovered(t *testing.T) {
+func (x *site) recovered(t testing.TB) {
 	left, lost := x.machines[0], slices.Clone(x.machines[1:])
 	x.destroy(t, lost...)
 	var destroyed []string
@@ -79,7 +94,7 @@ func (x *site) recovered(t *testing.T) {
 }
 
 // halt kills all processes. What servers have learned is lost.
-func (x *site) halt(t *testing.T) {
+func (x *site) halt(t testing.TB) {
 	t.Helper()
 	for _, m := range x.machines {
 		x.load.abandon(m)

@@ -12,17 +12,18 @@ import (
 
 	ensemble "github.com/jubatus/jubatus-go/coord/member"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// healing is how long a slot may take to vote again once its machine is up.
+// healing is the goal for how long a slot takes to vote again once its machine is up.
 const healing = 15 * time.Second
 
 // site is a cluster under load. Each machine has an agent, which runs a server,
 // proxies, and a slot of the ensemble if it is in the list.
 type site struct {
 	*installation
-	t    *testing.T // processes run until it ends, and not only a subtest
+	t    testing.TB // processes run until it ends, and not only a subtest
 	load *load
 	keep string // the configurations, as listed
 
@@ -31,16 +32,14 @@ type site struct {
 }
 
 // onSite runs a test with a site, in a network of its own.
-func onSite(t *testing.T, machines int, test func(x *site)) {
-	t.Parallel()
-	skipUnderRace(t)
+func onSite(t testing.TB, machines int, test func(x *site)) {
 	if ownNetwork(t) {
 		test(startSite(t, machines))
 	}
 }
 
 // startSite starts machines that found an ensemble, with servers under load.
-func startSite(t *testing.T, machines int) *site {
+func startSite(t testing.TB, machines int) *site {
 	t.Helper()
 	x := &site{installation: &installation{network: startNetwork(t, machines)}, t: t, agents: make(map[*machine]*process)}
 	x.list(x.machines...)
@@ -55,9 +54,15 @@ func startSite(t *testing.T, machines int) *site {
 }
 
 // scenario runs a subtest, unless an earlier one has failed.
-func (x *site) scenario(name string, f func(t *testing.T)) {
-	if !x.broken {
-		x.broken = !x.t.Run(name, f)
+func (x *site) scenario(name string, f func(t testing.TB)) {
+	if x.broken {
+		return
+	}
+	switch t := x.t.(type) {
+	case *testing.T:
+		x.broken = !t.Run(name, func(t *testing.T) { f(t) })
+	case *testing.B:
+		x.broken = !t.Run(name, func(b *testing.B) { f(b) })
 	}
 }
 
@@ -85,7 +90,7 @@ func (x *site) boot(machines ...*machine) (began time.Time) {
 }
 
 // registered waits until the agents of machines are registered.
-func (x *site) registered(t *testing.T, machines ...*machine) {
+func (x *site) registered(t testing.TB, machines ...*machine) {
 	t.Helper()
 	for _, m := range machines {
 		poll.Until(t, m.ip+" has an agent", func() bool { return strings.Contains(x.agents[m].out.String(), "supervisor created: ") })
@@ -94,7 +99,7 @@ func (x *site) registered(t *testing.T, machines ...*machine) {
 
 // serve starts a server on every machine by their agents, and lets clients call
 // all proxies.
-func (x *site) serve(t *testing.T) {
+func (x *site) serve(t testing.TB) {
 	t.Helper()
 	x.registered(t, x.machines...)
 	until(t, func() string {
@@ -116,7 +121,7 @@ func (x *site) serve(t *testing.T) {
 }
 
 // servers returns the addresses of the active servers.
-func (x *site) servers(t *testing.T) (addrs []string) {
+func (x *site) servers(t testing.TB) (addrs []string) {
 	t.Helper()
 	s, err := x.status(t)
 	if err != nil {
@@ -129,7 +134,7 @@ func (x *site) servers(t *testing.T) (addrs []string) {
 }
 
 // until waits until nothing is missing.
-func until(t *testing.T, missing func() string) {
+func until(t testing.TB, missing func() string) {
 	t.Helper()
 	deadline := time.Now().Add(timeout)
 	for {
@@ -146,20 +151,20 @@ func until(t *testing.T, missing func() string) {
 
 // beginLossy begins a phase in which servers may be lost. All servers have what
 // was acknowledged before.
-func (x *site) beginLossy(t *testing.T) {
+func (x *site) beginLossy(t testing.TB) {
 	t.Helper()
 	x.load.begin(true)
 	x.shared(t)
 }
 
 // shared waits until all servers have what was acknowledged before this phase.
-func (x *site) shared(t *testing.T) {
+func (x *site) shared(t testing.TB) {
 	t.Helper()
 	x.load.shared(t, func() []string { return x.servers(t) })
 }
 
 // crash kills all processes of a machine in the middle of their work.
-func (x *site) crash(t *testing.T, m *machine) {
+func (x *site) crash(t testing.TB, m *machine) {
 	t.Helper()
 	x.beginLossy(t)
 	x.load.abandon(m)
@@ -170,7 +175,7 @@ func (x *site) crash(t *testing.T, m *machine) {
 
 // restart starts a machine again, waits until it works as before, and demands
 // that nothing was lost.
-func (x *site) restart(t *testing.T, m *machine) {
+func (x *site) restart(t testing.TB, m *machine) {
 	t.Helper()
 	x.vote(t, x.boot(m), x.machines...)
 	x.back(t, m)
@@ -179,7 +184,7 @@ func (x *site) restart(t *testing.T, m *machine) {
 
 // back waits until the agent of a machine has started its servers again, and
 // lets clients call its proxies.
-func (x *site) back(t *testing.T, m *machine) {
+func (x *site) back(t testing.TB, m *machine) {
 	t.Helper()
 	until(t, func() string {
 		for _, port := range []int{proxyPort, graphProxyPort} {
@@ -199,7 +204,7 @@ func (x *site) back(t *testing.T, m *machine) {
 
 // settle ends a phase, and waits until the servers have learned all that was
 // acknowledged.
-func (x *site) settle(t *testing.T) {
+func (x *site) settle(t testing.TB) {
 	t.Helper()
 	x.load.more(t)
 	x.load.begin(false)
@@ -208,7 +213,7 @@ func (x *site) settle(t *testing.T) {
 
 // resume waits until exactly these machines' slots vote, starts servers on all
 // machines, and demands that nothing was lost.
-func (x *site) resume(t *testing.T, since time.Time, machines ...*machine) {
+func (x *site) resume(t testing.TB, since time.Time, machines ...*machine) {
 	t.Helper()
 	x.vote(t, since, machines...)
 	x.serve(t)
@@ -217,7 +222,7 @@ func (x *site) resume(t *testing.T, since time.Time, machines ...*machine) {
 
 // verify demands that nothing was lost: what servers have learned,
 // configurations and ids.
-func (x *site) verify(t *testing.T) {
+func (x *site) verify(t testing.TB) {
 	t.Helper()
 	x.settle(t)
 	if now := x.configurations(t); now != x.keep {
@@ -229,7 +234,7 @@ func (x *site) verify(t *testing.T) {
 }
 
 // configurations returns all configurations that the ensemble has.
-func (x *site) configurations(t *testing.T) string {
+func (x *site) configurations(t testing.TB) string {
 	t.Helper()
 	return x.must(t, "jubaconfig", "-c", "list") +
 		x.must(t, "jubaconfig", "-c", "read", "-t", "classifier", "-n", "tutorial") +
@@ -250,9 +255,9 @@ func (m *machine) logs() string {
 	return all.String()
 }
 
-// vote waits until exactly these machines' slots have a voter each, and fails
-// if that takes too long from a moment on.
-func (x *site) vote(t *testing.T, since time.Time, machines ...*machine) {
+// vote waits until exactly these machines' slots have a voter each, and reports
+// how long that took from a moment on.
+func (x *site) vote(t testing.TB, since time.Time, machines ...*machine) {
 	t.Helper()
 	var want []string
 	for _, m := range machines {
@@ -263,8 +268,8 @@ func (x *site) vote(t *testing.T, since time.Time, machines ...*machine) {
 	var answers map[string]*ensemble.Answer
 	for !votes(answers, want) {
 		after := time.Since(since).Round(time.Millisecond)
-		if after > healing {
-			t.Fatalf("not within %v: exactly the slots %s vote:\n%s", healing, want, strings.Join(history, "\n"))
+		if after > timeout {
+			t.Fatalf("not within %v: exactly the slots %s vote:\n%s", timeout, want, strings.Join(history, "\n"))
 		}
 		answers = ensemble.Ask(t.Context(), nil, want)
 		if now := describe(answers); len(history) == 0 || !strings.HasSuffix(history[len(history)-1], now) {
@@ -272,7 +277,7 @@ func (x *site) vote(t *testing.T, since time.Time, machines ...*machine) {
 		}
 		time.Sleep(20 * time.Millisecond)
 	}
-	t.Logf("%s vote after %v", want, time.Since(since).Round(time.Millisecond))
+	goal.Time(t, fmt.Sprintf("%d slots vote in %s", len(want), t.Name()), time.Since(since), healing)
 }
 
 // describe returns a line for each slot that answers.

@@ -3,19 +3,18 @@ package integration
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 const tortureRounds = 60
 
 // An ensemble survives all kinds of faults and changes in random order.
 func TestTorture(t *testing.T) {
-	if os.Getenv("JUBATUS_TORTURE") != "1" {
-		t.Skip("it takes a quarter of an hour; JUBATUS_TORTURE=1 runs it, with -timeout 30m")
-	}
+	need.Torture(t)
 	if !ownNetwork(t) {
 		return
 	}
@@ -24,25 +23,25 @@ func TestTorture(t *testing.T) {
 	anyOf := func() *machine { return x.machines[random.IntN(len(x.machines))] }
 	events := []struct {
 		name   string
-		happen func(t *testing.T)
+		happen func(t testing.TB)
 	}{
-		{"killed", func(t *testing.T) {
+		{"killed", func(t testing.TB) {
 			m := anyOf()
 			x.crash(t, m)
 			x.restart(t, m)
 		}},
-		{"cut off", func(t *testing.T) { x.cutOff(t, anyOf()) }},
-		{"deleted", func(t *testing.T) { x.deleted(t, anyOf()) }},
-		{"damaged", func(t *testing.T) { x.damaged(t, anyOf(), damages[random.IntN(len(damages))]) }},
-		{"replaced", func(t *testing.T) {
+		{"cut off", func(t testing.TB) { x.cutOff(t, anyOf()) }},
+		{"deleted", func(t testing.TB) { x.deleted(t, anyOf()) }},
+		{"damaged", func(t testing.TB) { x.damaged(t, anyOf(), damages[random.IntN(len(damages))]) }},
+		{"replaced", func(t testing.TB) {
 			x.replace(t, anyOf())
 			x.resume(t, time.Now(), x.machines...)
 		}},
-		{"grown and shrunk", func(t *testing.T) {
+		{"grown and shrunk", func(t testing.TB) {
 			x.grow(t, 2)
 			x.shrink(t, 2)
 		}},
-		{"moved", func(t *testing.T) {
+		{"moved", func(t testing.TB) {
 			x.halt(t)
 			ips := []string{x.machines[2].ip, x.address(), x.machines[0].ip}
 			x.move(t, ips...)
@@ -50,7 +49,7 @@ func TestTorture(t *testing.T) {
 			x.resume(t, x.boot(x.machines...), x.machines...)
 		}},
 		{"restored", x.restored},
-		{"recovered", func(t *testing.T) {
+		{"recovered", func(t testing.TB) {
 			x.recovered(t)
 			x.grow(t, 2)
 		}},
@@ -63,7 +62,7 @@ func TestTorture(t *testing.T) {
 
 // cutOff disconnects a machine until its sessions have expired, and connects it
 // again.
-func (x *site) cutOff(t *testing.T, m *machine) {
+func (x *site) cutOff(t testing.TB, m *machine) {
 	t.Helper()
 	x.beginLossy(t)
 	x.load.disconnect(m)
@@ -80,7 +79,7 @@ func (x *site) cutOff(t *testing.T, m *machine) {
 }
 
 // shrink removes the slots of the first machines, and then those.
-func (x *site) shrink(t *testing.T, n int) {
+func (x *site) shrink(t testing.TB, n int) {
 	t.Helper()
 	gone := slices.Clone(x.machines[:n])
 	x.cluster(t, "remove", gone...)

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -12,6 +13,12 @@ import (
 // process waits long for others.
 func TestEverythingStopsAtOnce(t *testing.T) {
 	t.Parallel()
+	everythingStops(t)
+}
+
+func BenchmarkGoalEverythingStopsAtOnce(b *testing.B) { everythingStops(b) }
+
+func everythingStops(t testing.TB) {
 	if !ownNetwork(t) {
 		return
 	}
@@ -33,9 +40,5 @@ func TestEverythingStopsAtOnce(t *testing.T) {
 	for _, m := range x.machines {
 		poll.Until(t, "no process runs at "+m.ip, func() bool { return len(m.processes(t)) == 0 })
 	}
-	took := time.Since(begin)
-	t.Logf("after %v", took)
-	if took > 10*time.Second {
-		t.Errorf("everything has stopped after %v", took)
-	}
+	goal.Time(t, "all processes of three machines stop at once", time.Since(begin), 10*time.Second)
 }

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	tables "github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -19,7 +20,7 @@ const examples = "../docs/examples"
 // server has one for every method that it lists in the error for a misspelled
 // method.
 func TestExamples(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	folders, err := os.ReadDir(examples)
 	if err != nil {

@@ -8,6 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -23,7 +25,7 @@ type measured struct {
 
 // startMeasured starts clients that make a call every 10 ms each. If calls are slow, the time of
 // the next ones counts from when they should have begun.
-func startMeasured(t *testing.T, addr string, clients int) *measured {
+func startMeasured(t testing.TB, addr string, clients int) *measured {
 	t.Helper()
 	const pause = 10 * time.Millisecond
 	ctx, stop := context.WithCancel(t.Context())
@@ -58,21 +60,25 @@ func (x *measured) end() {
 	x.wg.Wait()
 }
 
-// check ends the calls, of which none may have failed and few may have been slow.
-func (x *measured) check(t *testing.T) {
+// check ends the calls, of which none may have failed, and reports how long they took.
+func (x *measured) check(t testing.TB, fault string) {
 	t.Helper()
 	x.end()
 	p999 := x.times.Quantile(0.999)
 	t.Logf("%d calls, 99.9 %% of them within %v, the slowest in %v", x.times.Count(), p999, x.slowest.Round(time.Millisecond))
-	if p999 >= 300*time.Millisecond {
-		t.Errorf("99.9 %% of calls took up to %v", p999)
-	}
+	goal.Time(t, "p99.9 of calls while a server is "+fault, p999, 300*time.Millisecond)
 }
 
 // One of three servers is frozen, killed or disconnected while clients classify. Calls do not
 // wait for it, and it is used again afterwards.
 func TestFaultsUnderLoad(t *testing.T) {
-	onlyInCI(t)
+	need.System(t)
+	faultsUnderLoad(t)
+}
+
+func BenchmarkGoalFaultsUnderLoad(b *testing.B) { faultsUnderLoad(b) }
+
+func faultsUnderLoad(t testing.TB) {
 	if !ownNetwork(t) {
 		return
 	}
@@ -96,20 +102,18 @@ func TestFaultsUnderLoad(t *testing.T) {
 		{"disconnected", func() { x.cut(t, 1) }, func() { x.mend(t, 1) }},
 		{"killed", signal(syscall.SIGKILL), func() {}},
 	} {
-		t.Run(fault.name, func(t *testing.T) {
-			m := startMeasured(t, proxy.addr, 8)
-			time.Sleep(500 * time.Millisecond)
-			fault.begin()
-			time.Sleep(4 * time.Second)
-			fault.end()
-			time.Sleep(500 * time.Millisecond)
-			m.check(t)
-			if fault.name == "killed" {
-				return
-			}
-			poll.Until(t, "all servers are healthy", func() bool {
-				return strings.Contains(proxy.get(t, "/metrics"), `jubatus_proxy_backends{condition="healthy"} 3`)
-			})
+		m := startMeasured(t, proxy.addr, 8)
+		time.Sleep(500 * time.Millisecond)
+		fault.begin()
+		time.Sleep(4 * time.Second)
+		fault.end()
+		time.Sleep(500 * time.Millisecond)
+		m.check(t, fault.name)
+		if fault.name == "killed" {
+			return
+		}
+		poll.Until(t, "all servers are healthy", func() bool {
+			return strings.Contains(proxy.get(t, "/metrics"), `jubatus_proxy_backends{condition="healthy"} 3`)
 		})
 	}
 }

@@ -21,12 +21,16 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // timeout limits the wait for events that should happen immediately.
-const timeout = 20 * time.Second
+const timeout = poll.Limit
+
+// longScenario is the usual reason why a test does not run with the race detector.
+const longScenario = "shorter tests run the same code with it"
 
 // scratch is a directory for the whole test run.
 var scratch string
@@ -86,39 +90,6 @@ func binary(t testing.TB) string {
 		t.Fatal(err)
 	}
 	return path
-}
-
-// need skips a test if tools are not installed. In CI, the test fails instead.
-func need(t testing.TB, tools ...string) {
-	t.Helper()
-	for _, tool := range tools {
-		if _, err := exec.LookPath(tool); err != nil {
-			missing(t, tool+" is not installed")
-		}
-	}
-}
-
-// data returns the path of a real data set, or skips the test if there is none.
-func data(t testing.TB, name string) string {
-	t.Helper()
-	dir := os.Getenv("JUBATUS_TEST_DATA")
-	if dir == "" {
-		dir = filepath.Join("..", "..", "shared", "data")
-	}
-	path := filepath.Join(dir, name)
-	if _, err := os.Stat(path); err != nil {
-		t.Skipf("%s is not there; JUBATUS_TEST_DATA names the folder of the data sets", path)
-	}
-	return path
-}
-
-// missing skips the test, or fails it in CI, because something is missing.
-func missing(t testing.TB, what string) {
-	t.Helper()
-	if os.Getenv("JUBATUS_TEST_ALL") == "1" {
-		t.Fatal(what)
-	}
-	t.Skip(what)
 }
 
 // process is a running program.
@@ -270,24 +241,6 @@ func result(t testing.TB, stdin string, name string, args ...string) (code int, 
 	return cmd.ProcessState.ExitCode(), out.String(), diag.String()
 }
 
-// skipUnderRace skips a long test under the race detector, which finds the same
-// in shorter tests.
-func skipUnderRace(t testing.TB) {
-	t.Helper()
-	if race.Enabled {
-		t.Skip("runs without the race detector")
-	}
-}
-
-// onlyInCI skips a test that measures for long, unless JUBATUS_TEST_ALL=1.
-func onlyInCI(t testing.TB) {
-	t.Helper()
-	skipUnderRace(t)
-	if os.Getenv("JUBATUS_TEST_ALL") != "1" {
-		t.Skip("takes long; runs with JUBATUS_TEST_ALL=1")
-	}
-}
-
 // freeAddr returns a free address, a different one each time. The ports are
 // outside of the range from which the system picks free ports for other
 // processes.
@@ -333,7 +286,7 @@ func cpu(t testing.TB, pid int) times {
 	t.Helper()
 	stat, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
-		missing(t, "processor times are read from /proc: "+err.Error())
+		need.Missing(t, "processor times are read from /proc: "+err.Error())
 	}
 	// The fields after the name in brackets; user and system time are the
 	// 14th and 15th of all, in hundredths of a second.
@@ -353,7 +306,7 @@ func memory(t testing.TB, pid int) int {
 	t.Helper()
 	statm, err := os.ReadFile(fmt.Sprintf("/proc/%d/statm", pid))
 	if err != nil {
-		missing(t, "memory is read from /proc: "+err.Error())
+		need.Missing(t, "memory is read from /proc: "+err.Error())
 	}
 	pages, err := strconv.Atoi(strings.Fields(string(statm))[1])
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 )
 
 // attacks contains data from broken or malicious peers. ends reports whether
@@ -40,7 +41,11 @@ var attacks = []struct {
 
 // Two hundred hostile connections at once cost little memory and do not disturb
 // a client that trains and classifies at the same time.
-func TestHostileConnections(t *testing.T) {
+func TestHostileConnections(t *testing.T) { hostileConnections(t) }
+
+func BenchmarkGoalHostileConnections(b *testing.B) { hostileConnections(b) }
+
+func hostileConnections(t testing.TB) {
 	const connections = 200
 	s := serve(t, "jubaclassifier", linear, "-t", "0")
 	c := s.dial(t)
@@ -79,14 +84,11 @@ func TestHostileConnections(t *testing.T) {
 		}
 	}
 	train()
-	t.Logf("resident memory %d KiB before, %d KiB with %d hostile connections; slowest good call %v",
-		before>>10, during>>10, connections, slowest)
+	t.Logf("resident memory %d KiB before, %d KiB with %d hostile connections", before>>10, during>>10, connections)
 	if grown := during - before; grown > 64<<20 && !race.Enabled {
 		t.Errorf("hostile connections cost %d MiB", grown>>20)
 	}
-	if slowest > 5*time.Second {
-		t.Errorf("a good call took %v", slowest)
-	}
+	goal.Time(t, "the slowest call beside 200 hostile connections", slowest, 5*time.Second)
 	s.stop(t)
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -68,7 +69,7 @@ func TestUndoWrongExamples(t *testing.T) {
 
 // Once a server has learned 256 MB, another process writes a checkpoint.
 func TestCheckpointProcess(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	const config = `{"method": "PA", "converter": "auto"}`
 	state := filepath.Join(t.TempDir(), "state")
@@ -96,7 +97,7 @@ func TestCheckpointProcess(t *testing.T) {
 		}
 		return list
 	}
-	poll.Within(t, time.Minute, "there is a new checkpoint", func() bool { return len(checkpoints()) == 2 })
+	poll.Within(t, 5*time.Minute, "there is a new checkpoint", func() bool { return len(checkpoints()) == 2 })
 	if out := s.out.String(); strings.Contains(out, "calls wait") {
 		t.Error("the model was copied")
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -19,9 +20,7 @@ import (
 // However the processes of a cluster are killed, both home servers of a node, an edge or a row
 // have what the last answered call has stored, and nothing that was removed.
 func TestTortureHomes(t *testing.T) {
-	if killSeeds() == 1 {
-		onlyInCI(t)
-	}
+	need.System(t)
 	const numbers = `"converter": {"num_rules": [{"key": "*", "type": "num"}]}`
 	for _, e := range []storingEngine{
 		{"graph", "graph", `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`, changeGraph, readNode},
@@ -73,7 +72,7 @@ func (e storingEngine) test(t *testing.T, seed uint64) {
 		t.Logf("%d calls were answered, %d values are wrong\n%s", k.answered.Load(), len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "\n"))
 	}()
 	// Servers compare their data again after proxies have noticed that they are back.
-	poll.Within(t, 20*time.Second, "both homes have the right values", func() bool {
+	poll.Until(t, "both homes have the right values", func() bool {
 		wrong = nil
 		for _, w := range clients {
 			for key, want := range w.possible {

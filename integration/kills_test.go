@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	tables "github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -25,15 +26,15 @@ import (
 // However the processes of a cluster whose servers have state directories are killed, each
 // answered call is counted once, and each other one once or not at all.
 func TestTortureKills(t *testing.T) {
-	torture := os.Getenv("JUBATUS_TORTURE") == "1"
+	torture := need.Torturing()
 	if !torture {
-		skipUnderRace(t)
+		need.NoRace(t, longScenario)
 	}
 	for i, s := range countingEngines(t, torture) {
 		for seed := range killSeeds() {
 			t.Run(fmt.Sprintf("%s/seed=%d", s.name, seed), func(t *testing.T) {
 				if i > 0 && !torture {
-					onlyInCI(t)
+					need.System(t)
 				}
 				t.Parallel()
 				newKilled(t, s, seed).test(t)
@@ -44,7 +45,7 @@ func TestTortureKills(t *testing.T) {
 
 // killSeeds returns the number of clusters to test with each engine.
 func killSeeds() uint64 {
-	if os.Getenv("JUBATUS_TORTURE") == "1" {
+	if need.Torturing() {
 		return 10
 	}
 	return 1
@@ -260,7 +261,7 @@ func (k *killed) disturb(t *testing.T) {
 
 // coordination returns the ids of processes with the coordination service. Their arguments begin
 // with its address and "for".
-func (k *killed) coordination(t *testing.T) (pids []int) {
+func (k *killed) coordination(t testing.TB) (pids []int) {
 	t.Helper()
 	paths, err := filepath.Glob("/proc/[0-9]*/cmdline")
 	if err != nil {

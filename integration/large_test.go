@@ -11,6 +11,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -28,15 +30,13 @@ func TestJoinWithLargeModel(t *testing.T) {
 		}
 	})
 	t.Run("1.1 GiB", func(t *testing.T) {
-		onlyInCI(t)
+		need.System(t)
 		joinWithModel(t, 18, 64<<20)
 	})
 }
 
 func TestTortureLargeModel(t *testing.T) {
-	if os.Getenv("JUBATUS_TORTURE") != "1" {
-		t.Skip("a model of 3 GiB needs much memory; JUBATUS_TORTURE=1 runs it")
-	}
+	need.Torture(t)
 	if limit := procinfo.MemoryLimit(); limit < 20<<30 {
 		t.Skipf("two servers with such a model need 20 GiB, not %d bytes", limit)
 	}
@@ -45,16 +45,16 @@ func TestTortureLargeModel(t *testing.T) {
 }
 
 // Updates continue while a checkpoint of 1 GB is written.
-func TestTortureLargeCheckpoint(t *testing.T) {
-	if os.Getenv("JUBATUS_TORTURE") != "1" || procinfo.MemoryLimit() < 12<<30 {
-		t.Skip("a model of 1 GB needs 12 GiB of memory; JUBATUS_TORTURE=1 runs it")
+func BenchmarkGoalLargeCheckpoint(b *testing.B) {
+	if procinfo.MemoryLimit() < 12<<30 {
+		b.Skip("a model of 1 GB needs 12 GiB of memory")
 	}
 	const config = `{"method": "AROW", "parameter": {"regularization_weight": 1}, "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`
-	state := filepath.Join(t.TempDir(), "state")
-	s := serve(t, "jubaclassifier", config, "--state", state)
+	state := filepath.Join(b.TempDir(), "state")
+	s := serve(b, "jubaclassifier", config, "--state", state)
 	train := func(label string, datum []byte) {
 		if err := callRaw(s.addr, request("train", listOf(pair(label, datum))), time.Minute); err != nil {
-			t.Fatal(err)
+			b.Fatal(err)
 		}
 	}
 	names := make([]string, 10_000)
@@ -64,14 +64,14 @@ func TestTortureLargeCheckpoint(t *testing.T) {
 		}
 		train(fmt.Sprint(i%2), numDatum(names...))
 	}
-	s.stop(t)
-	s = serve(t, "jubaclassifier", config, "--state", state)
-	c := s.client(t, "")
-	t.Log("restored in", poll.Within(t, 5*time.Minute, "the model is restored", func() bool { return c.status().Get("state_error") == "" }))
+	s.stop(b)
+	s = serve(b, "jubaclassifier", config, "--state", state)
+	c := s.client(b, "")
+	b.Log("restored in", poll.Within(b, 5*time.Minute, "the model is restored", func() bool { return c.status().Get("state_error") == "" }))
 	number := func(key string) float64 {
 		x, err := strconv.ParseFloat(c.status().Get(key).(string), 64)
 		if err != nil {
-			t.Fatal(err)
+			b.Fatal(err)
 		}
 		return x
 	}
@@ -81,15 +81,17 @@ func TestTortureLargeCheckpoint(t *testing.T) {
 		train("0", strDatum("ignored", ignored))
 	}
 	syscall.Sync()
-	stop := meter(t, s, "train", listOf(pair("0", numDatum(names[:20]...))))
-	poll.Within(t, 5*time.Minute, "there is a new checkpoint", func() bool { return number("checkpoint_seconds") > 0 })
+	stop := meter(b, s, "train", listOf(pair("0", numDatum(names[:20]...))))
+	poll.Within(b, 5*time.Minute, "there is a new checkpoint", func() bool { return number("checkpoint_seconds") > 0 })
 	took, pause := stop(), number("checkpoint_pause_seconds")
 	p999 := took[len(took)*999/1000]
-	t.Logf("%.0f MB in %.1f s with a pause of %.3f s; %d updates: p99.9 %v, maximum %v",
+	b.Logf("%.0f MB in %.1f s with a pause of %.3f s; %d updates: p99.9 %v, maximum %v",
 		size/1e6, number("checkpoint_seconds"), pause, len(took), p999, took[len(took)-1])
-	if size < 1e9 || pause >= 0.02 || p999 >= 20*time.Millisecond {
-		t.Error("want 1 GB, and less than 20 ms")
+	if size < 1e9 {
+		b.Error("the checkpoint has less than 1 GB")
 	}
+	goal.Time(b, "updates pause for a checkpoint of 1 GB", time.Duration(pause*float64(time.Second)), 20*time.Millisecond)
+	goal.Time(b, "p99.9 of updates during a checkpoint of 1 GB", p999, 20*time.Millisecond)
 }
 
 // joinWithModel starts a server, gives it a model that consists of n diffs of the given size,

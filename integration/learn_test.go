@@ -12,11 +12,12 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The session on the page works as shown.
 func TestLearnPage(t *testing.T) {
-	need(t, "bash", "curl")
+	need.Tools(t, "bash", "curl")
 	text := read(t, "docs/learn.md")
 	s := session{bin: linked(t), dir: t.TempDir()}
 	if err := os.WriteFile(filepath.Join(s.dir, "iris.csv"), docs.Iris, 0o600); err != nil {
@@ -49,7 +50,7 @@ func learnFile(t *testing.T, args ...string) learned {
 
 // Real tables need nothing but the label.
 func TestLearnRealData(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	for _, test := range []struct {
 		file, typ string
@@ -81,7 +82,7 @@ func TestLearnRealData(t *testing.T) {
 // dataFile returns the path of a data set, which may be in the archive of streams.
 func dataFile(t *testing.T, name string) string {
 	t.Helper()
-	archive, err := filepath.Abs(data(t, "streams.tar.gz"))
+	archive, err := filepath.Abs(need.Data(t, "streams.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,19 +31,19 @@ type traffic struct {
 }
 
 // startTraffic starts n connections that train and n that classify.
-func startTraffic(t *testing.T, proxy, name string, connections int) *traffic {
+func startTraffic(t testing.TB, proxy, name string, connections int) *traffic {
 	t.Helper()
 	return startCalls(t, proxy, name, connections, func(i int) bool { return i%2 == 0 })
 }
 
 // startQuestions starts traffic that only classifies.
-func startQuestions(t *testing.T, proxy, name string, connections int) *traffic {
+func startQuestions(t testing.TB, proxy, name string, connections int) *traffic {
 	t.Helper()
 	return startCalls(t, proxy, name, connections, func(int) bool { return false })
 }
 
 // startCalls starts traffic. trains reports whether a connection trains.
-func startCalls(t *testing.T, proxy, name string, connections int, trains func(connection int) bool) *traffic {
+func startCalls(t testing.TB, proxy, name string, connections int, trains func(connection int) bool) *traffic {
 	t.Helper()
 	ctx, stop := context.WithCancel(t.Context())
 	x := &traffic{stop: stop}
@@ -79,7 +79,7 @@ func (x *traffic) end() {
 }
 
 // more waits until many more calls have been made.
-func (x *traffic) more(t *testing.T, n int64) {
+func (x *traffic) more(t testing.TB, n int64) {
 	t.Helper()
 	learned, analyzed := x.learned.Load(), x.analyzed.Load()
 	poll.Until(t, fmt.Sprint(n, " more calls of each kind"), func() bool {
@@ -88,7 +88,7 @@ func (x *traffic) more(t *testing.T, n int64) {
 }
 
 // moreAnalyzed waits until many more analyses have been made.
-func (x *traffic) moreAnalyzed(t *testing.T, n int64) {
+func (x *traffic) moreAnalyzed(t testing.TB, n int64) {
 	t.Helper()
 	analyzed := x.analyzed.Load()
 	poll.Until(t, fmt.Sprint(n, " more analyses"), func() bool { return x.analyzed.Load() > analyzed+n })
@@ -96,7 +96,7 @@ func (x *traffic) moreAnalyzed(t *testing.T, n int64) {
 
 // verify ends the calls of all clients and demands that none has failed and
 // none is lost. It makes the given servers mix.
-func verify(t *testing.T, clients []*traffic, proxy, name string, mixing ...*server) {
+func verify(t testing.TB, clients []*traffic, proxy, name string, mixing ...*server) {
 	t.Helper()
 	var learned, analyzed int64
 	for _, x := range clients {

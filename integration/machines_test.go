@@ -16,6 +16,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -29,29 +31,37 @@ const (
 // ownNetwork runs the test again in a process with a network of its own, in
 // which the test can add machines. It returns true in that process, and false
 // in the first one after that.
-func ownNetwork(t *testing.T) bool {
+func ownNetwork(t testing.TB) bool {
 	t.Helper()
 	if os.Getenv(networkVariable) != "" {
 		run(t, "ip", "link", "set", "lo", "up")
 		return true
 	}
-	need(t, "ip", "unshare", "nsenter")
+	need.Tools(t, "ip", "unshare", "nsenter")
 	isolate := []string{"unshare", "--net", "--mount"}
 	if os.Geteuid() != 0 {
 		isolate = append(isolate, "--user", "--map-root-user")
 	}
 	if out, err := exec.Command(isolate[0], append(isolate[1:], "true")...).CombinedOutput(); err != nil {
-		missing(t, fmt.Sprintf("network namespaces cannot be made here: %v: %s", err, out))
+		need.Missing(t, fmt.Sprintf("network namespaces cannot be made here: %v: %s", err, out))
 	}
 	var pattern []string
 	for _, name := range strings.Split(t.Name(), "/") {
 		pattern = append(pattern, "^"+name+"$")
 	}
-	args := append(isolate[1:], os.Args[0], "-test.run="+strings.Join(pattern, "/"), "-test.count=1", "-test.v")
+	args := append(isolate[1:], os.Args[0], "-test.run="+strings.Join(pattern, "/"), "-test.v")
+	if goal.Measuring(t) {
+		args = append(isolate[1:], os.Args[0], "-test.run=^$", "-test.bench="+strings.Join(pattern, "/"), "-test.benchtime=1x")
+	}
 	cmd := exec.CommandContext(t.Context(), isolate[0], args...)
 	cmd.Env = append(os.Environ(), networkVariable+"=1", binaryVariable+"="+binary(t))
 	out, err := cmd.CombinedOutput()
 	switch {
+	case goal.Measuring(t):
+		fmt.Printf("\n%s", out)
+		if err != nil {
+			t.Error(err)
+		}
 	case err != nil:
 		t.Errorf("%v\n%s", err, out)
 	case strings.Contains(string(out), "--- SKIP"):
@@ -105,7 +115,7 @@ type machine struct {
 }
 
 // startNetwork creates a network of n machines.
-func startNetwork(t *testing.T, n int) *network {
+func startNetwork(t testing.TB, n int) *network {
 	t.Helper()
 	s := &network{bin: links(t), last: 10}
 	run(t, "ip", "link", "add", "jubatus0", "type", "bridge")
@@ -124,7 +134,7 @@ func (s *network) address() string {
 }
 
 // add adds a machine.
-func (s *network) add(t *testing.T) *machine {
+func (s *network) add(t testing.TB) *machine {
 	t.Helper()
 	m := &machine{ip: s.address(), dir: t.TempDir(), bin: s.bin}
 	m.port, m.cable = fmt.Sprint("port", s.last), fmt.Sprint("cable", s.last)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -111,7 +112,7 @@ func promtool(t *testing.T, stdin string, args ...string) {
 }
 
 func TestMonitoring(t *testing.T) {
-	need(t, "promtool", "prometheus")
+	need.Tools(t, "promtool", "prometheus")
 	m := startMonitored(t)
 	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
 
@@ -237,7 +238,7 @@ func dashboardExpressions(t *testing.T) (all []string) {
 
 func TestAlerts(t *testing.T) {
 	t.Parallel()
-	need(t, "promtool")
+	need.Tools(t, "promtool")
 	promtool(t, "", "check", "config", "prometheus.yml")
 	promtool(t, "", "check", "rules", "alerts.yml")
 	promtool(t, "", "test", "rules", "alerts_test.yml")

@@ -5,20 +5,25 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Thirty-two servers on one machine have each learned a part of 20 Newsgroups. One MIX, which
-// takes less than 15 seconds on two processors, makes their models equal.
+// Thirty-two servers on one machine have each learned a part of 20 Newsgroups. One MIX makes
+// their models equal.
 func TestMixOfManyServers(t *testing.T) {
-	skipUnderRace(t)
-	const servers, limit = 32, 15 * time.Second
-	files, err := untar(data(t, "20news-bydate.tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	need.NoRace(t, longScenario)
+	mixOfManyServers(t)
+}
+
+func BenchmarkGoalMixOfManyServers(b *testing.B) { mixOfManyServers(b) }
+
+func mixOfManyServers(t testing.TB) {
+	const servers = 32
+	files := newsFiles(t)
 	g := &group{name: "test", location: embedded(t).location}
 	config := writeFile(t, "config.json", arow(`"type": "space", "sample_weight": "bin", "global_weight": "bin"`))
 	clients := make([]*rpc.Client, servers)
@@ -50,9 +55,7 @@ func TestMixOfManyServers(t *testing.T) {
 		t.Fatalf("do_mix returned % x, %v", result, err)
 	}
 	t.Logf("%d servers with %d documents mixed in %v and used %v of processor time", servers, learned, took.Round(time.Millisecond), used()-before)
-	if took > limit {
-		t.Errorf("the MIX took %v, want at most %v", took, limit)
-	}
+	goal.Time(t, "a MIX of 32 servers on one machine", took, 15*time.Second)
 
 	g.same(t)
 	version := g.servers[0].client(t, g.name).status().Get("model_version")

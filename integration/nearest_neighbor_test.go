@@ -13,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -27,7 +28,7 @@ type player struct {
 // players reads the batters of a season.
 func players(t testing.TB) []player {
 	t.Helper()
-	f, err := os.Open(data(t, "baseball.csv"))
+	f, err := os.Open(need.Data(t, "baseball.csv"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -26,7 +27,7 @@ func shuffled(list []sample) []sample {
 // pictures reads images of digits in random order, as binary values.
 func pictures(t testing.TB) (list []sample) {
 	t.Helper()
-	files, err := untar(data(t, "mnist_jpg_1000.tar.gz"))
+	files, err := untar(need.Data(t, "mnist_jpg_1000.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,14 +9,15 @@ import (
 	"fmt"
 	"io"
 	"iter"
-	"math"
 	"os"
 	"path"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -45,27 +46,34 @@ const (
 	newsCPU = 5800 * time.Millisecond
 )
 
+// accuracy is the reason why tests with whole data sets do not run with the race detector.
+const accuracy = "it checks accuracy, with one call at a time"
+
 // The tutorial: 20 Newsgroups, trained once and tested, document by document
 // over one connection.
 func TestTwentyNewsgroups(t *testing.T) {
-	archive := data(t, "20news-bydate.tar.gz")
-	files, err := untar(archive)
-	if err != nil {
-		t.Fatal(err)
-	}
+	need.NoRace(t, accuracy)
+	t.Parallel()
+	twentyNewsgroups(t)
+}
+
+func BenchmarkGoalTwentyNewsgroups(b *testing.B) { twentyNewsgroups(b) }
+
+func twentyNewsgroups(t testing.TB) {
+	files := newsFiles(t)
 	s := serve(t, "jubaclassifier", tutorial)
 	c := s.dial(t)
 	before := cpu(t, s.Process.Pid)
 
 	began := time.Now()
-	for label, text := range documents(t, files, "train.dat", enough(newsTrained)) {
+	for label, text := range documents(t, files, "train.dat", newsTrained) {
 		if _, err := c.Call(t.Context(), "train", labeled(label, text)); err != nil {
 			t.Fatal(err)
 		}
 	}
 	trained := time.Now()
 	right, total := 0, 0
-	for label, text := range documents(t, files, "test.dat", enough(newsTested)) {
+	for label, text := range documents(t, files, "test.dat", newsTested) {
 		result, err := c.Call(t.Context(), "classify", unlabeled(text))
 		if err != nil {
 			t.Fatal(err)
@@ -80,15 +88,10 @@ func TestTwentyNewsgroups(t *testing.T) {
 		right, total, float64(right)/float64(total), trained.Sub(began).Round(time.Millisecond),
 		time.Since(trained).Round(time.Millisecond), used.total(), used.system, memory(t, s.Process.Pid)>>20)
 	s.stop(t)
-	if race.Enabled {
-		return
-	}
 	if total != newsTested || right < newsRight-newsTolerance || right > newsRight+newsTolerance {
 		t.Errorf("%d of %d right, want %d±%d of %d", right, total, newsRight, newsTolerance, newsTested)
 	}
-	if used.total() > newsCPU {
-		t.Errorf("the server used %v of CPU, want at most %v", used.total(), newsCPU)
-	}
+	goal.Time(t, "CPU time for 20 Newsgroups with PA", used.total(), newsCPU)
 }
 
 // labeled returns the params of train for one document.
@@ -148,15 +151,6 @@ func best(t testing.TB, result []byte) string {
 	return label
 }
 
-// enough returns how many of n documents to use in a test: all, or a tenth with
-// the race detector, which makes tests ten times slower.
-func enough(n int) int {
-	if race.Enabled {
-		return n / 10
-	}
-	return n
-}
-
 // documents yields the labels and texts of the first n documents in a list. It
 // converts the files from Latin-1 to UTF-8.
 func documents(t testing.TB, files map[string][]byte, list string, n int) iter.Seq2[string, []byte] {
@@ -181,6 +175,23 @@ func utf8FromLatin1(text []byte) []byte {
 		b = append(b, string(rune(c))...)
 	}
 	return b
+}
+
+// newsFiles returns the files of 20 Newsgroups, which all tests share.
+func newsFiles(t testing.TB) map[string][]byte {
+	t.Helper()
+	archive := need.Data(t, "20news-bydate.tar.gz")
+	news.once.Do(func() { news.files, news.err = untar(archive) })
+	if news.err != nil {
+		t.Fatal(news.err)
+	}
+	return news.files
+}
+
+var news struct {
+	once  sync.Once
+	files map[string][]byte
+	err   error
 }
 
 func untar(name string) (map[string][]byte, error) {
@@ -214,67 +225,102 @@ func untar(name string) (map[string][]byte, error) {
 	}
 }
 
-// Three servers behind a proxy are as accurate as one that learns everything. They are usually
-// more accurate, depending on how often a busy machine has time for a MIX.
-func TestTwentyNewsgroupsShared(t *testing.T) {
-	onlyInCI(t)
-	t.Parallel()
-	files, err := untar(data(t, "20news-bydate.tar.gz"))
-	if err != nil {
-		t.Fatal(err)
+// newsMethods returns the configurations with which clusters learn 20 Newsgroups.
+func newsMethods(t testing.TB) map[string]string {
+	return map[string]string{
+		"PA":       tutorial,
+		"AROW":     strings.NewReplacer(`"PA"`, `"AROW"`, `"parameter": {}`, `"parameter": {"regularization_weight": 1.0}`).Replace(tutorial),
+		"adaptive": read(t, "docs/examples/classifier/adaptive.json"),
 	}
-	arow := strings.NewReplacer(`"PA"`, `"AROW"`, `"parameter": {}`, `"parameter": {"regularization_weight": 1.0}`).Replace(tutorial)
-	for method, config := range map[string]string{"PA": tutorial, "AROW": arow} {
-		t.Run(method, func(t *testing.T) {
-			s := serve(t, "jubaclassifier", config)
-			learnNews(t, s.dial(t), files, "")
-			one := newsAccuracy(t, s.dial(t), files, "")
-			g := startGroup(t, embedded(t).location, config, 3)
-			learnNews(t, g.proxy.dial(t), files, g.name)
+}
+
+// newsAlone returns the accuracy of a server that has learned all of 20 Newsgroups.
+func newsAlone(t testing.TB, files map[string][]byte, config string) float64 {
+	s := serve(t, "jubaclassifier", config)
+	defer s.stop(t)
+	learnNews(t, s.dial(t), files, "")
+	return newsAccuracy(t, s.dial(t), files, "")
+}
+
+// learnInTurns gives the first n documents to the servers in turns, with a MIX after each
+// period of documents and at the end. The model does not depend on the machine's speed.
+func (g *group) learnInTurns(t testing.TB, files map[string][]byte, n, period int) {
+	t.Helper()
+	var clients []*rpc.Client
+	for _, s := range g.servers {
+		clients = append(clients, s.dial(t))
+	}
+	learned := 0
+	for label, text := range documents(t, files, "train.dat", n) {
+		if _, err := clients[learned%len(clients)].Call(t.Context(), "train", renamed(t, g.name, labeled(label, text))); err != nil {
+			t.Fatal(err)
+		}
+		if learned++; learned%period == 0 || learned == n {
 			g.servers[0].mix(t)
+		}
+	}
+}
+
+// Three servers that mix after 512 updates each lose less than a point against one that
+// learns everything.
+func TestTwentyNewsgroupsShared(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	files := newsFiles(t)
+	for method, config := range newsMethods(t) {
+		t.Run(method, func(t *testing.T) {
+			one := newsAlone(t, files, config)
+			g := startGroup(t, embedded(t).location, config, 3, "-s", "0", "-i", "0")
+			g.learnInTurns(t, files, newsTrained, 3*512)
 			three := newsAccuracy(t, g.proxy.dial(t), files, g.name)
 			t.Logf("one server: %.4f right, three: %.4f", one, three)
-			if !race.Enabled && three < one-0.01 {
+			if three < one-0.01 {
 				t.Errorf("three servers: %.4f right, want at least %.4f", three, one-0.01)
 			}
 		})
 	}
 }
 
-// Each server receives a random third of the documents, so the accuracy varies:
-// from 0.535 to 0.604 in 20 runs. A single server that learns all documents
-// has 0.581, and one that learns a third has 0.38.
+// With default settings, the accuracy of a cluster depends on how often the machine has
+// time for a MIX.
+func BenchmarkGoalTwentyNewsgroupsShared(b *testing.B) {
+	files := newsFiles(b)
+	for method, config := range newsMethods(b) {
+		b.Run(method, func(b *testing.B) {
+			one := newsAlone(b, files, config)
+			g := startGroup(b, embedded(b).location, config, 3)
+			learnNews(b, g.proxy.dial(b), files, g.name)
+			g.servers[0].mix(b)
+			three := newsAccuracy(b, g.proxy.dial(b), files, g.name)
+			goal.Share(b, fmt.Sprintf("accuracy that three servers lose with %s (one: %.3f, three: %.3f)", method, one, three), one-three, 0.01)
+		})
+	}
+}
+
+// A server that learns all of these documents answers 58.1 % correctly, and one that
+// learns a third of them 38 %.
 const (
 	clusterTrained = 3000
 	clusterTested  = 1500
-	clusterRight   = 0.575
-	clusterSpread  = 0.06 // three standard deviations
+	clusterRight   = 877
 )
 
-// Three servers behind a proxy learn 20 Newsgroups, each a third of it. After
+// Three servers learn the beginning of 20 Newsgroups, each a third of it. After
 // one MIX, all give the same results with the expected accuracy.
 func TestTwentyNewsgroupsCluster(t *testing.T) {
+	need.NoRace(t, accuracy)
 	t.Parallel()
-	files, err := untar(data(t, "20news-bydate.tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := newsFiles(t)
 	g := startGroup(t, embedded(t).location, tutorial, 3, "-s", "0", "-i", "0")
-	proxy := g.proxy.dial(t)
-	for label, text := range documents(t, files, "train.dat", enough(clusterTrained)) {
-		if _, err := proxy.Call(t.Context(), "train", renamed(t, g.name, labeled(label, text))); err != nil {
-			t.Fatal(err)
-		}
-	}
-	g.servers[0].mix(t)
+	g.learnInTurns(t, files, clusterTrained, clusterTrained)
 	g.same(t)
-	clients := []*rpc.Client{proxy}
+	clients := []*rpc.Client{g.proxy.dial(t)}
 	for _, s := range g.servers {
 		clients = append(clients, s.dial(t))
 	}
 	right := make([]int, len(clients))
 	tested := 0
-	for label, text := range documents(t, files, "test.dat", enough(clusterTested)) {
+	for label, text := range documents(t, files, "test.dat", clusterTested) {
 		tested++
 		var first []byte
 		for i, c := range clients {
@@ -293,12 +339,7 @@ func TestTwentyNewsgroupsCluster(t *testing.T) {
 			}
 		}
 	}
-	accuracy := float64(right[0]) / float64(tested)
-	t.Logf("right through the proxy and at each server: %v of %d, accuracy %.4f", right, tested, accuracy)
-	if race.Enabled {
-		return
-	}
-	if math.Abs(accuracy-clusterRight) > clusterSpread {
-		t.Errorf("accuracy %.4f, want %.3f±%.2f", accuracy, clusterRight, clusterSpread)
+	if right[0] != clusterRight {
+		t.Errorf("%d of %d right, want %d", right[0], tested, clusterRight)
 	}
 }

@@ -7,13 +7,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // nodeClient installs the Node.js client from npm with the dependencies of its
 // tests, and returns the folder.
 func nodeClient(t *testing.T) string {
 	t.Helper()
-	need(t, "npm", "node")
+	need.Tools(t, "npm", "node")
 	dir := t.TempDir()
 	for _, name := range []string{"package.json", "package-lock.json", "check.js"} {
 		text, err := os.ReadFile(filepath.Join("npm", name))
@@ -27,7 +29,7 @@ func nodeClient(t *testing.T) string {
 	install := exec.CommandContext(t.Context(), "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
 	install.Dir = dir
 	if out, err := install.CombinedOutput(); err != nil {
-		missing(t, "npm could not install the client: "+err.Error()+"\n"+string(out))
+		need.Missing(t, "npm could not install the client: "+err.Error()+"\n"+string(out))
 	}
 	return dir
 }
@@ -49,7 +51,7 @@ func TestNodeClient(t *testing.T) {
 // The Node.js client's own tests pass: they start a server of each type and
 // call every method.
 func TestNodeClientsOwnTests(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	dir := nodeClient(t)
 	bin := filepath.Join(dir, "bin")

@@ -8,14 +8,15 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // A client that is generated from a server's description trains and classifies
 // with it.
 func TestOpenAPIClient(t *testing.T) {
-	if os.Getenv("JUBATUS_TEST_ALL") != "1" {
-		t.Skip("it takes minutes to build a code generator")
-	}
+	need.System(t) // it builds a code generator
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.CopyFS(dir, os.DirFS("testdata/openapi")); err != nil {
 		t.Fatal(err)

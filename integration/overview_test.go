@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -137,11 +138,7 @@ func TestOverview(t *testing.T) {
 				<-p.views
 			}
 			kill(t, victim.process)
-			killed := time.Now()
 			p.until(t, "the killed server is away", victim.addr, away)
-			if took := time.Since(killed); took > 2*time.Second {
-				t.Errorf("named after %v", took)
-			}
 			// Its registration ends with its session, but not its absence.
 			time.Sleep(2 * sessionTimeout)
 			p.until(t, "it is still away", victim.addr, away)
@@ -187,19 +184,18 @@ func TestLostServer(t *testing.T) {
 }
 
 // Pages cost a server little, however many are open.
-func TestManyPages(t *testing.T) {
-	onlyInCI(t)
+func BenchmarkGoalManyPages(b *testing.B) {
 	const pages, seconds = 200, 5
-	g := startGroup(t, embedded(t).location, clusterConfig, 3, "-s", "1", "-i", "0")
+	g := startGroup(b, embedded(b).location, clusterConfig, 3, "-s", "1", "-i", "0")
 	s := g.servers[0]
 	measure := func() float64 {
-		before := cpu(t, s.Process.Pid)
+		before := cpu(b, s.Process.Pid)
 		time.Sleep(seconds * time.Second)
-		return cpu(t, s.Process.Pid).since(before).total().Seconds() / seconds
+		return cpu(b, s.Process.Pid).since(before).total().Seconds() / seconds
 	}
 	for _, state := range []string{"idle", "mixing"} {
 		if state == "mixing" {
-			c := g.proxy.dial(t)
+			c := g.proxy.dial(b)
 			stop, done := make(chan struct{}), make(chan struct{})
 			defer func() { close(stop); <-done }()
 			go func() {
@@ -211,27 +207,24 @@ func TestManyPages(t *testing.T) {
 					case <-time.After(20 * time.Millisecond):
 					}
 					datum := []any{[]any{}, []any{[]any{"x", 1.0}}, []any{}}
-					c.CallArgs(t.Context(), "train", g.name, []any{[]any{"a", datum}}) //nolint:errcheck // only the load matters
+					c.CallArgs(b.Context(), "train", g.name, []any{[]any{"a", datum}}) //nolint:errcheck // only the load matters
 				}
 			}()
 		}
 		alone := measure()
-		t.Run(state, func(t *testing.T) {
+		b.Run(state, func(b *testing.B) {
 			var received atomic.Int64
 			for range pages {
-				events := subscribe(t, s.addr)
+				events := subscribe(b, s.addr)
 				go io.Copy(counter{&received}, events) //nolint:errcheck // it ends with the connection
 			}
 			time.Sleep(2 * time.Second)
 			before := received.Load()
 			watched := measure()
 			if size := received.Load() - before; size < pages*(seconds-1)*500 {
-				t.Errorf("all pages together received only %d bytes", size)
+				b.Errorf("all pages together received only %d bytes", size)
 			}
-			t.Logf("%d pages take %.1f %% of a core (%.1f %% instead of %.1f %%)", pages, 100*(watched-alone), 100*watched, 100*alone)
-			if watched-alone > 0.05 { // 0.02 on a machine that does nothing else
-				t.Errorf("too much")
-			}
+			goal.Share(b, "of a core for 200 pages that show a cluster that is "+state, watched-alone, 0.05)
 		})
 	}
 }
@@ -247,6 +240,12 @@ func (c counter) Write(b []byte) (int, error) {
 // The stream ends when the server stops, and does not delay that.
 func TestOpenPageDoesNotDelayStop(t *testing.T) {
 	t.Parallel()
+	stopWithOpenPage(t)
+}
+
+func BenchmarkGoalStopWithOpenPage(b *testing.B) { stopWithOpenPage(b) }
+
+func stopWithOpenPage(t testing.TB) {
 	s := serve(t, "jubaclassifier", linear)
 	p := openPage(t, s.addr)
 	p.until(t, "it is up", s.addr, up)
@@ -254,9 +253,7 @@ func TestOpenPageDoesNotDelayStop(t *testing.T) {
 	s.stop(t)
 	for range p.views {
 	}
-	if took := time.Since(start); took > 2*time.Second {
-		t.Errorf("stopping took %v", took)
-	}
+	goal.Time(t, "a server with an open page stops", time.Since(start), 2*time.Second)
 	if !strings.Contains(s.out.String(), "stopping RPC server") {
 		t.Error("it did not stop properly")
 	}

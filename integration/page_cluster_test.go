@@ -11,13 +11,20 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// The page shows what the servers do, and within two seconds which one was
-// killed. Every server and the proxy show the same.
+// The page shows what the servers do, and which one was killed. Every server and
+// the proxy show the same.
 func TestPageOfCluster(t *testing.T) {
 	t.Parallel()
+	pageOfCluster(t)
+}
+
+func BenchmarkGoalPageOfCluster(b *testing.B) { pageOfCluster(b) }
+
+func pageOfCluster(t testing.TB) {
 	browser := browse(t)
 	g := startGroup(t, embedded(t).location, read(t, "docs/examples/classifier/arow.json"), 3)
 	killed := g.servers[2]
@@ -48,10 +55,10 @@ func TestPageOfCluster(t *testing.T) {
 	evaluate[bool](t, proxys, "(location.hash = 'model', true)")
 	proxys.says(t, "h1", "% right")
 	kill(t, killed.process)
-	took := poll.Within(t, 2*time.Second, "the page names the server that was killed", func() bool {
+	took := poll.Until(t, "the page names the server that was killed", func() bool {
 		return strings.Contains(p.text(t, "h1"), killed.addr+" does not answer")
 	})
-	t.Logf("the page named the killed server after %v", took.Round(time.Millisecond))
+	goal.Time(t, "the page names a killed server", took, 2*time.Second)
 	proxys.says(t, ".health", "1 of 3 servers away")
 }
 
@@ -72,18 +79,11 @@ func teachAll(ctx context.Context, proxy string) {
 
 // 200 open pages cost a server less than 2 % of a core, even if all of them show
 // the model and ask for it as often as they may.
-func TestCostOfOpenPages(t *testing.T) {
-	onlyInCI(t)
+func BenchmarkGoalOpenPages(b *testing.B) {
 	const pages, share, every = 200, 0.02, 5
-	g := startGroup(t, embedded(t).location, read(t, "docs/examples/classifier/arow.json"), 3)
+	g := startGroup(b, embedded(b).location, read(b, "docs/examples/classifier/arow.json"), 3)
 	s := g.servers[0]
-	usage := func(during func()) float64 {
-		before, began := cpu(t, s.Process.Pid), time.Now()
-		during()
-		return cpu(t, s.Process.Pid).since(before).total().Seconds() / time.Since(began).Seconds()
-	}
-	idle := usage(func() { time.Sleep(5 * time.Second) })
-	ctx, stop := context.WithCancel(t.Context())
+	ctx, stop := context.WithCancel(b.Context())
 	var open sync.WaitGroup
 	defer open.Wait()
 	defer stop()
@@ -92,14 +92,14 @@ func TestCostOfOpenPages(t *testing.T) {
 	get := func(path, name, value string) *http.Response {
 		r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.addr+path, nil)
 		if err != nil {
-			t.Error(err)
+			b.Error(err)
 			return nil
 		}
 		r.Header.Set(name, value)
 		answer, err := client.Do(r)
 		if err != nil {
 			if ctx.Err() == nil {
-				t.Error(err)
+				b.Error(err)
 			}
 			return nil
 		}
@@ -131,7 +131,7 @@ func TestCostOfOpenPages(t *testing.T) {
 					_, err := io.Copy(io.Discard, answer.Body)
 					answer.Body.Close()
 					if err != nil && ctx.Err() == nil {
-						t.Error(err)
+						b.Error(err)
 					}
 				}
 			}
@@ -142,19 +142,13 @@ func TestCostOfOpenPages(t *testing.T) {
 			select {
 			case <-events:
 			case <-time.After(timeout):
-				t.Fatal("the pages receive nothing")
+				b.Fatal("the pages receive nothing")
 			}
 		}
 	}
 	receive(6 * pages) // the first events and evaluations are larger
-
-	// On a busy machine, the same work needs more processor time.
-	for range 3 {
-		cost := usage(func() { receive(10 * pages) }) - idle
-		t.Logf("%d open pages cost %.2f %% of a core, besides %.2f %% without them", pages, 100*cost, 100*idle)
-		if cost <= share {
-			return
-		}
-	}
-	t.Errorf("want at most %.0f %%", 100*share)
+	before, began := cpu(b, s.Process.Pid), time.Now()
+	receive(10 * pages)
+	used := cpu(b, s.Process.Pid).since(before).total()
+	goal.Share(b, "of a core for a server with 200 pages that show its model", used.Seconds()/time.Since(began).Seconds(), share)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -29,7 +30,7 @@ func TestPagePictures(t *testing.T) {
 	if os.Getenv(picturesVariable) == "" {
 		t.Skip(picturesVariable + "=1 takes the pictures of the web page for the documentation")
 	}
-	archive := data(t, "20news-bydate.tar.gz")
+	archive := need.Data(t, "20news-bydate.tar.gz")
 	if !ownNetwork(t) {
 		return
 	}

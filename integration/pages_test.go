@@ -9,12 +9,14 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The sessions on the engines' pages work as shown, except for another port and
 // without background processes.
 func TestEnginePages(t *testing.T) {
-	need(t, "bash")
+	need.Tools(t, "bash")
 	pages, err := filepath.Glob("../docs/engines/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("%d pages, %v", len(pages), err)
@@ -34,7 +36,7 @@ func TestEnginePages(t *testing.T) {
 
 // The sessions on the HTTP page work as shown, too.
 func TestHTTPPage(t *testing.T) {
-	need(t, "bash", "curl")
+	need.Tools(t, "bash", "curl")
 	text, err := os.ReadFile("../docs/http.md")
 	if err != nil {
 		t.Fatal(err)

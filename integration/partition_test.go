@@ -11,12 +11,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// recovery is how long calls may fail after a machine was disconnected. A
+// recovery is the goal for how long calls fail after a machine was disconnected. A
 // disconnected machine does not refuse connections, so others detect it only by
 // timeouts.
 const recovery = 8 * time.Second
@@ -30,7 +31,7 @@ type trio struct {
 	servers  [][]*process // of each machine, the current one last
 }
 
-func startTrio(t *testing.T) *trio {
+func startTrio(t testing.TB) *trio {
 	t.Helper()
 	x := &trio{network: startNetwork(t, 3), config: writeFile(t, "config.json", clusterConfig)}
 	var slots []string
@@ -49,7 +50,7 @@ func startTrio(t *testing.T) *trio {
 }
 
 // boot starts everything on a machine.
-func (x *trio) boot(t *testing.T, i int) {
+func (x *trio) boot(t testing.TB, i int) {
 	t.Helper()
 	m := x.machines[i]
 	common := append([]string{"-Z", "3", "-I", "3", "--coord_dir", filepath.Join(m.dir, "coord")}, x.location...)
@@ -60,7 +61,7 @@ func (x *trio) boot(t *testing.T, i int) {
 
 // start starts a program on the machine. It may found an ensemble without
 // certificates.
-func (m *machine) start(t *testing.T, program string, args ...string) *process {
+func (m *machine) start(t testing.TB, program string, args ...string) *process {
 	t.Helper()
 	if slices.Contains(args, "--cluster") {
 		args = append(slices.Clone(args), "--insecure")
@@ -89,7 +90,7 @@ func (m *machine) start(t *testing.T, program string, args ...string) *process {
 func (x *trio) server(i int) *process { return x.servers[i][len(x.servers[i])-1] }
 
 // active waits until a machine's server is active.
-func (x *trio) active(t *testing.T, i int) {
+func (x *trio) active(t testing.TB, i int) {
 	t.Helper()
 	poll.Until(t, x.machines[i].ip+" is active", func() bool {
 		return strings.Contains(x.server(i).out.String(), "active created: ")
@@ -97,7 +98,7 @@ func (x *trio) active(t *testing.T, i int) {
 }
 
 // leader returns the machine whose slot leads the ensemble.
-func (x *trio) leader(t *testing.T) (leader int) {
+func (x *trio) leader(t testing.TB) (leader int) {
 	t.Helper()
 	poll.Until(t, "the ensemble has a leader", func() bool {
 		var all []struct {
@@ -128,26 +129,26 @@ func (x *trio) others(i int) []int {
 }
 
 // works requires that train and classify succeed through the proxies of some
-// machines, within the time for recovery.
-func (x *trio) works(t *testing.T, machines []int) {
+// machines, if not at once.
+func (x *trio) works(t testing.TB, machines []int) {
 	t.Helper()
 	began := time.Now()
 	for _, i := range machines {
 		addr := x.machines[i].ip + ":9190"
 		for streak := 0; streak < 50; streak++ {
 			if err := askOnce(t, addr); err != nil {
-				if time.Since(began) > recovery {
+				if time.Since(began) > timeout {
 					t.Fatalf("%v after the beginning of the fault, %s answers: %v", time.Since(began), addr, err)
 				}
 				streak = -1
 			}
 		}
 	}
-	t.Logf("all is well after %v", time.Since(began).Round(time.Millisecond))
+	goal.Time(t, fmt.Sprintf("calls through %d machines succeed again", len(machines)), time.Since(began), recovery)
 }
 
 // askOnce trains and classifies through a proxy.
-func askOnce(t *testing.T, addr string) error {
+func askOnce(t testing.TB, addr string) error {
 	c, err := rpc.Dial(t.Context(), addr, timeout)
 	if err != nil {
 		return err
@@ -162,7 +163,7 @@ func askOnce(t *testing.T, addr string) error {
 }
 
 // mixes waits for the next MIX of n servers.
-func (x *trio) mixes(t *testing.T, n int, machines []int) {
+func (x *trio) mixes(t testing.TB, n int, machines []int) {
 	t.Helper()
 	line := fmt.Sprintf("mixed with %d servers", n)
 	count := func() (sum int) {
@@ -180,7 +181,7 @@ func (x *trio) mixes(t *testing.T, n int, machines []int) {
 }
 
 // agree waits until all servers have learned the same, after a last MIX.
-func (x *trio) agree(t *testing.T) {
+func (x *trio) agree(t testing.TB) {
 	t.Helper()
 	var versions, sums []string
 	poll.Until(t, "all servers have one model", func() bool {
@@ -197,7 +198,7 @@ func (x *trio) agree(t *testing.T) {
 
 // model returns the version of a machine's model, and the number of data that
 // it has learned.
-func (x *trio) model(t *testing.T, i int) (version, sum string) {
+func (x *trio) model(t testing.TB, i int) (version, sum string) {
 	t.Helper()
 	c, err := rpc.Dial(t.Context(), x.machines[i].ip+":9199", timeout)
 	if err != nil {
@@ -249,7 +250,11 @@ func statusValue(t testing.TB, result []byte, key string) string {
 // The machine that leads the ensemble is disconnected, and later killed. The
 // others continue to work, the machine recovers and catches up, and there are
 // never two masters of a MIX.
-func TestThreeMachines(t *testing.T) {
+func TestThreeMachines(t *testing.T) { threeMachines(t) }
+
+func BenchmarkGoalThreeMachines(b *testing.B) { threeMachines(b) }
+
+func threeMachines(t testing.TB) {
 	if !ownNetwork(t) {
 		return
 	}
@@ -292,7 +297,7 @@ func TestThreeMachines(t *testing.T) {
 var logTime = regexp.MustCompile(`(?m)^(\d{4}-\d\d-\d\d \d\d:\d\d:\d\d,\d{3}) .*?(got ZooKeeper lock, starting mix|\.\.\.\. mix done)`)
 
 // oneMaster checks in all logs that no two rounds of MIX have overlapped.
-func (x *trio) oneMaster(t *testing.T) {
+func (x *trio) oneMaster(t testing.TB) {
 	t.Helper()
 	type round struct {
 		who        string

@@ -5,6 +5,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 var snippets = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
@@ -13,7 +15,7 @@ var snippets = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 // another port.
 func TestPythonPage(t *testing.T) {
 	t.Parallel()
-	need(t, "bash", "curl", "python3")
+	need.Tools(t, "bash", "curl", "python3")
 	page, err := os.ReadFile("../docs/python.md")
 	if err != nil {
 		t.Fatal(err)

@@ -16,13 +16,14 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // python returns a command that runs python3 with the client.
 func python(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
-	need(t, "python3")
+	need.Tools(t, "python3")
 	client, err := filepath.Abs("../rpc/python")
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +58,7 @@ func TestPythonTutorial(t *testing.T) {
 	if race.Enabled {
 		t.Skip("the server does the same in TestTwentyNewsgroups")
 	}
-	archive := data(t, "20news-bydate.tar.gz")
+	archive := need.Data(t, "20news-bydate.tar.gz")
 	s := serve(t, "jubaclassifier", tutorial)
 	_, port, _ := strings.Cut(s.addr, ":")
 	out, err := python(t.Context(), t, "python/tutorial.py", port, archive).CombinedOutput()

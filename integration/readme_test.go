@@ -9,13 +9,14 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // Every block of the README works when pasted into a new shell, in order, and
 // prints what the README shows.
 func TestReadme(t *testing.T) {
-	need(t, "bash", "curl", "python3", "pkill")
+	need.Tools(t, "bash", "curl", "python3", "pkill")
 	if !ownNetwork(t) { // its ports are free there
 		return
 	}

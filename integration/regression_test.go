@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -27,7 +28,7 @@ type wine struct {
 // mean 0 and deviation 1, with a constant beside them.
 func wines(t testing.TB) []wine {
 	t.Helper()
-	f, err := os.Open(data(t, "winequality-white.csv"))
+	f, err := os.Open(need.Data(t, "winequality-white.csv"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -21,6 +21,7 @@ import (
 
 	ensemble "github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // Requests from another machine cannot stop an ensemble of one slot, which has no
@@ -165,7 +166,7 @@ func TestClosingAnEnsemble(t *testing.T) {
 	if !ownNetwork(t) {
 		return
 	}
-	need(t, "etcdctl")
+	need.Tools(t, "etcdctl")
 	a, err := cert.NewAuthority()
 	if err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -31,7 +31,11 @@ const linear = `{
 // Some clients check whether a server is alive by calling a method that does
 // not exist, without arguments, and expect the error "no such method" within
 // about a second.
-func TestAnswersWithinASecond(t *testing.T) {
+func TestPing(t *testing.T) { ping(t) }
+
+func BenchmarkGoalPing(b *testing.B) { ping(b) }
+
+func ping(t testing.TB) {
 	binary(t)
 	started := time.Now()
 	s := serve(t, "jubaclassifier", linear)
@@ -39,9 +43,7 @@ func TestAnswersWithinASecond(t *testing.T) {
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
 		t.Errorf("__ping__: %v, want error 1", err)
 	}
-	if took := time.Since(started); took > time.Second && !race.Enabled {
-		t.Errorf("the server took %v to answer", took)
-	}
+	goal.Time(t, "a server starts and answers", time.Since(started), time.Second)
 	s.stop(t)
 }
 

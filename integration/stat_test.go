@@ -10,6 +10,8 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // measurement is one value that is pushed.
@@ -21,7 +23,7 @@ type measurement struct {
 // fruits are the diameters, weights and prices of the fruit in a file.
 func fruits(t testing.TB) (all []measurement) {
 	t.Helper()
-	f, err := os.Open(data(t, "fruit.csv"))
+	f, err := os.Open(need.Data(t, "fruit.csv"))
 	if err != nil {
 		t.Fatal(err)
 	}

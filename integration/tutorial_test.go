@@ -11,6 +11,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -36,7 +37,7 @@ func TestTutorial(t *testing.T) {
 					commands[i].text = strings.ReplaceAll(commands[i].text, cluster, zookeeper)
 				}
 			} else {
-				need(t, "etcdctl")
+				need.Tools(t, "etcdctl")
 			}
 			for _, c := range commands {
 				switch {
@@ -133,7 +134,7 @@ func (s *shell) lists(t *testing.T) {
 	t.Helper()
 	const cli = "/usr/share/zookeeper/bin/zkCli.sh"
 	if _, err := os.Stat(cli); err != nil {
-		missing(t, err.Error())
+		need.Missing(t, err.Error())
 	}
 	ids := "[192.168.0.1_9180, 192.168.0.1_9181, 192.168.0.1_9182]"
 	want := map[string]string{

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -51,8 +52,8 @@ func (m *machine) up(t *testing.T, join ...string) (next []string) {
 func (m *machine) home() string { return filepath.Join(m.dir, "jubatus", "up") }
 
 func TestUp(t *testing.T) {
-	skipUnderRace(t)
-	need(t, "etcdctl", "curl")
+	need.NoRace(t, longScenario)
+	need.Tools(t, "etcdctl", "curl")
 	if !ownNetwork(t) {
 		return
 	}

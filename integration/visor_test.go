@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -30,21 +31,21 @@ type installation struct {
 
 // coordinations contains a function for each kind of coordination, which is
 // called in the test's own network.
-var coordinations = map[string]func(t *testing.T, s *network) []string{
-	"cluster": func(_ *testing.T, s *network) []string {
+var coordinations = map[string]func(t testing.TB, s *network) []string{
+	"cluster": func(_ testing.TB, s *network) []string {
 		var slots []string
 		for _, m := range s.machines {
 			slots = append(slots, m.ip+":2379")
 		}
 		return []string{"--cluster", strings.Join(slots, ",")}
 	},
-	"zookeeper": func(t *testing.T, _ *network) []string {
+	"zookeeper": func(t testing.TB, _ *network) []string {
 		return []string{"--zookeeper", forward(t, zktest.Start(t).Addr())}
 	},
 }
 
 // install creates machines with an agent and a proxy each, as documented.
-func install(t *testing.T, coordination func(*testing.T, *network) []string) *installation {
+func install(t testing.TB, coordination func(testing.TB, *network) []string) *installation {
 	t.Helper()
 	x := &installation{network: startNetwork(t, 3)}
 	x.location = coordination(t, x.network)
@@ -180,7 +181,7 @@ func (x *installation) proxies() (addrs []string) {
 // The tutorial's second half: agents on every machine, one controller, clients
 // of all proxies at once.
 func TestClusterManagement(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
 			if !ownNetwork(t) {
@@ -284,7 +285,7 @@ func (x *installation) verifyMembers(t testing.TB) {
 // A rolling restart while clients train and classify: no call fails, and
 // nothing that was acknowledged is lost.
 func TestRollingRestart(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
 			if !ownNetwork(t) {
@@ -335,7 +336,7 @@ func (x *installation) pids(t testing.TB) map[int]bool {
 
 // An unreachable agent is reported, and the others are still called.
 func TestUnreachableAgent(t *testing.T) {
-	skipUnderRace(t)
+	need.NoRace(t, longScenario)
 	if !ownNetwork(t) {
 		return
 	}

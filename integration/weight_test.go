@@ -25,10 +25,7 @@ type corpus struct {
 // readCorpus reads the first training documents of the tutorial.
 func readCorpus(t testing.TB) *corpus {
 	t.Helper()
-	files, err := untar(data(t, "20news-bydate.tar.gz"))
-	if err != nil {
-		t.Fatal(err)
-	}
+	files := newsFiles(t)
 	c := &corpus{frequency: map[string]int{}}
 	for _, text := range documents(t, files, "train.dat", newsTrained) {
 		if len(c.documents) == weighedLearned {

@@ -62,7 +62,9 @@ func (c *cluster) join(ctx context.Context) error {
 	c.presence = coord.NewPresence(coordinator, c.Log)
 	c.view = coord.NewView(coordinator, c.Log)
 	timeout := c.CallTimeout()
-	c.pool = rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: timeout, ConnectTimeout: timeout, TLS: c.Access.Certs.Client}})
+	c.pool = rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
+		Timeout: timeout, ConnectTimeout: timeout, Dial: c.Dial, TLS: c.Access.Certs.Client,
+	}})
 	if err := coord.Prepare(ctx, coordinator, c.Type, c.Name); err != nil {
 		return err
 	}
@@ -114,7 +116,7 @@ func (c *cluster) attach(n *Node) (err error) {
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
 		Engine: n.engine, Model: &n.model, Server: n.server, Shared: &n.common, State: n.durable,
 		Ready: n.mayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
-		Log: c.Log,
+		Dial: c.Dial, Log: c.Log,
 	})
 	return err
 }

@@ -45,7 +45,6 @@ func storeOf(dir, id string) (*durable.Store, error) {
 func largeMember(t *testing.T, s *coordtest.Fake, written *atomic.Int32) *running {
 	return startMember(t, s, func(o *Options) {
 		o.State, o.CheckpointPeriod = filepath.Join(t.TempDir(), "state"), 50*time.Millisecond
-		o.Timeout = time.Minute // connections are idle while the other server writes checkpoints
 		o.Checkpoint = func(ctx context.Context, dir, id string) error {
 			store, err := storeOf(dir, id)
 			if err == nil {

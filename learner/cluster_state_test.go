@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -65,7 +66,7 @@ func (x *teacher) teach(ctx context.Context, random *rand.Rand, nodes func() []*
 // However servers of a cluster are killed, each example is counted once.
 func TestClusterCountsOnce(t *testing.T) {
 	seeds := uint64(4)
-	if os.Getenv("JUBATUS_TORTURE") == "1" {
+	if need.Torturing() {
 		seeds = 24
 	}
 	for seed := range seeds {
@@ -82,7 +83,7 @@ func countOnce(t *testing.T, seed uint64) {
 		"string_rules":[{"key":"*","type":"space","sample_weight":"tf","global_weight":"idf"}]}}`)
 	member := func(state string) *running {
 		r := prepareMember(t, service, func(o *Options) {
-			o.State, o.IntervalCount, o.Threads, o.Timeout = state, 30, 4, time.Minute
+			o.State, o.IntervalCount, o.Threads = state, 30, 4
 			o.CheckpointPeriod, o.FloorPeriod = 50*time.Millisecond, 100*time.Millisecond
 		})
 		r.run(t)

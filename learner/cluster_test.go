@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -147,19 +148,20 @@ func TestClusterStartFailures(t *testing.T) {
 }
 
 func TestConfigIsBeingWritten(t *testing.T) {
-	t.Parallel()
-	service := newService(t, perceptron)
-	writer := service.Open()
-	defer writer.Close()
-	lock := coord.NewLock(writer, coord.ConfigLockPath("classifier", "test"))
-	if ok, err := lock.TryLock(t.Context()); !ok || err != nil {
-		t.Fatal(ok, err)
-	}
-	m := prepareMember(t, service)
-	if err := m.Run(t.Context()); err == nil {
-		t.Error("it started")
-	}
-	m.log.inOrder(t, "runtime_error: any user is writing config?")
+	nettest.Simulate(t, func(t *testing.T) {
+		service := newService(t, perceptron)
+		writer := service.Open()
+		defer writer.Close()
+		lock := coord.NewLock(writer, coord.ConfigLockPath("classifier", "test"))
+		if ok, err := lock.TryLock(t.Context()); !ok || err != nil {
+			t.Fatal(ok, err)
+		}
+		m := prepareMember(t, service)
+		if err := m.Run(t.Context()); err == nil {
+			t.Error("it started")
+		}
+		m.log.inOrder(t, "runtime_error: any user is writing config?")
+	})
 }
 
 // The first of several nodes with equal configuration files stores it in the cluster.
@@ -262,34 +264,36 @@ func registered(t *testing.T, service *coordtest.Fake, peers ...*running) bool {
 func TestServiceIsAway(t *testing.T) {
 	for _, expire := range []bool{false, true} {
 		t.Run(fmt.Sprintf("sessions lost: %v", expire), func(t *testing.T) {
-			service := newService(t, perceptron)
-			a, b := startMember(t, service), startMember(t, service)
-			a.train(t, "yes", "x", 1)
-			service.Stop()
-			if expire {
-				a.coordinator.Expire()
-				b.coordinator.Expire()
-			}
-			poll.Until(t, "the session may have expired", func() bool { return !a.coordinator.Session().Valid })
-			b.train(t, "no", "x", -1)
-			if got, want := a.labels(t)+b.labels(t), "[{yes 1}][{no 1}]"; got != want {
-				t.Errorf("labels %s, want %s", got, want)
-			}
-			if v := a.must(t, "do_mix"); v != false {
-				t.Errorf("do_mix = %v", v)
-			}
-			a.status(t)
-			service.Start()
-			poll.Until(t, "all servers are registered", func() bool { return registered(t, service, a, b) })
-			b.mix(t)
-			for _, m := range []*running{a, b} {
-				if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
+			nettest.Simulate(t, func(t *testing.T) {
+				service := newService(t, perceptron)
+				a, b := startMember(t, service), startMember(t, service)
+				a.train(t, "yes", "x", 1)
+				service.Stop()
+				if expire {
+					a.coordinator.Expire()
+					b.coordinator.Expire()
+				}
+				poll.Until(t, "the session may have expired", func() bool { return !a.coordinator.Session().Valid })
+				b.train(t, "no", "x", -1)
+				if got, want := a.labels(t)+b.labels(t), "[{yes 1}][{no 1}]"; got != want {
 					t.Errorf("labels %s, want %s", got, want)
 				}
-				if m.status(t)["linear_mixer.is_obsolete"] != "0" {
-					t.Errorf("a node is obsolete:\n%s", m.log)
+				if v := a.must(t, "do_mix"); v != false {
+					t.Errorf("do_mix = %v", v)
 				}
-			}
+				a.status(t)
+				service.Start()
+				poll.Until(t, "all servers are registered", func() bool { return registered(t, service, a, b) })
+				b.mix(t)
+				for _, m := range []*running{a, b} {
+					if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
+						t.Errorf("labels %s, want %s", got, want)
+					}
+					if m.status(t)["linear_mixer.is_obsolete"] != "0" {
+						t.Errorf("a node is obsolete:\n%s", m.log)
+					}
+				}
+			})
 		})
 	}
 }
@@ -297,25 +301,27 @@ func TestServiceIsAway(t *testing.T) {
 // A node that was disconnected and has missed MIXes copies the model of another
 // node before it becomes active again.
 func TestHealedNodeCatchesUp(t *testing.T) {
-	service := newService(t, perceptron)
-	a, b := startMember(t, service), startMember(t, service)
-	b.coordinator.Cut()
-	b.coordinator.Expire()
-	poll.Until(t, "b is not registered any more", func() bool { return !strings.Contains(children(t, service, nodesDir), b.opts.id()) })
-	a.train(t, "yes", "x", 1)
-	a.mix(t)
-	if got, want := a.labels(t)+b.labels(t), "[{yes 1}][]"; got != want {
-		t.Errorf("labels %s, want %s", got, want)
-	}
-	b.coordinator.Heal()
-	poll.Until(t, "b has caught up", func() bool { return b.labels(t) == "[{yes 1}]" && registered(t, service, a, b) })
-	log := a.log.String() + b.log.String() // either may have been the master
-	for _, line := range []string{"I'm obsolete. I become inactive.", "active removed: ", "got model(serialized data)",
-		"I got latest model. So I become active."} {
-		if !strings.Contains(log, line) {
-			t.Errorf("the logs lack %q:\n%s\n%s", line, a.log, b.log)
+	nettest.Simulate(t, func(t *testing.T) {
+		service := newService(t, perceptron)
+		a, b := startMember(t, service), startMember(t, service)
+		b.coordinator.Cut()
+		b.coordinator.Expire()
+		poll.Until(t, "b is not registered any more", func() bool { return !strings.Contains(children(t, service, nodesDir), b.opts.id()) })
+		a.train(t, "yes", "x", 1)
+		a.mix(t)
+		if got, want := a.labels(t)+b.labels(t), "[{yes 1}][]"; got != want {
+			t.Errorf("labels %s, want %s", got, want)
 		}
-	}
+		b.coordinator.Heal()
+		poll.Until(t, "b has caught up", func() bool { return b.labels(t) == "[{yes 1}]" && registered(t, service, a, b) })
+		log := a.log.String() + b.log.String() // either may have been the master
+		for _, line := range []string{"I'm obsolete. I become inactive.", "active removed: ", "got model(serialized data)",
+			"I got latest model. So I become active."} {
+			if !strings.Contains(log, line) {
+				t.Errorf("the logs lack %q:\n%s\n%s", line, a.log, b.log)
+			}
+		}
+	})
 }
 
 // A node that joins gets the model of an active one, and what that one has not

@@ -3,6 +3,7 @@ package learner
 import (
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -30,29 +31,31 @@ func TestGrowth(t *testing.T) {
 
 // Garbage collections take only a small part of the time.
 func TestGrowthCollections(t *testing.T) {
-	g := growth{max: 100}
-	collections := 0
-	for range 1000 {
-		g.check(func() heap { return heap{live: 100, all: 100} }, func() {
-			collections++
-			time.Sleep(10 * time.Millisecond)
-		})
-	}
-	if collections > 2 {
-		t.Errorf("%d collections", collections)
-	}
-	// When nothing has changed, there are none at all.
-	time.Sleep(collectionShare * g.last.took)
-	read := func() heap { return heap{live: 100, all: 100} }
-	collections = 0
-	if g.check(read, func() { collections++ }); collections != 0 {
-		t.Error("a collection although nothing has changed")
-	}
-	g.shrunk.Store(true)
-	if g.check(read, func() { collections++ }); collections != 1 {
-		t.Error("no collection after data were deleted")
-	}
-	if err := g.refuse(); err == nil || !strings.Contains(err.Error(), "--max_model") {
-		t.Error(err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		g := growth{max: 100}
+		collections := 0
+		for range 1000 {
+			g.check(func() heap { return heap{live: 100, all: 100} }, func() {
+				collections++
+				time.Sleep(10 * time.Millisecond)
+			})
+		}
+		if collections > 2 {
+			t.Errorf("%d collections", collections)
+		}
+		// When nothing has changed, there are none at all.
+		time.Sleep(collectionShare * g.last.took)
+		read := func() heap { return heap{live: 100, all: 100} }
+		collections = 0
+		if g.check(read, func() { collections++ }); collections != 0 {
+			t.Error("a collection although nothing has changed")
+		}
+		g.shrunk.Store(true)
+		if g.check(read, func() { collections++ }); collections != 1 {
+			t.Error("no collection after data were deleted")
+		}
+		if err := g.refuse(); err == nil || !strings.Contains(err.Error(), "--max_model") {
+			t.Error(err)
+		}
+	})
 }

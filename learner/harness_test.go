@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/classifier"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -113,24 +114,21 @@ type running struct {
 // yet.
 func prepare(t testing.TB, change ...func(*Options)) *running {
 	t.Helper()
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { l.Close() })
+	l := nettest.Listen(t, 0)
 	r := &running{log: &journal{}, result: make(chan error, 1)}
 	o := Options{
 		Type: "stat", Program: "/usr/bin/jubastat", Version: "1.1.1",
 		Addr: "127.0.0.1", Bind: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port,
-		Threads: 2, Timeout: 10 * time.Second,
+		Threads: 2, Timeout: 10 * poll.Limit, // connections of tests may be idle for long
 		DataDir:  t.TempDir(),
 		Log:      r.log.logger(),
-		Listener: l,
+		Listener: l, Dial: nettest.Dialer(t),
 	}
 	configFile(t, configText)(&o)
 	for _, c := range change {
 		c(&o)
 	}
+	var err error
 	if r.Node, err = New(o, factories[o.Type]); err != nil {
 		t.Fatal(err)
 	}
@@ -225,7 +223,7 @@ func (r *running) wait(t testing.TB) {
 				t.Errorf("Run = %v", err)
 			}
 		}
-	case <-time.After(15 * time.Second):
+	case <-time.After(poll.Limit):
 		t.Errorf("the node does not stop:\n%s", r.log)
 	}
 }
@@ -234,12 +232,7 @@ func (r *running) addr() string { return fmt.Sprintf("127.0.0.1:%d", r.opts.Port
 
 func (r *running) dial(t testing.TB) *rpc.Client {
 	t.Helper()
-	c, err := rpc.Dial(t.Context(), r.addr(), 20*time.Second)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return c
+	return nettest.Client(t, r.addr())
 }
 
 // call calls a method and returns its result or the text of its error.

@@ -14,6 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -49,10 +51,7 @@ func hangs(ctx context.Context, _ *rpc.Request, _ []byte) ([]byte, error) {
 // join registers a fake peer until the test ends.
 func join(t *testing.T, service *coordtest.Fake, methods map[string]answer) *fakePeer {
 	t.Helper()
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := nettest.Listen(t, 0)
 	s := &fakePeer{
 		id:          coord.Identity{Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port},
 		server:      rpc.NewServer(rpc.Options{}),
@@ -82,9 +81,6 @@ func join(t *testing.T, service *coordtest.Fake, methods map[string]answer) *fak
 	}
 	return s
 }
-
-// impatient shortens the time limit of calls to other nodes.
-func impatient(o *Options) { o.InterconnectTimeout = 1 }
 
 // A faulty peer does not prevent the others from mixing.
 func TestBadMembers(t *testing.T) {
@@ -128,28 +124,29 @@ func TestBadMembers(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.name, func(t *testing.T) {
-			t.Parallel()
-			service := newService(t, perceptron)
-			a, b := startMember(t, service, impatient), startMember(t, service, impatient)
-			a.train(t, "yes", "x", 1)
-			b.train(t, "no", "x", -1)
-			var s *fakePeer
-			var killed sync.WaitGroup
-			s = join(t, service, tt.methods(func() { killed.Go(s.server.Close) }))
-			a.mix(t)
-			killed.Wait()
-			for _, m := range []*running{a, b} {
-				if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
-					t.Errorf("labels %s, want %s", got, want)
+			nettest.Simulate(t, func(t *testing.T) {
+				service := newService(t, perceptron)
+				a, b := startMember(t, service), startMember(t, service)
+				a.train(t, "yes", "x", 1)
+				b.train(t, "no", "x", -1)
+				var s *fakePeer
+				var killed sync.WaitGroup
+				s = join(t, service, tt.methods(func() { killed.Go(s.server.Close) }))
+				a.mix(t)
+				killed.Wait()
+				for _, m := range []*running{a, b} {
+					if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
+						t.Errorf("labels %s, want %s", got, want)
+					}
+					if v := m.status(t)["model_version"]; v != "3" {
+						t.Errorf("model version %s", v)
+					}
 				}
-				if v := m.status(t)["model_version"]; v != "3" {
-					t.Errorf("model version %s", v)
+				a.log.inOrder(t, strings.ReplaceAll(tt.log, "ADDR", s.id.Addr()), "mixed with 3 servers")
+				if got := s.puts.Load() == 1; got != tt.put {
+					t.Errorf("%d put_diffs arrived", s.puts.Load())
 				}
-			}
-			a.log.inOrder(t, strings.ReplaceAll(tt.log, "ADDR", s.id.Addr()), "mixed with 3 servers")
-			if got := s.puts.Load() == 1; got != tt.put {
-				t.Errorf("%d put_diffs arrived", s.puts.Load())
-			}
+			})
 		})
 	}
 }
@@ -157,11 +154,13 @@ func TestBadMembers(t *testing.T) {
 // A node that was too slow receives a mixed diff without its own. What it has
 // learned is not lost.
 func TestLateDiffIsKept(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
 	service := newService(t, perceptron)
-	a, b := startMember(t, service, impatient), startMember(t, service, impatient)
+	a, b := startMember(t, service), startMember(t, service)
 	a.train(t, "yes", "x", 1)
 	b.train(t, "yes", "x", 1)
-	b.model.Lock() // nothing can be answered
+	b.model.Lock() // nothing can be answered; a simulated clock would stand still meanwhile
 	mixed := make(chan struct{})
 	go func() {
 		defer close(mixed)
@@ -199,34 +198,39 @@ func TestMasterLosesItsSession(t *testing.T) {
 	}
 	for name, lose := range losses {
 		t.Run(name, func(t *testing.T) {
-			service := newService(t, perceptron)
-			a := startMember(t, service)
-			asked := make(chan struct{})
-			var once sync.Once
-			s := join(t, service, map[string]answer{"get_diff": func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-				once.Do(func() { close(asked) })
-				return hangs(ctx, req, out)
-			}})
-			a.train(t, "yes", "x", 1)
-			result := make(chan goldentest.Value, 1)
-			go func() { result <- a.must(t, "do_mix") }()
-			<-asked
-			begin := time.Now()
-			lose(a.coordinator)
-			if v := <-result; v != false {
-				t.Errorf("do_mix = %v", v)
-			}
-			if took := time.Since(begin); took > 5*time.Second {
-				t.Errorf("the master continued for %v", took)
-			}
-			a.log.inOrder(t, "forced to mix", "got ZooKeeper lock, starting mix", ".... mix done",
-				"exception in manual mix: the lock for MIX is lost")
-			if s.puts.Load() != 0 {
-				t.Error("it put a diff")
-			}
-			if got, want := a.labels(t), "[{yes 1}]"; got != want {
-				t.Errorf("labels %s, want %s", got, want)
-			}
+			nettest.Simulate(t, func(t *testing.T) {
+				service := newService(t, perceptron)
+				a := startMember(t, service)
+				asked := make(chan struct{})
+				var once sync.Once
+				s := join(t, service, map[string]answer{"get_diff": func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+					once.Do(func() { close(asked) })
+					return hangs(ctx, req, out)
+				}})
+				a.train(t, "yes", "x", 1)
+				result := make(chan goldentest.Value, 1)
+				go func() { result <- a.must(t, "do_mix") }()
+				<-asked
+				begin, limit := time.Now(), time.Duration(0)
+				if name == "cut off" {
+					limit = a.coordinator.Session().Timeout
+				}
+				lose(a.coordinator)
+				if v := <-result; v != false {
+					t.Errorf("do_mix = %v", v)
+				}
+				if took := time.Since(begin); took > limit {
+					t.Errorf("the master continued for %v", took)
+				}
+				a.log.inOrder(t, "forced to mix", "got ZooKeeper lock, starting mix", ".... mix done",
+					"exception in manual mix: the lock for MIX is lost")
+				if s.puts.Load() != 0 {
+					t.Error("it put a diff")
+				}
+				if got, want := a.labels(t), "[{yes 1}]"; got != want {
+					t.Errorf("labels %s, want %s", got, want)
+				}
+			})
 		})
 	}
 }

@@ -116,6 +116,9 @@ type Options struct {
 	// Listener is the node's port. If it is nil, Run opens the port.
 	Listener net.Listener
 
+	// Dial connects to other nodes, for MIX and for the engine's calls. If it is nil, TCP is used.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
+
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
 }

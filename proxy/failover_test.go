@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -63,7 +65,7 @@ func (l *load) end() {
 func (l *load) more(t *testing.T, n int64) {
 	t.Helper()
 	until := l.calls.Load() + n
-	eventually(t, fmt.Sprint(n, " calls"), func() bool { return l.calls.Load() >= until })
+	poll.Until(t, fmt.Sprint(n, " calls"), func() bool { return l.calls.Load() >= until })
 }
 
 func addrOf(c *rpc.Client) string { return c.Addr() }
@@ -77,7 +79,7 @@ func TestKilledServerFailsNoAnalysis(t *testing.T) {
 		l.more(t, 300)
 		servers[round].restart("classifier")
 		servers[round].called()
-		eventually(t, "the restarted server is used", func() bool { return servers[round].called() > 0 })
+		poll.Until(t, "the restarted server is used", func() bool { return servers[round].called() > 0 })
 	}
 	l.end()
 	if n := l.failures.Load(); n != 0 {
@@ -102,7 +104,7 @@ func TestFrozenThenKilled(t *testing.T) {
 			}
 		})
 	}
-	eventually(t, "calls are in execution", func() bool { return servers[0].called() > 0 })
+	poll.Until(t, "calls are in execution", func() bool { return servers[0].called() > 0 })
 	servers[0].accept.Close()
 	servers[0].accept.reset()
 	wg.Wait()
@@ -110,26 +112,28 @@ func TestFrozenThenKilled(t *testing.T) {
 }
 
 func TestUpdatesThatWereNotSentGoElsewhere(t *testing.T) {
-	p, c, servers, _ := setup(t, "classifier", 3)
-	for range 30 { // there are connections to all
-		if _, err := c.CallArgs(t.Context(), "train", "c", []any{}); err != nil {
-			t.Fatal(err)
+	nettest.Simulate(t, func(t *testing.T) {
+		p, c, servers, _ := setup(t, "classifier", 3)
+		for range 30 { // there are connections to all
+			if _, err := c.CallArgs(t.Context(), "train", "c", []any{}); err != nil {
+				t.Fatal(err)
+			}
 		}
-	}
-	servers[1].kill()
-	eventually(t, "the connections are closed", func() bool { return p.pool.Len() == 2 })
-	for _, s := range servers {
-		s.called()
-	}
-	const n = 100
-	for range n {
-		if _, err := c.CallArgs(t.Context(), "train", "c", []any{}); err != nil {
-			t.Fatal(err)
+		servers[1].kill()
+		poll.Until(t, "the connections are closed", func() bool { return p.pool.Len() == 2 })
+		for _, s := range servers {
+			s.called()
 		}
-	}
-	if got := servers[0].called() + servers[2].called(); got != n {
-		t.Errorf("%d updates arrived, want %d", got, n)
-	}
+		const n = 100
+		for range n {
+			if _, err := c.CallArgs(t.Context(), "train", "c", []any{}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if got := servers[0].called() + servers[2].called(); got != n {
+			t.Errorf("%d updates arrived, want %d", got, n)
+		}
+	})
 }
 
 func TestUpdatesThatMayHaveHappenedAreNotRepeated(t *testing.T) {
@@ -153,25 +157,27 @@ func TestUpdatesThatMayHaveHappenedAreNotRepeated(t *testing.T) {
 }
 
 func TestAnalysisSurvivesLostConnectionOfOnlyServer(t *testing.T) {
-	p, c, servers, _ := setup(t, "classifier", 1)
-	first := true
-	servers[0].does(func(string, []byte) ([]byte, error) {
-		if first {
-			first = false
-			servers[0].accept.reset()
+	nettest.Simulate(t, func(t *testing.T) {
+		p, c, servers, _ := setup(t, "classifier", 1)
+		first := true
+		servers[0].does(func(string, []byte) ([]byte, error) {
+			if first {
+				first = false
+				servers[0].accept.reset()
+			}
+			return []byte{7}, nil
+		})
+		got, err := c.CallArgs(t.Context(), "classify", "c", []any{})
+		if err != nil || string(got) != "\x07" {
+			t.Errorf("% x, %v", got, err)
 		}
-		return []byte{7}, nil
+		if n := p.retries.Load(); n != 1 {
+			t.Errorf("%d retries are counted, want 1", n)
+		}
+		if got, want := p.backends.conditions(), [...]int{healthy: 1, unreachable: 0}; got != want {
+			t.Errorf("servers by condition: %v, want %v", got, want)
+		}
 	})
-	got, err := c.CallArgs(t.Context(), "classify", "c", []any{})
-	if err != nil || string(got) != "\x07" {
-		t.Errorf("% x, %v", got, err)
-	}
-	if n := p.retries.Load(); n != 1 {
-		t.Errorf("%d retries are counted, want 1", n)
-	}
-	if got, want := p.backends.conditions(), [...]int{healthy: 1, unreachable: 0}; got != want {
-		t.Errorf("servers by condition: %v, want %v", got, want)
-	}
 }
 
 func TestBroadcastFailsWithAnyServer(t *testing.T) {
@@ -234,154 +240,158 @@ func inRingOrder(servers []*server, key string) []*server {
 }
 
 func TestHashedCallsWithoutAServer(t *testing.T) {
-	p, c, servers, _ := setup(t, "recommender", 4)
-	order := inRingOrder(servers, "key")
-	counts := func() (n [4]int) {
-		for i, s := range order {
-			n[i] = s.called()
+	nettest.Simulate(t, func(t *testing.T) {
+		p, c, servers, _ := setup(t, "recommender", 4)
+		order := inRingOrder(servers, "key")
+		counts := func() (n [4]int) {
+			for i, s := range order {
+				n[i] = s.called()
+			}
+			return n
 		}
-		return n
-	}
-	for _, s := range servers {
-		s.returns(0xc3)
-	}
-	call := func(method string) {
-		t.Helper()
-		if _, err := c.CallArgs(t.Context(), method, "c", "key", 0); err != nil {
-			t.Errorf("%s: %v", method, err)
+		for _, s := range servers {
+			s.returns(0xc3)
 		}
-	}
-	check := func(what string, want [4]int) {
-		t.Helper()
-		if got := counts(); got != want {
-			t.Errorf("%s: calls %v, want %v", what, got, want)
+		call := func(method string) {
+			t.Helper()
+			if _, err := c.CallArgs(t.Context(), method, "c", "key", 0); err != nil {
+				t.Errorf("%s: %v", method, err)
+			}
 		}
-	}
-	// An update fails if it is sent before the proxy has noticed that a connection is closed.
-	kill := func(s *server) {
-		n := p.pool.Len()
-		s.kill()
-		eventually(t, "its connection is closed", func() bool { return p.pool.Len() < n })
-	}
-	call("update_row")
-	check("update", [4]int{1, 1, 0, 0})
-	call("decode_row")
-	check("reading", [4]int{1, 1, 0, 0})
-	kill(order[0])
-	call("decode_row")
-	check("reading without the first", [4]int{0, 1, 0, 0})
-	call("update_row")
-	check("update without the first", [4]int{0, 1, 1, 0})
-	call("decode_row")
-	check("reading after that", [4]int{0, 1, 0, 0})
-	kill(order[1])
-	call("update_row")
-	check("update without the first two", [4]int{0, 0, 1, 1})
-	call("decode_row")
-	check("reading without the first two", [4]int{0, 0, 1, 0})
-	order[0].restart("recommender")
-	eventually(t, "the first is used again", func() bool {
+		check := func(what string, want [4]int) {
+			t.Helper()
+			if got := counts(); got != want {
+				t.Errorf("%s: calls %v, want %v", what, got, want)
+			}
+		}
+		// An update fails if it is sent before the proxy has noticed that a connection is closed.
+		kill := func(s *server) {
+			n := p.pool.Len()
+			s.kill()
+			poll.Until(t, "its connection is closed", func() bool { return p.pool.Len() < n })
+		}
 		call("update_row")
-		return order[0].called() > 0
+		check("update", [4]int{1, 1, 0, 0})
+		call("decode_row")
+		check("reading", [4]int{1, 1, 0, 0})
+		kill(order[0])
+		call("decode_row")
+		check("reading without the first", [4]int{0, 1, 0, 0})
+		call("update_row")
+		check("update without the first", [4]int{0, 1, 1, 0})
+		call("decode_row")
+		check("reading after that", [4]int{0, 1, 0, 0})
+		kill(order[1])
+		call("update_row")
+		check("update without the first two", [4]int{0, 0, 1, 1})
+		call("decode_row")
+		check("reading without the first two", [4]int{0, 0, 1, 0})
+		order[0].restart("recommender")
+		poll.Until(t, "the first is used again", func() bool {
+			call("update_row")
+			return order[0].called() > 0
+		})
 	})
 }
 
 func TestAnswerOfOneCopyWillDo(t *testing.T) {
-	_, c, servers, _ := setup(t, "recommender", 2)
-	// One of the two crashes during the call, the other one answers later.
-	died := make(chan struct{})
-	order := inRingOrder(servers, "key")
-	var times atomic.Int32
-	order[0].does(func(string, []byte) ([]byte, error) {
-		if times.Add(1) == 2 { // on a new connection, too
-			close(died)
+	nettest.Simulate(t, func(t *testing.T) {
+		_, c, servers, _ := setup(t, "recommender", 2)
+		// One of the two crashes during the call, the other one answers later.
+		died := make(chan struct{})
+		order := inRingOrder(servers, "key")
+		var times atomic.Int32
+		order[0].does(func(string, []byte) ([]byte, error) {
+			if times.Add(1) == 2 { // on a new connection, too
+				close(died)
+			}
+			order[0].accept.reset()
+			return nil, nil
+		})
+		order[1].does(func(string, []byte) ([]byte, error) {
+			<-died
+			return []byte{7}, nil
+		})
+		if got, err := c.CallArgs(t.Context(), "decode_row", "c", "key"); err != nil || string(got) != "\x07" {
+			t.Errorf("% x, %v", got, err)
 		}
-		order[0].accept.reset()
-		return nil, nil
-	})
-	order[1].does(func(string, []byte) ([]byte, error) {
-		<-died
-		return []byte{7}, nil
-	})
-	if got, err := c.CallArgs(t.Context(), "decode_row", "c", "key"); err != nil || string(got) != "\x07" {
-		t.Errorf("% x, %v", got, err)
-	}
-	// An error returned by a server is still an error.
-	order[0].refuses(errors.New("no row"))
-	eventually(t, "the server is healthy and its error arrives in time", func() bool {
-		_, err := c.CallArgs(t.Context(), "decode_row", "c", "key")
-		return err != nil && err.Error() == `rpc_server error: "no row"`
+		// An error returned by a server is still an error.
+		order[0].refuses(errors.New("no row"))
+		poll.Until(t, "the server is healthy and its error arrives in time", func() bool {
+			_, err := c.CallArgs(t.Context(), "decode_row", "c", "key")
+			return err != nil && err.Error() == `rpc_server error: "no row"`
+		})
 	})
 }
 
 func TestTimeouts(t *testing.T) {
-	const interconnect = 300 * time.Millisecond
-	_, c, servers, _ := setup(t, "recommender", 2, func(o *Options) { o.InterconnectTimeout = interconnect })
-	order := inRingOrder(servers, "key")
-	release := make(chan struct{})
-	hang := func(string, []byte) ([]byte, error) {
-		<-release
-		return []byte{0xc3}, nil
-	}
-	order[0].does(hang)
-	order[1].returns(0xc3)
-	timed := func(method string, want string, args ...any) {
-		t.Helper()
-		begin := time.Now()
-		_, err := c.CallArgs(t.Context(), method, args...)
-		took := time.Since(begin)
-		if want == "" && err != nil || want != "" && (err == nil || err.Error() != want) {
-			t.Errorf("%s: %v, want %q", method, err, want)
+	nettest.Simulate(t, func(t *testing.T) {
+		const interconnect = 300 * time.Millisecond
+		_, c, servers, _ := setup(t, "recommender", 2, func(o *Options) { o.InterconnectTimeout = interconnect })
+		order := inRingOrder(servers, "key")
+		release := make(chan struct{})
+		hang := func(string, []byte) ([]byte, error) {
+			<-release
+			return []byte{0xc3}, nil
 		}
-		if took > 20*interconnect {
-			t.Errorf("%s took %v", method, took)
+		order[0].does(hang)
+		order[1].returns(0xc3)
+		timed := func(method string, limit time.Duration, want string, args ...any) {
+			t.Helper()
+			begin := time.Now()
+			_, err := c.CallArgs(t.Context(), method, args...)
+			took := time.Since(begin)
+			if want == "" && err != nil || want != "" && (err == nil || err.Error() != want) {
+				t.Errorf("%s: %v, want %q", method, err, want)
+			}
+			if took > limit {
+				t.Errorf("%s took %v", method, took)
+			}
 		}
-	}
-	timed("clear", "request timed out", "c")
-	timed("update_row", "request timed out", "c", "key", 0)
-	timed("decode_row", "", "c", "key")
-	// The frozen server is avoided if there is a choice.
-	begin := time.Now()
-	for range 20 {
-		timed("get_all_rows", "", "c")
-	}
-	if took := time.Since(begin); took > 3*interconnect {
-		t.Errorf("20 calls took %v", took)
-	}
-	order[1].refuses(errors.New("no"))
-	timed("clear", "request timed out", "c") // takes precedence
-	close(release)
-	order[0].returns(0xc3)
-	order[1].returns(0xc3)
-	timed("clear", "", "c")
+		timed("clear", interconnect+interval, "request timed out", "c")
+		timed("update_row", interconnect+interval, "request timed out", "c", "key", 0)
+		timed("decode_row", hedging, "", "c", "key")
+		// The frozen server is avoided if there is a choice.
+		for range 20 {
+			timed("get_all_rows", 0, "", "c")
+		}
+		order[1].refuses(errors.New("no"))
+		timed("clear", interconnect+interval, "request timed out", "c") // takes precedence
+		close(release)
+		order[0].returns(0xc3)
+		order[1].returns(0xc3)
+		timed("clear", 0, "", "c")
+	})
 }
 
 func TestRegistrationEndsAvoidance(t *testing.T) {
-	p, c, servers, view := setup(t, "classifier", 2)
-	b := p.backends.get(servers[0].id)
-	b.mu.Lock()
-	b.probing = true // pretended: it must not be needed
-	b.condition.Store(uint32(unreachable))
-	b.mu.Unlock()
-	use := func() (n int) {
-		for range 50 {
-			if _, err := c.CallArgs(t.Context(), "classify", "c", 0); err != nil {
-				t.Fatal(err)
+	nettest.Simulate(t, func(t *testing.T) {
+		p, c, servers, view := setup(t, "classifier", 2)
+		b := p.backends.get(servers[0].id)
+		b.mu.Lock()
+		b.probing = true // pretended: it must not be needed
+		b.condition.Store(uint32(unreachable))
+		b.mu.Unlock()
+		use := func() (n int) {
+			for range 50 {
+				if _, err := c.CallArgs(t.Context(), "classify", "c", 0); err != nil {
+					t.Fatal(err)
+				}
 			}
+			return servers[0].called()
 		}
-		return servers[0].called()
-	}
-	if n := use(); n != 0 {
-		t.Errorf("a broken server was called %d times", n)
-	}
-	view.set("classifier", "c", servers[1].id)
-	if n := use(); n != 0 {
-		t.Errorf("a server without registration was called %d times", n)
-	}
-	view.set("classifier", "c", servers[0].id, servers[1].id)
-	if n := use(); n == 0 {
-		t.Error("a server that registered again is not used")
-	}
+		if n := use(); n != 0 {
+			t.Errorf("a broken server was called %d times", n)
+		}
+		view.set("classifier", "c", servers[1].id)
+		if n := use(); n != 0 {
+			t.Errorf("a server without registration was called %d times", n)
+		}
+		view.set("classifier", "c", servers[0].id, servers[1].id)
+		if n := use(); n == 0 {
+			t.Error("a server that registered again is not used")
+		}
+	})
 }
 
 func TestPoolSize(t *testing.T) {

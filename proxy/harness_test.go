@@ -13,6 +13,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -146,18 +147,15 @@ func (l *listener) reset() {
 func newServer(t testing.TB, typ string) *server {
 	t.Helper()
 	s := &server{t: t}
-	s.listen("127.0.0.1:0", typ)
+	s.listen(0, typ)
 	t.Cleanup(s.kill)
 	s.answer = func(string, []byte) ([]byte, error) { return mpack.AppendRaw(nil, s.id.String()), nil }
 	return s
 }
 
-func (s *server) listen(addr, typ string) {
+func (s *server) listen(port int, typ string) {
 	s.t.Helper()
-	l, err := net.Listen("tcp", addr)
-	if err != nil {
-		s.t.Fatal(err)
-	}
+	l := nettest.Listen(s.t, port)
 	s.accept = &listener{Listener: l}
 	s.id = coord.Identity{Host: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port}
 	srv := rpc.NewServer(rpc.Options{Failed: func(*rpc.Request, error) {}})
@@ -194,7 +192,7 @@ func (s *server) kill() {
 // restart starts a killed server on its port.
 func (s *server) restart(typ string) {
 	s.t.Helper()
-	s.listen(s.id.Addr(), typ)
+	s.listen(s.id.Port, typ)
 }
 
 // does sets the function that answers calls.
@@ -236,27 +234,21 @@ func setup(t testing.TB, typ string, n int, change ...func(*Options)) (*Proxy, *
 	}
 	view.set(typ, "c", ids...)
 	svc, _ := service.Lookup(typ)
-	opt := Options{Service: svc, View: view, Addr: "127.0.0.1", Threads: 4, PoolExpire: time.Minute, InterconnectTimeout: waitLimit}
+	opt := Options{
+		Service: svc, View: view, Addr: "127.0.0.1", Threads: 4, PoolExpire: time.Minute, InterconnectTimeout: waitLimit,
+		Dial: nettest.Dialer(t),
+	}
 	for _, f := range change {
 		f(&opt)
 	}
 	p := New(opt)
-	addr := start(t, p)
-	c, err := rpc.Dial(t.Context(), addr, waitLimit)
-	if err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(c.Close)
-	return p, c, servers, view
+	return p, nettest.Client(t, start(t, p)), servers, view
 }
 
 // start runs a proxy until the test ends.
 func start(t testing.TB, p *Proxy) (addr string) {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := nettest.Listen(t, 0)
 	ended := make(chan error, 1)
 	go func() { ended <- p.Serve(l) }()
 	t.Cleanup(func() {
@@ -266,17 +258,6 @@ func start(t testing.TB, p *Proxy) (addr string) {
 		}
 	})
 	return l.Addr().String()
-}
-
-// eventually polls until ok, or fails the test.
-func eventually(t testing.TB, what string, ok func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(waitLimit); !ok(); {
-		if time.Now().After(deadline) {
-			t.Fatalf("still not: %s", what)
-		}
-		time.Sleep(time.Millisecond)
-	}
 }
 
 // testLog sends a log to the test's.

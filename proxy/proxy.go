@@ -58,6 +58,9 @@ type Options struct {
 	// calls.
 	Serving func()
 
+	// Dial connects to servers for calls. If it is nil, TCP is used.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
+
 	Log *slog.Logger // nil discards the log
 }
 
@@ -103,7 +106,10 @@ func New(opt Options) *Proxy {
 	p.started.Store(time.Now().Unix())
 
 	silence := silenceLimit(opt.InterconnectTimeout)
-	client := rpc.ClientOptions{ConnectTimeout: silence, Dial: dialer(silence), TLS: opt.Access.Certs.Client}
+	if opt.Dial == nil {
+		opt.Dial = dialer(silence)
+	}
+	client := rpc.ClientOptions{ConnectTimeout: silence, Dial: opt.Dial, TLS: opt.Access.Certs.Client}
 	probe := client
 	probe.Timeout = silence
 	p.probes = rpc.NewPool(rpc.PoolOptions{Client: probe})

@@ -18,6 +18,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -216,26 +218,25 @@ func TestNotifies(t *testing.T) {
 // TestConnectionWithCallsIsNotIdle: the idle timer does not cut off a client
 // that waits.
 func TestConnectionWithCallsIsNotIdle(t *testing.T) {
-	const idle = 100 * time.Millisecond
-	_, c, servers, _ := setup(t, "classifier", 1, func(o *Options) { o.Timeout = idle })
-	servers[0].does(func(string, []byte) ([]byte, error) {
-		time.Sleep(4 * idle) // the time is what this is about
-		return []byte{1}, nil
-	})
-	if _, err := c.CallArgs(t.Context(), "classify", "c", 0); err != nil {
-		t.Error(err)
-	}
-	begin := time.Now()
-	eventually(t, "the idle connection is closed", func() bool {
-		_, err := c.CallArgs(t.Context(), "nosuch")
-		if errors.Is(err, rpc.ErrMethodNotFound) {
-			time.Sleep(2 * idle)
+	nettest.Simulate(t, func(t *testing.T) {
+		const idle = 100 * time.Millisecond
+		_, c, servers, _ := setup(t, "classifier", 1, func(o *Options) { o.Timeout = idle })
+		servers[0].does(func(string, []byte) ([]byte, error) {
+			time.Sleep(4 * idle)
+			return []byte{1}, nil
+		})
+		if _, err := c.CallArgs(t.Context(), "classify", "c", 0); err != nil {
+			t.Error(err)
 		}
-		return errors.Is(err, rpc.ErrClosed)
+		time.Sleep(idle - time.Millisecond)
+		if _, err := c.CallArgs(t.Context(), "nosuch"); !errors.Is(err, rpc.ErrMethodNotFound) {
+			t.Errorf("before the timeout: %v", err)
+		}
+		time.Sleep(2 * idle)
+		if _, err := c.CallArgs(t.Context(), "nosuch"); !errors.Is(err, rpc.ErrClosed) {
+			t.Errorf("after the timeout: %v", err)
+		}
 	})
-	if time.Since(begin) < idle {
-		t.Error("closed too early")
-	}
 }
 
 // TestSlowReader: a client that does not read does not keep others waiting.
@@ -290,7 +291,7 @@ func TestClientThatLeaves(t *testing.T) {
 		for i := range 20 {
 			nc.Write(request(uint32(i), "classify", []byte{0x92, 0xa1, 'c', 0}))
 		}
-		eventually(t, "a call is with the server", func() bool { return held.Load() > 0 })
+		poll.Until(t, "a call is with the server", func() bool { return held.Load() > 0 })
 		nc.SetLinger(0)
 		nc.Close()
 	}
@@ -343,7 +344,7 @@ func TestRun(t *testing.T) {
 		}
 		return names[0]
 	}
-	eventually(t, "the proxy is registered", func() bool { return registered() != "" })
+	poll.Until(t, "the proxy is registered", func() bool { return registered() != "" })
 	id, err := coord.ParseIdentity(registered())
 	if err != nil || id != *p.id.Load() {
 		t.Fatal(id, err)
@@ -355,7 +356,7 @@ func TestRun(t *testing.T) {
 		t.Fatal(err)
 	}
 	client.Expire()
-	eventually(t, "the proxy is registered again", func() bool {
+	poll.Until(t, "the proxy is registered again", func() bool {
 		again, err := client.Get(t.Context(), proxies+"/"+id.String())
 		return err == nil && again.Owner != node.Owner
 	})
@@ -386,9 +387,9 @@ func TestRun(t *testing.T) {
 		}
 		answer <- err
 	}()
-	eventually(t, "the call is with the server", entered.Load)
+	poll.Until(t, "the call is with the server", entered.Load)
 	cancel()
-	eventually(t, "the port is closed", func() bool {
+	poll.Until(t, "the port is closed", func() bool {
 		nc, err := net.Dial("tcp", id.Addr())
 		if err == nil {
 			nc.Close()

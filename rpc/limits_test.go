@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -33,7 +34,7 @@ func heap() int {
 
 // limited returns a server with a budget in MiB, all of which must be free in the end. The
 // method put_diff is for nodes, echo for all.
-func limited(t *testing.T, memory int64, opt Options) *Server {
+func limited(t testing.TB, memory int64, opt Options) *Server {
 	opt.Memory = budget.New(memory << 20)
 	t.Cleanup(func() { // after the server was closed
 		if used := opt.Memory.Stats().Used; used != 0 {
@@ -50,8 +51,8 @@ func limited(t *testing.T, memory int64, opt Options) *Server {
 }
 
 // answersSoon makes small calls until the function that it returns is called. That fails
-// the test if one has failed, or most have taken long.
-func answersSoon(t *testing.T, addr string) (end func()) {
+// the test if one has failed.
+func answersSoon(t testing.TB, addr string) (end func()) {
 	t.Helper()
 	c, err := Dial(t.Context(), addr, waitLimit)
 	if err != nil {
@@ -64,33 +65,35 @@ func answersSoon(t *testing.T, addr string) (end func()) {
 		defer c.Close()
 		text := strings.Repeat("x", 10_000) // more than the smallest buffer
 		for {
-			select {
-			case <-stop:
-				return
-			case <-time.After(time.Millisecond):
-			}
 			start := time.Now()
 			if _, err := c.CallArgs(t.Context(), "echo", text); err != nil {
 				t.Errorf("a small call: %v", err)
 				return
 			}
 			took = append(took, time.Since(start))
+			select {
+			case <-stop:
+				return
+			case <-time.After(time.Millisecond):
+			}
 		}
 	}()
 	return func() {
 		close(stop)
 		<-ended
 		slices.Sort(took)
-		if len(took) == 0 || took[len(took)/2] > 100*time.Millisecond {
-			t.Errorf("small calls took %v", took)
-		} else {
-			t.Logf("%d small calls took %v at the median, %v at most", len(took), took[len(took)/2], took[len(took)-1])
+		if len(took) > 0 {
+			goal.Time(t, "median of small calls in "+t.Name(), took[len(took)/2], 100*time.Millisecond)
 		}
 	}
 }
 
 // Eight requests of 74 MB that never end, where there is memory for two.
-func TestUnfinishedRequests(t *testing.T) {
+func TestUnfinishedRequests(t *testing.T) { unfinishedRequests(t) }
+
+func BenchmarkGoalUnfinishedRequests(b *testing.B) { unfinishedRequests(b) }
+
+func unfinishedRequests(t testing.TB) {
 	s := limited(t, 256, Options{})
 	addr := serve(t, s)
 	before := heap()
@@ -134,7 +137,11 @@ func TestUnfinishedRequests(t *testing.T) {
 }
 
 // 300 clients begin a request and do not continue.
-func TestSlowClients(t *testing.T) {
+func TestSlowClients(t *testing.T) { slowClients(t) }
+
+func BenchmarkGoalSlowClients(b *testing.B) { slowClients(b) }
+
+func slowClients(t testing.TB) {
 	s := limited(t, 64, Options{MaxFrame: 1 << 20})
 	addr := serve(t, s)
 	before := heap()

@@ -6,6 +6,8 @@ import (
 	"io"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 )
 
 // Requests that have been received but not read when the server stops are
@@ -47,7 +49,11 @@ func TestShutdownAnswersUnreadRequests(t *testing.T) {
 }
 
 // A client that never stops sending does not keep a server from stopping.
-func TestShutdownEndsDespiteSendingPeer(t *testing.T) {
+func TestShutdownEndsDespiteSendingPeer(t *testing.T) { shutdownWithSendingPeer(t) }
+
+func BenchmarkGoalShutdownWithSendingPeer(b *testing.B) { shutdownWithSendingPeer(b) }
+
+func shutdownWithSendingPeer(t testing.TB) {
 	s := NewServer(Options{})
 	s.Handle("echo", echo)
 	nc := dial(t, serve(t, s))
@@ -64,12 +70,12 @@ func TestShutdownEndsDespiteSendingPeer(t *testing.T) {
 	}()
 	eventually(t, "calls", func() bool { return s.Stats().Requests > 1000 })
 	start := time.Now()
-	if err := s.Shutdown(t.Context()); err != nil {
+	ctx, cancel := context.WithTimeout(t.Context(), waitLimit)
+	defer cancel()
+	if err := s.Shutdown(ctx); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(start); took > 10*drainTime {
-		t.Errorf("shut down after %v", took)
-	}
+	goal.Time(t, "a server stops although a client keeps sending", time.Since(start), 10*drainTime)
 	nc.Close()
 	<-sending
 }

@@ -17,7 +17,7 @@ import (
 
 // remote calls an agent that is another process.
 func remote(t *testing.T, s settings) *machine {
-	m := &machine{T: t, settings: s}
+	m := &machine{TB: t, settings: s}
 	m.client = rpc.NewClient(fmt.Sprintf("127.0.0.1:%d", s.Port), rpc.ClientOptions{Timeout: 20 * time.Second})
 	t.Cleanup(m.client.Close)
 	return m

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 )
 
 func TestStartAndStop(t *testing.T) {
@@ -89,7 +90,11 @@ func countPrefix(list []string, prefix string) (n int) {
 	return n
 }
 
-func TestKilledServerComesBack(t *testing.T) {
+func TestKilledServerComesBack(t *testing.T) { killedServerComesBack(t) }
+
+func BenchmarkGoalKilledServerComesBack(b *testing.B) { killedServerComesBack(b) }
+
+func killedServerComesBack(t testing.TB) {
 	m := newMachine(t, settings{})
 	m.start("a", 1)
 	before := m.child()
@@ -116,9 +121,7 @@ func TestKilledServerComesBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	eventually(t, "another process serves", func() bool { a := ask(before.Port); return a != nil && a.PID != before.PID })
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("took %v", took)
-	}
+	goal.Time(t, "an agent restarts a killed server", time.Since(began), 5*time.Second)
 	after := m.child()
 	if after.Port != before.Port || after.PID == before.PID || after.State != Running || after.Restarts != 1 || after.Error != "signal: killed" {
 		t.Errorf("%+v", after)

@@ -22,7 +22,7 @@ import (
 
 // machine is an agent in this process with a client.
 type machine struct {
-	*testing.T
+	testing.TB
 	settings
 	*Agent
 	tree    *coordtest.Fake
@@ -67,7 +67,7 @@ func freePorts(t testing.TB) int {
 }
 
 // newMachine starts an agent. change may alter it before.
-func newMachine(t *testing.T, s settings, change ...func(*Agent)) *machine {
+func newMachine(t testing.TB, s settings, change ...func(*Agent)) *machine {
 	t.Helper()
 	if s.Port == 0 {
 		s.Port = freePorts(t)
@@ -75,7 +75,7 @@ func newMachine(t *testing.T, s settings, change ...func(*Agent)) *machine {
 	if s.StateDir == "" {
 		s.StateDir = t.TempDir()
 	}
-	m := &machine{T: t, settings: s, tree: coordtest.NewFake(), ended: make(chan error, 1)}
+	m := &machine{TB: t, settings: s, tree: coordtest.NewFake(), ended: make(chan error, 1)}
 	m.session = m.tree.Open()
 	o := s.options()
 	o.Open = func(context.Context) (coord.Coordinator, error) { return m.session, nil }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // agentVariable makes the test binary an agent, with these settings.
@@ -138,7 +139,7 @@ func agentProcess(setup string) int {
 // eventually polls until something is true.
 func eventually(t testing.TB, what string, is func() bool) {
 	t.Helper()
-	const limit = 10 * time.Second
+	const limit = poll.Limit
 	for deadline := time.Now().Add(limit); !is(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(deadline) {
 			t.Fatalf("not within %v: %s", limit, what)

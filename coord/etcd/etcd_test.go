@@ -21,6 +21,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd/etcdlog"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -74,7 +75,7 @@ func (m *member) start() {
 	m.server = server
 	select {
 	case <-server.Server.ReadyNotify():
-	case <-time.After(20 * time.Second):
+	case <-time.After(poll.Limit):
 		m.t.Fatal("etcd not ready")
 	}
 }
@@ -106,7 +107,7 @@ func quiet() *slog.Logger {
 	return slog.New(slog.NewTextHandler(io.Discard, nil))
 }
 
-func open(t *testing.T, timeout time.Duration, endpoints ...string) *Client {
+func open(t testing.TB, timeout time.Duration, endpoints ...string) *Client {
 	t.Helper()
 	c, err := Open(t.Context(), Config{Endpoints: endpoints, SessionTimeout: timeout, Logger: quiet()})
 	if err != nil {
@@ -311,7 +312,7 @@ func TestWatch(t *testing.T) {
 		t.Helper()
 		select {
 		case <-ch:
-		case <-time.After(5 * time.Second):
+		case <-time.After(poll.Limit):
 			t.Fatalf("not notified of %s", what)
 		}
 	}
@@ -378,23 +379,22 @@ func TestSessionSurvivesOutage(t *testing.T) {
 	changes := c.SessionChanges(t.Context())
 	<-changes
 	m.stop()
-	poll.Within(t, 4*time.Second, "session not valid", func() bool { return !c.Session().Valid })
+	poll.Until(t, "session not valid", func() bool { return !c.Session().Valid })
 	select {
 	case <-changes:
-	case <-time.After(time.Second):
+	case <-time.After(poll.Limit):
 		t.Error("not notified that the session is not valid")
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 200*time.Millisecond)
 	defer cancel()
-	began := time.Now()
-	if _, err := c.Get(ctx, "/e"); !errors.Is(err, context.DeadlineExceeded) || time.Since(began) > time.Second {
-		t.Errorf("get during the outage: %v after %v", err, time.Since(began))
+	if _, err := c.Get(ctx, "/e"); !errors.Is(err, context.DeadlineExceeded) {
+		t.Errorf("get during the outage: %v", err)
 	}
 	if c.Endpoint() != "" {
 		t.Errorf("connected to %s during the outage", c.Endpoint())
 	}
 	m.start()
-	poll.Within(t, 4*time.Second, "session valid again", func() bool { return c.Session().Valid })
+	poll.Until(t, "session valid again", func() bool { return c.Session().Valid })
 	if after := c.Session(); after.ID != before.ID {
 		t.Errorf("session %s became %s", before.ID, after.ID)
 	}
@@ -423,10 +423,10 @@ func TestSessionExpiry(t *testing.T) {
 	}
 	select {
 	case <-changes:
-	case <-time.After(5 * time.Second):
+	case <-time.After(poll.Limit):
 		t.Fatal("not notified")
 	}
-	poll.Within(t, 5*time.Second, "new session", func() bool { s := c.Session(); return s.Valid && s.ID != before })
+	poll.Until(t, "new session", func() bool { s := c.Session(); return s.Valid && s.ID != before })
 	if _, err := c.Create(t.Context(), "/e", nil, coord.Ephemeral); err != nil {
 		t.Error(err)
 	}
@@ -434,6 +434,12 @@ func TestSessionExpiry(t *testing.T) {
 
 func TestFailover(t *testing.T) {
 	t.Parallel()
+	failover(t)
+}
+
+func BenchmarkGoalFailover(b *testing.B) { failover(b) }
+
+func failover(t testing.TB) {
 	m := startMember(t)
 	refused := freeAddr(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // connects, never answers
@@ -442,20 +448,16 @@ func TestFailover(t *testing.T) {
 	}
 	defer silent.Close()
 	for name, local := range map[string]string{"refused": refused, "silent": silent.Addr().String()} {
-		t.Run(name, func(t *testing.T) {
-			began := time.Now()
-			c, err := Open(t.Context(), Config{Endpoints: []string{local, m.client}, Local: local, Logger: quiet()})
-			if err != nil {
-				t.Fatal(err)
-			}
-			defer c.Close()
-			if took := time.Since(began); took > firstAttempt+time.Second {
-				t.Errorf("took %v", took)
-			}
-			if c.Endpoint() != m.client {
-				t.Errorf("endpoint %q", c.Endpoint())
-			}
-		})
+		began := time.Now()
+		c, err := Open(t.Context(), Config{Endpoints: []string{local, m.client}, Local: local, Logger: quiet()})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		goal.Time(t, "connecting to etcd if the first endpoint is "+name, time.Since(began), firstAttempt+time.Second)
+		if c.Endpoint() != m.client {
+			t.Errorf("endpoint %q", c.Endpoint())
+		}
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -23,7 +24,7 @@ type relay struct {
 	wg     sync.WaitGroup
 }
 
-func startRelay(t *testing.T, to string) *relay {
+func startRelay(t testing.TB, to string) *relay {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -89,6 +90,12 @@ func (r *relay) freeze() {
 // and the session continue with another one.
 func TestCutOff(t *testing.T) {
 	t.Parallel()
+	cutOff(t)
+}
+
+func BenchmarkGoalCutOff(b *testing.B) { cutOff(b) }
+
+func cutOff(t testing.TB) {
 	m := startMember(t)
 	r := startRelay(t, m.client)
 	near := r.Addr().String()
@@ -108,7 +115,7 @@ func TestCutOff(t *testing.T) {
 	session := c.Session()
 	watch := c.Watch(t.Context(), "/e")
 	<-watch
-	poll.Within(t, 5*time.Second, "watch set up", func() bool {
+	poll.Until(t, "watch set up", func() bool {
 		select {
 		case <-watch:
 			return true
@@ -122,9 +129,7 @@ func TestCutOff(t *testing.T) {
 	if _, err := c.Get(t.Context(), "/e"); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(began); took > firstAttempt+time.Second {
-		t.Errorf("a call took %v", took)
-	}
+	goal.Time(t, "a call to etcd whose endpoint stops answering", time.Since(began), firstAttempt+time.Second)
 	if c.Endpoint() != m.client {
 		t.Errorf("endpoint %s", c.Endpoint())
 	}
@@ -137,7 +142,7 @@ func TestCutOff(t *testing.T) {
 	}
 	select {
 	case <-watch:
-	case <-time.After(5 * time.Second):
+	case <-time.After(poll.Limit):
 		t.Error("no notification by the watch")
 	}
 	for end := time.Now().Add(session.Timeout + time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
@@ -162,7 +167,7 @@ func TestIdleCutOff(t *testing.T) {
 	}
 	defer c.Close()
 	r.freeze()
-	poll.Within(t, 10*time.Second, "leaving the endpoint", func() bool {
+	poll.Until(t, "leaving the endpoint", func() bool {
 		if !c.Session().Valid {
 			t.Fatal("session not valid")
 		}

@@ -37,14 +37,14 @@ func TestAnotherEnsemble(t *testing.T) {
 	if _, err := m.plain().Put(t.Context(), directoryKey(path), ""); err != nil {
 		t.Fatal(err)
 	}
-	poll.Within(t, 30*time.Second, "an error that names the other ensemble", func() bool {
+	poll.Until(t, "an error that names the other ensemble", func() bool {
 		id, err := nextID()
 		if err == nil {
 			t.Fatalf("id %d of another ensemble", id)
 		}
 		return strings.Contains(err.Error(), ours)
 	})
-	poll.Within(t, 5*time.Second, "no valid session", func() bool { return !c.Session().Valid })
+	poll.Until(t, "no valid session", func() bool { return !c.Session().Valid })
 	if _, err := c.Create(t.Context(), "/e", nil, coord.Ephemeral); !errors.Is(err, coord.ErrNoSession) {
 		t.Errorf("registered with another ensemble: %v", err)
 	}
@@ -54,8 +54,8 @@ func TestAnotherEnsemble(t *testing.T) {
 		m.stop()
 		m.dir, m.token = dir, "first"
 		m.start()
-		poll.Within(t, 10*time.Second, "the next id", func() bool { id, err := nextID(); return id == 2 && err == nil })
-		poll.Within(t, 10*time.Second, "a valid session", func() bool { return c.Session().Valid })
+		poll.Until(t, "the next id", func() bool { id, err := nextID(); return id == 2 && err == nil })
+		poll.Until(t, "a valid session", func() bool { return c.Session().Valid })
 		m.stop()
 		m.dir, m.token = other, "second"
 		m.start()
@@ -64,8 +64,8 @@ func TestAnotherEnsemble(t *testing.T) {
 		if _, err := m.plain().Put(t.Context(), AncestorsKey, "1,"+ours); err != nil {
 			t.Fatal(err)
 		}
-		poll.Within(t, 10*time.Second, "an id", func() bool { _, err := nextID(); return err == nil })
-		poll.Within(t, 10*time.Second, "a valid session", func() bool { return c.Session().Valid })
+		poll.Until(t, "an id", func() bool { _, err := nextID(); return err == nil })
+		poll.Until(t, "a valid session", func() bool { return c.Session().Valid })
 	})
 }
 

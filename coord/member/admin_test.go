@@ -176,7 +176,7 @@ func TestSnapshots(t *testing.T) {
 
 	m := newMachines(t, 1)
 	m.start(0)
-	m.settled(10 * time.Second)
+	m.settled()
 	h := &slotHost{Slot: m.slots[0], folder: folder(t.TempDir()), child: &child{started: now.Add(-time.Hour)}, quota: defaultQuota}
 	dir := h.folder.path(snapshotDir)
 	if err := os.Mkdir(dir, 0o700); err != nil {

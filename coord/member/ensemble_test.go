@@ -11,6 +11,7 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -33,13 +34,13 @@ func TestThreeSlots(t *testing.T) {
 	create(t, c, "/e", coord.Ephemeral)
 	session := c.Session().ID
 	for _, p := range process {
-		p.expect(t, "hosting", 20*time.Second)
+		p.expect(t, "hosting")
 	}
 	waitMembers(t, slots, 3)
 
-	alive := func(what string, limit time.Duration) {
+	alive := func(what string) {
 		t.Helper()
-		took := poll.Within(t, limit, what, func() bool {
+		took := poll.Until(t, what, func() bool {
 			n, err := c.Get(soon(t), "/e")
 			return err == nil && n.Owner == session
 		})
@@ -50,8 +51,8 @@ func TestThreeSlots(t *testing.T) {
 	leader := leaderOf(t, slots)
 	standby := spawn(t, list, dirs[leader], slots[leader].Addr())
 	process[leader].kill()
-	alive("leader killed, with a standby", 10*time.Second)
-	standby.expect(t, "hosting", 10*time.Second)
+	alive("leader killed, with a standby")
+	standby.expect(t, "hosting")
 	process[leader] = standby
 	waitMembers(t, slots, 3)
 
@@ -59,7 +60,7 @@ func TestThreeSlots(t *testing.T) {
 	leader = leaderOf(t, slots)
 	done := make(chan struct{})
 	go func() { defer close(done); process[leader].stop() }()
-	alive("leader stopped", 10*time.Second)
+	alive("leader stopped")
 	if _, err := c.Set(soon(t), "/e", []byte("y")); err != nil {
 		t.Error(err)
 	}
@@ -68,10 +69,10 @@ func TestThreeSlots(t *testing.T) {
 	// Without a majority there are no answers, and the session is not valid.
 	second := (leader + 1) % 3
 	process[second].kill()
-	poll.Within(t, 15*time.Second, "no valid session", func() bool { return !c.Session().Valid })
+	poll.Until(t, "no valid session", func() bool { return !c.Session().Valid })
 	process[leader] = spawn(t, list, dirs[leader], slots[leader].Addr())
-	alive("majority again", 20*time.Second)
-	poll.Within(t, 5*time.Second, "a valid session", func() bool { return c.Session().Valid })
+	alive("majority again")
+	poll.Until(t, "a valid session", func() bool { return c.Session().Valid })
 	if c.Session().ID != session {
 		t.Errorf("session %s became %s", session, c.Session().ID)
 	}
@@ -102,7 +103,7 @@ func census(t *testing.T, slots []Slot) (answering, leader int) {
 
 func waitMembers(t *testing.T, slots []Slot, n int) {
 	t.Helper()
-	poll.Within(t, 20*time.Second, fmt.Sprintf("%d members", n), func() bool {
+	poll.Until(t, fmt.Sprintf("%d members", n), func() bool {
 		answering, leader := census(t, slots)
 		return answering == n && leader >= 0
 	})
@@ -111,7 +112,7 @@ func waitMembers(t *testing.T, slots []Slot, n int) {
 func leaderOf(t *testing.T, slots []Slot) int {
 	t.Helper()
 	leader := -1
-	poll.Within(t, 10*time.Second, "a leader", func() bool {
+	poll.Until(t, "a leader", func() bool {
 		_, leader = census(t, slots)
 		return leader >= 0
 	})
@@ -122,19 +123,23 @@ func leaderOf(t *testing.T, slots []Slot) int {
 // are all on its machine.
 func TestOneProcessHostsAll(t *testing.T) {
 	t.Parallel()
+	oneProcessHostsAll(t)
+}
+
+func BenchmarkGoalOneProcessHostsAll(b *testing.B) { oneProcessHostsAll(b) }
+
+func oneProcessHostsAll(t testing.TB) {
 	list, dir := freeList(t, 3), t.TempDir()
 	h := start(t, list, dir, "")
 	c := connect(t, list)
 	create(t, c, "/p", coord.Persistent)
 	for slot := range strings.SplitSeq(list, ",") {
-		poll.Within(t, 10*time.Second, "hosting "+slot, func() bool { return hosting(nil, slot) })
+		poll.Until(t, "hosting "+slot, func() bool { return hosting(nil, slot) })
 	}
 	c.Close()
 	began := time.Now()
 	h.Stop()
-	if took := time.Since(began); took > 10*time.Second {
-		t.Errorf("stop took %v", took)
-	}
+	goal.Time(t, "a process with three slots stops", time.Since(began), 10*time.Second)
 }
 
 // TestNotHosting starts processes that are only clients.
@@ -164,12 +169,12 @@ func TestPortTaken(t *testing.T) {
 	t.Parallel()
 	list := freeList(t, 1)
 	other := spawn(t, list, t.TempDir(), list)
-	other.expect(t, "hosting", 20*time.Second)
+	other.expect(t, "hosting")
 	start(t, list, t.TempDir(), "")
 	c := connect(t, list)
 	create(t, c, "/p", coord.Persistent)
 	other.stop()
-	poll.Within(t, 10*time.Second, "hosting", func() bool { return hosting(nil, list) })
+	poll.Until(t, "hosting", func() bool { return hosting(nil, list) })
 }
 
 // TestClientsOfHandOver calls the ensemble while processes take over its only

@@ -51,7 +51,7 @@ func (m *machines) startAll() {
 	for i := range m.slots {
 		m.start(i)
 	}
-	m.settled(20 * time.Second)
+	m.settled()
 }
 
 // start starts a machine with a list of slots, all if none are given.
@@ -95,13 +95,13 @@ func (m *machines) aside(i int) string {
 }
 
 // settled waits until exactly some slots vote in an open ensemble.
-func (m *machines) settled(limit time.Duration, slots ...Slot) *Ensemble {
+func (m *machines) settled(slots ...Slot) *Ensemble {
 	m.t.Helper()
 	if len(slots) == 0 {
 		slots = m.slots
 	}
 	var e *Ensemble
-	took := poll.Within(m.t, limit, "members "+String(slots), func() bool {
+	took := poll.Until(m.t, "members "+String(slots), func() bool {
 		s := Look(m.t.Context(), m.certs[0], slots)
 		if s.Ensemble == nil || !s.Ensemble.Open || !slices.Equal(s.Ensemble.Wanted, addresses(slots)) {
 			return false
@@ -164,7 +164,7 @@ func TestLostDisk(t *testing.T) {
 		t.Fatalf("id %d after %d without a majority", id, last)
 	}
 	m.start(2)
-	m.settled(15 * time.Second)
+	m.settled()
 	if id := m.nextID(m.client()); id <= last {
 		t.Errorf("id %d was issued after %d", id, last)
 	}
@@ -191,8 +191,8 @@ func TestDamagedData(t *testing.T) {
 			}
 			before := m.aside(2)
 			m.start(2)
-			poll.Within(t, 15*time.Second, "the data moved aside", func() bool { return m.aside(2) != before })
-			poll.Within(t, 15*time.Second, "a voter again", func() bool {
+			poll.Until(t, "the data moved aside", func() bool { return m.aside(2) != before })
+			poll.Until(t, "a voter again", func() bool {
 				a := Ask(t.Context(), nil, []string{m.slots[2].String()})[m.slots[2].String()]
 				return a != nil && a.Member != nil && !a.Member.Learner && a.Member.Ensemble.Serves
 			})
@@ -221,7 +221,7 @@ func TestChangeMembers(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, 4)
 	m.start(0, m.slots[0])
-	m.settled(10*time.Second, m.slots[0])
+	m.settled(m.slots[0])
 	c := m.client(m.slots[0])
 	create(t, c, "/e", coord.Ephemeral)
 	for i := 1; i < 4; i++ {
@@ -233,11 +233,11 @@ func TestChangeMembers(t *testing.T) {
 	if err := change(m.slots[1:3], nil); err != nil {
 		t.Fatal(err)
 	}
-	m.settled(15*time.Second, m.slots[:3]...)
+	m.settled(m.slots[:3]...)
 	if err := change(m.slots[3:], m.slots[:1]); err != nil { // replace
 		t.Fatal(err)
 	}
-	m.settled(15*time.Second, m.slots[1:]...)
+	m.settled(m.slots[1:]...)
 	m.stop(0)
 	if _, err := c.Set(soon(t), "/e", []byte("y")); err != nil {
 		t.Errorf("with only members that its list did not name: %v", err)
@@ -249,7 +249,7 @@ func TestChangeMembers(t *testing.T) {
 	if err := change(nil, m.slots[1:2]); err != nil {
 		t.Errorf("removing the one that is down: %v", err)
 	}
-	m.settled(15*time.Second, m.slots[2:]...)
+	m.settled(m.slots[2:]...)
 }
 
 // Two of three machines lose their data, and the third one continues alone.
@@ -270,7 +270,7 @@ func TestRecover(t *testing.T) {
 	if _, err := Recover(t.Context(), m.config(2, m.slots), m.slots[:2]); err != nil {
 		t.Fatal(err)
 	}
-	m.settled(10*time.Second, m.slots[2])
+	m.settled(m.slots[2])
 	// The running client uses the new ensemble.
 	if n, err := c.Get(soon(t), "/p"); err != nil || string(n.Data) != "x" {
 		t.Errorf("read %q, %v", n.Data, err)
@@ -307,11 +307,11 @@ func TestRestore(t *testing.T) {
 		t.Fatal(err)
 	}
 	c = m.client()
-	poll.Within(t, 15*time.Second, "the configuration on all machines", func() bool {
+	poll.Until(t, "the configuration on all machines", func() bool {
 		n, err := c.Get(soon(t), config)
 		return err == nil && string(n.Data) == "x"
 	})
-	m.settled(15 * time.Second)
+	m.settled()
 	if id := m.nextID(c); id < last+1<<20 {
 		t.Errorf("id %d after %d", id, last)
 	}
@@ -345,6 +345,6 @@ func TestNewAddresses(t *testing.T) {
 			t.Errorf("with two of three: read %q, %v", n.Data, err)
 		}
 		m.start(2)
-		m.settled(15 * time.Second)
+		m.settled()
 	}
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -36,7 +37,7 @@ func TestMain(m *testing.M) {
 	code := m.Run()
 	if code == 0 {
 		// Idle connections of HTTP clients end a little later.
-		deadline := time.Now().Add(6 * time.Second)
+		deadline := time.Now().Add(poll.Limit)
 		for goleak.Find() != nil && time.Now().Before(deadline) {
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -107,7 +108,7 @@ type process struct {
 	lines chan string
 }
 
-func spawn(t *testing.T, args ...string) *process {
+func spawn(t testing.TB, args ...string) *process {
 	t.Helper()
 	cmd := exec.Command(os.Args[0], "-test.run=^$")
 	cmd.Env = append(os.Environ(), childVar+"="+strings.Join(args, " "))
@@ -151,21 +152,21 @@ func (p *process) stop() {
 	_ = p.cmd.Wait()
 }
 
-func (p *process) expect(t *testing.T, want string, limit time.Duration) {
+func (p *process) expect(t testing.TB, want string) {
 	t.Helper()
 	select {
 	case line := <-p.lines:
 		if !strings.Contains(line, want) {
 			t.Fatalf("process says %q, want %q", line, want)
 		}
-	case <-time.After(limit):
+	case <-time.After(poll.Limit):
 		t.Fatalf("process does not say %q", want)
 	}
 }
 
 // freeList returns a list of n slots on free ports of 127.0.0.1. The system does
 // not pick these ports for others, and each is used once.
-func freeList(t *testing.T, n int) string {
+func freeList(t testing.TB, n int) string {
 	t.Helper()
 	const first, count = 21000, 3000
 	var items []string
@@ -185,7 +186,7 @@ func free(port int) bool {
 	return err == nil && l.Close() == nil
 }
 
-func parse(t *testing.T, list string) []Slot {
+func parse(t testing.TB, list string) []Slot {
 	t.Helper()
 	slots, err := ParseSlots(list)
 	if err != nil {
@@ -201,7 +202,7 @@ func quiet() *slog.Logger {
 	return slog.New(slog.NewTextHandler(io.Discard, nil))
 }
 
-func start(t *testing.T, list, dir, slot string) *Host {
+func start(t testing.TB, list, dir, slot string) *Host {
 	t.Helper()
 	h, err := Start(t.Context(), Config{Slots: parse(t, list), Dir: dir, SlotFlag: slot, Logger: quiet()})
 	if err != nil {
@@ -211,14 +212,14 @@ func start(t *testing.T, list, dir, slot string) *Host {
 	return h
 }
 
-func connect(t *testing.T, list string) *etcd.Client {
+func connect(t testing.TB, list string) *etcd.Client {
 	t.Helper()
 	return connectWith(t, nil, list)
 }
 
-func connectWith(t *testing.T, certs *cert.Folder, list string) *etcd.Client {
+func connectWith(t testing.TB, certs *cert.Folder, list string) *etcd.Client {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
 	defer cancel()
 	c, err := etcd.Open(ctx, etcd.Config{Endpoints: Addrs(parse(t, list)), TLS: certs, Logger: quiet()})
 	if err != nil {
@@ -229,13 +230,13 @@ func connectWith(t *testing.T, certs *cert.Folder, list string) *etcd.Client {
 }
 
 // soon returns a context for one operation.
-func soon(t *testing.T) context.Context {
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
+func soon(t testing.TB) context.Context {
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
 	t.Cleanup(cancel)
 	return ctx
 }
 
-func create(t *testing.T, c *etcd.Client, path string, kind coord.Kind) {
+func create(t testing.TB, c *etcd.Client, path string, kind coord.Kind) {
 	t.Helper()
 	if _, err := c.Create(soon(t), path, []byte("x"), kind); err != nil {
 		t.Fatal(err)
@@ -244,6 +245,12 @@ func create(t *testing.T, c *etcd.Client, path string, kind coord.Kind) {
 
 func TestOneSlot(t *testing.T) {
 	t.Parallel()
+	oneSlot(t)
+}
+
+func BenchmarkGoalOneSlot(b *testing.B) { oneSlot(b) }
+
+func oneSlot(t testing.TB) {
 	list, dir := freeList(t, 1), t.TempDir()
 	slot := parse(t, list)[0]
 	h := start(t, list, dir, "")
@@ -263,9 +270,7 @@ func TestOneSlot(t *testing.T) {
 	// A restart from disk keeps tree and session.
 	began := time.Now()
 	h.Stop()
-	if took := time.Since(began); took > 3*time.Second {
-		t.Errorf("stop took %v", took)
-	}
+	goal.Time(t, "a process with one slot stops", time.Since(began), 3*time.Second)
 	start(t, list, dir, "")
 	for _, path := range []string{"/p", "/e"} {
 		if n, err := c.Get(soon(t), path); err != nil || string(n.Data) != "x" {
@@ -279,23 +284,26 @@ func TestOneSlot(t *testing.T) {
 // stands by.
 func TestTakeover(t *testing.T) {
 	t.Parallel()
+	takeover(t)
+}
+
+func BenchmarkGoalTakeover(b *testing.B) { takeover(b) }
+
+func takeover(t testing.TB) {
 	list, dir := freeList(t, 1), t.TempDir()
 	slot := parse(t, list)[0].Addr()
 	holder := spawn(t, list, dir, slot)
-	holder.expect(t, "hosting", 20*time.Second)
+	holder.expect(t, "hosting")
 	c := connect(t, list)
 	create(t, c, "/e", coord.Ephemeral)
 	session := c.Session().ID
 	standby := start(t, list, dir, "")
 	holder.kill()
-	took := poll.Within(t, 10*time.Second, "an answer", func() bool {
+	took := poll.Until(t, "an answer", func() bool {
 		n, err := c.Get(soon(t), "/e")
 		return err == nil && n.Owner == session && hosting(nil, slot)
 	})
-	t.Logf("answered %v after kill -9", took)
-	if took > 4*time.Second {
-		t.Errorf("takeover took %v", took)
-	}
+	goal.Time(t, "a standby takes over a slot after kill -9", took, 2*time.Second)
 	if c.Session().ID != session {
 		t.Errorf("session %s became %s", session, c.Session().ID)
 	}
@@ -307,6 +315,6 @@ func TestTakeover(t *testing.T) {
 		t.Error(err)
 	}
 	t.Logf("answered %v after a clean stop began", time.Since(began))
-	second.expect(t, "hosting", 10*time.Second)
+	second.expect(t, "hosting")
 	second.stop()
 }

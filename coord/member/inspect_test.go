@@ -11,7 +11,7 @@ func TestInspect(t *testing.T) {
 	list := freeList(t, 1)
 	slots := parse(t, list)
 	p := spawn(t, list, t.TempDir(), slots[0].Addr())
-	p.expect(t, "hosting", 20*time.Second)
+	p.expect(t, "hosting")
 	connect(t, list)
 
 	vacant := parse(t, freeList(t, 1))[0]

@@ -9,9 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// patience is much more than any change should take.
-const patience = time.Minute
-
 // offering starts a machine that offers itself, with a list of slots. If none are
 // given, it founds an ensemble or joins that of the first machine.
 func (m *machines) offering(i int, list ...Slot) *process {
@@ -31,8 +28,8 @@ func (m *machines) offering(i int, list ...Slot) *process {
 }
 
 // placed waits until some slots vote, one has a learner, or none if it is
-// negative, and no other slot has a member.
-func (m *machines) placed(limit time.Duration, learner int, voters ...int) {
+// negative, and no other slot has a member. It returns how long that took.
+func (m *machines) placed(learner int, voters ...int) time.Duration {
 	m.t.Helper()
 	var want []Slot
 	for _, i := range voters {
@@ -42,7 +39,7 @@ func (m *machines) placed(limit time.Duration, learner int, voters ...int) {
 	if learner >= 0 {
 		copied = m.slots[learner].String()
 	}
-	took := poll.Within(m.t, limit, "voters "+String(want), func() bool {
+	took := poll.Until(m.t, "voters "+String(want), func() bool {
 		s := Look(m.t.Context(), m.certs[0], want)
 		if s.Ensemble == nil || !slices.Equal(s.Ensemble.Wanted, addresses(want)) || s.Ensemble.Learner != copied {
 			return false
@@ -51,6 +48,7 @@ func (m *machines) placed(limit time.Duration, learner int, voters ...int) {
 		return settled && len(s.Ensemble.Members) == len(s.Ensemble.slots())
 	})
 	m.t.Logf("voters %s, learner %q: after %v", String(want), copied, took.Round(time.Millisecond))
+	return took
 }
 
 // Machines with certificates join one after another. One that is killed is
@@ -60,31 +58,33 @@ func TestOffers(t *testing.T) {
 	m := newMachines(t, 4)
 	m.certify()
 	first := m.offering(0)
-	first.expect(t, "hosting", 20*time.Second)
+	first.expect(t, "hosting")
 	create(t, m.client(m.slots[0]), "/p", coord.Persistent)
 	m.offering(1)
-	m.placed(patience, 1, 0)
+	m.placed(1, 0)
 	m.offering(2)
-	m.placed(patience, -1, 0, 1, 2)
+	m.placed(-1, 0, 1, 2)
 	fourth := m.offering(3)
 	c := m.client()
-	poll.Within(t, patience, "four offers", func() bool {
+	poll.Until(t, "four offers", func() bool {
 		offers, err := c.Offers(soon(t))
 		return err == nil && len(offers) == 4
 	})
-	m.placed(time.Second, -1, 0, 1, 2)
+	m.placed(-1, 0, 1, 2)
 
 	first.kill()
-	m.placed(restPeriod, -1, 1, 2, 3) // the members wake the fourth one
+	if took := m.placed(-1, 1, 2, 3); took > restPeriod {
+		t.Errorf("the members did not wake the fourth machine: it votes after %v", took)
+	}
 	if n, err := m.client(m.slots[3]).Get(soon(t), "/p"); err != nil || string(n.Data) != "x" {
 		t.Errorf("read %q, %v", n.Data, err)
 	}
 	m.offering(0, m.slots...)
-	poll.Within(t, patience, "the first machine's return", func() bool {
+	poll.Until(t, "the first machine's return", func() bool {
 		offers, err := c.Offers(soon(t))
 		return err == nil && slices.Contains(offers, m.slots[0].String())
 	})
-	m.placed(time.Second, -1, 1, 2, 3)
+	m.placed(-1, 1, 2, 3)
 
 	// One that the operator removes is not taken again until it is restarted.
 	remove := func(i int) {
@@ -94,15 +94,15 @@ func TestOffers(t *testing.T) {
 		}
 	}
 	remove(3)
-	m.placed(patience, -1, 0, 1, 2)
+	m.placed(-1, 0, 1, 2)
 	remove(0)
-	poll.Within(t, patience, "a voter and a learner", func() bool {
+	poll.Until(t, "a voter and a learner", func() bool {
 		e := Look(t.Context(), m.certs[0], m.slots).Ensemble
 		return e != nil && len(e.Wanted) == 1 && e.Learner != "" && len(e.Members) == 2
 	})
 	fourth.kill()
 	m.offering(3, m.slots...)
-	m.placed(patience, -1, 1, 2, 3)
+	m.placed(-1, 1, 2, 3)
 }
 
 // Of two machines, the one with the only voter is lost.
@@ -110,24 +110,24 @@ func TestRecoverFromLearner(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, 2)
 	first := m.offering(0)
-	first.expect(t, "hosting", 20*time.Second)
+	first.expect(t, "hosting")
 	c := m.client(m.slots[0])
 	m.createIDs(c)
 	create(t, c, "/p", coord.Persistent)
 	last := m.nextID(c)
 	m.offering(1)
-	m.placed(patience, 1, 0)
-	poll.Within(t, patience, "a copy of the data", func() bool {
+	m.placed(1, 0)
+	poll.Until(t, "a copy of the data", func() bool {
 		a := Ask(t.Context(), nil, addresses(m.slots[1:]))[m.slots[1].String()]
 		return a != nil && a.Member != nil && len(a.Member.Ensemble.Wanted) > 0
 	})
 
 	first.kill()
-	poll.Within(t, patience, "no majority", func() bool { return Look(t.Context(), nil, m.slots).Ensemble == nil })
+	poll.Until(t, "no majority", func() bool { return Look(t.Context(), nil, m.slots).Ensemble == nil })
 	if _, err := Recover(t.Context(), m.config(1, m.slots), m.slots[:1]); err != nil {
 		t.Fatal(err)
 	}
-	m.placed(patience, -1, 1)
+	m.placed(-1, 1)
 	c = m.client(m.slots[1])
 	if n, err := c.Get(soon(t), "/p"); err != nil || string(n.Data) != "x" {
 		t.Errorf("read %q, %v", n.Data, err)
@@ -138,5 +138,5 @@ func TestRecoverFromLearner(t *testing.T) {
 
 	// The first machine was not lost after all. It founds nothing.
 	m.offering(0, m.slots...)
-	m.placed(patience, 0, 1)
+	m.placed(0, 1)
 }

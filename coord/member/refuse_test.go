@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // A process does not found an ensemble that other machines can reach, unless
@@ -21,7 +23,7 @@ func TestInsecure(t *testing.T) {
 		if !errors.Is(err, ErrInsecure) || h.Waits() != ErrInsecure.Error() {
 			t.Errorf("%v; it waits for %q", err, h.Waits())
 		}
-	case <-time.After(10 * time.Second):
+	case <-time.After(poll.Limit):
 		t.Fatal("no refusal")
 	}
 	if folderOf(config.Dir, config.Slots[0]).hasData() {

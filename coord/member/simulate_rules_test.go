@@ -1,9 +1,10 @@
 package member
 
 import (
-	"os"
 	"slices"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // rules are those that a simulation follows.
@@ -93,8 +94,8 @@ func TestSimulationFindsMistakes(t *testing.T) {
 		"the operator recovers an ensemble whose majority is only down": {false, func(r *rules) { r.recoverEarly = true }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			if mistake.rare && os.Getenv("JUBATUS_TORTURE") == "" {
-				t.Skip("takes long; set JUBATUS_TORTURE=1")
+			if mistake.rare {
+				need.Torture(t)
 			}
 			r := rightRules
 			mistake.change(&r)

@@ -3,11 +3,12 @@ package member
 import (
 	"fmt"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // TestSimulation runs slots through random schedules of crashes, lost disks, old
@@ -15,7 +16,7 @@ import (
 // give ids twice, and after the faults each must lead to an open ensemble.
 func TestSimulation(t *testing.T) {
 	schedules := 2000
-	if os.Getenv("JUBATUS_TORTURE") != "" {
+	if need.Torturing() {
 		schedules *= 500
 	}
 	began := time.Now()

@@ -36,7 +36,7 @@ func TestQuota(t *testing.T) {
 	if _, err := pb.NewMaintenanceClient(raw.ActiveConnection()).Alarm(soon(t), alarm); err != nil {
 		t.Fatal(err)
 	}
-	poll.Within(t, 10*time.Second, "the end of the alarm", func() bool {
+	poll.Until(t, "the end of the alarm", func() bool {
 		_, err := c.Create(soon(t), "/alarm", nil, coord.Persistent)
 		return err == nil
 	})
@@ -76,13 +76,13 @@ func TestQuota(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	took := poll.Within(t, 10*time.Second, "writes again", func() bool {
+	took := poll.Until(t, "writes again", func() bool {
 		_, err := c.Set(soon(t), "/one", large)
 		return err == nil
 	})
 	t.Logf("accepted writes %v after the last key was deleted", took)
 
-	took = poll.Within(t, 20*time.Second, "smaller databases", func() bool {
+	took = poll.Until(t, "smaller databases", func() bool {
 		for _, a := range Look(t.Context(), nil, m.slots).Answers {
 			if a.Member == nil || a.Member.Size > m.quota/2 {
 				return false

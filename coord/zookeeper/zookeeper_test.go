@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 )
@@ -25,7 +26,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
 // open returns a client that is closed when the test ends.
-func open(t *testing.T, hosts string, timeout time.Duration, log *slog.Logger) *zookeeper.Client {
+func open(t testing.TB, hosts string, timeout time.Duration, log *slog.Logger) *zookeeper.Client {
 	t.Helper()
 	c, err := zookeeper.Open(t.Context(), zookeeper.Config{Hosts: hosts, SessionTimeout: timeout, Logger: log})
 	if err != nil {
@@ -190,7 +191,11 @@ func TestChroot(t *testing.T) {
 	}
 }
 
-func TestOpenFails(t *testing.T) {
+func TestOpenFails(t *testing.T) { openFails(t) }
+
+func BenchmarkGoalOpenFails(b *testing.B) { openFails(b) }
+
+func openFails(t testing.TB) {
 	began := time.Now()
 	_, err := zookeeper.Open(t.Context(), zookeeper.Config{
 		Hosts: "127.0.0.1:1", SessionTimeout: time.Second, Logger: quiet,
@@ -198,9 +203,7 @@ func TestOpenFails(t *testing.T) {
 	if want := "cannot connect zk in 1 sec: 127.0.0.1:1"; err == nil || !strings.HasPrefix(err.Error(), want) {
 		t.Errorf("error %v, want %s", err, want)
 	}
-	if took := time.Since(began); took > 8*time.Second {
-		t.Errorf("gave up after %v", took)
-	}
+	goal.Time(t, "giving up on ZooKeeper with a timeout of 1 s", time.Since(began), 8*time.Second)
 	for _, hosts := range []string{"", "a,,b", "a, b", ",", "/app"} {
 		if _, err := zookeeper.Open(t.Context(), zookeeper.Config{Hosts: hosts}); err == nil {
 			t.Errorf("%q is taken for a list of hosts", hosts)
@@ -299,7 +302,11 @@ func TestReplaceAnswerLost(t *testing.T) {
 
 // TestBadServersInList: a client skips a server that refuses connections and
 // one that does not answer.
-func TestBadServersInList(t *testing.T) {
+func TestBadServersInList(t *testing.T) { badServersInList(t) }
+
+func BenchmarkGoalBadServersInList(b *testing.B) { badServersInList(b) }
+
+func badServersInList(t testing.TB) {
 	server := zktest.Start(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // its backlog accepts
 	if err != nil {
@@ -312,14 +319,16 @@ func TestBadServersInList(t *testing.T) {
 	if c.Endpoint() != server.Addr() {
 		t.Errorf("connected to %s", c.Endpoint())
 	}
-	if took := time.Since(began); took > 5*time.Second {
-		t.Errorf("connecting took %v", took)
-	}
+	goal.Time(t, "connecting to ZooKeeper past two bad servers", time.Since(began), 5*time.Second)
 }
 
 // TestCloseWithoutService: Close returns soon even if the service does not
 // answer.
-func TestCloseWithoutService(t *testing.T) {
+func TestCloseWithoutService(t *testing.T) { closeWithoutService(t) }
+
+func BenchmarkGoalCloseWithoutService(b *testing.B) { closeWithoutService(b) }
+
+func closeWithoutService(t testing.TB) {
 	server := zktest.Start(t)
 	gone := open(t, server.Addr(), 5*time.Second, quiet)
 	hanging := open(t, server.Addr(), 5*time.Second, quiet)
@@ -336,9 +345,7 @@ func TestCloseWithoutService(t *testing.T) {
 	}
 	server.Kill(t)
 	gone.Close()
-	if took := time.Since(began); took > 8*time.Second {
-		t.Errorf("closing two clients took %v", took)
-	}
+	goal.Time(t, "closing two clients of a ZooKeeper that does not answer", time.Since(began), 8*time.Second)
 }
 
 // TestAbandonedWatches: watches without subscribers do not accumulate.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -44,9 +45,9 @@ func TestKill(t *testing.T) {
 // amount returns how much to test: usually, in CI and in a torture.
 func amount(usual, ci, torture int) int {
 	switch {
-	case os.Getenv("JUBATUS_TORTURE") == "1":
+	case need.Torturing():
 		return torture
-	case os.Getenv("JUBATUS_TEST_ALL") == "1":
+	case need.All():
 		return ci
 	}
 	return usual

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // strace returns the command that records the system calls of a program which change files or
@@ -21,10 +23,7 @@ func strace(t *testing.T, out string) []string {
 		"-e", "trace=openat,write,pwrite64,fsync,renameat,unlinkat,ftruncate", "-o", out}
 	if err := exec.Command("strace", append(command[1:], "true")...).Run(); err != nil {
 		err = fmt.Errorf("simulating power failures needs strace (Debian: apt install strace): %w", err)
-		if os.Getenv("JUBATUS_TEST_ALL") == "1" {
-			t.Fatal(err)
-		}
-		t.Skip(err)
+		need.Missing(t, err.Error())
 	}
 	return command
 }

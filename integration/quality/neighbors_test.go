@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -159,7 +160,7 @@ func images(t *testing.T, name string) (list [][]byte) {
 	t.Helper()
 	text, err := os.ReadFile("/usr/share/datasets/fashion-mnist/" + name + "-images-idx3-ubyte.gz")
 	if errors.Is(err, fs.ErrNotExist) {
-		t.Skip("install Debian's package dataset-fashion-mnist")
+		need.Missing(t, "install Debian's package dataset-fashion-mnist")
 	}
 	if err != nil {
 		t.Fatal(err)

@@ -19,6 +19,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -182,13 +183,9 @@ func inProcess(t *testing.T, typ, method string) *client.Client {
 // read returns a file with a data set.
 func read(t *testing.T, name string) []byte {
 	t.Helper()
-	dir := os.Getenv("JUBATUS_TEST_DATA")
-	if dir == "" {
-		dir = "../../../shared/data"
-	}
-	text, err := os.ReadFile(path.Join(dir, name))
+	text, err := os.ReadFile(need.Data(t, name))
 	if err != nil {
-		t.Skipf("the data sets are not here (set JUBATUS_TEST_DATA to their folder): %v", err)
+		t.Fatal(err)
 	}
 	return text
 }

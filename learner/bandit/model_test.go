@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -106,7 +107,11 @@ func TestLenientShapes(t *testing.T) {
 
 // The cost of many arms and players, in any order, is no more than that of
 // sorting them.
-func TestManyArms(t *testing.T) {
+func TestManyArms(t *testing.T) { manyArms(t) }
+
+func BenchmarkGoalManyArms(b *testing.B) { manyArms(b) }
+
+func manyArms(t testing.TB) {
 	const many = 200000
 	model := mpack.AppendArrayHeader(mpack.AppendArrayHeader(nil, 2), many)
 	for i := range many {
@@ -128,9 +133,7 @@ func TestManyArms(t *testing.T) {
 	began := time.Now()
 	goldentest.Load(t, n, model, engine.FromFile)
 	// It takes a fifth of a second. Quadratic time would be minutes.
-	if took := time.Since(began); took > 20*time.Second {
-		t.Errorf("loading took %v", took)
-	}
+	goal.Time(t, "a bandit loads 200,000 arms", time.Since(began), 20*time.Second)
 	b := n.Engine.(*Bandit)
 	if got := sum(b.find([]byte("1")), b.arms.order[0], 0); got != (armInfo{1, 1}) {
 		t.Errorf("the first arm has %v", got)

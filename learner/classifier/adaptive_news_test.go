@@ -3,7 +3,7 @@ package classifier
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -28,9 +28,8 @@ func (b *bare) learn(t testing.TB, d document) {
 // has 0.861 (see TestTwentyNewsgroupsAdaptive in integration); they lose less
 // than a point.
 func TestAdaptiveNewsgroups(t *testing.T) {
-	if testing.Short() || race.Enabled {
-		t.Skip("takes seconds")
-	}
+	need.Long(t)
+	need.NoRace(t, "it checks accuracy, with one call at a time")
 	train, test := newsgroups(t)
 	var servers []engine.Engine
 	var calls []*bare

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
@@ -111,9 +112,9 @@ func TestAdaptiveColumns(t *testing.T) {
 		{"iris.csv", ",", 0.9},
 		{"winequality-white.csv", ";", 0.5},
 	} {
-		table, err := os.ReadFile("../../../shared/data/" + set.file)
+		table, err := os.ReadFile(need.Data(t, set.file))
 		if err != nil {
-			t.Skipf("the data sets are not here: %v", err)
+			t.Fatal(err)
 		}
 		var rows []document
 		for line := range strings.Lines(string(table)) {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -258,9 +259,7 @@ func TestConcurrentCalls(t *testing.T) {
 
 // 50,000 data of 5 strings, many of them new, and 10 numbers stay small.
 func TestMemory(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes a second")
-	}
+	need.Long(t)
 	e := build(t, arowConfig, false)
 	b := newBare(e)
 	var before, after runtime.MemStats

@@ -2,28 +2,20 @@ package classifier
 
 import (
 	"fmt"
-	"os"
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // Each method learns 10,000 labels that share a feature within five seconds.
-func TestManyLabels(t *testing.T) {
-	if os.Getenv("JUBATUS_TEST_ALL") != "1" || race.Enabled {
-		t.Skip("takes long; runs with JUBATUS_TEST_ALL=1 and without the race detector")
-	}
+func BenchmarkGoalManyLabels(b *testing.B) {
 	for _, m := range []string{"perceptron", "PA", "PA1", "PA2", "CW", "AROW", "NHERD", "adaptive"} {
 		began := time.Now()
-		trainLabels(t, m, 10_000)
-		took := time.Since(began)
-		t.Logf("%s: %v", m, took)
-		if took > 5*time.Second {
-			t.Errorf("%s takes %v", m, took)
-		}
+		trainLabels(b, m, 10_000)
+		goal.Time(b, m+" learns 10,000 labels", time.Since(began), 5*time.Second)
 	}
 }
 

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -42,13 +42,9 @@ type document struct {
 // newsgroups returns the documents of the tutorial in its order, or skips.
 func newsgroups(t testing.TB) (train, test []document) {
 	t.Helper()
-	dir := os.Getenv("JUBATUS_TEST_DATA")
-	if dir == "" {
-		dir = "../../../shared/data"
-	}
-	f, err := os.Open(filepath.Join(dir, "20news-bydate.tar.gz"))
+	f, err := os.Open(need.Data(t, "20news-bydate.tar.gz"))
 	if err != nil {
-		t.Skipf("20 Newsgroups is not here (set JUBATUS_TEST_DATA to its folder): %v", err)
+		t.Fatal(err)
 	}
 	defer f.Close()
 	z, err := gzip.NewReader(f)
@@ -89,9 +85,8 @@ func newsgroups(t testing.TB) (train, test []document) {
 
 // The tutorial learns 11,314 articles and gets seven of ten others right.
 func TestNewsgroups(t *testing.T) {
-	if testing.Short() || race.Enabled {
-		t.Skip("takes seconds")
-	}
+	need.Long(t)
+	need.NoRace(t, "it checks accuracy, with one call at a time")
 	train, test := newsgroups(t)
 	if len(train) != 11314 || len(test) != 7532 {
 		t.Fatalf("%d and %d documents", len(train), len(test))

@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -34,12 +36,16 @@ func cpu(t testing.TB) time.Duration {
 	return time.Duration(u.Utime.Nano())
 }
 
-// A hundred thousand points go through k-means with compression within 20
-// seconds of CPU, and memory does not grow with them.
+// A hundred thousand points go through k-means with compression, and memory
+// does not grow with them.
 func TestHundredThousandPoints(t *testing.T) {
-	if testing.Short() {
-		t.Skip("takes a while")
-	}
+	need.Long(t)
+	hundredThousandPoints(t)
+}
+
+func BenchmarkGoalHundredThousandPoints(b *testing.B) { hundredThousandPoints(b) }
+
+func hundredThousandPoints(t testing.TB) {
 	const each = 100
 	calls := 1000
 	if race.Enabled {
@@ -60,11 +66,7 @@ func TestHundredThousandPoints(t *testing.T) {
 	for _, args := range encoded {
 		b.must(t, "push", args, 1)
 	}
-	took := cpu(t) - before
-	t.Logf("user CPU %v", took.Round(time.Millisecond))
-	if took > 20*time.Second && !race.Enabled {
-		t.Errorf("took %v of CPU, at most 20 s are allowed", took)
-	}
+	goal.Time(t, "CPU time for k-means with 100,000 points", cpu(t)-before, 20*time.Second)
 	if want := uint64(calls / 10); b.revision(t) != want {
 		t.Errorf("revision %d, want %d", b.revision(t), want)
 	}

@@ -10,9 +10,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	methods "github.com/jubatus/jubatus-go/learner/service"
@@ -49,9 +49,7 @@ func route(c *goldentest.Cluster, random *rand.Rand, call calltest.Call) {
 // nodes, also if calls between nodes have failed. They include the results of MIX. The same
 // is true for those since a checkpoint, except for rounding.
 func TestRepeat(t *testing.T) {
-	if race.Enabled {
-		t.Skip("takes minutes with the race detector, and makes no concurrent calls")
-	}
+	need.NoRace(t, "it makes no concurrent calls")
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))

@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -51,9 +51,7 @@ func (r running) do(t testing.TB, c calltest.Call) []byte {
 // An engine that loads a model and its state continues exactly like the engine that
 // has packed them.
 func TestState(t *testing.T) {
-	if race.Enabled {
-		t.Skip("takes minutes with the race detector, and makes no concurrent calls")
-	}
+	need.NoRace(t, "it makes no concurrent calls")
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))

@@ -7,7 +7,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
@@ -49,9 +51,13 @@ func grown() *Graph {
 // What the engine is for at scale: an index run takes seconds at most, answers
 // take well under a millisecond.
 func TestLargeGraph(t *testing.T) {
-	if testing.Short() {
-		t.Skip("it is large")
-	}
+	need.Long(t)
+	largeGraph(t)
+}
+
+func BenchmarkGoalLargeGraph(b *testing.B) { largeGraph(b) }
+
+func largeGraph(t testing.TB) {
 	start := time.Now()
 	g := grown()
 	built := time.Since(start)
@@ -79,10 +85,8 @@ func TestLargeGraph(t *testing.T) {
 	if paths < questions/2 {
 		t.Errorf("only %d of %d have a path", paths, questions)
 	}
-	// With a lot of room for a busy machine.
-	if again > 20*time.Second || answered > 5*time.Second {
-		t.Error("that is too slow")
-	}
+	goal.Time(t, "an index run of a large graph", again, 20*time.Second)
+	goal.Time(t, "4,000 questions to a large graph", answered, 5*time.Second)
 }
 
 // The worst case of relaxing in the order of ids is a chain against it.

@@ -24,6 +24,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math"
+	"net"
 	"runtime/debug"
 	"sync"
 	"sync/atomic"
@@ -121,6 +122,9 @@ type Node struct {
 	// Shutdown stops the node. It is called if the cluster uses another
 	// protocol.
 	Shutdown func()
+
+	// Dial connects to other nodes. If it is nil, TCP is used.
+	Dial func(ctx context.Context, addr string) (net.Conn, error)
 
 	Log *slog.Logger
 }
@@ -274,7 +278,7 @@ func (m *mixer) handleDoMix(round func(ctx context.Context) error) {
 // newPool returns connections for one round of calls.
 func (m *mixer) newPool() *rpc.Pool {
 	return rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
-		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), TLS: m.Server.Certs().Client,
+		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), Dial: m.Dial, TLS: m.Server.Certs().Client,
 	}})
 }
 

@@ -288,7 +288,7 @@ func TestPushFaultsAndDrain(t *testing.T) {
 	}
 	a.add("d")
 	a.mixer.Updated(1)
-	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
 	defer cancel()
 	a.mixer.Drain(ctx)
 	if !b.has("a b c d") {

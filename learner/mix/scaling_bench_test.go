@@ -2,7 +2,6 @@ package mix
 
 import (
 	"archive/tar"
-	"cmp"
 	"compress/gzip"
 	"errors"
 	"fmt"
@@ -20,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/classifier"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -166,9 +166,9 @@ func used(do func()) float64 {
 
 // newsgroups returns the arguments of train for each text of 20 Newsgroups, in random order.
 func newsgroups(b *testing.B) (calls [][]byte) {
-	f, err := os.Open(path.Join(cmp.Or(os.Getenv("JUBATUS_TEST_DATA"), "../../../shared/data"), "20news-bydate.tar.gz"))
+	f, err := os.Open(need.Data(b, "20news-bydate.tar.gz"))
 	if err != nil {
-		b.Skipf("20 Newsgroups is not here (set JUBATUS_TEST_DATA to its folder): %v", err)
+		b.Fatal(err)
 	}
 	defer f.Close()
 	z, err := gzip.NewReader(f)

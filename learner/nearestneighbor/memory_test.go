@@ -6,7 +6,7 @@ import (
 	"runtime"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -15,9 +15,7 @@ import (
 // A row takes at most twice the bytes of its signature, norm and id, however
 // many there are.
 func TestMemory(t *testing.T) {
-	if race.Enabled {
-		t.Skip("the race detector takes memory, too")
-	}
+	need.NoRace(t, "the detector takes memory, too")
 	var d datum.Datum
 	d.AddNum("x", 1)
 	body := d.Append(nil)
@@ -49,9 +47,7 @@ func TestMemory(t *testing.T) {
 
 // A million rows of 128 numbers fit into 1 GB, half of which the garbage collector needs.
 func TestMemoryOfVectors(t *testing.T) {
-	if race.Enabled {
-		t.Skip("the race detector takes memory, too")
-	}
+	need.NoRace(t, "the detector takes memory, too")
 	c := &bare{handlers: build(t, "euclid", "{}").Handlers()}
 	r := rand.New(rand.NewPCG(1, 2))
 	before := heap()

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -16,9 +17,9 @@ import (
 // wine returns the data set of white wines and their ratings in random order.
 func wine(t *testing.T) (data []*datum.Datum, ratings []float64) {
 	t.Helper()
-	table, err := os.ReadFile("../../../shared/data/winequality-white.csv")
+	table, err := os.ReadFile(need.Data(t, "winequality-white.csv"))
 	if err != nil {
-		t.Skipf("the data set is not here: %v", err)
+		t.Fatal(err)
 	}
 	for line := range strings.Lines(string(table)) {
 		if line[0] == '"' {

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"context"
 	"errors"
 	"net"
 
@@ -86,9 +87,10 @@ func TestClusterStream(t *testing.T) {
 	if !strings.Contains(text.String(), "Content-Type: text/event-stream") {
 		t.Error(text.String())
 	}
-	start := time.Now()
-	if err := s.Shutdown(t.Context()); err != nil || time.Since(start) > waitLimit/2 {
-		t.Errorf("stopping took %v, error %v", time.Since(start), err)
+	ctx, cancel := context.WithTimeout(t.Context(), waitLimit)
+	defer cancel()
+	if err := s.Shutdown(ctx); err != nil {
+		t.Errorf("stopping: %v", err)
 	}
 }
 

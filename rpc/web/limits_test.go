@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -121,7 +122,11 @@ func TestMemory(t *testing.T) {
 }
 
 // Connections that do nothing, or little, do not affect other clients.
-func TestSlowConnections(t *testing.T) {
+func TestSlowConnections(t *testing.T) { slowConnections(t) }
+
+func BenchmarkGoalSlowConnections(b *testing.B) { slowConnections(b) }
+
+func slowConnections(t testing.TB) {
 	addr, s := run(t, "classifier", Options{}, map[string]rpc.Handler{"get_labels": returns("\x80")})
 	connect := func(text string) net.Conn {
 		nc, err := net.Dial("tcp", addr)
@@ -150,7 +155,7 @@ func TestSlowConnections(t *testing.T) {
 	}
 	defer client.Close()
 	start := time.Now()
-	for range 30 {
+	for range 100 {
 		for _, nc := range slow {
 			fmt.Fprint(nc, " ") // an error means that the server has closed the connection
 		}
@@ -161,9 +166,7 @@ func TestSlowConnections(t *testing.T) {
 			t.Fatalf("%d %s", status, body)
 		}
 	}
-	if took := time.Since(start); took > waitLimit {
-		t.Errorf("60 calls took %v", took)
-	}
+	goal.Time(t, "200 calls beside 1,200 slow connections", time.Since(start), 5*time.Second)
 	if n := s.Stats().Connections; n < 1000 {
 		t.Errorf("only %d connections are open", n)
 	}

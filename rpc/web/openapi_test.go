@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -15,7 +17,7 @@ import (
 // worth the time.
 func validator(t *testing.T) string {
 	t.Helper()
-	if os.Getenv("JUBATUS_TEST_ALL") != "1" {
+	if !need.All() || race.Enabled || testing.Short() {
 		return ""
 	}
 	dir := t.TempDir()

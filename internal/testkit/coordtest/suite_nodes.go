@@ -384,7 +384,7 @@ func testClose(t *testing.T, e *env) {
 	if s := c.Session(); s.ID != "" || s.Valid {
 		t.Errorf("session %+v after Close", s)
 	}
-	if took := time.Since(began); took > 5*time.Second {
+	if took := time.Since(began); took > limit {
 		t.Errorf("closing took %v", took)
 	}
 }

@@ -134,9 +134,7 @@ func testInterruption(t *testing.T, e *env) {
 	view := coord.NewView(c, quiet)
 	defer view.Close()
 	seen := func() int {
-		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
-		defer cancel()
-		members, err := view.Nodes(ctx, dir)
+		members, err := view.Nodes(e.ctx(), dir)
 		if err != nil {
 			t.Error(err)
 		}
@@ -154,7 +152,7 @@ func testInterruption(t *testing.T, e *env) {
 	if err == nil {
 		t.Error("an answer without a service")
 	}
-	if took := time.Since(began); took > 3*time.Second {
+	if took := time.Since(began); took > limit {
 		t.Errorf("a call of 200 ms took %v", took)
 	}
 	poll.Until(e.t, "no valid session", func() bool { return !c.Session().Valid && !other.Session().Valid })

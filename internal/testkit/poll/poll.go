@@ -6,26 +6,29 @@ import (
 	"time"
 )
 
-// limit is how long Until waits. It is only reached when a test fails, so it
+// Limit is how long Until waits. It is only reached when a test fails, so it
 // allows for a busy machine.
-const limit = 30 * time.Second
+const Limit = time.Minute
 
-// Until waits until a condition holds. If that takes too long, the test fails
-// with a message that contains what.
-func Until(t testing.TB, what string, holds func() bool) {
+// Until waits until a condition holds, and returns how long that took. After Limit,
+// the test fails with a message that contains what.
+func Until(t testing.TB, what string, holds func() bool) time.Duration {
 	t.Helper()
-	Within(t, limit, what, holds)
+	return Within(t, Limit, what, holds)
 }
 
-// Within is like Until with a limit, and returns how long it took.
+// Within is like Until with another limit. On the real clock, that must be longer
+// than Limit: goals for speed belong in package goal.
 func Within(t testing.TB, limit time.Duration, what string, holds func() bool) time.Duration {
 	t.Helper()
 	began := time.Now()
 	for !holds() {
-		if time.Since(began) > limit {
+		waited := time.Since(began)
+		if waited > limit {
 			t.Fatalf("not within %v: %s", limit, what)
 		}
-		time.Sleep(2 * time.Millisecond)
+		// Long waits leave the processors to what they wait for.
+		time.Sleep(min(max(waited/20, 2*time.Millisecond), 50*time.Millisecond))
 	}
 	return time.Since(began)
 }

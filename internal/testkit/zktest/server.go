@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // startLimit is how long a server may take to start, on a busy machine.
@@ -56,10 +58,7 @@ func StartAt(t testing.TB, port int) *Server {
 	t.Helper()
 	classpath, err := find()
 	if err != nil {
-		if os.Getenv("JUBATUS_TEST_ALL") == "1" {
-			t.Fatal(err)
-		}
-		t.Skip(err)
+		need.Missing(t, err.Error())
 	}
 	s := &Server{dir: t.TempDir(), classpath: classpath, port: port}
 	conf := strings.Join([]string{

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/storage/compact"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
@@ -167,7 +168,7 @@ func images(t testing.TB, name string, n int) (list []compact.Vector) {
 	t.Helper()
 	f, err := os.Open("/usr/share/datasets/fashion-mnist/" + name + "-images-idx3-ubyte.gz")
 	if err != nil {
-		t.Skip(err)
+		need.Missing(t, "install Debian's package dataset-fashion-mnist: "+err.Error())
 	}
 	defer f.Close()
 	z, err := gzip.NewReader(f)

@@ -8,7 +8,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -17,9 +17,7 @@ import (
 // set again in another order take 4 bytes more for their versions, whether
 // they are own ones or not.
 func TestMemory(t *testing.T) {
-	if race.Enabled {
-		t.Skip("the race detector takes memory, too")
-	}
+	need.NoRace(t, "the detector takes memory, too")
 	const (
 		rows  = 100_000
 		limit = 2 * (8 + len("a123456"))

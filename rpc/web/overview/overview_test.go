@@ -144,7 +144,7 @@ func TestSlowListener(t *testing.T) {
 			if v := decode(t, text); len(v.Processes) != 1 || i > 0 && len(v.Processes[0].Samples) > 3 {
 				t.Errorf("view %d: %s", i, text)
 			}
-		case <-time.After(10 * time.Second):
+		case <-time.After(poll.Limit):
 			t.Fatal("no view")
 		}
 	}

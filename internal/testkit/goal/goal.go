@@ -1,0 +1,48 @@
+// Package goal compares measured times with their goals.
+//
+// Such figures depend on the machine and on what else it does, so they never fail a
+// test. A scenario that has both assertions and goals takes a testing.TB, and runs as
+// a test and as a benchmark whose name begins with BenchmarkGoal. "task measure" runs
+// these benchmarks one at a time.
+package goal
+
+import (
+	"fmt"
+	"testing"
+	"time"
+)
+
+// Measuring reports whether a scenario runs as a benchmark.
+func Measuring(t testing.TB) bool {
+	_, ok := t.(*testing.B)
+	return ok
+}
+
+// Time reports a duration that should be at most limit.
+func Time(t testing.TB, what string, got, limit time.Duration) {
+	t.Helper()
+	report(t, what, got.Round(10*time.Microsecond).String(), limit.String(), got <= limit)
+}
+
+// Share reports a fraction, such as that of a core's time, that should be at most limit.
+func Share(t testing.TB, what string, got, limit float64) {
+	t.Helper()
+	report(t, what, fmt.Sprintf("%.2f %%", 100*got), fmt.Sprintf("%g %%", 100*limit), got <= limit)
+}
+
+// report logs a figure in a test. In a benchmark, it prints the figure beside its
+// goal, and fails if the goal is missed.
+func report(t testing.TB, what, got, limit string, met bool) {
+	t.Helper()
+	if !Measuring(t) {
+		t.Logf("%s: %s", what, got)
+		return
+	}
+	verdict := "met"
+	if !met {
+		verdict = "MISSED"
+		t.Fail()
+	}
+	// The name of a benchmark may have been printed without a newline.
+	fmt.Printf("\ngoal %-6s %10s  at most %-6s %s\n", verdict, got, limit, what)
+}

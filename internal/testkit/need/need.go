@@ -1,0 +1,101 @@
+// Package need decides which tests run. CONTRIBUTING.md describes the levels.
+package need
+
+import (
+	"cmp"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/integration/race"
+)
+
+// All reports whether this is CI's run, in which no test may be skipped because
+// something is not installed.
+func All() bool { return os.Getenv("JUBATUS_TEST_ALL") == "1" }
+
+// Torturing reports whether the longest scenarios run, too.
+func Torturing() bool { return os.Getenv("JUBATUS_TORTURE") == "1" }
+
+// Missing skips a test because something is not installed. In CI, the test fails.
+func Missing(t testing.TB, what string) {
+	t.Helper()
+	if All() {
+		t.Fatal(what)
+	}
+	t.Skip(what)
+}
+
+// Tools requires programs on the PATH.
+func Tools(t testing.TB, names ...string) {
+	t.Helper()
+	for _, name := range names {
+		if _, err := exec.LookPath(name); err != nil {
+			Missing(t, name+" is not installed")
+		}
+	}
+}
+
+// Data requires a public data set, and returns its path. Data sets are in the folder
+// JUBATUS_TEST_DATA, by default in shared/data beside the repository.
+func Data(t testing.TB, name string) string {
+	t.Helper()
+	path := filepath.Join(cmp.Or(os.Getenv("JUBATUS_TEST_DATA"), filepath.Join(root(t), "..", "shared", "data")), name)
+	if _, err := os.Stat(path); err != nil {
+		Missing(t, "the data set "+path+" is missing; JUBATUS_TEST_DATA names the folder of the data sets")
+	}
+	return path
+}
+
+// root returns the root of the repository.
+func root(t testing.TB) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			return dir
+		}
+		if filepath.Dir(dir) == dir {
+			t.Fatal("the test does not run inside the repository")
+		}
+		dir = filepath.Dir(dir)
+	}
+}
+
+// Long skips a test that takes seconds if the flag -short is set.
+func Long(t testing.TB) {
+	t.Helper()
+	if testing.Short() {
+		t.Skip("takes seconds; runs without -short")
+	}
+}
+
+// NoRace skips a test under the race detector, and gives the reason.
+func NoRace(t testing.TB, why string) {
+	t.Helper()
+	if race.Enabled {
+		t.Skip("runs without the race detector: " + why)
+	}
+}
+
+// System skips a test that is too slow for a plain go test. It runs in CI's system stage.
+func System(t testing.TB) {
+	t.Helper()
+	Long(t)
+	NoRace(t, "shorter tests run the same code with it")
+	if !All() && !Torturing() {
+		t.Skip("takes long; runs with JUBATUS_TEST_ALL=1")
+	}
+}
+
+// Torture skips a scenario that is too slow for CI.
+func Torture(t testing.TB) {
+	t.Helper()
+	if !Torturing() {
+		t.Skip("takes minutes; runs with JUBATUS_TORTURE=1")
+	}
+}
