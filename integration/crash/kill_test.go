@@ -177,4 +177,5 @@ func (k *killing) check(t *testing.T, calls []calltest.Call, answered int) {
 	if err := k.model.find(restored, calls[answered:]); err != nil {
 		t.Errorf("the model is not that of the first %d to %d of the last calls:\n%v", answered, len(calls), err)
 	}
+	k.model = restored
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -164,21 +165,24 @@ func (s subject) restore(t *testing.T, state string) (*model, error) {
 	return m, store.Close()
 }
 
-// find makes m learn calls until it equals another model. The error contains how the models
-// differ after each call.
+// find returns an error unless m equals another model after some first calls of a list. The error
+// contains how the models differ after each call. Otherwise, other takes m's place: it gets the
+// versions of m up to the last one that it equals. Calls can undo each other, so that a server has
+// had further versions after the first such one.
 func (m *model) find(other *model, calls []calltest.Call) error {
-	err := m.compare(other)
-	if err == nil {
-		return nil
-	}
-	differences := []error{err}
-	for _, call := range calls {
-		m.learn(call)
+	var differences []error
+	for i := range len(calls) + 1 {
+		if i > 0 {
+			m.learn(calls[i-1])
+		}
 		if err := m.compare(other); err != nil {
-			differences = append(differences, fmt.Errorf("after %s: %w", call.Method.Name, err))
+			differences = append(differences, fmt.Errorf("after %d further calls: %w", i, err))
 			continue
 		}
-		return nil
+		other.learned, other.versions = m.learned, maps.Clone(m.versions)
 	}
-	return errors.Join(differences...)
+	if len(differences) > len(calls) {
+		return errors.Join(differences...)
+	}
+	return nil
 }
