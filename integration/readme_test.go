@@ -17,6 +17,7 @@ import (
 // prints what the README shows.
 func TestReadme(t *testing.T) {
 	need.Tools(t, "bash", "curl", "python3", "pkill")
+	t.Parallel()
 	if !ownNetwork(t) { // its ports are free there
 		return
 	}
@@ -40,10 +41,8 @@ func TestReadme(t *testing.T) {
 	})
 	var outputs strings.Builder
 	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		if strings.Contains(block[1], "go test") {
-			continue // this is it
-		}
-		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", block[1])
+		script := regexp.MustCompile(`(?m)^go test .*`).ReplaceAllString(block[1], "") // which is running
+		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
 		cmd.Dir = ".."
 		cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+dir, networkVariable+"=")
 		out, err := cmd.CombinedOutput()
