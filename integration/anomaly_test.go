@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // flowers are irises in random order, each four measurements. These are rounded to
@@ -170,7 +171,7 @@ func TestOddFlowersCluster(t *testing.T) {
 			config := writeFile(t, "config.json", anomalyConfig(method))
 			var clients []engineClient
 			for range 3 {
-				server := g.start(t, "jubaanomaly", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+				server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
 				g.servers = append(g.servers, server)
 				clients = append(clients, server.client(t, g.name))
 			}
@@ -178,7 +179,7 @@ func TestOddFlowersCluster(t *testing.T) {
 				server.active(t)
 			}
 			ring := coordtest.Ring(t, s.tree(t), coord.RingPath("anomaly", g.name))
-			proxy := g.start(t, "jubaanomaly_proxy", freeAddr(t), "-Z", seconds(sessionTimeout))
+			proxy := g.start(t, "jubaanomaly_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
 			through := proxy.client(t, g.name)
 
 			var ids []string
@@ -250,13 +251,13 @@ func TestSeriesInCluster(t *testing.T) {
 	text := `{"method": "tails"}`
 	config := writeFile(t, "config.json", text)
 	for range 3 {
-		server := g.start(t, "jubaanomaly", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-Z", seconds(sessionTimeout))
+		server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-Z", seconds(sessionTimeout))
 		g.servers = append(g.servers, server)
 	}
 	for _, server := range g.servers {
 		server.active(t)
 	}
-	through := g.start(t, "jubaanomaly_proxy", freeAddr(t), "-Z", seconds(sessionTimeout)).client(t, g.name)
+	through := g.start(t, "jubaanomaly_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout)).client(t, g.name)
 	one := serve(t, "jubaanomaly", text).client(t, "")
 	rng := rand.New(rand.NewPCG(1, 2))
 	for i := range 1000 {

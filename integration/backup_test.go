@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // savedEngine is a type of server whose clusters are saved and restored.
@@ -197,6 +198,7 @@ func numberDatum(x float64) goldentest.Value {
 // addresses, and also more or fewer.
 func TestBackup(t *testing.T) {
 	need.System(t)
+	t.Parallel()
 	engines := []savedEngine{savedClassifier, savedStat, savedGraph, savedRecommender, savedClustering, savedBandit, savedAnomaly, savedBurst}
 	file := filepath.Join(t.TempDir(), "backup.tar")
 	before := make([]map[string]goldentest.Value, len(engines))
@@ -208,7 +210,7 @@ func TestBackup(t *testing.T) {
 			e.learn(c, 0)
 			g.servers[0].mix(t)
 			// Some data belong to another server now, and their former servers keep outdated copies.
-			third := g.start(t, "juba"+e.typ, freeAddr(t), "-n", g.name, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+			third := g.start(t, "juba"+e.typ, porttest.Addr(t), "-n", g.name, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
 			third.active(t)
 			poll.Until(t, "the proxy calls it", func() bool { return len(c.do("get_status").(goldentest.Map)) == 3 })
 			e.learn(c, 1)
@@ -239,6 +241,7 @@ func TestBackup(t *testing.T) {
 // model was cleared more often, but it takes over the restored model.
 func TestReturnAfterRestore(t *testing.T) {
 	need.System(t)
+	t.Parallel()
 	for _, e := range []savedEngine{savedClassifier, savedStat, savedGraph} {
 		t.Run(e.typ, func(t *testing.T) {
 			file := filepath.Join(t.TempDir(), "backup.tar")
@@ -266,7 +269,7 @@ func TestReturnAfterRestore(t *testing.T) {
 			next := startEngines(t, s, e.typ, e.config, 2, e.ring, "--state", "state")
 			s.tool(t, "load", file)
 			state := filepath.Join(g.servers[0].Dir, "state")
-			back := next.start(t, "juba"+e.typ, freeAddr(t), "-n", next.name, "--state", state, "-s", "0", "-i", "0")
+			back := next.start(t, "juba"+e.typ, porttest.Addr(t), "-n", next.name, "--state", state, "-s", "0", "-i", "0")
 			back.active(t)
 			next.servers[0].mix(t)
 			c = back.client(t, next.name)
@@ -285,6 +288,7 @@ func TestReturnAfterRestore(t *testing.T) {
 
 // A standalone server's model moves into a cluster and back.
 func TestMoveModel(t *testing.T) {
+	t.Parallel()
 	for _, e := range []savedEngine{savedClassifier, savedStat, savedRecommender, savedGraph} {
 		t.Run(e.typ, func(t *testing.T) {
 			s := embedded(t)
@@ -320,6 +324,7 @@ func TestMoveModel(t *testing.T) {
 // Servers with other mixers do not send their model. There is no backup that lacks it, unless one
 // asks for that.
 func TestBackupWithoutModel(t *testing.T) {
+	t.Parallel()
 	s := embedded(t)
 	startEngines(t, s, "nearest_neighbor", read(t, "docs/examples/nearest_neighbor/lsh.json"), 2, true, "-x", "random_mixer")
 	file := filepath.Join(t.TempDir(), "backup.tar")

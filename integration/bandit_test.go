@@ -80,6 +80,7 @@ func seeded(t testing.TB, method string) string {
 // Every method finds the best design, and continues with it after a restart
 // from the saved model.
 func TestShop(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{"epsilon_greedy", "epsilon_decreasing", "ucb1", "ts", "softmax", "exp3"} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()

@@ -26,6 +26,7 @@ type tab struct {
 // user's browser.
 func browse(t testing.TB) context.Context {
 	t.Helper()
+	need.Long(t)
 	need.NoRace(t, longScenario)
 	need.Tools(t, "chromium")
 	options := append(chromedp.DefaultExecAllocatorOptions[:],

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -43,13 +44,14 @@ const greedy = `{
 // no call of another fails.
 func TestBudgets(t *testing.T) {
 	need.System(t)
+	t.Parallel()
 	budgets(t)
 }
 
 func BenchmarkGoalBudgets(b *testing.B) { budgets(b) }
 
 func budgets(t testing.TB) {
-	s := &server{addr: freeAddr(t), dir: t.TempDir()}
+	s := &server{addr: porttest.Addr(t), dir: t.TempDir()}
 	_, port, _ := strings.Cut(s.addr, ":")
 	s.process = launchInGroup(t, 512<<20, "jubaclassifier",
 		"-f", writeFile(t, "config.json", greedy), "-b", "127.0.0.1", "-p", port, "-d", s.dir, "-t", "60")

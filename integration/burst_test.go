@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -118,6 +119,7 @@ func (s stream) has(keyword string, from, to int, burst ...int) {
 // A server detects a planted burst in a stream of documents, while it lasts and
 // later, also after loading the model of another server.
 func TestBurst(t *testing.T) {
+	t.Parallel()
 	keywords := []string{"quake", "flood", "storm"}
 	server := serve(t, "jubaburst", streamConfig)
 	s := stream{t, server.dial(t), ""}
@@ -212,7 +214,7 @@ func startStream(t *testing.T, location []string, n int) (g *group, join func() 
 	config := writeFile(t, "config.json", streamConfig)
 	join = func() *server {
 		t.Helper()
-		s := g.start(t, "jubaburst", freeAddr(t), "-n", g.name, "-d", t.TempDir(),
+		s := g.start(t, "jubaburst", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(),
 			"-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
 		g.servers = append(g.servers, s)
 		return s
@@ -220,7 +222,7 @@ func startStream(t *testing.T, location []string, n int) (g *group, join func() 
 	for range n {
 		join()
 	}
-	g.proxy = g.start(t, "jubaburst_proxy", freeAddr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "jubaburst_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
 	for _, s := range g.servers {
 		s.active(t)
 	}

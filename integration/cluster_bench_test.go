@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -17,8 +18,8 @@ import (
 // latencies of classify at a quarter of its rate. Every server and proxy may use only a tenth of a
 // processor, so that they are the bottleneck, and not the machine that they share.
 func BenchmarkCluster(b *testing.B) {
-	g := &group{name: "test", location: []string{"--cluster", fmt.Sprint("127.0.0.1:", freePair(b))}}
-	g.start(b, "jubastat_proxy", freeAddr(b), "--coord_dir", b.TempDir()) // hosts the coordination
+	g := &group{name: "test", location: []string{"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(b, 2))}}
+	g.start(b, "jubastat_proxy", porttest.Addr(b), "--coord_dir", b.TempDir()) // hosts the coordination
 	g.location = append(g.location, "--coord_slot", "none")
 	var proxies []string
 	for range 4 {
@@ -77,7 +78,7 @@ func (g *group) limited(b *testing.B, program string, options ...string) *server
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
 		dir, settings = "/sys/fs/cgroup", [][2]string{{"cpu.max", "10000 100000"}}
 	}
-	addr := freeAddr(b)
+	addr := porttest.Addr(b)
 	dir = filepath.Join(dir, "jubatus-"+addr)
 	if err := os.Mkdir(dir, 0o755); err != nil {
 		b.Skipf("processor time cannot be limited: %v", err)

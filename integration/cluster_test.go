@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -47,10 +48,10 @@ func embedded(t testing.TB) *service { return embeddedAfter(t, func([]string) {}
 // the slot.
 func embeddedAfter(t testing.TB, prepare func(location []string)) *service {
 	t.Helper()
-	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
+	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	location := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}
 	prepare(location)
-	keeper := freeAddr(t)
+	keeper := porttest.Addr(t)
 	var host *process
 	s := &service{location: []string{"--cluster", ensemble, "--coord_slot", "none"}}
 	s.start = func() {
@@ -120,9 +121,9 @@ func startGroup(t testing.TB, location []string, config string, n int, options .
 	g := &group{name: "test", location: location}
 	path := writeFile(t, "config.json", config)
 	for range n {
-		g.servers = append(g.servers, g.server(t, freeAddr(t), append([]string{"-f", path}, options...)...))
+		g.servers = append(g.servers, g.server(t, porttest.Addr(t), append([]string{"-f", path}, options...)...))
 	}
-	g.proxy = g.start(t, "jubaclassifier_proxy", freeAddr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "jubaclassifier_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
 	for _, s := range g.servers {
 		s.active(t)
 	}
@@ -222,12 +223,15 @@ func (s *server) mix(t testing.TB) {
 // While clients call, the server that hosts the cluster's coordination is
 // killed, and then another one. No call fails, no session is lost, and the
 // coordination answers again.
-func TestKilledServers(t *testing.T) { killedServers(t) }
+func TestKilledServers(t *testing.T) {
+	t.Parallel()
+	killedServers(t)
+}
 
 func BenchmarkGoalKilledServers(b *testing.B) { killedServers(b) }
 
 func killedServers(t testing.TB) {
-	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
+	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	location := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}
 	g := startGroup(t, location, clusterConfig, 3)
 	if !strings.Contains(g.servers[0].out.String(), "hosting a slot") {
@@ -283,6 +287,7 @@ func trainAndMix(t testing.TB, g *group) {
 // process ends, calls are answered, and all processes register again. Then a
 // server's process is suspended until its session expires.
 func TestOutage(t *testing.T) {
+	t.Parallel()
 	for name, begin := range services {
 		t.Run(name, func(t *testing.T) {
 			s := begin(t)
@@ -372,12 +377,13 @@ func signal(t testing.TB, s *server, sig syscall.Signal) {
 // Several processes start on a machine at once, and exactly one of them hosts
 // the slot.
 func TestStartTogether(t *testing.T) {
-	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
+	t.Parallel()
+	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	dir := t.TempDir()
 	config := writeFile(t, "config.json", clusterConfig)
 	var all []*server
 	for range 4 {
-		s := &server{addr: freeAddr(t)}
+		s := &server{addr: porttest.Addr(t)}
 		host, port, _ := net.SplitHostPort(s.addr)
 		s.process = launch(t, "jubaclassifier", "-b", host, "-p", port, "-n", "test", "-f", config,
 			"--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"), "-d", dir)
@@ -400,17 +406,18 @@ func TestStartTogether(t *testing.T) {
 
 // A server whose configuration differs from the cluster's names both.
 func TestOtherConfig(t *testing.T) {
+	t.Parallel()
 	s := embedded(t)
 	g := startGroup(t, s.location, clusterConfig, 1)
 	other := writeFile(t, "other.json", strings.Replace(clusterConfig, "1.0", "2.0", 1))
-	args := append([]string{"-b", "127.0.0.1", "-n", g.name, "-f", other, "-p", strings.TrimPrefix(freeAddr(t), "127.0.0.1:")}, s.location...)
+	args := append([]string{"-b", "127.0.0.1", "-n", g.name, "-f", other, "-p", strings.TrimPrefix(porttest.Addr(t), "127.0.0.1:")}, s.location...)
 	code, stdout, _ := result(t, "", "jubaclassifier", args...)
 	if code != 1 || !strings.Contains(stdout, "config file differs from the cluster's config") ||
 		!strings.Contains(stdout, other) || !strings.Contains(stdout, "/jubatus/config/classifier/test") {
 		t.Errorf("code %d, stdout:\n%s", code, stdout)
 	}
 	// Only the text differs.
-	same := g.server(t, freeAddr(t), "-f", writeFile(t, "same.json", strings.ReplaceAll(clusterConfig, ":", " : ")))
+	same := g.server(t, porttest.Addr(t), "-f", writeFile(t, "same.json", strings.ReplaceAll(clusterConfig, ":", " : ")))
 	same.active(t)
 }
 
@@ -443,9 +450,9 @@ func TestDeletedNode(t *testing.T) {
 // Invalid lists are reported at once, and missing services after the timeout.
 func TestNoService(t *testing.T) {
 	t.Parallel()
-	unused := freeAddr(t)
+	unused := porttest.Addr(t)
 	config := writeFile(t, "config.json", clusterConfig)
-	port := strings.TrimPrefix(freeAddr(t), "127.0.0.1:")
+	port := strings.TrimPrefix(porttest.Addr(t), "127.0.0.1:")
 	tests := []struct {
 		name string
 		args []string

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -314,19 +315,19 @@ func TestMoonsAndCircles(t *testing.T) {
 // call of clear through the proxy clears all of them.
 func TestBlobsCluster(t *testing.T) {
 	t.Parallel()
-	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
+	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	g := &group{name: "blobs", location: []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}}
 	config := writeFile(t, "config.json", placesConfig(`"method": "kmeans", "parameter": {"k": 3, "seed": 0}`+keepAll))
 	var clients []*placesClient
 	for range 3 {
-		s := g.start(t, "jubaclustering", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
+		s := g.start(t, "jubaclustering", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
 		g.servers = append(g.servers, s)
 		clients = append(clients, &placesClient{t: t, c: s.dial(t), name: g.name})
 	}
 	for _, s := range g.servers {
 		s.active(t)
 	}
-	proxy := g.start(t, "jubaclustering_proxy", freeAddr(t))
+	proxy := g.start(t, "jubaclustering_proxy", porttest.Addr(t))
 	through := &placesClient{t: t, c: proxy.dial(t), name: g.name}
 
 	places, centers := threeBlobs(300, 0.1)

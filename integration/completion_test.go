@@ -12,6 +12,7 @@ import (
 // programs, however they are called.
 func TestCompletion(t *testing.T) {
 	need.Tools(t, "bash")
+	t.Parallel()
 	_, script, _ := result(t, "", "jubatus", "completion", "bash")
 	for _, test := range []struct{ typed, want string }{
 		{"jubatus jubacl", "jubaclassifier jubaclustering jubaclassifier_proxy jubaclustering_proxy"},

@@ -39,6 +39,7 @@ func classifyText(key, text string) []byte {
 // disconnected.
 func TestDelays(t *testing.T) {
 	need.System(t)
+	t.Parallel()
 	delays(t)
 }
 

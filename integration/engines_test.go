@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -55,7 +56,7 @@ func startEngines(t *testing.T, s *service, typ, config string, n int, ring bool
 	g := &group{name: typ + "s", location: s.location}
 	path := writeFile(t, "config.json", config)
 	for range n {
-		g.servers = append(g.servers, g.start(t, "juba"+typ, freeAddr(t), append([]string{"-n", g.name, "-d", t.TempDir(),
+		g.servers = append(g.servers, g.start(t, "juba"+typ, porttest.Addr(t), append([]string{"-n", g.name, "-d", t.TempDir(),
 			"-f", path, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout)}, options...)...))
 	}
 	for _, s := range g.servers {
@@ -74,6 +75,6 @@ func startEngines(t *testing.T, s *service, typ, config string, n int, ring bool
 		on, err := tree.Children(t.Context(), coord.RingPath(typ, g.name))
 		return err == nil && len(on) == points*n
 	})
-	g.proxy = g.start(t, "juba"+typ+"_proxy", freeAddr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "juba"+typ+"_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
 	return g
 }

@@ -14,6 +14,7 @@ import (
 // In a cluster, a label reaches the server that made the prediction, and a proxy
 // returns the sum of all servers' evaluations.
 func TestEvaluationOfCluster(t *testing.T) {
+	t.Parallel()
 	g := startGroup(t, embedded(t).location, clusterConfig, 3, "--interval_sec", "0", "--interval_count", "0")
 	dial := func(addr string) jubatus.Classifier {
 		t.Helper()
@@ -89,6 +90,7 @@ func overHTTP(t *testing.T, url string) string {
 }
 
 func TestEvaluationIsOff(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "jubaclassifier", strings.Replace(clusterConfig, "{", `{"evaluate": false, `, 1))
 	if got := overHTTP(t, s.addr+"/evaluation"); strings.TrimSpace(got) != "null" {
 		t.Errorf("got %s", got)

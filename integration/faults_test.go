@@ -73,6 +73,7 @@ func (x *measured) check(t testing.TB, fault string) {
 // wait for it, and it is used again afterwards.
 func TestFaultsUnderLoad(t *testing.T) {
 	need.System(t)
+	t.Parallel()
 	faultsUnderLoad(t)
 }
 

@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 var blocks = regexp.MustCompile("(?s)```(json|sh|go|text)\n(.*?)```")
@@ -14,6 +16,7 @@ var blocks = regexp.MustCompile("(?s)```(json|sh|go|text)\n(.*?)```")
 // The programs on the page for Go programmers work as described, with the
 // configuration and the servers shown there.
 func TestGoPage(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../docs/go.md")
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +34,7 @@ func TestGoPage(t *testing.T) {
 			if name == "go" {
 				continue // the module is local
 			}
-			s.addr = freeAddr(t)
+			s.addr = porttest.Addr(t)
 			_, port, _ := strings.Cut(s.addr, ":")
 			s.process = launchIn(t, s.dir, name, longTimeout(append(strings.Fields(args), "-b", "127.0.0.1", "-p", port, "-d", s.dir))...)
 			s.await(t)

@@ -46,6 +46,7 @@ const tolerance = 1e-9
 
 // Every recorded conversation has the original's results over the network.
 func TestGolden(t *testing.T) {
+	t.Parallel()
 	for _, path := range goldentest.Glob(t, golden+"/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // not conversations
@@ -82,6 +83,7 @@ func originals(t *testing.T) []*tables.Service {
 
 // Every model saved by the original can be loaded and gives the same results.
 func TestGoldenModels(t *testing.T) {
+	t.Parallel()
 	for _, path := range goldentest.Glob(t, golden+"/models/*.model.json") {
 		recorded := goldentest.ReadModel(t, path)
 		t.Run(recorded.Name, func(t *testing.T) {

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -242,13 +243,13 @@ func startSociety(t *testing.T, location []string, n int) (g *group, join func()
 	path := writeFile(t, "config.json", graphConfig)
 	join = func() {
 		t.Helper()
-		g.servers = append(g.servers, g.start(t, "jubagraph", freeAddr(t), "-n", g.name, "-d", t.TempDir(),
+		g.servers = append(g.servers, g.start(t, "jubagraph", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(),
 			"-f", path, "-s", "0", "-i", "0", "-c", "1", "-Z", seconds(sessionTimeout)))
 	}
 	for range n {
 		join()
 	}
-	g.proxy = g.start(t, "jubagraph_proxy", freeAddr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "jubagraph_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
 	for _, s := range g.servers {
 		s.active(t)
 	}

@@ -7,6 +7,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -15,7 +16,6 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -23,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -36,6 +37,7 @@ const longScenario = "shorter tests run the same code with it"
 var scratch string
 
 func TestMain(m *testing.M) {
+	need.Waiting()
 	code, err := withScratch(m.Run)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "integration:", err)
@@ -71,6 +73,16 @@ var build = sync.OnceValues(func() (string, error) {
 	if path := os.Getenv(binaryVariable); path != "" {
 		return path, nil
 	}
+	// go test reuses a result unless files have changed that the test has looked at.
+	err := filepath.WalkDir("..", func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && (d.Name() == ".git" || d.Name() == "node_modules") {
+			return fs.SkipDir
+		}
+		return err
+	})
+	if err != nil {
+		return "", err
+	}
 	path := filepath.Join(scratch, "jubatus")
 	args := []string{"build", "-o", path}
 	if race.Enabled {
@@ -83,8 +95,10 @@ var build = sync.OnceValues(func() (string, error) {
 	return path, nil
 })
 
+// binary returns the path of the program. Tests that run it are skipped with -short.
 func binary(t testing.TB) string {
 	t.Helper()
+	need.Long(t)
 	path, err := build()
 	if err != nil {
 		t.Fatal(err)
@@ -163,7 +177,7 @@ type server struct {
 // it answers.
 func serve(t testing.TB, program, config string, args ...string) *server {
 	t.Helper()
-	s := &server{addr: freeAddr(t), dir: t.TempDir()}
+	s := &server{addr: porttest.Addr(t), dir: t.TempDir()}
 	_, port, _ := strings.Cut(s.addr, ":")
 	common := []string{"-f", writeFile(t, "config.json", config), "-b", "127.0.0.1", "-p", port, "-d", s.dir}
 	s.process = launch(t, program, longTimeout(append(common, args...))...)
@@ -240,28 +254,6 @@ func result(t testing.TB, stdin string, name string, args ...string) (code int, 
 	}
 	return cmd.ProcessState.ExitCode(), out.String(), diag.String()
 }
-
-// freeAddr returns a free address, a different one each time. The ports are
-// outside of the range from which the system picks free ports for other
-// processes.
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	const first, count = 10000, 10000
-	for range count {
-		port := first + (os.Getpid()*97+int(portsTried.Add(1)))%count
-		addr := fmt.Sprintf("127.0.0.1:%d", port)
-		if l, err := net.Listen("tcp", addr); err == nil {
-			if err := l.Close(); err != nil {
-				t.Fatal(err)
-			}
-			return addr
-		}
-	}
-	t.Fatal("all ports are taken")
-	return ""
-}
-
-var portsTried atomic.Int64
 
 func writeFile(t testing.TB, name, text string) string {
 	t.Helper()

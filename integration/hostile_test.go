@@ -41,7 +41,10 @@ var attacks = []struct {
 
 // Two hundred hostile connections at once cost little memory and do not disturb
 // a client that trains and classifies at the same time.
-func TestHostileConnections(t *testing.T) { hostileConnections(t) }
+func TestHostileConnections(t *testing.T) {
+	t.Parallel()
+	hostileConnections(t)
+}
 
 func BenchmarkGoalHostileConnections(b *testing.B) { hostileConnections(b) }
 
@@ -135,6 +138,7 @@ func attack(addr string, i int, sent *sync.WaitGroup, release <-chan struct{}) e
 
 // Requests that arrive byte by byte are served.
 func TestSlowRequest(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "jubaclassifier", linear)
 	conn, err := net.Dial("tcp", s.addr)
 	if err != nil {

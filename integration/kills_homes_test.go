@@ -21,6 +21,7 @@ import (
 // have what the last answered call has stored, and nothing that was removed.
 func TestTortureHomes(t *testing.T) {
 	need.System(t)
+	t.Parallel()
 	const numbers = `"converter": {"num_rules": [{"key": "*", "type": "num"}]}`
 	for _, e := range []storingEngine{
 		{"graph", "graph", `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`, changeGraph, readNode},

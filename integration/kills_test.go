@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	tables "github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -26,6 +27,7 @@ import (
 // However the processes of a cluster whose servers have state directories are killed, each
 // answered call is counted once, and each other one once or not at all.
 func TestTortureKills(t *testing.T) {
+	t.Parallel()
 	torture := need.Torturing()
 	if !torture {
 		need.NoRace(t, longScenario)
@@ -110,12 +112,12 @@ func newKilled(t *testing.T, s countingEngine, seed uint64) *killed {
 		tally:   tally{least: map[string]int{}, most: map[string]int{}},
 	}
 	k.group = &group{name: "test", location: []string{
-		"--cluster", fmt.Sprint("127.0.0.1:", freePair(t)), "--coord_dir", filepath.Join(dir, "coord"), "-Z", seconds(sessionTimeout),
+		"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), "--coord_dir", filepath.Join(dir, "coord"), "-Z", seconds(sessionTimeout),
 	}}
 	for range proxyNumber {
-		k.servers = append(k.servers, &server{addr: freeAddr(t)})
+		k.servers = append(k.servers, &server{addr: porttest.Addr(t)})
 	}
-	k.proxy = &server{addr: freeAddr(t)}
+	k.proxy = &server{addr: porttest.Addr(t)}
 	t.Cleanup(func() { // after all others were killed, and before the files are deleted
 		poll.Until(t, "the coordination service has ended", func() bool { return len(k.coordination(t)) == 0 })
 	})

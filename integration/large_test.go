@@ -14,25 +14,27 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// A cluster accepts new servers whatever the size of its model, also if that exceeds the
-// largest message. Backups can have such models, too.
+// A cluster accepts new servers whatever the size of its model. Backups can have such models, too.
 func TestJoinWithLargeModel(t *testing.T) {
-	t.Run("8 MiB", func(t *testing.T) {
-		s, file := joinWithModel(t, 4, 2<<20), filepath.Join(t.TempDir(), "backup.tar")
-		s.tool(t, "backup", file)
-		s.tool(t, "load", file)
-		if info, err := os.Stat(file); err != nil || info.Size() < 8<<20 {
-			t.Errorf("backup %+v, %v", info, err)
-		}
-	})
-	t.Run("1.1 GiB", func(t *testing.T) {
-		need.System(t)
-		joinWithModel(t, 18, 64<<20)
-	})
+	t.Parallel()
+	s, file := joinWithModel(t, 4, 2<<20), filepath.Join(t.TempDir(), "backup.tar")
+	s.tool(t, "backup", file)
+	s.tool(t, "load", file)
+	if info, err := os.Stat(file); err != nil || info.Size() < 8<<20 {
+		t.Errorf("backup %+v, %v", info, err)
+	}
+}
+
+// The model exceeds the largest message.
+func TestJoinWithHugeModel(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	joinWithModel(t, 18, 64<<20)
 }
 
 func TestTortureLargeModel(t *testing.T) {
@@ -101,7 +103,7 @@ func joinWithModel(t *testing.T, n, size int) *service {
 	g := &group{name: "test", location: s.location}
 	// Sessions last, because a busy machine needs long for gigabytes.
 	options := []string{"-Z", "60", "-n", g.name, "-f", writeFile(t, "config.json", `{"converter":{}}`)}
-	first := g.start(t, "jubaweight", freeAddr(t), options...)
+	first := g.start(t, "jubaweight", porttest.Addr(t), options...)
 	first.active(t)
 	first.mix(t)
 	c, err := rpc.Dial(t.Context(), first.addr, timeout)
@@ -119,7 +121,7 @@ func joinWithModel(t *testing.T, n, size int) *service {
 			t.Fatal(err)
 		}
 	}
-	second := g.start(t, "jubaweight", freeAddr(t), options...)
+	second := g.start(t, "jubaweight", porttest.Addr(t), options...)
 	took := poll.Within(t, 5*time.Minute, "the second server is active", func() bool {
 		return strings.Contains(second.out.String(), "active created: ")
 	})

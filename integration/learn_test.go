@@ -18,6 +18,7 @@ import (
 // The session on the page works as shown.
 func TestLearnPage(t *testing.T) {
 	need.Tools(t, "bash", "curl")
+	t.Parallel()
 	text := read(t, "docs/learn.md")
 	s := session{bin: linked(t), dir: t.TempDir()}
 	if err := os.WriteFile(filepath.Join(s.dir, "iris.csv"), docs.Iris, 0o600); err != nil {

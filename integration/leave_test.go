@@ -3,7 +3,6 @@ package integration
 import (
 	"context"
 	"fmt"
-	"net"
 	"path/filepath"
 	"strings"
 	"sync"
@@ -13,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -151,36 +151,15 @@ func labelSum(ctx context.Context, c *rpc.Client, name string) (sum int64, err e
 	return sum, nil
 }
 
-// freePair returns a port of 127.0.0.1 with the next one free, too.
-func freePair(t testing.TB) int {
-	t.Helper()
-	port := func() int {
-		a, err := net.ResolveTCPAddr("tcp", freeAddr(t))
-		if err != nil {
-			t.Fatal(err)
-		}
-		return a.Port
-	}
-	last := port()
-	for range 100 {
-		next := port()
-		if next == last+1 {
-			return last
-		}
-		last = next
-	}
-	t.Fatal("no two ports in a row are free")
-	return 0
-}
-
 // Servers can be restarted one after the other without affecting clients that
 // train and classify.
 func TestRestartUnderTraffic(t *testing.T) {
-	ensemble := fmt.Sprint("127.0.0.1:", freePair(t))
+	t.Parallel()
+	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	dir := t.TempDir()
 	common := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"), "-b", "127.0.0.1"}
 	// This process hosts the ensemble while servers stop and start.
-	_, keeperPort, _ := strings.Cut(freeAddr(t), ":")
+	_, keeperPort, _ := strings.Cut(porttest.Addr(t), ":")
 	launch(t, "jubastat_proxy", append(common, "-p", keeperPort)...)
 	config := writeFile(t, "config.json", clusterConfig)
 
@@ -196,9 +175,9 @@ func TestRestartUnderTraffic(t *testing.T) {
 	}
 	var servers []*server
 	for range 3 {
-		servers = append(servers, startServer(freeAddr(t)))
+		servers = append(servers, startServer(porttest.Addr(t)))
 	}
-	proxy := freeAddr(t)
+	proxy := porttest.Addr(t)
 	_, port, _ := strings.Cut(proxy, ":")
 	p := &server{addr: proxy}
 	p.process = launch(t, "jubaclassifier_proxy", append(common, "-p", port)...)

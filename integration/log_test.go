@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // A daemon logs to a file, as JSON, and continues in a new one after the file
@@ -16,7 +17,7 @@ import (
 func TestLogFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s := &server{addr: freeAddr(t)}
+	s := &server{addr: porttest.Addr(t)}
 	_, port, _ := strings.Cut(s.addr, ":")
 	p := launchIn(t, dir, "jubaclassifier", "-f", writeFile(t, "config.json", linear), "-b", "127.0.0.1", "-p", port,
 		"--log_file", "server.log", "--log_format", "json", "--daemon")

@@ -37,6 +37,7 @@ func ownNetwork(t testing.TB) bool {
 		run(t, "ip", "link", "set", "lo", "up")
 		return true
 	}
+	need.Long(t)
 	need.Tools(t, "ip", "unshare", "nsenter")
 	isolate := []string{"unshare", "--net", "--mount"}
 	if os.Geteuid() != 0 {

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 var (
@@ -36,8 +37,8 @@ type monitored struct {
 
 func startMonitored(t *testing.T) *monitored {
 	t.Helper()
-	ensemble, dir := fmt.Sprint("127.0.0.1:", freePair(t)), t.TempDir()
-	m := &monitored{agent: &server{addr: freeAddr(t)}}
+	ensemble, dir := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), t.TempDir()
+	m := &monitored{agent: &server{addr: porttest.Addr(t)}}
 	_, port, _ := strings.Cut(m.agent.addr, ":")
 	m.agent.process = launch(t, "jubavisor", "--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"),
 		"--state_dir", dir, "-b", "127.0.0.1", "-p", port)
@@ -113,6 +114,7 @@ func promtool(t *testing.T, stdin string, args ...string) {
 
 func TestMonitoring(t *testing.T) {
 	need.Tools(t, "promtool", "prometheus")
+	t.Parallel()
 	m := startMonitored(t)
 	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
 
@@ -172,7 +174,7 @@ func startPrometheus(t *testing.T, agent, other string) *server {
 		}
 	}
 	p := &process{done: make(chan struct{})}
-	s := &server{process: p, addr: freeAddr(t)}
+	s := &server{process: p, addr: porttest.Addr(t)}
 	p.Cmd = exec.Command("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+s.addr)
 	p.Dir, p.Stdout, p.Stderr = dir, &p.out, &p.out
 	if err := p.Start(); err != nil {

@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -16,6 +17,7 @@ import (
 // their models equal.
 func TestMixOfManyServers(t *testing.T) {
 	need.NoRace(t, longScenario)
+	t.Parallel()
 	mixOfManyServers(t)
 }
 
@@ -28,7 +30,7 @@ func mixOfManyServers(t testing.TB) {
 	config := writeFile(t, "config.json", arow(`"type": "space", "sample_weight": "bin", "global_weight": "bin"`))
 	clients := make([]*rpc.Client, servers)
 	for i := range clients {
-		s := g.start(t, "jubaclassifier", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", "30")
+		s := g.start(t, "jubaclassifier", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", "30")
 		g.servers, clients[i] = append(g.servers, s), s.dial(t)
 	}
 	for _, s := range g.servers {

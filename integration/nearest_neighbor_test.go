@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -233,7 +234,7 @@ func TestPlayersCluster(t *testing.T) {
 			config := writeFile(t, "config.json", playersConfig)
 			var clients []*rowsClient
 			for range 2 {
-				server := g.start(t, "jubanearest_neighbor", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-x", mixer, "-s", "0", "-i", "0")
+				server := g.start(t, "jubanearest_neighbor", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-x", mixer, "-s", "0", "-i", "0")
 				g.servers = append(g.servers, server)
 				clients = append(clients, &rowsClient{t: t, c: server.dial(t), name: g.name})
 			}
@@ -242,7 +243,7 @@ func TestPlayersCluster(t *testing.T) {
 			}
 			tree := s.tree(t)
 			ring := coordtest.Ring(t, tree, coord.RingPath("nearest_neighbor", g.name))
-			proxy := g.start(t, "jubanearest_neighbor_proxy", freeAddr(t))
+			proxy := g.start(t, "jubanearest_neighbor_proxy", porttest.Addr(t))
 			through := &rowsClient{t: t, c: proxy.dial(t), name: g.name}
 			check := func(list []player) {
 				t.Helper()

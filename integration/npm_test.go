@@ -15,6 +15,7 @@ import (
 // tests, and returns the folder.
 func nodeClient(t *testing.T) string {
 	t.Helper()
+	need.Long(t)
 	need.Tools(t, "npm", "node")
 	dir := t.TempDir()
 	for _, name := range []string{"package.json", "package-lock.json", "check.js"} {

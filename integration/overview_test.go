@@ -17,6 +17,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
@@ -115,7 +116,7 @@ func TestOverview(t *testing.T) {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
 			g := startGroup(t, start(t).location, linear, 3)
-			agent := g.start(t, "jubavisor", freeAddr(t), "--state_dir", filepath.Join(t.TempDir(), "visor"))
+			agent := g.start(t, "jubavisor", porttest.Addr(t), "--state_dir", filepath.Join(t.TempDir(), "visor"))
 			all := append([]*server{g.proxy, agent}, g.servers...)
 			poll.Until(t, "all processes show each other", func() bool {
 				for _, s := range all {

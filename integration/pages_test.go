@@ -11,12 +11,14 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // The sessions on the engines' pages work as shown, except for another port and
 // without background processes.
 func TestEnginePages(t *testing.T) {
 	need.Tools(t, "bash")
+	t.Parallel()
 	pages, err := filepath.Glob("../docs/engines/*.md")
 	if err != nil || len(pages) == 0 {
 		t.Fatalf("%d pages, %v", len(pages), err)
@@ -37,6 +39,7 @@ func TestEnginePages(t *testing.T) {
 // The sessions on the HTTP page work as shown, too.
 func TestHTTPPage(t *testing.T) {
 	need.Tools(t, "bash", "curl")
+	t.Parallel()
 	text, err := os.ReadFile("../docs/http.md")
 	if err != nil {
 		t.Fatal(err)
@@ -102,7 +105,7 @@ func (s *session) play(t *testing.T, page string) {
 func (s *session) enter(t *testing.T, command string) string {
 	t.Helper()
 	if m := starting.FindStringSubmatch(command); m != nil {
-		s.server = &server{addr: freeAddr(t), dir: t.TempDir()}
+		s.server = &server{addr: porttest.Addr(t), dir: t.TempDir()}
 		_, port, _ := strings.Cut(s.server.addr, ":")
 		args := append(strings.Fields(m[2]), "--listen_addr", "127.0.0.1", "--rpc-port", port, "--datadir", s.server.dir)
 		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), m[1], args...)

@@ -250,7 +250,10 @@ func statusValue(t testing.TB, result []byte, key string) string {
 // The machine that leads the ensemble is disconnected, and later killed. The
 // others continue to work, the machine recovers and catches up, and there are
 // never two masters of a MIX.
-func TestThreeMachines(t *testing.T) { threeMachines(t) }
+func TestThreeMachines(t *testing.T) {
+	t.Parallel()
+	threeMachines(t)
+}
 
 func BenchmarkGoalThreeMachines(b *testing.B) { threeMachines(b) }
 

@@ -14,6 +14,7 @@ import (
 
 // The conversation in docs/protocol.md is correct to the byte.
 func TestDocumentedConversation(t *testing.T) {
+	t.Parallel()
 	text, err := os.ReadFile("../docs/protocol.md")
 	if err != nil {
 		t.Fatal(err)

@@ -76,6 +76,7 @@ func TestPythonTutorial(t *testing.T) {
 
 // Every recorded conversation gets the same answers through the Python client.
 func TestPythonGolden(t *testing.T) {
+	t.Parallel()
 	for _, s := range originals(t) {
 		t.Run(s.Type, func(t *testing.T) {
 			t.Parallel()
@@ -102,6 +103,7 @@ func TestPythonGolden(t *testing.T) {
 // the Python client as over MessagePack, with which they are replayed on
 // another cluster.
 func TestPythonGoldenProxy(t *testing.T) {
+	t.Parallel()
 	ensembles := [2]*service{embedded(t), embedded(t)}
 	for _, s := range originals(t) {
 		t.Run(s.Type, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -161,14 +162,14 @@ func TestRecommendPlayersCluster(t *testing.T) {
 			config := writeFile(t, "config.json", recommenderConfig(m.method, m.parameter))
 			var clients []*rowsClient
 			for range 2 {
-				server := g.start(t, "jubarecommender", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+				server := g.start(t, "jubarecommender", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
 				g.servers = append(g.servers, server)
 				clients = append(clients, &rowsClient{t: t, c: server.dial(t), name: g.name})
 			}
 			for _, server := range g.servers {
 				server.active(t)
 			}
-			proxy := g.start(t, "jubarecommender_proxy", freeAddr(t), "-Z", seconds(sessionTimeout))
+			proxy := g.start(t, "jubarecommender_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
 			through := &rowsClient{t: t, c: proxy.dial(t), name: g.name}
 			through.recommend(list)
 			check := func(clients []*rowsClient) {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -222,14 +223,14 @@ func TestWinesCluster(t *testing.T) {
 			config := writeFile(t, "config.json", regressionConfig(t, test.method))
 			var clients []*taster
 			for range 2 {
-				s := g.start(t, "jubaregression", freeAddr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
+				s := g.start(t, "jubaregression", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
 				g.servers = append(g.servers, s)
 				clients = append(clients, &taster{t: t, c: s.dial(t), name: g.name})
 			}
 			for _, s := range g.servers {
 				s.active(t)
 			}
-			proxy := g.start(t, "jubaregression_proxy", freeAddr(t))
+			proxy := g.start(t, "jubaregression_proxy", porttest.Addr(t))
 			through := &taster{t: t, c: proxy.dial(t), name: g.name}
 			through.train(list[:winesTrained])
 			if a, b := clients[0].estimate(tested), clients[1].estimate(tested); slices.Equal(a, b) {

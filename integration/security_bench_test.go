@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // BenchmarkTLS measures the processor time that a server and a proxy need for a
@@ -29,7 +30,7 @@ func BenchmarkTLS(b *testing.B) {
 			dial := func(ctx context.Context, addr string) (net.Conn, error) {
 				return new(net.Dialer).DialContext(ctx, "tcp", addr)
 			}
-			ensemble := fmt.Sprint("127.0.0.1:", freePair(b))
+			ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(b, 2))
 			options := []string{"-b", "127.0.0.1", "-t", "0", "--cluster", ensemble, "-p"}
 			if encrypted {
 				node := certtest.New(b).Node(b, "node")
@@ -37,7 +38,7 @@ func BenchmarkTLS(b *testing.B) {
 				options = append([]string{"--tls", node.Dir()}, options...)
 			}
 			start := func(program string, more ...string) *server {
-				s := &server{addr: freeAddr(b), dir: b.TempDir()}
+				s := &server{addr: porttest.Addr(b), dir: b.TempDir()}
 				_, port, _ := strings.Cut(s.addr, ":")
 				s.process = launch(b, program, append(append(options[:len(options):len(options)], port), more...)...)
 				s.await(b)

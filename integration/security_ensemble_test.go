@@ -28,6 +28,7 @@ import (
 // other member that could repair it. Each of them did before members checked
 // where requests come from.
 func TestEnsembleUnderAttack(t *testing.T) {
+	t.Parallel()
 	if !ownNetwork(t) {
 		return
 	}
@@ -163,6 +164,7 @@ func (m *machine) credentials(t *testing.T, a *cert.Authority) []string {
 // An open ensemble gets certificates by a rolling restart, and is closed. Then a
 // machine without a certificate can do nothing.
 func TestClosingAnEnsemble(t *testing.T) {
+	t.Parallel()
 	if !ownNetwork(t) {
 		return
 	}

@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/visor"
 )
@@ -31,6 +32,7 @@ func trainKey(t testing.TB, c *rpc.Client, key string) error {
 // A client cannot write lines into the log, control the terminal that shows it, or
 // fill the disk with it.
 func TestSecurityLog(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	victim := writeFile(t, "victim", "precious")
 	for _, format := range []string{"text", "json"} {
@@ -86,6 +88,7 @@ func TestSecurityLog(t *testing.T) {
 
 // Log configurations that never end do not use up the memory.
 func TestSecurityLogConfiguration(t *testing.T) {
+	t.Parallel()
 	pipe := filepath.Join(t.TempDir(), "pipe")
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
@@ -102,6 +105,7 @@ func TestSecurityLogConfiguration(t *testing.T) {
 // Other users of the machine cannot read models and logs, and files that they have
 // prepared are not written.
 func TestSecurityModelFiles(t *testing.T) {
+	t.Parallel()
 	for mode, options := range map[os.FileMode][]string{0o600: nil, 0o644: {"--file_mode", "0644"}} {
 		log := filepath.Join(t.TempDir(), "server.log")
 		s := serve(t, "jubaclassifier", linear, append(options, "--log_file", log)...)
@@ -140,6 +144,7 @@ func TestSecurityModelFiles(t *testing.T) {
 
 // An agent starts servers only with paths that its operator has allowed.
 func TestSecurityAgent(t *testing.T) {
+	t.Parallel()
 	x := embedded(t)
 	tree := x.tree(t)
 	if err := errors.Join(
@@ -154,7 +159,7 @@ func TestSecurityAgent(t *testing.T) {
 	if err := os.Symlink(evil, filepath.Join(allowed, "link.xml")); err != nil {
 		t.Fatal(err)
 	}
-	s := &server{addr: freeAddr(t)}
+	s := &server{addr: porttest.Addr(t)}
 	_, port, _ := strings.Cut(s.addr, ":")
 	s.process = launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--allow", allowed, "--state_dir", t.TempDir()}, x.location...)...)
 	s.await(t)
@@ -209,6 +214,7 @@ func TestSecurityAgent(t *testing.T) {
 // A cluster's configuration cannot be used to find out what is in private files of
 // its servers.
 func TestSecurityDictionary(t *testing.T) {
+	t.Parallel()
 	x := embedded(t)
 	tree := x.tree(t)
 	dir, err := os.MkdirTemp("/tmp", "dictionary-") // all directories above are public
@@ -226,7 +232,7 @@ func TestSecurityDictionary(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	args := append([]string{"-b", "127.0.0.1", "-n", "test", "-p", strings.TrimPrefix(freeAddr(t), "127.0.0.1:")}, x.location...)
+	args := append([]string{"-b", "127.0.0.1", "-n", "test", "-p", strings.TrimPrefix(porttest.Addr(t), "127.0.0.1:")}, x.location...)
 	code, stdout, _ := result(t, "", "jubaclassifier", args...)
 	if code != 1 || !strings.Contains(stdout, "not all users can read "+words) {
 		t.Errorf("exit code %d: %s", code, stdout)
@@ -237,11 +243,12 @@ func TestSecurityDictionary(t *testing.T) {
 		t.Fatal(err)
 	}
 	g := &group{name: "test", location: x.location}
-	g.server(t, freeAddr(t)).active(t)
+	g.server(t, porttest.Addr(t)).active(t)
 }
 
 // What other hosts return does not control the terminal of an operator.
 func TestSecurityTerminal(t *testing.T) {
+	t.Parallel()
 	const escape = "\x1b]0;owned\a\u009b2J\u202e"
 	x := embedded(t)
 	tree := x.tree(t)

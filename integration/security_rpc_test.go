@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -36,6 +38,7 @@ func refusals(t *testing.T, addr string, o rpc.ClientOptions, calls map[string][
 // change the model as if it were a server. With that, it could set any weight, or make a
 // server inactive again and again.
 func TestForeignMix(t *testing.T) {
+	t.Parallel()
 	if !ownNetwork(t) {
 		return
 	}
@@ -57,6 +60,9 @@ func TestForeignMix(t *testing.T) {
 
 // In a cluster with certificates, a machine without one can do nothing.
 func TestClosedCluster(t *testing.T) {
+	if os.Getenv(networkVariable) == "" { // the process in the namespace changes its environment
+		t.Parallel()
+	}
 	if !ownNetwork(t) {
 		return
 	}
@@ -114,8 +120,8 @@ func TestClosedCluster(t *testing.T) {
 func TestClosedAgent(t *testing.T) {
 	t.Parallel()
 	a := certtest.New(t)
-	certs := []string{"--tls", a.Issue(t, "node", cert.Node), "--cluster", fmt.Sprint("127.0.0.1:", freePair(t))}
-	agent := &server{addr: freeAddr(t), dir: t.TempDir()}
+	certs := []string{"--tls", a.Issue(t, "node", cert.Node), "--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))}
+	agent := &server{addr: porttest.Addr(t), dir: t.TempDir()}
 	_, port, _ := strings.Cut(agent.addr, ":")
 	agent.process = launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--plain", "127.0.0.0/8=none",
 		"--allow", agent.dir, "--state_dir", agent.dir, "--coord_dir", filepath.Join(agent.dir, "coord")}, certs...)...)

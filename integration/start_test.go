@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -31,7 +32,10 @@ const linear = `{
 // Some clients check whether a server is alive by calling a method that does
 // not exist, without arguments, and expect the error "no such method" within
 // about a second.
-func TestPing(t *testing.T) { ping(t) }
+func TestPing(t *testing.T) {
+	t.Parallel()
+	ping(t)
+}
 
 func BenchmarkGoalPing(b *testing.B) { ping(b) }
 
@@ -163,6 +167,7 @@ func complaints(log string) string {
 }
 
 func TestConfigTest(t *testing.T) {
+	t.Parallel()
 	code, stdout, stderr := result(t, "", "jubaclassifier", "-Tf", writeFile(t, "good.json", linear))
 	if code != 0 || stdout != "" || stderr != "Configuration OK\n" {
 		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout, stderr)
@@ -171,6 +176,7 @@ func TestConfigTest(t *testing.T) {
 
 // The same program called by its own name.
 func TestSubcommand(t *testing.T) {
+	t.Parallel()
 	code, stdout, _ := result(t, "", "jubatus", "jubaclassifier", "--version")
 	if code != 0 || !strings.HasPrefix(stdout, "jubatus-1.1.1 (jubaclassifier)\n") {
 		t.Errorf("exit code %d, stdout %q", code, stdout)
@@ -189,6 +195,7 @@ func TestSubcommand(t *testing.T) {
 }
 
 func TestPortTaken(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "jubaclassifier", linear)
 	_, port, _ := strings.Cut(s.addr, ":")
 	code, stdout, stderr := result(t, "", "jubaclassifier", "-f", writeFile(t, "c.json", linear), "-b", "127.0.0.1", "-p", port)
@@ -199,6 +206,7 @@ func TestPortTaken(t *testing.T) {
 }
 
 func TestSignals(t *testing.T) {
+	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
 			s := serve(t, "jubaclassifier", linear, "-t", "0")
@@ -230,11 +238,12 @@ func TestSignals(t *testing.T) {
 // session and the command's name, and its working directory is /, so all paths
 // were resolved before.
 func TestDaemon(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(linear), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	addr := freeAddr(t)
+	addr := porttest.Addr(t)
 	_, port, _ := strings.Cut(addr, ":")
 	p := launchIn(t, dir, "jubaclassifier", "-D", "-f", "config.json", "-b", "127.0.0.1", "-p", port, "-d", ".")
 	if code := p.exit(t); code != 0 {
@@ -275,7 +284,7 @@ func TestDaemonFails(t *testing.T) {
 	t.Parallel()
 	taken := serve(t, "jubaclassifier", linear)
 	_, port, _ := strings.Cut(taken.addr, ":")
-	_, free, _ := strings.Cut(freeAddr(t), ":")
+	_, free, _ := strings.Cut(porttest.Addr(t), ":")
 	good := writeFile(t, "good.json", linear)
 	tests := []struct {
 		name, program string
@@ -304,9 +313,8 @@ func TestDaemonWaits(t *testing.T) {
 	t.Parallel()
 	log := filepath.Join(t.TempDir(), "log")
 	config := writeFile(t, "log.xml", `<c><appender name="a" class="FileAppender"><param name="File" value="`+log+`"/></appender><root><appender-ref ref="a"/></root></c>`)
-	slot, _ := freeAddr(t), freeAddr(t) // for its client and peer port
-	other, _ := freeAddr(t), freeAddr(t)
-	_, port, _ := strings.Cut(freeAddr(t), ":")
+	slot, other := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
+	_, port, _ := strings.Cut(porttest.Addr(t), ":")
 	code, _, stderr := result(t, "", "jubaclassifier", "--cluster", slot+","+other, "--coord_slot", slot, "--coord_dir", t.TempDir(),
 		"-n", "x", "-b", "127.0.0.1", "-p", port, "-g", config, "--daemon")
 	text, err := os.ReadFile(log)
@@ -335,6 +343,7 @@ func TestDaemonWaits(t *testing.T) {
 // A log configuration sets level and file. After a rotation and SIGHUP, the log
 // continues in a new file.
 func TestLogConfig(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	config := writeFile(t, "log.xml", `<?xml version="1.0"?>
 <!DOCTYPE log4j:configuration SYSTEM "log4j.dtd">

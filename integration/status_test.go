@@ -29,6 +29,7 @@ func statusOf(t testing.TB, s *server) map[string]string {
 }
 
 func TestStatus(t *testing.T) {
+	t.Parallel()
 	s := serve(t, "jubaclassifier", linear, "-t", "7", "-c", "3")
 	status := statusOf(t, s)
 	want := map[string]string{

@@ -86,6 +86,7 @@ func TestBench(t *testing.T) {
 // The program acts as any of the original's programs if it is called through a
 // link.
 func TestLinks(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "bin")
 	if code, _, stderr := result(t, "", "jubatus", "link", dir); code != 0 {
 		t.Fatalf("code %d, stderr %q", code, stderr)

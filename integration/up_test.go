@@ -54,6 +54,7 @@ func (m *machine) home() string { return filepath.Join(m.dir, "jubatus", "up") }
 func TestUp(t *testing.T) {
 	need.NoRace(t, longScenario)
 	need.Tools(t, "etcdctl", "curl")
+	t.Parallel()
 	if !ownNetwork(t) {
 		return
 	}

@@ -182,6 +182,7 @@ func (x *installation) proxies() (addrs []string) {
 // of all proxies at once.
 func TestClusterManagement(t *testing.T) {
 	need.NoRace(t, longScenario)
+	t.Parallel()
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
 			if !ownNetwork(t) {
@@ -286,6 +287,7 @@ func (x *installation) verifyMembers(t testing.TB) {
 // nothing that was acknowledged is lost.
 func TestRollingRestart(t *testing.T) {
 	need.NoRace(t, longScenario)
+	t.Parallel()
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
 			if !ownNetwork(t) {
@@ -337,6 +339,7 @@ func (x *installation) pids(t testing.TB) map[int]bool {
 // An unreachable agent is reported, and the others are still called.
 func TestUnreachableAgent(t *testing.T) {
 	need.NoRace(t, longScenario)
+	t.Parallel()
 	if !ownNetwork(t) {
 		return
 	}

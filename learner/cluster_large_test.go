@@ -23,6 +23,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
+// yesterday is a clock by which checkpoints are always due. Otherwise the time between them is a
+// multiple of the time that they take, which is long on a busy machine.
+func yesterday() time.Time { return time.Now().AddDate(0, 0, -1) }
+
 // storeOf returns the store of a perceptron's state directory, as another process has it.
 func storeOf(dir, id string) (*durable.Store, error) {
 	parsed, err := config.Parse([]byte(perceptron))
@@ -36,7 +40,7 @@ func storeOf(dir, id string) (*durable.Store, error) {
 	}
 	s, _ := service.Lookup("classifier")
 	return durable.New(durable.Options{
-		Dir: dir, Service: s, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: perceptron, Now: time.Now, Log: log,
+		Dir: dir, Service: s, Engine: e, Model: new(sync.RWMutex), Config: parsed, Text: perceptron, Now: yesterday, Log: log,
 		Cluster: "test", Mixing: mix.Repeating,
 	}), nil
 }
@@ -45,6 +49,7 @@ func storeOf(dir, id string) (*durable.Store, error) {
 func largeMember(t *testing.T, s *coordtest.Fake, written *atomic.Int32) *running {
 	return startMember(t, s, func(o *Options) {
 		o.State, o.CheckpointPeriod = filepath.Join(t.TempDir(), "state"), 50*time.Millisecond
+		o.Now = yesterday
 		o.Checkpoint = func(ctx context.Context, dir, id string) error {
 			store, err := storeOf(dir, id)
 			if err == nil {

@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -35,7 +36,7 @@ func hit(t *testing.T, agent *exec.Cmd) {
 func TestKilledAgentIsSucceeded(t *testing.T) {
 	for _, kept := range []bool{false, true} {
 		t.Run(fmt.Sprint("logdir ", kept), func(t *testing.T) {
-			s := settings{Port: freePorts(t), StateDir: t.TempDir()}
+			s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}
 			if kept {
 				s.LogDir = t.TempDir()
 			}
@@ -94,7 +95,7 @@ func TestKilledAgentIsSucceeded(t *testing.T) {
 }
 
 func TestServersThatDiedWithTheAgent(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir()}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}
 	first := startAgent(t, s)
 	m := remote(t, s)
 	m.start("a", 2)
@@ -117,7 +118,7 @@ func TestServersThatDiedWithTheAgent(t *testing.T) {
 // An agent can start the servers again that the one before has stopped, but not those that
 // somebody else has stopped.
 func TestResume(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir(), Resume: true}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir(), Resume: true}
 	first := newMachine(t, s)
 	first.start("a", 2)
 	first.start("b", 1)
@@ -150,7 +151,7 @@ func TestResume(t *testing.T) {
 }
 
 func TestOutputGoesOn(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir()}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}
 	first := startAgent(t, s)
 	m := remote(t, s)
 	m.start("a", 1)
@@ -194,7 +195,7 @@ func TestStrangersAreNotAdopted(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	port := freePorts(t)
+	port := porttest.Reserve(t, 20)
 	args := func(port int) []string {
 		return []string{"jubastat", "-z", "nowhere:2181", "-n", "a", "-p", fmt.Sprint(port), "-b", "127.0.0.1"}
 	}
@@ -258,7 +259,7 @@ func TestStrangersAreNotAdopted(t *testing.T) {
 }
 
 func TestIdThatWasNotNoted(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir()}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}
 	first := startAgent(t, s)
 	m := remote(t, s)
 	m.start("a", 1)
@@ -282,7 +283,7 @@ func TestIdThatWasNotNoted(t *testing.T) {
 }
 
 func TestMemoryThatCannotBeRead(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir()}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}
 	path := filepath.Join(s.StateDir, fmt.Sprintf("127.0.0.1_%d.json", s.Port))
 	if err := os.WriteFile(path, []byte(`{"children": 7`), 0o600); err != nil {
 		t.Fatal(err)

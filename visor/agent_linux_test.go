@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 func TestStartAndStop(t *testing.T) {
@@ -194,7 +195,7 @@ func TestDeafServerIsKilled(t *testing.T) {
 }
 
 func TestTakenPortsAreSkipped(t *testing.T) {
-	port := freePorts(t)
+	port := porttest.Reserve(t, 20)
 	for _, taken := range []int{port + 1, port + 3} {
 		l, err := net.Listen("tcp4", fmt.Sprintf("0.0.0.0:%d", taken))
 		if err != nil {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -51,26 +52,11 @@ func (l *lockedBuffer) has(text string) bool {
 	return strings.Contains(l.b.String(), text)
 }
 
-// freePorts returns a port followed by enough free ones.
-func freePorts(t testing.TB) int {
-	for base := 20000 + os.Getpid()%300*40; base < 32000; base += 20 {
-		free := true
-		for port := base; free && port < base+20; port++ {
-			free = usable("0.0.0.0", port)
-		}
-		if free {
-			return base
-		}
-	}
-	t.Fatal("no free ports")
-	return 0
-}
-
 // newMachine starts an agent. change may alter it before.
 func newMachine(t testing.TB, s settings, change ...func(*Agent)) *machine {
 	t.Helper()
 	if s.Port == 0 {
-		s.Port = freePorts(t)
+		s.Port = porttest.Reserve(t, 20)
 	}
 	if s.StateDir == "" {
 		s.StateDir = t.TempDir()

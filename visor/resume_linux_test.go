@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // Servers return with their own options and the agent's current ones.
 func TestResumeWithOtherOptions(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir(), Resume: true}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir(), Resume: true}
 	first := newMachine(t, s, func(a *Agent) { a.Where = []string{"--tls", "/dir", "--cluster", "a:1"} })
 	o := DefaultStartOptions()
 	o.Threads = 7
@@ -30,7 +32,7 @@ func TestResumeWithOtherOptions(t *testing.T) {
 }
 
 func TestServersOfAnotherClusterAreSetAside(t *testing.T) {
-	s := settings{Port: freePorts(t), StateDir: t.TempDir(), Resume: true}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir(), Resume: true}
 	first := newMachine(t, s)
 	first.start("a", 1)
 	served(t, first.child().Port)
@@ -47,7 +49,7 @@ func TestServersOfAnotherClusterAreSetAside(t *testing.T) {
 }
 
 func TestStateFileOfLaterVersion(t *testing.T) {
-	o := settings{Port: freePorts(t), StateDir: t.TempDir()}.options()
+	o := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}.options()
 	o.Log = slog.New(slog.DiscardHandler)
 	a := New(o)
 	const text = `{"version": 3, "children": {}}`

@@ -22,7 +22,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd/etcdlog"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // member is the only member of an ensemble, which tests stop and start.
@@ -38,20 +40,10 @@ type member struct {
 
 func startMember(t testing.TB) *member {
 	t.Helper()
-	m := &member{t: t, dir: t.TempDir(), token: "first", client: freeAddr(t), peer: freeAddr(t)}
+	m := &member{t: t, dir: t.TempDir(), token: "first", client: porttest.Addr(t), peer: porttest.Addr(t)}
 	m.start()
 	t.Cleanup(m.stop)
 	return m
-}
-
-func freeAddr(t testing.TB) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 func (m *member) start() {
@@ -302,6 +294,7 @@ func TestChildrenPages(t *testing.T) {
 }
 
 func TestWatch(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	m := startMember(t)
 	c := open(t, 0, m.client)
@@ -366,6 +359,7 @@ func TestWatch(t *testing.T) {
 }
 
 func TestSessionSurvivesOutage(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	m := startMember(t)
 	c := open(t, 2*time.Second, m.client)
@@ -433,6 +427,7 @@ func TestSessionExpiry(t *testing.T) {
 }
 
 func TestFailover(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	failover(t)
 }
@@ -441,7 +436,7 @@ func BenchmarkGoalFailover(b *testing.B) { failover(b) }
 
 func failover(t testing.TB) {
 	m := startMember(t)
-	refused := freeAddr(t)
+	refused := porttest.Addr(t)
 	silent, err := net.Listen("tcp", "127.0.0.1:0") // connects, never answers
 	if err != nil {
 		t.Fatal(err)
@@ -464,7 +459,7 @@ func failover(t testing.TB) {
 func TestOpenFails(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
 	defer cancel()
-	addr := freeAddr(t)
+	addr := porttest.Addr(t)
 	_, err := Open(ctx, Config{Endpoints: []string{addr}, Logger: quiet()})
 	if !errors.Is(err, context.DeadlineExceeded) || !strings.Contains(err.Error(), addr) {
 		t.Errorf("open: %v", err)

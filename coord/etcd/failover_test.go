@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -89,6 +90,7 @@ func (r *relay) freeze() {
 // TestCutOff: when the endpoint in use does not answer any more, calls, watches
 // and the session continue with another one.
 func TestCutOff(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	cutOff(t)
 }
@@ -155,6 +157,7 @@ func cutOff(t testing.TB) {
 // TestIdleCutOff: without calls in progress, the session's keepalives detect
 // early enough that the endpoint does not answer.
 func TestIdleCutOff(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	m := startMember(t)
 	r := startRelay(t, m.client)

@@ -9,12 +9,15 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // A client neither draws ids from another ensemble that answers at its
 // addresses nor registers there, unless that replaces its own.
 func TestAnotherEnsemble(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
 	m := startMember(t)
 	c := open(t, 2*time.Second, m.client)
 	path := coord.IDGeneratorPath("graph", "x")

@@ -12,9 +12,11 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 func TestMain(m *testing.M) {
+	need.Waiting()
 	code := m.Run()
 	if code == 0 {
 		if err := goleak.Find(); err != nil {
@@ -27,6 +29,8 @@ func TestMain(m *testing.M) {
 
 // TestSuite runs what every backend must do.
 func TestSuite(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
 	m := startMember(t)
 	coordtest.Run(t, func(*testing.T) coordtest.Backend { return backend{m} })
 }

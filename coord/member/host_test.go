@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
-	"sync/atomic"
 	"testing"
 	"time"
 
@@ -21,7 +19,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // childVar makes the test binary a process that hosts slots, for tests that
@@ -34,6 +34,7 @@ func TestMain(m *testing.M) {
 		hostSlots(strings.Fields(args))
 		return
 	}
+	need.Waiting()
 	code := m.Run()
 	if code == 0 {
 		// Idle connections of HTTP clients end a little later.
@@ -164,26 +165,15 @@ func (p *process) expect(t testing.TB, want string) {
 	}
 }
 
-// freeList returns a list of n slots on free ports of 127.0.0.1. The system does
-// not pick these ports for others, and each is used once.
+// freeList returns a list of n slots on free ports of 127.0.0.1.
 func freeList(t testing.TB, n int) string {
 	t.Helper()
-	const first, count = 21000, 3000
+	need.Long(t) // ensembles take seconds to form
 	var items []string
-	for len(items) < n {
-		port := first + 2*((os.Getpid()*31+int(portsUsed.Add(1)))%(count/2))
-		if free(port) && free(port+1) {
-			items = append(items, fmt.Sprintf("127.0.0.1:%d", port))
-		}
+	for range n {
+		items = append(items, fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)))
 	}
 	return strings.Join(items, ",")
-}
-
-var portsUsed atomic.Int64
-
-func free(port int) bool {
-	l, err := net.Listen("tcp", fmt.Sprintf("127.0.0.1:%d", port))
-	return err == nil && l.Close() == nil
 }
 
 func parse(t testing.TB, list string) []Slot {

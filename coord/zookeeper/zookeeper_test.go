@@ -17,11 +17,15 @@ import (
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	need.Waiting()
+	goleak.VerifyTestMain(m)
+}
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
@@ -70,6 +74,7 @@ func (b *backend) Interrupt(t testing.TB) { b.server.Kill(t) }
 func (b *backend) Resume(t testing.TB)    { b.server.Restart(t) }
 
 func TestConformance(t *testing.T) {
+	t.Parallel()
 	b := &backend{server: zktest.Start(t), links: map[coord.Coordinator]*zktest.Link{}}
 	coordtest.Run(t, func(*testing.T) coordtest.Backend { return b })
 }
@@ -78,6 +83,7 @@ func TestConformance(t *testing.T) {
 // session timeout, processes register again, and do not report their nodes as
 // deleted.
 func TestPause(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t)
 	c := open(t, server.Addr(), time.Second, quiet)
 	r := coord.NewPresence(c, quiet)
@@ -119,6 +125,7 @@ func TestPause(t *testing.T) {
 
 // TestBytes: the nodes have exactly the bytes that other programs expect.
 func TestBytes(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t)
 	c := open(t, server.Addr(), 10*time.Second, quiet)
 	if err := coord.Prepare(t.Context(), c, "graph", "c"); err != nil {
@@ -164,6 +171,7 @@ func TestBytes(t *testing.T) {
 }
 
 func TestChroot(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t)
 	outside := open(t, server.Addr(), 10*time.Second, quiet)
 	if err := coord.CreateDirs(t.Context(), outside, "/app"); err != nil {
@@ -191,7 +199,10 @@ func TestChroot(t *testing.T) {
 	}
 }
 
-func TestOpenFails(t *testing.T) { openFails(t) }
+func TestOpenFails(t *testing.T) {
+	t.Parallel()
+	openFails(t)
+}
 
 func BenchmarkGoalOpenFails(b *testing.B) { openFails(b) }
 
@@ -213,6 +224,7 @@ func openFails(t testing.TB) {
 
 // TestLogLines: the log has the lines that scripts look for.
 func TestLogLines(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t)
 	link := zktest.NewLink(t, server.Addr())
 	log := &recorder{}
@@ -267,6 +279,7 @@ func (r *recorder) await(t *testing.T, texts ...string) {
 // TestReplaceAnswerLost: when the service has replaced a node's data, but the
 // answer is lost, the call does not report it as another client's.
 func TestReplaceAnswerLost(t *testing.T) {
+	t.Parallel()
 	server := zktest.Start(t)
 	link := zktest.NewLink(t, server.Addr())
 	c, other := open(t, link.Addr(), 10*time.Second, quiet), open(t, server.Addr(), 10*time.Second, quiet)
@@ -302,7 +315,10 @@ func TestReplaceAnswerLost(t *testing.T) {
 
 // TestBadServersInList: a client skips a server that refuses connections and
 // one that does not answer.
-func TestBadServersInList(t *testing.T) { badServersInList(t) }
+func TestBadServersInList(t *testing.T) {
+	t.Parallel()
+	badServersInList(t)
+}
 
 func BenchmarkGoalBadServersInList(b *testing.B) { badServersInList(b) }
 
@@ -324,7 +340,10 @@ func badServersInList(t testing.TB) {
 
 // TestCloseWithoutService: Close returns soon even if the service does not
 // answer.
-func TestCloseWithoutService(t *testing.T) { closeWithoutService(t) }
+func TestCloseWithoutService(t *testing.T) {
+	t.Parallel()
+	closeWithoutService(t)
+}
 
 func BenchmarkGoalCloseWithoutService(b *testing.B) { closeWithoutService(b) }
 

@@ -3,9 +3,12 @@ package need
 
 import (
 	"cmp"
+	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
+	"strconv"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/race"
@@ -97,5 +100,13 @@ func Torture(t testing.TB) {
 	t.Helper()
 	if !Torturing() {
 		t.Skip("takes minutes; runs with JUBATUS_TORTURE=1")
+	}
+}
+
+// Waiting lets twice as many tests run in parallel as there are processors, unless the flag
+// -parallel is set. TestMain calls it if the package's tests mostly wait for processes.
+func Waiting() {
+	if err := flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))); err != nil {
+		panic(err) // package testing defines the flag
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // startLimit is how long a server may take to start, on a busy machine.
@@ -50,7 +51,8 @@ type Server struct {
 // skipped, or fails if JUBATUS_TEST_ALL=1 forbids that.
 func Start(t testing.TB) *Server {
 	t.Helper()
-	return StartAt(t, freePort(t))
+	need.Long(t)
+	return StartAt(t, porttest.Reserve(t, 1))
 }
 
 // StartAt is like Start, with a given port.
@@ -102,15 +104,6 @@ func find() (string, error) {
 		}
 	}
 	return "", fmt.Errorf("ZooKeeper tests need ZooKeeper (Debian: apt install zookeeper): no %s", strings.Join(jars, ", "))
-}
-
-func freePort(t testing.TB) int {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().(*net.TCPAddr).Port
 }
 
 // Addr returns the host:port that clients connect to.
