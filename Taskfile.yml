@@ -13,6 +13,11 @@ tasks:
     cmds:
       - go test ./...
 
+  measure:
+    desc: Print each figure of speed beside its goal, on an idle machine; "task measure -- Takeover" selects some
+    cmds:
+      - .ci/measure {{.CLI_ARGS}}
+
   bench:
     desc: Measure what a call costs the server
     cmds:
@@ -26,7 +31,7 @@ tasks:
       - go test -count=1 -timeout 30m -v -run TestQuality ./integration/quality
 
   lint:
-    desc: Check format, go vet, staticcheck and unused functions
+    desc: Check format, code, exported names and unused functions
     cmds:
       - .ci/lint
 
@@ -41,13 +46,13 @@ tasks:
       JUBATUS_TORTURE: "1"
     cmds:
       - go test -timeout 30m ./integration/crash
-      - go test -run Simulation -timeout 30m ./coord/member
+      - go test -run 'Simulation|ClusterCountsOnce' -timeout 30m ./coord/member ./learner
       - go test -run TestTorture -timeout 90m ./integration
 
   ci:
-    desc: All of it, as CI does
+    desc: Run what CI runs; "task ci -- quick" runs one stage
     cmds:
-      - .ci/run
+      - .ci/run {{.CLI_ARGS}}
 
   demo:
     desc: Start a cluster, train it and query it
