@@ -165,18 +165,16 @@ func (n *Node) adopt(f *modelfile.File, path string, replaced func(before change
 	if err != nil {
 		return err
 	}
-	if err := finite.Scan(n.opts.Type, r.Rest()); err != nil {
-		if n.opts.Type != "classifier" && n.opts.Type != "regression" {
-			return &modelfile.Error{Text: "the model cannot be used: " + err.Error(), Cause: err}
-		}
-		n.log.Warn("weights in " + path + " that are not finite are left out: " + err.Error())
-	}
+	notFinite := finite.Scan(n.opts.Type, r.Rest())
 	commit, err := n.engine.Unpack(&r, engine.FromFile)
 	if err != nil {
 		return modelfile.Broken(err)
 	}
 	replace := func() {
 		commit()
+		if notFinite != nil {
+			n.dropUnusable(path, notFinite)
+		}
 		n.common = replaced(n.common)
 	}
 	if n.durable != nil && n.durable.Ready() == nil {

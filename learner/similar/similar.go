@@ -129,6 +129,9 @@ func (p originalsPart) Unpack(r *mpack.Reader, from engine.Source) (commit func(
 // were first used. It is empty if this node does not have them.
 func (x *Index) Original(id []byte, v *fv.Vector) { x.originals.Vector(id, v) }
 
+// OriginalIDs returns the sorted ids of the rows whose original features this node has.
+func (x *Index) OriginalIDs() []string { return slices.Sorted(x.originals.IDs) }
+
 // HasOriginal reports whether this node has the original features of a row.
 func (x *Index) HasOriginal(id []byte) bool {
 	row, _ := x.originals.Row(id)

@@ -1,0 +1,33 @@
+package learner
+
+import (
+	"fmt"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/unusable"
+)
+
+// maxDroppedNames is how many of the values that were left out of a model the log names.
+const maxDroppedNames = 100
+
+// dropUnusable removes numbers that are not finite from the model that was just loaded
+// from path, and logs them. found is the first one in the file. The model is locked.
+func (n *Node) dropUnusable(path string, found error) {
+	var dropped []string
+	if e, ok := n.engine.(unusable.Dropper); ok {
+		dropped = e.DropUnusable()
+	}
+	if more := len(dropped) - maxDroppedNames; more > 0 {
+		dropped = append(dropped[:maxDroppedNames], fmt.Sprintf("and %d more", more))
+	}
+	if len(dropped) > 0 {
+		n.log.Warn("values in " + path + " that are not finite or too large are left out: " + strings.Join(dropped, ", "))
+	}
+	switch rest := finite.Scan(n.opts.Type, n.engine.Pack(nil)); {
+	case rest != nil:
+		n.log.Warn("numbers in " + path + " that are not finite cannot be left out, and may affect answers and MIX: " + rest.Error())
+	case len(dropped) == 0: // linear methods skip them when they read a model
+		n.log.Warn("weights in " + path + " that are not finite are left out: " + found.Error())
+	}
+}
