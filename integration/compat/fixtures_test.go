@@ -1,0 +1,160 @@
+package compat
+
+import (
+	"archive/tar"
+	"bytes"
+	"crypto/sha256"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/klauspost/compress/zstd"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/listtest"
+)
+
+const (
+	extension = ".tar.zst"
+	checksums = "testdata/SHA256SUMS"
+)
+
+func TestFixturesAreUnchanged(t *testing.T) {
+	t.Parallel()
+	var got []string
+	for _, path := range glob(t, "testdata", "format*", "*"+extension) {
+		got = append(got, checksumLine(t, path))
+	}
+	want := listtest.Read(t, checksums)
+	slices.Sort(got)
+	slices.Sort(want)
+	if diff := cmp.Diff(want, got); diff != "" {
+		t.Errorf("fixtures must never change; restore them from git (-%s +files):\n%s", checksums, diff)
+	}
+}
+
+func checksumLine(t testing.TB, path string) string {
+	return fmt.Sprintf("%x  %s", sha256.Sum256(readFile(t, path)), strings.TrimPrefix(path, "testdata/"))
+}
+
+// eachFormat runs a parallel subtest for each format that has the named fixture, with a
+// directory that holds a copy of its files.
+func eachFormat(t *testing.T, fixture string, test func(t *testing.T, dir string)) {
+	t.Parallel()
+	for _, path := range glob(t, "testdata", "format*", fixture+extension) {
+		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {
+			t.Parallel()
+			r, err := zstd.NewReader(bytes.NewReader(readFile(t, path)))
+			check(t, err)
+			defer r.Close()
+			test(t, untar(t, r))
+		})
+	}
+}
+
+// eachCase runs a subtest for each directory ENGINE/NAME in dir.
+func eachCase(t *testing.T, dir string, test func(t *testing.T, engine, dir string)) {
+	for _, path := range glob(t, dir, "*", "*") {
+		engine := filepath.Base(filepath.Dir(path))
+		t.Run(engine+"/"+filepath.Base(path), func(t *testing.T) { test(t, engine, path) })
+	}
+}
+
+// untar extracts the regular files of an archive into a temporary directory.
+func untar(t testing.TB, r io.Reader) string {
+	t.Helper()
+	dir := t.TempDir()
+	for archive := tar.NewReader(r); ; {
+		h, err := archive.Next()
+		if err == io.EOF {
+			return dir
+		}
+		check(t, err)
+		if h.Typeflag != tar.TypeReg {
+			continue
+		}
+		content := make([]byte, h.Size)
+		_, err = io.ReadFull(archive, content)
+		check(t, err)
+		// etcd preallocates its log: 64 MB, nearly all zeros.
+		check(t, os.Truncate(writeFile(t, bytes.TrimRight(content, "\x00"), dir, h.Name), h.Size))
+	}
+}
+
+// copyDir returns a temporary copy of a directory.
+func copyDir(t testing.TB, dir string) string {
+	t.Helper()
+	return untar(t, bytes.NewReader(tarOf(t, dir)))
+}
+
+// tarOf returns an archive of the regular files in dir, without owners and times.
+func tarOf(t testing.TB, dir string) []byte {
+	t.Helper()
+	var b bytes.Buffer
+	archive := tar.NewWriter(&b)
+	for _, name := range filesIn(t, dir) {
+		content := readFile(t, dir, name)
+		check(t, archive.WriteHeader(&tar.Header{Name: name, Mode: 0o600, Size: int64(len(content))}))
+		_, err := archive.Write(content)
+		check(t, err)
+	}
+	check(t, archive.Close())
+	return b.Bytes()
+}
+
+// filesIn returns the relative paths of all regular files below dir.
+func filesIn(t testing.TB, dir string) (names []string) {
+	t.Helper()
+	check(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		if err == nil && e.Type().IsRegular() {
+			names = append(names, name)
+		}
+		return err
+	}))
+	return names
+}
+
+// The processes that wrote fixtures had these ports and this directory. Tests replace them.
+const (
+	storedSlot   = 6310
+	storedAgent  = 6400 // its servers have the next ports
+	storedServer = 6500 // the first of those without an agent
+	storedHome   = "/tmp/jubatus-fixture"
+)
+
+// portMap maps ports in a fixture to free ones.
+type portMap map[int]int
+
+var number = regexp.MustCompile(`\d+`)
+
+func (m portMap) replace(text string) string {
+	return number.ReplaceAllStringFunc(text, func(digits string) string {
+		if old, _ := strconv.Atoi(digits); m[old] != 0 {
+			return strconv.Itoa(m[old])
+		}
+		return digits
+	})
+}
+
+// rename replaces the ports in the names of all files and directories below dir.
+func (m portMap) rename(t testing.TB, dir string) {
+	t.Helper()
+	entries, err := os.ReadDir(dir)
+	check(t, err)
+	for _, e := range entries {
+		from, to := filepath.Join(dir, e.Name()), filepath.Join(dir, m.replace(e.Name()))
+		if e.IsDir() {
+			m.rename(t, from)
+		}
+		if strings.Contains(e.Name(), host) && from != to {
+			check(t, os.Rename(from, to))
+		}
+	}
+}

@@ -1,0 +1,60 @@
+package compat
+
+import (
+	"bytes"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// latestRelease is the commit of the latest release. .ci/api names it, too.
+const latestRelease = "e1f43a6"
+
+func git(args ...string) ([]byte, error) {
+	return exec.Command("git", append([]string{"-C", root}, args...)...).Output()
+}
+
+// resolve returns the full name of a commit.
+func resolve(t testing.TB, commit string) string {
+	t.Helper()
+	if _, err := exec.LookPath("git"); err != nil {
+		missing(t, "install git to build the release "+commit)
+	}
+	name, err := git("rev-parse", "--verify", commit+"^{commit}")
+	if err != nil {
+		missing(t, "git's history lacks the release "+commit+"; in a shallow clone, run: git fetch --unshallow")
+	}
+	return strings.TrimSpace(string(name))
+}
+
+// checkout returns a temporary directory with the files of a commit.
+func checkout(t testing.TB, commit string) string {
+	t.Helper()
+	archive, err := git("archive", resolve(t, commit))
+	check(t, err)
+	return untar(t, bytes.NewReader(archive))
+}
+
+// released returns the program of a commit. It is built once, into the user's cache
+// directory.
+func released(t testing.TB, commit string) program {
+	t.Helper()
+	cache, err := os.UserCacheDir()
+	if err != nil {
+		cache = scratch
+	}
+	dir := filepath.Join(cache, "jubatus", "program-"+resolve(t, commit))
+	path := filepath.Join(dir, "jubatus")
+	if _, err := os.Stat(path); err != nil {
+		check(t, os.MkdirAll(dir, 0o700))
+		temporary, err := os.MkdirTemp(dir, "build-") // other tests may build it at the same time
+		check(t, err)
+		defer os.RemoveAll(temporary)
+		built := filepath.Join(temporary, "jubatus")
+		check(t, buildProgram(checkout(t, commit), built))
+		check(t, os.Rename(built, path))
+	}
+	return program{path, t.TempDir()}
+}
