@@ -253,13 +253,18 @@ func (l *Lock) waitDeleted(ctx context.Context, path, session string, timeout <-
 // abandon deletes the node of an attempt that has failed, even if the reason is
 // that its context has ended.
 func (l *Lock) abandon(ctx context.Context, node, session string) {
-	now := l.c.Session()
-	if now.ID != session {
-		return // the node was deleted with its session
-	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), deleteTimeout)
 	defer cancel()
-	l.orphans = !now.Valid || l.c.Delete(ctx, node) != nil
+	switch now := l.c.Session(); {
+	case !now.Valid:
+		l.orphans = true
+	case now.ID == session:
+		l.orphans = l.c.Delete(ctx, node) != nil
+	default:
+		// The node belongs to the new session if that began before the node was created.
+		l.orphans = true
+		l.deleteOrphans(ctx, now.ID) //nolint:errcheck // orphans stays set, so the next call tries again
+	}
 }
 
 // deleteOrphans deletes the nodes that failed calls may have left in this

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // TestLockOrder: which nodes of others exclude a writer and a reader.
@@ -185,5 +187,38 @@ func TestLockWithoutValidSession(t *testing.T) {
 	}
 	if ok, err := coord.NewLock(other, "/missing").TryLock(t.Context()); ok || !errors.Is(err, coord.ErrNoNode) {
 		t.Errorf("a lock without a directory: %v, %v", ok, err)
+	}
+}
+
+// expiring is a coordinator that gets a new session just before it creates a node.
+type expiring struct {
+	coord.Coordinator
+	expire func()
+}
+
+func (c expiring) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
+	c.expire()
+	return c.Coordinator.Create(ctx, path, data, kind)
+}
+
+// An attempt whose node is created in a later session than it began in fails, and does not
+// exclude others for as long as that session lasts.
+func TestLockInNewSession(t *testing.T) {
+	c := coordtest.NewFake().Open()
+	defer c.Close()
+	const dir = "/lock"
+	if err := coord.CreateDirs(t.Context(), c, dir); err != nil {
+		t.Fatal(err)
+	}
+	lock := coord.NewLock(expiring{c, func() {
+		before := c.Session().ID
+		c.Expire()
+		poll.Until(t, "a new session", func() bool { return c.Session().Valid && c.Session().ID != before })
+	}}, dir)
+	if got, err := lock.Lock(t.Context(), coord.NoLimit); got || !errors.Is(err, coord.ErrNoSession) {
+		t.Errorf("Lock = %v, %v", got, err)
+	}
+	if names, err := c.Children(t.Context(), dir); len(names) > 0 || err != nil {
+		t.Errorf("nodes %q are left, error %v", names, err)
 	}
 }
