@@ -39,6 +39,7 @@ func (s *Store) next(ctx context.Context) error {
 	if err := saves.CheckSpace(s.Dir, s.last.Load().size); err != nil {
 		return err // before calls wait, or another process starts
 	}
+	s.awaitMix(ctx) // or the other process may find nothing to replay before that MIX
 	if m, ok := s.repeatable(); ok {
 		last := s.last.Load()
 		err := s.repeatApart(ctx, last, m)
@@ -49,8 +50,8 @@ func (s *Store) next(ctx context.Context) error {
 			return err
 		}
 		s.Log.Warn("calls wait while the model is copied, because another process could not write a checkpoint: " + err.Error())
+		s.awaitMix(ctx)
 	}
-	s.awaitMix(ctx)
 	return s.checkpoint(ctx)
 }
 
