@@ -14,7 +14,6 @@ import (
 // machine is destroyed and another one takes its place.
 func TestChangingMembers(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	changingMembers(t)
 }
 

@@ -16,7 +16,6 @@ import (
 // A slot whose data is lost or damaged, or whose disk is full, heals by itself.
 func TestHealing(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	heal(t)
 }
 

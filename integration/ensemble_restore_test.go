@@ -17,7 +17,6 @@ import (
 // second time, each gets the old address of another one.
 func TestNewAddresses(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	newAddresses(t)
 }
 
@@ -43,7 +42,6 @@ func newAddresses(t testing.TB) {
 // forever, and the ensemble is recovered from one slot.
 func TestRestoring(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	restoring(t)
 }
 

@@ -31,7 +31,8 @@ type site struct {
 	broken bool
 }
 
-// onSite runs a test with a site, in a network of its own.
+// onSite runs a test with a site, in a network of its own. Such tests do not run in
+// parallel, because the processes of one site keep a processor busy.
 func onSite(t testing.TB, machines int, test func(x *site)) {
 	if ownNetwork(t) {
 		test(startSite(t, machines))

@@ -185,14 +185,13 @@ func serve(t testing.TB, program, config string, args ...string) *server {
 	return s
 }
 
-// longTimeout adds an option for a session timeout of a minute, unless there is
-// one: on a busy machine, a connection of a test may be idle for more than the
-// default of ten seconds.
+// longTimeout adds an option for an idle timeout of an hour, unless there is one:
+// on a busy machine, a connection of a test may be idle for long.
 func longTimeout(args []string) []string {
 	if slices.Contains(args, "-t") {
 		return args
 	}
-	return append(args, "-t", "60")
+	return append(args, "-t", "3600")
 }
 
 // await waits until the server's port is open.

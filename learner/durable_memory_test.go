@@ -18,7 +18,7 @@ func TestNoMemoryForCheckpoint(t *testing.T) {
 		t.Skip("learns 50,000 words twice")
 	}
 	state := filepath.Join(t.TempDir(), "state")
-	s := serve(t, "classifier", largeConfig, state, begin, noTimedCheckpoints)
+	s := serve(t, "classifier", largeConfig, state, begin)
 	s.learnWords(t, 0, 100)
 	want := s.model(t)
 

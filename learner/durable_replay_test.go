@@ -6,7 +6,6 @@ import (
 	"io/fs"
 	"log/slog"
 	"maps"
-	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -17,7 +16,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -26,9 +24,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
-
-// noTimedCheckpoints keeps a server whose clock is in the past from finding its checkpoint overdue.
-func noTimedCheckpoints(o *learner.Options) { o.CheckpointPeriod = math.MaxInt64 }
 
 // stricter is a stat engine of a release that refuses every push.
 type stricter struct{ engine.Engine }
@@ -94,7 +89,7 @@ func asFirstRelease(c engine.Change, _ []byte) []byte {
 func TestReplayFailuresAreKept(t *testing.T) {
 	t.Parallel()
 	state := filepath.Join(t.TempDir(), "state")
-	s := serve(t, "stat", statConfig, state, begin, noTimedCheckpoints)
+	s := serve(t, "stat", statConfig, state, begin)
 	s.push(t, 0, 10)
 	want := s.model(t)
 	old := crash(t, state)
@@ -150,7 +145,7 @@ func TestReplayOfFailedCalls(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"graph/graph_wo_index", "bandit/ts", "anomaly/light_lof", "anomaly/lof", "anomaly/tails", "burst/burst", "recommender/inverted_index"} {
 		typ, config, state := filepath.Dir(name), sampleConfig(t, name), filepath.Join(t.TempDir(), "state")
-		s, calls := serve(t, typ, config, state, begin, noTimedCheckpoints), calltest.New(typ, 1)
+		s, calls := serve(t, typ, config, state, begin), calltest.New(typ, 1)
 		for range 150 {
 			s.do(t, calls.Update())
 		}
@@ -168,7 +163,7 @@ func TestReplayOfFailedCalls(t *testing.T) {
 func TestReplayFailureWithCommonError(t *testing.T) {
 	t.Parallel()
 	config, state := sampleConfig(t, "bandit/ucb1"), filepath.Join(t.TempDir(), "state")
-	s := serve(t, "bandit", config, state, begin, noTimedCheckpoints)
+	s := serve(t, "bandit", config, state, begin)
 	if _, err := s.client.CallArgs(t.Context(), "register_reward", "", "player", "arm", 1.0); err == nil {
 		t.Fatal("an unknown arm got a reward")
 	}
@@ -210,7 +205,7 @@ func contents(t *testing.T, dir string) map[string]string {
 func TestLaterFormats(t *testing.T) {
 	t.Parallel()
 	state := filepath.Join(t.TempDir(), "state")
-	s := serve(t, "stat", statConfig, state, begin, noTimedCheckpoints)
+	s := serve(t, "stat", statConfig, state, begin)
 	s.push(t, 0, 5)
 	s.stop(t)
 	setByte := func(pattern string, offset int) func(dir string) error {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math"
 	"net"
 	"os"
 	"path/filepath"
@@ -67,6 +68,7 @@ func start(t testing.TB, typ, config, state string, now time.Time, change ...fun
 		Type: typ, Program: "juba" + typ, Addr: "127.0.0.1", Port: 9199, Threads: 2,
 		DataDir: s.dir, ConfigPath: path, Listener: l, State: state, Log: slog.New(slog.NewTextHandler(&s.log, nil)),
 		Now: func() time.Time { return now }, Serving: func() { close(serving) },
+		CheckpointPeriod: math.MaxInt64, // with a clock in the past, a checkpoint would be overdue at once
 	}
 	for _, c := range change {
 		c(&o)
