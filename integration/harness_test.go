@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
 	"os"
 	"os/exec"
@@ -24,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -73,26 +73,8 @@ var build = sync.OnceValues(func() (string, error) {
 	if path := os.Getenv(binaryVariable); path != "" {
 		return path, nil
 	}
-	// go test reuses a result unless files have changed that the test has looked at.
-	err := filepath.WalkDir("..", func(_ string, d fs.DirEntry, err error) error {
-		if err == nil && (d.Name() == ".git" || d.Name() == "node_modules") {
-			return fs.SkipDir
-		}
-		return err
-	})
-	if err != nil {
-		return "", err
-	}
 	path := filepath.Join(scratch, "jubatus")
-	args := []string{"build", "-o", path}
-	if race.Enabled {
-		args = append(args, "-race")
-	}
-	cmd := exec.Command("go", append(args, "../cmd/jubatus")...)
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return "", fmt.Errorf("go build: %w\n%s", err, out)
-	}
-	return path, nil
+	return path, programtest.Build("..", path, fmt.Sprint("-race=", race.Enabled))
 })
 
 // binary returns the path of the program. Tests that run it are skipped with -short.

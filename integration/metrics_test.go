@@ -239,6 +239,7 @@ func dashboardExpressions(t *testing.T) (all []string) {
 }
 
 func TestAlerts(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	need.Tools(t, "promtool")
 	promtool(t, "", "check", "config", "prometheus.yml")

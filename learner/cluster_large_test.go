@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/classifier"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -77,6 +78,7 @@ func (r *running) learnMany(t *testing.T, label string, first int) {
 
 // Another process writes the checkpoints of large models also in a cluster, where MIX changes them.
 func TestLargeModelsInClusters(t *testing.T) {
+	need.Long(t)
 	s := newService(t, perceptron)
 	var written [2]atomic.Int32
 	first := largeMember(t, s, &written[0])

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -66,6 +67,7 @@ func (s *server) learnWords(t *testing.T, n, texts int) int {
 // Checkpoints of large models are written without copying them, while the server learns. Another
 // model can be loaded at any time, and if there is no other process, the model is copied.
 func TestCheckpointsOfLargeModels(t *testing.T) {
+	need.Long(t)
 	state := filepath.Join(t.TempDir(), "state")
 	var written atomic.Int32
 	var other atomic.Pointer[func(ctx context.Context) error] // replaces the other process

@@ -9,14 +9,13 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // A server whose model has outgrown its empty first checkpoint stops without copying it, says so, and
 // starts again with everything. The test is not parallel, because it limits the memory of the process.
 func TestNoMemoryForCheckpoint(t *testing.T) {
-	if testing.Short() {
-		t.Skip("learns 50,000 words twice")
-	}
+	need.Long(t)
 	state := filepath.Join(t.TempDir(), "state")
 	s := serve(t, "classifier", largeConfig, state, begin)
 	s.learnWords(t, 0, 100)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -155,6 +156,7 @@ func crash(t *testing.T, state string) string {
 // A server that is killed and restarted has the model of one that was given exactly the calls
 // that were answered, whichever engine it runs.
 func TestKilledServersRememberAll(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../docs/examples/*/*.json") {
 		typ, name := filepath.Base(filepath.Dir(path)), strings.TrimSuffix(filepath.Base(path), ".json")

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -55,6 +56,7 @@ func (g graphs) settle(t *testing.T) {
 
 // A graph server that was killed returns with all changes that others have made meanwhile.
 func TestGraphServersReturn(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	member := durableCluster(t, "graph", `{"method":"graph_wo_index","parameter":{"damping_factor":0.9,"landmark_num":5}}`)
 	var nodes graphs

@@ -29,7 +29,7 @@ func TestLogOfALife(t *testing.T) {
 		fmt.Sprintf("    pid                  : %d\n", os.Getpid()),
 		"    user                 : ",
 		"    mode                 : standalone mode\n",
-		"    timeout              : 10\n",
+		"    timeout              : 600\n",
 		"    thread               : 2\n",
 		"    datadir              : "+r.opts.DataDir+"\n",
 		"    logdir               : \n",

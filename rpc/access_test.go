@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -229,6 +230,7 @@ func TestOpenServer(t *testing.T) {
 
 // Connections end when their caller is removed.
 func TestRemovedCallers(t *testing.T) {
+	need.Long(t)
 	a := certtest.New(t)
 	node := a.Node(t, "server")
 	addr := guarded(t, &access.Policy{Settings: access.Settings{Certs: node}})

@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -89,7 +90,10 @@ func answersSoon(t testing.TB, addr string) (end func()) {
 }
 
 // Eight requests of 74 MB that never end, where there is memory for two.
-func TestUnfinishedRequests(t *testing.T) { unfinishedRequests(t) }
+func TestUnfinishedRequests(t *testing.T) {
+	need.Long(t)
+	unfinishedRequests(t)
+}
 
 func BenchmarkGoalUnfinishedRequests(b *testing.B) { unfinishedRequests(b) }
 
@@ -137,7 +141,10 @@ func unfinishedRequests(t testing.TB) {
 }
 
 // 300 clients begin a request and do not continue.
-func TestSlowClients(t *testing.T) { slowClients(t) }
+func TestSlowClients(t *testing.T) {
+	need.Long(t)
+	slowClients(t)
+}
 
 func BenchmarkGoalSlowClients(b *testing.B) { slowClients(b) }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
@@ -222,6 +223,7 @@ func TestExecFailureIsReported(t *testing.T) {
 }
 
 func TestNothingIsLeftBehind(t *testing.T) {
+	need.Long(t)
 	m := newMachine(t, settings{})
 	descriptors := func() int {
 		entries, err := filepath.Glob("/proc/self/fd/*")

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -98,6 +99,7 @@ func TestCallsThatAreNone(t *testing.T) {
 
 // TestEverythingAtOnce has several controllers, and servers that crash.
 func TestEverythingAtOnce(t *testing.T) {
+	need.Long(t)
 	m := newMachine(t, settings{}, func(a *Agent) { a.plan.backoff = backoff{1, 1, 1, 1, 1} })
 	var all sync.WaitGroup
 	for worker := range 4 {

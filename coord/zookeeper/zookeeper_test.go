@@ -200,6 +200,7 @@ func TestChroot(t *testing.T) {
 }
 
 func TestOpenFails(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	openFails(t)
 }

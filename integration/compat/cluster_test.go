@@ -6,6 +6,9 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // The names of files in the fixtures of clusters.
@@ -19,7 +22,7 @@ const (
 // its files are replaced with that one and with those in ports.
 func (p program) resumeEnsemble(t testing.TB, dir string, ports portMap) *ensemble {
 	t.Helper()
-	ports[storedSlot] = freePorts(t, 2)
+	ports[storedSlot] = porttest.Reserve(t, 2)
 	ports.rename(t, dir)
 	return p.startEnsemble(t, ports[storedSlot], filepath.Join(dir, coordDir))
 }
@@ -36,11 +39,11 @@ func expectNewID(t testing.TB, c caller, dir string) {
 }
 
 func TestCoordinationData(t *testing.T) {
-	skipIfShort(t)
+	need.Long(t)
 	eachFormat(t, "coordination", func(t *testing.T, dir string) {
 		e := current(t).resumeEnsemble(t, dir, portMap{})
 		e.expectConfig(t, "graph", clusterName, dir)
-		expectNewID(t, dial(t, e.server(t, "graph", clusterName, freePorts(t, 1)).ready(t).addr), dir)
+		expectNewID(t, dial(t, e.server(t, "graph", clusterName, porttest.Reserve(t, 1)).ready(t).addr), dir)
 	})
 }
 
@@ -49,7 +52,7 @@ func TestCoordinationData(t *testing.T) {
 // cluster's id.
 func (p program) resumeCluster(t testing.TB, dir string) caller {
 	t.Helper()
-	port := freePorts(t, 2)
+	port := porttest.Reserve(t, 2)
 	e := p.resumeEnsemble(t, dir, portMap{storedServer: port})
 	e.expectConfig(t, "classifier", clusterName, dir)
 	first := e.server(t, "classifier", clusterName, port)
@@ -59,7 +62,7 @@ func (p program) resumeCluster(t testing.TB, dir string) caller {
 }
 
 func TestClusterAfterCrash(t *testing.T) {
-	skipIfShort(t)
+	need.Long(t)
 	eachFormat(t, "cluster", func(t *testing.T, dir string) {
 		expectAnswers(t, current(t).resumeCluster(t, dir), dir)
 	})
@@ -67,13 +70,13 @@ func TestClusterAfterCrash(t *testing.T) {
 
 // The key "floor" records what the model had, so that an empty one does not replace it.
 func TestClusterRefusesEmptyModel(t *testing.T) {
-	skipIfShort(t)
+	need.Long(t)
 	eachFormat(t, "cluster", func(t *testing.T, dir string) { current(t).expectRefusal(t, dir) })
 }
 
 func (p program) expectRefusal(t testing.TB, dir string) {
 	check(t, os.RemoveAll(filepath.Join(dir, coordDir, "servers")))
-	server := p.resumeEnsemble(t, dir, portMap{}).server(t, "classifier", clusterName, freePorts(t, 1))
+	server := p.resumeEnsemble(t, dir, portMap{}).server(t, "classifier", clusterName, porttest.Reserve(t, 1))
 	server.await(t, "the server asks for --accept_loss", func() bool {
 		if isReady(server.addr) {
 			t.Fatal("a server with an empty model is ready")
@@ -100,9 +103,9 @@ func TestModelsInBackup(t *testing.T) {
 }
 
 func TestRestoreBackup(t *testing.T) {
-	skipIfShort(t)
+	need.Long(t)
 	eachFormat(t, "backup", func(t *testing.T, dir string) {
-		e, archive := current(t).startEnsemble(t, freePorts(t, 2), t.TempDir()), filepath.Join(dir, backupFile)
+		e, archive := current(t).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir()), filepath.Join(dir, backupFile)
 		e.run(t, "cluster", "restore", e.list, "--coord_dir", e.dir, archive)
 		waitForCommand(t, "the ensemble has the restored data", func() bool {
 			list, err := e.try("jubaconfig", "-c", "list", e.list)
@@ -111,9 +114,9 @@ func TestRestoreBackup(t *testing.T) {
 		eachCase(t, filepath.Join(dir, "clusters"), func(t *testing.T, engine, dir string) {
 			e.expectConfig(t, engine, clusterName, dir)
 		})
-		expectNewID(t, dial(t, e.server(t, "graph", clusterName, freePorts(t, 1)).ready(t).addr), dir)
+		expectNewID(t, dial(t, e.server(t, "graph", clusterName, porttest.Reserve(t, 1)).ready(t).addr), dir)
 
-		classifier := e.server(t, "classifier", clusterName, freePorts(t, 1)).ready(t)
+		classifier := e.server(t, "classifier", clusterName, porttest.Reserve(t, 1)).ready(t)
 		e.run(t, "cluster", "load", e.list, archive, "classifier/"+clusterName)
 		expectAnswers(t, dial(t, classifier.addr), filepath.Join(dir, "clusters", "classifier", "kept"))
 	})

@@ -2,6 +2,8 @@ package compat
 
 import (
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // ensemble is a coordination service with one slot, which an agent hosts.
@@ -15,7 +17,7 @@ type ensemble struct {
 func (p program) startEnsemble(t testing.TB, slot int, dir string) *ensemble {
 	t.Helper()
 	e := &ensemble{program: p, list: []string{"--cluster", address(slot)}, dir: dir}
-	e.agent = p.listen(t, "jubavisor", freePorts(t, 1), e.list, "--coord_dir", dir, "--state_dir", t.TempDir())
+	e.agent = p.listen(t, "jubavisor", porttest.Reserve(t, 1), e.list, "--coord_dir", dir, "--state_dir", t.TempDir())
 	waitForCommand(t, "the coordination service answers", func() bool {
 		_, err := p.try("jubaconfig", "-c", "list", e.list)
 		return err == nil
@@ -35,7 +37,7 @@ func (e *ensemble) server(t testing.TB, engine, name string, port int, args ...a
 
 func (e *ensemble) proxy(t testing.TB, engine string) *process {
 	t.Helper()
-	return e.listen(t, "juba"+engine+"_proxy", freePorts(t, 1), e.list, "--coord_slot", "none", "--timeout", 600)
+	return e.listen(t, "juba"+engine+"_proxy", porttest.Reserve(t, 1), e.list, "--coord_slot", "none", "--timeout", 600)
 }
 
 // mix waits until the servers of a cluster have completed a MIX together, and are ready.

@@ -16,12 +16,13 @@ import (
 	"strconv"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
 )
 
 // deadline limits every wait. It is only reached when a test fails.
@@ -36,6 +37,7 @@ const (
 var scratch string
 
 func TestMain(m *testing.M) {
+	need.Waiting()
 	var err error
 	if scratch, err = os.MkdirTemp("", "jubatus-compat-"); err != nil {
 		panic(err)
@@ -76,22 +78,6 @@ func glob(t testing.TB, pattern ...string) []string {
 	return paths
 }
 
-// missing skips the test because something is missing, or fails it in CI.
-func missing(t testing.TB, what string) {
-	t.Helper()
-	if os.Getenv("JUBATUS_TEST_ALL") == "1" {
-		t.Fatal(what)
-	}
-	t.Skip(what)
-}
-
-func skipIfShort(t testing.TB) {
-	t.Helper()
-	if testing.Short() {
-		t.Skip("starts a cluster")
-	}
-}
-
 func waitUntil(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	poll.Within(t, deadline, what, holds)
@@ -115,17 +101,8 @@ type program struct{ path, home string }
 
 var build = sync.OnceValues(func() (string, error) {
 	path := filepath.Join(scratch, "jubatus")
-	return path, buildProgram(root, path)
+	return path, programtest.Build(root, path)
 })
-
-func buildProgram(source, path string) error {
-	cmd := exec.Command("go", "build", "-o", path, "./cmd/jubatus")
-	cmd.Dir = source
-	if out, err := cmd.CombinedOutput(); err != nil {
-		return fmt.Errorf("go build: %w\n%s", err, out)
-	}
-	return nil
-}
 
 // current returns the program of the working tree.
 func current(t testing.TB) program {
@@ -270,24 +247,6 @@ func request(method, url string) (status int, body string) {
 }
 
 func address(port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
-
-var portsTried atomic.Int64
-
-// freePorts returns the first of n successive free ports, other ones each time. They are
-// below the range from which the system assigns ports, and above that of package
-// integration.
-func freePorts(t testing.TB, n int) int {
-	t.Helper()
-	const first, count = 20000, 10000
-	for range count {
-		port := first + (os.Getpid()*997+int(portsTried.Add(int64(n)))-n)%count
-		if areFree(port, n) {
-			return port
-		}
-	}
-	t.Fatal("all ports are taken")
-	return 0
-}
 
 func areFree(first, n int) bool {
 	for port := first; port < first+n; port++ {

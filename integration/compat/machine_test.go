@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 // The names of files in the fixture of "jubatus up".
@@ -31,7 +33,7 @@ var (
 // After a reboot, "jubatus up" without options continues with its server, its model, its
 // token and its certificates.
 func TestMachineAfterReboot(t *testing.T) {
-	skipIfShort(t)
+	need.Long(t)
 	eachFormat(t, "up", func(t *testing.T, dir string) {
 		p := current(t)
 		p.home = dir
@@ -88,8 +90,8 @@ func getLabels(t testing.TB, server, dir, client, token string) (status int, err
 func (p program) resumeMachine(t testing.TB, dir string) (server string) {
 	t.Helper()
 	p.home = dir
-	agent := freePorts(t, 20)
-	ports := portMap{storedSlot: freePorts(t, 2), storedAgent: agent, storedAgent + 1: agent + 1}
+	agent := porttest.Reserve(t, 20)
+	ports := portMap{storedSlot: porttest.Reserve(t, 2), storedAgent: agent, storedAgent + 1: agent + 1}
 	ports.rename(t, dir)
 	for _, path := range append(glob(t, dir, machineDir, "agent", "*.json"), filepath.Join(dir, machineDir, "machine.json")) {
 		text := ports.replace(bootPattern.ReplaceAllString(string(readFile(t, path)), "an earlier boot"))

@@ -15,6 +15,8 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/listtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -48,7 +50,7 @@ func describeFields(fields []service.Field) string {
 func TestPythonNamesAreKept(t *testing.T) {
 	t.Parallel()
 	if _, err := exec.LookPath("python3"); err != nil {
-		missing(t, "install python3 to check the Python client")
+		need.Missing(t, "install python3 to check the Python client")
 	}
 	cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-B", "testdata/python_names.py", root+"/rpc/python")
 	var stderr strings.Builder
@@ -120,9 +122,9 @@ func TestRoutesAreKept(t *testing.T) {
 	delete(routes, "POST /")
 
 	p := current(t)
-	e := p.startEnsemble(t, freePorts(t, 2), t.TempDir())
+	e := p.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
 	config := writeFile(t, []byte(`{"method": "adaptive"}`), t.TempDir(), configFile)
-	server := e.server(t, "classifier", "routes", freePorts(t, 1), "-f", config).ready(t)
+	server := e.server(t, "classifier", "routes", porttest.Reserve(t, 1), "-f", config).ready(t)
 	proxy := e.proxy(t, "classifier").ready(t)
 	example := strings.NewReplacer("{$}", "", "{name}", "routes", "{method}", "get_labels", "{file}", "main.js")
 	var lines []string

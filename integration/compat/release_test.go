@@ -7,6 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
 )
 
 // latestRelease is the commit of the latest release. .ci/api names it, too.
@@ -20,11 +23,11 @@ func git(args ...string) ([]byte, error) {
 func resolve(t testing.TB, commit string) string {
 	t.Helper()
 	if _, err := exec.LookPath("git"); err != nil {
-		missing(t, "install git to build the release "+commit)
+		need.Missing(t, "install git to build the release "+commit)
 	}
 	name, err := git("rev-parse", "--verify", commit+"^{commit}")
 	if err != nil {
-		missing(t, "git's history lacks the release "+commit+"; in a shallow clone, run: git fetch --unshallow")
+		need.Missing(t, "git's history lacks the release "+commit+"; in a shallow clone, run: git fetch --unshallow")
 	}
 	return strings.TrimSpace(string(name))
 }
@@ -53,7 +56,7 @@ func released(t testing.TB, commit string) program {
 		check(t, err)
 		defer os.RemoveAll(temporary)
 		built := filepath.Join(temporary, "jubatus")
-		check(t, buildProgram(checkout(t, commit), built))
+		check(t, programtest.Build(checkout(t, commit), built))
 		check(t, os.Rename(built, path))
 	}
 	return program{path, t.TempDir()}

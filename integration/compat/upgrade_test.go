@@ -4,14 +4,14 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
-	"os"
 	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -21,13 +21,7 @@ const upgradeConfig = `{"method": "PA", "converter": {"num_rules": [{"key": "*",
 // A cluster with three slots is upgraded from the latest release as docs/operations.md
 // describes: agents, proxies and servers, one process at a time, while clients train.
 func TestRollingUpgrade(t *testing.T) {
-	skipIfShort(t)
-	if race.Enabled {
-		t.Skip("runs without the race detector")
-	}
-	if os.Getenv("JUBATUS_TEST_ALL") != "1" {
-		t.Skip("builds the latest release; runs with JUBATUS_TEST_ALL=1")
-	}
+	need.System(t) // it builds the latest release
 	t.Parallel()
 	old, now := released(t, latestRelease), current(t)
 	c := newSite(t)
@@ -86,11 +80,11 @@ type site struct {
 }
 
 func newSite(t *testing.T) *site {
-	c := &site{proxyPorts: []int{freePorts(t, 1), freePorts(t, 1)}}
+	c := &site{proxyPorts: []int{porttest.Reserve(t, 1), porttest.Reserve(t, 1)}}
 	for range 3 {
-		c.slots = append(c.slots, address(freePorts(t, 2)))
+		c.slots = append(c.slots, address(porttest.Reserve(t, 2)))
 		c.dirs = append(c.dirs, t.TempDir())
-		c.agentPorts = append(c.agentPorts, freePorts(t, 17)) // servers get the next ones
+		c.agentPorts = append(c.agentPorts, porttest.Reserve(t, 17)) // servers get the next ones
 	}
 	c.list = []string{"--cluster", strings.Join(c.slots, ",")}
 	return c

@@ -12,6 +12,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/klauspost/compress/zstd"
 )
 
@@ -134,7 +135,7 @@ func (w writer) eachSample(t *testing.T, dir string, write func(t *testing.T, s 
 // standalone starts a server, and waits until it can save its model. Old releases have
 // no /readyz.
 func (w writer) standalone(t testing.TB, engine string, args ...any) (*process, caller) {
-	s := w.listen(t, "juba"+engine, freePorts(t, 1), append(args, "-d", t.TempDir(), "--timeout", 600)...)
+	s := w.listen(t, "juba"+engine, porttest.Reserve(t, 1), append(args, "-d", t.TempDir(), "--timeout", 600)...)
 	return s, s.awaitSave(t)
 }
 

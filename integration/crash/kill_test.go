@@ -24,6 +24,7 @@ const lives = 5
 // Servers that are killed at any time come back with the calls that were answered, and each of
 // the last others as a whole or not at all.
 func TestKill(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	all := subjects(t)
 	for seed := range amount(2, 11, 200) {

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
@@ -24,6 +25,7 @@ var lost = map[journal.Sync]time.Duration{journal.Always: 0, journal.Second: tim
 // A server comes back after a power failure, which leaves only what was synced for sure, with
 // the first calls: all that were answered, or those up to a second before, as it was told.
 func TestPowerFailure(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	all := slices.DeleteFunc(subjects(t), func(s subject) bool { return s.rounded })
 	for seed := range amount(1, 6, 60) {

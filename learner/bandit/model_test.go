@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -107,7 +108,10 @@ func TestLenientShapes(t *testing.T) {
 
 // The cost of many arms and players, in any order, is no more than that of
 // sorting them.
-func TestManyArms(t *testing.T) { manyArms(t) }
+func TestManyArms(t *testing.T) {
+	need.Long(t)
+	manyArms(t)
+}
 
 func BenchmarkGoalManyArms(b *testing.B) { manyArms(b) }
 

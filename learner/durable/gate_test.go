@@ -9,6 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -22,6 +23,7 @@ func (paused) Pause(wait func()) error {
 
 // Checkpoints and calls exclude each other, and the gate can be shut although calls overlap.
 func TestGate(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	var g gate
 	var inside, entered atomic.Int64

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -27,6 +28,7 @@ var ordered = []string{
 // Every recorded conversation gets the same answers through the typed client,
 // from a server and from an embedded engine.
 func TestGolden(t *testing.T) {
+	need.Long(t)
 	for _, path := range goldentest.Glob(t, golden+"/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // they are no conversation

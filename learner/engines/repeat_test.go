@@ -50,6 +50,7 @@ func route(c *goldentest.Cluster, random *rand.Rand, call calltest.Call) {
 // is true for those since a checkpoint, except for rounding.
 func TestRepeat(t *testing.T) {
 	need.NoRace(t, "it makes no concurrent calls")
+	need.Long(t)
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))

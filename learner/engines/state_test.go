@@ -52,6 +52,7 @@ func (r running) do(t testing.TB, c calltest.Call) []byte {
 // has packed them.
 func TestState(t *testing.T) {
 	need.NoRace(t, "it makes no concurrent calls")
+	need.Long(t)
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))
@@ -111,6 +112,7 @@ func continues(t *testing.T, typ, config string, seed uint64, rounded bool) {
 
 // A damaged state is an error or another state, but never a panic.
 func TestDamagedState(t *testing.T) {
+	need.Long(t)
 	random := rand.New(rand.NewPCG(1, 1))
 	for typ, config := range map[string]string{
 		"anomaly":    `{"method":"tails"}`,

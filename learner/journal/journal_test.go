@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -138,6 +139,7 @@ func restarted(segment []byte) []byte {
 
 // A record is read completely or not at all, wherever the file ends.
 func TestTornEnd(t *testing.T) {
+	need.Long(t)
 	records := []string{"first", strings.Repeat("x", 100), "last"}
 	name, whole := unsynced(t, records...)
 	ends := []int{headerSize}

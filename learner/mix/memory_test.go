@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -202,6 +203,7 @@ func (f *latestFold) Add(r *mpack.Reader) error {
 
 // The memory of the master does not depend on the number of nodes.
 func TestMasterMemory(t *testing.T) {
+	need.Long(t)
 	const nodes, size = 20, 4 << 20
 	defer debug.SetGCPercent(debug.SetGCPercent(10)) // so that there is little garbage
 	for name, parts := range map[string]bool{"parts": true, "original": false} {

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/shared"
@@ -177,6 +178,7 @@ func (n brittleNode) answers(t testing.TB, method string, args ...any) {
 // A node whose engine panics still answers calls, does not keep the others from
 // mixing, and has the same model as they do once the engine works again.
 func TestPanics(t *testing.T) {
+	need.Long(t)
 	tests := []struct{ mixer, broken string }{
 		{LinearMixer, "Diff"},
 		{LinearMixer, "Diff Requeue"},

@@ -11,6 +11,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -99,6 +100,7 @@ func TestCallInParts(t *testing.T) {
 }
 
 func TestCallFails(t *testing.T) {
+	need.Long(t)
 	n := startAnswering(t)
 	tests := []struct {
 		method string

@@ -16,6 +16,7 @@ import (
 // many there are.
 func TestMemory(t *testing.T) {
 	need.NoRace(t, "the detector takes memory, too")
+	need.Long(t)
 	var d datum.Datum
 	d.AddNum("x", 1)
 	body := d.Append(nil)
@@ -48,6 +49,7 @@ func TestMemory(t *testing.T) {
 // A million rows of 128 numbers fit into 1 GB, half of which the garbage collector needs.
 func TestMemoryOfVectors(t *testing.T) {
 	need.NoRace(t, "the detector takes memory, too")
+	need.Long(t)
 	c := &bare{handlers: build(t, "euclid", "{}").Handlers()}
 	r := rand.New(rand.NewPCG(1, 2))
 	before := heap()

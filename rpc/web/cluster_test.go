@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -63,6 +64,7 @@ func TestCluster(t *testing.T) {
 
 // A stream has an event every second, and ends when the server stops.
 func TestClusterStream(t *testing.T) {
+	need.Long(t)
 	addr, s := serveCluster(t, "stat")
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {

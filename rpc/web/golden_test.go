@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -32,6 +33,7 @@ const tolerance = 1e-9
 // Every recorded conversation gets the same answers by HTTP as by RPC, from a
 // server and through a proxy.
 func TestGolden(t *testing.T) {
+	need.Long(t)
 	for _, path := range goldentest.Glob(t, "../../learner/testdata/golden/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // they are no conversation

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -53,6 +54,7 @@ func post(t *testing.T, addr, path string, size int) string {
 
 // All memory for HTTP requests and responses counts against the server's budget.
 func TestMemory(t *testing.T) {
+	need.Long(t)
 	memory := budget.New(32 << 20)
 	large := string(mpack.AppendRaw(nil, make([]byte, 3<<20)))
 	addr, s := runWith(t, rpc.Options{Limits: rpc.Limits{Memory: memory}}, "classifier", Options{}, map[string]rpc.Handler{
@@ -122,7 +124,10 @@ func TestMemory(t *testing.T) {
 }
 
 // Connections that do nothing, or little, do not affect other clients.
-func TestSlowConnections(t *testing.T) { slowConnections(t) }
+func TestSlowConnections(t *testing.T) {
+	need.Long(t)
+	slowConnections(t)
+}
 
 func BenchmarkGoalSlowConnections(b *testing.B) { slowConnections(b) }
 

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/visor"
 )
@@ -145,6 +146,7 @@ func TestRestart(t *testing.T) {
 
 // If a server does not become active again, no further ones are restarted.
 func TestRestartEnds(t *testing.T) {
+	need.Long(t)
 	for name, test := range map[string]struct {
 		change func(c *cluster, m *machine)
 		said   string // in the log

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -261,6 +262,7 @@ func TestFailures(t *testing.T) {
 
 // The generated calls suit every type of server.
 func TestEngines(t *testing.T) {
+	need.Long(t)
 	for _, s := range service.Services() {
 		t.Run(s.Type, func(t *testing.T) {
 			pattern := "*.json"

@@ -11,6 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // render reads everything and returns a line for each row: NAME=TEXT for values of
@@ -130,6 +131,7 @@ func TestErrors(t *testing.T) {
 
 // maxColumns limits the columns that a file can make a Reader allocate.
 func TestTooManyColumns(t *testing.T) {
+	need.Long(t)
 	var b strings.Builder
 	for i := range maxColumns + 1 {
 		if i%100000 == 0 {

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/fv/plugin"
 )
 
@@ -12,6 +13,7 @@ type collector []string
 func (c *collector) Add(token []byte, _ float64) { *c = append(*c, string(token)) }
 
 func TestSplitter(t *testing.T) {
+	need.Long(t)
 	tests := []struct {
 		params plugin.Params
 		text   string

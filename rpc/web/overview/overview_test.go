@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -51,6 +52,7 @@ func decode(t testing.TB, text []byte) *View {
 
 // Calls of clients are counted, those between processes are not.
 func TestFigures(t *testing.T) {
+	need.Long(t)
 	n, s := startNode(t)
 	s.Handle("nap", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		time.Sleep(3 * time.Millisecond)
@@ -127,6 +129,7 @@ func TestOriginal(t *testing.T) {
 
 // A listener that does not read must not hold up others, and is closed.
 func TestSlowListener(t *testing.T) {
+	need.Long(t)
 	n, _ := startNode(t)
 	slow, err := n.Listen(t.Context(), "", "")
 	if err != nil {
