@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
@@ -287,6 +288,7 @@ func trainAndMix(t testing.TB, g *group) {
 // process ends, calls are answered, and all processes register again. Then a
 // server's process is suspended until its session expires.
 func TestOutage(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for name, begin := range services {
 		t.Run(name, func(t *testing.T) {

@@ -6,12 +6,14 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // If all machines are shut down at once, including the coordination service, no
 // process waits long for others.
 func TestEverythingStopsAtOnce(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	everythingStops(t)
 }

@@ -6,11 +6,14 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The first configuration on the page of each engine works with texts, numbers,
 // and both.
 func TestFirstExamplesLearn(t *testing.T) {
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	tests := []struct {
 		engine, config, name string

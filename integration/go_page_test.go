@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
@@ -16,6 +17,7 @@ var blocks = regexp.MustCompile("(?s)```(json|sh|go|text)\n(.*?)```")
 // The programs on the page for Go programmers work as described, with the
 // configuration and the servers shown there.
 func TestGoPage(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	page, err := os.ReadFile("../docs/go.md")
 	if err != nil {

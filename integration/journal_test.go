@@ -8,7 +8,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -69,15 +68,15 @@ func TestUndoWrongExamples(t *testing.T) {
 
 // Once a server has learned 256 MB, another process writes a checkpoint.
 func TestCheckpointProcess(t *testing.T) {
-	need.NoRace(t, longScenario)
 	t.Parallel()
-	const config = `{"method": "PA", "converter": "auto"}`
+	const config = `{"method": "PA", "converter": {
+		"string_rules": [{"key": "text", "type": "space", "sample_weight": "bin", "global_weight": "idf"}]}}`
 	state := filepath.Join(t.TempDir(), "state")
 	s := serve(t, "jubaclassifier", config, "--state", state)
 	c := s.dial(t)
-	learn := func(text string) {
+	learn := func(key, text string) {
 		t.Helper()
-		example := []any{"a", []any{[]any{[]any{"text", text}}}}
+		example := []any{"a", []any{[]any{[]any{key, text}}}}
 		if _, err := c.CallArgs(t.Context(), "train", "", []any{example}); err != nil {
 			t.Fatal(err)
 		}
@@ -86,9 +85,10 @@ func TestCheckpointProcess(t *testing.T) {
 	for i := range 100_000 {
 		fmt.Fprintf(&words, "word%d ", i)
 	}
-	learn(words.String())
+	learn("text", words.String())
+	learn("text", "red")
 	for range 64 {
-		learn(strings.Repeat("red ", 1<<20))
+		learn("ignored", strings.Repeat("x", 4<<20))
 	}
 	checkpoints := func() []string {
 		list, err := filepath.Glob(filepath.Join(state, "checkpoint-*.jubatus"))

@@ -18,6 +18,7 @@ import (
 // The session on the page works as shown.
 func TestLearnPage(t *testing.T) {
 	need.Tools(t, "bash", "curl")
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	text := read(t, "docs/learn.md")
 	s := session{bin: linked(t), dir: t.TempDir()}

@@ -114,6 +114,7 @@ func promtool(t *testing.T, stdin string, args ...string) {
 
 func TestMonitoring(t *testing.T) {
 	need.Tools(t, "promtool", "prometheus")
+	need.CI(t)
 	t.Parallel()
 	m := startMonitored(t)
 	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
@@ -239,7 +240,7 @@ func dashboardExpressions(t *testing.T) (all []string) {
 }
 
 func TestAlerts(t *testing.T) {
-	need.Long(t)
+	need.System(t)
 	t.Parallel()
 	need.Tools(t, "promtool")
 	promtool(t, "", "check", "config", "prometheus.yml")

@@ -16,7 +16,7 @@ import (
 // Thirty-two servers on one machine have each learned a part of 20 Newsgroups. One MIX makes
 // their models equal.
 func TestMixOfManyServers(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.System(t)
 	t.Parallel()
 	mixOfManyServers(t)
 }

@@ -11,7 +11,7 @@ import (
 // The configuration that "jubatus config classifier" prints is much better than
 // the tutorial's.
 func TestTwentyNewsgroupsAdaptive(t *testing.T) {
-	need.NoRace(t, accuracy)
+	need.System(t)
 	t.Parallel()
 	twentyNewsgroupsAdaptive(t)
 }

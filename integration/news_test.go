@@ -268,9 +268,9 @@ func TestTwentyNewsgroupsShared(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	files := newsFiles(t)
-	for method, config := range newsMethods(t) {
+	for method, one := range map[string]float64{"PA": 0.709, "AROW": 0.751, "adaptive": 0.861} {
 		t.Run(method, func(t *testing.T) {
-			one := newsAlone(t, files, config)
+			config := newsMethods(t)[method]
 			g := startGroup(t, embedded(t).location, config, 3, "-s", "0", "-i", "0")
 			g.learnInTurns(t, files, newsTrained, 3*512)
 			three := newsAccuracy(t, g.proxy.dial(t), files, g.name)

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -17,26 +18,29 @@ func nodeClient(t *testing.T) string {
 	t.Helper()
 	need.Long(t)
 	need.Tools(t, "npm", "node")
-	dir := t.TempDir()
-	for _, name := range []string{"package.json", "package-lock.json", "check.js"} {
-		text, err := os.ReadFile(filepath.Join("npm", name))
-		if err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(filepath.Join(dir, name), text, 0o600); err != nil {
-			t.Fatal(err)
-		}
-	}
-	install := exec.CommandContext(t.Context(), "npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts")
-	install.Dir = dir
-	if out, err := install.CombinedOutput(); err != nil {
-		need.Missing(t, "npm could not install the client: "+err.Error()+"\n"+string(out))
+	dir, err := installClient()
+	if err != nil {
+		need.Missing(t, "npm could not install the client: "+err.Error())
 	}
 	return dir
 }
 
+var installClient = sync.OnceValues(func() (string, error) {
+	dir := filepath.Join(scratch, "npm")
+	if err := os.CopyFS(dir, os.DirFS("npm")); err != nil {
+		return "", err
+	}
+	install := exec.Command("npm", "ci", "--no-audit", "--no-fund", "--ignore-scripts", "--prefer-offline")
+	install.Dir = dir
+	if out, err := install.CombinedOutput(); err != nil {
+		return "", fmt.Errorf("%w\n%s", err, out)
+	}
+	return dir, nil
+})
+
 // The Node.js client trains, classifies, saves, loads and reads the status.
 func TestNodeClient(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	dir := nodeClient(t)
 	s := serve(t, "jubaclassifier", linear)
@@ -52,13 +56,10 @@ func TestNodeClient(t *testing.T) {
 // The Node.js client's own tests pass: they start a server of each type and
 // call every method.
 func TestNodeClientsOwnTests(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.System(t)
 	t.Parallel()
 	dir := nodeClient(t)
-	bin := filepath.Join(dir, "bin")
-	if err := os.Mkdir(bin, 0o700); err != nil {
-		t.Fatal(err)
-	}
+	bin := t.TempDir()
 	for _, s := range originals(t) {
 		// They do not specify the address to listen on.
 		script := fmt.Sprintf("#!/bin/sh\nexec %q juba%s --listen_addr 127.0.0.1 \"$@\"\n", binary(t), s.Type)
@@ -92,6 +93,7 @@ func TestNodeClientsOwnTests(t *testing.T) {
 
 // Every program on the page for JavaScript prints what the page shows.
 func TestJavaScriptPage(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	dir := nodeClient(t)
 	page, err := os.ReadFile("../docs/javascript.md")

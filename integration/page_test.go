@@ -10,6 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	tables "github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -53,6 +54,7 @@ func TestPageByKeyboard(t *testing.T) {
 // Each example of the first start can be taught, and something like it is then
 // recognized.
 func TestPageExamples(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	browser := browse(t)
 	for i, want := range []string{"Dutch", "versicolor", "cat"} {
@@ -66,6 +68,7 @@ func TestPageExamples(t *testing.T) {
 
 // The page of every engine has a way to call it.
 func TestPageOfEachEngine(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	browser := browse(t)
 	for _, s := range tables.Services() {
@@ -88,6 +91,7 @@ func TestPageOfEachEngine(t *testing.T) {
 // axe-core finds no obstacles for people with disabilities: in all views, in both
 // themes, on desktops and on phones.
 func TestPageAccessibility(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	checker, err := os.ReadFile(filepath.Join(nodeClient(t), "node_modules/axe-core/axe.min.js"))
 	if err != nil {

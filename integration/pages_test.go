@@ -18,6 +18,7 @@ import (
 // without background processes.
 func TestEnginePages(t *testing.T) {
 	need.Tools(t, "bash")
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	pages, err := filepath.Glob("../docs/engines/*.md")
 	if err != nil || len(pages) == 0 {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -251,6 +252,7 @@ func statusValue(t testing.TB, result []byte, key string) string {
 // others continue to work, the machine recovers and catches up, and there are
 // never two masters of a MIX.
 func TestThreeMachines(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	threeMachines(t)
 }

@@ -14,6 +14,7 @@ var snippets = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 // Every program on the client's page prints what the page shows, except for
 // another port.
 func TestPythonPage(t *testing.T) {
+	need.NoRace(t, longScenario)
 	t.Parallel()
 	need.Tools(t, "bash", "curl", "python3")
 	page, err := os.ReadFile("../docs/python.md")

@@ -54,6 +54,7 @@ func TestPythonServices(t *testing.T) {
 
 // The calls of the original's tutorial.py learn 20 Newsgroups as well as there.
 func TestPythonTutorial(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	if race.Enabled {
 		t.Skip("the server does the same in TestTwentyNewsgroups")
@@ -76,6 +77,7 @@ func TestPythonTutorial(t *testing.T) {
 
 // Every recorded conversation gets the same answers through the Python client.
 func TestPythonGolden(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	for _, s := range originals(t) {
 		t.Run(s.Type, func(t *testing.T) {
@@ -103,6 +105,7 @@ func TestPythonGolden(t *testing.T) {
 // the Python client as over MessagePack, with which they are replayed on
 // another cluster.
 func TestPythonGoldenProxy(t *testing.T) {
+	need.System(t)
 	t.Parallel()
 	ensembles := [2]*service{embedded(t), embedded(t)}
 	for _, s := range originals(t) {

@@ -16,7 +16,7 @@ import (
 // Every block of the README works when pasted into a new shell, in order, and
 // prints what the README shows.
 func TestReadme(t *testing.T) {
-	need.Tools(t, "bash", "curl", "python3", "pkill")
+	need.System(t)
 	t.Parallel()
 	if !ownNetwork(t) { // its ports are free there
 		return

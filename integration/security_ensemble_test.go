@@ -164,6 +164,7 @@ func (m *machine) credentials(t *testing.T, a *cert.Authority) []string {
 // An open ensemble gets certificates by a rolling restart, and is closed. Then a
 // machine without a certificate can do nothing.
 func TestClosingAnEnsemble(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	if !ownNetwork(t) {
 		return

@@ -52,8 +52,7 @@ func (m *machine) up(t *testing.T, join ...string) (next []string) {
 func (m *machine) home() string { return filepath.Join(m.dir, "jubatus", "up") }
 
 func TestUp(t *testing.T) {
-	need.NoRace(t, longScenario)
-	need.Tools(t, "etcdctl", "curl")
+	need.System(t)
 	t.Parallel()
 	if !ownNetwork(t) {
 		return

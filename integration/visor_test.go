@@ -181,7 +181,7 @@ func (x *installation) proxies() (addrs []string) {
 // The tutorial's second half: agents on every machine, one controller, clients
 // of all proxies at once.
 func TestClusterManagement(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.System(t)
 	t.Parallel()
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
@@ -286,7 +286,7 @@ func (x *installation) verifyMembers(t testing.TB) {
 // A rolling restart while clients train and classify: no call fails, and
 // nothing that was acknowledged is lost.
 func TestRollingRestart(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.System(t)
 	t.Parallel()
 	for name, coordination := range coordinations {
 		t.Run(name, func(t *testing.T) {
@@ -338,7 +338,7 @@ func (x *installation) pids(t testing.TB) map[int]bool {
 
 // An unreachable agent is reported, and the others are still called.
 func TestUnreachableAgent(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.System(t)
 	t.Parallel()
 	if !ownNetwork(t) {
 		return

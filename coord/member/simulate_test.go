@@ -15,7 +15,7 @@ import (
 // lists and changes by an operator. No schedule may lose a committed entry or
 // give ids twice, and after the faults each must lead to an open ensemble.
 func TestSimulation(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	schedules := 2000
 	if need.Torturing() {
 		schedules *= 500

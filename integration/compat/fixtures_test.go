@@ -19,6 +19,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/listtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 const (
@@ -47,6 +48,7 @@ func checksumLine(t testing.TB, path string) string {
 // eachFormat runs a parallel subtest for each format that has the named fixture, with a
 // directory that holds a copy of its files.
 func eachFormat(t *testing.T, fixture string, test func(t *testing.T, dir string)) {
+	need.NoRace(t, "it compares answers, with one call at a time")
 	t.Parallel()
 	for _, path := range glob(t, "testdata", "format*", fixture+extension) {
 		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {

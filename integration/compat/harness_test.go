@@ -107,6 +107,8 @@ var build = sync.OnceValues(func() (string, error) {
 // current returns the program of the working tree.
 func current(t testing.TB) program {
 	t.Helper()
+	need.Long(t)
+	need.NoRace(t, "the program is built without it")
 	path, err := build()
 	check(t, err)
 	return program{path, t.TempDir()}

@@ -109,7 +109,7 @@ func TestLenientShapes(t *testing.T) {
 // The cost of many arms and players, in any order, is no more than that of
 // sorting them.
 func TestManyArms(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	manyArms(t)
 }
 

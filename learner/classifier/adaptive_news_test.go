@@ -28,8 +28,7 @@ func (b *bare) learn(t testing.TB, d document) {
 // has 0.861 (see TestTwentyNewsgroupsAdaptive in integration); they lose less
 // than a point.
 func TestAdaptiveNewsgroups(t *testing.T) {
-	need.Long(t)
-	need.NoRace(t, "it checks accuracy, with one call at a time")
+	need.Sequential(t)
 	train, test := newsgroups(t)
 	var servers []engine.Engine
 	var calls []*bare

@@ -7,7 +7,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -39,18 +38,14 @@ func cpu(t testing.TB) time.Duration {
 // A hundred thousand points go through k-means with compression, and memory
 // does not grow with them.
 func TestHundredThousandPoints(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	hundredThousandPoints(t)
 }
 
 func BenchmarkGoalHundredThousandPoints(b *testing.B) { hundredThousandPoints(b) }
 
 func hundredThousandPoints(t testing.TB) {
-	const each = 100
-	calls := 1000
-	if race.Enabled {
-		calls = 100
-	}
+	const each, calls = 100, 1000
 	random := rand.New(rand.NewPCG(1, 2))
 	var encoded [][]byte
 	for c := range calls {

@@ -49,8 +49,7 @@ func route(c *goldentest.Cluster, random *rand.Rand, call calltest.Call) {
 // nodes, also if calls between nodes have failed. They include the results of MIX. The same
 // is true for those since a checkpoint, except for rounding.
 func TestRepeat(t *testing.T) {
-	need.NoRace(t, "it makes no concurrent calls")
-	need.Long(t)
+	need.Sequential(t)
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))

@@ -51,8 +51,7 @@ func (r running) do(t testing.TB, c calltest.Call) []byte {
 // An engine that loads a model and its state continues exactly like the engine that
 // has packed them.
 func TestState(t *testing.T) {
-	need.NoRace(t, "it makes no concurrent calls")
-	need.Long(t)
+	need.Sequential(t)
 	t.Parallel()
 	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))
@@ -112,7 +111,7 @@ func continues(t *testing.T, typ, config string, seed uint64, rounded bool) {
 
 // A damaged state is an error or another state, but never a panic.
 func TestDamagedState(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	random := rand.New(rand.NewPCG(1, 1))
 	for typ, config := range map[string]string{
 		"anomaly":    `{"method":"tails"}`,

@@ -372,7 +372,7 @@ func TestUserWeight(t *testing.T) {
 }
 
 func TestStandardPlugins(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	c := mustNew(t, `{
 		"string_types": {
 			"mecab": {"method": "dynamic", "path": "/opt/jubatus/lib/jubatus/plugin/libmecab_splitter.so", "function": "create",
@@ -456,7 +456,7 @@ func TestNotFinite(t *testing.T) {
 
 // A short text or a few numbers can have very many features, or long ones.
 func TestTooLarge(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	numbers := &datum.Datum{}
 	for i := range 5700 {
 		numbers.AddNum(fmt.Sprint(i), 1)

@@ -51,7 +51,7 @@ func grown() *Graph {
 // What the engine is for at scale: an index run takes seconds at most, answers
 // take well under a millisecond.
 func TestLargeGraph(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	largeGraph(t)
 }
 

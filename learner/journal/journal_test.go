@@ -139,7 +139,7 @@ func restarted(segment []byte) []byte {
 
 // A record is read completely or not at all, wherever the file ends.
 func TestTornEnd(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	records := []string{"first", strings.Repeat("x", 100), "last"}
 	name, whole := unsynced(t, records...)
 	ends := []int{headerSize}

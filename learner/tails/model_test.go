@@ -6,6 +6,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 )
 
@@ -65,6 +66,7 @@ func TestAnomaliesOfData(t *testing.T) {
 
 // Memory is limited, whatever clients send.
 func TestLimits(t *testing.T) {
+	need.Sequential(t)
 	m, s := New("node"), &Scratch{}
 	big := &datum.Datum{}
 	for i := range 3 * maxKeys / 2 {

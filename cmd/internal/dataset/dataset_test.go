@@ -131,7 +131,7 @@ func TestErrors(t *testing.T) {
 
 // maxColumns limits the columns that a file can make a Reader allocate.
 func TestTooManyColumns(t *testing.T) {
-	need.Long(t)
+	need.Sequential(t)
 	var b strings.Builder
 	for i := range maxColumns + 1 {
 		if i%100000 == 0 {

@@ -85,14 +85,28 @@ func NoRace(t testing.TB, why string) {
 	}
 }
 
-// System skips a test that is too slow for a plain go test. It runs in CI's system stage.
-func System(t testing.TB) {
+// CI skips a test that is too slow for a plain go test. It runs in CI's stages race and system.
+func CI(t testing.TB) {
 	t.Helper()
 	Long(t)
-	NoRace(t, "shorter tests run the same code with it")
 	if !All() && !Torturing() {
 		t.Skip("takes long; runs with JUBATUS_TEST_ALL=1")
 	}
+}
+
+// System is like CI for a test that only runs in the stage system.
+func System(t testing.TB) {
+	t.Helper()
+	NoRace(t, "shorter tests run the same code with it")
+	CI(t)
+}
+
+// Sequential marks a test that computes for seconds in one goroutine. It is skipped with
+// -short, and under the race detector, which could find nothing.
+func Sequential(t testing.TB) {
+	t.Helper()
+	Long(t)
+	NoRace(t, "the test makes no concurrent calls")
 }
 
 // Torture skips a scenario that is too slow for CI.

@@ -39,11 +39,12 @@ func Start(typ, config, dir, addr string) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
+	serving := make(chan struct{})
 	n, err := learner.New(learner.Options{
 		Type: typ, Program: "juba" + typ, Version: "test",
 		Addr: "127.0.0.1", Bind: "127.0.0.1", Port: l.Addr().(*net.TCPAddr).Port,
 		DataDir: dir, ConfigPath: path,
-		Listener: l,
+		Listener: l, Serving: func() { close(serving) },
 	}, factory)
 	if err != nil {
 		return nil, errors.Join(err, l.Close())
@@ -54,7 +55,13 @@ func Start(typ, config, dir, addr string) (*Server, error) {
 		defer l.Close()
 		s.result <- n.Run(ctx)
 	}()
-	return s, nil
+	select {
+	case <-serving:
+		return s, nil
+	case err := <-s.result:
+		cancel()
+		return nil, err
+	}
 }
 
 // Stop stops the server and waits for that.

@@ -20,7 +20,8 @@ func Build(source, path string, flags ...string) error {
 	if err != nil {
 		return err
 	}
-	cmd := exec.Command("go", append(append([]string{"build", "-o", path}, flags...), "./cmd/jubatus")...)
+	// Linking is faster without information for debuggers.
+	cmd := exec.Command("go", append(append([]string{"build", "-ldflags=-w", "-o", path}, flags...), "./cmd/jubatus")...)
 	cmd.Dir = source
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("go build: %w\n%s", err, out)
