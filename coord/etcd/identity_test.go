@@ -29,7 +29,7 @@ func TestAnotherEnsemble(t *testing.T) {
 	if _, err := c.Create(t.Context(), path, nil, coord.Persistent); err != nil {
 		t.Fatal(err)
 	}
-	if id, err := nextID(); id != 1 || err != nil {
+	if id, err := c.Set(t.Context(), path, nil); id != 1 || err != nil {
 		t.Fatalf("id %d, %v", id, err)
 	}
 	ours, dir := fmt.Sprintf("%x", uint64(m.server.Server.Cluster().ID())), m.dir

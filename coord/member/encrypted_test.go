@@ -108,9 +108,7 @@ func TestEncrypted(t *testing.T) {
 	c := m.client()
 	create(t, c, "/p", coord.Persistent)
 
-	if !reaches(t, m.slots[0], m.certs[0]) {
-		t.Error("a node cannot read")
-	}
+	poll.Until(t, "a node reads", func() bool { return reaches(t, m.slots[0], m.certs[0]) })
 	for name, certs := range map[string]*cert.Folder{"no certificate": nil, "another cluster's certificate": newNode(t, newAuthority(t), "node0")} {
 		if reaches(t, m.slots[0], certs) || len(Ask(t.Context(), certs, addresses(m.slots))) > 0 {
 			t.Errorf("%s is sufficient", name)
@@ -119,7 +117,11 @@ func TestEncrypted(t *testing.T) {
 	for name, caller := range map[string]cert.Caller{"an operator": {Name: "o", Role: "admin"}, "a node": {Name: "n", Role: cert.Node}} {
 		dir := t.TempDir()
 		certify(t, a, dir, caller)
-		_, err := etcdctl(t, m.slots[0], dir)
+		limit := 2 * time.Second // for which the client tries again if it is refused
+		if caller.Role == cert.Node {
+			limit = poll.Limit
+		}
+		_, err := etcdctl(t, m.slots[0], dir, limit)
 		if ok := err == nil; ok != (caller.Role == cert.Node) {
 			t.Errorf("%s with etcd's own client: %v", name, err)
 		}
@@ -180,7 +182,7 @@ func TestEncrypted(t *testing.T) {
 
 // etcdctl lists the members as etcdctl does with the options --cacert, --cert and
 // --key.
-func etcdctl(t *testing.T, s Slot, dir string) (*clientv3.MemberListResponse, error) {
+func etcdctl(t *testing.T, s Slot, dir string, limit time.Duration) (*clientv3.MemberListResponse, error) {
 	t.Helper()
 	config, err := transport.TLSInfo{
 		CertFile: filepath.Join(dir, cert.CertFile), KeyFile: filepath.Join(dir, cert.KeyFile),
@@ -194,7 +196,7 @@ func etcdctl(t *testing.T, s Slot, dir string) (*clientv3.MemberListResponse, er
 		t.Fatal(err)
 	}
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(t.Context(), 2*time.Second)
+	ctx, cancel := context.WithTimeout(t.Context(), limit)
 	defer cancel()
 	return c.MemberList(ctx)
 }

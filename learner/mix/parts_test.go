@@ -4,14 +4,13 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
-	"net"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"pgregory.net/rapid"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -31,10 +30,7 @@ type answering struct {
 // an error, slow takes long, stuck does not get the model, and panics panics.
 func startAnswering(t testing.TB) *answering {
 	t.Helper()
-	l, err := net.Listen("tcp4", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
+	l := nettest.Listen(t, 0)
 	n := &answering{server: rpc.NewServer(rpc.Options{}), addr: l.Addr().String()}
 	n.transfers = newTransfers(n.server)
 	n.size = 4
@@ -68,7 +64,7 @@ func startAnswering(t testing.TB) *answering {
 }
 
 func newTestPool() *rpc.Pool {
-	return rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: 2 * workingInterval}})
+	return rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: poll.Limit}})
 }
 
 func (n *answering) count() int {
@@ -100,8 +96,6 @@ func TestCallInParts(t *testing.T) {
 }
 
 func TestCallFails(t *testing.T) {
-	need.Long(t)
-	n := startAnswering(t)
 	tests := []struct {
 		method string
 		want   string
@@ -114,13 +108,15 @@ func TestCallFails(t *testing.T) {
 	}
 	for _, tt := range tests {
 		t.Run(tt.method, func(t *testing.T) {
-			t.Parallel()
-			pool := newTestPool() // a server executes the calls of one connection one after another
-			defer pool.Close()
-			_, err := n.call(t.Context(), pool, n.addr, tt.method, []byte("argument"), nil)
-			if fmt.Sprint(err) != tt.want {
-				t.Errorf("%v, want %s", err, tt.want)
-			}
+			nettest.Simulate(t, func(t *testing.T) {
+				n := startAnswering(t)
+				pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: 2 * workingInterval, Dial: nettest.Dialer(t)}})
+				defer pool.Close()
+				_, err := n.call(t.Context(), pool, n.addr, tt.method, []byte("argument"), nil)
+				if fmt.Sprint(err) != tt.want {
+					t.Errorf("%v, want %s", err, tt.want)
+				}
+			})
 		})
 	}
 }

@@ -10,13 +10,13 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/visor"
@@ -39,7 +39,7 @@ func newCluster(t *testing.T) *cluster {
 	t.Cleanup(func() { c.FakeClient.Close() })
 	c.Control = &Control{
 		Coordinator: c.FakeClient, Program: "jubaclassifier", Type: "classifier", Name: "tutorial",
-		Timeout: 5 * time.Second, WaitTimeout: 5 * time.Second,
+		Timeout: poll.Limit, WaitTimeout: poll.Limit,
 		Out: &c.out, Log: slog.New(slog.NewTextHandler(&c.log, nil)),
 	}
 	if err := coord.Prepare(t.Context(), c.FakeClient, c.Type, ""); err != nil {
