@@ -5,10 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The packages depend on each other only as docs/architecture.md says.
 func TestArchitecture(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
 	imports, needs := ownPackages(t, "Imports"), ownPackages(t, "Deps")
 	engines := slices.DeleteFunc(imports["learner/engines"], func(name string) bool { return name == "learner/engine" })

@@ -215,6 +215,7 @@ func TestMinimumRate(t *testing.T) {
 
 // 60 clients request 50 MB each and never read.
 func TestRepliesThatAreNotRead(t *testing.T) {
+	need.Long(t)
 	s := limited(t, 256, Options{Threads: 2})
 	s.Handle("classify", func(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		body := make([]byte, 50_000_000)
@@ -260,6 +261,7 @@ func TestAsyncRepliesThatAreNotRead(t *testing.T) {
 // A request of 65 MiB is refused, unless it is from another node. The connection stays
 // usable.
 func TestLargeRequest(t *testing.T) {
+	need.Long(t)
 	s := limited(t, 256, Options{})
 	c, err := Dial(t.Context(), serve(t, s), waitLimit)
 	if err != nil {
@@ -302,6 +304,7 @@ func TestIdleAfterLargeRequest(t *testing.T) {
 
 // A proxy passes on the largest request, and the error for a response without memory.
 func TestLimitsOfProxy(t *testing.T) {
+	need.Long(t)
 	s := limited(t, 256, Options{})
 	s.Handle("classify", func(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		return mpack.AppendRaw(out, make([]byte, 10<<20)), nil

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -34,6 +35,7 @@ func rawServer(idle time.Duration, certs *cert.Folder) *Server {
 // Servers and clients with raw system calls behave like others: many calls at
 // once, messages larger than a socket's buffer, idle timeouts, shutdown.
 func TestRawSyscalls(t *testing.T) {
+	need.Long(t)
 	t.Run("plain", func(t *testing.T) { testRawSyscalls(t, nil) })
 	t.Run("tls", func(t *testing.T) { testRawSyscalls(t, certtest.New(t).Node(t, "node")) })
 }

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -131,6 +132,7 @@ func TestTimeLimit(t *testing.T) {
 
 // Long calls leave the threads to short ones, and all of them end.
 func TestLongCalls(t *testing.T) {
+	need.Long(t)
 	s := NewServer(Options{Threads: 2})
 	s.Handle("busy", busy)
 	s.Handle("echo", echo)

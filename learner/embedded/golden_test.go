@@ -29,6 +29,7 @@ var ordered = []string{
 // from a server and from an embedded engine.
 func TestGolden(t *testing.T) {
 	need.Long(t)
+	need.NoRace(t, "it compares answers, with one call at a time")
 	for _, path := range goldentest.Glob(t, golden+"/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // they are no conversation

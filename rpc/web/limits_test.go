@@ -17,6 +17,7 @@ import (
 )
 
 func TestBodyLimits(t *testing.T) {
+	need.Long(t)
 	addr, _ := run(t, "classifier", Options{}, map[string]rpc.Handler{"set_label": returns("\xc3")})
 	large := `"` + strings.Repeat("x", 1<<20) + `"`
 	if status, _, body := ask(t, addr, "POST /v1/set_label "+large); status != 200 {

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -125,6 +126,7 @@ func TestStreamConversation(t *testing.T) {
 
 // Lines are not read while a client does not read its answers.
 func TestStreamBackPressure(t *testing.T) {
+	need.Long(t)
 	var calls atomic.Int64
 	text := mpack.AppendRaw(nil, strings.Repeat("x", 100<<10))
 	addr, _ := run(t, "classifier", Options{}, map[string]rpc.Handler{

@@ -69,6 +69,7 @@ func TestParameterErrors(t *testing.T) {
 }
 
 func TestLongText(t *testing.T) {
+	need.Long(t)
 	s, err := New(nil)
 	if err != nil {
 		t.Fatal(err)

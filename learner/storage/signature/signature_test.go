@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -297,6 +298,7 @@ func TestCosines(t *testing.T) {
 
 // The cache is limited and correct with concurrent use.
 func TestCache(t *testing.T) {
+	need.Long(t)
 	get := func(c *cache, seed uint32) []float32 {
 		var g [1][]float32
 		c.get([]uint32{seed}, g[:])
