@@ -36,8 +36,9 @@ tasks:
       - .ci/lint
 
   fuzz:
-    desc: Run every fuzz target for 10 seconds, or FUZZTIME
+    desc: Run property tests with random cases, and every fuzz target for 10 seconds, or FUZZTIME
     cmds:
+      - RAPID_SEED=0 go test -short -count=1 ./...
       - .ci/fuzz
 
   torture:

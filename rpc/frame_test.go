@@ -5,6 +5,7 @@ import (
 	"io"
 	"testing"
 
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"pgregory.net/rapid"
 )

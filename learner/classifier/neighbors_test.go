@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/instancestest"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/race"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/coord"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 // ids returns the identities of nodes on these ports.

@@ -10,6 +10,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -179,7 +180,8 @@ func TestEqualsNaive(t *testing.T) {
 		}
 		for range rapid.IntRange(0, 12).Draw(rt, "steps") {
 			d := draw()
-			y := float64(rapid.IntRange(-4, 4).Draw(rt, "y")) + 0.125
+			// With a median near 0, PA would take other targets for outliers; TestDeviation covers that.
+			y := float64(rapid.IntRange(-4, 4).Draw(rt, "y")) + 0.5
 			b.train(t, y, d)
 			m.train(y, d)
 			if cluster && rapid.IntRange(0, 3).Draw(rt, "mix") == 0 {

@@ -6,6 +6,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 // The listing is the same whether or not it is computed after each change.

@@ -8,6 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/coord"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 func TestSpread(t *testing.T) {

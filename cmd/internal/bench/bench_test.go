@@ -161,7 +161,7 @@ func TestOpenLoop(t *testing.T) {
 	f := serveFake(t)
 	f.stall.Store(examples + 100)
 	p := measure(t, "--duration", "600ms", "--rate", "500", "--connections", "2", f.addr)
-	if p.Calls+p.Unsent != 300 { // on a busy machine, the time can end before the last ones are sent
+	if int(p.Calls)+p.Unsent != 300 { // on a busy machine, the time can end before the last ones are sent
 		t.Errorf("%d calls, %d not sent; want 300", p.Calls, p.Unsent)
 	}
 	// A third of the calls were due while the server did not answer.

@@ -15,6 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 // Only messages of the program itself can have several lines.

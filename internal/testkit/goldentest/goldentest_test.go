@@ -8,6 +8,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
+
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 const golden = "../../../learner/testdata/golden"

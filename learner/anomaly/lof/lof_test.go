@@ -9,6 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 // features is a vector in its plainest form, and a Source.

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
 // A list behaves like a slice.

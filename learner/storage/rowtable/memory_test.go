@@ -9,6 +9,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
