@@ -42,9 +42,29 @@ func get(t *testing.T, c *packed.Copies) (*packed.Copy, uint64) {
 	return p, binary.BigEndian.Uint64(p.Bytes)
 }
 
-// Many calls need few copies, and each has what was changed before.
+// Calls that arrive while a copy is being made share it.
 func TestShared(t *testing.T) {
-	m := &counter{takes: 20 * time.Millisecond}
+	synctest.Test(t, func(t *testing.T) {
+		m := &counter{takes: time.Second}
+		c := &packed.Copies{Model: &m.RWMutex, Pack: m.pack}
+		var calls sync.WaitGroup
+		for range 100 {
+			calls.Go(func() {
+				p, _ := get(t, c)
+				p.Release()
+			})
+			time.Sleep(time.Millisecond)
+		}
+		calls.Wait()
+		if m.packs != 1 {
+			t.Errorf("%d copies for 100 calls", m.packs)
+		}
+	})
+}
+
+// Each call gets a copy with what was changed before it.
+func TestCurrent(t *testing.T) {
+	m := &counter{takes: time.Millisecond}
 	c := &packed.Copies{Model: &m.RWMutex, Pack: m.pack}
 	var calls sync.WaitGroup
 	for range 100 {
@@ -61,9 +81,6 @@ func TestShared(t *testing.T) {
 		})
 	}
 	calls.Wait()
-	if m.packs > 50 {
-		t.Errorf("%d copies for 100 calls", m.packs)
-	}
 }
 
 func TestMax(t *testing.T) {
