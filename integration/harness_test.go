@@ -236,6 +236,12 @@ func result(t testing.TB, stdin string, name string, args ...string) (code int, 
 	return cmd.ProcessState.ExitCode(), out.String(), diag.String()
 }
 
+// agentAddr returns a free address for an agent, which gives the ports after its own to its servers.
+func agentAddr(t testing.TB) string {
+	t.Helper()
+	return fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 20))
+}
+
 func writeFile(t testing.TB, name, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), name)

@@ -38,7 +38,7 @@ type monitored struct {
 func startMonitored(t *testing.T) *monitored {
 	t.Helper()
 	ensemble, dir := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), t.TempDir()
-	m := &monitored{agent: &server{addr: porttest.Addr(t)}}
+	m := &monitored{agent: &server{addr: agentAddr(t)}}
 	_, port, _ := strings.Cut(m.agent.addr, ":")
 	m.agent.process = launch(t, "jubavisor", "--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"),
 		"--state_dir", dir, "-b", "127.0.0.1", "-p", port)

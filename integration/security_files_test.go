@@ -159,7 +159,7 @@ func TestSecurityAgent(t *testing.T) {
 	if err := os.Symlink(evil, filepath.Join(allowed, "link.xml")); err != nil {
 		t.Fatal(err)
 	}
-	s := &server{addr: porttest.Addr(t)}
+	s := &server{addr: agentAddr(t)}
 	_, port, _ := strings.Cut(s.addr, ":")
 	s.process = launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--allow", allowed, "--state_dir", t.TempDir()}, x.location...)...)
 	s.await(t)

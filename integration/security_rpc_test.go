@@ -121,7 +121,7 @@ func TestClosedAgent(t *testing.T) {
 	t.Parallel()
 	a := certtest.New(t)
 	certs := []string{"--tls", a.Issue(t, "node", cert.Node), "--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))}
-	agent := &server{addr: porttest.Addr(t), dir: t.TempDir()}
+	agent := &server{addr: agentAddr(t), dir: t.TempDir()}
 	_, port, _ := strings.Cut(agent.addr, ":")
 	agent.process = launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--plain", "127.0.0.0/8=none",
 		"--allow", agent.dir, "--state_dir", agent.dir, "--coord_dir", filepath.Join(agent.dir, "coord")}, certs...)...)

@@ -205,6 +205,10 @@ func readFiles(t *testing.T, dir string) map[string][]byte {
 	}
 	files := map[string][]byte{}
 	for _, e := range entries {
+		// A server keeps its journal there if that ends between a failed call and its failure record.
+		if strings.HasPrefix(e.Name(), "unreplayed") {
+			continue
+		}
 		if files[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
 			t.Fatal(err)
 		}
