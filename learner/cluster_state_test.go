@@ -21,15 +21,16 @@ func (r *running) kill(t testing.TB) (state string) {
 	t.Helper()
 	r.coordinator.Expire()
 	r.server.Close() // no call is answered anymore
-	state = copyState(t, r.opts.State)
+	state = CopyState(t, r.opts.State)
 	r.cancel()
 	<-r.result
 	close(r.result)
 	return state
 }
 
-// copyState returns a copy of a state directory.
-func copyState(t testing.TB, dir string) (state string) {
+// CopyState returns a copy of the state directory of a server that may be running. It is exported
+// for the tests of package learner_test.
+func CopyState(t testing.TB, dir string) (state string) {
 	t.Helper()
 	poll.Until(t, "the state directory is copied", func() bool { // while no checkpoint is written
 		state = filepath.Join(t.TempDir(), "state")
@@ -255,7 +256,7 @@ func TestFloor(t *testing.T) {
 		r.waitActive(t, service)
 		nodes = append(nodes, r)
 	}
-	old := copyState(t, nodes[0].opts.State)
+	old := CopyState(t, nodes[0].opts.State)
 	records := func(r *running) string { // the oldest
 		return filepath.Base(slices.Min(goldentest.Glob(t, filepath.Join(r.opts.State, "journal-*"))))
 	}
@@ -337,7 +338,7 @@ func TestStateMoves(t *testing.T) {
 		t.Errorf("standalone again: labels %s, want %s", got, want)
 	}
 	r.train(t, "again", "x", 1)
-	killed := copyState(t, state)
+	killed := CopyState(t, state)
 	r.stop(t)
 	prepareMember(t, service, func(o *Options) { o.State = killed }).fails(t)
 }

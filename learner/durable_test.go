@@ -137,10 +137,7 @@ func (s *server) model(t *testing.T) []byte {
 // has the beginning of a record.
 func crash(t *testing.T, state string) string {
 	t.Helper()
-	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS(state)); err != nil {
-		t.Fatal(err)
-	}
+	dir := learner.CopyState(t, state)
 	segments := goldentest.Glob(t, filepath.Join(dir, "journal-*"))
 	f, err := os.OpenFile(slices.Max(segments), os.O_APPEND|os.O_WRONLY, 0)
 	if err == nil {
