@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -190,6 +191,9 @@ func (n *Node) build(text, source string, remote bool) error {
 	e, err := n.newEngine(v, remote)
 	if err != nil {
 		return &config.FileError{Path: source, Err: err}
+	}
+	if name := edition.Outdated(v); name != "" {
+		n.log.Info(fmt.Sprintf(`the configuration uses %q in edition 1; "edition": 2 is recommended for new models (docs/editions.md)`, name))
 	}
 	n.config, n.configText, n.engine = v, text, e
 	return nil

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/mt19937"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -34,6 +35,10 @@ type Bandit struct {
 // New builds a bandit from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	_, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
 	evaluate, cfg, err := evaluation.Read(cfg)
 	if err != nil {
 		return nil, err

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -42,6 +43,10 @@ type Burst struct {
 // New builds the engine from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	_, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
 	o, err := readOptions(cfg)
 	if err != nil {
 		return nil, err

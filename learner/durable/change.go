@@ -7,6 +7,7 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 )
 
 // adjustable lists, by type of server, the parameters that only affect what follows: what the
@@ -24,7 +25,7 @@ func keeps(typ string, before, after *config.Value) bool {
 		for _, name := range adjustable[typ] {
 			parameter = parameter.Without(name)
 		}
-		return parameter, c.Without("parameter").Without("evaluate")
+		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate")
 	}
 	p, before := fixed(before)
 	q, after := fixed(after)

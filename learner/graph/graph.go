@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 )
 
 // Graph is the engine of the graph service.
@@ -42,6 +43,10 @@ type Graph struct {
 // New builds a graph from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	_, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
 	o := config.Read(cfg, "")
 	name, parameter := o.String("method"), o.Any("parameter")
 	if err := o.Err(); err != nil {

@@ -24,6 +24,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -145,7 +146,7 @@ func (f *File) Check(typ, text string, cfg *config.Value) error {
 		return &Error{Text: err.Error(), Cause: err}
 	}
 	// Whether answers are evaluated makes no difference to the model.
-	if !config.Equal(saved.Without("evaluate"), cfg.Without("evaluate")) {
+	if !config.Equal(edition.Implicit(saved).Without("evaluate"), edition.Implicit(cfg).Without("evaluate")) {
 		return failure("server config mismatched: %s, expected %s", f.System.Config, text)
 	}
 	return nil

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -26,6 +27,10 @@ type Stat struct {
 // New builds a stat engine from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	_, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
 	o := config.Read(cfg, "")
 	size := o.Int("window_size")
 	if err := o.Err(); err != nil {

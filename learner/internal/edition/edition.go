@@ -1,0 +1,78 @@
+// Package edition reads the edition of a configuration. What a configuration means never
+// changes, because stored models depend on it, so better behavior gets a higher edition.
+// Engines choose their parts by the edition once, when they are constructed.
+package edition
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/config"
+)
+
+// Edition is the number of an edition.
+type Edition int
+
+// The editions. A configuration without the key "edition" has the first.
+const (
+	First Edition = 1 + iota
+	Second
+)
+
+const key = "edition"
+
+// Read returns the edition of a configuration, and the configuration without it. Errors are
+// those of package config.
+func Read(cfg *config.Value) (Edition, *config.Value, error) {
+	v, ok := cfg.Member(key)
+	switch {
+	case !ok:
+		return First, cfg, nil
+	case v.Kind != config.Integer:
+		return 0, nil, config.Invalid(`"edition" must be the number 1 or 2`)
+	case v.Int > int64(Second):
+		return 0, nil, config.Invalid(fmt.Sprintf("edition %d needs a later version of Jubatus; this one has the editions 1 and 2", v.Int))
+	case v.Int < int64(First):
+		return 0, nil, config.Invalid(fmt.Sprintf("there is no edition %d; the editions are 1 and 2", v.Int))
+	}
+	return Edition(v.Int), cfg.Without(key), nil
+}
+
+// Implicit returns a configuration without the key "edition" if that names the first edition,
+// so that configurations with the same meaning are equal.
+func Implicit(cfg *config.Value) *config.Value {
+	if e, rest, err := Read(cfg); err == nil && e == First {
+		return rest
+	}
+	return cfg
+}
+
+// Outdated returns the name of a method, converter or type that a configuration without the key
+// "edition" uses, and that the second edition improves. It returns "" if there is none.
+func Outdated(cfg *config.Value) string {
+	if _, ok := cfg.Member(key); ok {
+		return ""
+	}
+	method := text(cfg, "method")
+	converter, _ := cfg.Member("converter")
+	auto, _ := converter.Member("auto")
+	rules, _ := converter.Member("num_rules")
+	switch {
+	case method == "adaptive" || method == "tails" || method == "euclid":
+		return method
+	case text(cfg, "converter") == "auto" || auto != nil && auto.Bool,
+		method == "cosine" && (converter == nil || converter.Kind == config.Null):
+		return "auto"
+	case rules != nil && slices.ContainsFunc(rules.Elems, func(r *config.Value) bool { return text(r, "type") == "standard" }):
+		return "standard"
+	}
+	return ""
+}
+
+// text returns the string that is a member of an object, or "".
+func text(object *config.Value, name string) string {
+	if v, ok := object.Member(name); ok {
+		return v.Str
+	}
+	return ""
+}
