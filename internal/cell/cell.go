@@ -1,0 +1,74 @@
+// Package cell reads single values of a table: numbers, times and marks for missing values.
+// Readers of files and engines share it, so that a value means the same in a file and in a call.
+package cell
+
+import (
+	"bytes"
+	"slices"
+)
+
+// Kind is what the values of a column are.
+type Kind uint8
+
+// The kinds. A column without values is Unknown.
+const (
+	Unknown Kind = iota
+	Number
+	Category
+	Text
+	Time
+	Set    // an array of strings, whose order means nothing
+	Vector // an array of numbers that belong together, such as an embedding
+	Binary
+	Ignored
+)
+
+var kindNames = [...]string{"unknown", "number", "category", "text", "time", "set", "vector", "binary", "ignored"}
+
+// String returns the name of a kind in configurations and answers.
+func (k Kind) String() string { return kindNames[k] }
+
+// Declarable are the kinds that a configuration can give to a column.
+var Declarable = []Kind{Number, Category, Text, Time, Set, Vector, Ignored}
+
+// KindNamed returns the declarable kind with a name.
+func KindNamed(name string) (Kind, bool) {
+	i := slices.IndexFunc(Declarable, func(k Kind) bool { return k.String() == name })
+	if i < 0 {
+		return Unknown, false
+	}
+	return Declarable[i], true
+}
+
+// MaxColumns is the number of columns that a model records, and that a configuration can declare.
+const MaxColumns = 1 << 15
+
+// Missing reports whether a text without surrounding blanks stands for a missing value.
+func Missing[T string | []byte](text T) bool {
+	switch len(text) {
+	case 0:
+		return true
+	case 1:
+		return text[0] == '?'
+	case 2:
+		return is(text, "na")
+	case 3:
+		return is(text, "nan") || is(text, "n/a")
+	case 4:
+		return is(text, "null") || string(text) == "#N/A"
+	}
+	return false
+}
+
+// Bool returns 1 for "true" and 0 for "false", in any case, as JSON's booleans are sent.
+func Bool(text []byte) (x float64, ok bool) {
+	if is(text, "true") {
+		return 1, true
+	}
+	return 0, is(text, "false")
+}
+
+// is reports whether a text is a word in any case.
+func is[T string | []byte](text T, word string) bool {
+	return len(text) == len(word) && bytes.EqualFold([]byte(text), []byte(word))
+}

@@ -1,0 +1,106 @@
+package cell
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// Notation is how the numbers in a column are written.
+type Notation uint8
+
+// The notations.
+const (
+	Point   Notation = iota // 1234.5
+	Comma                   // 1234,5 or 1.234,5
+	Grouped                 // 1,234.5
+)
+
+var notationNames = [...]string{"1234.5", "1.234,5", "1,234.5"}
+
+// String returns the name of a notation in configurations, which is an example.
+func (n Notation) String() string { return notationNames[n] }
+
+// NotationNamed returns the notation with a name.
+func NotationNamed(name string) (Notation, bool) {
+	i := slices.Index(notationNames[:], name)
+	return Notation(max(i, 0)), i >= 0
+}
+
+// Parse returns the finite number that a text stands for in exactly this notation.
+func (n Notation) Parse(text string) (float64, bool) {
+	switch n {
+	case Comma:
+		whole, fraction, _ := strings.Cut(text, ",")
+		whole, ok := ungroup(whole, ".")
+		if !ok || strings.Contains(fraction, ".") {
+			return 0, false
+		}
+		return decimal(whole + "." + fraction)
+	case Grouped:
+		whole, fraction, _ := strings.Cut(text, ".")
+		whole, ok := ungroup(whole, ",")
+		if !ok {
+			return 0, false
+		}
+		return decimal(whole + "." + fraction)
+	default:
+		return decimal(text)
+	}
+}
+
+// maxNumber is the length of the longest text that is read as a number.
+const maxNumber = 400
+
+// Read returns the number that a value in a column with this notation stands for. Plain
+// numbers and booleans are valid in every column.
+func (n Notation) Read(text []byte) (float64, bool) {
+	if len(text) == 0 || len(text) > maxNumber {
+		return 0, false
+	}
+	if c := text[0]; !isDigit(c) && c != '-' && c != '+' && c != '.' && c != ',' {
+		return Bool(text)
+	}
+	s := string(text)
+	if x, ok := n.Parse(s); ok || n == Point {
+		return x, ok
+	}
+	return decimal(s)
+}
+
+func decimal(text string) (float64, bool) {
+	for i := range len(text) {
+		if c := text[i]; !isDigit(c) && c != '.' && c != '-' && c != '+' && c != 'e' && c != 'E' {
+			return 0, false
+		}
+	}
+	x, err := strconv.ParseFloat(text, 64)
+	return x, err == nil
+}
+
+func isDigit(b byte) bool { return '0' <= b && b <= '9' }
+
+// ungroup removes the separators from the groups of thousands.
+func ungroup(whole, separator string) (string, bool) {
+	groups := strings.Split(whole, separator)
+	for i, group := range groups {
+		if i > 0 && len(group) != 3 || i == 0 && len(groups) > 1 && len(strings.TrimLeft(group, "+-")) > 3 {
+			return "", false
+		}
+	}
+	return strings.Join(groups, ""), true
+}
+
+// AppendNumber appends the shortest text for a number, without an exponent unless there would be
+// many zeros.
+func AppendNumber(b []byte, x float64) []byte {
+	switch size := math.Abs(x); {
+	case x == 0:
+		return append(b, '0')
+	case size < 1e15 && size >= 1e-6:
+		return strconv.AppendFloat(b, x, 'f', -1, 64)
+	default:
+		return strconv.AppendFloat(b, x, 'g', -1, 64)
+	}
+}

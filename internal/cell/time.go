@@ -1,0 +1,48 @@
+package cell
+
+import (
+	"math"
+	"strings"
+	"time"
+)
+
+// layouts are those of ISO 8601 with a date. Go accepts a fraction after the seconds in all.
+var layouts = [...]string{
+	"2006-01-02T15:04:05Z07:00", "2006-01-02T15:04:05", time.DateOnly, "2006-01-02T15:04",
+	"2006-01-02T15:04:05Z0700", "2006-01-02T15:04:05Z07", "2006-01-02T15:04Z07:00",
+}
+
+// ParseTime reads a date or a time as in ISO 8601, also with a blank before the hour or the zone.
+// A time without a zone is in UTC, and a date is its midnight.
+func ParseTime(text []byte) (time.Time, bool) {
+	const date, longest = len(time.DateOnly), 40
+	if len(text) < date || len(text) > longest || text[4] != '-' || text[7] != '-' {
+		return time.Time{}, false
+	}
+	s := string(text)
+	if len(s) > date && strings.ContainsRune(" Tt", rune(s[date])) {
+		s = s[:date] + "T" + strings.Replace(strings.Replace(s[date+1:], " UTC", "Z", 1), " ", "", 1)
+	}
+	for _, layout := range layouts {
+		if t, err := time.ParseInLocation(layout, s, time.UTC); err == nil {
+			return t, true
+		}
+	}
+	return time.Time{}, false
+}
+
+// UnixTime returns the time of a number in a column of times: seconds since 1970 up to the year
+// 5138, and from there on milliseconds, microseconds or nanoseconds.
+func UnixTime(x float64) (time.Time, bool) {
+	for range 4 {
+		if math.Abs(x) < 1e11 {
+			seconds := math.Floor(x)
+			return time.Unix(int64(seconds), int64(math.Round((x-seconds)*1e6))*1e3).UTC(), true
+		}
+		x /= 1000
+	}
+	return time.Time{}, false
+}
+
+// Seconds returns a time in seconds since 1970, to the microsecond.
+func Seconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }

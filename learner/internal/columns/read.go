@@ -1,0 +1,246 @@
+package columns
+
+import (
+	"bytes"
+	"fmt"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/finite"
+)
+
+// longArray is the length from which on an array of numbers is a vector. The numbers of a
+// shorter one are separate columns.
+const longArray = 32
+
+// column is a column while a datum is read.
+type column struct {
+	key []byte
+	row int
+	declaration
+	declared bool // whether the kind is declared and not learned
+}
+
+func (t *Table) column(key []byte) column {
+	c := column{key: key, row: t.find(key)}
+	if c.declaration, c.declared = t.declared[string(key)]; !c.declared {
+		c.kind = t.view(c.row).kind()
+	}
+	return c
+}
+
+// Read fills a row with the values of a datum, and changes nothing. It fails if a vector does not
+// fit its column, or with a *finite.Error if a number is not finite.
+func (t *Table) Read(d *datum.Datum, r *Row) error {
+	r.collect(d, t.declared)
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	r.epoch = t.epoch
+	for rest := r.order; len(rest) > 0; {
+		first := &r.values[rest[0]]
+		key, n := first.key[:first.base], 1
+		for ; n < len(rest); n++ {
+			if v := &r.values[rest[n]]; string(v.key[:v.base]) != string(key) {
+				break
+			}
+		}
+		start := len(r.Cells)
+		if err := t.readColumn(t.column(key), rest[:n], r); err != nil {
+			return err
+		}
+		if len(r.Cells) > start+1 {
+			slices.SortFunc(r.Cells[start:], compareCells)
+		}
+		rest = rest[n:]
+	}
+	data := t.data()
+	for i := range r.Cells {
+		t.describe(&r.Cells[i], data)
+	}
+	return nil
+}
+
+// AddNumber appends a cell with a finite number that is derived from the datum of a row, as if
+// the datum had it.
+func (t *Table) AddNumber(r *Row, key []byte, x float64) {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	c := r.add(&column{key: key, row: t.find(key)}, cell.Number)
+	c.Number = x
+	t.describe(c, t.data())
+}
+
+func (r *Row) add(c *column, kind cell.Kind) *Cell {
+	r.Cells = append(r.Cells, Cell{Key: c.key, Kind: kind, row: c.row, declared: c.declared})
+	return &r.Cells[len(r.Cells)-1]
+}
+
+// readColumn reads the values whose key is that of a column, with or without indexes.
+func (t *Table) readColumn(c column, group []int32, r *Row) error {
+	if c.kind == cell.Ignored {
+		return nil
+	}
+	numbers := 0
+	for _, i := range group {
+		v := &r.values[i]
+		if v.number-v.number != 0 {
+			return finite.Check("the number "+strconv.Quote(string(v.key)), v.number)
+		}
+		if v.form == numberForm && v.indexed() {
+			numbers++
+		}
+	}
+	vector := c.kind == cell.Vector || numbers >= longArray && !c.declared && c.kind != cell.Set
+	start := len(r.elements)
+	for _, i := range group {
+		v := &r.values[i]
+		switch {
+		case v.form == binaryForm:
+			own := t.column(v.key)
+			r.add(&own, cell.Binary).Text = v.text
+		case vector && v.indexed() && r.addElement(v):
+		case vector && c.declared:
+			if v.form == numberForm || !cell.Missing(bytes.TrimSpace(v.text)) {
+				return fmt.Errorf("the column %.100q is a vector, but %.100q is not a number in an array", c.key, v.key)
+			}
+		case v.indexed():
+			t.readElement(&c, v, r)
+		default:
+			t.readValue(&c, v, r)
+		}
+	}
+	if len(r.elements) == start {
+		return nil
+	}
+	return t.addVector(&c, r.elements[start:], r)
+}
+
+// addElement adds a value to the elements of a vector, unless it is no number.
+func (r *Row) addElement(v *value) bool {
+	x, ok := v.read(cell.Point)
+	if ok {
+		r.elements = append(r.elements, datum.Num{Key: v.key, Value: x})
+	}
+	return ok
+}
+
+// established is how many vectors of one length a column must have for another to be an error.
+const established = 20
+
+func (t *Table) addVector(c *column, elements []datum.Num, r *Row) error {
+	if v := t.view(c.row); v.numbers >= established && v.shortest == v.longest && v.longest > 0 && len(elements) != int(v.longest) {
+		return fmt.Errorf("the vector %.100q has %d numbers, but all earlier ones had %d", c.key, len(elements), v.longest)
+	}
+	squares := 0.0
+	for _, e := range elements {
+		if !finite.Ok(e.Value) {
+			return finite.Check("the number "+strconv.Quote(string(e.Key)), e.Value)
+		}
+		squares += float64(e.Value * e.Value)
+	}
+	added := r.add(c, cell.Vector)
+	added.Elements, added.Number = elements, math.Sqrt(squares)
+	return nil
+}
+
+// readElement reads a value in an array that is no vector. Strings are a set, and numbers are
+// columns of their own.
+func (t *Table) readElement(array *column, v *value, r *Row) {
+	own := t.column(v.key)
+	switch {
+	case array.declared && (array.kind == cell.Number || array.kind == cell.Time):
+		own.declaration, own.declared = array.declaration, true
+	case array.declared || array.kind == cell.Set || v.form == stringForm && (own.kind != cell.Number || !v.numeric()):
+		t.addString(array, v, cell.Set, r)
+		return
+	}
+	t.readValue(&own, v, r)
+}
+
+// read returns the number that a value is or stands for.
+func (v *value) read(n cell.Notation) (float64, bool) {
+	if v.form == numberForm {
+		return v.number, true
+	}
+	return n.Read(bytes.TrimSpace(v.text))
+}
+
+// maxDigits is the number of digits that a float64 always keeps.
+const maxDigits = 15
+
+// code returns the number that a value stands for, unless that loses digits of a long id.
+func (v *value) code() (float64, bool) {
+	x, ok := v.read(cell.Point)
+	return x, ok && (v.form == numberForm || finite.Ok(x) && (len(v.text) <= maxDigits || bytes.ContainsAny(v.text, ".") || math.Abs(x) < 1e15))
+}
+
+func (v *value) numeric() bool {
+	_, ok := v.code()
+	return ok
+}
+
+func isString(k cell.Kind) bool { return k == cell.Category || k == cell.Text || k == cell.Set }
+
+// readValue reads a single value of a column.
+func (t *Table) readValue(c *column, v *value, r *Row) {
+	text := bytes.TrimSpace(v.text)
+	if isString(c.kind) && (c.declared || t.literal) || t.literal && v.form == stringForm && c.kind != cell.Number && c.kind != cell.Time {
+		t.addString(c, v, cell.Unknown, r)
+		return
+	}
+	x, isNumber := v.code()
+	if c.declared {
+		x, isNumber = v.read(c.notation)
+	}
+	if isNumber && c.kind != cell.Time {
+		added := r.add(c, cell.Number)
+		_, boolean := cell.Bool(text)
+		added.Number, added.quoted = x, v.form == stringForm && !boolean
+		return
+	}
+	when, isTime := cell.ParseTime(text)
+	if isNumber {
+		when, isTime = cell.UnixTime(x)
+	}
+	switch {
+	case isTime && (c.kind == cell.Time || !c.declared && !t.literal):
+		added := r.add(c, cell.Time)
+		_, offset := when.Zone()
+		added.Number, added.offset = cell.Seconds(when), int32(offset)
+		if !isNumber {
+			added.Text = text
+		}
+	case !c.declared && (v.form == numberForm || !cell.Missing(text)):
+		t.addString(c, v, cell.Unknown, r)
+	}
+}
+
+// addString adds a value as a string, unless it is missing. All spellings of a number give the same
+// string. If the kind is cell.Unknown, it is that of the column or follows from the value.
+func (t *Table) addString(c *column, v *value, kind cell.Kind, r *Row) {
+	text := v.text
+	if v.form == numberForm || c.declared || !t.literal {
+		text = bytes.TrimSpace(text)
+		if x, ok := v.code(); ok {
+			start := len(r.texts)
+			r.texts = cell.AppendNumber(r.texts, x)
+			text = r.texts[start:len(r.texts):len(r.texts)]
+		} else if cell.Missing(text) {
+			return
+		}
+	}
+	switch {
+	case kind != cell.Unknown:
+	case c.declared:
+		kind = c.kind
+	case len(text) > maxValue || bytes.Count(text, []byte(" ")) >= 3:
+		kind = cell.Text
+	default:
+		kind = cell.Category
+	}
+	added := r.add(c, kind)
+	added.Text, added.quoted = text, true
+}
