@@ -1,10 +1,9 @@
 package neighbors
 
 import (
-	"encoding/binary"
 	"errors"
-	"math"
 
+	"github.com/jubatus/jubatus-go/learner/internal/cells"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -19,24 +18,15 @@ func (c *Column) Pack(b []byte) []byte {
 	for row := range c.Len() {
 		b = w.Append(b, row)
 	}
-	b = mpack.AppendArrayHeader(b, len(c.cells))
-	for _, cell := range c.cells {
-		b = mpack.AppendRawHeader(b, 4*size)
-		for _, x := range cell.center {
-			b = binary.LittleEndian.AppendUint32(b, math.Float32bits(x))
-		}
-	}
+	b = c.cells.AppendCenters(b)
 	b = mpack.AppendArrayHeader(b, c.Len())
 	for i := range c.rows.n {
-		b = mpack.AppendUint(b, uint64(min(c.rows.at(i).cell, uint32(len(c.cells)))))
+		b = mpack.AppendUint(b, uint64(min(c.rows.at(i).place.Cell, uint32(c.cells.Len()))))
 	}
 	return b
 }
 
-var (
-	errCenter = errors.New("the center of a cell is not valid")
-	errCells  = errors.New("vectors are not in cells")
-)
+var errCells = errors.New("vectors are not in cells")
 
 // Unpack reads what Pack wrote into an empty column.
 func (c *Column) Unpack(d *mpack.Decoder) {
@@ -50,22 +40,8 @@ func (c *Column) Unpack(d *mpack.Decoder) {
 		c.append(r.local())
 	}
 	c.Index.features = c.features.Len()
-	for range d.Array() {
-		raw := d.Raw()
-		if d.Err() == nil && len(raw) != 4*size {
-			d.Fail(errCenter)
-		}
-		if d.Err() != nil {
-			return
-		}
-		center := &sketch{}
-		for i := range center {
-			center[i] = math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:]))
-			if x := center[i]; !(-longest <= x && x <= longest) { // or not a number
-				d.Fail(errCenter)
-			}
-		}
-		c.addCell(center)
+	if c.cells.ReadCenters(d); d.Err() != nil {
+		return
 	}
 	if d.Array() != c.rows.n {
 		d.Fail(errCells)
@@ -75,14 +51,11 @@ func (c *Column) Unpack(d *mpack.Decoder) {
 		switch {
 		case d.Err() != nil:
 			return
-		case n == len(c.cells):
-			r.cell, r.place = inPostings, c.postings.add(uint32(i), &r.vector)
-		case n > len(c.cells) || len(c.cells[n].rows) >= mostRows:
+		case n == c.cells.Len():
+			r.place = cells.Place{Cell: inPostings, At: c.postings.add(uint32(i), &r.vector)}
+		case !c.cells.Restore(&c.rows, n, uint32(i)):
 			d.Fail(errCells)
 			return
-		default:
-			c.sketch.set(&r.vector)
-			c.put(uint32(n), uint32(i), &c.sketch)
 		}
 	}
 	c.overlap.decide(c.Len())

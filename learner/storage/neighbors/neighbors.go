@@ -13,6 +13,7 @@ package neighbors
 import (
 	"sync"
 
+	"github.com/jubatus/jubatus-go/learner/internal/cells"
 	"github.com/jubatus/jubatus-go/learner/storage/compact"
 )
 
@@ -24,12 +25,9 @@ type Index struct {
 	overlap  overlap
 	next     int // the row that moves next
 
-	cells    []*cell
-	heads    [][part]float32 // the first numbers of the centers of all cells
+	cells    cells.Index
 	postings postings
 
-	sketch   sketch // memory of enter
-	sketches []sketch
 	searches sync.Pool // of *search
 }
 
@@ -76,10 +74,10 @@ func (x *Index) Remove(number int) {
 	if number != last {
 		moved := x.rows.at(last)
 		*x.rows.at(number) = *moved
-		if moved.cell == inPostings {
-			x.postings.slots[moved.place].row = uint32(number)
+		if moved.place.Cell == inPostings {
+			x.postings.slots[moved.place.At].row = uint32(number)
 		} else {
-			x.cells[moved.cell].rows[moved.place] = uint32(number)
+			x.cells.Renumber(moved.place, uint32(number))
 		}
 	}
 	x.rows.removeLast()
@@ -89,30 +87,30 @@ func (x *Index) Remove(number int) {
 func (x *Index) enter(number uint32) {
 	r := x.rows.at(int(number))
 	if x.overlap.low {
-		r.cell, r.place = inPostings, x.postings.add(number, &r.vector)
+		r.place = cells.Place{Cell: inPostings, At: x.postings.add(number, &r.vector)}
 		return
 	}
-	x.enterCell(number)
+	x.cells.Enter(&x.rows, number)
 }
 
 // leave removes a row from its cell or the postings.
 func (x *Index) leave(number uint32) {
 	r := x.rows.at(int(number))
-	if r.cell == inPostings {
-		x.postings.remove(r.place, &r.vector)
+	if r.place.Cell == inPostings {
+		x.postings.remove(r.place.At, &r.vector)
 		return
 	}
-	x.leaveCell(r)
+	x.cells.Leave(&x.rows, number)
 }
 
 // move moves a row to where it would be added now.
 func (x *Index) move(number uint32) {
-	switch inCell := x.rows.at(int(number)).cell != inPostings; {
+	switch inCell := x.rows.at(int(number)).place.Cell != inPostings; {
 	case inCell == x.overlap.low:
 		x.leave(number)
 		x.enter(number)
 	case inCell:
-		x.moveCell(number)
+		x.cells.Move(&x.rows, number)
 	}
 }
 

@@ -67,20 +67,22 @@ func (x *Index) check(t *rapid.T) {
 	n := x.postings.rows
 	for number := range x.rows.n {
 		r := x.rows.at(number)
-		if r.cell == inPostings && x.postings.slots[r.place].row != uint32(number) {
+		if r.place.Cell == inPostings && x.postings.slots[r.place.At].row != uint32(number) {
 			t.Fatalf("row %d is not in its slot", number)
 		}
 	}
-	for i, c := range x.cells {
-		if len(c.rows) > mostRows || len(c.rows) < leastRows && len(x.cells) > 1 {
-			t.Fatalf("a cell has %d rows", len(c.rows))
+	const leastRows, mostRows = 32, 512
+	for i := range x.cells.Len() {
+		rows := x.cells.Members(i)
+		if len(rows) > mostRows || len(rows) < leastRows && x.cells.Len() > 1 {
+			t.Fatalf("a cell has %d rows", len(rows))
 		}
-		for place, number := range c.rows {
-			if r := x.rows.at(int(number)); int(r.cell) != i || int(r.place) != place {
-				t.Fatalf("row %d is at %d of cell %d, want %d of %d", number, r.place, r.cell, place, i)
+		for place, number := range rows {
+			if r := x.rows.Place(number); int(r.Cell) != i || int(r.At) != place {
+				t.Fatalf("row %d is at %d of cell %d, want %d of %d", number, r.At, r.Cell, place, i)
 			}
 		}
-		n += len(c.rows)
+		n += len(rows)
 	}
 	if n != x.rows.n {
 		t.Fatalf("%d rows are in cells, want %d", n, x.rows.n)

@@ -1,6 +1,11 @@
 package neighbors
 
-import "github.com/jubatus/jubatus-go/learner/storage/compact"
+import (
+	"math"
+
+	"github.com/jubatus/jubatus-go/learner/internal/cells"
+	"github.com/jubatus/jubatus-go/learner/storage/compact"
+)
 
 // rows is a list of rows in blocks, so that adding one never copies all.
 type rows struct {
@@ -12,14 +17,28 @@ const blockRows = 1024
 
 type row struct {
 	vector compact.Vector
-	cell   uint32 // or inPostings
-	place  uint32 // in the cell, or the slot in the postings
+	place  cells.Place // or inPostings and the slot
 }
 
 const inPostings = 1<<32 - 1
 
 // at returns a row. The pointer is valid until the row is removed.
 func (r *rows) at(i int) *row { return &r.blocks[uint(i)/blockRows][uint(i)%blockRows] }
+
+// Place implements cells.Rows.
+func (r *rows) Place(row uint32) *cells.Place { return &r.at(int(row)).place }
+
+// Sketch implements cells.Rows.
+func (r *rows) Sketch(row uint32, s *cells.Sketch) { setSketch(s, &r.at(int(row)).vector) }
+
+// setSketch sets a sketch to that of a vector.
+func setSketch(s *cells.Sketch, v *compact.Vector) {
+	*s = cells.Sketch{}
+	for f, x := range v.All {
+		s[f%cells.Size] += math.Float32frombits(math.Float32bits(float32(x)) ^ cells.Sign(f))
+	}
+	s.Rotate(float32(min(v.Unit, cells.Longest/compact.Largest)))
+}
 
 func (r *rows) add(x row) {
 	if r.n == len(r.blocks)*blockRows {

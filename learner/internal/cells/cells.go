@@ -1,11 +1,47 @@
-package neighbors
+// Package cells finds candidates for the nearest neighbors of a vector.
+//
+// Vectors that are near each other are in the same cell. For each vector, the cell contains a
+// short code for its direction from the center. A search visits the nearest cells and proposes
+// those vectors that may be near enough according to their codes. The caller stores the vectors
+// and computes their distances.
+package cells
 
 import (
 	"cmp"
 	"slices"
+	"sync"
 
 	"github.com/jubatus/jubatus-go/learner/storage/rowids"
 )
+
+// Index contains the cells. Methods that change it need exclusive access; the others may be
+// called concurrently. The zero value is empty.
+type Index struct {
+	cells []*cell
+	heads [][part]float32 // the first numbers of the centers of all cells
+
+	sketch Sketch // memory of Enter
+}
+
+// Rows are the vectors of an Index, by number.
+type Rows interface {
+	// Sketch sets s to the sketch of a row, which must not change while the row is in a cell.
+	Sketch(row uint32, s *Sketch)
+	// Place returns where the Index records the position of a row.
+	Place(row uint32) *Place
+}
+
+// Place is the position of a row.
+type Place struct{ Cell, At uint32 }
+
+// Len returns the number of cells.
+func (x *Index) Len() int { return len(x.cells) }
+
+// Members returns the rows in a cell. The caller must not change them.
+func (x *Index) Members(cell int) []uint32 { return x.cells[cell].rows }
+
+// Renumber gives the row at a place another number.
+func (x *Index) Renumber(p Place, number uint32) { x.cells[p.Cell].rows[p.At] = number }
 
 const (
 	mostRows  = 512 // in a cell; with one more, it is split
@@ -15,7 +51,7 @@ const (
 // cell contains rows that are near each other. What searches need first is close
 // together.
 type cell struct {
-	center    sketch
+	center    Sketch
 	halves    []half // the first half of each row's code
 	distances []float32
 	others    []half // the second half
@@ -24,26 +60,26 @@ type cell struct {
 
 type half = [words / 2]uint64
 
-// enterCell adds a row to the nearest cell.
-func (x *Index) enterCell(number uint32) {
-	x.sketch.set(&x.rows.at(int(number)).vector)
+// Enter adds a row to the nearest cell.
+func (x *Index) Enter(all Rows, number uint32) {
+	all.Sketch(number, &x.sketch)
 	if len(x.cells) == 0 {
 		x.addCell(&x.sketch)
 	}
 	n := x.nearest(x.sketch.head(), 0)
-	x.put(n, number, &x.sketch)
+	x.put(all, n, number, &x.sketch)
 	if len(x.cells[n].rows) > mostRows {
-		x.split(n)
+		x.split(all, n)
 	}
 }
 
 // addCell adds an empty cell.
-func (x *Index) addCell(center *sketch) {
+func (x *Index) addCell(center *Sketch) {
 	x.cells = append(x.cells, &cell{center: *center})
 	x.heads = append(rowids.Grow(x.heads, 1), *center.head())
 }
 
-func (s *sketch) head() *[part]float32 { return (*[part]float32)(s[:]) }
+func (s *Sketch) head() *[part]float32 { return (*[part]float32)(s[:]) }
 
 // nearest returns the cell nearest to a sketch. A good guess makes it faster.
 func (x *Index) nearest(head *[part]float32, guess uint32) uint32 {
@@ -59,25 +95,25 @@ func (x *Index) nearest(head *[part]float32, guess uint32) uint32 {
 	return nearest
 }
 
-// moveCell moves a row to the nearest cell.
-func (x *Index) moveCell(number uint32) {
-	r := x.rows.at(int(number))
-	x.sketch.set(&r.vector)
-	if x.nearest(x.sketch.head(), r.cell) != r.cell {
-		x.leaveCell(r)
-		x.enterCell(number) // cells may have other numbers now
+// Move moves a row to the nearest cell.
+func (x *Index) Move(all Rows, number uint32) {
+	r := all.Place(number)
+	all.Sketch(number, &x.sketch)
+	if x.nearest(x.sketch.head(), r.Cell) != r.Cell {
+		x.Leave(all, number)
+		x.Enter(all, number) // cells may have other numbers now
 	}
 }
 
 // put adds a row to a cell.
-func (x *Index) put(n, number uint32, s *sketch) {
+func (x *Index) put(all Rows, n, number uint32, s *Sketch) {
 	c := x.cells[n]
 	if len(c.rows) == cap(c.rows) {
 		c.grow()
 	}
 	code, distance := s.compare(&c.center)
-	r := x.rows.at(int(number))
-	r.cell, r.place = n, uint32(len(c.rows))
+	r := all.Place(number)
+	r.Cell, r.At = n, uint32(len(c.rows))
 	c.halves = append(c.halves, half(code[:words/2]))
 	c.others = append(c.others, half(code[words/2:]))
 	c.distances = append(c.distances, distance)
@@ -94,18 +130,19 @@ func (c *cell) grow() {
 	c.rows = append(make([]uint32, 0, n+more), c.rows...)
 }
 
-// leaveCell removes a row from its cell.
-func (x *Index) leaveCell(r *row) {
-	c := x.cells[r.cell]
+// Leave removes a row from its cell.
+func (x *Index) Leave(all Rows, number uint32) {
+	r := all.Place(number)
+	c := x.cells[r.Cell]
 	last := len(c.rows) - 1
-	i := r.place
+	i := r.At
 	moved := c.rows[last]
 	c.halves[i], c.others[i], c.distances[i], c.rows[i] = c.halves[last], c.others[last], c.distances[last], moved
-	x.rows.at(int(moved)).place = i
+	all.Place(moved).At = i
 	c.truncate(last)
 	switch {
 	case len(x.cells) > 1 && last < leastRows:
-		x.dissolve(r.cell)
+		x.dissolve(all, r.Cell)
 	case last == 0:
 		x.cells, x.heads = nil, nil
 	}
@@ -117,34 +154,39 @@ func (c *cell) truncate(n int) {
 
 // dissolve moves the rows of a cell to the nearest other one and removes the cell.
 // The last cell gets its number.
-func (x *Index) dissolve(n uint32) {
+func (x *Index) dissolve(all Rows, n uint32) {
 	c, last := x.cells[n], uint32(len(x.cells)-1)
 	x.cells[n], x.heads[n] = x.cells[last], x.heads[last]
 	for _, number := range x.cells[n].rows {
-		x.rows.at(int(number)).cell = n
+		all.Place(number).Cell = n
 	}
 	x.cells[last] = nil
 	x.cells, x.heads = x.cells[:last], x.heads[:last]
 	to := x.nearest(c.center.head(), 0)
 	for _, number := range c.rows {
-		x.sketch.set(&x.rows.at(int(number)).vector)
-		x.put(to, number, &x.sketch)
+		all.Sketch(number, &x.sketch)
+		x.put(all, to, number, &x.sketch)
 	}
 	if len(x.cells[to].rows) > mostRows {
-		x.split(to)
+		x.split(all, to)
 	}
 }
 
+// splits contains memory for the sketches of a cell that is split.
+var splits sync.Pool
+
 // split divides a cell in two.
-func (x *Index) split(n uint32) {
+func (x *Index) split(all Rows, n uint32) {
 	c := x.cells[n]
 	rows := c.rows
-	if x.sketches == nil {
-		x.sketches = make([]sketch, mostRows+leastRows)
+	memory, ok := splits.Get().(*[mostRows + leastRows]Sketch)
+	if !ok {
+		memory = new([mostRows + leastRows]Sketch)
 	}
-	sketches := x.sketches[:len(rows)]
+	defer splits.Put(memory)
+	sketches := memory[:len(rows)]
 	for i, number := range rows {
-		sketches[i].set(&x.rows.at(int(number)).vector)
+		all.Sketch(number, &sketches[i])
 	}
 	second := divide(sketches)
 	x.cells[n] = &cell{center: mean(sketches, second, false)}
@@ -156,12 +198,12 @@ func (x *Index) split(n uint32) {
 		if second[i] {
 			to = uint32(len(x.cells) - 1)
 		}
-		x.put(to, number, &sketches[i])
+		x.put(all, to, number, &sketches[i])
 	}
 }
 
 // mean returns the mean of the sketches on one side.
-func mean(sketches []sketch, second []bool, side bool) (center sketch) {
+func mean(sketches []Sketch, second []bool, side bool) (center Sketch) {
 	n := float32(0)
 	for i := range sketches {
 		if second[i] != side {
@@ -180,7 +222,7 @@ func mean(sketches []sketch, second []bool, side bool) (center sketch) {
 
 // divide divides sketches in two groups that are far from each other, by 2-means.
 // Each has at least an eighth of them.
-func divide(sketches []sketch) (second []bool) {
+func divide(sketches []Sketch) (second []bool) {
 	const rounds = 4
 	n := len(sketches)
 	second = make([]bool, n)

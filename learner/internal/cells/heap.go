@@ -1,4 +1,4 @@
-package neighbors
+package cells
 
 // heap is a heap of items with the smallest key on top.
 type heap []item

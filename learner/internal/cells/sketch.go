@@ -1,28 +1,28 @@
-package neighbors
+package cells
 
 import (
 	"math"
 	"math/bits"
-
-	"github.com/jubatus/jubatus-go/learner/storage/compact"
 )
 
-// sketch is a random projection of a vector. Distances between sketches are
+// Sketch is a random projection of a vector. Distances between sketches are
 // about those between the vectors, and so are distances between the same parts
 // of them, times the root of the number of parts.
-type sketch [size]float32
+type Sketch [Size]float32
 
 const (
-	size  = 512       // numbers in a sketch
-	words = size / 64 // of a code
+	// Size is how many numbers a sketch has.
+	Size = 512
 
-	// longest is the largest length of a vector in a sketch, so that squares of
+	words = Size / 64 // of a code
+
+	// Longest is the largest length of a vector in a sketch, so that squares of
 	// distances are finite.
-	longest = 1e15
+	Longest = 1e15
 )
 
 // signs are two lists of random signs.
-var signs = func() (signs [2][size]float32) {
+var signs = func() (signs [2][Size]float32) {
 	h := uint32(1)
 	for i := range signs {
 		for j := range signs[i] {
@@ -39,15 +39,14 @@ func mix(x uint32) uint32 {
 	return (x ^ x>>15) * 0x85ebca6b
 }
 
-// set sets the sketch to that of a vector. The features are folded with random
-// signs. Random rotations then distribute each of them over all numbers.
-func (s *sketch) set(v *compact.Vector) {
-	*s = sketch{}
-	for f, x := range v.All {
-		// The sign is the upper bit of the hash.
-		s[f%size] += math.Float32frombits(math.Float32bits(float32(x)) ^ mix(f)&(1<<31))
-	}
-	unit := float32(min(v.Unit, longest/compact.Largest)) / size
+// Sign returns a random sign for a feature, in the upper bit.
+func Sign(feature uint32) uint32 { return mix(feature) & (1 << 31) }
+
+// Rotate completes a sketch and multiplies it by a factor. The caller has folded a vector into
+// it: each value, with the feature's Sign, was added to the number feature mod Size. Random
+// rotations distribute each of them over all numbers.
+func (s *Sketch) Rotate(factor float32) {
+	unit := factor / Size
 	for i := range signs {
 		for j, sign := range &signs[i] {
 			s[j] *= sign
@@ -60,10 +59,10 @@ func (s *sketch) set(v *compact.Vector) {
 }
 
 // transform applies the Hadamard transform, which multiplies lengths by the root
-// of size.
-func (s *sketch) transform() {
-	for stride := 1; stride < size; stride *= 8 {
-		for from := 0; from < size; from += 8 * stride {
+// of Size.
+func (s *Sketch) transform() {
+	for stride := 1; stride < Size; stride *= 8 {
+		for from := 0; from < Size; from += 8 * stride {
 			for i := from; i < from+stride; i++ {
 				transform8(s, i, stride)
 			}
@@ -72,8 +71,8 @@ func (s *sketch) transform() {
 }
 
 // transform8 transforms eight numbers.
-func transform8(s *sketch, i, stride int) {
-	const last = size - 1 // avoids bounds checks
+func transform8(s *Sketch, i, stride int) {
+	const last = Size - 1 // avoids bounds checks
 	i0, i1, i2, i3 := i&last, (i+stride)&last, (i+2*stride)&last, (i+3*stride)&last
 	i4, i5, i6, i7 := (i+4*stride)&last, (i+5*stride)&last, (i+6*stride)&last, (i+7*stride)&last
 	a0, a1, a2, a3 := s[i0]+s[i4], s[i1]+s[i5], s[i2]+s[i6], s[i3]+s[i7]
@@ -89,7 +88,7 @@ func transform8(s *sketch, i, stride int) {
 type code [words]uint64
 
 // compare returns the code of a sketch and its distance from the center.
-func (s *sketch) compare(center *sketch) (c code, distance float32) {
+func (s *Sketch) compare(center *Sketch) (c code, distance float32) {
 	var sum float32
 	for w := range c {
 		a, b := (*[64]float32)(s[64*w:]), (*[64]float32)(center[64*w:])
@@ -144,7 +143,7 @@ func cosines(bits int) []float32 {
 }
 
 // cosines256 and cosines512 are for the first half of a code and all of it.
-var cosines256, cosines512 = cosines(size / 2), cosines(size)
+var cosines256, cosines512 = cosines(Size / 2), cosines(Size)
 
 // differ returns the number of bits in which halves of codes differ.
 func differ(a, b *[words / 2]uint64) int {
