@@ -1,13 +1,12 @@
 // Package exact finds the rows nearest to a vector by their exact distances or cosines,
 // without comparing it with all of them. It needs no parameters. Package neighbors stores
-// the vectors, and package rowtable shares them.
+// the vectors in edition 1, and package points in edition 2. Package rowtable shares them.
 package exact
 
 import (
-	"sync"
-
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/rowtable"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
@@ -20,7 +19,7 @@ type Index struct {
 	rows
 	table   *rowtable.Table
 	metric  neighbors.Metric
-	queries sync.Pool // of *neighbors.Query
+	vectors func() vectors // clearing or loading the table replaces them
 }
 
 // rows are the methods of a table that an Index has. Those for push mixers are not among
@@ -47,14 +46,25 @@ func IsMethod(name string) bool {
 	return ok
 }
 
-// New returns an empty index. The method is "euclid" or "cosine".
-func New(method string, env engine.Env) *Index {
-	m := methods[method]
-	t := rowtable.New(env.ID, rowtable.Vectors(m))
-	if env.Cluster {
-		t.ShareRemovals()
+// New returns an empty index of edition 1. The method is "euclid" or "cosine".
+func New(method string, env engine.Env) *Index { return NewEdition(edition.First, method, env) }
+
+// NewEdition is like New for any edition.
+func NewEdition(e edition.Edition, method string, env engine.Env) *Index {
+	x := &Index{metric: methods[method]}
+	if e == edition.First {
+		x.table = rowtable.New(env.ID, rowtable.Vectors(x.metric))
+		c := &compactVectors{table: x.table}
+		x.vectors = func() vectors { return c }
+	} else {
+		x.table = rowtable.New(env.ID, rowtable.Points(x.metric))
+		x.vectors = func() vectors { return x.table.Points(0) }
 	}
-	return &Index{rows: t, table: t, metric: m}
+	x.rows = x.table
+	if env.Cluster {
+		x.table.ShareRemovals()
+	}
+	return x
 }
 
 // Hash implements similar.Rows.
@@ -66,7 +76,7 @@ func (x *Index) Set(id []byte, q *signature.Query) error {
 	if err != nil {
 		return err
 	}
-	x.table.Vectors(0).Set(row, q.Vector)
+	x.vectors().Set(row, q.Vector)
 	return nil
 }
 
@@ -86,21 +96,13 @@ func (x *Index) Scale() topk.Scale {
 
 // Nearest implements similar.Rows. It can miss a few of the nearest rows.
 func (x *Index) Nearest(q *signature.Query, limit int, dst []topk.Match) []topk.Match {
-	return x.search(func(c *neighbors.Column, n *neighbors.Query) { c.Query(q.Vector, n) }, limit, dst)
+	return x.vectors().Nearest(q.Vector, limit, dst)
 }
 
 // NearestTo is like Nearest for the vector of a row.
 func (x *Index) NearestTo(row, limit int, dst []topk.Match) []topk.Match {
-	return x.search(func(c *neighbors.Column, n *neighbors.Query) { c.Row(row, n) }, limit, dst)
+	return x.vectors().NearestTo(row, limit, dst)
 }
 
-func (x *Index) search(set func(c *neighbors.Column, q *neighbors.Query), limit int, dst []topk.Match) []topk.Match {
-	q, ok := x.queries.Get().(*neighbors.Query)
-	if !ok {
-		q = &neighbors.Query{}
-	}
-	defer x.queries.Put(q)
-	c := x.table.Vectors(0)
-	set(c, q)
-	return c.Nearest(q, limit, dst)
-}
+// Coordinates returns a vector in the units in which it is compared with rows.
+func (x *Index) Coordinates(v *fv.Vector) *fv.Vector { return x.vectors().Coordinates(v) }

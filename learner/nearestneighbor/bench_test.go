@@ -7,6 +7,7 @@ import (
 	"sync"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -48,8 +49,10 @@ func numbers64(r *rand.Rand, b []byte) []byte {
 	return d.Append(b)
 }
 
-func benchmark(b *testing.B, method, parameter string) {
-	c := &bare{handlers: build(b, method, parameter).Handlers()}
+func benchmark(b *testing.B, method, parameter string) { measure(b, build(b, method, parameter)) }
+
+func measure(b *testing.B, e engine.Engine) {
+	c := &bare{handlers: e.Handlers()}
 	set := rows(20000)
 	for _, args := range set {
 		c.do(b, "set_row", service.Update, args, 2)
@@ -83,3 +86,14 @@ func BenchmarkCosineOf20000(b *testing.B)       { benchmark(b, "cosine", "{}") }
 func BenchmarkLSH64of20000(b *testing.B)        { benchmark(b, "lsh", `{"hash_num":64}`) }
 func BenchmarkMinHash64of20000(b *testing.B)    { benchmark(b, "minhash", `{"hash_num":64}`) }
 func BenchmarkEuclidLSH128of20000(b *testing.B) { benchmark(b, "euclid_lsh", `{"hash_num":128}`) }
+
+func BenchmarkEditionsOf20000(b *testing.B) {
+	for _, converter := range []struct{ name, config string }{{"num", numbers}, {"auto", `"auto"`}} {
+		for edition := 1; edition <= 2; edition++ {
+			b.Run(fmt.Sprintf("converter=%s/edition=%d", converter.name, edition), func(b *testing.B) {
+				config := fmt.Sprintf(`{"edition":%d,"method":"euclid","converter":%s}`, edition, converter.config)
+				measure(b, goldentest.Build(b, New, config, goldentest.Env(true)))
+			})
+		}
+	}
+}

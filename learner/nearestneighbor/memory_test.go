@@ -6,6 +6,7 @@ import (
 	"runtime"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -50,7 +51,17 @@ func TestMemory(t *testing.T) {
 func TestMemoryOfVectors(t *testing.T) {
 	need.NoRace(t, "the detector takes memory, too")
 	need.Long(t)
-	c := &bare{handlers: build(t, "euclid", "{}").Handlers()}
+	for edition := 1; edition <= 2; edition++ {
+		config := fmt.Sprintf(`{"edition":%d,"method":"euclid","converter":%s}`, edition, numbers)
+		got := bytesPerVector(t, &bare{handlers: goldentest.Build(t, New, config, goldentest.Env(true)).Handlers()})
+		t.Logf("edition %d: %d bytes for each row", edition, got)
+		if got > 500 {
+			t.Errorf("edition %d: %d bytes for each row, want 500 at most", edition, got)
+		}
+	}
+}
+
+func bytesPerVector(t *testing.T, c *bare) uint64 {
 	r := rand.New(rand.NewPCG(1, 2))
 	before := heap()
 	const n = 20_000
@@ -61,10 +72,8 @@ func TestMemoryOfVectors(t *testing.T) {
 		}
 		c.do(t, "set_row", service.Update, d.Append(mpack.AppendRaw(nil, fmt.Sprintf("r%06d", i))), 2)
 	}
-	if got := (heap() - before) / n; got > 500 {
-		t.Errorf("%d bytes for each row, want 500 at most", got)
-	}
-	runtime.KeepAlive(c)
+	defer runtime.KeepAlive(c)
+	return (heap() - before) / n
 }
 
 func heap() uint64 {

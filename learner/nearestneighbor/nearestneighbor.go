@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/knn"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
@@ -40,8 +41,12 @@ type store interface {
 // New builds a nearest neighbor engine from its configuration. Errors are those
 // of package config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	ed, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
 	e, err := vectors.New(cfg, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
-		rows, err := newRows(method, parameter, env)
+		rows, err := newRows(ed, method, parameter, env)
 		return &model{store: rows, cluster: env.Cluster}, err
 	}, "euclid", "cosine")
 	if err != nil {
@@ -50,9 +55,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	return NearestNeighbor{e}, nil
 }
 
-// newRows returns the rows of a method: exact.New, or knn.New for those that need
-// parameters.
-func newRows(method string, parameter *config.Value, env engine.Env) (store, error) {
+// newRows returns the rows of a method: those of package exact, or of package knn for methods that
+// need parameters.
+func newRows(e edition.Edition, method string, parameter *config.Value, env engine.Env) (store, error) {
 	if !exact.IsMethod(method) {
 		rows, err := knn.New(method, parameter, ".parameter", env.ID)
 		if mistake := (*config.Error)(nil); errors.As(err, &mistake) && mistake.Supported != nil {
@@ -65,7 +70,7 @@ func newRows(method string, parameter *config.Value, env engine.Env) (store, err
 			return nil, err
 		}
 	}
-	return exact.New(method, env), nil
+	return exact.NewEdition(e, method, env), nil
 }
 
 // call contains the arguments of a call and reusable memory.

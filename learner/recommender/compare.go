@@ -5,19 +5,28 @@ import (
 	"cmp"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // calcNorm returns the Euclidean norm of a datum's features.
-func calcNorm(out []byte, c *call) ([]byte, error) {
-	return mpack.AppendFloat64(out, c.vector.Norm()), nil
+func (r Recommender) calcNorm(out []byte, c *call) ([]byte, error) {
+	return mpack.AppendFloat64(out, r.coordinates(&c.vector).Norm()), nil
 }
 
 // calcSimilarity returns the cosine of the angle between the features of two
 // data.
-func calcSimilarity(out []byte, c *call) ([]byte, error) {
-	return mpack.AppendFloat64(out, cosine(&c.vector, &c.other)), nil
+func (r Recommender) calcSimilarity(out []byte, c *call) ([]byte, error) {
+	return mpack.AppendFloat64(out, cosine(r.coordinates(&c.vector), r.coordinates(&c.other))), nil
+}
+
+// coordinates returns a vector in the units in which it is compared with rows.
+func (r Recommender) coordinates(v *fv.Vector) *fv.Vector {
+	if rows, ok := r.Model.Rows.(*exact.Index); ok {
+		return rows.Coordinates(v)
+	}
+	return v
 }
 
 // cosine returns the cosine similarity of two vectors. If a key repeats, its

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -32,8 +33,12 @@ type model struct {
 // New builds a recommender from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	ed, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
 	e, err := vectors.New(cfg, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
-		rows, err := similar.New(method, parameter, ".parameter", env)
+		rows, err := similar.NewEdition(ed, method, parameter, ".parameter", env)
 		return &model{Index: rows}, err
 	}, "euclid", "cosine")
 	if err != nil {
@@ -68,8 +73,8 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 		"similar_row_from_datum_and_score": engine.Handle(r.similar, r.readDatum, readScore),
 		"similar_row_from_datum_and_rate":  engine.Handle(r.similar, r.readDatum, readRate),
 		"get_all_rows":                     engine.Append0(r.ids),
-		"calc_similarity":                  engine.Handle(calcSimilarity, r.readDatum, r.readOther),
-		"calc_l2norm":                      engine.Handle(calcNorm, r.readDatum),
+		"calc_similarity":                  engine.Handle(r.calcSimilarity, r.readDatum, r.readOther),
+		"calc_l2norm":                      engine.Handle(r.calcNorm, r.readDatum),
 	})
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/points"
 	"github.com/jubatus/jubatus-go/learner/knn"
 	"github.com/jubatus/jubatus-go/learner/storage/bitindex"
 	"github.com/jubatus/jubatus-go/learner/storage/inverted"
@@ -17,8 +19,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 )
 
-// New returns an empty index. parameter is the method's block in the
-// configuration, and path its location for error messages. Besides an
+// New returns an empty index of edition 1. parameter is the method's block
+// in the configuration, and path its location for error messages. Besides an
 // unlearner, the parameters are
 //
 //	euclid, cosine                nothing; the block may be missing
@@ -31,6 +33,12 @@ import (
 //
 // Errors are those of package config.
 func New(name string, parameter *config.Value, path string, env engine.Env) (*Index, error) {
+	return NewEdition(edition.First, name, parameter, path, env)
+}
+
+// NewEdition is like New for any edition.
+func NewEdition(e edition.Edition, name string, parameter *config.Value, path string, env engine.Env) (*Index, error) {
+	readers := readersOf(e)
 	read, ok := readers[name]
 	if !ok {
 		return nil, config.Unsupported(name, slices.Sorted(maps.Keys(readers))...)
@@ -51,6 +59,9 @@ func New(name string, parameter *config.Value, path string, env engine.Env) (*In
 		return nil, config.Invalid("unlearner_parameter is set but unlearner is not found")
 	}
 	x := &Index{originals: sparse.New(), env: env}
+	if e > edition.First {
+		x.optional = points.Standardized
+	}
 	var err error
 	if x.unlearner, err = unlearner.NewForRows(settings, env.Now); err != nil {
 		return nil, err
@@ -66,24 +77,28 @@ func New(name string, parameter *config.Value, path string, env engine.Env) (*In
 	return x, nil
 }
 
-// readers contains a function for each method that reads its parameters. The
-// returned function checks them and creates the index's rows. It is called
-// after the whole block has been read.
-var readers = map[string]func(o *config.Reader, env engine.Env) (build func(x *Index) error){
-	"euclid":                       readExact("euclid"),
-	"cosine":                       readExact("cosine"),
-	"inverted_index":               readInverted,
-	"inverted_index_euclid":        readInvertedEuclid,
-	"minhash":                      readMinHash,
-	"lsh":                          readLSH,
-	"euclid_lsh":                   readEuclidLSH,
-	"nearest_neighbor_recommender": readNearestNeighbor,
+// reader reads the parameters of a method. The returned function checks them and creates the
+// index's rows. It is called after the whole block has been read.
+type reader = func(o *config.Reader, env engine.Env) (build func(x *Index) error)
+
+// readersOf returns the readers of an edition by method.
+func readersOf(e edition.Edition) map[string]reader {
+	return map[string]reader{
+		"euclid":                       readExact(e, "euclid"),
+		"cosine":                       readExact(e, "cosine"),
+		"inverted_index":               readInverted,
+		"inverted_index_euclid":        readInvertedEuclid,
+		"minhash":                      readMinHash,
+		"lsh":                          readLSH,
+		"euclid_lsh":                   readEuclidLSH,
+		"nearest_neighbor_recommender": readNearestNeighbor,
+	}
 }
 
-func readExact(name string) func(o *config.Reader, env engine.Env) func(x *Index) error {
+func readExact(e edition.Edition, name string) reader {
 	return func(_ *config.Reader, env engine.Env) func(x *Index) error {
 		return func(x *Index) error {
-			rows := exact.New(name, env)
+			rows := exact.NewEdition(e, name, env)
 			rows.OnRemove(func(id []byte) {
 				if !x.setAgain(id) {
 					x.originals.Remove(id)

@@ -69,7 +69,8 @@ const similarRows = 128
 
 // Complete sets mean to the average of the 128 rows that are most similar to a
 // vector. It ignores rows without original features on this node. Rows have
-// equal weights, and missing features count as 0. The result is sorted by the
+// equal weights, and missing features count as 0. But standardized numbers of
+// edition 2 are averaged over the rows that have them. The result is sorted by the
 // names of the features.
 func (x *Index) Complete(v *fv.Vector, s *Search, mean *fv.Vector) {
 	mean.Reset()
@@ -93,21 +94,25 @@ func (x *Index) Complete(v *fv.Vector, s *Search, mean *fv.Vector) {
 	})
 	s.groups = s.groups[:0]
 	for i := 0; i < len(s.entries); {
-		f, sum := s.entries[i].Feature, 0.0
+		f, sum, first := s.entries[i].Feature, 0.0, i
 		for ; i < len(s.entries) && s.entries[i].Feature == f; i++ {
 			sum += s.entries[i].Value
 		}
-		s.groups = append(s.groups, group{x.originals.Name(f), sum})
+		name, n := x.originals.Name(f), rows
+		if x.optional != nil && x.optional(name) {
+			n = i - first
+		}
+		s.groups = append(s.groups, group{name, sum / float64(n)})
 	}
 	slices.SortFunc(s.groups, func(a, b group) int { return strings.Compare(a.name, b.name) })
 	for _, g := range s.groups {
-		mean.AppendString(g.name, g.sum/float64(rows))
+		mean.AppendString(g.name, g.mean)
 	}
 	clear(s.groups)
 }
 
-// group is a feature and the sum of its values.
+// group is a feature and the mean of its values.
 type group struct {
 	name string
-	sum  float64
+	mean float64
 }

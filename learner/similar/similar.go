@@ -86,7 +86,9 @@ type Index struct {
 
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
 	// original features of the row are used.
-	nearestTo  func(row, limit int, dst []topk.Match) []topk.Match
+	nearestTo func(row, limit int, dst []topk.Match) []topk.Match
+	// optional, if set, reports whether a row without a feature has a missing value, not 0.
+	optional   func(feature string) bool
 	merges     bool // whether Rows.Set keeps other features of a row
 	touchFirst bool // whether the unlearner makes room before a row is set
 

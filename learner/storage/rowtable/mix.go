@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -110,10 +109,10 @@ func (t *Table) appendNewer(b []byte, marks []uint64, removals map[string]uint64
 		}
 	}
 	b = mpack.AppendArrayHeader(b, n)
-	writers := make([]*neighbors.Writer, len(t.schema))
+	writers := make([]vectorWriter, len(t.schema))
 	for i, c := range t.columns {
 		if c.vectors != nil {
-			writers[i] = c.vectors.Writer()
+			writers[i] = c.vectors.writer()
 		}
 	}
 	for row := range t.Len() {
@@ -131,7 +130,7 @@ func (t *Table) appendNewer(b []byte, marks []uint64, removals map[string]uint64
 }
 
 // appendRow appends [id, [[owner], time], [value…]].
-func (t *Table) appendRow(b []byte, row int, writers []*neighbors.Writer) []byte {
+func (t *Table) appendRow(b []byte, row int, writers []vectorWriter) []byte {
 	b = mpack.AppendArrayHeader(b, 3)
 	b = mpack.AppendRaw(b, t.ID(row))
 	b = t.appendVersion(b, t.versions.at(row))
@@ -156,7 +155,7 @@ type record struct {
 	removed   bool
 	words     []uint64 // of all columns
 	doubles   []float64
-	vectors   []*neighbors.Reader // by column
+	vectors   []vectorReader // by column
 }
 
 var errBits = errors.New("a signature has another number of bits than this table's")
@@ -199,9 +198,9 @@ func (x *record) read(d *mpack.Decoder, f format) {
 
 // check validates rows and returns their number.
 func check(r *mpack.Reader, f format) (int, error) {
-	x := record{vectors: make([]*neighbors.Reader, len(f.schema))}
-	for i := range x.vectors {
-		x.vectors[i] = &neighbors.Reader{}
+	x := record{vectors: make([]vectorReader, len(f.schema))}
+	for i, s := range f.schema {
+		x.vectors[i] = s.newChecker()
 	}
 	d := mpack.Decode(r)
 	n := d.Array()
@@ -241,10 +240,10 @@ func (t *Table) enter(r *mpack.Reader, echo bool) error {
 	if err != nil {
 		return err
 	}
-	x := record{vectors: make([]*neighbors.Reader, len(t.schema))}
+	x := record{vectors: make([]vectorReader, len(t.schema))}
 	for i, c := range t.columns {
 		if c.vectors != nil {
-			x.vectors[i] = c.vectors.Reader()
+			x.vectors[i] = c.vectors.reader()
 		}
 	}
 	d := mpack.Decode(r)

@@ -16,6 +16,7 @@ const (
 	typeDouble  = 9
 	typeBits    = 10
 	typeVectors = 100 // the original has no such columns; the number of bits is the metric
+	typePoints  = 101 // likewise
 )
 
 var (
@@ -32,6 +33,9 @@ func (c Column) code() (code, bits int) {
 	case doubles:
 		return typeDouble, 0
 	case vectors:
+		if c.points {
+			return typePoints, int(c.metric)
+		}
 		return typeVectors, int(c.metric)
 	default:
 		return typeBits, c.bits
@@ -43,6 +47,9 @@ func (c Column) String() string {
 	case doubles:
 		return "double"
 	case vectors:
+		if c.points {
+			return fmt.Sprintf("points(%d)", c.metric)
+		}
 		return fmt.Sprintf("vectors(%d)", c.metric)
 	default:
 		return fmt.Sprintf("bit_vector(%d)", c.bits)
@@ -55,7 +62,7 @@ func (c Column) String() string {
 //
 // If there are removals to share, {id: time} follows.
 // A value is a number for each word of a signature, or a double. Vectors are encoded by
-// package neighbors.
+// package neighbors or package points.
 func (t *Table) Pack(b []byte) []byte {
 	n, parts := t.Len(), 6
 	if len(t.removals) > 0 {

@@ -9,6 +9,7 @@ package rowtable
 import (
 	"errors"
 
+	"github.com/jubatus/jubatus-go/learner/internal/points"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/rowids"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
@@ -23,6 +24,7 @@ type Column struct {
 	kind   kind
 	bits   int
 	metric neighbors.Metric
+	points bool // whether vectors keep their original values
 }
 
 type kind uint8
@@ -41,6 +43,10 @@ func Double() Column { return Column{} }
 
 // Vectors returns the type of a column of feature vectors.
 func Vectors(m neighbors.Metric) Column { return Column{kind: vectors, metric: m} }
+
+// Points returns the type of a column of feature vectors that keep their original values, and
+// are compared in units that depend on all rows.
+func Points(m neighbors.Metric) Column { return Column{kind: vectors, metric: m, points: true} }
 
 // Table is a table of rows. Methods that change it need exclusive access; the
 // others may be called concurrently. It implements engine.Mixable,
@@ -67,7 +73,7 @@ type content struct {
 type column struct {
 	words   []uint64 // Words(bits) per row
 	doubles []float64
-	vectors *neighbors.Column
+	vectors vectorColumn
 }
 
 // version is the owner that has written a row, in the upper 20 bits, and the
@@ -101,7 +107,7 @@ func (t *Table) newContent() content {
 	}
 	for i, s := range t.schema {
 		if s.kind == vectors {
-			c.columns[i].vectors = neighbors.NewColumn(s.metric)
+			c.columns[i].vectors = s.newVectors()
 		}
 	}
 	return c
@@ -144,7 +150,16 @@ func (t *Table) Doubles(column int) []float64 { return t.columns[column].doubles
 
 // Vectors returns the feature vectors of all rows in a column. The caller may only set
 // those of rows that it has just set with Set.
-func (t *Table) Vectors(column int) *neighbors.Column { return t.columns[column].vectors }
+func (t *Table) Vectors(column int) *neighbors.Column {
+	c, _ := t.columns[column].vectors.(neighborsColumn)
+	return c.Column
+}
+
+// Points is like Vectors for a column of the type Points.
+func (t *Table) Points(column int) *points.Column {
+	c, _ := t.columns[column].vectors.(pointsColumn)
+	return c.Column
+}
 
 // Set updates the version of the row with an id, so that it will be shared, and
 // returns its number. For a new id, it appends a row of zeros, but no vector. The

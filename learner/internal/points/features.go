@@ -1,0 +1,121 @@
+package points
+
+import (
+	"bytes"
+
+	"github.com/jubatus/jubatus-go/learner/storage/numbering"
+)
+
+// kind says how a feature is scaled.
+type kind uint8
+
+const (
+	plain    kind = iota // left as it is; an absent feature is 0
+	standard             // KEY@standard: centered and scaled; an absent feature is missing
+	word                 // KEY$word of the converter auto: weighted by its rarity
+)
+
+// kindOf returns the kind of a feature, and for a word also its key.
+func kindOf(name []byte) (k kind, key []byte) {
+	key, text, isString := bytes.Cut(name, []byte("$"))
+	switch {
+	case !isString && bytes.HasSuffix(name, []byte("@standard")):
+		return standard, nil
+	case !isString || bytes.HasSuffix(key, []byte("@str")) || hasRule(text):
+		return plain, nil
+	}
+	return word, key
+}
+
+// hasRule reports whether text contains @TYPE#WEIGHT/, as the features of string rules do.
+func hasRule(text []byte) bool {
+	_, text, _ = bytes.Cut(text, []byte("@"))
+	_, text, _ = bytes.Cut(text, []byte("#"))
+	return bytes.IndexByte(text, '/') >= 0
+}
+
+// Standardized reports whether a feature is a number that is compared in standard deviations.
+// A row without it has a missing value, not 0.
+func Standardized(feature string) bool {
+	k, _ := kindOf([]byte(feature))
+	return k == standard
+}
+
+// features numbers the features of a column and counts the rows that have them.
+type features struct {
+	names  *numbering.Numbering
+	keys   *numbering.Numbering // of words
+	list   []feature
+	values int // in all rows
+}
+
+type feature struct {
+	kind  kind
+	key   uint32  // of a word
+	rows  int     // how many have the feature
+	first float64 // of a standardized number: its value when no other row had it
+}
+
+func newFeatures() features { return features{names: numbering.New(), keys: numbering.New()} }
+
+// find returns the number of a feature. Vectors often have the same features in the same order,
+// so it is probably the given one.
+func (t *features) find(name []byte, probably uint32) (uint32, bool) {
+	if t.is(name, probably) {
+		return probably, true
+	}
+	return t.names.Find(name)
+}
+
+func (t *features) is(name []byte, number uint32) bool {
+	return int(number) < len(t.list) && t.names.Name(number) == string(name)
+}
+
+// intern is like find, but assigns a number to a new feature.
+func (t *features) intern(name []byte, probably uint32) uint32 {
+	if t.is(name, probably) {
+		return probably
+	}
+	number := t.names.Intern(name)
+	if int(number) == len(t.list) {
+		k, key := kindOf(name)
+		f := feature{kind: k}
+		if k == word {
+			f.key = t.keys.Intern(key)
+		}
+		t.list = append(t.list, f)
+	}
+	return number
+}
+
+// count counts a vector that is added (1) or removed (-1).
+func (t *features) count(v *vector, by int) {
+	for number := range v.block.all {
+		t.list[number].rows += by
+		t.values += by
+	}
+	if v.exact == nil {
+		return
+	}
+	for i, number := range v.exact.features {
+		f := &t.list[number]
+		if f.rows == 0 {
+			f.first = v.exact.values[i]
+		}
+		f.rows += by
+		t.values += by
+	}
+}
+
+// overlap returns the share of n rows that have a typical feature. Texts have about 0.15, and
+// images and tables more than half.
+func (t *features) overlap(n int) float64 {
+	if t.values == 0 {
+		return 1
+	}
+	squares := 0.0
+	for _, f := range t.list {
+		squares += float64(f.rows) * float64(f.rows)
+	}
+	return squares / (float64(t.values) * float64(n))
+}
