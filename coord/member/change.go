@@ -107,6 +107,14 @@ func (c *changer) move(ctx context.Context, id ID, from string, to Slot, encrypt
 	if _, err := c.MemberUpdate(ctx, uint64(id), []string{peerURL(to.peerAddr(), encrypted)}); err != nil {
 		return err
 	}
+	// The slot's record is behind if its process stopped during an earlier move.
+	confirmed, err := c.Get(ctx, confirmedKeys+id.String())
+	if err != nil {
+		return err
+	}
+	for _, kv := range confirmed.Kvs {
+		from = string(kv.Value)
+	}
 	confirmation := clientv3.OpPut(confirmedKeys+id.String(), to.String())
 	for {
 		resp, err := c.Get(ctx, etcd.MembersKey)

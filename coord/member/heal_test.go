@@ -320,16 +320,26 @@ func TestRestore(t *testing.T) {
 	}
 }
 
-// The addresses of all machines change, twice.
+// The addresses of all machines change, twice. The first time, one machine stops after the
+// ensemble has its new address, but before its record has.
 func TestNewAddresses(t *testing.T) {
 	t.Parallel()
 	m := newMachines(t, 3)
 	m.certify()
 	m.startAll()
 	create(t, m.client(), "/p", coord.Persistent)
+	first := m.slots[2].String()
 	for range 2 {
 		for i := range m.slots {
 			m.stop(i)
+		}
+		r, err := readRecord(string(m.folder(2)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		r.Address = first
+		if err := writeRecord(string(m.folder(2)), *r); err != nil {
+			t.Fatal(err)
 		}
 		old := m.slots
 		m.slots = parse(t, freeList(t, 3))
