@@ -147,6 +147,7 @@ func TestOverview(t *testing.T) {
 			if back := p.until(t, "it is back", victim.addr, up); len(back.Away) != 1 {
 				t.Errorf("periods without an answer: %v, want one", back.Away)
 			}
+			again.active(t) // a server that is stopped while it starts exits with 1
 			again.stop(t)
 			p.until(t, "it has left", victim.addr, gone)
 			g.server(t, victim.addr)

@@ -119,7 +119,7 @@ func TestBadMembers(t *testing.T) {
 			return map[string]answer{"get_diff": func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 				kill()
 				return mpack.AppendRaw(out, older), nil
-			}}
+			}, "put_diff": hangs}
 		}, "put_diff failed at ADDR : ", false},
 	}
 	for _, tt := range tests {
@@ -131,7 +131,12 @@ func TestBadMembers(t *testing.T) {
 				b.train(t, "no", "x", -1)
 				var s *fakePeer
 				var killed sync.WaitGroup
-				s = join(t, service, tt.methods(func() { killed.Go(s.server.Close) }))
+				s = join(t, service, tt.methods(func() {
+					killed.Go(func() {
+						time.Sleep(time.Millisecond) // until the diff is sent
+						s.server.Close()
+					})
+				}))
 				a.mix(t)
 				killed.Wait()
 				for _, m := range []*running{a, b} {
