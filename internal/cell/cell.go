@@ -72,3 +72,23 @@ func Bool(text []byte) (x float64, ok bool) {
 func is[T string | []byte](text T, word string) bool {
 	return len(text) == len(word) && bytes.EqualFold([]byte(text), []byte(word))
 }
+
+// Base returns the length of a key without the indexes at its end, as in "v[1][2]".
+func Base[T string | []byte](key T) int {
+	n := len(key)
+	for n > 0 && key[n-1] == ']' {
+		i := n - 2
+		for i >= 0 && '0' <= key[i] && key[i] <= '9' {
+			i--
+		}
+		if i < 1 || i == n-2 || key[i] != '[' {
+			break
+		}
+		n = i
+	}
+	return n
+}
+
+// LongArray is the length from which on an array of numbers is a vector. The numbers of a
+// shorter one are separate columns.
+const LongArray = 32

@@ -102,6 +102,59 @@ func (t *Table) Distinguish(v *fv.Vector, s *Scores, y Label) {
 	t.move(v, s, s.active)
 }
 
+const (
+	// certain is the probability of the right label from which on LearnOdds changes nothing. It
+	// is about the lowest rate that can be learned.
+	certain = 1 - 1e-5
+	// likely is the probability from which on a wrong label gets new weights.
+	likely = 0.25
+	// sparseRate is the learning rate without numbers. The weights of categories estimate
+	// frequencies, which longer steps would make noisy.
+	sparseRate = 0.5
+)
+
+// LearnOdds learns that a vector has the label y by the log loss of the softmax of all scores,
+// so that these become log odds. Unlike Distinguish, it suits sparse data, too: a feature only
+// gets weights for the right label and for those that were likely. s must be the vector's scores.
+func (t *Table) LearnOdds(v *fv.Vector, s *Scores, y Label) {
+	s.prepare(len(t.labels.names))
+	t.softmax(s, 1)
+	if s.probabilities[y] >= certain {
+		return
+	}
+	squares := 0.0
+	s.likely = s.likely[:0]
+	for _, l := range t.Listing() {
+		g := s.gradient(l, y)
+		if l == y || g >= likely {
+			s.likely = append(s.likely, l)
+		}
+		s.active = append(s.active, l)
+		squares += g * g
+	}
+	total, ok := t.see(v, s, squares)
+	if !ok {
+		return
+	}
+	rate := sparseRate
+	if v.Dense() {
+		rate = 1
+	}
+	for _, l := range s.active {
+		p := s.probabilities[l]
+		s.steps[l] = -float32(rate * s.gradient(l, y) / (1 + rate*total*p*(1-p)))
+	}
+	t.move(v, s, s.likely)
+}
+
+// gradient returns that of the log loss for the score of l, if the right label is y.
+func (s *Scores) gradient(l, y Label) float64 {
+	if l == y {
+		return s.probabilities[l] - 1
+	}
+	return s.probabilities[l]
+}
+
 // Approach learns that the score of a vector for y should be off more than it
 // is, by squared loss. s must be the vector's scores.
 func (t *Table) Approach(v *fv.Vector, s *Scores, y Label, off float64) {
@@ -128,6 +181,7 @@ func (s *Scores) prepare(labels int) {
 	}
 	if labels > len(s.steps) {
 		s.steps = append(s.steps, make([]float32, labels-len(s.steps))...)
+		s.marks = append(s.marks, make([]uint64, labels-len(s.marks))...)
 	}
 }
 
@@ -174,11 +228,14 @@ func (t *Table) move(v *fv.Vector, s *Scores, create []Label) {
 			continue
 		}
 		x := float32(v.Value(i) / math.Sqrt(float64(r.seen)))
+		s.mark++
 		for j := range r.cells {
-			r.cells[j].weight += s.steps[r.cells[j].label] * x
+			c := &r.cells[j]
+			c.weight += s.steps[c.label] * x
+			s.marks[c.label] = s.mark
 		}
 		for _, l := range create {
-			if s.steps[l] != 0 && r.find(l) < 0 {
+			if s.steps[l] != 0 && s.marks[l] != s.mark {
 				r.cells = append(r.cells, cell{l, s.steps[l] * x})
 			}
 		}

@@ -90,6 +90,11 @@ type call struct {
 // New builds an anomaly engine from its configuration. Errors are those of
 // package config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
+	if err != nil {
+		return nil, err
+	}
+	options.Numbers = fv.Raw
 	o := config.Read(cfg, "")
 	name := o.String("method")
 	if name == "tails" {
@@ -103,7 +108,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err := o.Err(); err != nil {
 		return nil, config.OrUnsupported(err, name, model)
 	}
-	e, err := vectors.WithConverter(converter, env, model)
+	e, err := vectors.WithOptions(converter, options, model)
 	if err != nil {
 		return nil, err
 	}
@@ -125,6 +130,7 @@ func (a *Anomaly) Handlers() map[string]engine.Handler {
 		"overwrite":    engine.Handle(a.store(method.overwrite), readID, a.readUpdate),
 		"clear_row":    engine.Handle(a.clearRow, readID),
 		"clear":        a.Clear, // ids are not reused
+		"get_columns":  engine.Append0(a.Converter.AppendColumns),
 		"calc_score":   engine.Handle(a.score, a.readDatum),
 		"get_all_rows": engine.Append0(a.ids),
 	})

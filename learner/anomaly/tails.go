@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/tails"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -71,6 +72,7 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		"calc_score": engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
 			return mpack.AppendFloat64(out, t.Score(&c.datum, t.now(), &c.scratch)), nil
 		}, readFinite),
+		"get_columns":  engine.Append0(func([]byte) ([]byte, error) { return nil, columns.ErrNone }),
 		"get_all_rows": engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
 	})
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -23,10 +24,16 @@ type adaptiveMethod struct {
 	unlearner     unlearner.Unlearner // nil for none
 	probabilities bool                // whether scores are probabilities
 	quality       *quality            // nil if evaluation is off
+
+	// learn is the update of the edition.
+	learn func(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adaptive.Label)
 }
 
-func readAdaptive(parameter *config.Value, env engine.Env) (method, error) {
-	a := &adaptiveMethod{table: adaptive.New(env.Cluster), counts: shared.NewCounts()}
+func readAdaptive(parameter *config.Value, e edition.Edition, env engine.Env) (method, error) {
+	a := &adaptiveMethod{table: adaptive.New(env.Cluster), counts: shared.NewCounts(), learn: learnByDensity}
+	if e >= edition.Second {
+		a.learn = (*adaptive.Table).LearnOdds
+	}
 	if parameter != nil {
 		o := config.Read(parameter, ".parameter")
 		a.probabilities, _ = o.OptBool("probabilities")
@@ -70,13 +77,17 @@ func (a *adaptiveMethod) train(label []byte, d *datum.Datum, v *fv.Vector, m *sc
 	if y := a.table.Find(label); y != adaptive.NoLabel {
 		a.table.Calibrate(s, y)
 	}
-	y := a.table.Register(label)
-	if v.Dense() {
-		a.table.Distinguish(v, s, y)
-	} else {
-		a.table.Separate(v, s, y)
-	}
+	a.learn(a.table, v, s, a.table.Register(label))
 	return nil
+}
+
+// learnByDensity is the update of edition 1, whose loss depends on the vector.
+func learnByDensity(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adaptive.Label) {
+	if v.Dense() {
+		t.Distinguish(v, s, y)
+	} else {
+		t.Separate(v, s, y)
+	}
 }
 
 // scores returns the scores of all labels in the order of the table's listing,

@@ -52,7 +52,19 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := vectors.New(cfg, env, newMethod, "adaptive")
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
+	if err != nil {
+		return nil, err
+	}
+	if options.Predicts = true; storesRows(cfg) {
+		options.Numbers = fv.Raw
+	}
+	e, err := vectors.Build(cfg, options, env, func(name string, parameter *config.Value, env engine.Env) (method, error) {
+		if name == "adaptive" {
+			return readAdaptive(parameter, options.Edition, env)
+		}
+		return newMethod(name, parameter, env)
+	}, "adaptive")
 	if err != nil {
 		return nil, err
 	}
@@ -73,12 +85,13 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"train":          vectors.Learn((*mpack.Reader).Raw, convert, c.Model.train),
 		"classify":       vectors.Ask(c.Converter.Convert, c.Model.classify),
-		"predict":        vectors.Predict(c.pending, c.Converter.Convert, c.Model.classify, appendPrediction),
+		"predict":        vectors.Predict(c.pending, c.Converter.Convert, c.predict, appendPrediction),
 		"label":          vectors.LearnLater(c.pending, (*mpack.Reader).Raw, convert, c.learnLater),
 		"explain":        vectors.AskOne(c.Converter.Convert, c.explain),
 		"get_labels":     engine.Append0(c.Model.labels),
 		"set_label":      engine.Do1(c.Model.setLabel),
 		"delete_label":   engine.Do1(c.Model.deleteLabel),
+		"get_columns":    engine.Append0(c.Converter.AppendColumns),
 		"get_evaluation": engine.Append0(c.getEvaluation),
 		"clear":          c.clear,
 	}

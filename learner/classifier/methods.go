@@ -25,11 +25,15 @@ type scratch struct {
 	evaluated bool // the answer to what is trained is evaluated already
 }
 
-// newMethod builds a method from its parameter block, which may be nil.
+// storesRows reports whether the method of a configuration answers from stored examples.
+func storesRows(cfg *config.Value) bool {
+	m, ok := cfg.Member("method")
+	return ok && slices.Contains([]string{"NN", "nearest_neighbor", "cosine", "euclidean"}, m.Str)
+}
+
+// newMethod builds a method of the original from its parameter block, which may be nil.
 func newMethod(name string, parameter *config.Value, env engine.Env) (method, error) {
 	switch name {
-	case "adaptive":
-		return readAdaptive(parameter, env)
 	case "NN", "nearest_neighbor":
 		return readHashed(parameter, env)
 	case "cosine":

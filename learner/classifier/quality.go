@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -24,6 +25,14 @@ func (q *quality) record(label []byte, x evaluation.Answer, d *datum.Datum, v *f
 	if q.Add(label, x) {
 		q.Explain(d, label, x.Label, q.model.blame(string(label), x.Label, v, s))
 	}
+}
+
+// predict appends the scores of a vector, or none if no key of its datum is known.
+func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
+	if v.Unknown() {
+		return mpack.AppendArrayHeader(out, 0)
+	}
+	return c.Model.classify(out, v, s)
 }
 
 // appendPrediction appends [id, best label, scores].
@@ -102,6 +111,9 @@ type explanation struct {
 const maxNeighbors = evaluation.MaxFeatures
 
 func (c Classifier) explain(out []byte, v *fv.Vector, s *scratch) ([]byte, error) {
+	if v.Unknown() {
+		return nil, columns.ErrUnknown
+	}
 	list := c.Model.explain(v, s)
 	slices.SortStableFunc(list, func(a, b explanation) int {
 		switch {

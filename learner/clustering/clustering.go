@@ -27,6 +27,11 @@ func (Clustering) KeepsOwn() {}
 // New builds a clustering from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
+	if err != nil {
+		return nil, err
+	}
+	options.Numbers = fv.Raw
 	o := config.Read(cfg, "")
 	name, parameter := o.String("method"), o.OptAny("parameter")
 	compressor, compressorParameter := o.String("compressor_method"), o.OptAny("compressor_parameter")
@@ -38,7 +43,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err := o.Err(); err != nil {
 		return nil, err
 	}
-	e, err := vectors.WithConverter(converter, env, func() (*model, error) {
+	e, err := vectors.WithOptions(converter, options, func() (*model, error) {
 		x, err := newMethod(name, parameter, distance, env.Foreign)
 		if err != nil {
 			return nil, err
@@ -70,6 +75,7 @@ func (c Clustering) Handlers() map[string]engine.Handler {
 	}
 	return map[string]engine.Handler{
 		"push":                      vectors.LearnAll((*mpack.Reader).Raw, learn, (*batch).add, c.push),
+		"get_columns":               engine.Append0(c.Converter.AppendColumns),
 		"get_revision":              engine.Do0(c.revision),
 		"get_core_members":          engine.Append0(c.coreMembers(appendDatum)),
 		"get_core_members_light":    engine.Append0(c.coreMembers(appendID)),

@@ -9,13 +9,13 @@ import (
 	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 )
 
-// Auto returns a converter that needs no configuration. It splits strings into
-// words and weights them by how often they occur in the datum and how rarely in
+// Auto returns edition 1's converter that needs no configuration. It splits strings
+// into words and weights them by how often they occur in the datum and how rarely in
 // others. It standardizes numbers, and multiplies them with each other if there
 // are few. It ignores binary values.
 func Auto() *Converter {
 	c := &Converter{auto: true, features: defaultFeatures}
-	c.numbers = newStandardizer("@num", &c.weights)
+	c.fill, c.numbers = c.fillAuto, newStandardizer("@num", &c.weights)
 	return c
 }
 
@@ -47,8 +47,8 @@ func (c *Converter) fillAuto(d *datum.Datum, v *Vector, s *scratch, update bool)
 		return err
 	}
 	data := c.weights.weighWords(v, words, &s.lookups, update)
-	normalize(v.features[:words])
-	normalize(v.features[others:])
+	normalize(v.features[:words], 1)
+	normalize(v.features[others:], 1)
 	if len(d.Nums) == 0 {
 		return nil
 	}
@@ -56,7 +56,10 @@ func (c *Converter) fillAuto(d *datum.Datum, v *Vector, s *scratch, update bool)
 	v.dense = c.numbers.standardize(v, s.standard, data, update) && dense
 	v.dropZeros()
 	if v.dense && len(d.Nums) <= fewNumbers {
-		v.addProducts()
+		for i := range v.Len() {
+			s.standard[i] = int32(i)
+		}
+		v.addProducts(s.standard[:v.Len()], productWeight)
 	}
 	v.add(1, nil, nil, constant)
 	return nil
@@ -143,16 +146,15 @@ func (w *WeightManager) frequencies(v *Vector, l *lookups, update bool) (data fl
 	return data
 }
 
-// addProducts adds the products of all pairs of features, including the squares.
-func (v *Vector) addProducts() {
-	end := v.Len()
-	for i := range end {
-		for j := range i + 1 {
+// addProducts adds the products of all pairs of some features, including the squares.
+func (v *Vector) addProducts(factors []int32, weight float64) {
+	for n, i := range factors {
+		for _, j := range factors[:n+1] {
 			x := v.features[i].value * v.features[j].value
 			if i == j {
 				x-- // the mean of the squares of standardized numbers is 1
 			}
-			v.addPair(productWeight*min(max(x, -furthest), furthest), j, i, "")
+			v.addPair(weight*min(max(x, -furthest), furthest), int(j), int(i), "")
 		}
 	}
 }

@@ -21,11 +21,14 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv/pattern"
 	"github.com/jubatus/jubatus-go/learner/fv/plugin"
 	"github.com/jubatus/jubatus-go/learner/fv/plugin/standard"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 )
 
 // Converter turns data into feature vectors. It is safe for concurrent use.
 type Converter struct {
-	auto bool // add the features of Auto; all rules but those for binary values are empty
+	// fill adds the features of a datum. It depends on the edition and on auto; nil means fillRules.
+	fill func(d *datum.Datum, v *Vector, s *scratch, update bool) error
+	auto bool // all rules but those for binary values are empty
 
 	stringFilters []stringFilter
 	numFilters    []numFilter
@@ -46,7 +49,9 @@ type Converter struct {
 	unitLength bool // the features of strings are scaled to length 1
 
 	weights WeightManager
-	numbers *standardizer // nil if no rule standardizes numbers
+	numbers *standardizer  // in edition 1; nil if no rule standardizes numbers
+	columns *columns.Table // in edition 2
+	options Options        // of edition 2
 
 	strings, nums, binaries *resolver
 	scratch                 sync.Pool
@@ -130,7 +135,7 @@ const (
 // errTooLarge means that the features of a datum would need too much memory.
 var errTooLarge = errors.New("feature vector is too large")
 
-// New builds a converter from a block of the configuration, which may also be
+// New builds a converter of edition 1 from a block of the configuration, which may also be
 // "auto"; path is the location of the block, for error messages. remote reports
 // whether it is from another host, see engine.Env. Errors are those of package config.
 func New(converter *config.Value, path string, remote bool) (*Converter, error) {
@@ -182,12 +187,11 @@ func (c *Converter) convert(d *datum.Datum, v *Vector, update, sorted bool) erro
 	s.unordered = sorted && len(c.combinations) == 0 && !c.bm25
 	s.tokens.call = v.Call
 	update = update && !v.trial
-	var err error
-	if c.auto {
-		err = c.fillAuto(d, v, s, update)
-	} else {
-		err = c.fill(d, v, s, update)
+	fill := c.fill
+	if fill == nil {
+		fill = c.fillRules
 	}
+	err := fill(d, v, s, update)
 	s.release()
 	c.scratch.Put(s)
 	if ended := v.Call.Ended(); ended != nil {
@@ -207,7 +211,8 @@ func (c *Converter) convert(d *datum.Datum, v *Vector, update, sorted bool) erro
 	return err
 }
 
-func (c *Converter) fill(d *datum.Datum, v *Vector, s *scratch, update bool) error {
+// fillRules adds the features of the rules.
+func (c *Converter) fillRules(d *datum.Datum, v *Vector, s *scratch, update bool) error {
 	if len(c.stringRules) > 0 && len(d.Strings) > 0 {
 		if err := c.addStrings(d, v, s); err != nil {
 			return err
@@ -233,12 +238,18 @@ func (c *Converter) fill(d *datum.Datum, v *Vector, s *scratch, update bool) err
 	}
 	if c.weighted {
 		c.weigh(v, s, update && c.counting)
-		if c.numbers != nil {
-			c.numbers.standardize(v, s.standard, c.weights.data(update && !c.counting), update)
-		}
-		if c.unitLength {
-			normalize(v.features[:strings])
-		}
+	}
+	if c.numbers != nil {
+		c.numbers.standardize(v, s.standard, c.weights.data(update && !c.counting), update)
+	} else if c.columns != nil {
+		c.standardizeColumns(v, s, update)
+	}
+	if c.unitLength {
+		normalize(v.features[:strings], 1)
+	}
+	if c.weighted && c.options.Numbers == Rescaled {
+		v.dropZerosExcept(standardSuffix)
+	} else if c.weighted {
 		v.dropZeros()
 	}
 	n := v.Len()
@@ -275,6 +286,13 @@ type scratch struct {
 	unordered bool    // the features are going to be sorted
 	standard  []int32 // features to standardize
 
+	// Edition 2.
+	row           columns.Row
+	canonical     datum.Datum // the row, for rules
+	cells         []int       // of the features in standard
+	words         wordSplitter
+	stringColumns []stringColumn
+
 	numCache numCache
 	lookups  lookups
 	matches  []match
@@ -310,10 +328,16 @@ func (s *scratch) weighUpTo(end int, global globalWeight) {
 
 // release drops references to the datum, and memory that is rarely needed.
 func (s *scratch) release() {
-	if cap(s.arena) > 1<<20 || cap(s.tokens.tokens) > 1<<16 || max(cap(s.lookups.hashes), cap(s.standard)) > 1<<18 {
+	if cap(s.arena) > 1<<20 || cap(s.tokens.tokens) > 1<<16 || max(cap(s.lookups.hashes), cap(s.standard)) > 1<<18 ||
+		max(cap(s.canonical.Strings), cap(s.canonical.Nums), cap(s.canonical.Binaries), cap(s.words.folded)>>4) > 1<<16 {
 		*s = scratch{}
 		return
 	}
+	s.row.Release()
+	clear(s.canonical.Strings)
+	clear(s.canonical.Nums)
+	clear(s.canonical.Binaries)
+	s.canonical.Reset()
 	clear(s.strings)
 	clear(s.nums)
 	s.tokens.reset()

@@ -19,9 +19,9 @@ func square(features []feature) float64 {
 	return sum
 }
 
-// normalize scales features so that the sum of their squares is 1.
-func normalize(features []feature) {
-	norm := math.Sqrt(square(features))
+// normalize scales features so that the sum of their squares is that of a length.
+func normalize(features []feature, length float64) {
+	norm := math.Sqrt(square(features)) / length
 	if norm == 0 {
 		return
 	}

@@ -20,7 +20,11 @@ func (c *Converter) Revert(v *Vector, d *datum.Datum) {
 				continue
 			}
 		}
-		if !c.auto && !revertNum(key, x, d) {
+		if number, ok := bytes.CutSuffix(key, []byte(standardSuffix)); ok && c.columns != nil && c.options.Numbers != Standardized {
+			d.Nums = append(d.Nums, datum.Num{Key: bytes.Clone(number), Value: x})
+		} else if c.auto && c.columns != nil && bytes.HasSuffix(key, []byte("]@num")) {
+			revertNum(key, x, d)
+		} else if !c.auto && !revertNum(key, x, d) {
 			revertString(key, d)
 		}
 	}

@@ -27,7 +27,10 @@ var (
 
 // State returns what the converter has counted.
 func (c *Converter) State() State {
-	if c.numbers != nil {
+	switch {
+	case c.columns != nil:
+		return columnsState{&c.weights, c.columns}
+	case c.numbers != nil:
 		return c.numbers
 	}
 	return &c.weights

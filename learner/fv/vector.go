@@ -1,6 +1,7 @@
 package fv
 
 import (
+	"bytes"
 	"slices"
 	"strconv"
 
@@ -19,6 +20,7 @@ type Vector struct {
 	merged   bool // no key repeats
 	dense    bool // see Dense
 	zero     bool // see Zero
+	unknown  bool // see Unknown
 	trial    bool // converters do not count the features
 
 	// reserved features and bytes of keys count against the limits, so that a
@@ -71,6 +73,7 @@ func (v *Vector) Reset() {
 		return
 	}
 	v.keys, v.features, v.full, v.merged, v.dense, v.zero = v.keys[:0], v.features[:0], false, false, false, false
+	v.unknown = false
 }
 
 // CurrentCall implements plugin.Sink.
@@ -84,12 +87,16 @@ func (v *Vector) Len() int { return len(v.features) }
 func (v *Vector) Merged() bool { return v.merged }
 
 // Dense reports whether all features are standardized numbers that nearly all
-// data have.
+// data have. In edition 2, it reports whether there are any measured numbers.
 func (v *Vector) Dense() bool { return v.dense }
 
 // Zero reports whether there are no features because all numbers of the datum are
 // 0. Other vectors without features are those of data that have no values.
 func (v *Vector) Zero() bool { return v.zero }
+
+// Unknown reports whether the model has learned from data, but from none of the keys that
+// have values in the datum. Only converters of edition 2 detect that.
+func (v *Vector) Unknown() bool { return v.unknown }
 
 // SetZero makes Zero return true.
 func (v *Vector) SetZero() { v.zero = true }
@@ -228,4 +235,11 @@ func (v *Vector) dropZeros() {
 		}
 	}
 	v.features = v.features[:n]
+}
+
+// dropZerosExcept is like dropZeros, but keeps the features whose keys have a suffix.
+func (v *Vector) dropZerosExcept(suffix string) {
+	v.features = slices.DeleteFunc(v.features, func(f feature) bool {
+		return f.value == 0 && !bytes.HasSuffix(v.key(f), []byte(suffix))
+	})
 }

@@ -41,12 +41,16 @@ type store interface {
 // New builds a nearest neighbor engine from its configuration. Errors are those
 // of package config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
-	ed, cfg, err := edition.Read(cfg)
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {
 		return nil, err
 	}
-	e, err := vectors.New(cfg, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
-		rows, err := newRows(ed, method, parameter, env)
+	options.Numbers = fv.Raw
+	if method, ok := cfg.Member("method"); ok && exact.IsMethod(method.Str) {
+		options.Numbers = fv.Rescaled
+	}
+	e, err := vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
+		rows, err := newRows(options.Edition, method, parameter, env)
 		return &model{store: rows, cluster: env.Cluster}, err
 	}, "euclid", "cosine")
 	if err != nil {
@@ -94,6 +98,7 @@ func (n NearestNeighbor) Handlers() map[string]engine.Handler {
 		"neighbor_row_from_datum": engine.Handle(distances, n.reader(n.Converter.Convert), readLimit),
 		"similar_row_from_id":     engine.Handle(n.nearestTo(topk.Scale.Similarity), readID, readLimit),
 		"similar_row_from_datum":  engine.Handle(similarities, n.reader(n.Converter.Convert), readLimit),
+		"get_columns":             engine.Append0(n.Converter.AppendColumns),
 		"get_all_rows":            engine.Append0(n.ids),
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -33,12 +33,16 @@ type model struct {
 // New builds a recommender from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
-	ed, cfg, err := edition.Read(cfg)
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {
 		return nil, err
 	}
-	e, err := vectors.New(cfg, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
-		rows, err := similar.NewEdition(ed, method, parameter, ".parameter", env)
+	options.Numbers = fv.Raw
+	if method, ok := cfg.Member("method"); ok && exact.IsMethod(method.Str) {
+		options.Numbers = fv.Rescaled
+	}
+	e, err := vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
+		rows, err := similar.NewEdition(options.Edition, method, parameter, ".parameter", env)
 		return &model{Index: rows}, err
 	}, "euclid", "cosine")
 	if err != nil {
@@ -72,6 +76,7 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 		"similar_row_from_datum":           engine.Handle(r.similar, r.readDatum, readSize),
 		"similar_row_from_datum_and_score": engine.Handle(r.similar, r.readDatum, readScore),
 		"similar_row_from_datum_and_rate":  engine.Handle(r.similar, r.readDatum, readRate),
+		"get_columns":                      engine.Append0(r.Converter.AppendColumns),
 		"get_all_rows":                     engine.Append0(r.ids),
 		"calc_similarity":                  engine.Handle(r.calcSimilarity, r.readDatum, r.readOther),
 		"calc_l2norm":                      engine.Handle(r.calcNorm, r.readDatum),

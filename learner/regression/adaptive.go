@@ -9,8 +9,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/moments"
-	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -18,38 +19,36 @@ import (
 // adaptive chooses the learning rates, and targets are standardized.
 type adaptiveMethod struct {
 	table   *adaptive.Table // its only label is "+"
-	targets *shared.Table[moments.Moments]
+	targets targets
 	quality *evaluation.Values // nil if evaluation is off
 }
 
-// The row of all targets.
-var allTargets = []byte("+")
-
-func readAdaptive(parameter *config.Value, env engine.Env) (method, error) {
+func readAdaptive(parameter *config.Value, e edition.Edition, env engine.Env) (method, error) {
 	if parameter != nil {
 		if err := config.Read(parameter, ".parameter").Err(); err != nil {
 			return nil, err
 		}
 	}
-	return &adaptiveMethod{table: adaptive.New(env.Cluster), targets: moments.Table()}, nil
+	a := &adaptiveMethod{table: adaptive.New(env.Cluster), targets: momentTargets{moments.Table()}}
+	if e >= edition.Second {
+		a.targets = &columnTargets{Table: columns.New(nil)}
+	}
+	return a, nil
 }
 
-// spread returns the moments, the mean and the deviation of all targets. The
-// latter is 1 if there is none.
-func (a *adaptiveMethod) spread() (m moments.Moments, mean, deviation float64) {
-	if row := a.targets.Find(allTargets); row >= 0 {
-		m, _ = a.targets.Value(row)
+// scale returns the scale of all targets. Its unit is 1 if they have no deviation.
+func (a *adaptiveMethod) scale() columns.Scale {
+	s := a.targets.scale()
+	if !(s.Unit > 0) {
+		s.Unit = 1
 	}
-	if mean, deviation = m.Spread(); !(deviation > 0) {
-		deviation = 1
-	}
-	return m, mean, deviation
+	return s
 }
 
 func (a *adaptiveMethod) estimate(v *fv.Vector, s *scratch) float64 {
 	a.table.Score(v, &s.adaptive)
-	m, mean, deviation := a.spread()
-	return min(max(s.adaptive.Of(a.table.Find(label))*deviation+mean, m.Low), m.High)
+	t := a.scale()
+	return min(max(s.adaptive.Of(a.table.Find(label))*t.Unit+t.Center, t.Low), t.High)
 }
 
 // furthest limits the error from which the method learns, in standard deviations,
@@ -62,10 +61,9 @@ func (a *adaptiveMethod) train(target float64, d *datum.Datum, v *fv.Vector, s *
 		features, _ := a.explain(copied(v), &scratch{})
 		a.quality.Explain(d, target, estimate, features)
 	}
-	a.targets.Own(a.targets.Row(allTargets)).Add(target)
-	_, mean, deviation := a.spread()
-	y := a.table.Register(label)
-	off := (target-mean)/deviation - s.adaptive.Of(y)
+	a.targets.add(target)
+	t, y := a.scale(), a.table.Register(label)
+	off := (target-t.Center)/t.Unit - s.adaptive.Of(y)
 	a.table.Approach(v, &s.adaptive, y, min(max(off, -furthest), furthest))
 	return nil
 }
@@ -73,8 +71,7 @@ func (a *adaptiveMethod) train(target float64, d *datum.Datum, v *fv.Vector, s *
 func (a *adaptiveMethod) explain(v *fv.Vector, s *scratch) (features, _ []evaluation.Feature) {
 	v.SortMerge()
 	a.table.Score(v, &s.adaptive)
-	_, _, deviation := a.spread()
-	y := a.table.Find(label)
+	deviation, y := a.scale().Unit, a.table.Find(label)
 	return evaluation.Largest(v, evaluation.MaxFeatures, func(i int) float64 {
 		return v.Value(i) * a.table.Weight(&s.adaptive, i, y) * deviation
 	}), nil
@@ -92,32 +89,27 @@ func (a *adaptiveMethod) Clear() {
 func (a *adaptiveMethod) Status(set func(key, value string)) { a.table.Status(set) }
 
 // Mixables implements vectors.Model.
-func (a *adaptiveMethod) Mixables() []engine.Mixable { return []engine.Mixable{a.table, a.targets} }
+func (a *adaptiveMethod) Mixables() []engine.Mixable {
+	return []engine.Mixable{a.table, a.targets.mixable()}
+}
 
-// Pack implements vectors.Model: [weights, common targets, targets since the last
-// MIX].
+// Pack implements vectors.Model: [weights, targets…].
 func (a *adaptiveMethod) Pack(b []byte) []byte {
-	b = a.table.Pack(mpack.AppendArrayHeader(b, 3))
-	return a.targets.AppendDiff(a.targets.AppendCommon(b))
+	return a.targets.Pack(a.table.Pack(mpack.AppendArrayHeader(b, 1+a.targets.objects())))
 }
 
 // Unpack implements vectors.Model.
 func (a *adaptiveMethod) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
-	if err := r.Tuple(3); err != nil {
+	if err := r.Tuple(1 + a.targets.objects()); err != nil {
 		return nil, err
 	}
 	table, err := a.table.Unpack(r, from)
 	if err != nil {
 		return nil, err
 	}
-	fresh, d := moments.Table(), mpack.Decode(r)
-	fresh.ReadCommon(d)
-	fresh.ReadDiff(d, from)
-	if err := d.Err(); err != nil {
+	targets, err := a.targets.Unpack(r, from)
+	if err != nil {
 		return nil, fmt.Errorf("targets: %w", err)
 	}
-	return func() {
-		table()
-		a.targets.Replace(fresh)
-	}, nil
+	return func() { table(); targets() }, nil
 }

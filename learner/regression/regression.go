@@ -4,12 +4,15 @@
 package regression
 
 import (
+	"math"
+
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -45,7 +48,19 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	e, err := vectors.New(cfg, env, newMethod, "adaptive")
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
+	if err != nil {
+		return nil, err
+	}
+	if options.Predicts = true; storesRows(cfg) {
+		options.Numbers = fv.Raw
+	}
+	e, err := vectors.Build(cfg, options, env, func(name string, parameter *config.Value, env engine.Env) (method, error) {
+		if name == "adaptive" {
+			return readAdaptive(parameter, options.Edition, env)
+		}
+		return newMethod(name, parameter, env)
+	}, "adaptive")
 	if err != nil {
 		return nil, err
 	}
@@ -62,9 +77,10 @@ func (e Regression) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"train":          vectors.Learn(readTarget, e.Converter.ConvertUpdate, e.Model.train),
 		"estimate":       vectors.Ask(e.Converter.Convert, e.appendEstimate),
-		"predict":        vectors.Predict(e.pending, e.Converter.Convert, e.appendEstimate, appendPrediction),
+		"predict":        vectors.Predict(e.pending, e.Converter.Convert, e.predict, appendPrediction),
 		"label":          vectors.LearnLater(e.pending, readTarget, e.Converter.ConvertUpdate, e.learnLater),
 		"explain":        vectors.AskOne(e.Converter.Convert, e.explain),
+		"get_columns":    engine.Append0(e.Converter.AppendColumns),
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          e.clear,
 	}
@@ -83,6 +99,14 @@ func (e Regression) appendEstimate(out []byte, v *fv.Vector, s *scratch) []byte 
 	return mpack.AppendFloat64(out, e.Model.estimate(v, s))
 }
 
+// predict appends the estimate for a vector, or NaN if no key of its datum is known.
+func (e Regression) predict(out []byte, v *fv.Vector, s *scratch) []byte {
+	if v.Unknown() {
+		return mpack.AppendFloat64(out, math.NaN())
+	}
+	return e.appendEstimate(out, v, s)
+}
+
 func appendPrediction(out []byte, id string, estimate []byte) []byte {
 	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), id), estimate...)
 }
@@ -94,6 +118,9 @@ func (e Regression) learnLater(out []byte, target float64, answer []byte, d *dat
 	estimate, err := r.Float64()
 	if err != nil {
 		return nil, err
+	}
+	if math.IsNaN(estimate) {
+		estimate = e.Model.estimate(v, s)
 	}
 	if e.quality != nil && e.quality.Add(target, estimate) {
 		features, neighbors := e.Model.explain(copied(v), &scratch{})
@@ -107,6 +134,9 @@ func (e Regression) learnLater(out []byte, target float64, answer []byte, d *dat
 }
 
 func (e Regression) explain(out []byte, v *fv.Vector, s *scratch) ([]byte, error) {
+	if v.Unknown() {
+		return nil, columns.ErrUnknown
+	}
 	value := e.Model.estimate(v, s)
 	features, neighbors := e.Model.explain(v, s)
 	out = mpack.AppendFloat64(mpack.AppendArrayHeader(out, 3), value)

@@ -2,17 +2,19 @@ package service
 
 // Arguments and results that several methods have.
 var (
-	rowID        = entry{"id", "string", "The row's id."}
-	rowData      = entry{"row", "datum", "The row's data."}
-	likeRow      = entry{"row", "datum", "The datum to compare rows with."}
-	likeDatum    = entry{"query", "datum", "The datum to compare rows with."}
-	size         = entry{"size", "uint32", "The largest number of rows to return."}
-	retNum       = entry{"ret_num", "uint32", "The largest number of rows to return."}
-	minScore     = entry{"score", "double", "The lowest similarity to return."}
-	rate         = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
-	similar      = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
-	near         = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
-	allRows      = query("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
+	rowID      = entry{"id", "string", "The row's id."}
+	rowData    = entry{"row", "datum", "The row's data."}
+	likeRow    = entry{"row", "datum", "The datum to compare rows with."}
+	likeDatum  = entry{"query", "datum", "The datum to compare rows with."}
+	size       = entry{"size", "uint32", "The largest number of rows to return."}
+	retNum     = entry{"ret_num", "uint32", "The largest number of rows to return."}
+	minScore   = entry{"score", "double", "The lowest similarity to return."}
+	rate       = entry{"rate", "float", "The share of all rows to return, above 0 and at most 1."}
+	similar    = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
+	near       = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
+	allRows    = query("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
+	getColumns = query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2.", nil,
+		result{"columns", "[column]", "The columns in the order of their keys."})
 	clearRow     = deleting(keyedLearn("clear_row", 2, "Deletes a row.", args{rowID}, done, AllAnd))
 	outlier      = result{"score", "double", "The row's outlier score: about 1 if it is like the others, larger if not."}
 	playerID     = entry{"player_id", "string", "The player: whatever has its own best arm, such as a site or a country."}
@@ -67,6 +69,7 @@ var services = []*Service{
 			query("calc_score", "Returns the outlier score of a datum without adding it.",
 				args{{"row", "datum", "The datum."}}, outlier),
 			allRows,
+			getColumns,
 			listRows, getRows, putRows,
 		},
 	},
@@ -140,6 +143,7 @@ var services = []*Service{
 				result{"explanations", "[label_explanation]", "The labels, the best first."}),
 			evaluated("Returns how good the answers were: every example is classified before it is learned.",
 				"classifier_evaluation"),
+			getColumns,
 			query("get_labels", "Returns all labels and how often each was trained.", nil,
 				result{"labels", "{string: uint64}", "The number of examples of each label."}),
 			everywhere("set_label", "Adds a label without an example.",
@@ -172,6 +176,7 @@ var services = []*Service{
 				args{point}, result{"members", "[weighted_datum]", "The members."}),
 			query("get_nearest_members_light", "Returns the members of the cluster nearest to a datum, by their ids.",
 				args{point}, result{"members", "[weighted_index]", "The members."}),
+			getColumns,
 			clearMethod("Deletes all points and clusters."),
 		},
 	},
@@ -240,6 +245,7 @@ var services = []*Service{
 			query("similar_row_from_id", "Returns the rows most similar to a row.", args{rowID, retNum}, similar),
 			query("similar_row_from_datum", "Returns the rows most similar to a datum.", args{likeDatum, retNum}, similar),
 			allRows,
+			getColumns,
 		},
 	},
 	{
@@ -271,6 +277,7 @@ var services = []*Service{
 				result{"similarity", "double", "The cosine of the angle between them, 0 if one is empty."}),
 			query("calc_l2norm", "Returns the norm of a datum.", args{{"row", "datum", "The datum."}},
 				result{"norm", "double", "The Euclidean norm of its features."}),
+			getColumns,
 			listRows, getRows, putRows,
 		},
 	},
@@ -296,6 +303,7 @@ var services = []*Service{
 				result{"explanation", "value_explanation", "The value and its parts."}),
 			evaluated("Returns how good the predictions were: every example is predicted before it is learned.",
 				"regression_evaluation"),
+			getColumns,
 			clearMethod("Deletes everything learned."),
 		},
 	},
@@ -328,6 +336,7 @@ var services = []*Service{
 				args{{"d", "datum", "The datum."}}, features)),
 			query("calc_weight", "Returns the features of a datum without counting it.",
 				args{{"d", "datum", "The datum."}}, features),
+			getColumns,
 			uncounted(clearMethod("Deletes all counts of documents.")),
 		},
 	},

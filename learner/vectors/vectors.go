@@ -39,6 +39,20 @@ func New[M Model](
 	build func(method string, parameter *config.Value, env engine.Env) (M, error),
 	automatic ...string,
 ) (*Engine[M], error) {
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
+	if err != nil {
+		return nil, err
+	}
+	return Build(cfg, options, env, build, automatic...)
+}
+
+// Build is like New for the results of fv.ReadOptions, to which the engine has added what it
+// needs of the converter.
+func Build[M Model](
+	cfg *config.Value, options fv.Options, env engine.Env,
+	build func(method string, parameter *config.Value, env engine.Env) (M, error),
+	automatic ...string,
+) (*Engine[M], error) {
 	o := config.Read(cfg, "")
 	method, parameter := o.String("method"), o.OptAny("parameter")
 	converter := &config.Value{Kind: config.String, Str: "auto"}
@@ -51,7 +65,7 @@ func New[M Model](
 	if err := o.Err(); err != nil {
 		return nil, config.OrUnsupported(err, method, model)
 	}
-	e, err := WithConverter(converter, env, model)
+	e, err := WithOptions(converter, options, model)
 	if err != nil {
 		return nil, err
 	}
@@ -59,10 +73,15 @@ func New[M Model](
 	return e, nil
 }
 
-// WithConverter returns an engine with a converter, built from its
+// WithConverter returns an engine with a converter of edition 1, built from its
 // configuration, and the model that build returns.
 func WithConverter[M Model](converter *config.Value, env engine.Env, build func() (M, error)) (*Engine[M], error) {
-	c, err := fv.New(converter, ".converter", env.RemoteConfig)
+	return WithOptions(converter, fv.Options{Remote: env.RemoteConfig}, build)
+}
+
+// WithOptions is like WithConverter for any edition.
+func WithOptions[M Model](converter *config.Value, options fv.Options, build func() (M, error)) (*Engine[M], error) {
+	c, err := fv.Build(converter, ".converter", options)
 	if err != nil {
 		return nil, err
 	}

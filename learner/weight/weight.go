@@ -20,6 +20,10 @@ type Weight struct {
 // New builds a weight engine from its configuration. Its method and parameter,
 // if any, are ignored. Errors are those of package config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
+	if err != nil {
+		return nil, err
+	}
 	o := config.Read(cfg, "")
 	converter := o.Any("converter")
 	o.OptAny("method")
@@ -27,7 +31,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err := o.Err(); err != nil {
 		return nil, err
 	}
-	c, err := fv.New(converter, ".converter", env.RemoteConfig)
+	c, err := fv.Build(converter, ".converter", options)
 	if err != nil {
 		return nil, err
 	}
@@ -40,6 +44,7 @@ func (w *Weight) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"update":      vectors.AskOne(w.converter.ConvertUpdateSorted, appendFeatures),
 		"calc_weight": vectors.AskOne(w.converter.ConvertSorted, appendFeatures),
+		"get_columns": engine.Append0(w.converter.AppendColumns),
 		"clear":       engine.Do0(w.clear),
 	}
 }

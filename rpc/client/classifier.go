@@ -72,6 +72,13 @@ func (s Classifier) GetEvaluation(ctx context.Context) (evaluation ClassifierEva
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).classifierEvaluation)
 }
 
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s Classifier) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}
+
 // GetLabels returns all labels and how often each was trained.
 //
 //   - labels: the number of examples of each label

@@ -82,6 +82,13 @@ func (s Clustering) GetNearestMembersLight(ctx context.Context, point Datum) (me
 	return call(ctx, s.Common, "get_nearest_members_light", always, e, func(d *decoder) []WeightedID { return decodeList(d, (*decoder).weightedID) })
 }
 
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s Clustering) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}
+
 // Clear deletes all points and clusters.
 func (s Clustering) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))

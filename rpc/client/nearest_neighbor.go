@@ -83,3 +83,10 @@ func (s NearestNeighbor) SimilarRowFromDatum(ctx context.Context, query Datum, r
 func (s NearestNeighbor) GetAllRows(ctx context.Context) (ids []string, err error) {
 	return call(ctx, s.Common, "get_all_rows", always, s.encoder(0), func(d *decoder) []string { return decodeList(d, (*decoder).String) })
 }
+
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s NearestNeighbor) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}

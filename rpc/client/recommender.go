@@ -168,3 +168,10 @@ func (s Recommender) CalcL2Norm(ctx context.Context, row Datum) (norm float64, e
 	e.datum(row)
 	return call(ctx, s.Common, "calc_l2norm", always, e, (*decoder).Float64)
 }
+
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s Recommender) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}

@@ -70,6 +70,13 @@ func (s Regression) GetEvaluation(ctx context.Context) (evaluation RegressionEva
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).regressionEvaluation)
 }
 
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s Regression) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}
+
 // Clear deletes everything learned.
 func (s Regression) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))

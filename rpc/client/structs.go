@@ -69,11 +69,49 @@ func (d *decoder) feature() (v Feature) {
 	return v
 }
 
+// ValueCount is a frequent value of a column.
+type ValueCount struct {
+	Value string // the value
+	Count uint64 // how often it was learned; too low if the column has more than 32 different values
+}
+
+func (d *decoder) valueCount() (v ValueCount) {
+	d.ArrayOf(2)
+	v.Value = d.String()
+	v.Count = d.Uint64()
+	return v
+}
+
+// Column is a key of the data, and what the model has learned about its values.
+type Column struct {
+	Key      string       // the key; for an array, without indexes
+	Kind     string       // the kind: number, category, text, time, set, vector, binary or ignored
+	Declared bool         // whether the configuration states the kind; otherwise it is that of most values
+	Count    uint64       // how many of the learned data had a value
+	Min      float64      // the smallest number, or the earliest time in Unix seconds
+	Max      float64      // the largest number, or the latest time in Unix seconds
+	Length   int          // the number of elements of the longest vector
+	Values   []ValueCount // the most frequent categories or elements of sets, the most frequent one first
+}
+
+func (d *decoder) column() (v Column) {
+	d.ArrayOf(8)
+	v.Key = d.String()
+	v.Kind = d.String()
+	v.Declared = d.Bool()
+	v.Count = d.Uint64()
+	v.Min = d.Float64()
+	v.Max = d.Float64()
+	v.Length = d.integer()
+	v.Values = decodeList(d, (*decoder).valueCount)
+	return v
+}
+
 // LabelPrediction is a classified datum whose label is not known yet.
 type LabelPrediction struct {
 	ID     string       // the id for the method label
-	Label  string       // the label with the best score, empty if there are no labels
-	Scores []LabelScore // all labels and their scores
+	Label  string       // the label with the best score, empty if there are no labels or no key of the datum is known
+	Scores []LabelScore // all labels and their scores; none if no key of the datum is known
 }
 
 func (d *decoder) labelPrediction() (v LabelPrediction) {
@@ -87,7 +125,7 @@ func (d *decoder) labelPrediction() (v LabelPrediction) {
 // ValuePrediction is a predicted value that is not known yet.
 type ValuePrediction struct {
 	ID    string  // the id for the method label
-	Value float64 // the predicted value
+	Value float64 // the predicted value; NaN if no key of the datum is known
 }
 
 func (d *decoder) valuePrediction() (v ValuePrediction) {

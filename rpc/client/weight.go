@@ -31,6 +31,13 @@ func (s Weight) CalcWeight(ctx context.Context, data Datum) (features []Feature,
 	return call(ctx, s.Common, "calc_weight", always, e, func(d *decoder) []Feature { return decodeList(d, (*decoder).feature) })
 }
 
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s Weight) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}
+
 // Clear deletes all counts of documents.
 func (s Weight) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))

@@ -12,10 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 )
 
-// longArray is the length from which on an array of numbers is a vector. The numbers of a
-// shorter one are separate columns.
-const longArray = 32
-
 // column is a column while a datum is read.
 type column struct {
 	key []byte
@@ -57,6 +53,7 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 		rest = rest[n:]
 	}
 	data := t.data()
+	r.Trained = data > 0
 	for i := range r.Cells {
 		t.describe(&r.Cells[i], data)
 	}
@@ -93,7 +90,7 @@ func (t *Table) readColumn(c column, group []int32, r *Row) error {
 			numbers++
 		}
 	}
-	vector := c.kind == cell.Vector || numbers >= longArray && !c.declared && c.kind != cell.Set
+	vector := c.kind == cell.Vector || numbers >= cell.LongArray && !c.declared && c.kind != cell.Set
 	start := len(r.elements)
 	for _, i := range group {
 		v := &r.values[i]

@@ -3,6 +3,7 @@ package columns
 import (
 	"bytes"
 	"cmp"
+	"errors"
 	"slices"
 	"time"
 
@@ -10,12 +11,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 )
 
+// ErrUnknown is the error for a datum without a value in any column that a model has learned from.
+var ErrUnknown = errors.New("no key of the datum is known to the model, or all their values are missing; get_columns lists the known keys")
+
 // Row is a datum as a table has read it. It refers to the datum's memory. The zero Row is ready
 // to use, and can be reused for other data.
 type Row struct {
 	// Cells are the values that are neither missing nor ignored. Those of a column are adjacent,
 	// and their order does not depend on that of the datum's keys, or of the strings in an array.
 	Cells []Cell
+	// Trained reports whether the table had learned any datum when it read this one.
+	Trained bool
 
 	values   []value
 	order    []int32 // of the values
@@ -117,27 +123,11 @@ const (
 
 func (v *value) indexed() bool { return int(v.base) < len(v.key) }
 
-// base returns the length of a key without the indexes at its end, as in "v[1][2]".
-func base(key []byte) int {
-	n := len(key)
-	for n > 0 && key[n-1] == ']' {
-		i := n - 2
-		for i >= 0 && '0' <= key[i] && key[i] <= '9' {
-			i--
-		}
-		if i < 1 || i == n-2 || key[i] != '[' {
-			break
-		}
-		n = i
-	}
-	return n
-}
-
 // collect sets the values to those of a datum, and orders them by column and then by index.
 func (r *Row) collect(d *datum.Datum, declared Declared) {
 	r.Release()
 	add := func(key, text []byte, number float64, f form) {
-		n := base(key)
+		n := cell.Base(key)
 		if n < len(key) && len(declared) > 0 {
 			if _, ok := declared[string(key)]; ok {
 				n = len(key)

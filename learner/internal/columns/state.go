@@ -1,6 +1,7 @@
 package columns
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -117,6 +118,9 @@ func (t *Table) Status(set func(key, value string)) {
 	set("num_columns", strconv.Itoa(max(t.rows-1, 0)))
 	set("max_columns", strconv.Itoa(cell.MaxColumns))
 }
+
+// ErrNone is the error of get_columns in edition 1.
+var ErrNone = errors.New(`the model records no columns: that needs "edition": 2 in the configuration`)
 
 // AppendList appends the answer of get_columns: the declared and the recorded columns in the order
 // of their keys, each as [key, kind, declared, data, low, high, length, [[value, count]…]].

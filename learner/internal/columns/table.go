@@ -112,6 +112,13 @@ func (t *Table) setView(row int, v view) {
 	t.views[row] = v
 }
 
+// Scale returns the scale of a column's numbers.
+func (t *Table) Scale(key []byte) Scale {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return t.view(t.find(key)).scale
+}
+
 // data returns the number of data that were learned.
 func (t *Table) data() float64 { return float64(t.view(t.summaries.Find(allData)).data) }
 

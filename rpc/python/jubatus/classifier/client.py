@@ -85,6 +85,15 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_evaluation", [], TUserDef(ClassifierEvaluation), [])
 
+    def get_columns(self) -> List[Column]:
+        """Returns what the keys of the data mean to the model; needs edition 2.
+
+        Returns:
+            The columns in the order of their keys.
+        """
+        return self.jubatus_client.call(
+            "get_columns", [], TList(TUserDef(Column)), [])
+
     def get_labels(self) -> Dict[str, int]:
         """Returns all labels and how often each was trained.
 

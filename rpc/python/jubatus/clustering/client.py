@@ -99,6 +99,15 @@ class Clustering(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_nearest_members_light", [point], TList(TUserDef(WeightedIndex)), [TDatum()])
 
+    def get_columns(self) -> List[Column]:
+        """Returns what the keys of the data mean to the model; needs edition 2.
+
+        Returns:
+            The columns in the order of their keys.
+        """
+        return self.jubatus_client.call(
+            "get_columns", [], TList(TUserDef(Column)), [])
+
     def clear(self) -> bool:
         """Deletes all points and clusters.
 

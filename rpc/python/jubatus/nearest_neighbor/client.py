@@ -97,3 +97,12 @@ class NearestNeighbor(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "get_all_rows", [], TList(TString()), [])
+
+    def get_columns(self) -> List[Column]:
+        """Returns what the keys of the data mean to the model; needs edition 2.
+
+        Returns:
+            The columns in the order of their keys.
+        """
+        return self.jubatus_client.call(
+            "get_columns", [], TList(TUserDef(Column)), [])

@@ -85,6 +85,15 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_evaluation", [], TUserDef(RegressionEvaluation), [])
 
+    def get_columns(self) -> List[Column]:
+        """Returns what the keys of the data mean to the model; needs edition 2.
+
+        Returns:
+            The columns in the order of their keys.
+        """
+        return self.jubatus_client.call(
+            "get_columns", [], TList(TUserDef(Column)), [])
+
     def clear(self) -> bool:
         """Deletes everything learned.
 

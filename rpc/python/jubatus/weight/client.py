@@ -39,6 +39,15 @@ class Weight(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "calc_weight", [d], TList(TUserDef(Feature)), [TDatum()])
 
+    def get_columns(self) -> List[Column]:
+        """Returns what the keys of the data mean to the model; needs edition 2.
+
+        Returns:
+            The columns in the order of their keys.
+        """
+        return self.jubatus_client.call(
+            "get_columns", [], TList(TUserDef(Column)), [])
+
     def clear(self) -> bool:
         """Deletes all counts of documents.
 

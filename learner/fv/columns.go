@@ -1,0 +1,250 @@
+package fv
+
+import (
+	"math"
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
+)
+
+// fillColumns adds the features of the converter "auto" in edition 2. No feature of a column
+// depends on the other keys of the datum, except for the products of numbers. It counts nothing
+// before it has checked the datum.
+func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bool) error {
+	if err := c.read(d, v, s, update); err != nil {
+		return err
+	}
+	cells := s.row.Cells
+	addStrings(cells, v, s)
+	words, numbers := v.Len(), 0
+	for i := range cells {
+		switch x := &cells[i]; {
+		case x.Kind == cell.Binary:
+			if err := c.addBinary(x, v, s); err != nil {
+				return err
+			}
+		case x.Kind == cell.Number && c.options.Numbers != Standardized && !finite.Ok(x.Number):
+			return finite.Check("the number "+strconv.Quote(string(x.Key)), x.Number)
+		case !x.IsString():
+			numbers += max(len(x.Elements), 1)
+		}
+	}
+	if v.full || s.tokens.full || v.Len()+numbers > c.features || v.Call.Steps(v.Len()+numbers) != nil {
+		return errTooLarge
+	}
+	if update {
+		c.columns.Learn(&s.row)
+	}
+	if c.options.Numbers == Standardized {
+		c.weighColumns(v, words, s, update)
+		c.addStandardized(cells, v, s)
+	} else {
+		s.normalizeColumns(v, 1)
+		v.addRaw(cells, c.options.Numbers == Rescaled)
+	}
+	if v.full {
+		return errTooLarge
+	}
+	return nil
+}
+
+// stringColumn is the features of a column's strings, which start at the end of the previous one.
+type stringColumn struct{ end, prefix int } // prefix is the length of their keys before the word
+
+// addStrings adds the words of all strings with 1 + ln n, where n is how often a word occurs in
+// the column.
+func addStrings(cells []columns.Cell, v *Vector, s *scratch) {
+	s.stringColumns = s.stringColumns[:0]
+	for i := 0; i < len(cells) && !s.tokens.full; i++ {
+		if !cells[i].IsString() {
+			continue
+		}
+		key := cells[i].Key
+		s.tokens.reset()
+		for ; i < len(cells) && cells[i].IsString() && string(cells[i].Key) == string(key); i++ {
+			s.words.add(cells[i].Text, &s.tokens)
+		}
+		i--
+		for _, t := range s.tokens.tokens {
+			value := 1.0
+			if t.count > 1 {
+				value += math.Log(t.count)
+			}
+			v.addToken(value, key, t.bytes, "")
+		}
+		s.stringColumns = append(s.stringColumns, stringColumn{v.Len(), len(key) + 1})
+	}
+}
+
+// addBinary adds the features that the rules give a binary value, with a length of 1.
+func (c *Converter) addBinary(x *columns.Cell, v *Vector, s *scratch) error {
+	start := v.Len()
+	if err := c.addBinaries(&datum.Datum{Binaries: []datum.Pair{{Key: x.Key, Value: x.Text}}}, v, s); err != nil {
+		return err
+	}
+	err := v.checkFinite(start)
+	normalize(v.features[start:], 1)
+	return err
+}
+
+// weighColumns weights the first n features, which are words, by how rare they are. A compound
+// that was never learned is left out, so that it does not weaken its words.
+func (c *Converter) weighColumns(v *Vector, n int, s *scratch, update bool) {
+	if n == 0 && !update {
+		return
+	}
+	c.weights.weighWords(v, n, &s.lookups, update)
+	i := 0
+	for _, column := range s.stringColumns {
+		for ; i < column.end; i++ {
+			if s.lookups.numbers[i] == 0 && isCompound(v.Key(i)[column.prefix:]) {
+				v.features[i].value = 0
+			}
+		}
+	}
+	s.normalizeColumns(v, stringLength)
+	if !update {
+		v.dropZeros()
+	}
+}
+
+// normalizeColumns scales the words of each column to a length.
+func (s *scratch) normalizeColumns(v *Vector, length float64) {
+	start := 0
+	for _, column := range s.stringColumns {
+		normalize(v.features[start:column.end], length)
+		start = column.end
+	}
+}
+
+// addRaw adds numbers, times and vectors as they are. zeros says whether to add those numbers
+// that are 0.
+func (v *Vector) addRaw(cells []columns.Cell, zeros bool) {
+	for i := range cells {
+		switch x := &cells[i]; x.Kind {
+		case cell.Number, cell.Time:
+			if zeros || x.Number != 0 {
+				v.add(x.Number, x.Key, nil, standardSuffix)
+			}
+		case cell.Vector:
+			v.addElements(x, 1)
+		}
+	}
+}
+
+func (v *Vector) addElements(x *columns.Cell, factor float64) {
+	for _, e := range x.Elements {
+		if e.Value != 0 {
+			v.add(factor*e.Value, e.Key, nil, "@num")
+		}
+	}
+}
+
+// The larger a feature is, the faster models learn from it. These are the lengths of the words
+// of a column, and of a typical vector: all vectors of a column are scaled by the same factor.
+const stringLength, vectorLength = 0.7, 3
+
+// frequent is the share of all data from which on a column has products with others.
+const frequent = 0.25
+
+// addStandardized adds the features of numbers, times and vectors for models with weights.
+func (c *Converter) addStandardized(cells []columns.Cell, v *Vector, s *scratch) {
+	s.standard = s.standard[:0]
+	factors := 0
+	for i := range cells {
+		x := &cells[i]
+		v.dense = v.dense || !x.IsString() && !x.Coded
+		switch x.Kind {
+		case cell.Number:
+			z, place := standardScore(x, x.Number)
+			if x.Share >= frequent {
+				factors++
+			}
+			if z != 0 {
+				if x.Share >= frequent {
+					s.standard = append(s.standard, int32(v.Len()))
+				}
+				v.add(z, x.Key, nil, "@num")
+			}
+			v.addMarks(x, place)
+			if x.Coded && place != columns.Sentinel && x.Number == math.Trunc(x.Number) {
+				v.addCode(x)
+			}
+		case cell.Time:
+			v.addTime(x)
+		case cell.Vector:
+			if !c.options.Predicts {
+				v.addElements(x, 1)
+			} else if typical := max(x.Center, x.Number/furthest); typical > 0 {
+				v.addElements(x, vectorLength/typical)
+			}
+		}
+	}
+	if factors <= fewNumbers {
+		v.addProducts(s.standard, productWeight)
+	}
+	v.add(1, nil, nil, constant)
+}
+
+// standardScore returns a number's distance from the mean of its column in standard deviations.
+// A sentinel counts as the mean. Without a record of the column, numbers are only compressed.
+func standardScore(column *columns.Cell, x float64) (float64, columns.Place) {
+	place := column.Place(x)
+	switch {
+	case !column.Recorded:
+		return math.Copysign(min(math.Log1p(math.Abs(x)), furthest), x), place
+	case place == columns.Sentinel || column.Unit == 0:
+		return 0, place
+	}
+	return min(max((x-column.Center)/column.Unit, -furthest), furthest), place
+}
+
+// addMarks adds what a standardized number does not show: that it is present although some data
+// lack it, and that it is an outlier.
+func (v *Vector) addMarks(x *columns.Cell, place columns.Place) {
+	if x.Recorded && x.Share < 1 && place != columns.Sentinel {
+		v.add(1, x.Key, nil, "@present")
+	}
+	switch place {
+	case columns.Sentinel:
+		v.addCode(x)
+	case columns.Below:
+		v.add(1, x.Key, nil, "@below")
+	case columns.Above:
+		v.add(1, x.Key, nil, "@above")
+	}
+}
+
+// addCode adds a number as a category.
+func (v *Vector) addCode(x *columns.Cell) {
+	var text [32]byte
+	v.addToken(stringLength, x.Key, cell.AppendNumber(text[:0], x.Number), "")
+}
+
+// addTime adds the position of a time among those of its column, and its place in the day, the
+// week and the year.
+func (v *Vector) addTime(x *columns.Cell) {
+	if z, _ := standardScore(x, x.Number); z != 0 && x.Recorded {
+		v.add(z, x.Key, nil, "@num")
+	}
+	v.addMarks(x, columns.Usual)
+	t := x.Clock()
+	var memory [16]byte
+	hour, day := strconv.AppendInt(memory[:0], int64(t.Hour()), 10), "@workday_hour"
+	if t.Weekday()%6 == 0 {
+		day = "@weekend_hour"
+	}
+	v.addToken2(1, x.Key, "@hour", hour)
+	v.addToken2(1, x.Key, day, hour)
+	v.addToken2(1, x.Key, "@weekday", append(memory[:0], t.Weekday().String()...))
+	v.addToken2(1, x.Key, "@month", append(memory[:0], t.Month().String()...))
+	// Neighboring hours learn from each other through these.
+	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
+	if sin != 0 {
+		v.add(sin, x.Key, nil, "@hour_sin")
+	}
+	v.add(cos, x.Key, nil, "@hour_cos")
+}

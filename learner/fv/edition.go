@@ -1,0 +1,140 @@
+package fv
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
+)
+
+// Numbers is how an engine of edition 2 wants the numbers of the converter "auto" and of the
+// type "standard".
+type Numbers uint8
+
+const (
+	// Standardized numbers are in units that are learned from the data. They suit models with
+	// weights, which follow when the units change.
+	Standardized Numbers = iota
+	// Raw numbers are as they were sent, and no feature depends on earlier data. They suit
+	// engines that store vectors.
+	Raw
+	// Rescaled is like Raw for engines that standardize the features "KEY@standard" themselves.
+	// These are also present if they are 0.
+	Rescaled
+)
+
+// Options are what a converter depends on besides its block of the configuration.
+type Options struct {
+	Edition edition.Edition
+	Columns columns.Declared
+	Remote  bool // whether the configuration is from another host, see engine.Env
+
+	// The rest only applies to edition 2.
+
+	Numbers Numbers
+	// Predicts reports whether the engine predicts from what it has learned. Convert then leaves
+	// out the keys that it has never learned.
+	Predicts bool
+}
+
+// ReadOptions returns the edition and the columns of an engine's configuration, and the rest of
+// it. Errors are those of package config.
+func ReadOptions(cfg *config.Value, remote bool) (o Options, rest *config.Value, err error) {
+	o.Remote = remote
+	if o.Edition, rest, err = edition.Read(cfg); err != nil || o.Edition == edition.First {
+		return o, rest, err
+	}
+	o.Columns, rest, err = columns.Split(rest)
+	return o, rest, err
+}
+
+// Build is like New for any edition.
+func Build(converter *config.Value, path string, o Options) (*Converter, error) {
+	c, err := New(converter, path, o.Remote)
+	if err != nil || o.Edition < edition.Second {
+		return c, err
+	}
+	standard := c.numbers != nil
+	c.numbers, c.options = nil, o
+	switch {
+	case c.auto:
+		c.columns, c.fill = columns.New(o.Columns), c.fillColumns
+	case standard && o.Numbers == Raw:
+		return nil, config.Converter(`in edition 2, this method cannot have the type "standard": it stores rows, which would keep ` +
+			`the mean and the deviation of the moment of their arrival. Use the type "num" with the filter "gaussian_normalization"`)
+	default:
+		c.columns, c.fill = columns.NewLiteral(o.Columns), c.fillCanonical
+	}
+	return c, nil
+}
+
+// read reads a datum into the row of the scratch.
+func (c *Converter) read(d *datum.Datum, v *Vector, s *scratch, update bool) error {
+	if len(d.Strings)+len(d.Nums)+len(d.Binaries) > max(c.features, defaultFeatures) {
+		return errTooLarge
+	}
+	if err := c.columns.Read(d, &s.row); err != nil {
+		return err
+	}
+	if c.options.Predicts && !update && !v.trial {
+		s.row.DropUnknown()
+		v.unknown = len(s.row.Cells) == 0 && s.row.Trained
+	}
+	return nil
+}
+
+// fillCanonical applies the rules to a datum as its columns read it.
+func (c *Converter) fillCanonical(d *datum.Datum, v *Vector, s *scratch, update bool) error {
+	if err := c.read(d, v, s, update); err != nil {
+		return err
+	}
+	s.row.Datum(&s.canonical)
+	return c.fillRules(&s.canonical, v, s, update)
+}
+
+// standardizeColumns learns the row if update is set, and converts the features of the type
+// "standard" in edition 2.
+func (c *Converter) standardizeColumns(v *Vector, s *scratch, update bool) {
+	if c.options.Numbers != Standardized {
+		s.standard = s.standard[:0]
+	}
+	s.cells = s.cells[:0]
+	values, next := len(s.row.Cells), 0
+	for _, i := range s.standard {
+		key := v.Key(int(i))
+		key = key[:len(key)-len(standardSuffix)]
+		// Features are in the order of the cells, except for the results of filters.
+		at := slices.IndexFunc(s.row.Cells[next:values], func(x columns.Cell) bool { return x.Kind == cell.Number && string(x.Key) == string(key) })
+		if at >= 0 {
+			next += at
+			at = next
+		} else {
+			at, next = len(s.row.Cells), values
+			c.columns.AddNumber(&s.row, key, v.features[i].value)
+		}
+		s.cells = append(s.cells, at)
+	}
+	if update {
+		c.columns.Learn(&s.row)
+	}
+	for j, i := range s.standard {
+		x := &s.row.Cells[s.cells[j]]
+		z, place := standardScore(x, v.features[i].value)
+		v.features[i].value = z
+		v.addMarks(x, place)
+	}
+}
+
+// standardSuffix ends the keys of the features of the type "standard".
+const standardSuffix = "@standard"
+
+// AppendColumns appends the answer of the method get_columns.
+func (c *Converter) AppendColumns(out []byte) ([]byte, error) {
+	if c.columns == nil {
+		return nil, columns.ErrNone
+	}
+	return c.columns.AppendList(out), nil
+}

@@ -1,0 +1,192 @@
+package fv
+
+import (
+	"bytes"
+	"unicode"
+	"unicode/utf8"
+
+	"golang.org/x/text/cases"
+	"golang.org/x/text/unicode/norm"
+)
+
+// wordSplitter finds the words of a text in edition 2, regardless of case, punctuation and
+// Unicode forms. Words that are joined by symbols, as in "A+", "10.0.0.1" or "<=50K", also count
+// together as a compound. It is reused from text to text.
+type wordSplitter struct {
+	folder           *cases.Caser
+	composed, folded []byte
+}
+
+const (
+	maxCompound = 64   // bytes
+	maxPiece    = 4096 // bytes that are normalized at once, which can make them 11 times as many
+)
+
+// add counts the words of a text. One without words, such as "?!", is a word itself.
+func (w *wordSplitter) add(text []byte, t *tokenCounter) {
+	steps := t.steps
+	for chunk, rest := nextWord(text); len(chunk) > 0 && !t.full; chunk, rest = nextWord(rest) {
+		if isLowerWord(chunk) {
+			t.add(chunk)
+			continue
+		}
+		if isASCII(chunk) {
+			w.folded = append(w.folded[:0], chunk...)
+			for i, c := range w.folded {
+				if c-'A' < 26 {
+					w.folded[i] = c + 'a' - 'A'
+				}
+			}
+			addChunk(w.folded, t)
+			continue
+		}
+		for len(chunk) > 0 && !t.full {
+			n := min(len(chunk), maxPiece)
+			for n < len(chunk) && n > maxPiece-utf8.UTFMax && !utf8.RuneStart(chunk[n]) {
+				n--
+			}
+			for part := range bytes.FieldsSeq(w.fold(chunk[:n])) {
+				addChunk(part, t)
+			}
+			chunk = chunk[n:]
+		}
+	}
+	if t.steps == steps && len(text) > 0 && len(text) <= maxCompound {
+		t.add(text)
+	}
+}
+
+func isLowerWord(chunk []byte) bool {
+	for _, c := range chunk {
+		if c-'a' >= 26 && c-'0' >= 10 {
+			return false
+		}
+	}
+	return true
+}
+
+// fold returns a text in Unicode's form NFKC, without case and invisible characters.
+func (w *wordSplitter) fold(text []byte) []byte {
+	if w.folder == nil {
+		folder := cases.Fold()
+		w.folder = &folder
+	}
+	w.composed = norm.NFKC.Append(w.composed[:0], text...)
+	w.folded = norm.NFKC.Append(w.folded[:0], w.folder.Bytes(w.composed)...)
+	kept := w.folded[:0]
+	for rest := w.folded; len(rest) > 0; {
+		r, size := utf8.DecodeRune(rest)
+		switch {
+		case r < utf8.RuneSelf || r >= 0x3040 && r < 0xa000:
+			kept = append(kept, rest[:size]...)
+		case r == '\u200b': // a space without width
+			kept = append(kept, ' ')
+		case r == '\u2019':
+			kept = append(kept, '\'')
+		case r == '\u2212' || unicode.Is(unicode.Pd, r):
+			kept = append(kept, '-')
+		case !unicode.In(r, unicode.Cf, unicode.Variation_Selector):
+			kept = append(kept, rest[:size]...)
+		}
+		rest = rest[size:]
+	}
+	return kept
+}
+
+// class is the role of a character in a text.
+type class uint8
+
+const (
+	letter    class = iota // or digit: part of a word
+	ideograph              // of a script without spaces: a word alone, and with its neighbor
+	emoji                  // a word alone
+	joiner                 // separates words, and is part of a compound
+	stop                   // like joiner, but not at the ends of a compound
+)
+
+var asciiClasses = func() (classes [utf8.RuneSelf]class) {
+	for c := range classes {
+		switch r := rune(c); {
+		case unicode.IsLetter(r) || unicode.IsDigit(r):
+		case bytes.ContainsRune([]byte(`#$%&+-/<=>@\^|~`), r):
+			classes[c] = joiner
+		default:
+			classes[c] = stop
+		}
+	}
+	return classes
+}()
+
+// classOf returns the class of the first character of a text, and its size. Bytes that are not
+// valid UTF-8 are letters.
+func classOf(text []byte) (class, int) {
+	if text[0] < utf8.RuneSelf {
+		return asciiClasses[text[0]], 1
+	}
+	switch r, size := utf8.DecodeRune(text); {
+	case scriptOf(r) == withoutSpaces:
+		return ideograph, size
+	case size == 1 || unicode.IsLetter(r) || unicode.IsNumber(r) || unicode.IsMark(r):
+		return letter, size
+	case unicode.Is(unicode.So, r):
+		return emoji, size
+	case unicode.IsSymbol(r):
+		return joiner, size
+	default:
+		return stop, size
+	}
+}
+
+// addChunk counts the words of a folded text without blanks, and their compound.
+func addChunk(chunk []byte, t *tokenCounter) {
+	word := 0            // where the current word starts
+	previous := -1       // where the previous character starts if it is an ideograph
+	first, last := -1, 0 // the chunk without the stops at its ends
+	letters, alone := 0, false
+	for i := 0; i < len(chunk); {
+		class, size := classOf(chunk[i:])
+		end := i + size
+		if class != stop {
+			if last = end; first < 0 {
+				first = i
+			}
+		}
+		if class == letter {
+			letters += size
+			previous, i = -1, end
+			continue
+		}
+		if word < i {
+			t.Add(chunk[word:i], 1)
+		}
+		if class == ideograph || class == emoji {
+			t.Add(chunk[i:end], 1)
+			alone = true
+		}
+		if class == ideograph && previous >= 0 {
+			t.Add(chunk[previous:end], 1)
+		}
+		if previous = -1; class == ideograph {
+			previous = i
+		}
+		word, i = end, end
+	}
+	if word < len(chunk) {
+		t.Add(chunk[word:], 1)
+	}
+	if size := last - first; letters > 0 && letters < size && size <= maxCompound && !alone {
+		t.Add(chunk[first:last], 1)
+	}
+}
+
+// isCompound reports whether a token is not a single word.
+func isCompound(token []byte) bool {
+	for len(token) > 0 {
+		class, size := classOf(token)
+		if class >= joiner {
+			return true
+		}
+		token = token[size:]
+	}
+	return false
+}
