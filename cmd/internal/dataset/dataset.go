@@ -175,23 +175,6 @@ func (d *Reader) has(name string) bool {
 	return ok
 }
 
-// missing reports whether a text stands for a value that is not there.
-func missing(text string) bool {
-	switch len(text) {
-	case 0:
-		return true
-	case 1:
-		return text == "?"
-	case 2:
-		return strings.EqualFold(text, "na")
-	case 3:
-		return strings.EqualFold(text, "nan") || strings.EqualFold(text, "n/a")
-	case 4:
-		return strings.EqualFold(text, "null") || text == "#N/A"
-	}
-	return false
-}
-
 // openLines reads formats with a row in each line that is not empty.
 func (d *Reader) openLines(text *bufio.Reader, parse func(line string) ([]Value, error)) {
 	d.label, d.named = true, true

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 var extensions = map[string]Format{
@@ -82,13 +84,13 @@ func hasHeader(records [][]string) bool {
 	}
 	repeated := false
 	for i, name := range first {
-		if name = strings.TrimSpace(name); missing(name) {
+		if name = strings.TrimSpace(name); cell.Missing(name) {
 			continue
 		}
 		numbers, texts, again := 0, 0, false
 		seen := make(map[string]bool)
 		for _, record := range rest {
-			if i >= len(record) || missing(strings.TrimSpace(record[i])) {
+			if i >= len(record) || cell.Missing(strings.TrimSpace(record[i])) {
 				continue
 			}
 			if isNumber(record[i]) {
@@ -122,5 +124,5 @@ func isSubset(fields, names []string) bool {
 // isNumber reports whether a field is a number, perhaps with a decimal comma.
 func isNumber(field string) bool {
 	_, err := strconv.ParseFloat(strings.Replace(strings.TrimSpace(field), ",", ".", 1), 64)
-	return err == nil && !missing(strings.TrimSpace(field))
+	return err == nil && !cell.Missing(strings.TrimSpace(field))
 }

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"io"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -67,7 +68,7 @@ func (d *Reader) members(from *datum.Datum) ([]Value, error) {
 		if err != nil {
 			return nil, err
 		}
-		if text := string(s.Value); !missing(text) {
+		if text := string(s.Value); !cell.Missing(text) {
 			row = append(row, Value{Text: text, Kind: Text, Column: id})
 		}
 	}

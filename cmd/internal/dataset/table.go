@@ -9,6 +9,8 @@ import (
 	"io"
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // openTable reads a table with separators.
@@ -107,7 +109,7 @@ func (d *Reader) values(record []string) ([]Value, error) {
 	}
 	row := make([]Value, 0, len(record))
 	for i, field := range record {
-		if field = strings.TrimSpace(field); !missing(field) {
+		if field = strings.TrimSpace(field); !cell.Missing(field) {
 			row = append(row, Value{Text: decode(field), Column: int32(i)})
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // What a column is used as.
@@ -13,11 +14,15 @@ const (
 	asLabel  = "label"
 	asNumber = "number"
 	asText   = "text"
+	asTime   = "time"
 	leftOut  = "left out"
 )
 
-// allDifferent is why a text of one word can be left out.
-const allDifferent = "all different"
+// Why a column can be left out.
+const (
+	allDifferent  = "all different" // texts of one word
+	alwaysTheSame = "always the same"
+)
 
 // column is a column and how its values are read.
 type column struct {
@@ -28,7 +33,7 @@ type column struct {
 	Example string `json:"example"`
 	Other   int    `json:"not_numbers,omitempty"` // values in a column of numbers that are none
 
-	notation notation
+	notation cell.Notation
 	forced   bool // whether the user has chosen the use
 }
 
@@ -36,6 +41,7 @@ type column struct {
 type stats struct {
 	present int
 	spans   [3]span // of the numbers, by notation; those without a comma count only there
+	times   int
 	last    float64
 	steps   int  // how often a number is one more than that before
 	words   bool // whether texts can have several words
@@ -74,15 +80,18 @@ func (s *stats) add(v *dataset.Value, label bool) {
 	case dataset.Number:
 		s.number(v.Number)
 	case dataset.Unknown:
-		if x, ok := point.parse(v.Text); ok {
+		if x, ok := parse(cell.Point, v.Text); ok {
 			s.number(x)
 			break
 		}
-		for _, n := range []notation{comma, grouped} {
-			if x, ok := n.parse(v.Text); ok {
+		for _, n := range []cell.Notation{cell.Comma, cell.Grouped} {
+			if x, ok := parse(n, v.Text); ok {
 				s.spans[n].add(x)
 			}
 		}
+	}
+	if _, ok := cell.ParseTime([]byte(v.Text)); ok {
+		s.times++
 	}
 	if v.Kind != dataset.Number || label {
 		if s.seen == nil {
@@ -102,7 +111,7 @@ func separates(r rune) bool { return r == ' ' || r >= 0x0e00 }
 
 // number counts a number that is written with a point or without.
 func (s *stats) number(x float64) {
-	s.spans[point].add(x)
+	s.spans[cell.Point].add(x)
 	if x == s.last+1 {
 		s.steps++
 	}
@@ -119,14 +128,14 @@ func text(v *dataset.Value) string {
 
 // numbers returns how the numbers are written, and their range. If a comma can be
 // both, separated says that it is not a decimal comma, because it separates columns.
-func (s *stats) numbers(separated bool) (notation, span) {
-	n := comma
-	if commas, groups := s.spans[comma].n, s.spans[grouped].n; commas == 0 && groups == 0 {
-		return point, s.spans[point]
+func (s *stats) numbers(separated bool) (cell.Notation, span) {
+	n := cell.Comma
+	if commas, groups := s.spans[cell.Comma].n, s.spans[cell.Grouped].n; commas == 0 && groups == 0 {
+		return cell.Point, s.spans[cell.Point]
 	} else if groups > commas || groups == commas && separated {
-		n = grouped
+		n = cell.Grouped
 	}
-	all, plain := s.spans[n], s.spans[point]
+	all, plain := s.spans[n], s.spans[cell.Point]
 	if plain.n > 0 {
 		all.low, all.high, all.fraction = min(all.low, plain.low), max(all.high, plain.high), all.fraction || plain.fraction
 		all.n += plain.n
@@ -143,6 +152,9 @@ func (s *stats) isNumber(separated bool) bool {
 	_, all := s.numbers(separated)
 	return all.n > 0 && float64(all.n) >= usual*float64(s.present)
 }
+
+// isTime reports whether a column has times.
+func (s *stats) isTime() bool { return s.times > 0 && float64(s.times) >= usual*float64(s.present) }
 
 // many is the number of values from which on it is no chance that all are different.
 const many = 20
@@ -188,7 +200,7 @@ func (s *stats) useless(name, use string, numbers span, rows int) string {
 	case s.present == 0:
 		return "empty"
 	case s.present == rows && rows > 1 && (number && numbers.low == numbers.high || !number && len(s.seen) == 1):
-		return "always the same"
+		return alwaysTheSame
 	case number && !numbers.fraction && s.present >= many && s.steps == s.present-1:
 		return "row number"
 	case number && !numbers.fraction && unique && isID(name):

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // read returns a table with a text.
@@ -186,15 +187,15 @@ func TestSorted(t *testing.T) {
 func TestNotation(t *testing.T) {
 	for _, test := range []struct {
 		text string
-		n    notation
+		n    cell.Notation
 		want string
 	}{
-		{"1.5", point, "1.5"}, {"-.5e3", point, "-500"}, {"+7", point, "7"}, {"0", point, "0"}, {"0.5", point, "0.5"},
-		{"007", point, ""}, {"0x1p2", point, ""}, {"Inf", point, ""}, {"1e999", point, ""}, {"1_000", point, ""}, {"-", point, ""}, {"1,5", point, ""},
-		{"1,5", comma, "1.5"}, {"-1.234.567,5", comma, "-1234567.5"}, {"1.2345,5", comma, ""}, {"1,5,6", comma, ""}, {"1,234.5", comma, ""},
-		{"1,234.5", grouped, "1234.5"}, {"12,34", grouped, ""}, {"1234,567", grouped, ""}, {"", grouped, ""},
+		{"1.5", cell.Point, "1.5"}, {"-.5e3", cell.Point, "-500"}, {"+7", cell.Point, "7"}, {"0", cell.Point, "0"}, {"0.5", cell.Point, "0.5"},
+		{"007", cell.Point, ""}, {"0x1p2", cell.Point, ""}, {"Inf", cell.Point, ""}, {"1e999", cell.Point, ""}, {"1_000", cell.Point, ""}, {"-", cell.Point, ""}, {"1,5", cell.Point, ""},
+		{"1,5", cell.Comma, "1.5"}, {"-1.234.567,5", cell.Comma, "-1234567.5"}, {"1.2345,5", cell.Comma, ""}, {"1,5,6", cell.Comma, ""}, {"1,234.5", cell.Comma, ""},
+		{"1,234.5", cell.Grouped, "1234.5"}, {"12,34", cell.Grouped, ""}, {"1234,567", cell.Grouped, ""}, {"", cell.Grouped, ""},
 	} {
-		x, ok := test.n.parse(test.text)
+		x, ok := parse(test.n, test.text)
 		got := ""
 		if ok {
 			got = format(x)

@@ -136,6 +136,7 @@ type run struct {
 	train  *converter
 	tests  *converter // nil if there are none
 	files  outputs
+	given  []byte // the content of --config
 }
 
 func (r *run) run(ctx context.Context) (*report, error) {
@@ -153,6 +154,17 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	}
 	if r.files, err = r.outputs(); err != nil {
 		return nil, err
+	}
+	switch {
+	case server != nil:
+		r.choices.kinds = server.hasColumns(ctx)
+	case r.config != "":
+		if r.given, err = os.ReadFile(r.config); err != nil {
+			return nil, err
+		}
+		r.choices.kinds = hasColumns(r.given)
+	default:
+		r.choices.kinds = true
 	}
 	t, err := open(r.file, r.in, r.input, r.diag)
 	if err != nil {
@@ -269,10 +281,7 @@ func (r *run) choose(ctx context.Context, p *report) (*trial, error) {
 	}
 	config, _ := docs.Starter(r.schema.typ)
 	if r.config != "" {
-		var err error
-		if config, err = os.ReadFile(r.config); err != nil {
-			return nil, err
-		}
+		config = r.given
 	}
 	one, err := r.try(ctx, "", config, 0)
 	if err != nil {

@@ -52,6 +52,14 @@ func dial(ctx context.Context, addr, name string, options ...client.Option) (*mo
 	return m, nil
 }
 
+// hasColumns reports whether a server knows the kinds of its columns.
+func (m *model) hasColumns(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	_, err := m.Classifier(m.name).GetColumns(ctx) // which regressions have, too
+	return err == nil
+}
+
 // answer is what a model says about an example: a label or a number.
 type answer struct {
 	label string

@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -23,6 +24,8 @@ type schema struct {
 	why     string // that type; empty if the user has chosen it
 	other   string // what to do if it is wrong
 	byName  map[string]int
+
+	declarations []declaration // for configurations of edition 2
 }
 
 // choices are what the user says about columns, by name or number.
@@ -31,6 +34,7 @@ type choices struct {
 	text, numbers, ignore []string
 	typ                   string // of the model, or empty
 	server                string // the type of the server; empty without one
+	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
 }
 
 // newSchema decides how to use each column of a table.
@@ -77,8 +81,14 @@ func newSchema(t *table, want choices) (*schema, error) {
 	for i, name := range names {
 		s.columns = append(s.columns, newColumn(name, uses[i], &all[i], len(t.ahead), t.CommaSeparated()))
 	}
+	if want.kinds {
+		s.useKinds(all, t.CommaSeparated())
+	}
 	if s.keepSome(); !s.used() {
 		return nil, fmt.Errorf("there is no column to predict %q from", names[s.label])
+	}
+	if want.kinds {
+		s.listKinds(all, t.CommaSeparated())
 	}
 	return s, s.decide(&all[s.label], want, t)
 }
@@ -159,7 +169,7 @@ func onlyText(t *table) (index int, ok bool) {
 	texts := make([]int, len(t.Names())) // texts more than numbers
 	for _, row := range t.ahead {
 		for i := range row {
-			if _, number := point.parse(row[i].Text); number || row[i].Kind == dataset.Number {
+			if _, number := parse(cell.Point, row[i].Text); number || row[i].Kind == dataset.Number {
 				texts[row[i].Column]--
 			} else {
 				texts[row[i].Column]++
@@ -261,7 +271,7 @@ func (c *converter) convert(row []dataset.Value) (x example, ok bool) {
 func (c *converter) answer(v *dataset.Value) (label string, value float64, ok bool) {
 	value, ok = v.Number, true
 	if v.Kind != dataset.Number {
-		value, ok = c.schema.columns[c.label].notation.parse(v.Text)
+		value, ok = parse(c.schema.columns[c.label].notation, v.Text)
 	}
 	if c.typ == "classifier" && !ok {
 		return v.Text, 0, true
@@ -277,7 +287,7 @@ func (c *column) value(v *dataset.Value) any {
 	case v.Kind == dataset.Number && !(c.forced && c.Use == asText):
 		return v.Number
 	case c.Use == asNumber && (v.Kind == dataset.Unknown || c.forced):
-		if x, ok := c.notation.parse(v.Text); ok {
+		if x, ok := c.notation.Read([]byte(v.Text)); ok {
 			return x
 		}
 		return nil

@@ -1,7 +1,6 @@
 package learn
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/learner/config"
 )
 
 // trial is a model and how good it is.
@@ -40,6 +40,14 @@ func (t *trial) score() *score {
 // passes returns how often the recommended method should learn all rows. A few
 // hundred are too few for it to learn them just once.
 func passes(rows int) int { return min(max(1, 1000/rows), 10) }
+
+// recommended reports whether a configuration has nothing but the recommended method, in any
+// edition and with any columns.
+func recommended(text []byte) bool {
+	v, _ := config.Parse(text)
+	method, ok := v.Member("method")
+	return ok && method.Str == "adaptive" && len(v.Without("edition").Without("columns").Members) == 1
+}
 
 // measure trains a model with all rows, and tests it. Only the first pass counts for
 // the score of what it learned.
@@ -72,13 +80,16 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 
 // try trains a new model with a configuration.
 func (r *run) try(ctx context.Context, method string, config []byte, limit time.Duration) (*trial, error) {
+	again := 1
+	if r.train.whole && recommended(config) {
+		again = passes(len(r.train.ahead))
+	}
+	if filepath.Clean(r.config) != filepath.Clean(r.files.prefix+configFile) { // the user's file stays as it is
+		config = r.schema.declare(config)
+	}
 	m, err := openModel(r.schema.typ, string(config), filepath.Dir(r.files.prefix))
 	if err != nil {
 		return nil, err
-	}
-	again := 1
-	if starter, _ := docs.Starter(r.schema.typ); r.train.whole && bytes.Equal(config, starter) {
-		again = passes(len(r.train.ahead))
 	}
 	t, err := r.measure(ctx, m, method, again, limit)
 	t.config = config

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 )
 
 // Options are the options of the command.
@@ -132,8 +133,12 @@ func readConverter(file string) (*fv.Converter, error) {
 			return nil, fmt.Errorf(`%s: "converter" is not found ()`, file)
 		}
 	}
-	if block.Kind == config.String {
-		return fv.New(block, ".converter", false)
+	options, _, err := fv.ReadOptions(v, false)
+	if err != nil {
+		return nil, fmt.Errorf("%s: %s", file, config.Diagnostic(err))
+	}
+	if block.Kind == config.String || options.Edition >= edition.Second {
+		return fv.Build(block, ".converter", options)
 	}
 	c, err := fv.FromReader(config.ReadLenient(block, ".converter"))
 	if e, ok := err.(*config.Error); ok && len(e.Messages) > 0 {

@@ -1,0 +1,152 @@
+package learn
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/config"
+)
+
+// fewValues is the number of different values up to which a column with several words in a value
+// is still a category.
+const fewValues = 32
+
+// kindOf returns the kind that a configuration declares for a column that is not part of an array.
+func kindOf(c *column, s *stats) cell.Kind {
+	switch {
+	case c.Use == asNumber:
+		return cell.Number
+	case c.Use == asTime:
+		return cell.Time
+	case c.Use != asText:
+		return cell.Ignored
+	case s.words && len(s.seen) > fewValues:
+		return cell.Text
+	}
+	return cell.Category
+}
+
+// declaration is a member of the "columns" of a configuration.
+type declaration struct {
+	key      string
+	kind     cell.Kind
+	notation cell.Notation
+}
+
+// arrays returns the kinds of the arrays whose elements are not separate columns, by key: sets of
+// strings, and long vectors of numbers that are always complete.
+func (s *schema) arrays(all []stats, separated bool) map[string]cell.Kind {
+	type array struct {
+		elements, numbers, present int
+		gaps                       bool
+	}
+	found := map[string]array{}
+	for i, c := range s.columns {
+		key := c.Name[:cell.Base(c.Name)]
+		if key == c.Name || c.forced || i == s.label {
+			continue
+		}
+		a := found[key]
+		if a.elements++; all[i].isNumber(separated) {
+			a.numbers++
+		}
+		a.present = cmp.Or(a.present, all[i].present)
+		a.gaps = a.gaps || all[i].present != a.present || c.Other > 0
+		found[key] = a
+	}
+	kinds := map[string]cell.Kind{}
+	for key, a := range found {
+		switch own, ok := s.byName[key]; {
+		case ok && (own == s.label || s.columns[own].forced || all[own].isNumber(separated)):
+		case a.numbers == 0:
+			kinds[key] = cell.Set
+		case a.numbers == a.elements && a.elements >= cell.LongArray && !a.gaps && !ok:
+			kinds[key] = cell.Vector
+		}
+	}
+	return kinds
+}
+
+// useKinds uses the columns that only models of edition 2 understand: times, and all elements of
+// sets and vectors.
+func (s *schema) useKinds(all []stats, separated bool) {
+	arrays := s.arrays(all, separated)
+	for i := range s.columns {
+		c := &s.columns[i]
+		switch array := arrays[c.Name[:cell.Base(c.Name)]]; {
+		case i == s.label || c.forced:
+		case array == cell.Set:
+			c.Use, c.Why = asText, ""
+		case array == cell.Vector:
+			c.Use, c.Why = asNumber, ""
+		case all[i].isTime() && c.Why != alwaysTheSame:
+			c.Use, c.Why = asTime, ""
+		}
+	}
+}
+
+// listKinds sets the declarations. The label is ignored, so that a request may contain it.
+func (s *schema) listKinds(all []stats, separated bool) {
+	arrays, declared := s.arrays(all, separated), map[string]bool{}
+	for i := range s.columns {
+		c := &s.columns[i]
+		d, array := declaration{c.Name, kindOf(c, &all[i]), c.notation}, c.Name[:cell.Base(c.Name)]
+		if kind, ok := arrays[array]; i == s.label {
+			d.kind = cell.Ignored
+		} else if ok && !c.forced {
+			d = declaration{key: array, kind: kind}
+		}
+		if !declared[d.key] {
+			declared[d.key] = true
+			s.declarations = append(s.declarations, d)
+		}
+	}
+}
+
+// manyColumns is the number of columns above which plain numbers are not declared. Models find
+// these out by themselves.
+const manyColumns = 1000
+
+// hasColumns reports whether the models of a configuration know their columns.
+func hasColumns(text []byte) bool {
+	v, _ := config.Parse(text) // the engine reports what is wrong
+	edition, ok := v.Member("edition")
+	return ok && edition.Int >= 2
+}
+
+// declare returns a configuration with the kinds of the columns. It does not change one of
+// edition 1, or one that has columns already.
+func (s *schema) declare(text []byte) []byte {
+	v, _ := config.Parse(text)
+	if _, ok := v.Member("columns"); ok || !hasColumns(text) {
+		return text
+	}
+	end := bytes.LastIndexByte(text, '}')
+	b := bytes.NewBuffer(bytes.Clone(bytes.TrimSpace(text[:end])))
+	b.WriteString(",\n  \"columns\": {")
+	keys := json.NewEncoder(b)
+	keys.SetEscapeHTML(false)
+	n := 0
+	for _, d := range s.declarations {
+		plain := d.kind != cell.Number || d.notation == cell.Point
+		if n == cell.MaxColumns || len(s.declarations) > manyColumns && d.kind == cell.Number && plain {
+			continue
+		}
+		if n++; n > 1 {
+			b.WriteByte(',')
+		}
+		b.WriteString("\n    ")
+		keys.Encode(d.key) //nolint:errcheck // a string, into memory
+		b.Truncate(b.Len() - 1)
+		if plain {
+			fmt.Fprintf(b, ": %q", d.kind)
+		} else {
+			fmt.Fprintf(b, `: {"kind": %q, "notation": %q}`, d.kind, d.notation)
+		}
+	}
+	b.WriteString("\n  }\n}\n")
+	return b.Bytes()
+}
