@@ -29,35 +29,35 @@ const (
 	many = 32
 )
 
-// chooseGrid returns a grid for plain features, or false if they need their full precision.
-// Integers always keep it. Other numbers are only rounded if there are many, and if that keeps
-// them apart.
-func chooseGrid(entries []entry) (grid, bool) {
-	if len(entries) < many {
-		return grid{}, false
+// chooseGrid returns a grid for the values of plain features, or false if they need their full
+// precision. Integers always keep it. Other numbers are only rounded if there are many, and if that
+// keeps them apart.
+func chooseGrid(values []float64) (g grid, lossy, ok bool) {
+	if len(values) < many {
+		return grid{}, false, false
 	}
-	lo, hi, fractions := entries[0].value, entries[0].value, 0
-	for _, e := range entries {
-		if e.value < lo {
-			lo = e.value
+	lo, hi, fractions := values[0], values[0], 0
+	for _, x := range values {
+		if x < lo {
+			lo = x
 		}
-		if e.value > hi {
-			hi = e.value
+		if x > hi {
+			hi = x
 		}
-		if e.value != math.Trunc(e.value) {
+		if x != math.Trunc(x) {
 			fractions++
 		}
 	}
-	g := grid{unit: unitFor(max(-lo, hi))}
+	g = grid{unit: unitFor(max(-lo, hi))}
 	if width := hi - lo; width > 0 && (lo > width || hi < -width) { // a common offset
 		g.unit = unitFor(width / 2)
 		g.base = g.unit * math.Round((lo+hi)/2/g.unit)
 	}
 	const smallest = 1e-100 // smaller units could underflow
 	if g.unit > 1 || g.unit < smallest {
-		return grid{}, false
+		return grid{}, false, false
 	}
-	return g, fractions == 0 || fractions >= many && !g.crowded(entries)
+	return g, fractions > 0, fractions == 0 || fractions >= many && !g.crowded(values)
 }
 
 // unitFor returns the smallest power of two in which a magnitude is a valid code, even if the base
@@ -69,17 +69,24 @@ func unitFor(magnitude float64) float64 {
 
 // crowded reports whether many values have nearly the same code, as small numbers next to a large
 // one do.
-func (g grid) crowded(entries []entry) bool {
+func (g grid) crowded(values []float64) bool {
 	const width = 64 // codes in a bin of the histogram
 	var bins [2*(maxCode+1)/width + 1]int32
-	most, perUnit := int32(max(4, len(entries)/4)), 1/g.unit
-	for _, e := range entries {
-		bin := &bins[(int((e.value-g.base)*perUnit)+maxCode+1+width/2)/width]
+	most, perUnit := int32(max(4, len(values)/4)), 1/g.unit
+	for _, x := range values {
+		bin := &bins[(int((x-g.base)*perUnit)+maxCode+1+width/2)/width]
 		if *bin++; *bin > most {
 			return true
 		}
 	}
 	return false
+}
+
+// blurs reports whether rounding a block's values has a noticeable effect on its squared distance
+// from another vector.
+func (b *block) blurs(distance2 float64) bool {
+	const units = 16 // the smallest typical difference of a feature that can be rounded
+	return distance2 > 0 && distance2 < float64(b.n)*square(units*b.unit)
 }
 
 // newBlock returns a block of codes in ascending order of features. It appends the runs to memory.
@@ -132,6 +139,9 @@ func (b *block) all(yield func(feature uint32, code int16) bool) {
 func (b *block) length2() float64 {
 	return b.base*(b.base*float64(b.n)+2*b.unit*b.sum) + b.unit*b.unit*b.square
 }
+
+// roundingError returns the typical distance from the values before rounding.
+func (b *block) roundingError() float64 { return b.unit * math.Sqrt(float64(b.n)/12) }
 
 // aligned reports whether distance2 can compare two blocks.
 func (b *block) aligned(other *block) bool {

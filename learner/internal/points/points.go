@@ -31,6 +31,7 @@ type Column struct {
 	schedule
 
 	builder  builder   // memory of Set
+	previous point     // memory of compact
 	searches sync.Pool // of *search
 }
 
@@ -51,7 +52,23 @@ func (c *Column) Set(row int, v *fv.Vector) {
 		c.builder.add(f, c.features.list[f].kind, v.Value(i))
 		next = f + 1
 	}
-	c.set(row, c.builder.vector())
+	c.set(row, c.compact(c.builder.vector(), row))
+}
+
+// compact rounds the vector for a row if that does no harm. A vector alone does not show whether
+// its values differ only slightly from those of all others, so it is compared with the previous row.
+func (c *Column) compact(v vector, row int) vector {
+	rounded, lossy := c.builder.round(v)
+	if !lossy || row == 0 {
+		return rounded
+	}
+	previous := c.rows.at(row - 1)
+	c.previous.block = &previous.block
+	c.previous.plain, _ = previous.parts()
+	if plain, _ := v.parts(); rounded.block.blurs(listDistance2(plain, 1, c.previous.plainList(), 1)) {
+		return v
+	}
+	return rounded
 }
 
 // set stores a copy of a vector.

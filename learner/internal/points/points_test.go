@@ -102,6 +102,7 @@ var plainData = map[string]generator{
 	"embeddings":                  embedding(func(int) float64 { return 0 }),
 	"embeddings plus a number":    embedding(func(int) float64 { return 1e4 }),
 	"embeddings plus a vector":    embedding(func(j int) float64 { return 50 * math.Sin(float64(j)) }),
+	"a wide table with offsets":   embedding(func(j int) float64 { return 100 * float64(j-20) }),
 	"embeddings with some offset": embedding(func(int) float64 { return 0.9 }),
 }
 

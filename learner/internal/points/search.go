@@ -22,6 +22,7 @@ func (c *Column) NearestTo(row, limit int, dst []topk.Match) []topk.Match {
 	s := c.newSearch()
 	defer c.searches.Put(s)
 	c.setPoint(&s.query, c.rows.at(row), s.scale, 0)
+	c.setPoint(&s.rounded, c.rows.at(row), s.scale, 0)
 	return s.run(0, limit, dst)
 }
 
@@ -39,8 +40,8 @@ func (c *Column) Coordinates(v *fv.Vector) *fv.Vector {
 			dst.Append(v.Key(i), v.Value(i))
 		}
 	}
-	s.vector = s.builder.vector()
-	c.setPoint(&s.query, &s.vector, s.scale, 0)
+	s.vectors[0] = s.builder.vector()
+	c.setPoint(&s.query, &s.vectors[0], s.scale, 0)
 	for i, f := range s.query.scaled.features {
 		name := c.features.names.Name(f)
 		dst.AppendString(name, s.query.scaled.values[i])
@@ -64,9 +65,10 @@ type search struct {
 	scale  *scale
 
 	builder builder
-	vector  vector
+	vectors [2]vector // of the query, and of the rounded one
 	query   point
-	dense   []int16 // the codes of the query's block by feature; zeros between searches
+	rounded point   // the query for rows with a block, so that it is rounded as they were
+	dense   []int16 // the codes of its block by feature; zeros between searches
 	row     point
 
 	cells    cells.Search
@@ -103,8 +105,10 @@ func (s *search) setQuery(v *fv.Vector) float64 {
 			rest2 += square(v.Value(i))
 		}
 	}
-	s.vector = s.builder.vector()
-	c.setPoint(&s.query, &s.vector, s.scale, rest2)
+	s.vectors[0] = s.builder.vector()
+	s.vectors[1], _ = s.builder.round(s.vectors[0])
+	c.setPoint(&s.query, &s.vectors[0], s.scale, rest2)
+	c.setPoint(&s.rounded, &s.vectors[1], s.scale, rest2)
 	return rest2 * square(s.query.factor)
 }
 
@@ -119,7 +123,7 @@ func (s *search) run(rest2 float64, limit int, dst []topk.Match) []topk.Match {
 	if n := len(c.features.list); len(s.dense) < n {
 		s.dense = make([]int16, n+n/8)
 	}
-	for f, code := range s.query.block.all {
+	for f, code := range s.rounded.block.all {
 		s.dense[f] = code
 	}
 	s.top.Reset(limit)
@@ -133,10 +137,10 @@ func (s *search) run(rest2 float64, limit int, dst []topk.Match) []topk.Match {
 	default:
 		x.frame.sketch(&s.query, &s.cells.Sketch)
 		s.reach = reach(&s.query) / x.frame.unit
-		s.rounding = 2 * roundingError(&s.cells.Sketch)
+		s.rounding = 2*roundingError(&s.cells.Sketch) + s.rounded.block.roundingError()*s.rounded.factor/x.frame.unit
 		x.cells.Visit(&s.cells, s)
 	}
-	for f := range s.query.block.all {
+	for f := range s.rounded.block.all {
 		s.dense[f] = 0
 	}
 	for _, item := range s.top.Sorted() {
@@ -162,7 +166,11 @@ func reach(q *point) float64 {
 // Consider implements cells.Selection.
 func (s *search) Consider(row uint32) bool {
 	s.column.setPoint(&s.row, s.column.rows.at(int(row)), s.scale, 0)
-	return s.top.Add(round(s.row.distance2(&s.query, s.dense), distanceBits), row)
+	q := &s.query
+	if s.row.block.n > 0 {
+		q = &s.rounded
+	}
+	return s.top.Add(round(s.row.distance2(q, s.dense), distanceBits), row)
 }
 
 // Bound implements cells.Selection.

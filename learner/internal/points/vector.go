@@ -67,6 +67,7 @@ type builder struct {
 	codes         []entry // the values of the block, in its units
 	runs          []int16
 	exact         exact
+	scaledOnly    exact // of a rounded vector
 }
 
 type entry struct {
@@ -94,18 +95,31 @@ func (b *builder) add(feature uint32, k kind, x float64) {
 	}
 }
 
-// vector returns the sum of what was added.
+// vector returns the sum of what was added, in full precision.
 func (b *builder) vector() vector {
 	b.plain = merge(b.plain)
-	g, ok := chooseGrid(b.plain)
+	return b.build(grid{})
+}
+
+// round returns a vector with a block in place of the plain features, if they fit on a grid. It
+// reports whether that can have changed values. The given vector stays valid.
+func (b *builder) round(v vector) (rounded vector, lossy bool) {
+	plain, scaled := v.parts()
+	g, lossy, ok := chooseGrid(plain.values)
 	if !ok {
-		return b.build(grid{})
+		return v, false
 	}
-	for _, e := range b.plain {
-		b.codes = append(b.codes, entry{e.feature, g.code(e.value)})
+	b.codes = b.codes[:0]
+	for i, f := range plain.features {
+		b.codes = append(b.codes, entry{f, g.code(plain.values[i])})
 	}
-	b.plain = b.plain[:0]
-	return b.build(g)
+	rounded.block = newBlock(g, b.codes, b.runs[:0])
+	b.runs = rounded.block.runs
+	if len(scaled.features) > 0 {
+		b.scaledOnly = exact{list: scaled}
+		rounded.exact = &b.scaledOnly
+	}
+	return rounded, lossy
 }
 
 // renumber returns a vector with other numbers of features, which are those of t. It does not
