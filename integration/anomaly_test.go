@@ -246,9 +246,15 @@ func TestOddFlowersCluster(t *testing.T) {
 // although each point arrives at any of them.
 func TestSeriesInCluster(t *testing.T) {
 	t.Parallel()
+	for _, edition := range []string{"1", "2"} {
+		t.Run("edition "+edition, func(t *testing.T) { seriesInCluster(t, `{"edition": `+edition+`, "method": "tails"}`) })
+	}
+}
+
+func seriesInCluster(t *testing.T, text string) {
+	t.Parallel()
 	s := embedded(t)
 	g := &group{name: "series", location: s.location}
-	text := `{"method": "tails"}`
 	config := writeFile(t, "config.json", text)
 	for range 3 {
 		server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-Z", seconds(sessionTimeout))

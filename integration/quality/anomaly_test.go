@@ -39,18 +39,24 @@ func TestQualityNAB(t *testing.T) {
 			t.Errorf("%s: the score of the windowed Gaussian is %.2f, published is %.2f", p.name, got, want)
 		}
 	}
-	scores["`tails`"] = map[string]float64{}
 	for i := range list {
-		alarms[i] = tailsAlarms(t, &list[i])
+		alarms[i] = tailsAlarms(t, list[i:i+1], func(*series) client.Datum { return client.Datum{} })[0]
 	}
-	for _, p := range profiles {
-		scores["`tails`"][p.name] = nabScore(list, alarms, p.profile)
+	const alone, together = "`tails`", "`tails`, all series in one model"
+	for name, alarms := range map[string][][]bool{
+		alone:    alarms,
+		together: tailsAlarms(t, list, func(s *series) client.Datum { return client.Datum{"source": s.name} }),
+	} {
+		scores[name] = map[string]float64{}
+		for _, p := range profiles {
+			scores[name][p.name] = nabScore(list, alarms, p.profile)
+		}
 	}
 	text, err := os.ReadFile("../../docs/quality.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, name := range []string{"`tails`", "ARTime", "numenta", "knncad", "randomCutForest", "windowedGaussian", "random"} {
+	for _, name := range []string{alone, together, "ARTime", "numenta", "knncad", "randomCutForest", "windowedGaussian", "random"} {
 		line := "| " + name
 		for _, p := range profiles {
 			line += fmt.Sprintf(" | %.1f", scores[name][p.name])
@@ -98,26 +104,35 @@ func nabSeries(t *testing.T, files map[string][]byte) (list []series) {
 	return list
 }
 
-// tailsAlarms returns which numbers are anomalies with the example configuration.
-func tailsAlarms(t *testing.T, s *series) (alarms []bool) {
+// tailsAlarms returns which numbers are anomalies if one model with the example configuration
+// learns the points of several series in turn. begin returns a datum without time and number.
+func tailsAlarms(t *testing.T, list []series, begin func(*series) client.Datum) [][]bool {
 	t.Helper()
 	text, err := os.ReadFile("../../docs/examples/anomaly/tails.json")
 	if err != nil {
 		t.Fatal(err)
 	}
-	var now time.Time
-	c, err := embedded.Open(embedded.Config{Type: "anomaly", Text: string(text), Now: func() time.Time { return now }})
+	c, err := embedded.Open(embedded.Config{Type: "anomaly", Text: string(text)})
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
-	for i, value := range s.values {
-		now = s.times[i]
-		added, err := c.Anomaly("").Add(context.Background(), client.Datum{"value": value})
-		if err != nil {
-			t.Fatal(err)
+	alarms := make([][]bool, len(list))
+	for i, more := 0, true; more; i++ {
+		more = false
+		for k := range list {
+			s := &list[k]
+			if i >= len(s.values) {
+				continue
+			}
+			d := begin(s)
+			d["timestamp"], d["value"] = s.times[i].Format(time.DateTime), s.values[i]
+			added, err := c.Anomaly("").Add(context.Background(), d)
+			if err != nil {
+				t.Fatal(err)
+			}
+			alarms[k], more = append(alarms[k], added.Score >= 3), true
 		}
-		alarms = append(alarms, added.Score >= 3)
 	}
 	return alarms
 }

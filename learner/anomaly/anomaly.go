@@ -101,7 +101,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		if err := o.Err(); err != nil {
 			return nil, err
 		}
-		return newTails(env), nil
+		return newTails(options, env), nil
 	}
 	parameter, converter := o.Any("parameter"), o.Any("converter")
 	model := func() (method, error) { return newMethod(name, parameter, env) }

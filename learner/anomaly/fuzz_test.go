@@ -13,7 +13,7 @@ func fuzzed() []string {
 	lru := `,"unlearner":"lru","unlearner_parameter":{"max_size":3}`
 	return []string{
 		lofConfig(2, 3, ""), lofConfig(2, 3, lru),
-		lightConfig(2, 3, ""), lightConfig(2, 3, lru), tailsConfig,
+		lightConfig(2, 3, ""), lightConfig(2, 3, lru), tailsConfig, secondTailsConfig,
 	}
 }
 

@@ -10,8 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/tails"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -21,7 +20,7 @@ import (
 // tailsEngine is the engine of the recommended method. It learns what is normal
 // instead of storing rows, and needs neither parameters nor a converter.
 type tailsEngine struct {
-	*tails.Model
+	tailsModel
 	mixables []engine.Mixable
 	peers    engine.Peers // nil if standalone
 	now      func() time.Time
@@ -39,13 +38,13 @@ type tailsCall struct {
 	scratch tails.Scratch
 }
 
-func newTails(env engine.Env) *tailsEngine {
+func newTails(o fv.Options, env engine.Env) *tailsEngine {
 	node := ""
 	if env.Cluster { // standalone servers all give the same answers
 		node = env.ID
 	}
-	m := tails.New(node)
-	return &tailsEngine{Model: m, mixables: m.Mixables(), peers: env.Peers, now: env.Now, log: env.Log}
+	m := newTailsModel(o, node)
+	return &tailsEngine{tailsModel: m, mixables: m.Mixables(), peers: env.Peers, now: env.Now, log: env.Log}
 }
 
 // Handlers implements engine.Engine. As there are no rows, update and overwrite
@@ -56,8 +55,9 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		return err
 	}
 	learn := engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
-		return mpack.AppendFloat64(out, t.Learn(&c.datum, c.Call.Time(t.now), &c.scratch)), nil
-	}, skipID, readFinite)
+		score, err := t.Learn(&c.datum, c.Call.Time(t.now), &c.scratch)
+		return mpack.AppendFloat64(out, score), err
+	}, skipID, t.readDatum)
 	var none *similar.Homes
 	return none.AddHandlers(map[string]engine.Handler{
 		"add":       t.add,
@@ -70,28 +70,20 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 			return true, nil
 		}),
 		"calc_score": engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
-			return mpack.AppendFloat64(out, t.Score(&c.datum, t.now(), &c.scratch)), nil
-		}, readFinite),
-		"get_columns":  engine.Append0(func([]byte) ([]byte, error) { return nil, columns.ErrNone }),
+			score, err := t.Score(&c.datum, t.now(), &c.scratch)
+			return mpack.AppendFloat64(out, score), err
+		}, t.readDatum),
+		"get_columns":  engine.Append0(t.appendColumns),
 		"get_all_rows": engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
 	})
 }
 
-// readFinite reads a datum. All numbers must be finite.
-func readFinite(r *mpack.Reader, c *tailsCall) error {
+// readDatum reads a datum that the model admits.
+func (t *tailsEngine) readDatum(r *mpack.Reader, c *tailsCall) error {
 	if err := c.datum.Decode(r); err != nil {
 		return err
 	}
-	return checkFinite(&c.datum)
-}
-
-func checkFinite(d *datum.Datum) error {
-	for i := range d.Nums {
-		if x := d.Nums[i].Value; !finite.Ok(x) {
-			return finite.Check("the number "+strconv.Quote(string(d.Nums[i].Key)), x)
-		}
-	}
-	return nil
+	return t.admit(&c.datum)
 }
 
 // add learns a datum and returns [id, score]. In a cluster, one server learns all
@@ -103,26 +95,46 @@ func (t *tailsEngine) add(c *engine.Call) error {
 	}
 	defer t.calls.Put(s)
 	encoded := c.Args
-	if err := readFinite(&c.Args, s); err != nil {
-		return err
-	}
-	var err error
-	if s.id, err = t.newID(c); err != nil {
+	if err := t.readDatum(&c.Args, s); err != nil {
 		return err
 	}
 	score, learned := 0.0, false
-	if t.peers != nil && !c.Repeated() && tails.IsPoint(&s.datum) {
-		if score, learned, err = t.addAtOwner(c.Context, s, encoded); err != nil {
-			t.log.Warn(fmt.Sprintf("learned a point of a series on this server instead: %s", err))
+	var err error
+	if t.peers != nil {
+		if score, learned, err = t.forward(c, s, encoded); err != nil {
+			return err
 		}
 	}
 	if !learned {
 		c.Lock()
-		score = t.Learn(&s.datum, c.Time(t.now), &s.scratch)
+		if score, err = t.Learn(&s.datum, c.Time(t.now), &s.scratch); err != nil {
+			return err
+		}
+	}
+	if t.peers == nil { // last, so that a datum that is refused uses up no id
+		if s.id, err = t.newID(c); err != nil {
+			return err
+		}
 	}
 	c.Out = appendID(mpack.AppendArrayHeader(c.Out, 2), s.id)
 	c.Out = mpack.AppendFloat64(c.Out, score)
 	return nil
+}
+
+// forward gives a datum its id in a cluster, and has the owner of its series learn it, unless there
+// is none or that is this server. encoded is at the start of the encoded datum.
+func (t *tailsEngine) forward(c *engine.Call, s *tailsCall, encoded mpack.Reader) (score float64, learned bool, err error) {
+	if s.id, err = t.newID(c); err != nil || c.Repeated() {
+		return 0, false, err
+	}
+	key, err := t.route(c, s)
+	if key == nil {
+		return 0, false, err
+	}
+	if score, learned, err = t.addAtOwner(c.Context, key, s.id, encoded); err != nil {
+		t.log.Warn(fmt.Sprintf("learned a point of a series on this server instead: %s", err))
+	}
+	return score, learned, nil
 }
 
 // newID returns a new id. In a cluster, it is not part of the model, and not
@@ -138,12 +150,12 @@ func (t *tailsEngine) newID(c *engine.Call) (uint64, error) {
 // not answer is not called again for some seconds.
 const patience, avoidance = time.Second, 5 * time.Second
 
-// addAtOwner has the server to which the ring assigns a series learn its next
-// point, unless that is this one. encoded is at the start of the encoded datum.
-func (t *tailsEngine) addAtOwner(ctx context.Context, s *tailsCall, encoded mpack.Reader) (score float64, learned bool, err error) {
+// addAtOwner has the server to which the ring assigns a key learn a datum,
+// unless that is this one. encoded is at the start of the encoded datum.
+func (t *tailsEngine) addAtOwner(ctx context.Context, key []byte, id uint64, encoded mpack.Reader) (score float64, learned bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
-	owners, err := t.peers.Owners(ctx, s.datum.Nums[0].Key, 1)
+	owners, err := t.peers.Owners(ctx, key, 1)
 	if err != nil || owners[0].Self {
 		return 0, false, err
 	}
@@ -154,7 +166,7 @@ func (t *tailsEngine) addAtOwner(ctx context.Context, s *tailsCall, encoded mpac
 	if err != nil {
 		return 0, false, err
 	}
-	answer, err := t.peers.Call(ctx, owners[0], "overwrite", appendID(nil, s.id), object)
+	answer, err := t.peers.Call(ctx, owners[0], "overwrite", appendID(nil, id), object)
 	if err != nil {
 		t.silent.Store(owners[0].ID, t.now().Add(avoidance))
 		return 0, false, fmt.Errorf("%s: %w", owners[0].Addr, err)
@@ -165,7 +177,7 @@ func (t *tailsEngine) addAtOwner(ctx context.Context, s *tailsCall, encoded mpac
 }
 
 // addBulk learns a list of data and returns their ids. If any datum is not valid,
-// nothing is learned.
+// nothing is learned, unless it only contradicts data that were learned after the call began.
 func (t *tailsEngine) addBulk(c *engine.Call) error {
 	start := c.Args
 	n, err := c.Args.ArrayHeader()
@@ -174,7 +186,13 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 	}
 	s := &tailsCall{}
 	for range n {
-		if err := readFinite(&c.Args, s); err != nil {
+		if err := t.readDatum(&c.Args, s); err != nil {
+			return err
+		}
+		if c.Repeated() { // the columns may have changed since the list was checked
+			continue
+		}
+		if err := t.Check(&s.datum, &s.scratch); err != nil {
 			return err
 		}
 	}
@@ -189,6 +207,7 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 	if _, err := start.ArrayHeader(); err != nil {
 		return err
 	}
+	var refused error
 	for todo := n; todo > 0; {
 		m := min(todo, vectors.Chunk) // so that other calls do not wait for a long list
 		todo -= m
@@ -198,18 +217,20 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 			if err := s.datum.Decode(&start); err != nil {
 				return err
 			}
-			t.Learn(&s.datum, c.Time(t.now), &s.scratch)
+			if _, err := t.Learn(&s.datum, c.Time(t.now), &s.scratch); err != nil && refused == nil {
+				refused = fmt.Errorf("%w; all data that fit their columns were learned", err)
+			}
 		}
 		c.Part(elements[:len(elements)-start.Len()], m, n)
 		c.Unlock()
 	}
 	c.Learned, c.Out = n, out
-	return nil
+	return refused
 }
 
 // Pack implements engine.Engine: [model, next id].
 func (t *tailsEngine) Pack(b []byte) []byte {
-	b = t.Model.Pack(mpack.AppendArrayHeader(b, 2))
+	b = t.tailsModel.Pack(mpack.AppendArrayHeader(b, 2))
 	return mpack.AppendUint(b, t.ids.peek())
 }
 
@@ -218,7 +239,7 @@ func (t *tailsEngine) Unpack(r *mpack.Reader, from engine.Source) (commit func()
 	if err := r.Tuple(2); err != nil {
 		return nil, err
 	}
-	model, err := t.Model.Unpack(r, from)
+	model, err := t.tailsModel.Unpack(r, from)
 	if err != nil {
 		return nil, err
 	}
@@ -237,7 +258,7 @@ func (t *tailsEngine) Unpack(r *mpack.Reader, from engine.Source) (commit func()
 // Status implements engine.Engine.
 func (t *tailsEngine) Status(set func(key, value string)) {
 	set("storage", "tails")
-	t.Model.Status(set)
+	t.tailsModel.Status(set)
 }
 
 // Mixables implements engine.Engine.

@@ -14,8 +14,10 @@ import (
 
 const tailsConfig = `{"method":"tails"}`
 
-func TestTails(t *testing.T) {
-	e := build(t, tailsConfig, false)
+func TestTails(t *testing.T) { inEditions(t, testTails) }
+
+func testTails(t *testing.T, cfg string) {
+	e := build(t, cfg, false)
 	c, r := client{t, goldentest.InProcess(e)}, rand.New(rand.NewPCG(1, 2))
 	for i := range 1000 {
 		if id, _ := c.add(r.NormFloat64()); id != fmt.Sprint(i) {
@@ -41,7 +43,7 @@ func TestTails(t *testing.T) {
 		t.Error("there are rows")
 	}
 
-	again := build(t, tailsConfig, false)
+	again := build(t, cfg, false)
 	goldentest.Load(t, again, e.Pack(nil), engine.FromFile)
 	loaded := client{t, goldentest.InProcess(again)}
 	if got, want := loaded.score(2), c.score(2); got != want {
@@ -58,8 +60,10 @@ func TestTails(t *testing.T) {
 
 // A number that is not finite changes nothing, not even if it is the last one in a
 // list.
-func TestTailsRefuses(t *testing.T) {
-	e := build(t, tailsConfig, false)
+func TestTailsRefuses(t *testing.T) { inEditions(t, testTailsRefuses) }
+
+func testTailsRefuses(t *testing.T, cfg string) {
+	e := build(t, cfg, false)
 	c := client{t, goldentest.InProcess(e)}
 	c.add(1)
 	before := e.Pack(nil)
@@ -89,10 +93,12 @@ func series(n int) (values []float64) {
 
 // A cluster returns the same scores for a series as one server, whichever servers
 // receive its points.
-func TestTailsCluster(t *testing.T) {
-	cluster, nodes := cluster(t, tailsConfig, 3)
+func TestTailsCluster(t *testing.T) { inEditions(t, testTailsCluster) }
+
+func testTailsCluster(t *testing.T, cfg string) {
+	cluster, nodes := cluster(t, cfg, 3)
 	cluster.Homes = func(string) []int { return []int{1, 2, 0} }
-	one := alone(t, tailsConfig)
+	one := alone(t, cfg)
 	for i, value := range series(2000) {
 		_, want := one.add(value)
 		if _, got := nodes[i%3].add(value); got != want {
@@ -112,8 +118,10 @@ func TestTailsCluster(t *testing.T) {
 
 // If the server of a series does not answer, another one continues with what it
 // has from MIX.
-func TestTailsWithoutOwner(t *testing.T) {
-	cluster, nodes := cluster(t, tailsConfig, 2)
+func TestTailsWithoutOwner(t *testing.T) { inEditions(t, testTailsWithoutOwner) }
+
+func testTailsWithoutOwner(t *testing.T, cfg string) {
+	cluster, nodes := cluster(t, cfg, 2)
 	cluster.Homes = func(string) []int { return []int{1, 0} }
 	failing, failed := false, 0
 	cluster.Fault = func(goldentest.PeerCall) error {
@@ -140,8 +148,10 @@ func TestTailsWithoutOwner(t *testing.T) {
 }
 
 // Concurrent calls, of which some are forwarded.
-func TestTailsTogether(t *testing.T) {
-	cluster, nodes := cluster(t, tailsConfig, 2)
+func TestTailsTogether(t *testing.T) { inEditions(t, testTailsTogether) }
+
+func testTailsTogether(t *testing.T, cfg string) {
+	cluster, nodes := cluster(t, cfg, 2)
 	cluster.Alone = false
 	cluster.Homes = func(string) []int { return []int{1, 0} }
 	row := goldentest.List{goldentest.List{goldentest.List{"a", "b"}}, goldentest.List{goldentest.List{"x", 1.0}}, goldentest.List{}}
@@ -163,14 +173,15 @@ func TestTailsTogether(t *testing.T) {
 		}
 	}
 	all.Wait()
-	if got := status(cluster.Engines[0])["num_data"]; got != "400" {
-		t.Errorf("%s data, want 400", got)
+	want := map[string]string{tailsConfig: "400 400", secondTailsConfig: "0 800"}[cfg] // in edition 2, the row has an owner
+	if got := status(cluster.Engines[0])["num_data"] + " " + status(cluster.Engines[1])["num_data"]; got != want {
+		t.Errorf("the servers have %s data, want %s", got, want)
 	}
 }
 
 func BenchmarkTailsAdd(b *testing.B) {
 	rng := rand.New(rand.NewPCG(1, 2))
-	add, row := goldentest.Direct(filled(b, tailsConfig, 1000, rng), "add"), rowOf64(rng)
+	add, row := goldentest.Direct(filled(b, secondTailsConfig, 1000, rng), "add"), rowOf64(rng)
 	b.ReportAllocs()
 	for b.Loop() {
 		if _, err := add(row); err != nil {
@@ -179,4 +190,4 @@ func BenchmarkTailsAdd(b *testing.B) {
 	}
 }
 
-func BenchmarkTailsScore(b *testing.B) { benchmarkScore(b, tailsConfig, 1000) }
+func BenchmarkTailsScore(b *testing.B) { benchmarkScore(b, secondTailsConfig, 1000) }

@@ -161,10 +161,15 @@ func (m *Model) describe(d *datum.Datum, s *Scratch) (rarest float64) {
 	if n := len(s.features); n > 0 {
 		rarest = max(rarest-math.Log10(float64(n))-handicap, 0)
 	}
-	slices.SortFunc(s.features, func(a, b feature) int { return cmp.Compare(a.id, b.id) })
-	s.features = slices.CompactFunc(s.features, func(a, b feature) bool { return a.id == b.id })
-	s.features = s.features[:min(len(s.features), maxFeatures)]
+	s.features = ordered(s.features)
 	return rarest
+}
+
+// ordered sorts features by their ids, and removes repeated ones and those beyond maxFeatures.
+func ordered(list []feature) []feature {
+	slices.SortFunc(list, func(a, b feature) int { return cmp.Compare(a.id, b.id) })
+	list = slices.CompactFunc(list, func(a, b feature) bool { return a.id == b.id })
+	return list[:min(len(list), maxFeatures)]
 }
 
 // learnKeys learns the numbers and strings of a datum.

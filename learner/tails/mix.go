@@ -10,13 +10,7 @@ import (
 
 // Mixables returns what nodes share: series, keys, values and the sample.
 func (m *Model) Mixables() []engine.Mixable {
-	return []engine.Mixable{m.series, m.keys, m.values, engine.Whole[[]*row]{
-		Get:    m.sample.unshared,
-		Set:    m.share,
-		Add:    union,
-		Append: appendRows,
-		Read:   readRows,
-	}}
+	return []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable()}
 }
 
 // Pack appends the model: [series, keys, values, sample].
@@ -28,27 +22,36 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 }
 
 func (m *Model) parts() engine.Parts {
-	return engine.Parts{m.series, m.keys, m.values, (*samplePart)(m)}
+	return engine.Parts{m.series, m.keys, m.values, m.samplePart()}
 }
 
+func (m *Model) samplePart() samplePart { return samplePart{&m.sample, m.scaleSample} }
+
 // samplePart is the part of a model with the sample.
-type samplePart Model
+type samplePart struct {
+	sample *sample
+	scale  func(*Scratch) // updates the scales of its features
+}
+
+func (p samplePart) mixable() engine.Mixable {
+	return engine.Whole[[]*row]{Get: p.sample.unshared, Set: p.share, Add: union, Append: appendRows, Read: readRows}
+}
 
 // Pack implements engine.Part.
-func (p *samplePart) Pack(b []byte) []byte { return appendRows(b, p.sample.rows) }
+func (p samplePart) Pack(b []byte) []byte { return appendRows(b, p.sample.rows) }
 
 // Unpack implements engine.Part. The rows of a peer are part of the cluster's
 // sample, even if the peer has not shared them yet.
-func (p *samplePart) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
+func (p samplePart) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	d := mpack.Decode(r)
 	rows := readRows(d)
 	return func() {
-		p.sample = sample{}
+		*p.sample = sample{}
 		for _, r := range rows {
 			r.own = from == engine.FromFile
 			p.sample.insert(r)
 		}
-		(*Model)(p).scaleSample(&Scratch{})
+		p.scale(&Scratch{})
 	}, d.Err()
 }
 
@@ -64,11 +67,11 @@ func (s *sample) unshared() (rows []*row) {
 
 // share adds rows that all nodes have. Rows that are not among them stay for the
 // next MIX.
-func (m *Model) share(rows []*row) {
+func (p samplePart) share(rows []*row) {
 	for _, r := range rows {
-		m.sample.insert(r)
+		p.sample.insert(r)
 	}
-	m.scaleSample(&Scratch{})
+	p.scale(&Scratch{})
 }
 
 // union returns the sample from the rows of two nodes.
@@ -124,9 +127,14 @@ func (m *Model) State(s *engine.State) {
 	s.Part(m.keys.recent)
 	s.Part(m.values.recent)
 	s.Float64(&m.rescale)
-	for _, r := range m.sample.rows {
+	m.sample.state(s)
+}
+
+// state passes the scales of the features.
+func (s *sample) state(to *engine.State) {
+	for _, r := range s.rows {
 		for i := range r.features {
-			s.Float64(&r.features[i].scale)
+			to.Float64(&r.features[i].scale)
 		}
 	}
 }

@@ -19,8 +19,11 @@ type failer interface {
 	Fatal(args ...any)
 }
 
+// mixer is the model of either edition.
+type mixer interface{ Mixables() []engine.Mixable }
+
 // diffs returns what a node sends.
-func diffs(m *Model) (list [][]byte) {
+func diffs(m mixer) (list [][]byte) {
 	for _, part := range m.Mixables() {
 		list = append(list, part.Diff(nil))
 	}
@@ -28,9 +31,11 @@ func diffs(m *Model) (list [][]byte) {
 }
 
 // fold returns the result of a MIX.
-func fold(t failer, nodes ...[][]byte) (result [][]byte) {
+func fold(t failer, nodes ...[][]byte) [][]byte { return foldFor(t, New(""), nodes...) }
+
+func foldFor(t failer, m mixer, nodes ...[][]byte) (result [][]byte) {
 	t.Helper()
-	for i, part := range New("").Mixables() {
+	for i, part := range m.Mixables() {
 		f := part.NewFold()
 		for _, diffs := range nodes {
 			r := mpack.NewReader(diffs[i])
@@ -43,7 +48,7 @@ func fold(t failer, nodes ...[][]byte) (result [][]byte) {
 	return result
 }
 
-func put(t failer, m *Model, result [][]byte) {
+func put(t failer, m mixer, result [][]byte) {
 	t.Helper()
 	for i, part := range m.Mixables() {
 		r := mpack.NewReader(result[i])
@@ -53,13 +58,13 @@ func put(t failer, m *Model, result [][]byte) {
 	}
 }
 
-func mix(t failer, nodes ...*Model) {
+func mix[M mixer](t failer, nodes ...M) {
 	t.Helper()
 	var all [][][]byte
 	for _, m := range nodes {
 		all = append(all, diffs(m))
 	}
-	result := fold(t, all...)
+	result := foldFor(t, nodes[0], all...)
 	for _, m := range nodes {
 		put(t, m, result)
 	}

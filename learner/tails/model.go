@@ -2,9 +2,10 @@
 // is -log10 of a tail probability: 3 means that one in a thousand data is at least
 // as odd, whatever the data and their scale.
 //
-// A single number is the next point of a series. Any other datum is compared with
-// a sample of earlier ones, and each of its numbers and strings with those under
-// the same key.
+// A number may be the next point of a series. A datum with several values is compared
+// with a sample of earlier ones, and each of its numbers and strings with those under
+// the same key. [Model] does this for configurations of edition 1, and [Detector] for
+// those of edition 2.
 package tails
 
 import (
@@ -13,11 +14,12 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/shared"
 )
 
-// Model is what is normal. Methods that change it need exclusive access; the
-// others may be called concurrently.
+// Model is what is normal in edition 1, where only a single number is a point of a series.
+// Methods that change it need exclusive access; the others may be called concurrently.
 type Model struct {
 	series *table[series]
 	keys   *table[key]     // of numbers and strings; allData stands for all data that are no series
@@ -46,15 +48,24 @@ func New(node string) *Model {
 	return &Model{
 		series: newTable(maxSeries, shared.Kind[series]{Merge: mergeSeries, Append: appendSeries, Read: readSeries}),
 		keys:   newTable(maxKeys, shared.Kind[key]{Merge: mergeKeys, Append: appendKey, Read: readKey}),
-		values: newTable(maxValues, shared.Kind[float64]{Merge: addCounts, Append: appendCount, Read: readCount}),
+		values: newValues(),
 		node:   uint64(hash(0, []byte(node), nil)),
 	}
+}
+
+func newValues() *table[float64] {
+	return newTable(maxValues, shared.Kind[float64]{Merge: addCounts, Append: appendCount, Read: readCount})
 }
 
 // Scratch is memory that later calls reuse.
 type Scratch struct {
 	features []feature
 	name     [8]byte
+
+	// Only a Detector uses these.
+	cells       columns.Row
+	observation observation
+	bins        []bin
 }
 
 // Score returns the score of a datum.
@@ -103,13 +114,7 @@ func random(node uint64, n float64) float64 {
 // scaleSample updates the scales of the features in the sample.
 func (m *Model) scaleSample(s *Scratch) {
 	all := max(known(m.keys.parts(allData)), 1)
-	m.rescale = min(all*1.05, all+memory/20)
-	for _, r := range m.sample.rows {
-		for i := range r.features {
-			f := &r.features[i]
-			f.scale = m.scale(f.id, all, s)
-		}
-	}
+	m.rescale = m.sample.scale(all, func(x id) float64 { return m.scale(x, all, s) })
 }
 
 // Clear forgets everything.

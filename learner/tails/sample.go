@@ -51,6 +51,17 @@ func (s *sample) insert(r *row) {
 	s.rows = s.rows[:min(len(s.rows), sampled)]
 }
 
+// scale sets the scales of all features, and returns the number of data from which they
+// are outdated. all is the number of all data.
+func (s *sample) scale(all float64, of func(id) float64) float64 {
+	for _, r := range s.rows {
+		for i := range r.features {
+			r.features[i].scale = of(r.features[i].id)
+		}
+	}
+	return min(all*1.05, all+memory/20)
+}
+
 // distance returns the mean distance to the nearest data in the sample. all is the
 // number of all data.
 func (s *sample) distance(features []feature, all float64) float64 {
@@ -65,29 +76,30 @@ func (s *sample) distance(features []feature, all float64) float64 {
 	}
 	// The share is always the same, so that distances do not fall while the sample
 	// grows.
-	var memory [(sampled + share - 1) / share]float64
-	near := memory[:(comparable+share-1)/share] // in ascending order
+	var memory [(sampled + share - 1) / share]uint64
+	// The bits of the distances, in ascending order. As integers, they are sorted without branches.
+	near := memory[:(comparable+share-1)/share]
 	for i := range near {
-		near[i] = math.Inf(1)
+		near[i] = math.Float64bits(math.Inf(1))
 	}
-	last := len(near) - 1
+	limit := math.Inf(1)
 	for _, r := range s.rows {
 		if r.at > oldest {
 			continue
 		}
-		d := distance(features, r.features, near[last])
-		if d >= near[last] {
+		d := distance(features, r.features, limit)
+		if d >= limit {
 			continue
 		}
-		i := last
-		for ; i > 0 && near[i-1] > d; i-- {
-			near[i] = near[i-1]
+		next := math.Float64bits(d)
+		for i, x := range near {
+			near[i], next = min(x, next), max(x, next)
 		}
-		near[i] = d
+		limit = math.Float64frombits(near[len(near)-1])
 	}
 	sum := 0.0
 	for _, d := range near {
-		sum += d
+		sum += math.Float64frombits(d)
 	}
 	return sum / float64(len(near))
 }
@@ -95,27 +107,35 @@ func (s *sample) distance(features []feature, all float64) float64 {
 // distance returns the distance between two data, or any number from limit if it
 // is at least that.
 func distance(a, b []feature, limit float64) (sum float64) {
-	for len(a) > 0 && len(b) > 0 && sum < limit {
-		x, y := &a[0], &b[0]
-		switch {
+	i, j := 0, 0
+	for i < len(a) && j < len(b) {
+		switch x, y := &a[i], &b[j]; {
 		case x.id == y.id:
-			sum += min(math.Abs(x.value-y.value)*x.scale, different)
-			a, b = a[1:], b[1:]
+			sum += x.scaled(x.value - y.value)
+			i, j = i+1, j+1
 		case x.id < y.id:
-			sum += x.size()
-			a = a[1:]
+			sum += x.scaled(x.value)
+			i++
 		default:
-			sum += y.size()
-			b = b[1:]
+			sum += y.scaled(y.value)
+			j++
+		}
+		if i%8 == 0 && sum >= limit { // a test after each feature costs more than it saves
+			return sum
 		}
 	}
-	for _, rest := range [][]feature{a, b} {
-		for i := 0; i < len(rest) && sum < limit; i++ {
-			sum += rest[i].size()
-		}
+	for ; i < len(a) && sum < limit; i++ {
+		sum += a[i].scaled(a[i].value)
+	}
+	for ; j < len(b) && sum < limit; j++ {
+		sum += b[j].scaled(b[j].value)
 	}
 	return sum
 }
 
-// size returns the distance between a feature and none.
-func (f *feature) size() float64 { return min(math.Abs(f.value)*f.scale, different) }
+// scaled returns what a difference in a feature adds to a distance. Comparing the bits saves
+// the tests for NaN.
+func (f *feature) scaled(difference float64) float64 {
+	const sign = 1 << 63
+	return math.Float64frombits(min(math.Float64bits(difference*f.scale)&^sign, math.Float64bits(different)))
+}

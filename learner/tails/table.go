@@ -13,10 +13,11 @@ type table[V any] struct {
 	*shared.Table[V]
 	kind   shared.Kind[V]
 	recent *unlearner.LRU
+	none   shared.Parts[V] // stays zero
 }
 
 func newTable[V any](size int, kind shared.Kind[V]) *table[V] {
-	t := &table[V]{shared.New(kind), kind, unlearner.NewLRU(size, isAllData)}
+	t := &table[V]{Table: shared.New(kind), kind: kind, recent: unlearner.NewLRU(size, isAllData)}
 	t.recent.OnEvict(func(id string) {
 		if i := t.Find([]byte(id)); i >= 0 {
 			t.Remove(i)
@@ -31,7 +32,7 @@ func (t *table[V]) parts(id []byte) *shared.Parts[V] {
 	if i := t.Find(id); i >= 0 {
 		return t.Parts(i)
 	}
-	return new(shared.Parts[V])
+	return &t.none
 }
 
 // own returns what this node has learned about an id since the last MIX. It adds
@@ -39,6 +40,14 @@ func (t *table[V]) parts(id []byte) *shared.Parts[V] {
 func (t *table[V]) own(id []byte) *V {
 	t.recent.Touch(id)
 	return t.Own(t.Row(id))
+}
+
+// update is like own, and returns all parts. Only the last one may be changed.
+func (t *table[V]) update(id []byte) *shared.Parts[V] {
+	t.recent.Touch(id)
+	i := t.Row(id)
+	t.Own(i)
+	return t.Parts(i)
 }
 
 func (t *table[V]) clear() {

@@ -59,6 +59,8 @@ func NewLiteral(declared Declared) *Table {
 type Stats struct {
 	Scale // of its numbers, its times in seconds or the lengths of its vectors
 
+	// Mostly is the kind of most values that the table has learned.
+	Mostly cell.Kind
 	// Recorded reports whether the table has learned values of the column. It records
 	// cell.MaxColumns keys of up to 256 bytes.
 	Recorded bool
@@ -125,7 +127,7 @@ func (t *Table) data() float64 { return float64(t.view(t.summaries.Find(allData)
 // describe sets the statistics of a cell, given the number of all data.
 func (t *Table) describe(c *Cell, data float64) {
 	v := t.view(c.row)
-	c.Scale, c.Recorded = v.scale, c.row >= 0
+	c.Scale, c.Mostly, c.Recorded = v.scale, v.kind(), c.row >= 0
 	c.Known = c.Recorded || !t.hasRoom(c.Key)
 	c.Coded = v.quoted && !v.fractional && !c.declared
 	c.Share = min(float64(v.data)/max(data, 1), 1)

@@ -1,0 +1,162 @@
+package tails
+
+import (
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/shared"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Detector is what is normal in edition 2. Unlike a Model, it reads data by their columns, and
+// the strings of a datum name the series of its numbers. Methods that change it need exclusive
+// access; the others may be called concurrently.
+type Detector struct {
+	columns *columns.Table
+	series  *table[stream]
+	keys    *table[profile] // of numbers and strings; allData stands for all rows
+	values  *table[float64] // how many data had a string value
+	sample  sample
+
+	node    uint64  // makes the random numbers of nodes different
+	rescale float64 // the number of rows from which the scales in the sample are outdated
+}
+
+// NewDetector returns an empty detector, which includes the columns in its model. The nodes of a
+// cluster must have different names.
+func NewDetector(node string, c *columns.Table) *Detector {
+	return &Detector{
+		columns: c,
+		series:  newTable(maxSeries, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
+		keys:    newTable(maxKeys, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
+		values:  newValues(),
+		node:    uint64(hash(0, []byte(node), nil)),
+	}
+}
+
+// Check returns the error with which Score and Learn would refuse a datum. It needs no lock.
+func (m *Detector) Check(d *datum.Datum, s *Scratch) error { return readCells(m.columns, d, &s.cells) }
+
+// Score returns the score of a datum. now is its time unless it has its own.
+func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
+	o, err := m.observe(d, s)
+	if err != nil {
+		return 0, err
+	}
+	score := 0.0
+	if o.inSeries() {
+		p := o.reading(now)
+		for i := range o.numbers {
+			n := &o.numbers[i]
+			parts := m.series.parts(s.id(o.seriesOf(n)))
+			n.established, p.number = established(parts), n.value
+			score = max(score, scorePoint(parts, p, s))
+		}
+	}
+	if !o.isRow() {
+		return score, nil
+	}
+	row, _ := m.scoreRow(o, s)
+	return max(score, row), nil
+}
+
+// Learn learns a datum and returns the score that it had before. After an error, nothing has
+// changed.
+func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
+	o, err := m.observe(d, s)
+	if err != nil {
+		return 0, err
+	}
+	m.columns.Learn(&s.cells)
+	score := 0.0
+	if o.inSeries() {
+		p := o.reading(now)
+		for i := range o.numbers {
+			n := &o.numbers[i]
+			parts := m.series.update(s.id(o.seriesOf(n)))
+			n.established, p.number = established(parts), n.value
+			score = max(score, learnPoint(parts, p, s))
+		}
+	}
+	if o.isRow() {
+		score = max(score, m.learnRow(o, s))
+	}
+	m.learnStrings(o, s)
+	return score, nil
+}
+
+// Route returns the key for the ring by which the nodes of a cluster find the one that learns a
+// datum, or nil if it has no points of series and any node can learn it. The key is valid until
+// the scratch is used again.
+//
+// It depends only on strings that MIX has shown to be frequent, so all nodes compute the same key.
+// These strings are part of the name of the series, so all points of a series have the same key.
+func (m *Detector) Route(d *datum.Datum, s *Scratch) ([]byte, error) {
+	o, err := m.observe(d, s)
+	if err != nil || !o.inSeries() && (len(o.strings) == 0 || !o.fitsSeries()) {
+		return nil, err
+	}
+	var key id
+	for _, v := range o.strings {
+		if m.values.parts(s.id(v.value))[0] >= recurring {
+			key = key.and(v.value)
+		}
+	}
+	return s.id(key), nil
+}
+
+// Clear forgets everything.
+func (m *Detector) Clear() {
+	m.columns.Clear()
+	m.series.clear()
+	m.keys.clear()
+	m.values.clear()
+	m.sample, m.rescale = sample{}, 0
+}
+
+// Status reports the keys of get_status.
+func (m *Detector) Status(set func(key, value string)) {
+	keys := len(m.keys.IDs())
+	if m.keys.Find(allData) >= 0 {
+		keys--
+	}
+	set("num_series", strconv.Itoa(len(m.series.IDs())))
+	set("num_keys", strconv.Itoa(keys))
+	set("num_values", strconv.Itoa(len(m.values.IDs())))
+	set("num_sampled", strconv.Itoa(len(m.sample.rows)))
+	set("num_data", strconv.FormatFloat(math.Round(m.rows()), 'f', 0, 64))
+	m.columns.Status(set)
+}
+
+// Mixables returns what nodes share: series, keys, values, the sample and the columns.
+func (m *Detector) Mixables() []engine.Mixable {
+	return []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable(), m.columns}
+}
+
+// Pack appends the model: [series, keys, values, sample, columns].
+func (m *Detector) Pack(b []byte) []byte { return m.parts().Pack(b) }
+
+// Unpack reads what Pack wrote.
+func (m *Detector) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
+	return m.parts().Unpack(r, from)
+}
+
+func (m *Detector) parts() engine.Parts {
+	return engine.Parts{m.series, m.keys, m.values, m.samplePart(), m.columns}
+}
+
+func (m *Detector) samplePart() samplePart { return samplePart{&m.sample, m.scaleSample} }
+
+// State implements engine.Stateful: what was updated last, and the scales in the sample,
+// which are updated from time to time.
+func (m *Detector) State(s *engine.State) {
+	s.Part(m.series.recent)
+	s.Part(m.keys.recent)
+	s.Part(m.values.recent)
+	s.Float64(&m.rescale)
+	m.sample.state(s)
+}

@@ -1,0 +1,147 @@
+package tails
+
+import (
+	"math"
+	"strconv"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
+)
+
+// observation is a datum as a Detector sees it. Nothing in it depends on the order of keys.
+type observation struct {
+	numbers  []number
+	elements []number // of vectors
+	strings  []category
+
+	name       id   // of the series, from the strings that name it
+	named      bool // whether there is such a string
+	categories int  // the number of strings that are no identifiers
+
+	time  float64 // the latest time in the datum, in seconds since 1970
+	timed bool    // whether there is one
+}
+
+type number struct {
+	key         id
+	value       float64
+	odd         oddness // among the numbers under its key; set when the datum is scored as a row
+	established bool    // whether it is a point of an established series
+}
+
+// category is a string of a datum.
+type category struct {
+	key, value id
+	count, of  float64 // how many earlier strings under the key were equal, and how many there were
+	identifier bool    // whether most of these were new, as request ids are
+}
+
+const (
+	// recurring is how often a string must have occurred to name a series.
+	recurring = 32
+	// maxPoints is the largest number of series that a datum can have points of.
+	maxPoints = 100
+)
+
+// names reports whether a string is part of the name of a series: if it has occurred often, or is
+// frequent among the first strings under its key.
+func (c *category) names() bool { return c.count >= recurring || (c.count+1)*recurring > c.of }
+
+// and returns the id of a list of ids with one more.
+func (x id) and(next id) id { return id(mixed(uint64(x) + mixed(uint64(next)))) }
+
+// seriesOf returns the id of the series of a number.
+func (o *observation) seriesOf(n *number) id { return o.name.and(n.key)&^(kinds-1) | seriesKey }
+
+func (o *observation) fitsSeries() bool { return len(o.numbers) > 0 && len(o.numbers) <= maxPoints }
+
+func (o *observation) isSingle() bool { return len(o.numbers) == 1 && len(o.elements) == 0 }
+
+// inSeries reports whether the numbers are points of series.
+func (o *observation) inSeries() bool { return o.fitsSeries() && (o.named || o.timed || o.isSingle()) }
+
+// isRow reports whether the datum is compared with others as a whole.
+func (o *observation) isRow() bool {
+	return o.categories > 0 || len(o.numbers) > 1 || len(o.elements) > 0
+}
+
+// reading returns what all points of the datum have in common.
+func (o *observation) reading(arrival time.Time) reading {
+	p := reading{hour: hourOf(arrival)}
+	if o.timed {
+		p.hour = hourOf(time.Unix(int64(math.Floor(o.time)), 0))
+	}
+	if len(o.numbers) > 1 {
+		p.handicap = math.Log10(float64(len(o.numbers)))
+	}
+	return p
+}
+
+// readCells reads a datum, and fails if a number that is not ignored is beyond finite.Limit.
+func readCells(t *columns.Table, d *datum.Datum, r *columns.Row) error {
+	if err := t.Read(d, r); err != nil {
+		return err
+	}
+	for i := range r.Cells {
+		if c := &r.Cells[i]; c.Kind == cell.Number && !finite.Ok(c.Number) {
+			return finite.Check("the number "+strconv.Quote(string(c.Key)), c.Number)
+		}
+	}
+	return nil
+}
+
+// observe reads a datum. The result is valid until the scratch is used again.
+func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
+	if err := readCells(m.columns, d, &s.cells); err != nil {
+		return nil, err
+	}
+	o := &s.observation
+	*o = observation{numbers: o.numbers[:0], elements: o.elements[:0], strings: o.strings[:0]}
+	for i := range s.cells.Cells {
+		switch c := &s.cells.Cells[i]; {
+		case c.IsString():
+			m.observeString(c.Key, c.Text, s)
+		case c.Kind == cell.Number && (c.Mostly == cell.Category || c.Mostly == cell.Text):
+			// Such as a hexadecimal id that happens to have only digits.
+			var digits [32]byte
+			m.observeString(c.Key, cell.AppendNumber(digits[:0], c.Number), s)
+		case c.Kind == cell.Number:
+			o.numbers = append(o.numbers, number{key: hash(numberKey, c.Key, nil), value: c.Number})
+		case c.Kind == cell.Vector:
+			for _, e := range c.Elements {
+				o.elements = append(o.elements, number{key: hash(numberKey, e.Key, nil), value: e.Value})
+			}
+		case c.Kind == cell.Time && (!o.timed || c.Number > o.time):
+			o.time, o.timed = c.Number, true
+		}
+	}
+	return o, nil
+}
+
+// observeString adds a string to the scratch's observation, unless it repeats the last one.
+func (m *Detector) observeString(key, text []byte, s *Scratch) {
+	o := &s.observation
+	c := category{key: hash(stringKey, key, nil), value: hash(stringValue, key, text)}
+	if n := len(o.strings); n > 0 && o.strings[n-1].value == c.value {
+		return
+	}
+	p := m.keys.parts(s.id(c.key))
+	c.count, c.of = m.count(c.value, s), occurrences(p)
+	c.identifier = !c.names() && p[0].novel+p[1].novel+p[2].novel > c.of/2
+	if c.names() {
+		o.name, o.named = o.name.and(c.value), true
+	}
+	if !c.identifier {
+		o.categories++
+	}
+	o.strings = append(o.strings, c)
+}
+
+// count returns how many data had a string value.
+func (m *Detector) count(value id, s *Scratch) float64 {
+	p := m.values.parts(s.id(value))
+	return p[0] + p[1] + p[2]
+}

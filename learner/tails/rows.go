@@ -1,0 +1,111 @@
+package tails
+
+import (
+	"math"
+)
+
+// rows returns how many data have been compared as a whole.
+func (m *Detector) rows() float64 { return occurrences(m.keys.parts(allData)) }
+
+// scoreRow returns the score of a datum as a whole or of its oddest value, whichever is higher, and
+// its distance from the sample, or -1 if that was not measured. It sets the scratch's features.
+func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64) {
+	all := m.keys.parts(allData)
+	n := occurrences(all)
+	score = m.scoreValues(o, max(n, 1), s)
+	// The established series of a single number shows that its combination of strings is usual.
+	if n < warmUp || o.isSingle() && o.numbers[0].established {
+		return score, -1
+	}
+	var joint verdict
+	distance = m.sample.distance(s.features, n)
+	joint.weigh(newOddness(distance, 1), tailsOf(all), s)
+	return max(score, joint.score()), distance
+}
+
+// scoreValues compares each value with the earlier ones under its key, unless its series does that
+// better, and returns the highest score. It sets the scratch's features, given the number of rows.
+func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) float64 {
+	var oddest verdict
+	s.features = s.features[:0]
+	for _, list := range [][]number{o.numbers, o.elements} {
+		for i := range list {
+			n := &list[i]
+			p := m.keys.parts(s.id(n.key))
+			numbers := numbersOf(p)
+			b := numbers.bounds()
+			n.odd = newOddness(math.Abs(n.value-b.center), unitOf(b.center, b.deviation))
+			if !n.established {
+				oddest.weigh(n.odd, tailsOf(p), s)
+			}
+			s.features = append(s.features, feature{n.key, n.value, numberScale(occurrences(p)/rows, b.center, b.deviation)})
+		}
+	}
+	for i := range o.strings {
+		if c := &o.strings[i]; !c.identifier {
+			oddest.weigh(c.oddness(), tailsOf(m.keys.parts(s.id(c.key))), s)
+			s.features = append(s.features, feature{c.value, 1, valueScale(c.count / rows)})
+		}
+	}
+	score := max(oddest.score()-math.Log10(float64(len(s.features)))-handicap, 0)
+	s.features = ordered(s.features)
+	return score
+}
+
+func (c *category) oddness() oddness { return newOddness(rarity(c.of, c.count), 0) }
+
+// learnRow learns a datum as a whole and its numbers, and returns the score that it had before.
+func (m *Detector) learnRow(o *observation, s *Scratch) float64 {
+	score, distance := m.scoreRow(o, s)
+	all := m.keys.update(allData)
+	n, own := occurrences(all), &all[2]
+	own.count++
+	if distance >= 0 {
+		own.odd.record(newOddness(distance, 0))
+	}
+	m.sample.add(s.features, n, random(m.node, n))
+	for _, list := range [][]number{o.numbers, o.elements} {
+		for i := range list {
+			p := m.keys.update(s.id(list[i].key))
+			numbers, own := numbersOf(p), &p[2]
+			own.count++
+			if own.numbers.add(list[i].value, numbers) {
+				own.odd.record(list[i].odd)
+			}
+		}
+	}
+	if n >= m.rescale {
+		m.scaleSample(s)
+	}
+	return score
+}
+
+// learnStrings counts the strings of a datum.
+func (m *Detector) learnStrings(o *observation, s *Scratch) {
+	for i := range o.strings {
+		c := &o.strings[i]
+		own := m.keys.own(s.id(c.key))
+		own.count++
+		if c.count == 0 {
+			own.novel++
+		}
+		if !c.identifier {
+			own.odd.record(c.oddness())
+		}
+		*m.values.own(s.id(c.value))++
+	}
+}
+
+// scaleSample updates the scales of the features in the sample.
+func (m *Detector) scaleSample(s *Scratch) {
+	rows := max(m.rows(), 1)
+	m.rescale = m.sample.scale(rows, func(x id) float64 {
+		if x%kinds == stringValue {
+			return valueScale(m.count(x, s) / rows)
+		}
+		p := m.keys.parts(s.id(x))
+		numbers := numbersOf(p)
+		b := numbers.bounds()
+		return numberScale(occurrences(p)/rows, b.center, b.deviation)
+	})
+}

@@ -1,0 +1,182 @@
+package tails
+
+import (
+	"math"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/shared"
+)
+
+// stream is what a Detector knows about a series.
+type stream struct {
+	track *track // never changed after the stream has been sent to other nodes
+	odd   [views]tail
+}
+
+// track is the part of a stream that depends on the order of the points.
+type track struct {
+	count    float64 // all points ever
+	glitches float64 // that were left out of the levels; they fade like the long mean
+	pause    float64 // for how many more points an alarm is not repeated
+	peak     float64 // the largest distance from the long mean since that alarm
+
+	// The first points wait here until there are warmUp of them.
+	first      []float64
+	firstHours []uint8
+
+	levels
+}
+
+// escalation is how many times farther from the mean than all points since an alarm a point
+// must be to raise another one during the pause.
+const escalation = 2
+
+// mergeStreams returns what two nodes have learned together. The track is that of the node that
+// has seen more of the series.
+func mergeStreams(a, b stream) stream {
+	s := stream{track: longer(a.track, b.track)}
+	for v := range s.odd {
+		s.odd[v] = mergeTails(a.odd[v], b.odd[v])
+	}
+	return s
+}
+
+func longer(a, b *track) *track {
+	if a == nil || b != nil && b.count >= a.count {
+		return b
+	}
+	return a
+}
+
+func trackOf(p *shared.Parts[stream]) *track {
+	return longer(longer(p[0].track, p[1].track), p[2].track)
+}
+
+// established reports whether a series has enough points for reliable scores.
+func established(p *shared.Parts[stream]) bool {
+	t := trackOf(p)
+	return t != nil && t.count >= few
+}
+
+// reading is the next number of a series.
+type reading struct {
+	number float64
+	hour   int
+	// handicap is subtracted from its score, because the highest score of a datum with several
+	// points is high by chance.
+	handicap float64
+}
+
+// scorePoint returns the score of the next number of a series.
+func scorePoint(p *shared.Parts[stream], at reading, s *Scratch) float64 {
+	t := trackOf(p)
+	if t == nil || t.count < warmUp {
+		return 0
+	}
+	next := *t
+	odd := next.advance(at.number, at.hour)
+	return next.report(max(weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size)
+}
+
+// learnPoint learns the next number of a series, and returns the score that it had before. It
+// changes the last of the parts.
+func learnPoint(p *shared.Parts[stream], at reading, s *Scratch) float64 {
+	own := &p[2]
+	if t := trackOf(p); t == nil {
+		own.track = &track{}
+	} else if t != own.track {
+		own.track = t.clone()
+	}
+	t := own.track
+	if t.count < warmUp {
+		own.collect(at.number, at.hour)
+		return 0
+	}
+	odd := t.advance(at.number, at.hour)
+	score := t.report(max(weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size)
+	own.record(&odd)
+	return score
+}
+
+func (t *track) clone() *track {
+	c := *t
+	c.first, c.firstHours = slices.Clone(t.first), slices.Clone(t.firstHours)
+	return &c
+}
+
+// collect adds one of the first points. With the last of them, it learns those that are no
+// glitches.
+func (s *stream) collect(x float64, hour int) {
+	t := s.track
+	t.first, t.firstHours = append(t.first, x), append(t.firstHours, uint8(hour))
+	if t.count++; t.count < warmUp {
+		return
+	}
+	usual := robustBounds(t.first)
+	for i, x := range t.first {
+		if !usual.isGlitch(x, warmUp) {
+			odd := t.view(x, int(t.firstHours[i]))
+			s.record(&odd)
+		}
+	}
+	t.first, t.firstHours = nil, nil
+}
+
+// record adds a point to the tails.
+func (s *stream) record(odd *[views]oddness) {
+	for v := range odd {
+		s.odd[v].record(odd[v])
+	}
+}
+
+// advance updates the track with the next number, and returns how odd it is in each view. A
+// glitch leaves the means and variances as they are.
+func (t *track) advance(x float64, hour int) [views]oddness {
+	t.count = addCounts(t.count, 1)
+	t.glitches *= 1 - 1.0/long
+	if t.glitches >= tolerated || !(bounds{t.center, math.Sqrt(t.longTerm)}).isGlitch(x, t.count) {
+		return t.view(x, hour)
+	}
+	t.glitches++
+	trial := t.levels
+	odd := trial.view(x, hour)
+	t.last, t.repeated = trial.last, trial.repeated
+	return odd
+}
+
+// view is like learn, and adds the units.
+func (l *levels) view(x float64, hour int) (odd [views]oddness) {
+	unit := unitOf(l.center, math.Sqrt(l.longTerm))
+	sizes := l.learn(x, hour)
+	if l.longTerm == 0 { // a series that has never changed is not stuck
+		sizes[stuck] = 0
+	}
+	for v, size := range sizes {
+		odd[v] = newOddness(size, 0)
+	}
+	odd[jump].unit, odd[outlier].unit = unit, unit
+	return odd
+}
+
+// weighViews returns the highest score of a point in any view.
+func weighViews(odd *[views]oddness, p *shared.Parts[stream], s *Scratch) float64 {
+	var highest verdict
+	for v := range odd {
+		highest.weigh(odd[v], [3]*tail{&p[0].odd[v], &p[1].odd[v], &p[2].odd[v]}, s)
+	}
+	return highest.score()
+}
+
+// report returns the score to report for a point at a distance from the long mean, so that an
+// anomaly raises one alarm, and another only if it gets much worse.
+func (t *track) report(score, distance float64) float64 {
+	if score >= Alarm && (t.pause == 0 || distance > escalation*t.peak) {
+		t.pause, t.peak = rest, distance
+		return score
+	}
+	if t.pause == 0 {
+		return score
+	}
+	t.pause, t.peak = t.pause-1, max(t.peak, distance)
+	return min(score, subdued)
+}
