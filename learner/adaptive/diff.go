@@ -166,6 +166,7 @@ func (f *fold) Add(r *mpack.Reader) error {
 	for i, name := range d.labels {
 		numbers[i] = f.labels.register([]byte(name))
 	}
+	places := make([]int, len(f.labels.names)) // by label: 1 + the position of its cell in a sum
 	for _, x := range d.features {
 		i, ok := f.index[string(x.key)]
 		if !ok {
@@ -176,21 +177,23 @@ func (f *fold) Add(r *mpack.Reader) error {
 		s := &f.features[i]
 		s.learned += x.learned
 		s.seen += x.learned * float64(x.seen)
+		for j, c := range s.cells {
+			places[c.label] = j + 1
+		}
 		for _, c := range x.cells {
-			s.add(numbers[c.label], x.learned*float64(c.weight))
+			l, weight := numbers[c.label], x.learned*float64(c.weight)
+			if j := places[l]; j > 0 {
+				s.cells[j-1].weight += weight
+			} else {
+				s.cells = append(s.cells, sumCell{l, weight})
+				places[l] = len(s.cells)
+			}
+		}
+		for _, c := range s.cells {
+			places[c.label] = 0
 		}
 	}
 	return nil
-}
-
-func (s *sum) add(l Label, x float64) {
-	for i := range s.cells {
-		if s.cells[i].label == l {
-			s.cells[i].weight += x
-			return
-		}
-	}
-	s.cells = append(s.cells, sumCell{l, x})
 }
 
 // Append implements engine.Fold.

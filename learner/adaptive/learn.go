@@ -18,6 +18,9 @@ const (
 	// mostWrong wrong labels with the highest scores.
 	manyLabels, mostWrong = 100, 5
 
+	// Up to fewLabels labels are searched for in a feature's weights without an index.
+	fewLabels = 5
+
 	// sure is the probability of the right label from which on there is nothing to
 	// learn.
 	sure = 0.999
@@ -118,7 +121,10 @@ const (
 // gets weights for the right label and for those that were likely. s must be the vector's scores.
 func (t *Table) LearnOdds(v *fv.Vector, s *Scores, y Label) {
 	s.prepare(len(t.labels.names))
-	t.softmax(s, 1)
+	if t.softmax(s, 1); len(t.labels.byName) == 1 {
+		// The only label competes with the next one, whose scores will start at 0.
+		s.probabilities[y] = 1 / (1 + math.Exp(-s.sums[y]))
+	}
 	if s.probabilities[y] >= certain {
 		return
 	}
@@ -181,7 +187,6 @@ func (s *Scores) prepare(labels int) {
 	}
 	if labels > len(s.steps) {
 		s.steps = append(s.steps, make([]float32, labels-len(s.steps))...)
-		s.marks = append(s.marks, make([]uint64, labels-len(s.marks))...)
 	}
 }
 
@@ -228,16 +233,26 @@ func (t *Table) move(v *fv.Vector, s *Scores, create []Label) {
 			continue
 		}
 		x := float32(v.Value(i) / math.Sqrt(float64(r.seen)))
-		s.mark++
 		for j := range r.cells {
-			c := &r.cells[j]
-			c.weight += s.steps[c.label] * x
-			s.marks[c.label] = s.mark
+			r.cells[j].weight += s.steps[r.cells[j].label] * x
 		}
+		if len(r.cells) == len(t.labels.byName) {
+			continue
+		}
+		if len(create) <= fewLabels {
+			for _, l := range create {
+				if s.steps[l] != 0 && r.find(l) < 0 {
+					r.cells = append(r.cells, cell{l, s.steps[l] * x})
+				}
+			}
+			continue
+		}
+		s.index.reset(&r.weights)
 		for _, l := range create {
-			if s.steps[l] != 0 && s.marks[l] != s.mark {
-				r.cells = append(r.cells, cell{l, s.steps[l] * x})
+			if s.steps[l] != 0 && s.index.find(l) == nil {
+				s.index.add(l, s.steps[l]*x)
 			}
 		}
+		s.index.of = nil
 	}
 }

@@ -54,10 +54,11 @@ func (t *Table) setChange(n uint32, c *change) {
 }
 
 // since returns what a row has learned since the last MIX.
-func (c *change) since(r *row) part {
+func (c *change) since(r *row, base *cellIndex) part {
+	base.reset(&c.base)
 	p := part{weights{make([]cell, 0, len(r.cells)), float32(min(c.learned, mostSeen))}, c.learned}
 	for _, now := range r.cells {
-		if x := now.weight - c.base.of(now.label); x != 0 || c.base.find(now.label) < 0 {
+		if x := now.weight - base.weight(now.label); x != 0 || base.find(now.label) == nil {
 			p.cells = append(p.cells, cell{now.label, x})
 		}
 	}
@@ -71,10 +72,11 @@ func (t *Table) Version() uint64 { return t.version }
 func (t *Table) Diff(b []byte) []byte {
 	t.waiting = true
 	d := diff{version: t.version, scale: t.scale, weight: t.scale.seen, features: make([]feature, 0, len(t.changed))}
+	var index cellIndex
 	for _, n := range t.changed {
 		c, r := t.changes[n], t.at(n)
 		c.more = false
-		c.sent = c.since(r)
+		c.sent = c.since(r, &index)
 		d.features = append(d.features, feature{[]byte(r.key), c.sent})
 	}
 	d.labels = t.labels.names
@@ -116,6 +118,7 @@ func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 			numbers[i] = t.Register([]byte(name))
 		}
 	}
+	var index cellIndex
 	for _, f := range d.features {
 		n := t.intern(t.index.Print(f.key), f.key)
 		r := t.at(n)
@@ -124,9 +127,10 @@ func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 			base = &c.base
 		}
 		base.seen = min(base.seen+f.seen, mostSeen)
+		index.reset(base)
 		for _, x := range f.cells {
 			if l := numbers[x.label]; l != NoLabel {
-				base.add(l, x.weight)
+				index.add(l, x.weight)
 			}
 		}
 	}
@@ -158,21 +162,25 @@ func (t *Table) contributed(d *diff) bool {
 // dropSent reduces the changes to what was learned since the last Diff. The rest
 // is in the result that is about to be added to the base.
 func (t *Table) dropSent() {
+	var base, sent cellIndex
 	for _, n := range t.changed {
 		r, c := t.at(n), t.changes[n]
 		if !c.more {
 			continue
 		}
 		c.learned = max(c.learned-c.sent.learned, smallest)
+		base.reset(&c.base)
+		sent.reset(&c.sent.weights)
 		for i := range r.cells {
 			x := &r.cells[i]
-			x.weight -= c.base.of(x.label) + c.sent.of(x.label)
+			x.weight -= base.weight(x.label) + sent.weight(x.label)
 		}
 	}
 }
 
 // settle adds what is left of the changes to the new base.
 func (t *Table) settle() {
+	var index cellIndex
 	t.changed = slices.DeleteFunc(t.changed, func(n uint32) bool {
 		r, c := t.at(n), t.changes[n]
 		if !c.more {
@@ -182,8 +190,9 @@ func (t *Table) settle() {
 		later := r.cells
 		r.weights = c.base.clone()
 		r.seen = min(r.seen+float32(min(c.learned, mostSeen)), mostSeen)
+		index.reset(&r.weights)
 		for _, x := range later {
-			r.add(x.label, x.weight)
+			index.add(x.label, x.weight)
 		}
 		c.sent = part{}
 		return false

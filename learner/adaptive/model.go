@@ -32,8 +32,9 @@ func (t *Table) Pack(b []byte) []byte {
 		b = appendWeights(mpack.AppendRaw(b, t.at(n).key), float64(w.seen), w.cells, numbers)
 	}
 	b = mpack.AppendMapHeader(b, len(t.changed))
+	var index cellIndex
 	for _, n := range t.changed {
-		p := t.changes[n].since(t.at(n))
+		p := t.changes[n].since(t.at(n), &index)
 		b = appendWeights(mpack.AppendRaw(b, t.at(n).key), p.learned, p.cells, numbers)
 	}
 	return b
@@ -58,6 +59,7 @@ func appendWeights(b []byte, x float64, cells []cell, numbers []uint32) []byte {
 func (t *Table) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	fresh := New(t.shared)
 	var numbers []Label
+	var index cellIndex
 	read := func(enter func(n uint32, x float64, cells []cell)) func(d *mpack.Decoder) {
 		return func(d *mpack.Decoder) {
 			for range d.Map() {
@@ -84,7 +86,10 @@ func (t *Table) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 				numbers = append(numbers, fresh.Register(d.Raw()))
 			}
 		},
-		read(func(n uint32, x float64, cells []cell) { fresh.at(n).weights = merged(weights{}, x, cells) }),
+		read(func(n uint32, x float64, cells []cell) {
+			fresh.at(n).weights = weights{}
+			fresh.at(n).merge(x, cells, &index)
+		}),
 		read(func(n uint32, x float64, cells []cell) {
 			if from == engine.FromPeer || x == 0 {
 				return
@@ -92,8 +97,7 @@ func (t *Table) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 			if t.shared && fresh.change(n) == nil {
 				fresh.track(n).learned = x
 			}
-			r := fresh.at(n)
-			r.weights = merged(r.weights, x, cells)
+			fresh.at(n).merge(x, cells, &index)
 		}))
 	if !fresh.scale.valid() {
 		d.Fail(errScale)
@@ -107,11 +111,11 @@ func (t *Table) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	return func() { t.replace(fresh) }, nil
 }
 
-// merged returns w with additional weights.
-func merged(w weights, seen float64, cells []cell) weights {
+// merge adds other weights.
+func (w *weights) merge(seen float64, cells []cell, index *cellIndex) {
 	w.seen = min(w.seen+float32(min(seen, mostSeen)), mostSeen)
+	index.reset(w)
 	for _, c := range cells {
-		w.add(c.label, c.weight)
+		index.add(c.label, c.weight)
 	}
-	return w
 }

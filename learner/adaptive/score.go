@@ -21,8 +21,7 @@ type Scores struct {
 	steps         []float32 // by label: 0 except while learning
 	active        []Label   // labels with a step
 	likely        []Label   // those of them that get new weights
-	marks         []uint64  // by label: mark if the current feature has a weight for it
-	mark          uint64
+	index         cellIndex
 }
 
 // Of returns a label's score, or 0 if it is NoLabel or new. A score above 1 means that

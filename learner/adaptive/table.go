@@ -129,15 +129,6 @@ func (w *weights) of(l Label) float32 {
 	return 0
 }
 
-// add adds to the weight for a label.
-func (w *weights) add(l Label, x float32) {
-	if i := w.find(l); i >= 0 {
-		w.cells[i].weight += x
-		return
-	}
-	w.cells = append(w.cells, cell{l, x})
-}
-
 func (w *weights) remove(l Label) {
 	w.cells = slices.DeleteFunc(w.cells, func(c cell) bool { return c.label == l })
 }

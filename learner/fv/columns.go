@@ -147,6 +147,9 @@ func (v *Vector) addElements(x *columns.Cell, factor float64) {
 // of a column, and of a typical vector: all vectors of a column are scaled by the same factor.
 const stringLength, vectorLength = 0.7, 3
 
+// rampData is the number of data from which on the constant feature is 1.
+const rampData = 50
+
 // frequent is the share of all data from which on a column has products with others.
 const frequent = 0.25
 
@@ -186,7 +189,11 @@ func (c *Converter) addStandardized(cells []columns.Cell, v *Vector, s *scratch)
 	if factors <= fewNumbers {
 		v.addProducts(s.standard, productWeight)
 	}
-	v.add(1, nil, nil, constant)
+	// The constant grows to 1 with the first data. Otherwise the order of a few examples would
+	// count more than their words.
+	if s.row.Data > 0 {
+		v.add(min(s.row.Data/rampData, 1), nil, nil, constant)
+	}
 }
 
 // standardScore returns a number's distance from the mean of its column in standard deviations.

@@ -81,7 +81,7 @@ func (c *Converter) read(d *datum.Datum, v *Vector, s *scratch, update bool) err
 	}
 	if c.options.Predicts && !update && !v.trial {
 		s.row.DropUnknown()
-		v.unknown = len(s.row.Cells) == 0 && s.row.Trained
+		v.unknown = len(s.row.Cells) == 0 && s.row.Data > 0
 	}
 	return nil
 }

@@ -52,10 +52,9 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 		}
 		rest = rest[n:]
 	}
-	data := t.data()
-	r.Trained = data > 0
+	r.Data = t.data()
 	for i := range r.Cells {
-		t.describe(&r.Cells[i], data)
+		t.describe(&r.Cells[i], r.Data)
 	}
 	return nil
 }

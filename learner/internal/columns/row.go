@@ -20,8 +20,8 @@ type Row struct {
 	// Cells are the values that are neither missing nor ignored. Those of a column are adjacent,
 	// and their order does not depend on that of the datum's keys, or of the strings in an array.
 	Cells []Cell
-	// Trained reports whether the table had learned any datum when it read this one.
-	Trained bool
+	// Data is how many data the table has learned.
+	Data float64
 
 	values   []value
 	order    []int32 // of the values

@@ -151,9 +151,9 @@ func (t *Table) Learn(r *Row) {
 			t.add(c, i == 0 || r.Cells[i-1].row != c.row)
 		}
 	}
-	data := float64(t.views[all].data)
+	r.Data = float64(t.views[all].data)
 	for i := range r.Cells {
-		t.describe(&r.Cells[i], data)
+		t.describe(&r.Cells[i], r.Data)
 	}
 }
 

@@ -33,11 +33,11 @@ const best = list => list.reduce((a, b) => (b.score > a.score ? b : a), {score: 
 const known = list => list.some(l => l.score !== 0);
 
 // labels shows the scores of labels. before has those from just before teaching.
-function labels([list], {before, taught, pick, proxy}) {
+function labels([list], {unknown, before, taught, pick, proxy}) {
   const old = before?.[0], scores = new Map(old?.map(l => [l.label, l.score]));
   const sorted = [...list].sort((a, b) => b.score - a.score), top = sorted[0];
   if (list.length === 1) return title('', `It has learned one label: ${top.label}`, 'Teach it a second one. From then on, the server answers while you write.');
-  if (!known(list)) return title('', 'Can’t tell', 'None of these words has been taught.');
+  if (unknown || !known(list)) return title('', 'Can’t tell', unknown || 'None of these words has been taught.');
   const led = old && known(old) ? best(old).label : undefined;
   let text = null;
   if (taught !== undefined && top.label !== taught) {
@@ -58,7 +58,8 @@ const number = x => Number.isFinite(Number(x)) ? short(Number(x)) : 'infinite';
 // views shows results by their type.
 const views = {
   '[[estimate_result]]': labels,
-  '[double]': ([value], {before}) => title('About', number(value), before && `Before you taught it, it said ${number(before[0])}.`),
+  '[double]': ([value], {unknown, before}) => unknown ? title('', 'Can’t tell', unknown)
+    : title('About', number(value), before && `Before you taught it, it said ${number(before[0])}.`),
   double: value => [
     title('Outlier score', number(value), Number(value) > 1.5 ? 'This is unlike the others.' : 'This is like the others.'),
     Number.isFinite(Number(value)) && [bars([{name: 'this', value: Number(value), first: true}], {mark: 1}),

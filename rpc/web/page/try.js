@@ -5,7 +5,7 @@ import {server, method, call, ask, evaluation} from './server.js';
 import {engine, values, body} from './engines.js';
 import {answer, hideMore} from './answer.js';
 import {program} from './code.js';
-import {reasons, marked} from './why.js';
+import {reasons, marked, unknown} from './why.js';
 import {sets} from './sets.js';
 import * as form from './form.js';
 import {first} from './words.js';
@@ -72,7 +72,7 @@ async function query() {
   }
   try {
     const result = after && !await ask(after) ? null : await ask(name, body(name, values(name, data, '')), signal);
-    answered = {datum: data, result};
+    answered = {datum: data, result, unknown: method('explain') ? await unknown(data, signal) : ''};
     box.problem = '';
     changed();
     if (labels) await explain(data, result[0], signal);
@@ -108,7 +108,7 @@ async function teach(e) {
     taught.unshift({fields: box.fields.map(f => ({...f})), said});
     await countLabels();
     await query();
-    if (same(data, datum())) before = {result: old?.result, said};
+    if (same(data, datum())) before = {result: old?.unknown ? undefined : old?.result, said};
     // Behind a proxy, another server may have answered. It learns of this with a MIX.
     if (server.about.kind === 'proxy') timer = setTimeout(query, 2000);
   } catch (error) {
@@ -200,7 +200,7 @@ const pick = label => { box.said = label; document.getElementById('said').focus(
 function reply() {
   const {ask: name} = engine();
   if (answered && (!labels || answered.result[0].length)) {
-    return answer(method(name).result.type, answered.result, {before: before?.result, taught: before?.said, pick, proxy: server.about.kind === 'proxy'});
+    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, before: before?.result, taught: before?.said, pick, proxy: server.about.kind === 'proxy'});
   }
   const known = Object.entries(labels || {}).sort((a, b) => b[1] - a[1]);
   if (labels && !known.length) return firstRun();

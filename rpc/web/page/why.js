@@ -3,6 +3,17 @@ import {ask} from './server.js';
 
 const words = /[\p{L}\p{N}]+(?:['’-][\p{L}\p{N}]+)*/gu;
 
+// unknown returns why the server's answer to a datum means nothing, or '' if it means something.
+export async function unknown(datum, signal) {
+  try {
+    const all = [await ask('explain', datum, signal)].flat();
+    const parts = all.flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
+    return parts.length && parts.every(part => part.key === 'constant') ? 'None of these values has been taught.' : '';
+  } catch (e) {
+    return e.message.includes('no key of the datum is known') ? 'None of these fields has been taught.' : '';
+  }
+}
+
 // reasons returns by how much each word of a text speaks for a label.
 export async function reasons(datum, key, label, signal) {
   const text = datum[key];
@@ -23,10 +34,13 @@ export function feature(name) {
 export function spread(text, key, features) {
   const all = new Map();
   const parts = [...text.matchAll(words)].map(m => ({word: m[0], from: m.index, to: m.index + m[0].length}));
+  const lower = text.toLowerCase();
   for (const {key: name, value} of features) {
     const f = feature(name);
     if (!f?.value || !f.key.startsWith(key)) continue; // a filter adds to the key
-    const whole = places(text, f.value, true), found = whole.length ? whole : places(text, f.value, false);
+    // The words of edition 2 have no case.
+    const within = lower.length === text.length && !places(text, f.value, true).length ? lower : text;
+    const whole = places(within, f.value, true), found = whole.length ? whole : places(text, f.value, false);
     const hit = new Set();
     for (const at of found) {
       for (const p of parts) if (p.from < at + f.value.length && at < p.to) hit.add(p.word);
