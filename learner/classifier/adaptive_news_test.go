@@ -56,4 +56,8 @@ func TestAdaptiveNewsgroups(t *testing.T) {
 	}
 }
 
-func BenchmarkAdaptiveNewsgroups(b *testing.B) { benchmarkNewsgroups(b, `{"method":"adaptive"}`) }
+func BenchmarkAdaptiveNewsgroups(b *testing.B) {
+	for _, edition := range []string{"1", "2"} {
+		b.Run("edition="+edition, func(b *testing.B) { benchmarkNewsgroups(b, `{"edition":`+edition+`,"method":"adaptive"}`) })
+	}
+}

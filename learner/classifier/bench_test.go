@@ -189,3 +189,21 @@ func BenchmarkEvaluation(b *testing.B) {
 		})
 	}
 }
+
+// BenchmarkEditions compares the cost of learning one datum with the recommended method.
+func BenchmarkEditions(b *testing.B) {
+	for _, shape := range [][2]int{{30, 0}, {0, 8}, {0, 64}, {8, 6}, {1, 20}} {
+		train, _ := words(2000, shape[0], shape[1], 10)
+		for edition := 1; edition <= 2; edition++ {
+			b.Run(fmt.Sprintf("strings=%d/numbers=%d/edition=%d", shape[0], shape[1], edition), func(b *testing.B) {
+				c := newBare(build(b, fmt.Sprintf(`{"edition":%d,"method":"adaptive"}`, edition), false))
+				b.ReportAllocs()
+				for i := 0; b.Loop(); i++ {
+					if err := c.do(c.handlers["train"], service.Update, train[i%len(train)], 1); err != nil {
+						b.Fatal(err)
+					}
+				}
+			})
+		}
+	}
+}

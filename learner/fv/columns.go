@@ -42,7 +42,7 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 		c.weighColumns(v, words, s, update)
 		c.addStandardized(cells, v, s)
 	} else {
-		s.normalizeColumns(v, 1)
+		s.normalizeColumns(v)
 		v.addRaw(cells, c.options.Numbers == Rescaled)
 	}
 	if v.full {
@@ -97,25 +97,28 @@ func (c *Converter) weighColumns(v *Vector, n int, s *scratch, update bool) {
 		return
 	}
 	c.weights.weighWords(v, n, &s.lookups, update)
-	i := 0
+	start := 0
 	for _, column := range s.stringColumns {
-		for ; i < column.end; i++ {
+		words := column.end - start
+		for i := start; i < column.end && !update; i++ {
 			if s.lookups.numbers[i] == 0 && isCompound(v.Key(i)[column.prefix:]) {
 				v.features[i].value = 0
+				words--
 			}
 		}
+		normalize(v.features[start:column.end], wordsLength(max(words, 1)))
+		start = column.end
 	}
-	s.normalizeColumns(v, stringLength)
 	if !update {
 		v.dropZeros()
 	}
 }
 
-// normalizeColumns scales the words of each column to a length.
-func (s *scratch) normalizeColumns(v *Vector, length float64) {
+// normalizeColumns scales the words of each column to the length 1.
+func (s *scratch) normalizeColumns(v *Vector) {
 	start := 0
 	for _, column := range s.stringColumns {
-		normalize(v.features[start:column.end], length)
+		normalize(v.features[start:column.end], 1)
 		start = column.end
 	}
 }
@@ -143,12 +146,22 @@ func (v *Vector) addElements(x *columns.Cell, factor float64) {
 	}
 }
 
-// The larger a feature is, the faster models learn from it. These are the lengths of the words
-// of a column, and of a typical vector: all vectors of a column are scaled by the same factor.
-const stringLength, vectorLength = 0.7, 3
+// The larger a feature is, the faster models learn from it.
+const (
+	categoryLength = 0.7 // the value of a single word
+	textLength     = 1.5 // the largest length of the words of a column
+	vectorLength   = 3   // of a typical vector; all vectors of a column are scaled by the same factor
 
-// rampData is the number of data from which on the constant feature is 1.
-const rampData = 50
+	prior, priorValue = "prior", 0.15
+	// Constants grow to their values with the first rampData data. Otherwise the order of a few
+	// examples would count more than their values.
+	rampData = 50
+)
+
+// wordsLength returns the length of n words of a column for models with weights.
+func wordsLength(n int) float64 {
+	return min(categoryLength*math.Sqrt(math.Sqrt(float64(n))), textLength)
+}
 
 // frequent is the share of all data from which on a column has products with others.
 const frequent = 0.25
@@ -189,10 +202,14 @@ func (c *Converter) addStandardized(cells []columns.Cell, v *Vector, s *scratch)
 	if factors <= fewNumbers {
 		v.addProducts(s.standard, productWeight)
 	}
-	// The constant grows to 1 with the first data. Otherwise the order of a few examples would
-	// count more than their words.
-	if s.row.Data > 0 {
-		v.add(min(s.row.Data/rampData, 1), nil, nil, constant)
+	// Standardized numbers need a constant that learns as fast as they do. Beside words, its noise
+	// would drown them, so a small one learns how frequent the labels are.
+	ramp := min(s.row.Data/rampData, 1)
+	if ramp > 0 {
+		v.add(priorValue*ramp, nil, nil, prior)
+	}
+	if s.row.Measured {
+		v.add(ramp, nil, nil, constant)
 	}
 }
 
@@ -228,7 +245,7 @@ func (v *Vector) addMarks(x *columns.Cell, place columns.Place) {
 // addCode adds a number as a category.
 func (v *Vector) addCode(x *columns.Cell) {
 	var text [32]byte
-	v.addToken(stringLength, x.Key, cell.AppendNumber(text[:0], x.Number), "")
+	v.addToken(categoryLength, x.Key, cell.AppendNumber(text[:0], x.Number), "")
 }
 
 // addTime adds the position of a time among those of its column, and its place in the day, the

@@ -52,10 +52,7 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 		}
 		rest = rest[n:]
 	}
-	r.Data = t.data()
-	for i := range r.Cells {
-		t.describe(&r.Cells[i], r.Data)
-	}
+	t.describeRow(r)
 	return nil
 }
 

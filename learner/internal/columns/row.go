@@ -22,6 +22,8 @@ type Row struct {
 	Cells []Cell
 	// Data is how many data the table has learned.
 	Data float64
+	// Measured reports whether any of these had a number, a time or a vector.
+	Measured bool
 
 	values   []value
 	order    []int32 // of the values

@@ -35,7 +35,8 @@ type view struct {
 	scale   Scale
 }
 
-// allData is the ID of a summary that counts all data. No key with this ID is recorded.
+// allData is the ID of a summary that counts all data, and as its numbers those with any
+// number. No key with this ID is recorded.
 var allData = []byte("\x00")
 
 // maxKey is the length of the longest key that is recorded.
@@ -133,15 +134,25 @@ func (t *Table) describe(c *Cell, data float64) {
 	c.Share = min(float64(v.data)/max(data, 1), 1)
 }
 
+// describeRow sets the statistics of a row and its cells.
+func (t *Table) describeRow(r *Row) {
+	all := t.view(t.summaries.Find(allData))
+	r.Data, r.Measured = float64(all.data), all.numbers > 0
+	for i := range r.Cells {
+		t.describe(&r.Cells[i], r.Data)
+	}
+}
+
 // Learn counts a row that Read has filled, and updates the statistics of its cells.
 func (t *Table) Learn(r *Row) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	all := t.enter(allData)
-	t.summaries.Own(all).data++
-	t.views[all].data++
+	all, one := t.enter(allData), tally{data: 1}
 	for i := range r.Cells {
 		c := &r.Cells[i]
+		if !c.IsString() && c.Kind != cell.Binary {
+			one.numbers = 1
+		}
 		if c.row < 0 || r.epoch != t.epoch {
 			if c.row = t.find(c.Key); c.row < 0 && t.hasRoom(c.Key) {
 				c.row = t.enter(c.Key)
@@ -151,10 +162,9 @@ func (t *Table) Learn(r *Row) {
 			t.add(c, i == 0 || r.Cells[i-1].row != c.row)
 		}
 	}
-	r.Data = float64(t.views[all].data)
-	for i := range r.Cells {
-		t.describe(&r.Cells[i], r.Data)
-	}
+	t.summaries.Own(all).merge(&one)
+	t.views[all].merge(&one)
+	t.describeRow(r)
 }
 
 // trusted is the size of a sample from which on its fences decide which numbers the moments get.

@@ -8,7 +8,7 @@ export async function unknown(datum, signal) {
   try {
     const all = [await ask('explain', datum, signal)].flat();
     const parts = all.flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
-    return parts.length && parts.every(part => part.key === 'constant') ? 'None of these values has been taught.' : '';
+    return parts.length && parts.every(part => ['constant', 'prior'].includes(part.key)) ? 'None of these values has been taught.' : '';
   } catch (e) {
     return e.message.includes('no key of the datum is known') ? 'None of these fields has been taught.' : '';
   }
