@@ -20,6 +20,7 @@ import (
 	"go.etcd.io/etcd/server/v3/storage/wal/walpb"
 	"go.etcd.io/raft/v3/raftpb"
 	"go.uber.org/zap"
+	"golang.org/x/sys/unix"
 )
 
 // This file reads and changes the data of a member that is not running.
@@ -217,6 +218,24 @@ func skipLog(dir string, index, term uint64, members *raftpb.ConfState) error {
 		}
 	}
 	return w.SaveSnapshot(&walpb.Snapshot{Index: &index, Term: &term, ConfState: members})
+}
+
+var errRunning = errors.New("its member runs, but does not answer: stop the process that hosts it")
+
+// checkStopped returns errRunning if a member has its database open. Opening it again would wait
+// until the member stops.
+func checkStopped(dir string) error {
+	f, err := os.Open(databaseOf(dir))
+	if err != nil {
+		return err
+	}
+	defer f.Close()
+	if err := unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB); errors.Is(err, unix.EWOULDBLOCK) {
+		return errRunning
+	} else if err != nil {
+		return fmt.Errorf("lock the database: %w", err)
+	}
+	return unix.Flock(int(f.Fd()), unix.LOCK_UN)
 }
 
 // readMembers returns the ensemble's members according to a stopped member's

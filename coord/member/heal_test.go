@@ -2,6 +2,7 @@ package member
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -264,6 +265,10 @@ func TestRecover(t *testing.T) {
 	last := m.nextID(c)
 	m.lose(0)
 	m.lose(1)
+	// A running member that was too slow to answer must not make Recover wait for its database.
+	if _, err := new(Survey).remains(t.Context(), m.dirs[2], []localSlot{{Slot: m.slots[2]}}); !errors.Is(err, errRunning) {
+		t.Errorf("read the database of a running member: %v", err)
+	}
 	if _, err := Recover(t.Context(), m.config(2, m.slots), nil); err == nil || !strings.Contains(err.Error(), "--destroyed") {
 		t.Errorf("recovered while two slots are silent: %v", err)
 	}

@@ -141,6 +141,11 @@ func Recover(ctx context.Context, config Config, destroyed []Slot) (string, erro
 	}
 	s := Look(ctx, config.TLS, config.Slots)
 	left, err := s.remains(ctx, config.Dir, local)
+	for end := time.Now().Add(time.Minute); errors.Is(err, errRunning) && ctx.Err() == nil && time.Now().Before(end); {
+		time.Sleep(lastPause)
+		s = Look(ctx, config.TLS, config.Slots)
+		left, err = s.remains(ctx, config.Dir, local)
+	}
 	if err != nil {
 		return "", err
 	}
@@ -194,7 +199,9 @@ func (s *Survey) remains(ctx context.Context, dir string, local []localSlot) (ma
 		}
 		r.end, err = readLog(f.data())
 		if err == nil && (a == nil || a.Member == nil) {
-			r.members, err = readMembers(f.data())
+			if err = checkStopped(f.data()); err == nil {
+				r.members, err = readMembers(f.data())
+			}
 		}
 		if err != nil {
 			return nil, fmt.Errorf("slot %s: %w", l, err)
