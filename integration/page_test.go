@@ -51,6 +51,31 @@ func TestPageByKeyboard(t *testing.T) {
 	p.says(t, "nav [aria-current]", "Cluster")
 }
 
+// The page says when a model of edition 2 knows no field, or no word.
+func TestPageOfUnknownData(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	browser := browse(t)
+	for _, test := range []struct {
+		typ      string
+		examples [][]any
+		want     string
+	}{
+		{"regression", [][]any{{0, map[string]any{"x": 1}}}, "None of these fields"},
+		{"classifier", [][]any{{"a", map[string]any{"text": "red"}}, {"b", map[string]any{"text": "blue"}}}, "None of these values"},
+	} {
+		s := serve(t, "juba"+test.typ, `{"edition": 2, "method": "adaptive"}`)
+		if !post(t.Context(), "http://"+s.addr+"/v1/train", test.examples) {
+			t.Fatal("the examples were refused")
+		}
+		p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
+		p.says(t, "h1", "Write something")
+		p.tabTo(t, "textarea")
+		p.press(t, "lunch")
+		p.says(t, ".answer .sub", test.want)
+	}
+}
+
 // Each example of the first start can be taught, and something like it is then
 // recognized.
 func TestPageExamples(t *testing.T) {

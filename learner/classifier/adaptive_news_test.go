@@ -1,6 +1,8 @@
 package classifier
 
 import (
+	"fmt"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -25,15 +27,19 @@ func (b *bare) learn(t testing.TB, d document) {
 }
 
 // Three servers learn a third of 20 Newsgroups each. One that learns everything
-// has 0.861 (see TestTwentyNewsgroupsAdaptive in integration); they lose less
-// than a point.
+// has 0.861 in edition 1 and 0.873 in edition 2; they lose less than a point.
 func TestAdaptiveNewsgroups(t *testing.T) {
 	need.Sequential(t)
+	t.Run("edition 1", func(t *testing.T) { sharedNewsgroups(t, `{"method":"adaptive"}`, 0.851) })
+	t.Run("edition 2", func(t *testing.T) { sharedNewsgroups(t, `{"edition":2,"method":"adaptive"}`, 0.863) })
+}
+
+func sharedNewsgroups(t *testing.T, config string, want float64) {
 	train, test := newsgroups(t)
 	var servers []engine.Engine
 	var calls []*bare
 	for range 3 {
-		e := build(t, `{"method":"adaptive"}`, true)
+		e := build(t, config, true)
 		servers, calls = append(servers, e), append(calls, newBare(e))
 	}
 	for i, d := range train {
@@ -51,8 +57,52 @@ func TestAdaptiveNewsgroups(t *testing.T) {
 	}
 	accuracy := float64(right) / float64(len(test))
 	t.Logf("%.4f right", accuracy)
-	if accuracy < 0.851 {
-		t.Errorf("%.4f right, want 0.851", accuracy)
+	if accuracy < want {
+		t.Errorf("%.4f right, want %v", accuracy, want)
+	}
+}
+
+// On a table with missing values, of which one server never sees a column, three servers lose
+// less than a point.
+func TestAdaptiveTableShared(t *testing.T) {
+	accuracy := func(n int) float64 {
+		r := rand.New(rand.NewPCG(1, 2))
+		var servers []engine.Engine
+		var calls []*bare
+		for range n {
+			e := build(t, `{"edition":2,"method":"adaptive"}`, true)
+			servers, calls = append(servers, e), append(calls, newBare(e))
+		}
+		const learned, tested = 6000, 3000
+		right := 0
+		for i := range learned + tested {
+			temp, age, shop, missing := r.NormFloat64(), r.NormFloat64(), r.IntN(3), r.IntN(7) == 0
+			label := fmt.Sprint(temp+age/2+float64(shop-1)+0.3*r.NormFloat64() > 0)
+			var d datum.Datum
+			d.AddString("shop", "abc"[shop:shop+1])
+			if !missing {
+				d.AddNum("temp", 37.5+temp)
+			}
+			if i%3 > 0 {
+				d.AddNum("age", 40+10*age)
+			}
+			if c := calls[i%n]; i < learned {
+				c.train(t, label, &d)
+				if i%1000 == 999 {
+					mix(t, servers)
+				}
+			} else if err := c.do(c.handlers["classify"], service.Analysis, d.Append(mpack.AppendArrayHeader(nil, 1)), 1); err != nil {
+				t.Fatal(err)
+			} else if top(t, c.call.Out) == label {
+				right++
+			}
+		}
+		return float64(right) / tested
+	}
+	one, three := accuracy(1), accuracy(3)
+	t.Logf("one server: %.4f, three: %.4f", one, three)
+	if one < 0.85 || three < one-0.01 {
+		t.Error("the accuracy is too low")
 	}
 }
 

@@ -22,7 +22,7 @@ type Row struct {
 	Cells []Cell
 	// Data is how many data the table has learned.
 	Data float64
-	// Measured reports whether any of these had a number, a time or a vector.
+	// Measured reports whether any of these had a time, a vector, or a number that was no code.
 	Measured bool
 
 	values   []value

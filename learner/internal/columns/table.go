@@ -150,7 +150,7 @@ func (t *Table) Learn(r *Row) {
 	all, one := t.enter(allData), tally{data: 1}
 	for i := range r.Cells {
 		c := &r.Cells[i]
-		if !c.IsString() && c.Kind != cell.Binary {
+		if !c.IsString() && c.Kind != cell.Binary && (!c.quoted || c.declared || c.Number != math.Trunc(c.Number)) {
 			one.numbers = 1
 		}
 		if c.row < 0 || r.epoch != t.epoch {

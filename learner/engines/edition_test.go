@@ -1,0 +1,200 @@
+package engines_test
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	data "github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// inEdition2 runs a test for each example configuration of some engines in edition 2, with its own
+// converter and with "auto".
+func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, config string)) {
+	t.Parallel()
+	for _, typ := range types {
+		for _, path := range goldentest.Glob(t, "../../docs/examples/"+typ+"/*.json") {
+			text, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			var members map[string]json.RawMessage
+			if err := json.Unmarshal(bytes.ReplaceAll(text, []byte(`"bucket_size": 100,`), []byte(`"bucket_size": 30,`)), &members); err != nil {
+				t.Fatal(err)
+			}
+			members["edition"] = []byte("2")
+			converters := []string{"own", "auto"}
+			if members["converter"] == nil {
+				converters = converters[:1]
+			}
+			for _, converter := range converters {
+				if converter == "auto" {
+					members["converter"] = []byte(`"auto"`)
+				}
+				config, err := json.Marshal(members)
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Run(typ+"/"+filepath.Base(path)+"/"+converter, func(t *testing.T) { test(t, typ, string(config)) })
+			}
+		}
+	}
+}
+
+// randomDatum returns a datum with numbers of different sizes, of which one may be missing, a
+// category, a text and a set.
+func randomDatum(r *rand.Rand) *data.Datum {
+	words := []string{"red", "green", "blue", "cheap", "pills", "lunch"}
+	d := &data.Datum{}
+	d.AddNum("a", r.NormFloat64())
+	d.AddNum("b", 10+3*r.NormFloat64())
+	if r.IntN(5) > 0 {
+		d.AddNum("c", r.Float64())
+	}
+	d.AddString("color", words[r.IntN(3)])
+	d.AddString("text", words[r.IntN(6)]+" "+words[r.IntN(6)])
+	for i, w := range r.Perm(6)[:3] {
+		d.AddString(fmt.Sprintf("tags[%d]", i), words[w])
+	}
+	return d
+}
+
+// shuffled returns a datum with its keys, and the strings of its array, in another order.
+func shuffled(d *data.Datum, r *rand.Rand) *data.Datum {
+	c := d.Clone()
+	tags := c.Strings[2:]
+	r.Shuffle(len(tags), func(i, j int) { tags[i].Value, tags[j].Value = tags[j].Value, tags[i].Value })
+	r.Shuffle(len(c.Strings), func(i, j int) { c.Strings[i], c.Strings[j] = c.Strings[j], c.Strings[i] })
+	r.Shuffle(len(c.Nums), func(i, j int) { c.Nums[i], c.Nums[j] = c.Nums[j], c.Nums[i] })
+	return &c
+}
+
+func array(elements ...[]byte) []byte {
+	return append(mpack.AppendArrayHeader(nil, len(elements)), bytes.Join(elements, nil)...)
+}
+
+func (r running) must(t *testing.T, method string, args ...[]byte) []byte {
+	t.Helper()
+	answer, err := r.call(method, array(args...))
+	if err != nil {
+		t.Fatalf("%s: %v", method, err)
+	}
+	return bytes.Clone(answer)
+}
+
+// learn gives the ith datum to an engine.
+func (r running) learn(t *testing.T, typ string, i int, d *data.Datum) {
+	t.Helper()
+	id, encoded := mpack.AppendRaw(nil, fmt.Sprint(i)), d.Append(nil)
+	switch typ {
+	case "classifier":
+		r.must(t, "train", array(array(mpack.AppendRaw(nil, fmt.Sprint(i%3)), encoded)))
+	case "regression":
+		r.must(t, "train", array(array(mpack.AppendFloat64(nil, float64(i%7)), encoded)))
+	case "clustering":
+		r.must(t, "push", array(array(id, encoded)))
+	case "weight":
+		r.must(t, "update", encoded)
+	default:
+		r.must(t, map[string]string{"anomaly": "overwrite", "recommender": "update_row", "nearest_neighbor": "set_row"}[typ], id, encoded)
+	}
+}
+
+// ask returns an engine's answer to a datum.
+func (r running) ask(t *testing.T, typ string, d *data.Datum) []byte {
+	t.Helper()
+	encoded := d.Append(nil)
+	switch typ {
+	case "classifier":
+		return r.must(t, "classify", array(encoded))
+	case "regression":
+		return r.must(t, "estimate", array(encoded))
+	case "recommender", "nearest_neighbor":
+		return r.must(t, "similar_row_from_datum", encoded, mpack.AppendUint(nil, 3))
+	}
+	return r.must(t, map[string]string{"anomaly": "calc_score", "clustering": "get_nearest_center", "weight": "calc_weight"}[typ], encoded)
+}
+
+// The order of keys, and of the strings in an array, changes no answer: neither in queries nor in
+// what is learned.
+func TestOrderChangesNothing(t *testing.T) {
+	types := []string{"anomaly", "classifier", "clustering", "nearest_neighbor", "recommender", "regression", "weight"}
+	inEdition2(t, types, func(t *testing.T, typ, config string) {
+		n := 60
+		if typ == "clustering" {
+			config, n = strings.NewReplacer(`"bucket_size":1000`, `"bucket_size":200`).Replace(config), 200
+		}
+		r := rand.New(rand.NewPCG(1, 2))
+		first, second := start(t, typ, config), start(t, typ, config)
+		for i := range n {
+			d := randomDatum(r)
+			first.learn(t, typ, i, d)
+			second.learn(t, typ, i, shuffled(d, r))
+		}
+		if strings.Contains(config, "dbscan") { // which has no centers
+			goldentest.SameObject(t, "clusters", first.must(t, "get_core_members_light"), second.must(t, "get_core_members_light"), goldentest.AsIs, 0)
+			return
+		}
+		for range 10 {
+			d := randomDatum(r)
+			goldentest.SameObject(t, "answer", first.ask(t, typ, d), second.ask(t, typ, shuffled(d, r)), goldentest.AsIs, 0)
+		}
+	})
+}
+
+// Neither keys that were never learned nor the spelling of a number change a prediction.
+func TestUnknownKeysChangeNothing(t *testing.T) {
+	inEdition2(t, []string{"classifier", "regression"}, func(t *testing.T, typ, config string) {
+		r, e := rand.New(rand.NewPCG(3, 4)), start(t, typ, config)
+		for i := range 60 {
+			e.learn(t, typ, i, randomDatum(r))
+		}
+		for range 10 {
+			d := randomDatum(r)
+			want := e.ask(t, typ, d)
+			d.AddString("note", "cheap pills")
+			d.AddNum("row", 1e6*r.Float64())
+			d.AddString("a", fmt.Sprint(d.Nums[0].Value))
+			if d.Nums = d.Nums[1:]; !slices.ContainsFunc(d.Nums, func(n data.Num) bool { return string(n.Key) == "c" }) {
+				d.AddString("c", "NA")
+			}
+			goldentest.SameObject(t, "answer", want, e.ask(t, typ, d), goldentest.AsIs, 0)
+		}
+	})
+}
+
+// No row is nearer to a stored row's data than that row, although the data drift.
+func TestRowsFindThemselves(t *testing.T) {
+	inEdition2(t, []string{"nearest_neighbor", "recommender"}, func(t *testing.T, typ, config string) {
+		r, e := rand.New(rand.NewPCG(5, 6)), start(t, typ, config)
+		var rows []*data.Datum
+		for i := range 40 {
+			d := randomDatum(r)
+			d.AddNum("drift", float64(i))
+			e.learn(t, typ, i, d)
+			rows = append(rows, d)
+		}
+		for i, d := range rows {
+			answer := mpack.NewReader(e.must(t, "similar_row_from_datum", d.Append(nil), mpack.AppendUint(nil, 40)))
+			scores, best, list := map[string]float64{}, 0.0, mpack.Decode(&answer)
+			for n := range list.Array() {
+				list.ArrayOf(2)
+				id := list.String()
+				if scores[id] = list.Float64(); n == 0 {
+					best = scores[id]
+				}
+			}
+			if own, ok := scores[fmt.Sprint(i)]; !ok || own < best-1e-6 {
+				t.Errorf("row %d has the score %v for its own data, and the best one has %v", i, own, best)
+			}
+		}
+	})
+}

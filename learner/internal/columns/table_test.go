@@ -1,0 +1,170 @@
+package columns
+
+import (
+	"bytes"
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// of returns a datum of alternating keys and values.
+func of(pairs ...any) *datum.Datum {
+	d := &datum.Datum{}
+	for i := 0; i < len(pairs); i += 2 {
+		if s, ok := pairs[i+1].(string); ok {
+			d.AddString(pairs[i].(string), s)
+		} else {
+			d.AddNum(pairs[i].(string), pairs[i+1].(float64))
+		}
+	}
+	return d
+}
+
+func learn(t testing.TB, table *Table, pairs ...any) {
+	t.Helper()
+	var r Row
+	if err := table.Read(of(pairs...), &r); err != nil {
+		t.Fatal(err)
+	}
+	table.Learn(&r)
+}
+
+func declared(text string) (Declared, error) {
+	v, err := config.Parse([]byte(`{"columns":` + text + `}`))
+	if err != nil {
+		return nil, err
+	}
+	all, _, err := Split(v)
+	return all, err
+}
+
+func TestRead(t *testing.T) {
+	all, err := declared(`{"n":"number","c":"category","t":"time","s":"set","v":"vector","i":"ignored","e":{"kind":"number","notation":"1.234,5"}}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for want, data := range map[string][]*datum.Datum{
+		"n number 3.5":           {of("n", 3.5), of("n", " 3.50 "), of("n", "35e-1", "i", "x")},
+		"e number 1234.5":        {of("e", 1234.5), of("e", "1.234,5"), of("e", "1234.5")},
+		"c category 0 1":         {of("c", 1.0), of("c", "True"), of("c", "1.0"), of("c", "01")},
+		"s set 0 3, s set 0 a":   {of("s[0]", "a", "s[1]", 3.0), of("s[0]", "3", "s[1]", "a")},
+		"v vector 5":             {of("v[0]", 3.0, "v[1]", "4")},
+		"x number 2":             {of("x", 2.0), of("x", "2")},
+		"t time 1.7145216e+09":   {of("t", 1714521600.0), of("t", 1714521600e3), of("t", "2024-05-01"), of("t", "2024-05-01 09:00:00+09:00")},
+		"":                       {of("n", "NA", "c", "", "t", "soon", "x", "null", "i[0]", 1.0)},
+		"the column \"v\" is a ": {of("v", "text")},
+	} {
+		for _, d := range data {
+			var r Row
+			if err := New(all).Read(d, &r); err != nil {
+				if want == "" || !strings.HasPrefix(err.Error(), want) {
+					t.Errorf("%v, want %s", err, want)
+				}
+				continue
+			}
+			var cells []string
+			for _, c := range r.Cells {
+				text := fmt.Sprintf("%s %s %v", c.Key, c.Kind, c.Number)
+				if c.IsString() {
+					text += " " + string(c.Text)
+				}
+				cells = append(cells, text)
+			}
+			if got := strings.Join(cells, ", "); got != want {
+				t.Errorf("%s, want %s", got, want)
+			}
+		}
+	}
+	for _, bad := range []string{`[]`, `{"a":"integer"}`, `{"a":1}`, `{"a":{"kind":"text","notation":"1234.5"}}`, `{"a":{"kind":"number","unit":1}}`} {
+		if _, err := declared(bad); err == nil {
+			t.Errorf("%s is accepted", bad)
+		}
+	}
+}
+
+func mix(t *testing.T, tables ...*Table) {
+	t.Helper()
+	fold := tables[0].NewFold()
+	for _, table := range tables {
+		r := mpack.NewReader(table.Diff(nil))
+		if err := fold.Add(&r); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, table := range tables {
+		r := mpack.NewReader(fold.Append(nil))
+		if ok, err := table.Put(&r); !ok || err != nil {
+			t.Fatal(ok, err)
+		}
+	}
+}
+
+// Nodes that meet a key differently agree after a MIX, and so does one that loads their model.
+func TestNodesAgree(t *testing.T) {
+	a, b, loaded, r := NewLiteral(nil), NewLiteral(nil), NewLiteral(nil), rand.New(rand.NewPCG(1, 2))
+	for range 200 {
+		learn(t, a, "k", r.NormFloat64())
+	}
+	learn(t, b, "k", "7")
+	mix(t, a, b)
+	model := mpack.NewReader(a.Pack(nil))
+	commit, err := loaded.Unpack(&model, engine.FromFile)
+	if err != nil {
+		t.Fatal(err)
+	}
+	commit()
+	for _, other := range []*Table{b, loaded} {
+		var row Row
+		if err := other.Read(of("k", "7"), &row); err != nil || row.Cells[0].Kind != cell.Number || row.Cells[0].Scale != a.Scale([]byte("k")) {
+			t.Errorf("read %+v, %v", row.Cells, err)
+		}
+		if !bytes.Equal(a.AppendList(nil), other.AppendList(nil)) {
+			t.Error("the lists of columns differ")
+		}
+	}
+}
+
+func TestKeysAreBounded(t *testing.T) {
+	a, b := New(nil), New(nil)
+	for i := range cell.MaxColumns + 10 {
+		learn(t, a, fmt.Sprint("k", i), "x")
+	}
+	learn(t, b, "other", "x")
+	mix(t, a, b)
+	for _, table := range []*Table{a, b} {
+		var row Row
+		if err := table.Read(of("new", 1.0), &row); err != nil || !row.Cells[0].Known || row.Cells[0].Recorded {
+			t.Errorf("read %+v, %v", row.Cells, err)
+		}
+	}
+	if a.rows != cell.MaxColumns+1 {
+		t.Errorf("%d rows", a.rows)
+	}
+}
+
+// Whatever model is accepted can be used.
+func FuzzUnpack(f *testing.F) {
+	table := New(nil)
+	learn(f, table, "n", 1.5, "c", "red", "t", "2024-05-01")
+	f.Add(table.Pack(nil), "1e3")
+	f.Fuzz(func(t *testing.T, model []byte, value string) {
+		table, r := New(nil), mpack.NewReader(model)
+		if commit, err := table.Unpack(&r, engine.FromFile); err == nil {
+			commit()
+		}
+		var row Row
+		if table.Read(of("n", value, "t", value, value, value), &row) == nil {
+			table.Learn(&row)
+		}
+		if _, err := new(mpack.NewReader(table.AppendList(nil))).Object(); err != nil {
+			t.Error(err)
+		}
+	})
+}
