@@ -4,8 +4,10 @@ import (
 	"bytes"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -208,5 +210,34 @@ func TestCompare(t *testing.T) {
 	code, stdout, stderr := execute("", "iris.csv", "--label", "species", "--compare")
 	if code != 0 || !strings.Contains(stdout, "  the most frequent label  33.3 %\n") || !strings.Contains(stdout, "iris.jubatus: the model, euclidean") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
+	}
+}
+
+// The model reads the values of a request as the command has read those of the file.
+func TestServedAsLearned(t *testing.T) {
+	table := "id;price;member;shop;at;label\n"
+	for i := range 60 {
+		table += fmt.Sprintf("k%d;1.%03d,5;%s;%d;2024-05-01T%02d:00:00;%t\n", i, 16*i, []string{"True", "False"}[i%2], 10+i%3, i%24, i%4 == 0)
+	}
+	folder(t, map[string]string{"t.csv": table})
+	outcomes(t, "", "t.csv", "--label", "label", "--text", "shop")
+	m, err := embedded.Open(embedded.Config{Type: "classifier", Model: "t.jubatus"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer m.Close()
+	columns, err := m.Classifier("").GetColumns(t.Context())
+	var kinds []string
+	for _, c := range columns {
+		kinds = append(kinds, c.Key+" "+c.Kind)
+	}
+	if got, want := strings.Join(kinds, ", "), "at time, id ignored, label ignored, member category, price number, shop category"; got != want {
+		t.Errorf("columns %s, %v; want %s", got, err, want)
+	}
+	scores, err := m.Classifier("").Classify(t.Context(),
+		client.Datum{"id": "k1", "price": "1.016,5", "member": "True", "shop": "11", "at": "2024-05-01T08:00:00", "label": "true"},
+		client.Datum{"price": 1016.5, "member": true, "shop": 11, "at": 1714550400000})
+	if err != nil || !slices.Equal(scores[0], scores[1]) || scores[0][0].Score == 0 {
+		t.Errorf("scores %v, %v", scores, err)
 	}
 }
