@@ -13,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	data "github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -169,6 +170,15 @@ func TestUnknownKeysChangeNothing(t *testing.T) {
 			goldentest.SameObject(t, "answer", want, e.ask(t, typ, d), goldentest.AsIs, 0)
 		}
 	})
+}
+
+// Methods that store rows and cannot rescale them refuse standardized numbers.
+func TestStoredRowsAreNotStandardized(t *testing.T) {
+	_, err := embedded.Open(embedded.Config{Type: "nearest_neighbor", Text: `{"edition":2,"method":"euclid_lsh","parameter":{"hash_num":8},
+		"converter":{"num_rules":[{"key":"*","type":"standard"}]}}`})
+	if err == nil || !strings.Contains(err.Error(), `cannot have the type "standard"`) {
+		t.Errorf("error %v", err)
+	}
 }
 
 // No row is nearer to a stored row's data than that row, although the data drift.
