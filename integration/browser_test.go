@@ -20,6 +20,7 @@ type tab struct {
 	ctx     context.Context
 	mu      sync.Mutex
 	printed []string // errors and warnings on the console
+	refused string   // the end of the URL whose refusal by the server is expected, if any; guarded by mu
 }
 
 // browse starts Chromium without a window. Its tabs do not share anything with the
@@ -66,7 +67,9 @@ func open(t testing.TB, browser context.Context, url, theme string, width, heigh
 			}
 			if m.IsException() || m.Type == "error" || m.Type == "warning" {
 				p.mu.Lock()
-				p.printed = append(p.printed, m.String()+" "+m.URL)
+				if p.refused == "" || !strings.HasSuffix(m.URL, p.refused) {
+					p.printed = append(p.printed, m.String()+" "+m.URL)
+				}
 				p.mu.Unlock()
 			}
 		}

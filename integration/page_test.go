@@ -69,6 +69,9 @@ func TestPageOfUnknownData(t *testing.T) {
 			t.Fatal("the examples were refused")
 		}
 		p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
+		p.mu.Lock()
+		p.refused = "/v1/explain"
+		p.mu.Unlock()
 		p.says(t, "h1", "Write something")
 		p.tabTo(t, "textarea")
 		p.press(t, "lunch")
