@@ -241,3 +241,20 @@ func TestServedAsLearned(t *testing.T) {
 		t.Errorf("scores %v, %v", scores, err)
 	}
 }
+
+// Arrays in JSON are declared as a whole, and the printed request has all of a vector.
+func TestArrays(t *testing.T) {
+	var rows string
+	for i := range 30 {
+		rows += fmt.Sprintf(`{"tags": ["a", "t%d"], "v": [%s%d], "y": "%c"}`+"\n", i, strings.Repeat("0.5, ", 39), i%2, 'a'+i%2)
+	}
+	folder(t, map[string]string{"t.jsonl": rows})
+	code, stdout, stderr := execute("", "t.jsonl", "--label", "y")
+	if code != 0 || !strings.Contains(stdout, `"v[39]": 0}`) {
+		t.Errorf("code %d\n%s%s", code, stdout, stderr)
+	}
+	config, err := os.ReadFile("t.json")
+	if err != nil || !strings.Contains(string(config), `"tags": "set"`) || !strings.Contains(string(config), `"v": "vector"`) {
+		t.Errorf("configuration %s, %v", config, err)
+	}
+}

@@ -297,7 +297,7 @@ func (c *column) value(v *dataset.Value) any {
 }
 
 // request returns the data of a row as JSON in the order of its columns, or the first
-// ones if there are many.
+// ones if there are many. A row with a vector is whole, because a part of that would be refused.
 func (c *converter) request(row []dataset.Value) string {
 	x, _ := c.convert(row)
 	var b bytes.Buffer
@@ -310,8 +310,12 @@ func (c *converter) request(row []dataset.Value) string {
 		encode.Encode(v) //nolint:errcheck // strings and finite numbers
 		b.Truncate(b.Len() - 1)
 	}
+	most := 20
+	if slices.ContainsFunc(c.declarations, func(d declaration) bool { return d.kind == cell.Vector }) {
+		most = len(row)
+	}
 	b.WriteByte('{')
-	for i, n := 0, 0; i < len(row) && n < 20; i++ {
+	for i, n := 0, 0; i < len(row) && n < most; i++ {
 		name := c.Names()[row[i].Column]
 		value, ok := x.data[name]
 		if !ok {
