@@ -111,7 +111,12 @@ func TestCheckpointProcess(t *testing.T) {
 		t.Fatal(err)
 	}
 	<-s.done
-	if got := classify(serve(t, "jubaclassifier", config, "--state", state)); got != want {
+	again, got := serve(t, "jubaclassifier", config, "--state", state), ""
+	poll.Within(t, 5*time.Minute, "the model is restored", func() bool {
+		got = classify(again)
+		return !strings.Contains(got, "is restoring its model")
+	})
+	if got != want {
 		t.Errorf("after a restart: %s, want %s", got, want)
 	}
 }

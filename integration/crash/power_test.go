@@ -6,7 +6,9 @@ import (
 	"fmt"
 	"maps"
 	"math"
+	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"syscall"
@@ -114,7 +116,9 @@ func (k *killing) record(t *testing.T) (d *disk, trace []*call, promised []promi
 			d = readDisk(k.State, before, trace)
 			return maps.EqualFunc(d.fail(math.MaxInt, 1, k.random), left, bytes.Equal)
 		}) {
-			t.Fatal("the trace does not lead to the files that are there")
+			text, err := os.ReadFile(out)
+			lines := strings.Split(regexp.MustCompile(`(\\x..){8,}`).ReplaceAllString(string(text), "…"), "\n")
+			t.Fatalf("the trace does not lead to the files that are there (%v); it ends with\n%s", err, strings.Join(lines[max(len(lines)-20, 0):], "\n"))
 		}
 	}
 	return d, trace, promised
