@@ -28,8 +28,13 @@ func (t *Table) column(key []byte) column {
 	return c
 }
 
-// Read fills a row with the values of a datum, and changes nothing. It fails if a vector does not
-// fit its column, or with a *finite.Error if a number is not finite.
+// maxCells bounds the memory of a row, whose cells are much larger than the values on the wire.
+const maxCells = 1 << 17
+
+var errTooMany = fmt.Errorf("a datum has more than %d values, not counting the elements of vectors", maxCells)
+
+// Read fills a row with the values of a datum, and changes nothing. It fails if there are too
+// many, if a vector does not fit its column, or with a *finite.Error if a number is not finite.
 func (t *Table) Read(d *datum.Datum, r *Row) error {
 	r.collect(d, t.declared)
 	t.mu.RLock()
@@ -103,6 +108,9 @@ func (t *Table) readColumn(c column, group []int32, r *Row) error {
 			t.readElement(&c, v, r)
 		default:
 			t.readValue(&c, v, r)
+		}
+		if len(r.Cells) > maxCells {
+			return errTooMany
 		}
 	}
 	if len(r.elements) == start {

@@ -128,6 +128,8 @@ func (v *value) indexed() bool { return int(v.base) < len(v.key) }
 // collect sets the values to those of a datum, and orders them by column and then by index.
 func (r *Row) collect(d *datum.Datum, declared Declared) {
 	r.Release()
+	values := len(d.Strings) + len(d.Nums) + len(d.Binaries)
+	r.values, r.order = slices.Grow(r.values, values), slices.Grow(r.order, values)
 	add := func(key, text []byte, number float64, f form) {
 		n := cell.Base(key)
 		if n < len(key) && len(declared) > 0 {

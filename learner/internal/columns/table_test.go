@@ -2,6 +2,7 @@ package columns
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"strings"
@@ -146,6 +147,20 @@ func TestKeysAreBounded(t *testing.T) {
 	}
 	if a.rows != cell.MaxColumns+1 {
 		t.Errorf("%d rows", a.rows)
+	}
+}
+
+func TestValuesAreBounded(t *testing.T) {
+	var separate, vector datum.Datum
+	for i := range maxCells + 1 {
+		separate.AddNum(fmt.Sprint("k", i), 1)
+		vector.AddNum(fmt.Sprintf("v[%d]", i), 1)
+	}
+	if err := New(nil).Read(&separate, &Row{}); !errors.Is(err, errTooMany) {
+		t.Errorf("separate keys: %v", err)
+	}
+	if err := New(nil).Read(&vector, &Row{}); err != nil {
+		t.Errorf("a vector: %v", err)
 	}
 }
 
