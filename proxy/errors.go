@@ -1,10 +1,10 @@
 package proxy
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/internal/errno"
@@ -92,14 +92,18 @@ func serverError(remote *rpc.RemoteError) error {
 	}
 }
 
-// leaving is the error object of a server that leaves its cluster.
-var leaving = mpack.AppendRaw(nil, service.Leaving)
-
-// notExecuted reports whether a server did not execute a call because it leaves
-// its cluster.
+// notExecuted reports whether a server has refused a call without any effect, because it is
+// not ready, leaves its cluster or cannot record updates.
 func notExecuted(err error) bool {
 	var remote *rpc.RemoteError
-	return errors.As(err, &remote) && bytes.Equal(remote.Object, leaving)
+	if !errors.As(err, &remote) {
+		return false
+	}
+	r := mpack.NewReader(remote.Object)
+	text, err := r.String()
+	return err == nil && (text == service.Leaving ||
+		strings.HasPrefix(text, service.NotReady) || strings.HasPrefix(text, service.Restoring) ||
+		strings.HasPrefix(text, service.NotLearning) && strings.HasSuffix(text, service.NotExecuted))
 }
 
 // answered reports whether a server has executed a call that ended with err, which may be nil.

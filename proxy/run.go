@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 )
 
 // grace is the maximum time to wait for pending calls when the proxy stops.
@@ -77,7 +78,7 @@ func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 	path := coord.ProxyPath(typ, *p.id.Load())
 	err := coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(typ))
 	if err == nil {
-		err = presence.Add(ctx, path, nil)
+		err = presence.Add(ctx, path, []byte(manifest.ProxyEntry))
 	}
 	switch {
 	case ctx.Err() != nil:

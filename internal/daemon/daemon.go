@@ -16,6 +16,10 @@ import (
 // LevelFatal is the level of errors that end a process.
 const LevelFatal = slog.LevelError + 4
 
+// ErrPause is the cause with which the context of a server is canceled if it is expected back
+// with its state directory. It then stays in its cluster's roster instead of leaving.
+var ErrPause = errors.New("the server is expected back")
+
 // ExitError is the error of a process that did not stop gracefully. It has been
 // logged or printed.
 type ExitError struct {

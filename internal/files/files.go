@@ -57,6 +57,9 @@ type Replacement struct {
 // Create creates a replacement with exactly this mode. It never opens a file that
 // exists.
 func Create(path string, mode os.FileMode) (*Replacement, error) {
+	if err := Writable(path); err != nil {
+		return nil, err
+	}
 	dir, name := filepath.Split(path)
 	f, err := os.CreateTemp(filepath.Clean(dir), "."+name+".*"+temporary)
 	if err != nil {

@@ -217,20 +217,22 @@ func (s *Store) Close() error {
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (s *Store) Begin(call Pauser) error {
 	if err := s.journal.Err(); err != nil { // also if the gate is shut
-		return refuse(err)
+		return notExecuted(err)
 	}
 	err := s.gate.enter(call)
 	if err == nil {
 		if err = s.failure(); err == nil {
 			return nil
 		}
-		err = refuse(err)
+		err = notExecuted(err)
 	}
 	s.gate.leave()
 	return err
 }
 
 func refuse(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
+
+func notExecuted(err error) error { return fmt.Errorf("%w%s", refuse(err), service.NotExecuted) }
 
 // failure returns why changes cannot be recorded, or nil.
 func (s *Store) failure() error {

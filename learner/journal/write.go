@@ -85,6 +85,9 @@ func Open(dir string, next uint64, s Sync) (*Log, error) {
 // begin begins a segment. After an error, the last one continues.
 func (l *Log) begin(first uint64) error {
 	path := segmentAt(l.dir, first).path
+	if err := files.Writable(path); err != nil {
+		return err
+	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_TRUNC|os.O_WRONLY, files.Private)
 	if err != nil {
 		return err
@@ -200,7 +203,11 @@ func (l *Log) tryWrite() error {
 		return nil
 	}
 	// After an error, the next attempt writes all of it again.
-	if _, err := l.file.WriteAt(l.pending, l.size); err != nil {
+	err := files.Writable(l.file.Name())
+	if err == nil {
+		_, err = l.file.WriteAt(l.pending, l.size)
+	}
+	if err != nil {
 		return fmt.Errorf("the journal cannot be written: %w", err)
 	}
 	l.size += int64(len(l.pending))

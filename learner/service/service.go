@@ -99,6 +99,13 @@ const (
 	NotLearning = "the server learns nothing at present"
 )
 
+// NotReady begins the error of a server that cannot answer correctly at present, for example
+// because it lacks its cluster's model. The reason follows. The call was not executed.
+const NotReady = "this server is not ready"
+
+// NotExecuted ends an error that begins with NotLearning if the call has had no effect.
+const NotExecuted = "; the call was not executed"
+
 // NotEvaluated is the error of get_evaluation if the server does not evaluate
 // its answers.
 const NotEvaluated = `evaluation is off: the configuration has "evaluate": false`

@@ -63,6 +63,7 @@ var texts = []struct {
 }{
 	{"internal error", http.StatusInternalServerError, "internal"},
 	{service.Leaving, http.StatusServiceUnavailable, "unavailable"},
+	{service.NotReady, http.StatusServiceUnavailable, "unavailable"},
 	{service.Restoring, http.StatusServiceUnavailable, "unavailable"},
 	{service.NotLearning, http.StatusServiceUnavailable, "unavailable"},
 	{"no server found: ", http.StatusServiceUnavailable, "unavailable"},

@@ -1,0 +1,58 @@
+package manifest
+
+import (
+	"encoding/json"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/learner/changes"
+)
+
+// version is that of the format. The floor of release e1f43a6 has none.
+const version = 1
+
+// stored is the JSON form of a manifest. Release e1f43a6 expects a number for "clears", so its
+// servers refuse the record instead of overwriting it.
+type stored struct {
+	Version uint64 `json:"version"`
+	Clears  string `json:"clears"`
+	Manifest
+}
+
+// Parse reads what Text has written. An empty text is a legacy record that demands nothing.
+func Parse(text []byte) (Manifest, error) {
+	var head struct{ Version uint64 }
+	if len(text) > 0 {
+		if err := json.Unmarshal(text, &head); err != nil {
+			return Manifest{}, fmt.Errorf("read the cluster's manifest: %w", err)
+		}
+	}
+	if head.Version == 0 {
+		f, err := changes.ParseFloor(text)
+		return Manifest{Legacy: true, Epoch: Epoch{Number: f.Clears, Config: f.Config}, Floor: f.Changes}, err
+	}
+	if err := format.Check("the cluster's manifest", head.Version, version); err != nil {
+		return Manifest{}, err
+	}
+	var s stored
+	if err := json.Unmarshal(text, &s); err != nil {
+		return Manifest{}, fmt.Errorf("read the cluster's manifest: %w", err)
+	}
+	return s.Manifest, nil
+}
+
+// Text returns the manifest as indented JSON, or a legacy record as release e1f43a6 wrote it.
+func (m Manifest) Text() []byte {
+	if m.Legacy {
+		return m.LegacyFloor().Text()
+	}
+	if m.Floor == nil {
+		m.Floor = changes.Set{}
+	}
+	m = m.keep(func(string, Member) bool { return true }) // never null
+	text, err := json.MarshalIndent(stored{version, "see epoch", m}, "", "  ")
+	if err != nil {
+		panic(err) // there are only numbers and strings
+	}
+	return text
+}
