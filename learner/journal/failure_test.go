@@ -6,8 +6,10 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -64,6 +66,81 @@ func TestFullDisk(t *testing.T) {
 		if want := []string{"first", "second", "third", "fourth"}; !slices.Equal(got, want) || err != nil {
 			t.Errorf("%s: %q, %v", s, got, err)
 		}
+	}
+}
+
+// A journal opens on a full disk, and begins its segment when there is space.
+func TestOpenOnFullDisk(t *testing.T) {
+	for name, test := range map[string]struct {
+		resume func(l *Log) error // what is called first when there is space
+		from   uint64
+		want   []string
+	}{
+		"retry":  {func(*Log) error { time.Sleep(2 * retryPeriod); return nil }, 5, []string{"first", "second"}},
+		"Commit": {(*Log).Commit, 5, []string{"first", "second"}},
+		"Flush":  {(*Log).Flush, 5, []string{"first", "second"}},
+		"Cut":    {func(l *Log) error { _, err := l.Cut(); return err }, 5, []string{"first", "second"}},
+		"Skip":   {(*Log).Skip, 7, []string{"second"}},
+	} {
+		for _, s := range []Sync{Process, Second, Always} {
+			t.Run(name+"/"+string(s), func(t *testing.T) {
+				synctest.Test(t, func(t *testing.T) {
+					dir := t.TempDir()
+					free := files.SimulateFull(dir)
+					defer free()
+					l, err := Open(dir, 5, s)
+					if err != nil {
+						t.Fatal(err)
+					}
+					if err := l.Commit(); err != nil || !errors.Is(l.Err(), syscall.ENOSPC) || l.Broken() {
+						t.Errorf("without records: %v, %v", err, l.Err())
+					}
+					l.Append([]byte("first"))
+					time.Sleep(time.Minute)
+					_, cut := l.Cut()
+					for i, err := range []error{cut, l.Commit(), l.Flush(), l.Skip(), l.Err()} {
+						if !errors.Is(err, syscall.ENOSPC) {
+							t.Errorf("call %d: %v", i, err)
+						}
+					}
+					free()
+					if err := errors.Join(test.resume(l), l.Err()); err != nil {
+						t.Error(err)
+					}
+					l.Append([]byte("second"))
+					if err := errors.Join(l.Commit(), l.Close()); err != nil {
+						t.Error(err)
+					}
+					if got, _, err := contents(t, dir, test.from); !slices.Equal(got, test.want) || err != nil {
+						t.Errorf("%q, %v", got, err)
+					}
+				})
+			})
+		}
+	}
+}
+
+// Closing a journal that never had space fails only if records are lost.
+func TestCloseWithoutSegment(t *testing.T) {
+	dir := t.TempDir()
+	defer files.SimulateFull(dir)()
+	for _, lost := range []bool{false, true} {
+		l, err := Open(dir, 1, Process)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if lost {
+			l.Append([]byte("first"))
+		}
+		if err := l.Close(); (err != nil) != lost {
+			t.Errorf("with a record: %v: %v", lost, err)
+		}
+	}
+}
+
+func TestOpenMissingDirectory(t *testing.T) {
+	if _, err := Open(t.TempDir()+"/missing", 1, Process); !errors.Is(err, os.ErrNotExist) {
+		t.Errorf("got %v", err)
 	}
 }
 

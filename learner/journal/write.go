@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -51,13 +52,13 @@ type Log struct {
 
 	syncing sync.Mutex // held while the file is synced; taken before writing
 	writing sync.Mutex // guards what follows; taken before mu
-	file    *os.File
-	first   uint64 // number of its first record
-	size    int64  // of the complete records in file
-	pending []byte // records that are being written, after size
-	ending  uint64 // number of the record after them
-	dirty   bool   // whether file has changed since it was synced
-	broken  error  // a sync has failed, so it is not known what is on disk; see Skip
+	file    *os.File   // nil until the first segment has begun
+	first   uint64     // number of its first record
+	size    int64      // of the complete records in file
+	pending []byte     // records that are being written, after size
+	ending  uint64     // number of the record after them
+	dirty   bool       // whether file has changed since it was synced
+	broken  error      // a sync has failed, so it is not known what is on disk; see Skip
 
 	written, syncs, took atomic.Int64 // for Stats
 
@@ -65,7 +66,8 @@ type Log struct {
 	stop, stopped chan struct{}
 }
 
-// Open begins a segment in a directory, after a journal whose next record is next.
+// Open begins a segment in a directory, after a journal whose next record is next. If the disk is
+// full, the Log begins the segment as soon as there is space, and Err reports the failure until then.
 func Open(dir string, next uint64, s Sync) (*Log, error) {
 	var run [8]byte
 	rand.Read(run[:]) //nolint:errcheck // it never fails
@@ -75,11 +77,16 @@ func Open(dir string, next uint64, s Sync) (*Log, error) {
 	}
 	l.appended.Store(next)
 	l.committed.Store(next)
-	if err := l.begin(next); err != nil {
-		return nil, fmt.Errorf("begin a journal: %w", err)
+	if err := l.write(false); err != nil && !noSpace(err) {
+		return nil, err
 	}
 	go l.work()
 	return l, nil
+}
+
+// noSpace reports whether an error is that of a full disk, a quota or a limit on the size of files.
+func noSpace(err error) bool {
+	return errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) || errors.Is(err, syscall.EFBIG)
 }
 
 // begin begins a segment. After an error, the last one continues.
@@ -194,6 +201,11 @@ func (l *Log) tryWrite() error {
 	if l.broken != nil {
 		return l.broken
 	}
+	if l.file == nil {
+		if err := l.begin(l.start); err != nil {
+			return fmt.Errorf("begin a journal: %w", err)
+		}
+	}
 	if len(l.pending) == 0 {
 		l.mu.Lock()
 		l.pending, l.buffer, l.ending = l.buffer, l.pending, l.next
@@ -303,7 +315,7 @@ func (l *Log) Skip() error {
 	if err := l.begin(l.next + 1); err != nil {
 		return fmt.Errorf("begin a segment of the journal: %w", err)
 	}
-	old.Close() //nolint:errcheck // its records are not needed
+	old.Close() //nolint:errcheck // its records are not needed, and it may be nil
 	l.next++
 	l.ending, l.pending, l.buffer, l.broken = l.next, nil, nil, nil
 	l.appended.Store(l.next)
@@ -342,7 +354,14 @@ func (l *Log) Close() error {
 	close(l.stop)
 	<-l.stopped
 	err := l.Flush()
-	return errors.Join(err, l.file.Close())
+	switch {
+	case l.file != nil:
+		return errors.Join(err, l.file.Close())
+	case l.Committed():
+		return nil // there has been neither a segment nor a record
+	default:
+		return err
+	}
 }
 
 // Stats are figures of a Log since Open.

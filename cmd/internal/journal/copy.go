@@ -128,6 +128,9 @@ func (s *state) copyFrom(checkpoints []checkpoint.Info, to string, until, resume
 	if err != nil {
 		return "", err
 	}
+	if err := l.Err(); err != nil { // the disk is full
+		return "", errors.Join(err, l.Close())
+	}
 	var stopped, omitted uint64 // the first record that was left out, and their number
 	resumed := false
 	end, err := s.read(copied[0], func(r *record) error {
