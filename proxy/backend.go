@@ -55,6 +55,8 @@ type backend struct {
 	flight  flight
 	resumed atomic.Int64 // when it last became healthy, by the proxy's clock
 
+	readOnlyUntil atomic.Int64 // see readOnly; Unix time in ns, or 0
+
 	condition atomic.Uint32
 	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns
 	mu        sync.Mutex
@@ -72,6 +74,22 @@ func (b *backend) state() condition {
 		b.wanted.Store(time.Now().UnixNano())
 	}
 	return c
+}
+
+// readOnlyPause is how long random updates avoid a server that could not record one.
+const readOnlyPause = time.Second
+
+// readOnly reports whether the server has failed to record an update within readOnlyPause.
+func (b *backend) readOnly() bool {
+	until := b.readOnlyUntil.Load()
+	if until == 0 {
+		return false
+	}
+	if time.Now().UnixNano() < until {
+		return true
+	}
+	b.readOnlyUntil.CompareAndSwap(until, 0) // so that later calls need not read the clock
+	return false
 }
 
 // backends are the servers that the proxy has called or may call.
@@ -206,6 +224,9 @@ func (s *backends) ended(c *call, a *attempt, err error) {
 	b.flight.end()
 	if err != nil && !isRemote(err) {
 		return
+	}
+	if err != nil && notLearning(err) {
+		b.readOnlyUntil.Store(time.Now().Add(readOnlyPause).UnixNano())
 	}
 	if err == nil && condition(b.condition.Load()) != healthy {
 		s.recovered(b, true)

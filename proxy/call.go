@@ -88,7 +88,11 @@ func (c *call) route(ctx context.Context, b *rpc.Batch, name, key []byte) error 
 		if len(actives) == 0 {
 			return errNoServer(name)
 		}
-		c.add(chooseRandom(actives, nil))
+		server := chooseRandom(actives, nil)
+		if !c.reads() && server.readOnly() {
+			server = chooseWritable(actives, server)
+		}
+		c.add(server)
 	case service.Broadcast:
 		for _, server := range c.cluster.actives(ctx, b) {
 			c.add(server)
@@ -362,7 +366,7 @@ func (c *call) failuresTolerable() bool {
 		return false
 	}
 	for _, err := range c.failures {
-		if !connectionFailed(err) && !errors.Is(err, rpc.ErrTimeout) {
+		if !connectionFailed(err) && !errors.Is(err, rpc.ErrTimeout) && !notExecuted(err) {
 			return false
 		}
 	}

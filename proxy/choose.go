@@ -47,6 +47,15 @@ func chooseRandom(actives, tried []*backend) *backend {
 	return lessLoaded(actives[i], actives[j])
 }
 
+// chooseWritable returns a healthy server that records updates, or else fallback.
+func chooseWritable(actives []*backend, fallback *backend) *backend {
+	readOnly := slices.DeleteFunc(slices.Clone(actives), func(b *backend) bool { return !b.readOnly() })
+	if b := chooseRandom(actives, readOnly); b != nil && b.state() == healthy {
+		return b
+	}
+	return fallback
+}
+
 // lessLoaded returns one of two servers.
 func lessLoaded(a, b *backend) *backend {
 	if preferSecond(a.state(), b.state(), a.flight.load.Load(), b.flight.load.Load()) {

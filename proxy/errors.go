@@ -95,15 +95,27 @@ func serverError(remote *rpc.RemoteError) error {
 // notExecuted reports whether a server has refused a call without any effect, because it is
 // not ready, leaves its cluster or cannot record updates.
 func notExecuted(err error) bool {
+	text := remoteText(err)
+	return text == service.Leaving ||
+		strings.HasPrefix(text, service.NotReady) || strings.HasPrefix(text, service.Restoring) ||
+		notLearning(err) && strings.HasSuffix(text, service.NotExecuted)
+}
+
+// notLearning reports whether a call has failed because its server cannot record updates.
+func notLearning(err error) bool { return strings.HasPrefix(remoteText(err), service.NotLearning) }
+
+// remoteText returns the text of an error that a server returned, or "" for any other error.
+func remoteText(err error) string {
 	var remote *rpc.RemoteError
 	if !errors.As(err, &remote) {
-		return false
+		return ""
 	}
 	r := mpack.NewReader(remote.Object)
 	text, err := r.String()
-	return err == nil && (text == service.Leaving ||
-		strings.HasPrefix(text, service.NotReady) || strings.HasPrefix(text, service.Restoring) ||
-		strings.HasPrefix(text, service.NotLearning) && strings.HasSuffix(text, service.NotExecuted))
+	if err != nil {
+		return ""
+	}
+	return text
 }
 
 // answered reports whether a server has executed a call that ended with err, which may be nil.
