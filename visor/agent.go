@@ -216,6 +216,10 @@ func (a *Agent) do(ctx context.Context, call func()) bool {
 	return false
 }
 
+// stopSignals are the signals for the verbs that stop a server. Servers of release e1f43a6 and of
+// the original treat both alike.
+var stopSignals = map[verb]syscall.Signal{terminate: syscall.SIGINT, retire: syscall.SIGTERM}
+
 // act executes actions of the plan.
 func (a *Agent) act(actions []action) (failures int) {
 	for _, next := range actions {
@@ -228,8 +232,8 @@ func (a *Agent) act(actions []action) (failures int) {
 				a.act(a.plan.startFailed(c, err.Error(), time.Now()))
 				a.processChanged(c)
 			}
-		case terminate:
-			if err := a.running[c].signal(syscall.SIGTERM); err != nil {
+		case terminate, retire:
+			if err := a.running[c].signal(stopSignals[next.verb]); err != nil {
 				a.Log.Error(fmt.Sprintf("cannot stop %s: %v", c.label(), err), "pid", c.PID)
 				failures++
 			}

@@ -68,7 +68,7 @@ func (a *Agent) newServer() *rpc.Server {
 	s.Handle(MethodStart, code(a.callStart))
 	s.Handle(MethodStop, code(a.callStop))
 	s.Handle(MethodStopServer, code(a.callServer(func(c *child) []action {
-		return a.plan.stop(func(other *child) bool { return other == c }, time.Now())
+		return a.plan.remove(c, time.Now())
 	}, func(*child) bool { return true })))
 	s.Handle(MethodRestartServer, code(a.callServer(func(c *child) []action {
 		return a.plan.restart(c, time.Now())

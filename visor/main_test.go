@@ -56,7 +56,7 @@ func fakeServer(args []string) int {
 	}
 	name := value("-n")
 	signals := make(chan os.Signal, 1)
-	signal.Notify(signals, syscall.SIGTERM)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
 	fmt.Println("hello from", name)
 	switch name {
 	case "crash":
@@ -89,7 +89,9 @@ func fakeServer(args []string) int {
 		}
 	}()
 	for {
-		<-signals
+		if s := <-signals; name == "signals" {
+			fmt.Println("caught", s)
+		}
 		if name != "deaf" {
 			return 0
 		}

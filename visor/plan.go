@@ -67,7 +67,8 @@ type verb uint8
 
 const (
 	spawn     verb = iota // start its process, then call spawned or startFailed
-	terminate             // request that the process stops
+	terminate             // request that the process stops, and stays in its cluster's roster
+	retire                // request that the process leaves its cluster
 	kill                  // kill it
 	clean                 // delete the nodes of the process, then call cleaned
 	release               // it is no longer a child
@@ -90,7 +91,7 @@ type exit struct {
 // happens and return actions. They have no other effects and use no clock.
 type plan struct {
 	ports    ports
-	grace    time.Duration // between SIGTERM and SIGKILL
+	grace    time.Duration // between the request to stop and SIGKILL
 	backoff  backoff
 	children []*child // in the order of their start
 }
@@ -264,7 +265,8 @@ func (p *plan) next() time.Time {
 	return first
 }
 
-// stop stops children. Each is released when its process has ended.
+// stop stops children that are expected back with their state directories. Each is released when
+// its process has ended.
 func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 	var actions []action
 	for _, c := range slices.Clone(p.children) {
@@ -279,6 +281,17 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 			c.State = Stopping // until it is clean
 		default:
 			actions = append(actions, p.drop(c)...)
+		}
+	}
+	return actions
+}
+
+// remove is like stop for one child that leaves its cluster for good.
+func (p *plan) remove(c *child, now time.Time) []action {
+	actions := p.stop(func(other *child) bool { return other == c }, now)
+	for i := range actions {
+		if actions[i].verb == terminate {
+			actions[i].verb = retire
 		}
 	}
 	return actions

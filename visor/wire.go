@@ -19,6 +19,7 @@ import (
 //
 // A target is program/name, as in jubaclassifier/tutorial. stop and stop_server
 // return when the processes have ended, after sharing what they have learned.
+// After stop_server, the server has left its cluster; after the others, it stays in the roster.
 // restart_server returns when the old process has ended and the new one has
 // been started, but may not be ready yet.
 const (

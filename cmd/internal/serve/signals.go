@@ -10,6 +10,7 @@ import (
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
+	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
 // signalNames are the signals that programs react to.
@@ -17,6 +18,15 @@ var signalNames = map[os.Signal]string{
 	syscall.SIGTERM: "SIGTERM",
 	syscall.SIGINT:  "SIGINT",
 	syscall.SIGHUP:  "SIGHUP",
+}
+
+// stopCause returns the cause with which a signal cancels a program's context. After SIGINT, a
+// server stays in its cluster's roster; after SIGTERM, it leaves.
+func stopCause(s os.Signal) error {
+	if s == syscall.SIGINT {
+		return daemon.ErrPause
+	}
+	return context.Canceled
 }
 
 // untilSignal runs work and stops it on the first SIGTERM or SIGINT; further
@@ -27,8 +37,8 @@ func untilSignal(work func(context.Context) error, logger *slog.Logger, reopen f
 	defer signal.Stop(signals)
 	signal.Ignore(syscall.SIGPIPE)
 
-	ctx, cancel := context.WithCancel(context.Background())
-	defer cancel()
+	ctx, cancel := context.WithCancelCause(context.Background())
+	defer cancel(nil)
 	done := make(chan error, 1)
 	go func() { done <- work(ctx) }()
 	for {
@@ -41,7 +51,7 @@ func untilSignal(work func(context.Context) error, logger *slog.Logger, reopen f
 			}
 			logger.Info("caught " + signalNames[s])
 			if s != syscall.SIGHUP {
-				cancel()
+				cancel(stopCause(s))
 				continue
 			}
 			if err := reopen(); err != nil {
