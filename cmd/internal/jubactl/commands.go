@@ -3,6 +3,7 @@ package jubactl
 import (
 	"context"
 	"errors"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -93,6 +94,11 @@ func status(ctx context.Context, r *run, c *control.Control) error {
 	}
 	if err := r.print(s, func() string { return statusText(s, r.Interactive()) }); err != nil {
 		return err
+	}
+	for _, server := range s.Servers { // the original's format lists all of them as active
+		if !slices.Contains(s.Actives, server) {
+			r.logger.Warn(server + " is registered, but not active: proxies send it no calls. Its log has the reason")
+		}
 	}
 	known, err := c.Known(ctx, s)
 	if err == nil && !known {

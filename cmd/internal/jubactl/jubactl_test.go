@@ -65,7 +65,8 @@ func TestStatus(t *testing.T) {
 	x := newTool(t)
 	x.register("/jubatus/jubaproxies/classifier/192.168.0.101_9199",
 		"/jubatus/actors/classifier/tutorial/nodes/192.168.0.11_9199",
-		"/jubatus/actors/classifier/tutorial/nodes/192.168.0.12_9199")
+		"/jubatus/actors/classifier/tutorial/nodes/192.168.0.12_9199",
+		"/jubatus/actors/classifier/tutorial/actives/192.168.0.11_9199")
 	code, stdout, stderr := x.run(append(tutorial, "-c", "status")...)
 	want := `active jubaclassifier_proxy members:
  192.168.0.101_9199
@@ -76,6 +77,9 @@ active tutorial members:
 `
 	if diff := cmp.Diff(want, stdout); diff != "" || code != 0 {
 		t.Errorf("code %d, stderr %q\n%s", code, stderr, diff)
+	}
+	if !strings.Contains(stderr, "192.168.0.12_9199 is registered, but not active") || strings.Contains(stderr, "192.168.0.11") {
+		t.Errorf("stderr %q", stderr)
 	}
 
 	code, stdout, _ = x.run(append(tutorial, "-c", "status", "--format", "json")...)
