@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/backup"
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/access"
@@ -31,9 +30,7 @@ func (r *run) backup(file string) error {
 
 // withServers calls f with the servers of all clusters.
 func (r *run) withServers(f func(s *backup.Servers) error) error {
-	tool := coordination.Tool{Stderr: r.cli.App.ErrWriter}
-	location := coordination.Location{Cluster: member.String(r.config.Slots), TLS: r.config.TLS}
-	err := tool.With(r.ctx, location, func(c coord.Coordinator) error {
+	err := r.withCoordinator(func(c coord.Coordinator) error {
 		s := backup.Connect(c, r.config.TLS)
 		defer s.Close()
 		return f(s)

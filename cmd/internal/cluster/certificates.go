@@ -12,7 +12,6 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -58,9 +57,7 @@ func (r *run) agentsBeside(s *member.Survey) (agents []coord.Identity) {
 	if err != nil {
 		return nil
 	}
-	tool := coordination.Tool{Stderr: r.cli.App.ErrWriter}
-	location := coordination.Location{Cluster: member.String(r.config.Slots), TLS: r.config.TLS}
-	err = tool.With(r.ctx, location, func(c coord.Coordinator) (err error) {
+	err = r.withCoordinator(func(c coord.Coordinator) (err error) {
 		agents, err = coord.FetchNodes(r.ctx, c, coord.Supervisors)
 		return err
 	})

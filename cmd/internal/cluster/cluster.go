@@ -1,6 +1,6 @@
 // Package cluster implements "jubatus cluster", which shows, changes and repairs
-// the coordination service that a cluster's processes host themselves, and makes
-// backups of clusters.
+// the coordination service that a cluster's processes host themselves, checks the
+// clusters' servers, and makes backups of clusters.
 package cluster
 
 import (
@@ -18,8 +18,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // pollPeriod is the interval for checking whether a change is complete.
@@ -110,13 +110,23 @@ func Command(members func(args []string) int) *cli.Command {
 				Action:      action(0, 0, func(r *run, _ []member.Slot) error { return r.recover() }),
 			},
 			{
+				Name: "forget", Usage: "stop waiting for servers whose disks are lost", ArgsUsage: "TYPE/NAME [SERVER...]",
+				Flags: append(location(), &cli.BoolFlag{
+					Name: "accept_loss", Usage: "forget all servers that are away, and continue with the newest model that is left",
+				}),
+				Description: "A SERVER is the id or the last address of a server that is away, as jubatus cluster check shows them.\n" +
+					"Updates that only this server has are lost. If no server is active because the remaining ones lack\n" +
+					"updates, use --accept_loss instead of naming servers.",
+				Action: prepared((*run).forget),
+			},
+			{
 				Name: "close", Usage: "accept only processes with certificates from now on", Flags: location(),
 				Description: "Before that, restart every process of the cluster with --tls and --insecure.",
 				Action:      action(0, 0, func(r *run, _ []member.Slot) error { return r.close() }),
 			},
 			{
 				Name: "check", Usage: "find problems and show how to solve them", Flags: location(),
-				Description: "The exit code is 0 if there are no problems.",
+				Description: "It checks the members, the certificates, and the servers of all clusters. The exit code is 0 if\nthere are no problems.",
 				Action:      action(0, 0, func(r *run, _ []member.Slot) error { return r.check() }),
 			},
 		},
@@ -147,7 +157,7 @@ func arguments(c *cli.Context) (args []string, err error) {
 			args = append(args, arg)
 			continue
 		case complete:
-		case name == "force", name == "no_models":
+		case name == "force", name == "no_models", name == "accept_loss":
 			value = "true"
 		case len(rest) == 0:
 			return nil, errors.New("no value for " + arg)
@@ -254,6 +264,12 @@ func configure(c *cli.Context) (member.Config, error) {
 	return config, err
 }
 
+// withCoordinator connects to the coordination service, calls f and disconnects.
+func (r *run) withCoordinator(f func(c coord.Coordinator) error) error {
+	tool := coordination.Tool{Stderr: r.cli.App.ErrWriter}
+	return tool.With(r.ctx, coordination.Location{Cluster: member.String(r.config.Slots), TLS: r.config.TLS}, f)
+}
+
 func (r *run) look() *member.Survey { return member.Look(r.ctx, r.config.TLS, r.config.Slots) }
 
 // serving is like look, but waits while the members elect a leader.
@@ -343,19 +359,4 @@ func (r *run) close() error {
 	}
 	_, err := fmt.Fprintln(r.out, "only processes with certificates can connect from now on")
 	return err
-}
-
-func (r *run) check() error {
-	s := r.look()
-	problems := append(s.Check(), r.certificates(s)...)
-	if len(problems) == 0 {
-		_, err := fmt.Fprintln(r.out, "nothing is wrong")
-		return err
-	}
-	for _, p := range problems {
-		if _, err := fmt.Fprint(r.out, activity.VisibleLines(fmt.Sprintf("%s\n    %s\n", p.What, p.Do), 1000)); err != nil {
-			return err
-		}
-	}
-	return cli.Exit("", 1)
 }

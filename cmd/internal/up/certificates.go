@@ -16,6 +16,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -158,7 +159,7 @@ type shown struct {
 }
 
 func show(out io.Writer, s shown) error {
-	file := func(name string) string { return quote(filepath.Join(s.dir, name)) }
+	file := func(name string) string { return shell.Quote(filepath.Join(s.dir, name)) }
 	ca, own, key := file(cert.AuthorityFile), file(cert.CertFile), file(cert.KeyFile)
 	_, err := fmt.Fprintf(out, `cluster      %s
 node         %s
@@ -173,14 +174,4 @@ export ETCDCTL_ENDPOINTS=%[6]s ETCDCTL_CACERT=%[7]s ETCDCTL_CERT=%[8]s ETCDCTL_K
 curl --cacert %[7]s --cert %[8]s --key %[9]s %[10]s/metrics
 `, s.cluster, cmp.Or(s.name, "-"), s.validity, s.fingerprint, s.dir, s.endpoints, ca, own, key, s.agent)
 	return err
-}
-
-// quote quotes a path for a shell, if necessary.
-func quote(path string) string {
-	if strings.ContainsFunc(path, func(r rune) bool {
-		return !('a' <= r && r <= 'z' || 'A' <= r && r <= 'Z' || '0' <= r && r <= '9' || strings.ContainsRune("/._-+@:,", r))
-	}) {
-		return "'" + strings.ReplaceAll(path, "'", `'\''`) + "'"
-	}
-	return path
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/visor/enroll"
@@ -22,7 +23,7 @@ func (r *run) guide(ctx context.Context, c coord.Coordinator) string {
 		fmt.Fprintf(&b, `
 Other programs on this machine use another cluster, unless you set
    export JUBATUS_CLUSTER=%s JUBATUS_TLS=%s
-`, m.Cluster(), quote(m.TLS()))
+`, m.Cluster(), shell.Quote(m.TLS()))
 	}
 	command, err := invite(ctx, c, m)
 	if err != nil {

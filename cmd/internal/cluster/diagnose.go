@@ -1,0 +1,139 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/backup"
+	"github.com/jubatus/jubatus-go/cmd/internal/shell"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/mix"
+)
+
+// finding is a problem of a cluster's servers.
+type finding struct {
+	subject subject
+	member.Problem
+}
+
+// subject is what a finding is about: the process at an address, or else the cluster.
+type subject struct {
+	cluster backup.Cluster
+	addr    string
+}
+
+// recurring returns the later findings whose subjects had an earlier one.
+func recurring(earlier, later []finding) []finding {
+	return slices.DeleteFunc(slices.Clone(later), func(f finding) bool {
+		return !slices.ContainsFunc(earlier, func(e finding) bool { return e.subject == f.subject })
+	})
+}
+
+// diagnose returns the problems of the servers of some clusters.
+func diagnose(clusters []observation) (findings []finding) {
+	for _, o := range clusters {
+		add := func(addr, what, do string) {
+			if what != "" {
+				findings = append(findings, finding{subject{o.cluster, addr}, member.Problem{What: o.cluster.String() + ": " + what, Do: do}})
+			}
+		}
+		if o.unreadable != nil {
+			add("", o.unreadable.Error(), "use the release that the servers run. If the record is damaged, restore a backup: jubatus cluster restore --force FILE")
+		}
+		for _, s := range o.registered {
+			what, do := o.diagnoseServer(s)
+			add(s.Identity.Addr(), what, do)
+		}
+		for _, id := range o.manifest.Away(o.registered) {
+			what, do := o.diagnoseAway(id)
+			add(o.manifest.Roster[id].Address, what, do)
+		}
+		if o.needsManifest() {
+			for _, addr := range o.outdated {
+				what, do := o.diagnoseOutdated(addr)
+				add(addr, what, do)
+			}
+		}
+	}
+	return findings
+}
+
+// diagnoseServer returns the problem of a registered server and its solution, or nothing.
+func (o observation) diagnoseServer(s manifest.Server) (what, do string) {
+	addr := s.Identity.Addr()
+	a := o.answers[addr]
+	lifecycle, reason := a.status["lifecycle"], a.status["lifecycle_reason"]
+	switch {
+	case a.err != nil:
+		return fmt.Sprintf("%s is registered, but does not answer: %v", addr, a.err),
+			"see its log, and check the network between this machine and it. If it hangs, kill it and start it again"
+	case strings.Contains(reason, "--accept_loss"):
+		return addr + " does not serve, because it lacks updates that the cluster has acknowledged", o.resolveStuck()
+	case lifecycle != "" && lifecycle != "serving":
+		return transition(addr, a)
+	case !slices.Contains(o.actives, s.Identity):
+		return addr + " is registered, but not active", "wait, or see the reason in its log"
+	case a.status["state_error"] != "":
+		return fmt.Sprintf("%s cannot write its state directory, and refuses updates: %s", addr, a.status["state_error"]),
+			"free space or repair the disk of " + shell.Quote(a.status["state"]) + " on its machine; the server then continues by itself"
+	}
+	return "", ""
+}
+
+// resolveStuck returns the solution for a server that is below the floor.
+func (o observation) resolveStuck() string {
+	if len(o.actives) > 0 {
+		return "wait until it has copied the model of an active server, or see in its log why it cannot"
+	}
+	return "start the cluster's other servers. If their disks are lost, continue with the newest model that is left: " +
+		"jubatus cluster forget --accept_loss " + shell.Quote(o.cluster.String())
+}
+
+// transition describes a server that is starting or stopping.
+func transition(addr string, a answer) (what, do string) {
+	what = addr + " is " + a.status["lifecycle"]
+	if reason := a.status["lifecycle_reason"]; reason != "" {
+		what += ": " + reason
+	}
+	return what, "wait, and see its log if this does not end"
+}
+
+// diagnoseAway returns the problem of a member without a session, and its solution.
+func (o observation) diagnoseAway(id string) (what, do string) {
+	addr := o.manifest.Roster[id].Address
+	switch a := o.answers[addr]; {
+	case a.status["server_id"] != id:
+		return fmt.Sprintf("the server %s, last at %s, is away; its disk may have updates that no other server has", id, addr),
+			"start it again with its state directory. If that is lost: jubatus cluster forget " + shell.Quote(o.cluster.String()) + " " + shell.Quote(id)
+	case a.status["lifecycle"] == "serving":
+		return addr + " is running, but has no coordination session", "check the network between it and the members, and see its log"
+	default:
+		return transition(addr, a)
+	}
+}
+
+// needsManifest reports whether the cluster has a manifest or waits for one. Clusters with push
+// mixers never have one.
+func (o observation) needsManifest() bool {
+	return o.unreadable == nil && len(o.registered) > 0 && (!o.manifest.Legacy ||
+		slices.ContainsFunc(o.registered, func(s manifest.Server) bool {
+			return o.answers[s.Identity.Addr()].status["mixer"] == mix.LinearMixer
+		}))
+}
+
+// diagnoseOutdated returns the problem of a process that does not support manifests, and its solution.
+func (o observation) diagnoseOutdated(addr string) (what, do string) {
+	kind, do := "proxy", "restart it with this release"
+	if slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity.Addr() == addr }) {
+		kind = "server"
+		do += fmt.Sprintf(". If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
+			shell.Quote("juba"+o.cluster.Type), shell.Quote(o.cluster.Type), shell.Quote(o.cluster.Name))
+	}
+	effect := "which does not support the cluster's manifest"
+	if o.manifest.Legacy {
+		effect = "so the cluster cannot record which servers have its model"
+	}
+	return fmt.Sprintf("the %s %s runs an earlier release, %s", kind, addr, effect), do
+}

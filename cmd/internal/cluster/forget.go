@@ -1,0 +1,156 @@
+package cluster
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/backup"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// forget removes lost servers from a cluster's roster, or accepts the loss of all that are away.
+func (r *run) forget() error {
+	all := r.cli.Bool("accept_loss")
+	if len(r.args) == 0 || all != (len(r.args) == 1) {
+		return errors.New("usage: jubatus cluster forget TYPE/NAME SERVER..., or jubatus cluster forget --accept_loss TYPE/NAME")
+	}
+	cluster, err := backup.ParseCluster(r.args[0])
+	if err != nil {
+		return err
+	}
+	if r.serving().Ensemble == nil {
+		return errors.New("no majority of the members answers; see jubatus cluster check")
+	}
+	return r.withCoordinator(func(c coord.Coordinator) error {
+		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
+		defer cancel()
+		_, err := coord.ReadConfig(ctx, c, cluster.Type, cluster.Name)
+		if errors.Is(err, coord.ErrNoNode) {
+			return fmt.Errorf("there is no cluster %q; jubactl -c list shows their names", cluster)
+		}
+		if err != nil {
+			return err
+		}
+		store := manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}
+		var report string
+		if all {
+			report, err = acceptLoss(ctx, store, time.Now())
+		} else {
+			report, err = forgetServers(ctx, store, r.args[1:])
+		}
+		if err == nil {
+			_, err = fmt.Fprint(r.out, activity.VisibleLines(report, 1000))
+		}
+		return err
+	})
+}
+
+// roster has members by their ids.
+type roster = map[string]manifest.Member
+
+// forgetServers removes servers from the roster, all or none, and returns a report for the user.
+func forgetServers(ctx context.Context, s manifest.Store, names []string) (report string, err error) {
+	var lost roster // resolved once: a later attempt may read the result of an earlier one
+	_, err = s.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (_ manifest.Manifest, err error) {
+		if lost == nil {
+			if lost, err = resolve(m, registered, names); err != nil {
+				return m, err
+			}
+		}
+		for id := range lost {
+			if registered.Has(id) {
+				return m, errRunning(id)
+			}
+			m = m.Forget(id)
+		}
+		return m, nil
+	})
+	if err != nil {
+		return "", err
+	}
+	loss := "Updates that a forgotten server has not shared"
+	if t, ok := service.Lookup(s.Type); ok && t.Divided {
+		loss = "Updates and records that only a forgotten server has"
+	}
+	return forgotten(lost) + loss + " are lost, unless it returns with its state directory.\n" +
+		"If the remaining servers lack updates that were shared, they continue to wait: see jubatus cluster check.\n", nil
+}
+
+// resolve returns the members that a user has named by id or by address.
+func resolve(m manifest.Manifest, registered manifest.Servers, names []string) (roster, error) {
+	if m.Legacy {
+		return nil, errors.New("this cluster has no roster: it has never had a server, uses a push mixer, or has processes of an earlier release")
+	}
+	named := make(roster)
+	for _, name := range names {
+		addr := name
+		if id, err := coord.ParseIdentity(name); err == nil { // as jubactl prints it
+			addr = id.Addr()
+		}
+		var away []string
+		for _, id := range slices.Sorted(maps.Keys(m.Roster)) {
+			if !registered.Has(id) && (id == name || m.Roster[id].Address == addr) {
+				away = append(away, id)
+			}
+		}
+		switch {
+		case len(away) == 1:
+			named[away[0]] = m.Roster[away[0]]
+		case len(away) > 1:
+			return nil, fmt.Errorf("several servers that are away had the address %s; name them by id: %s", addr, strings.Join(away, ", "))
+		case slices.ContainsFunc(registered, func(s manifest.Server) bool { return s.Identity.Addr() == addr || s.ID != "" && s.ID == name }):
+			return nil, errRunning(name)
+		default:
+			return nil, fmt.Errorf("the roster has no server %q; jubatus cluster check lists those that are away", name)
+		}
+	}
+	return named, nil
+}
+
+func errRunning(server string) error {
+	return fmt.Errorf("the server %s is registered: stop it with SIGTERM instead, or, if it has crashed, wait until its session has expired", server)
+}
+
+// acceptLoss forgets all members that are away, clears the floor, and returns a report for the user.
+func acceptLoss(ctx context.Context, s manifest.Store, now time.Time) (report string, err error) {
+	var lost roster
+	var attempt uint64 // LossAccepted of the last attempt, which may have been stored
+	_, err = s.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+		if attempt != 0 && m.LossAccepted == attempt {
+			return m, nil
+		}
+		actives, err := coord.FetchNodes(ctx, s.Coordinator, coord.ActivesPath(s.Type, s.Name))
+		if err != nil {
+			return m, err
+		}
+		if len(actives) > 0 {
+			return m, fmt.Errorf("%s is active, so the cluster has its model and there is no loss to accept. "+
+				"To forget servers that are away, name them instead of --accept_loss", actives[0].Addr())
+		}
+		next := m.AcceptLoss(registered, now)
+		attempt, lost = next.LossAccepted, maps.Clone(m.Roster)
+		maps.DeleteFunc(lost, func(id string, _ manifest.Member) bool { return next.Has(id) })
+		return next, nil
+	})
+	if err != nil {
+		return "", err
+	}
+	return forgotten(lost) + "The cluster continues with the newest model of the servers that are running or start next, which can be empty.\n" +
+		"Updates that this model lacks are lost.\n", nil
+}
+
+// forgotten returns one line for each server.
+func forgotten(lost roster) (lines string) {
+	for _, id := range slices.Sorted(maps.Keys(lost)) {
+		lines += fmt.Sprintf("forgot the server %s, last at %s\n", id, lost[id].Address)
+	}
+	return lines
+}
