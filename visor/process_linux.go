@@ -115,18 +115,29 @@ func runs(pid int, args []string) bool {
 	return err == nil && len(text) > 0 && slices.Equal(strings.Split(string(text[:len(text)-1]), "\x00"), args)
 }
 
-// search returns the id of a process for which runs is true, or 0.
+// search returns the id of a process for which runs is true, or 0. One in another network
+// namespace, such as a container's, can have the same command line and belongs to another agent.
 func search(args []string) int {
 	entries, err := filepath.Glob("/proc/[0-9]*")
 	if err != nil {
 		return 0
 	}
+	own := network("/proc/self")
 	for _, entry := range entries {
-		if pid, err := strconv.Atoi(filepath.Base(entry)); err == nil && runs(pid, args) {
+		if pid, err := strconv.Atoi(filepath.Base(entry)); err == nil && runs(pid, args) && network(entry) == own {
 			return pid
 		}
 	}
 	return 0
+}
+
+// network identifies the network namespace of the process with a directory in /proc.
+func network(process string) string {
+	name, err := os.Readlink(filepath.Join(process, "ns", "net"))
+	if err != nil {
+		return ""
+	}
+	return name
 }
 
 // bootID returns an id that changes when the machine boots.
