@@ -3,7 +3,6 @@ package jsonwire
 import (
 	"bytes"
 	"encoding/base64"
-	"fmt"
 	"math"
 	"strconv"
 	"unicode/utf8"
@@ -122,7 +121,7 @@ func appendString(b, s []byte, mark string) []byte {
 		case c == '\t':
 			b = append(b, `\t`...)
 		case c < 0x20:
-			b = fmt.Appendf(b, `\u%04x`, c)
+			b = append(b, '\\', 'u', '0', '0', '0'+c>>4, "0123456789abcdef"[c&15])
 		default:
 			b = append(b, c)
 		}
