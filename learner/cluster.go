@@ -9,7 +9,11 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/internal/connecting"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -23,13 +27,16 @@ type cluster struct {
 	self    coord.Identity
 	service *service.Service
 
-	// Set by join.
-	coordinator coord.Coordinator
-	presence    *coord.Presence
-	view        *coord.View
-	pool        *rpc.Pool // for the engine's calls to other nodes
+	coordinator *connecting.Coordinator
+	member      *member.Member
+
+	// Set by open.
+	presence *coord.Presence
+	view     *coord.View
+	pool     *rpc.Pool // for the engine's calls to other nodes
 
 	mixer  mix.Mixer                    // set by attach
+	epochs member.Mixer                 // the mixer; nil unless the cluster can have a manifest
 	losses atomic.Pointer[coord.Losses] // set by register
 
 	shutdownRequested chan struct{} // closed when the node must stop
@@ -44,32 +51,52 @@ type cluster struct {
 
 func newCluster(o *Options, s *service.Service) *cluster {
 	requested := make(chan struct{})
-	return &cluster{
-		Options: o, self: coord.Identity{Host: o.Addr, Port: o.Port}, service: s,
+	c := &cluster{
+		Options: o, self: coord.Identity{Host: o.Addr, Port: o.Port}, service: s, coordinator: connecting.New(),
 		shutdownRequested: requested, requestShutdown: sync.OnceFunc(func() { close(requested) }),
 		stopped: make(chan struct{}),
 	}
+	c.member = member.New(member.Options{
+		Store: manifest.Store{Coordinator: c.coordinator, Type: o.Type, Name: o.Name}, Hosts: o.Coordinator, Identity: c.self,
+		Epochs: !o.Foreign && o.Mixer == mix.LinearMixer, Dir: o.State, Explicit: !o.DefaultState, Log: o.Log,
+	})
+	return c
 }
 
-// join connects to the coordination service and creates the common part of the
-// tree.
-func (c *cluster) join(ctx context.Context) error {
-	coordinator, err := c.Connect(ctx)
-	if err != nil {
-		return config.Unreachable(c.Coordinator, c.ZooKeeperTimeout, err)
-	}
-	c.coordinator = coordinator
-	c.presence = coord.NewPresence(coordinator, c.Log)
-	c.view = coord.NewView(coordinator, c.Log)
+// open creates what the node needs to use the coordination service, which need not have been
+// reached yet. shutdown must follow.
+func (c *cluster) open() {
+	c.presence = coord.NewPresence(c.coordinator, c.Log)
+	c.view = coord.NewView(c.coordinator, c.Log)
 	timeout := c.CallTimeout()
 	c.pool = rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
-		Timeout: timeout, ConnectTimeout: timeout, Dial: c.Dial, TLS: c.Access.Certs.Client,
+		Timeout: timeout, ConnectTimeout: timeout, Dial: c.Dial, TLS: c.Access.Certs.Client, Relay: true,
 	}})
-	if err := coord.Prepare(ctx, coordinator, c.Type, c.Name); err != nil {
+}
+
+// connect connects to the coordination service. With persist, it tries again after attempts that
+// have timed out; those that fail at once have wrong settings.
+func (c *cluster) connect(ctx context.Context, persist bool) error {
+	for {
+		began := time.Now()
+		client, err := c.Connect(ctx)
+		if err == nil {
+			c.coordinator.Attach(client)
+			return nil
+		}
+		if !persist || ctx.Err() != nil || time.Since(began) < time.Second {
+			return config.Unreachable(c.Coordinator, c.ZooKeeperTimeout, err)
+		}
+	}
+}
+
+// join creates the common part of the tree.
+func (c *cluster) join(ctx context.Context) error {
+	if err := coord.Prepare(ctx, c.coordinator, c.Type, c.Name); err != nil {
 		return err
 	}
 	if c.service.IDs {
-		return coord.CreateIDGenerator(ctx, coordinator, c.Type, c.Name)
+		return coord.CreateIDGenerator(ctx, c.coordinator, c.Type, c.Name)
 	}
 	return nil
 }
@@ -108,53 +135,73 @@ func (c *cluster) config(ctx context.Context, own string) (text, path string, er
 	return string(stored), path, err
 }
 
-// attach creates the mixer of a node whose engine exists but whose port is not
-// open yet.
+// attach creates the mixer of a node whose engine exists.
 func (c *cluster) attach(n *Node) (err error) {
+	server := &member.Server{
+		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
+		Find: n.findModel, Unpack: n.unpack,
+	}
+	if c.entersRingLate() {
+		server.Ring = c.ringEntries()
+	}
 	c.mixer, err = mix.New(c.Settings, mix.Node{
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
 		Engine: n.engine, Model: &n.model, Server: n.server, Shared: &n.common, State: n.durable,
 		Ready: n.mayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
-		Dial: c.Dial, Log: c.Log,
+		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
+	if err == nil && c.member.Epochs {
+		c.epochs = c.mixer.(member.Mixer)
+	}
 	return err
 }
 
-// supersede removes an earlier process with this node's address from the active
-// servers. That process has ended, because this node has its port, though it
-// does not serve yet. supersede reports whether there was one, in which case
-// calls meant for it may still arrive.
-//
-// The session of a process that was killed keeps it among the active servers for
-// some seconds. Calls sent to it would now reach this node, which has no model
-// yet, and updates would be lost.
-func (c *cluster) supersede(ctx context.Context) (bool, error) {
+// entersRingLate reports whether the node enters the ring only when it serves. Those that own data
+// need the ring to compare them.
+func (c *cluster) entersRingLate() bool { return c.member.Epochs && !c.service.Divided }
+
+// ringEntries returns the paths of the node's entries in the ring, if the service has one.
+func (c *cluster) ringEntries() (paths []string) {
+	if c.service.Ring {
+		for _, v := range coord.VirtualNodes(c.self) {
+			paths = append(paths, coord.RingPath(c.Type, c.Name)+"/"+v)
+		}
+	}
+	return paths
+}
+
+// supersede removes an earlier process with this node's address from the active servers. That
+// process has ended, because this node has its port, but its session lasts for some more seconds.
+func (c *cluster) supersede(ctx context.Context, life *lifecycle.Lifecycle) error {
 	active := coord.ActivePath(c.Type, c.Name, c.self)
 	_, err := c.coordinator.Get(ctx, active)
 	if errors.Is(err, coord.ErrNoNode) {
-		return false, nil
+		return nil
 	}
 	if err == nil {
+		if c.member.Cached().Legacy {
+			life.Hurry()
+		}
 		err = c.coordinator.Delete(ctx, active)
 	}
 	if err != nil {
-		return false, fmt.Errorf("Failed to register_actor: %w", err)
+		return fmt.Errorf("Failed to register_actor: %w", err)
 	}
-	return true, nil
+	return nil
 }
 
-// register adds the node, which answers calls already, to the tree. Its entries
-// in the ring come first, because a process that finds the node among the
-// servers may look for its keys.
+// register adds the node to the tree. Its entries in the ring come first, because a process that
+// finds the node among the servers may look for its keys.
 func (c *cluster) register(ctx context.Context) error {
-	if c.service.Ring {
-		ring := coord.RingPath(c.Type, c.Name)
-		for _, v := range coord.VirtualNodes(c.self) {
-			if err := c.presence.Add(ctx, ring+"/"+v, []byte(c.self.String())); err != nil {
+	if !c.entersRingLate() {
+		for _, path := range c.ringEntries() {
+			if err := c.presence.Add(ctx, path, []byte(c.self.String())); err != nil {
 				return fmt.Errorf("Failed to register cht node: %w", err)
 			}
 		}
+	}
+	if c.service.Ring {
 		// Load the ring, so that later lookups do not wait.
 		if _, err := c.lookup(ctx); err != nil {
 			return err
@@ -165,7 +212,7 @@ func (c *cluster) register(ctx context.Context) error {
 		return fmt.Errorf("Failed to register_actor: %w", err)
 	}
 	path := coord.NodePath(c.Type, c.Name, c.self)
-	if err := c.presence.Add(ctx, path, nil); err != nil {
+	if err := c.presence.Add(ctx, path, c.member.Server().Entry()); err != nil {
 		return fmt.Errorf("Failed to register_actor: %w", err)
 	}
 	// Load the list of processes: others may call this node while the service is away.
@@ -196,21 +243,18 @@ func (c *cluster) watch(own string) {
 }
 
 // shutdown shares what the node has learned since the last MIX and removes the
-// node from the cluster. It may be called even if join has failed. The node's
-// entries in the tree are removed together, with the session.
-func (c *cluster) shutdown() {
+// node from the tree, and with leave also from the roster. It may be called even if connect has
+// failed. The node's entries in the tree are removed together, with the session.
+func (c *cluster) shutdown(leave bool) {
 	if c.mixer != nil {
 		c.Log.Info("stopping mixer thread")
 		if c.DrainTimeout > 0 {
-			c.drain()
+			c.drain(leave)
 		}
 		c.mixer.Stop()
 	}
 	close(c.stopped)
 	c.watching.Wait()
-	if c.coordinator == nil {
-		return
-	}
 	ended, cancel := context.WithCancel(context.Background())
 	cancel()
 	c.presence.Close(ended)
@@ -226,15 +270,14 @@ func (c *cluster) shutdown() {
 
 // drain removes the node from the ring and shares what it has learned since the
 // last MIX.
-func (c *cluster) drain() {
+func (c *cluster) drain(leave bool) {
 	ctx, cancel := context.WithTimeout(context.Background(), c.DrainTimeout)
 	defer cancel()
-	if c.service.Ring && c.coordinator.Session().Valid {
-		ring := coord.RingPath(c.Type, c.Name)
+	if c.coordinator.Session().Valid {
 		// The service may be stopping, too.
 		soon, cancel := context.WithTimeout(ctx, 2*time.Second)
-		for _, v := range coord.VirtualNodes(c.self) {
-			if err := c.presence.Remove(soon, ring+"/"+v); err != nil {
+		for _, path := range c.ringEntries() {
+			if err := c.presence.Remove(soon, path); err != nil {
 				c.Log.Warn("removing this server from the ring: " + err.Error())
 				break
 			}
@@ -242,19 +285,16 @@ func (c *cluster) drain() {
 		cancel()
 	}
 	c.mixer.Drain(ctx)
-}
-
-// ready returns an error if the node should currently receive no calls. A node
-// that has lost its session still answers calls.
-func (c *cluster) ready() error {
-	if c.mixer.Active() {
-		return nil
+	if leave && c.epochs != nil {
+		c.epochs.Leave(ctx)
 	}
-	return errors.New("the server is not active in its cluster: its model is not up to date, or it is leaving")
 }
 
 // status reports the cluster's keys of get_status.
 func (c *cluster) status(set func(key, value string)) {
 	set("connected_zookeeper", c.coordinator.Endpoint())
+	if id := c.member.Server().ID; id != "" {
+		set("server_id", id)
+	}
 	c.mixer.Status(set)
 }

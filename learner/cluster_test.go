@@ -6,8 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"path"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -27,7 +28,7 @@ import (
 
 func TestTree(t *testing.T) {
 	service := newService(t, perceptron)
-	a := startMember(t, service, func(o *Options) { o.InterconnectTimeout = 11 })
+	a := startMember(t, service, func(o *Options) { o.InterconnectTimeout, o.Foreign = 11, true })
 	own := "[" + a.opts.id() + "]"
 	for path, want := range map[string]string{
 		"/jubatus":                        "[actors config jubaproxies supervisors]",
@@ -81,10 +82,8 @@ func TestRing(t *testing.T) {
 			Connect: func(context.Context) (coord.Coordinator, error) { return service.Open(), nil },
 			Log:     slog.New(slog.DiscardHandler),
 		}, declared)
-		if err := c.join(t.Context()); err != nil {
-			t.Fatal(err)
-		}
-		if err := c.register(t.Context()); err != nil {
+		c.open()
+		if err := errors.Join(c.connect(t.Context(), false), c.join(t.Context()), c.register(t.Context())); err != nil {
 			t.Fatal(err)
 		}
 		look := service.Open()
@@ -100,7 +99,7 @@ func TestRing(t *testing.T) {
 			t.Errorf("%s: id generator: %v", typ, err)
 		}
 		look.Close()
-		c.shutdown()
+		c.shutdown(false)
 		if got := children(t, service, coord.RingPath(typ, "r")); got != "[]" {
 			t.Errorf("%s: ring after the end: %s", typ, got)
 		}
@@ -187,15 +186,19 @@ func TestNodesBringTheConfig(t *testing.T) {
 func TestStoppedWhileRegistering(t *testing.T) {
 	service := newService(t, perceptron)
 	ctx, cancel := context.WithCancel(t.Context())
-	r := prepareMember(t, service, func(o *Options) {
+	var r *running
+	r = prepareMember(t, service, func(o *Options) {
 		stop := sync.OnceFunc(func() {
 			service.Stop()
 			time.AfterFunc(10*time.Millisecond, cancel)
 		})
-		o.Now = func() time.Time { // the node looks at the clock when the port is open
-			stop()
+		o.Now = func() time.Time { // the node looks at the clock when it writes its first checkpoint
+			if r.log.count("start listening") > 0 {
+				stop()
+			}
 			return time.Now()
 		}
+		o.State = filepath.Join(t.TempDir(), "state")
 	})
 	var exit *daemon.ExitError
 	if err := r.Run(ctx); !errors.As(err, &exit) || exit.Message != "stopped during start-up" {
@@ -339,7 +342,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 		if got, want := m.labels(t), "[{no 1} {yes 1}]"; got != want {
 			t.Errorf("labels %s, want %s", got, want)
 		}
-		if err := m.cluster.ready(); err != nil {
+		if err := m.ready(); err != nil {
 			t.Errorf("an active node is not ready: %v", err)
 		}
 	}
@@ -358,7 +361,7 @@ func TestJoinerGetsTheModel(t *testing.T) {
 	if c.status(t)["linear_mixer.is_obsolete"] != "1" || children(t, bad, activesDir) != "[]" {
 		t.Error("it is active without a model")
 	}
-	if c.cluster.ready() == nil {
+	if c.ready() == nil {
 		t.Error("it is ready without a model")
 	}
 }
@@ -411,7 +414,9 @@ func TestOldMaster(t *testing.T) {
 
 // A server that starts at the address of one that was killed a moment ago is not
 // called until it has a model, although the other's session still exists.
-func TestSupersede(t *testing.T) {
+func TestSupersede(t *testing.T) { nettest.Simulate(t, supersede) }
+
+func supersede(t *testing.T) {
 	service := newService(t, perceptron)
 	startMember(t, service)
 	earlier := service.Open()
@@ -426,22 +431,26 @@ func TestSupersede(t *testing.T) {
 		if _, err := earlier.Create(t.Context(), active, nil, coord.Ephemeral); err != nil {
 			t.Fatal(err)
 		}
-		o.Listener = &acceptHook{o.Listener, sync.OnceFunc(func() {
-			if listed() {
-				t.Error("serves while it is listed as active")
-			}
-		})}
 	})
+	// It cannot get the model while the earlier process is the master.
+	lock := coord.NewLock(earlier, coord.MasterLockPath("classifier", "test"))
+	if _, err := lock.Lock(t.Context(), coord.NoLimit); err != nil {
+		t.Fatal(err)
+	}
 	next.run(t)
-}
-
-// acceptHook calls a function before the first connection is accepted.
-type acceptHook struct {
-	net.Listener
-	before func()
-}
-
-func (l *acceptHook) Accept() (net.Conn, error) {
-	l.before()
-	return l.Listener.Accept()
+	if listed() {
+		t.Error("it is listed as active")
+	}
+	proxy := rpc.NewClient(next.addr(), rpc.ClientOptions{Dial: nettest.Dialer(t), Relay: true})
+	defer proxy.Close()
+	for _, test := range []struct {
+		client *rpc.Client
+		wait   time.Duration
+	}{{proxy, 0}, {next.client, lifecycle.Patience}, {next.client, 0}} {
+		began := time.Now()
+		_, err := test.client.CallArgs(t.Context(), "train", "", []any{})
+		if took := time.Since(began); !strings.HasPrefix(fmt.Sprint(err), "this server is not ready") || took != test.wait {
+			t.Errorf("train fails after %v with %v, want a refusal after %v", took, err, test.wait)
+		}
+	}
 }

@@ -17,17 +17,12 @@ import (
 func TestDrain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var d drain
-		if !d.begin() {
-			t.Fatal("an update is refused")
-		}
+		d.updates.Add(1)
 		var closed sync.WaitGroup
 		start := time.Now()
-		closed.Go(func() { d.close(t.Context()) })
+		closed.Go(func() { d.awaitUpdates(t.Context()) })
 		time.Sleep(time.Second)
-		if d.begin() {
-			t.Error("an update is not refused")
-		}
-		d.end()
+		d.updates.Add(-1)
 		closed.Wait()
 		if took := time.Since(start); took < time.Second || took > 1100*time.Millisecond {
 			t.Errorf("closed after %v", took)
@@ -35,7 +30,7 @@ func TestDrain(t *testing.T) {
 		d.updates.Add(1) // one that never ends
 		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
 		defer cancel()
-		d.close(ctx)
+		d.awaitUpdates(ctx)
 		if took := time.Since(start); took < time.Minute {
 			t.Errorf("gave up after %v", took)
 		}

@@ -113,6 +113,20 @@ func (n *Node) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
+	alone := func() error { return n.loadSaved(id) }
+	if epochs := n.epochs(); epochs != nil {
+		err = epochs.LoadSaved(c.Context, id, alone)
+	} else {
+		err = alone()
+	}
+	if err == nil {
+		c.Out = mpack.AppendBool(c.Out, true)
+	}
+	return err
+}
+
+// loadSaved loads a saved model without a manifest.
+func (n *Node) loadSaved(id string) error {
 	path, err := n.findModel(id)
 	if err != nil {
 		return err
@@ -125,29 +139,17 @@ func (n *Node) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if err := f.Check(n.opts.Type, n.configText, n.config); err != nil {
-		return err
-	}
-	if err := n.adopt(f, path, changes.Model.Cleared); err != nil {
-		return err
-	}
-	c.Out = mpack.AppendBool(c.Out, true)
-	return nil
+	return n.adopt(f, path, changes.Model.Cleared)
 }
 
 // loadBackup replaces the model with that of a file from a backup, as mix.Node.Load does.
 func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) changes.Model) error {
-	if n.durable != nil {
-		if err := n.durable.Ready(); err != nil {
-			return err
-		}
+	if err := n.journal.Ready(); err != nil {
+		return err
 	}
 	n.loading.Lock()
 	defer n.loading.Unlock()
 	f, err := modelfile.Parse(file)
-	if err == nil {
-		err = f.Check(n.opts.Type, n.configText, n.config)
-	}
 	if err == nil {
 		err = n.adopt(f, "a backup", replaced)
 	}
@@ -158,38 +160,43 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	return err
 }
 
-// adopt replaces the model with that of a file, which has been checked. Then it calls replaced, as in
-// mix.Node.Load.
+// adopt replaces the model with that of a file. replaced returns its version, as in mix.Node.Load.
 func (n *Node) adopt(f *modelfile.File, path string, replaced func(before changes.Model) changes.Model) error {
+	commit, err := n.unpack(f, path)
+	if err != nil {
+		return err
+	}
+	return n.journal.Replace(context.Background(), len(f.User), func() {
+		commit()
+		n.replica.Replace(nil, replaced(n.replica.Version()))
+	})
+}
+
+// unpack checks and decodes the model in a file. commit replaces the present one, which is locked.
+func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
+	if err := f.Check(n.opts.Type, n.configText, n.config); err != nil {
+		return nil, err
+	}
+	return n.unpackChecked(f, path)
+}
+
+func (n *Node) unpackChecked(f *modelfile.File, path string) (commit func(), err error) {
 	r, err := f.Model()
 	if err != nil {
-		return err
+		return nil, err
 	}
 	notFinite := finite.Scan(n.opts.Type, r.Rest())
-	commit, err := n.engine.Unpack(&r, engine.FromFile)
+	replace, err := n.engine.Unpack(&r, engine.FromFile)
 	if err != nil {
-		return modelfile.Broken(err)
+		return nil, modelfile.Broken(err)
 	}
-	replace := func() {
-		commit()
-		if notFinite != nil {
+	return func() {
+		if replace(); notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
-		n.common = replaced(n.common)
-	}
-	if n.durable != nil && n.durable.Ready() == nil {
-		err = n.durable.Replace(context.Background(), len(f.User), replace)
-	} else {
-		n.model.Lock()
-		replace()
-		n.model.Unlock()
-	}
-	if err != nil {
-		return err
-	}
-	n.loaded.set(n.opts.Now().Unix(), path)
-	n.log.Info("loaded from " + path)
-	return nil
+		n.loaded.set(n.opts.Now().Unix(), path)
+		n.log.Info("loaded from " + path)
+	}, nil
 }
 
 // getConfig handles the method get_config, which returns the text of the

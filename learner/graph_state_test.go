@@ -46,7 +46,7 @@ func (g graphs) homes(t *testing.T, id string) []engine.Peer {
 func (g graphs) settle(t *testing.T) {
 	t.Helper()
 	for _, r := range g {
-		poll.Until(t, "the server is active", r.active)
+		poll.Until(t, "the server is active", r.cluster.mixer.Active)
 		poll.Until(t, "the ring is known", func() bool {
 			all, err := r.cluster.Owners(t.Context(), []byte("1"), 99)
 			return err == nil && len(all) == len(g)

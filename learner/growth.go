@@ -129,10 +129,7 @@ func (g *growth) refuse() error {
 
 // temporary returns the number of bytes on the heap that will be released soon.
 func (n *Node) temporary() int64 {
-	copies := n.saver.Copies.Size()
-	if n.durable != nil {
-		copies += n.durable.Copies()
-	}
+	copies := n.saver.Copies.Size() + n.journal.Copies()
 	if n.cluster != nil {
 		copies += n.cluster.mixer.Stats().Copies
 	}

@@ -9,14 +9,43 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// registerMethods registers the methods of the service. The engine must have a
-// handler for each of them and no others.
-func (n *Node) registerMethods() error {
+// ownMethods returns the handlers of the methods that the node has instead of its engine. Status
+// and configuration never wait for other calls, and loading and saving, which can take long,
+// keep none waiting.
+func (n *Node) ownMethods() map[string]engine.Handler {
+	return map[string]engine.Handler{"get_config": n.getConfig, "save": n.save, "load": n.load, "get_status": n.getStatus}
+}
+
+// registerMethods registers the methods of the service, whose calls wait or fail until the
+// lifecycle admits them.
+func (n *Node) registerMethods() {
+	n.handlers = map[string]*rpc.Handler{}
+	register := func(m *service.Method, unbounded bool) {
+		n.handlers[m.Name] = new(rpc.Handler)
+		if h := n.admitting(m, n.handlers[m.Name]); unbounded {
+			n.server.HandleUnbounded(m.Name, h)
+		} else {
+			n.server.Handle(m.Name, h)
+		}
+	}
+	for i := range n.service.Methods {
+		m := &n.service.Methods[i]
+		register(m, n.callsPeers() || n.cluster != nil && m.Name == "clear")
+	}
+	for name := range n.ownMethods() {
+		m, _ := n.service.Method(name) // every service has it
+		register(m, true)
+	}
+}
+
+// bindMethods sets the handlers. The engine must have one for each method of the service and no others.
+func (n *Node) bindMethods() error {
 	handlers := maps.Clone(n.engine.Handlers())
 	var missing []string
 	for i := range n.service.Methods {
@@ -27,10 +56,8 @@ func (n *Node) registerMethods() error {
 			missing = append(missing, m.Name)
 			continue
 		}
-		if n.callsPeers() {
-			n.server.HandleUnbounded(m.Name, n.keep(m, h))
-		} else {
-			n.server.Handle(m.Name, n.keep(m, h))
+		if *n.handlers[m.Name] = n.keep(m, h); m.Name == "clear" {
+			*n.handlers[m.Name] = n.clearCluster(m, *n.handlers[m.Name])
 		}
 	}
 	surplus := slices.Sorted(maps.Keys(handlers))
@@ -38,27 +65,47 @@ func (n *Node) registerMethods() error {
 		return config.RuntimeError(fmt.Sprintf("engine %s does not fit its service (missing: %s; unknown: %s)",
 			n.service.Type, strings.Join(missing, ", "), strings.Join(surplus, ", ")))
 	}
-
-	own := map[string]engine.Handler{
-		"get_config": n.getConfig,
-		"save":       n.save,
-		"load":       n.load,
-		"get_status": n.getStatus,
-	}
-	// Status and configuration never wait for other calls, and loading and saving, which
-	// can take long, keep none waiting.
-	for name, h := range own {
-		m, ok := n.service.Method(name)
-		if !ok {
-			return config.RuntimeError("service table lacks " + name)
-		}
-		handler := n.handler(m, h)
-		if name == "save" || name == "load" {
-			handler = n.whenRestored(handler)
-		}
-		n.server.HandleUnbounded(name, handler)
+	for name, h := range n.ownMethods() {
+		m, _ := n.service.Method(name)
+		*n.handlers[name] = n.handler(m, h)
 	}
 	return nil
+}
+
+// epochs returns the mixer if it can begin epochs, or nil.
+func (n *Node) epochs() member.Mixer {
+	if n.cluster == nil {
+		return nil
+	}
+	return n.cluster.epochs
+}
+
+// clearCluster returns the handler of the method clear. It begins an epoch if the cluster has a
+// manifest, and otherwise calls alone.
+func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
+	unlocked := *m
+	unlocked.Lock, unlocked.Counts = service.None, false
+	envelope := n.handler(&unlocked, func(*engine.Call) error { return nil })
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		epochs := n.epochs()
+		if epochs == nil {
+			return alone(ctx, req, out)
+		}
+		if _, err := envelope(ctx, req, out); err != nil {
+			return nil, err
+		}
+		var result []byte
+		err := epochs.Clear(ctx, func() (err error) {
+			result, err = alone(ctx, req, out)
+			return err
+		})
+		if err != nil || result != nil {
+			return result, err
+		}
+		n.updates.Add(1)
+		n.growth.shrunk.Store(true)
+		return mpack.AppendBool(out, true), nil
+	}
 }
 
 // callsPeers reports whether handlers may call other nodes of the service.
@@ -74,20 +121,8 @@ func (n *Node) callsPeers() bool {
 // handler returns the RPC handler of a method, which decodes the envelope of a
 // call and passes it to the engine's handler.
 func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
-	drained, grows := n.drained(m), m.Grows()
-	// A node that compares its data must not miss changes meanwhile.
-	early := !n.shared(m) || n.returns() && m.Role != service.Read
+	grows := m.Grows()
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
-		n.drain.count()
-		if !early && n.superseding.Load() && !n.active() {
-			return nil, errUnavailable
-		}
-		if drained {
-			if !n.drain.begin() {
-				return nil, errUnavailable
-			}
-			defer n.drain.end()
-		}
 		if grows {
 			if err := n.growth.refuse(); err != nil {
 				return nil, err

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -22,7 +24,12 @@ func (n *Node) Open(configuration string) error {
 	} else if err := n.build(configuration, "configuration", false); err != nil {
 		return detailed(err)
 	}
-	return n.registerMethods()
+	n.journal = replica.Memory(n.replica)
+	if err := n.bindMethods(); err != nil {
+		return err
+	}
+	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	return nil
 }
 
 // detailed adds to an error the details that are otherwise only logged.

@@ -96,14 +96,17 @@ func (n *Node) metrics() metrics.Collector {
 		if at, _ := n.saved.get(); at > 0 {
 			set(modelSaved, float64(at))
 		}
+		if n.cluster != nil {
+			session(set)
+		}
+		if !n.prepared() {
+			return
+		}
 		for m, value := range n.report().figures() {
 			set(m, value)
 		}
-		if n.durable != nil {
-			n.durable.Metrics(set)
-		}
+		n.journal.Metrics(set)
 		if n.cluster != nil {
-			session(set)
 			collectMix(n.cluster.mixer.Stats(), set)
 		}
 	}

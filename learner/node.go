@@ -6,18 +6,19 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"net"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -34,22 +35,26 @@ type Node struct {
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
-	cluster  *cluster       // nil: standalone
-	durable  *durable.Store // nil: what the node learns is only in memory; set with the engine
+	cluster  *cluster // nil: standalone
+	life     *lifecycle.Lifecycle
+	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 
-	// Set before the port is opened, constant afterwards.
+	// Set while the lifecycle is Starting, constant afterwards.
+	replica    *replica.Replica
+	journal    replica.Journal
+	durable    *durable.Store // the journal; nil if what the node learns is only in memory
 	config     *config.Value
 	configText string
 	configPath string // as get_status reports it
 	engine     engine.Engine
 	started    time.Time
 
-	model   sync.RWMutex  // guards the engine, and common
-	common  changes.Model // what the model has in common with those of the cluster's other nodes
-	calls   sync.Pool     // of *engine.Call
-	updates atomic.Uint64 // calls
-	learned atomic.Uint64 // examples
-	loading sync.Mutex    // one load at a time
+	model   sync.RWMutex   // guards the engine, and common
+	common  changes.Model  // the version of the model; only replica changes it
+	calls   sync.Pool      // of *engine.Call
+	updates atomic.Uint64  // calls
+	learned atomic.Uint64  // examples
+	loading waitlock.Mutex // one load at a time
 	saver   saves.Saver
 	saved   event
 	loaded  event
@@ -58,11 +63,6 @@ type Node struct {
 
 	drain  drain
 	growth growth
-	// superseding is set while calls for an earlier process with this address may
-	// arrive although the node is not active yet.
-	superseding atomic.Bool
-	// compared is set when a node that returns has compared its data for the first time.
-	compared atomic.Bool
 }
 
 // Server returns the RPC server with the node's methods.
@@ -72,8 +72,8 @@ func (n *Node) Server() *rpc.Server { return n.server }
 // the result to w and returns nil or a *daemon.ExitError.
 func (n *Node) Test(ctx context.Context, w io.Writer) error {
 	n.logStartup()
-	defer n.shutdownCluster()
-	err := n.prepare(ctx, true)
+	defer n.shutdownCluster(false)
+	err := n.check(ctx)
 	var exit *daemon.ExitError
 	if errors.As(err, &exit) {
 		return exit
@@ -89,134 +89,6 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 		return &daemon.ExitError{Code: 1, Message: result, Err: err}
 	}
 	return nil
-}
-
-// Run starts the node and answers calls. It stops gracefully and returns nil
-// when ctx is done or the node is removed from its cluster. It returns a
-// *daemon.ExitError if the node could not be started, or not before ctx was
-// done.
-func (n *Node) Run(ctx context.Context) error {
-	n.logStartup()
-	listener, err := n.open(ctx)
-	if err != nil {
-		n.shutdownCluster()
-		return n.exit(ctx, err)
-	}
-	n.overview.Start()
-	defer n.overview.Close()
-	defer n.growth.start()()
-	restored := n.restore(ctx)
-	served := make(chan error, 1)
-	go func() {
-		served <- n.server.Serve(listener)
-		close(served)
-	}()
-	if err = <-restored; err == nil {
-		err = n.serve(ctx, served)
-	}
-	n.shutdownCluster()
-	n.log.Info("stopping RPC server")
-	// Complete pending calls, however long they take.
-	n.server.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // its context does not end
-	<-served
-	if n.durable != nil {
-		if failed := n.durable.Close(); failed != nil && err == nil {
-			return n.exit(context.WithoutCancel(ctx), failed)
-		}
-	}
-	return n.exit(ctx, err)
-}
-
-// open prepares the node and opens its port.
-func (n *Node) open(ctx context.Context) (net.Listener, error) {
-	if err := n.prepare(ctx, false); err != nil {
-		return nil, err
-	}
-	listener, err := n.listen()
-	if err != nil || n.cluster == nil {
-		return listener, err
-	}
-	supersedes, err := n.cluster.supersede(ctx)
-	if err != nil {
-		listener.Close()
-		return nil, err
-	}
-	n.superseding.Store(supersedes)
-	return listener, nil
-}
-
-// serve registers the node, whose port is open, in its cluster and waits until
-// it must stop. A standalone node may have answered calls already.
-func (n *Node) serve(ctx context.Context, served <-chan error) error {
-	var shutdownRequested <-chan struct{}
-	if n.cluster != nil {
-		if n.returns() {
-			if err := n.prepareReturn(ctx); err != nil {
-				return err
-			}
-		}
-		if err := n.cluster.register(ctx); err != nil {
-			return err
-		}
-		n.log.Info("registered group membership")
-		if n.returns() {
-			if err := n.compare(ctx); err != nil {
-				return err
-			}
-			n.compared.Store(true)
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		shutdownRequested = n.cluster.shutdownRequested
-	}
-	n.log.Info(n.opts.Program + " RPC server startup")
-	if n.cluster != nil {
-		if err := n.cluster.mixer.Start(ctx); err != nil {
-			return err
-		}
-		if n.returns() {
-			defer n.compareLater(ctx)()
-		}
-	}
-	if n.opts.Serving != nil {
-		n.opts.Serving()
-	}
-	select {
-	case <-ctx.Done():
-	case <-shutdownRequested:
-	case err := <-served:
-		// Nothing else closes the listener, so this is an error of the
-		// operating system.
-		return n.exit(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
-	}
-	return nil
-}
-
-// shutdownCluster removes the node from its cluster, if it is in one.
-func (n *Node) shutdownCluster() {
-	if n.cluster != nil {
-		n.cluster.shutdown()
-		n.log.Info("leaving from the cluster " + n.opts.Name)
-	}
-}
-
-// listen opens the port.
-func (n *Node) listen() (net.Listener, error) {
-	l := n.opts.Listener
-	if l == nil {
-		var err error
-		l, err = daemon.Listen(n.opts.Bind, n.opts.Port)
-		if errors.Is(err, syscall.EADDRINUSE) { // the original's servers and proxies differ
-			return nil, daemon.Fatal(n.log, fmt.Sprintf("server failed to start: any process using port %d?", n.opts.Port), err)
-		}
-		if err != nil {
-			return nil, daemon.Fatal(n.log, err.Error(), err)
-		}
-	}
-	n.started = n.opts.Now()
-	n.log.Info(fmt.Sprintf("start listening at port %d", n.opts.Port))
-	return l, nil
 }
 
 // newServer returns the RPC server, without methods yet.
@@ -240,8 +112,8 @@ func (n *Node) newServer() *rpc.Server {
 // receive only the text.
 func (n *Node) failed(req *rpc.Request, err error) {
 	level := slog.LevelWarn
-	if mpack.IsCast(err) {
-		level = slog.LevelDebug // an error of the client, which receives it
+	if refused := refusedError(""); mpack.IsCast(err) || errors.As(err, &refused) {
+		level = slog.LevelDebug // an error of the client, which receives it, or a call for another server
 	}
 	attrs := []any{"method", string(req.Method), "peer", req.Remote}
 	var file *modelfile.Error

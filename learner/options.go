@@ -11,8 +11,9 @@
 // and stops. Test only reads the configuration and creates the engine. Both
 // return nil or a *daemon.ExitError with the exit code of the process.
 //
-// In a cluster, the node is registered in the coordination tree, gets its
-// configuration from there, and shares what it learns through package mix.
+// In a cluster, the node opens its port first, is registered in the coordination tree, gets its
+// configuration from there, and shares what it learns through package mix. One lifecycle state
+// decides whether it is ready, and which calls it executes.
 //
 // # Locks
 //
@@ -41,6 +42,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/learner/saves"
@@ -146,7 +148,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}
 	opts.Log = opts.Overview.Logger(opts.Log)
 	opts.Program = filepath.Base(opts.Program)
-	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log}
+	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New()}
 	n.saver = saves.Saver{
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.engine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
@@ -156,16 +158,14 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		n.cluster = newCluster(&n.opts, s)
 	}
 	n.server = n.newServer()
+	n.registerMethods()
 	site := web.Options{
 		Settings: opts.HTTP, Service: s, Name: opts.Name,
 		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,
 		Collectors: append(slices.Clone(opts.Collectors), n.metrics()), Processes: n.processes,
 	}
-	switch {
-	case n.cluster != nil:
+	if n.cluster != nil || opts.State != "" {
 		site.Ready = n.ready
-	case opts.State != "":
-		site.Ready = n.restored
 	}
 	n.overview = n.newOverview()
 	site.Overview = n.overview

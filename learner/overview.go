@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
@@ -17,13 +18,13 @@ func (n *Node) newOverview() *overview.Node {
 		Addr:     func() string { return net.JoinHostPort(n.opts.Addr, strconv.Itoa(n.opts.Port)) },
 		Cluster:  activity.Cluster{Type: n.opts.Type, Name: n.opts.Name},
 		Counted:  n.service.Public,
-		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = n.cluster == nil || n.cluster.ready() == nil },
+		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = n.cluster == nil || n.ready() == nil },
 		Unshared: n.learned.Load,
 	}
 	if n.cluster != nil {
 		o.Members = n.cluster.members
-		o.Unshared = func() uint64 { return n.cluster.mixer.Stats().Unshared }
-		o.Rounds = n.cluster.rounds
+		o.Unshared = func() uint64 { return n.mixStats().Unshared }
+		o.Rounds = n.rounds
 		o.Lost = n.cluster.lost
 	}
 	return overview.New(n.server, o)
@@ -45,9 +46,17 @@ func (c *cluster) lost() []activity.Loss {
 	return list
 }
 
+// mixStats returns what the mixer has done, if it exists yet.
+func (n *Node) mixStats() mix.Stats {
+	if !n.prepared() {
+		return mix.Stats{}
+	}
+	return n.cluster.mixer.Stats()
+}
+
 // rounds returns the latest rounds of the mixer.
-func (c *cluster) rounds() []activity.Round {
-	recent := c.mixer.Stats().Recent
+func (n *Node) rounds() []activity.Round {
+	recent := n.mixStats().Recent
 	rounds := make([]activity.Round, len(recent))
 	for i, r := range recent {
 		rounds[i] = activity.Round{

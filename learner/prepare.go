@@ -1,6 +1,7 @@
 package learner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -61,37 +63,69 @@ func (n *Node) logStartup() {
 // timeout returns the idle timeout in seconds.
 func (n *Node) timeout() string { return strconv.Itoa(int(n.opts.Timeout.Seconds())) }
 
-// prepare does everything before the port is opened. A test changes nothing in
-// the cluster. Errors that have already been logged are *daemon.ExitError.
-func (n *Node) prepare(ctx context.Context, test bool) error {
+// check builds all parts of the node, but changes nothing in its cluster.
+func (n *Node) check(ctx context.Context) error {
+	n.opts.State = ""
 	if n.cluster != nil {
-		if err := n.cluster.join(ctx); err != nil {
+		n.cluster.open()
+		if err := n.cluster.connect(ctx, false); err != nil {
 			return err
 		}
-		n.log.Info("joining to the cluster " + n.opts.Name)
+	}
+	if err := n.joinAndConfigure(ctx, true); err != nil {
+		return err
+	}
+	return n.assemble()
+}
+
+// prepare builds all parts of the node, which has reached its coordination service if it has one.
+// Errors that have already been logged are *daemon.ExitError.
+func (n *Node) prepare(ctx context.Context) error {
+	if err := n.joinAndConfigure(ctx, false); err != nil {
+		return err
+	}
+	if c := n.cluster; c != nil && (c.member.Epochs || n.opts.DefaultState) {
+		if err := c.member.Connect(ctx); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(n.assemble(), ctx.Err())
+}
+
+func (n *Node) joinAndConfigure(ctx context.Context, test bool) error {
+	if n.cluster != nil {
+		if err := n.join(ctx); err != nil {
+			return err
+		}
 	}
 	if ctx.Err() != nil {
 		return ctx.Err()
 	}
-	if err := n.configure(ctx, test); err != nil {
+	return n.configure(ctx, test)
+}
+
+func (n *Node) join(ctx context.Context) error {
+	if err := n.cluster.join(ctx); err != nil {
 		return err
 	}
-	if n.opts.State != "" && !test {
-		var err error
-		if n.durable, err = n.newStore(ctx); err != nil {
-			return err
-		}
+	n.log.Info("joining to the cluster " + n.opts.Name)
+	return nil
+}
+
+// assemble gives the engine its journal, its handlers and its mixer.
+func (n *Node) assemble() error {
+	if n.journal = replica.Memory(n.replica); n.opts.State != "" {
+		n.durable = n.newStore()
+		n.journal = n.durable
 	}
-	if err := n.registerMethods(); err != nil {
+	if err := n.bindMethods(); err != nil {
 		return err
 	}
 	n.report() // so that there is one
-	if n.cluster != nil {
-		if err := n.cluster.attach(n); err != nil {
-			return err
-		}
+	if n.cluster == nil {
+		return nil
 	}
-	return ctx.Err()
+	return n.cluster.attach(n)
 }
 
 // configure finds the configuration and builds the engine.
@@ -107,12 +141,17 @@ func (n *Node) configure(ctx context.Context, test bool) error {
 		}
 		return n.startFrom(o.ModelPath)
 	default:
-		text, err := n.readConfig()
-		if err != nil {
-			return err
-		}
-		return n.build(text, o.ConfigPath, false)
+		return n.configureFromFile()
 	}
+}
+
+// configureFromFile builds the engine from the local file.
+func (n *Node) configureFromFile() error {
+	text, err := n.readConfig()
+	if err != nil {
+		return err
+	}
+	return n.build(text, n.opts.ConfigPath, false)
 }
 
 // readConfig reads the local file.
@@ -136,15 +175,11 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	var own string
 	var ownValue *config.Value
 	if o.ConfigPath != "" {
-		var err error
-		if own, err = n.readConfig(); err != nil {
-			return err
-		}
 		// Never store an invalid configuration in the tree.
-		if err := n.build(own, o.ConfigPath, false); err != nil {
+		if err := n.configureFromFile(); err != nil {
 			return err
 		}
-		ownValue = n.config
+		own, ownValue = n.configText, n.config
 	}
 	offer := own
 	if test {
@@ -195,7 +230,7 @@ func (n *Node) build(text, source string, remote bool) error {
 	if name := edition.Outdated(v); name != "" {
 		n.log.Info(fmt.Sprintf(`the configuration uses %q in edition 1; "edition": 2 is recommended for new models (docs/editions.md)`, name))
 	}
-	n.config, n.configText, n.engine = v, text, e
+	n.config, n.configText, n.engine, n.replica = v, text, e, replica.New(e, &n.model, &n.common)
 	return nil
 }
 
@@ -221,5 +256,9 @@ func (n *Node) startFrom(path string) error {
 	if err := f.CheckType(n.opts.Type); err != nil {
 		return err
 	}
-	return n.adopt(f, path, changes.Model.Cleared)
+	commit, err := n.unpackChecked(f, path)
+	if err == nil {
+		n.replica.Replace(commit, changes.Model{}.Cleared()) // nothing else uses the model yet
+	}
+	return err
 }

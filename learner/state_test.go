@@ -2,26 +2,32 @@ package learner
 
 import (
 	"context"
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/internal/metrics"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Until the model is restored, calls fail except for those about the server itself.
 func TestRestoring(t *testing.T) {
-	r := start(t)
-	n := r.Node
-	n.opts.State = filepath.Join(t.TempDir(), "state")
-	var err error
-	if n.durable, err = n.newStore(t.Context()); err != nil {
+	synctest.Test(t, restoring)
+}
+
+func restoring(t *testing.T) {
+	n, err := New(Options{Type: "stat", State: filepath.Join(t.TempDir(), "state")}, factories["stat"])
+	if err == nil {
+		err = errors.Join(n.build(configText, "test", false), n.assemble())
+	}
+	if err != nil {
 		t.Fatal(err)
 	}
-	m, _ := n.service.Method("clear")
-	n.server.Handle("clear and keep", n.keep(m, n.engine.Handlers()["clear"]))
+	n.life.Set(lifecycle.State{Phase: lifecycle.Restoring})
 	call := func(method string) error {
 		_, err := n.server.Call(context.Background(), method, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
 		return err
@@ -30,19 +36,21 @@ func TestRestoring(t *testing.T) {
 		n.durable.Metrics(func(m *metrics.Metric, v float64, _ ...string) { value = max(value, v) })
 		return value
 	}
-	if err := call("clear and keep"); err == nil || !strings.HasPrefix(err.Error(), service.Restoring) {
+	if err := call("clear"); err == nil || !strings.HasPrefix(err.Error(), service.Restoring) {
 		t.Errorf("clear: %v", err)
 	}
 	if err := call("get_status"); err != nil {
 		t.Error(err)
 	}
-	if n.restored() == nil || ratio() != 0 {
+	if n.ready() == nil || ratio() != 0 {
 		t.Errorf("ready before the model was restored, ratio %v", ratio())
 	}
-	if err := <-n.restore(t.Context()); err != nil {
+	if err := n.journal.Open(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if err := call("clear and keep"); err != nil || n.restored() != nil || ratio() < 1 {
-		t.Errorf("clear: %v, ready: %v, ratio %v", err, n.restored(), ratio())
+	defer n.journal.Close()
+	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	if err := call("clear"); err != nil || n.ready() != nil || ratio() < 1 {
+		t.Errorf("clear: %v, ready: %v, ratio %v", err, n.ready(), ratio())
 	}
 }

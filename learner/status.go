@@ -55,9 +55,7 @@ func (n *Node) status(set func(key, value string)) {
 	if certs := o.Access.Certs; certs != nil {
 		number("certificate_expires", certs.Certificate().NotAfter.Unix())
 	}
-	if n.durable != nil {
-		n.durable.Status(set)
-	}
+	n.journal.Status(set)
 	if n.cluster == nil {
 		return
 	}
@@ -69,5 +67,10 @@ func (n *Node) status(set func(key, value string)) {
 	number("zookeeper_timeout", int64(o.ZooKeeperTimeout))
 	number("interconnect_timeout", int64(o.InterconnectTimeout))
 	flag("use_cht", n.service.Ring)
+	if n.cluster.member.Epochs { // the original's clusters have only the original's keys
+		state := n.life.State()
+		set("lifecycle", state.Phase.String())
+		set("lifecycle_reason", state.Reason)
+	}
 	n.cluster.status(set)
 }

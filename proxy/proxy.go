@@ -115,7 +115,7 @@ func New(opt Options) *Proxy {
 	p.probes = rpc.NewPool(rpc.PoolOptions{Client: probe})
 	methods := slices.Concat(service.Common(), opt.Service.Methods)
 	p.backends = newBackends(len(methods), ping(p.probes), p.logCondition)
-	client.RawSyscalls = true
+	client.RawSyscalls, client.Relay = true, true
 	client.Memory = opt.Limits.Memory
 	p.pool = rpc.NewPool(rpc.PoolOptions{
 		Client: client,

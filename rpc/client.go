@@ -30,6 +30,8 @@ type ClientOptions struct {
 	// Token is presented to the server after connecting, unless it is empty. Servers
 	// that do not know tokens ignore it.
 	Token string
+	// Relay marks calls as forwarded by a process that has other servers to call; see Request.Relayed.
+	Relay bool
 }
 
 // NewClient returns a Client that connects in the background. Calls can be

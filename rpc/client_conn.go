@@ -154,8 +154,13 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 		}
 		return err
 	}
-	for c.nextID++; c.pending[c.nextID] != nil; {
-		c.nextID++
+	for {
+		if c.nextID++; c.opt.Relay {
+			c.nextID |= relayBit
+		}
+		if c.pending[c.nextID] == nil {
+			break
+		}
 	}
 	ca.id = c.nextID
 	c.pending[ca.id] = ca

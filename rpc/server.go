@@ -39,6 +39,13 @@ type Request struct {
 	attached *attached
 }
 
+// relayBit is set in the ids of relayed calls. Other clients count from 0 or 1, and every server
+// accepts any id.
+const relayBit = 1 << 31
+
+// Relayed reports whether the call is probably from a client with ClientOptions.Relay.
+func (r *Request) Relayed() bool { return r.ID&relayBit != 0 }
+
 // Commit makes the server call Options.Commit before it sends the reply.
 func (r *Request) Commit() {
 	if r.conn != nil {

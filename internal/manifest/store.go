@@ -23,6 +23,9 @@ type Record struct {
 
 const absent = -1
 
+// Absent reports whether there was no node, not even an empty one.
+func (r Record) Absent() bool { return r.version == absent }
+
 // Path returns the path of the manifest's node.
 func (s Store) Path() string { return coord.FloorPath(s.Type, s.Name) }
 

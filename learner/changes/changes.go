@@ -127,10 +127,13 @@ type Result struct {
 
 // Mix returns the result of adding diffs to a model. Name is random.
 func Mix(base Model, diffs []Diff, name uint64) Result {
-	r := Result{Base: base}
+	r := Result{Base: base, Model: Model{Changes: base.Changes}}
 	for _, d := range diffs {
 		r.Diffs = append(r.Diffs, d.ID)
-		r.Changes = r.Changes.Union(d.Of.Changes).Union(d.Own)
+		if d.Of.Same(base) { // the result lacks what another model has
+			r.Changes = r.Changes.Union(d.Of.Changes)
+		}
+		r.Changes = r.Changes.Union(d.Own)
 	}
 	r.Name, r.Clears, r.Mixes = name, r.Base.Clears, r.Base.Mixes+1
 	r.Base.Changes = nil // all servers with this model have the same

@@ -32,6 +32,7 @@ type checkpointed struct {
 	mixed   changes.Set // that it has of all servers
 	kept    changes.Set // that this one and those before have; nil if that is not known
 	name    uint64      // of the model that the servers of the cluster have in common
+	detours uint64      // see Store.detours
 }
 
 const (
@@ -107,7 +108,7 @@ func (s *Store) checkpoint(ctx context.Context) error {
 		defer s.gate.open()
 		return s.save()
 	}
-	if s.journal.Stats().Next == s.last.Load().next && !s.mixed() {
+	if s.journal.Stats().Next == s.last.Load().next && !s.mixed() && !s.detoured() {
 		return nil
 	}
 	m := measureMemory()
@@ -149,7 +150,7 @@ func (s *Store) cutHere() (c checkpointed, err error) {
 	}
 	s.Model.RLock()
 	c.next, err = s.journal.Cut()
-	c.name = s.Shared.Name
+	c.name, c.detours = s.Shared.Name, s.noteCut()
 	s.Model.RUnlock()
 	c.written, c.paused = s.journal.Stats().Bytes, time.Since(start)
 	return c, err
@@ -237,6 +238,8 @@ func (s *Store) Replace(ctx context.Context, size int, commit func()) error {
 	s.setUnsaved(errUnsaved)
 	s.Model.Lock()
 	commit()
+	s.imported.Store(false)
+	s.sent.Store(false)
 	s.since, s.incomplete = s.journal.Stats().Next, false
 	s.Model.Unlock()
 	return s.save()
@@ -257,12 +260,12 @@ func (s *Store) mustSave() bool { return s.unsaved.Load() != nil || s.journal.Br
 // that the records before and after it are never repeated together. The gate is shut.
 func (s *Store) save() error {
 	err := func() error {
-		start, stats := time.Now(), s.journal.Stats()
+		start, stats, detours := time.Now(), s.journal.Stats(), s.noteCut()
 		model, state, err := s.pack(stats.Bytes, lastMemory())
 		if err != nil {
 			return err
 		}
-		c := checkpointed{next: stats.Next + 1, written: stats.Bytes, paused: time.Since(start)}
+		c := checkpointed{next: stats.Next + 1, written: stats.Bytes, paused: time.Since(start), detours: detours}
 		if err := s.write(c, start, model, state); err != nil {
 			return err
 		}

@@ -12,8 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/journal"
-	"github.com/jubatus/jubatus-go/learner/service"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // The journal is kept as long as another server's model may lack changes in it: this server
@@ -97,6 +95,8 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 	}
 	clears := s.Shared.Clears
 	s.incomplete = true
+	s.detours.Add(1)
+	s.imported.Store(false)
 	s.replaceShared(replace)
 	s.sent.Store(false)
 	if repeated, err = s.complete(context.WithoutCancel(ctx), clears); err != nil {
@@ -110,8 +110,8 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 // replaceShared calls replace, but keeps what only this server has, unless that is from before the
 // model was cleared.
 func (s *Store) replaceShared(replace func()) {
-	home, ok := s.Engine.(engine.Home)
-	if !ok {
+	home := s.replica.Rejoin.Home
+	if home == nil {
 		replace()
 		return
 	}
@@ -146,10 +146,9 @@ func (s *Store) copyTaken() (write func() error) {
 // complete adds to another server's model what it lacks of this server. The model before had been
 // cleared that often.
 func (s *Store) complete(ctx context.Context, clears uint64) (repeated int, err error) {
-	_, returns := s.Engine.(engine.Returner)
-	_, keeps := s.Engine.(engine.Keeper)
+	keeps := s.replica.Rejoin.Keeps
 	switch {
-	case keeps && returns: // which finds out itself what was cleared
+	case keeps && s.replica.Rejoin.Compare != nil: // which finds out itself what was cleared
 		return 0, nil
 	case s.Shared.Clears != clears:
 		return 0, s.outdate(ctx, keeps)
@@ -162,7 +161,7 @@ func (s *Store) complete(ctx context.Context, clears uint64) (repeated int, err 
 // ClearOutdated clears the model if that of the cluster was cleared or replaced while this server was
 // away, as far as the floor shows that. Only an engine.Keeper needs that.
 func (s *Store) ClearOutdated(ctx context.Context) error {
-	if _, keeps := s.Engine.(engine.Keeper); !keeps || s.Floor == nil {
+	if !s.replica.Rejoin.Keeps || s.Floor == nil {
 		return nil
 	}
 	floor, err := s.Floor(ctx)
@@ -187,18 +186,20 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 // outdate records that the model was cleared, so that earlier changes are never repeated. It also
 // clears what the engine has kept.
 func (s *Store) outdate(ctx context.Context, kept bool) error {
-	s.Model.Lock()
-	s.since = s.journal.Stats().Next
-	s.record(engine.Change{Method: clearing, Outside: mpack.AppendUint(nil, s.Shared.Clears)})
-	s.Model.Unlock()
+	record := func() { s.recordClear(engine.Change{}) }
 	if kept {
-		c := engine.Call{Context: ctx}
-		c.Begin(s.Model, service.Update)
-		c.Repeat(engine.Change{}) // so that it is not recorded, and calls no other server
-		defer c.Unlock()
-		if err := s.methods[clearing].handle(&c); err != nil {
-			return fmt.Errorf("clear the model: %w", err)
+		version := s.replica.Current()
+		err := s.replica.Clear(ctx, version.Clears, func() {
+			s.replica.Replace(nil, version)
+			record()
+		})
+		if err != nil {
+			return err
 		}
+	} else {
+		s.Model.Lock()
+		record()
+		s.Model.Unlock()
 	}
 	return s.journal.Commit()
 }
@@ -220,6 +221,10 @@ func (s *Store) repeatMissing(ctx context.Context) (repeated int, err error) {
 		return 0, err
 	}
 	defer v.Close()
+	if first := v.First(); from < first { // the floor had allowed that, and was lowered since
+		s.Log.Warn(fmt.Sprintf("the model of the other server lacks up to %d changes that are no longer in the journal", first-from))
+		from = first
+	}
 	calls := newSurvey()
 	if err := readAll(v, from, calls.add); err != nil {
 		return 0, err
@@ -255,8 +260,11 @@ func readAll(v *journal.View, from uint64, do func(number uint64, content []byte
 // a number on: the first that a model may lack which this server takes in the future, or that
 // its present model has only as the server's own.
 func (s *Store) needed(from uint64) (uint64, error) {
-	if s.Floor == nil || s.journal == nil {
+	if s.Floor == nil {
 		return from, nil
+	}
+	if s.journal == nil { // the store is being opened, and does not know its runs yet
+		return 0, nil
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), floorLimit)
 	defer cancel()
@@ -303,7 +311,7 @@ func (s *Store) foreign() bool {
 
 // move takes over the model of a server that belonged to another cluster or to none, and now
 // begins a new journal, whose next record is next. What it had in common with others is its own.
-func (s *Store) move(next uint64) error {
+func (s *Store) move(ctx context.Context, next uint64) error {
 	if s.origin == s.Cluster {
 		return nil
 	}
@@ -312,7 +320,17 @@ func (s *Store) move(next uint64) error {
 			s.Dir, place(s.origin))
 	}
 	s.Log.Info(fmt.Sprintf("the model is that of %s", place(s.origin)))
-	*s.Shared, s.since = changes.Model{}, next
+	if s.First != nil { // the cluster's model may replace it
+		dir, err := s.link(asideName(s.Now(), true), next)
+		if err != nil {
+			return fmt.Errorf("keep the model of %s: %w", place(s.origin), err)
+		}
+		s.Log.Warn("if the cluster has a model, it replaces this one, which is kept in " + dir + " until you delete it")
+	}
+	s.imported.Store(true)
+	if err := s.restart(ctx, next); err != nil {
+		return err
+	}
 	return s.packTo(next)
 }
 

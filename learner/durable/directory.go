@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
-	"strings"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -47,10 +45,7 @@ const lockLimit = 10 * time.Second
 func (s *Store) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
-		if s.Default && s.inherit() {
-			return nil
-		}
-		err := s.create()
+		err := s.choose()
 		if err == nil || !s.Default || time.Since(start) > lockLimit {
 			return err
 		}
@@ -75,11 +70,13 @@ func (s *Store) create() (err error) {
 	if errors.Is(err, unix.EWOULDBLOCK) {
 		return fmt.Errorf("another server uses the state directory %s: each needs its own", s.Dir)
 	}
-	if err == nil && s.Default {
-		err = os.WriteFile(s.lock.Name(), []byte(s.ID), files.Private)
-	}
 	if err != nil {
 		return fmt.Errorf("lock the state directory: %w", err)
+	}
+	if s.Default && lockID(s.Dir) != s.ID {
+		if err := os.WriteFile(s.lock.Name(), []byte(s.ID), files.Private); err != nil {
+			return errors.Join(fmt.Errorf("lock the state directory: %w", err), s.lock.Close())
+		}
 	}
 	return nil
 }
@@ -100,74 +97,8 @@ func lock(dir string, flags int) (*os.File, error) {
 	return f, nil
 }
 
-// replaced is the end of the name of a directory whose model did not fit the configuration anymore.
-const replaced = ".old"
-
-// inherit takes over the directory of another server in the same folder that does not run, if this
-// server has none: a server can return with another port or address. If there are several, it takes
-// the one that was written last.
-func (s *Store) inherit() bool {
-	if _, err := os.Stat(s.Dir); !errors.Is(err, fs.ErrNotExist) {
-		return false
-	}
-	folder := filepath.Dir(s.Dir)
-	all, err := directories(folder)
-	if err != nil {
-		return false // create reports what is wrong
-	}
-	for _, info := range all {
-		if s.take(filepath.Join(folder, info.Name())) {
-			s.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
-			return true
-		}
-	}
-	return false
-}
-
-// take makes a directory that of this server if it belongs to the same cluster and no process uses it.
-func (s *Store) take(dir string) bool {
-	f, err := lock(dir, 0)
-	if err != nil {
-		return false
-	}
-	id, err := files.Read(f.Name(), int64(len(s.ID)))
-	if err != nil || string(id) != s.ID || os.Rename(dir, s.Dir) != nil { // maybe another server was faster
-		f.Close()
-		return false
-	}
-	_ = os.Rename(dir+replaced, s.Dir+replaced) // if there is one
-	s.lock = f
-	return true
-}
-
-// directories returns the state directories in a folder, the one that was written last first.
-func directories(folder string) (all []fs.FileInfo, err error) {
-	entries, err := os.ReadDir(folder)
-	for _, e := range entries {
-		if info, err := e.Info(); err == nil && info.IsDir() && !strings.HasSuffix(e.Name(), replaced) {
-			all = append(all, info)
-		}
-	}
-	slices.SortFunc(all, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
-	return all, err
-}
-
-// renew sets the directory aside, because its model does not fit the configuration, and begins
-// with an empty model.
-func (s *Store) renew(ctx context.Context, reason *configError) (next uint64, err error) {
-	old := s.Dir + replaced
-	defer s.lock.Close() // of the old files
-	err = os.RemoveAll(old)
-	if err == nil {
-		err = os.Rename(s.Dir, old)
-	}
-	if err == nil {
-		err = s.create()
-	}
-	if err != nil {
-		return 0, fmt.Errorf("replace the model of another configuration: %w", err)
-	}
-	s.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s until this happens again", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old))
-	return s.first(ctx)
+// lockID returns the cluster's id in a default directory, or nothing.
+func lockID(dir string) string {
+	id, _ := files.Read(filepath.Join(dir, lockName), 1<<10) //nolint:errcheck // the id is then unknown
+	return string(id)
 }

@@ -15,9 +15,12 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -45,6 +48,10 @@ type Options struct {
 	// model that does not fit the configuration is replaced by an empty one.
 	Default bool
 	ID      string // of the cluster, with Default
+	// Rank, if it is not nil, decides which default directory the server prefers.
+	Rank func(dir string) member.Rank
+	// Locked, if it is not nil, is called whenever a directory has been locked, before it is read.
+	Locked func() error
 
 	Service *service.Service
 	Engine  engine.Engine
@@ -80,6 +87,7 @@ type Options struct {
 // Store is the state directory of a server. Its methods may be called concurrently.
 type Store struct {
 	Options
+	replica *replica.Replica
 	methods map[string]method
 	mixing  Mixing
 	call    engine.Call // memory of repeat
@@ -99,14 +107,19 @@ type Store struct {
 	begin  uint64 // the first change of this run
 	origin string // the cluster to which the last checkpoint belongs
 
+	updated  uint64      // the record after the last call of this run; guarded by Model
+	imported atomic.Bool // see Imported
+	// detours counts the changes of the model to which the journal does not lead from the checkpoint before.
+	detours atomic.Uint64
+
 	sent    atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
 	purpose purpose
 	lost    atomic.Int64 // calls that have failed only when they were replayed
 
 	copied atomic.Int64 // memory of the copy of the model that is being written
 
-	writing sync.Mutex  // one checkpoint at a time; guards what follows
-	packed  changes.Set // that the last copy has of all servers
+	writing waitlock.Mutex // one checkpoint at a time; guards what follows
+	packed  changes.Set    // that the last copy has of all servers
 
 	// incomplete is set if Take has failed: the model is not what the journal leads to, so there are
 	// no checkpoints until another model replaces it.
@@ -123,10 +136,14 @@ func New(o Options) *Store {
 	if o.Period == 0 {
 		o.Period = checkpointPeriod
 	}
+	if o.Locked == nil {
+		o.Locked = func() error { return nil }
+	}
 	if o.Shared == nil {
 		o.Shared = new(changes.Model)
 	}
 	s := &Store{Options: o, methods: make(map[string]method), stopped: make(chan struct{})}
+	s.replica = replica.New(o.Engine, o.Model, o.Shared)
 	if o.Mixing != nil {
 		s.mixing = o.Mixing(o.Engine)
 	}
@@ -149,12 +166,16 @@ func (s *Store) Open(ctx context.Context) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
 	}
-	next, err := s.restore(ctx)
+	var next uint64
+	err := s.Locked()
+	if err == nil {
+		next, err = s.restore(ctx)
+	}
 	if other := (*configError)(nil); s.Default && errors.As(err, &other) {
 		next, err = s.renew(ctx, other)
 	}
 	if err == nil {
-		err = s.move(next)
+		err = s.move(ctx, next)
 	}
 	if err == nil {
 		s.begin = next
@@ -252,10 +273,21 @@ func (s *Store) End() { s.gate.leave() }
 // Changed implements engine.Recorder.
 func (s *Store) Changed(c engine.Change) {
 	if c.Method == clearing {
-		*s.Shared = s.Shared.Cleared()
-		c.Outside = mpack.AppendUint(nil, s.Shared.Clears)
-		s.since = s.journal.Stats().Next
+		s.replica.Cleared(s.replica.NextEpoch())
+		s.recordClear(c)
+	} else {
+		s.record(c)
 	}
+	if c.Method != "" { // so the model is locked
+		s.updated = s.journal.Stats().Next
+	}
+}
+
+// recordClear records the beginning of the present epoch, so that earlier changes are never
+// replayed. The model is locked.
+func (s *Store) recordClear(c engine.Change) {
+	c.Method, c.Outside = clearing, mpack.AppendUint(nil, s.Shared.Clears)
+	s.since = s.journal.Stats().Next
 	s.record(c)
 }
 

@@ -5,6 +5,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 )
 
 // gate separates calls that change the model from checkpoints, which must contain all of a
@@ -14,7 +16,7 @@ import (
 // they wait, they give their threads to others: calls that read, and those that are inside.
 type gate struct {
 	inside  sync.RWMutex
-	turn    sync.Mutex              // held by who closes the gate
+	turn    waitlock.Mutex          // held by who closes the gate
 	closing atomic.Pointer[closing] // nil while the gate is open
 }
 

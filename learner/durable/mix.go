@@ -34,9 +34,11 @@ type Mixing struct {
 // Sent records that the server has sent its diff for a MIX. The model is locked for reading.
 func (s *Store) Sent() {
 	s.sent.Store(true)
-	if s.failure() == nil {
-		s.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: s.Now().UnixNano()}))
+	if s.failure() != nil {
+		s.detours.Add(1)
+		return
 	}
+	s.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: s.Now().UnixNano()}))
 }
 
 // Mixed records that the result of a MIX was added to the model. with reports whether it has what
@@ -44,6 +46,7 @@ func (s *Store) Sent() {
 func (s *Store) Mixed(result []byte, with bool, before changes.Model) {
 	s.sent.Store(false)
 	if s.failure() != nil { // the results would fill the memory until the disk has space
+		s.detours.Add(1)
 		return
 	}
 	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), with)
@@ -70,14 +73,14 @@ func (s *Store) repeatMix(c engine.Change) error {
 	if before.Name != s.Shared.Name || before.Clears != s.Shared.Clears || with && !s.sent.Load() {
 		return nil
 	}
-	ok, err := s.mixing.Put(c.Args, with)
-	switch {
-	case err != nil: // as when a server receives it: the model may have a part of it
-		s.Log.Warn("the model must be copied from another server: the result of a MIX cannot be added: " + err.Error())
-		*s.Shared = changes.Model{Clears: after.Clears}
-	case ok:
-		*s.Shared = after
-	}
+	s.replica.Mix(after, func() bool {
+		ok, err := s.mixing.Put(c.Args, with)
+		if err != nil { // as when a server receives it: the model may have a part of it
+			s.Log.Warn("the model must be copied from another server: the result of a MIX cannot be added: " + err.Error())
+			s.replica.Invalidate(0)
+		}
+		return ok && err == nil
+	})
 	s.sent.Store(false)
 	return nil
 }

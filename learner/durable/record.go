@@ -116,10 +116,11 @@ func (s *Store) repeat(ctx context.Context, number uint64, content []byte, calls
 		calls.audit.Failed(number, &change, audited, err)
 	}
 	if change.Method == clearing {
-		*s.Shared = s.Shared.Cleared()
-		clears := mpack.NewReader(change.Outside)
-		s.Shared.Clears, err = clears.Uint64()
+		outside := mpack.NewReader(change.Outside)
+		epoch, err := outside.Uint64()
+		s.replica.Cleared(epoch)
 		s.since = number
+		return err
 	}
-	return err
+	return nil
 }

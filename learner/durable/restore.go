@@ -7,6 +7,7 @@ import (
 	"os"
 	"time"
 
+	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/replay"
@@ -180,15 +181,26 @@ func (s *Store) first(ctx context.Context) (next uint64, err error) {
 	}
 	s.origin = s.Cluster
 	if s.First != nil {
-		model, err := s.First(ctx)
-		if err != nil {
+		if err := s.restart(ctx, 0); err != nil {
 			return 0, err
 		}
-		s.Model.Lock()
-		s.since, *s.Shared = 0, model
-		s.Model.Unlock()
 	}
 	return 1, s.packTo(1)
+}
+
+// restart gives the model the version of an empty one, as of a record.
+func (s *Store) restart(ctx context.Context, since uint64) (err error) {
+	var version changes.Model
+	if s.First != nil {
+		if version, err = s.First(ctx); err != nil {
+			return err
+		}
+	}
+	s.Model.Lock()
+	defer s.Model.Unlock()
+	s.since = since
+	s.replica.Replace(nil, version)
+	return nil
 }
 
 // packTo writes a checkpoint of the present model, which has all changes before next. Nothing
@@ -221,11 +233,11 @@ func (s *Store) load(next uint64, other string) error {
 		if commit, err = s.Engine.Unpack(&r, engine.FromFile); err == nil {
 			s.Model.Lock()
 			defer s.Model.Unlock()
-			commit()
 			rest := mpack.NewReader(state)
 			var o Origin
 			if err = o.read(&rest); err == nil {
-				s.origin, s.since, *s.Shared = o.Cluster, o.since, o.Shared
+				s.replica.Replace(commit, o.Shared)
+				s.origin, s.since = o.Cluster, o.since
 				err = engine.ReadState(&rest, s.Engine)
 			}
 		}

@@ -69,7 +69,7 @@ type reader struct {
 
 // read reads all records, and returns the size of an incomplete one at the end.
 func (r *reader) read(from uint64, do func(number uint64, content []byte, p Progress) error) (incomplete int64, err error) {
-	r.in = bufio.NewReaderSize(io.NewSectionReader(r.file, 0, r.size), 1<<20)
+	r.in = bufio.NewReaderSize(io.NewSectionReader(r.file, 0, r.size), int(min(r.size, 1<<20)))
 	before := r.progress.Done
 	for {
 		content, err := r.next()

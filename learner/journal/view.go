@@ -129,6 +129,14 @@ func (v *View) Runs() ([]Run, error) {
 	return runs, nil
 }
 
+// First returns the number of the first record that has not been deleted.
+func (v *View) First() uint64 {
+	if len(v.segments) == 0 {
+		return 0
+	}
+	return v.segments[0].first
+}
+
 // Begins reports whether a segment begins with the record of a number.
 func (v *View) Begins(number uint64) bool {
 	return slices.ContainsFunc(v.segments, func(s opened) bool { return s.first == number })

@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -118,22 +119,31 @@ func (m *linear) loadModel(argument []byte, working func()) (payload, error) {
 	if as.Read(d); d.Err() != nil {
 		return payload{}, d.Err()
 	}
+	working()
+	legacy, err := m.follower.ifLegacy(func() (err error) {
+		as, err = m.loadGeneration(as, r.Rest())
+		return err
+	})
+	if !legacy {
+		as, err = m.loadBackup(cmp.Or(as.Name, newName()), r.Rest())
+	}
+	return payload{bytes: as.Append(nil)}, err
+}
+
+// loadGeneration is the method load_model without a manifest. It returns the model's version.
+func (m *linear) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
-	working()
 	var failed error
-	err := m.Load(r.Rest(), func(before changes.Model) changes.Model {
+	err := m.Load(file, func(before changes.Model) changes.Model {
 		failed = settle(m.mixables)
 		as.Clears, as.Changes = max(as.Clears, before.Clears+1), before.Changes
 		return as
 	})
-	if err == nil {
-		err = failed
-	}
-	if err == nil && m.State != nil {
+	if err = cmp.Or(err, failed); err == nil && m.State != nil {
 		err = m.raiseTo(m.ctx, as.Clears)
 	}
-	return payload{bytes: as.Append(nil)}, err
+	return as, err
 }
 
 // settle makes everything that a model contains common to all nodes, which load the same: they would

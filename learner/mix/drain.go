@@ -11,13 +11,7 @@ func (m *linear) Drain(ctx context.Context) {
 	if !m.running.Load() || !m.Coordinator.Session().Valid {
 		return
 	}
-	m.mu.Lock()
-	m.draining = true
-	removed, recheck := m.setActive(false), m.recheck
-	m.mu.Unlock()
-	if recheck != nil {
-		recheck()
-	}
+	_, _, removed := m.update(func(s *standing) { s.draining = true })
 	if !m.inactive(ctx, removed) {
 		return
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/klauspost/compress/zstd"
@@ -13,6 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -36,16 +39,25 @@ type linear struct {
 	sent    []uint64    // the ids of the diffs
 	sentOwn changes.Set // this node's changes that the model has together with the last one
 
-	raised   time.Time // when this node changed the floor last
-	accepted bool      // see Settings.AcceptLoss
+	journal  replica.Journal
+	member   *member.Member
+	follower follower
+	// inherited is set if the model is from the state directory or from another node, so that it may
+	// have changes that no journal has.
+	inherited atomic.Bool
 
-	mu       sync.Mutex
-	sync     syncState
-	missed   bool   // a session was lost, so this node may have missed MIXes
-	draining bool   // this node must not become active again
-	waiting  bool   // for other nodes to register again, which was logged
-	below    bool   // whether errFloor was logged; used by run alone
-	recheck  func() // while this node waits for the lock: gives up if that is no longer needed
+	// Guarded by the round lock.
+	raised    time.Time // when this node changed the floor last
+	accepted  bool      // see Settings.AcceptLoss
+	markerRun uint64    // of the markers of this node's commits
+	markers   uint64
+
+	mu         sync.Mutex
+	standing   standing
+	missed     bool      // a session was lost, so this node may have missed MIXes
+	waiting    bool      // for other nodes to register again, which was logged
+	nextCommit time.Time // see commitLater
+	recheck    func()    // while this node waits for the lock: gives up if that is no longer needed
 }
 
 var errConfigNotSet = errors.New("config_not_set")
@@ -55,11 +67,17 @@ func newLinear(s Settings, n Node) *linear {
 		mixer: newMixer(s, n), mixables: n.Engine.Mixables(),
 		encoder: newEncoder(), lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name)),
 	}
+	m.member, m.markerRun = m.server.Member, newName()
+	m.follower.mixer, m.follower.wake = m, make(chan struct{}, 1)
+	m.standing.admitted = !m.member.Epochs
+	if m.journal = replica.Memory(m.replica); n.State != nil {
+		m.journal = n.State
+	}
 	m.counter.prompt = s.Prompt
 	// A copy without what this node has learned since the last MIX is good enough, because
 	// this node will share that.
 	m.copies = packed.Copies{
-		Model: n.Model, Pack: func(b []byte) []byte { return n.Engine.Pack(m.Shared.Append(mpack.AppendNil(b))) },
+		Model: n.Model, Pack: func(b []byte) []byte { return n.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
 		Max: 2, Stamp: m.versions.Load,
 	}
 	m.lock.Waiting = func() {
@@ -99,6 +117,13 @@ func newLinear(s Settings, n Node) *linear {
 		}},
 		"load_model": {do: m.loadModel},
 	}
+	if m.member.Epochs {
+		m.transfers.services["follow_manifest"] = &service{do: m.followManifest}
+		m.transfers.services["stage_model"] = &service{do: m.stageModel}
+		m.transfers.services["sync_model"] = &service{do: m.syncModel}
+		m.transfers.services["stage_model"].long.Store(true)
+		m.transfers.services["sync_model"].long.Store(true)
+	}
 	m.transfers.services["get_model"].long.Store(true)
 	return m
 }
@@ -109,14 +134,18 @@ func (m *linear) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, actives); err != nil {
 		return err
 	}
-	if m.State != nil {
-		m.sync.joined = m.description().Name != 0 // the model is from the node's state directory
-	}
+	restored := m.State != nil && m.replica.Current().Name != 0
+	m.mu.Lock()
+	m.standing.joined = m.standing.joined || restored
+	m.mu.Unlock()
 	// Load the list, so that the view still has the nodes during an outage.
 	if _, err := m.View.Nodes(ctx, coord.NodesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
 	m.start(m.run)
+	if m.update(func(*standing) {}); m.member.Epochs {
+		m.wg.Go(m.follower.run)
+	}
 	return nil
 }
 
@@ -165,7 +194,11 @@ func (m *linear) run() {
 			wait.Reset(0)
 			continue
 		}
-		wait.Reset(m.counter.wait())
+		pause := m.counter.wait()
+		if pause <= 0 && !m.needed() { // the node is draining, and makes its last MIX itself
+			pause = period
+		}
+		wait.Reset(pause)
 	}
 }
 
@@ -176,8 +209,12 @@ func (m *linear) step() time.Duration {
 		return period
 	}
 	err := m.asMaster(m.ctx, m.ctx, m.needed, func(ctx context.Context) error {
+		if m.commitNeeded() {
+			m.commitLater(m.commit(ctx, false))
+		}
 		if m.due() {
-			if err := m.mix(ctx); err != nil {
+			// A node that must catch up anyway has no use for a MIX without an admissible model.
+			if err := m.mix(ctx); err != nil && (m.current() || !errors.Is(err, errFloor)) {
 				return err
 			}
 		}
@@ -189,13 +226,12 @@ func (m *linear) step() time.Duration {
 	switch {
 	case err == nil || m.ctx.Err() != nil:
 		return 0
-	case errors.Is(err, errMissing):
+	case errors.Is(err, errMissing), errors.Is(err, errEpoch):
 		return othersPause
 	case errors.Is(err, errFloor):
-		if !m.below {
-			m.Log.Error(err.Error())
+		if before, after, _ := m.update(func(s *standing) { s.stuck = errFloor }); before.stuck == nil && after.stuck != nil {
+			m.Log.Error(errFloor.Error())
 		}
-		m.below = true
 		return period
 	default:
 		m.Log.Warn("error in mix thread: " + err.Error())
@@ -203,10 +239,20 @@ func (m *linear) step() time.Duration {
 	}
 }
 
-func (m *linear) current() bool {
+func (m *linear) current() bool { return m.state().current }
+
+// ready returns an error while this node must not take part in a MIX.
+func (m *linear) ready() error {
+	if err := m.state().barred; err != nil || m.Ready == nil {
+		return err
+	}
+	return m.Ready()
+}
+
+func (m *linear) commitNeeded() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return m.sync.current
+	return m.commitDue()
 }
 
 // due reports whether it is time for a MIX.
@@ -221,7 +267,8 @@ func (m *linear) due() bool {
 func (m *linear) needed() bool {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return !m.draining && (m.missed || !m.sync.current || m.counter.due())
+	s := m.standing
+	return !s.draining && s.barred == nil && (m.missed || !s.current || m.counter.due() || m.commitDue())
 }
 
 func (m *linear) setMissed(missed bool) {
@@ -230,25 +277,14 @@ func (m *linear) setMissed(missed bool) {
 	m.missed = missed
 }
 
-// setSync changes the sync state, and with it the list of active nodes.
-func (m *linear) setSync(change func(syncState) syncState) (before, after syncState, listed <-chan struct{}) {
-	m.mu.Lock()
-	before = m.sync
-	m.sync = change(before)
-	after, listed = m.sync, m.setActive(m.sync.current && !m.draining)
-	recheck := m.recheck
-	m.mu.Unlock()
-	if recheck != nil {
-		recheck()
-	}
-	return before, after, listed
-}
-
 // mixOnce makes one MIX. It waits for the lock until ctx is done.
-func (m *linear) mixOnce(ctx context.Context) error {
+func (m *linear) mixOnce(ctx context.Context) error { return m.lead(ctx, m.mix) }
+
+// lead calls do as the master. It waits for the lock until ctx is done.
+func (m *linear) lead(ctx context.Context, do func(context.Context) error) error {
 	always := func() bool { return true }
 	for {
-		err := m.asMaster(ctx, m.ctx, always, m.mix)
+		err := m.asMaster(ctx, m.ctx, always, do)
 		if !errors.Is(err, errMissing) {
 			return err
 		}

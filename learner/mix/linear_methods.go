@@ -38,22 +38,15 @@ func (m *linear) diff(compact bool, working func()) (b []byte, err error) {
 	began := time.Now()
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
-	if m.State != nil {
-		if err := m.Ready(); err != nil {
-			return nil, err
-		}
-		defer m.State.Pause(m.ctx)()
+	if err := m.ready(); err != nil {
+		return nil, err
 	}
+	defer m.journal.Pause(m.ctx)()
 	m.read(func() {
 		working()
 		m.counter.send(began)
-		if m.State != nil {
-			m.State.Sent()
-		}
-		d := changes.Diff{ID: rand.Uint64(), Of: *m.Shared, Own: m.own(), Kept: m.Shared.Changes}
-		if m.State != nil {
-			d.Kept = m.State.Kept()
-		}
+		m.journal.Sent()
+		d := changes.Diff{ID: rand.Uint64(), Of: m.replica.Version(), Own: m.journal.Own(), Kept: m.journal.Kept()}
 		m.sent, m.sentOwn = append(m.sent[max(0, len(m.sent)-maxSent):], d.ID), d.Own
 		if compact {
 			b = d.Append(mpack.AppendNil(nil))
@@ -61,14 +54,6 @@ func (m *linear) diff(compact bool, working func()) (b []byte, err error) {
 		b = diff(m.mixables, b, compact)
 	})
 	return b, nil
-}
-
-// own returns the changes that this node has made and keeps. The model is locked.
-func (m *linear) own() changes.Set {
-	if m.State == nil {
-		return nil
-	}
-	return m.State.Own()
 }
 
 // putDiff handles the method put_diff. Nodes of this implementation send two more
@@ -93,10 +78,8 @@ func (m *linear) receive(diff, message []byte, from origin, working func()) erro
 	if len(m.mixables) == 0 {
 		return errConfigNotSet
 	}
-	if m.State != nil {
-		if err := m.Ready(); err != nil {
-			return err
-		}
+	if err := m.ready(); err != nil {
+		return err
 	}
 	parts, err := split(diff, len(m.mixables), errShape)
 	if err != nil {
@@ -111,9 +94,7 @@ func (m *linear) receive(diff, message []byte, from origin, working func()) erro
 		return err
 	}
 	m.routine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), verdict(before, after), versions(vs)))
-	if m.State != nil {
-		m.State.Commit() //nolint:errcheck // the state reports it, and others have the result, too
-	}
+	m.journal.Commit() //nolint:errcheck // the state reports it, and others have the result, too
 	// The caller expects the list of active nodes to be up to date, but must
 	// not wait for an unresponsive service.
 	select {
@@ -143,13 +124,13 @@ func (m *linear) put(diff, message []byte, parts [][]byte, from origin, working 
 			requeue(m.mixables)
 			fallthrough
 		case changes.AddOwn:
-			accepted, touched, err = put(m.mixables, parts)
-			was := *m.Shared
-			if touched {
-				*m.Shared = m.after(from, verdict)
-			}
-			if m.State != nil && accepted {
-				m.State.Mixed(message, verdict == changes.AddOwn, was)
+			was := m.replica.Version()
+			m.replica.Mix(m.after(from, verdict), func() bool {
+				accepted, touched, err = put(m.mixables, parts)
+				return touched
+			})
+			if accepted {
+				m.journal.Mixed(message, verdict == changes.AddOwn, was)
 			}
 		}
 		vs = modelVersions(m.mixables)
@@ -177,7 +158,7 @@ func (m *linear) put(diff, message []byte, parts [][]byte, from origin, working 
 func (m *linear) judge(from origin) changes.Verdict {
 	verdict := changes.Add
 	if from.result != nil {
-		verdict = m.Shared.Judge(*from.result, m.sent)
+		verdict = m.replica.Version().Judge(*from.result, m.sent)
 	}
 	if verdict == changes.Add && from.with { // the diff was sent without a description
 		verdict = changes.AddOwn
@@ -227,10 +208,8 @@ const copyTimeout = time.Minute
 // model returns a packed copy of the model, with or without its description. Several nodes can
 // receive the same one.
 func (m *linear) model(ctx context.Context, described bool, working func()) (payload, error) {
-	if m.State != nil {
-		if err := m.State.Ready(); err != nil {
-			return payload{}, err
-		}
+	if err := errors.Join(m.journal.Ready(), m.state().barred); err != nil {
+		return payload{}, err
 	}
 	m.read(working)
 	ctx, cancel := context.WithTimeout(ctx, copyTimeout)

@@ -12,7 +12,10 @@
 // exchanges rows with peers that it chooses. This works only for models that
 // consist of rows of a table.
 //
-// Decisions are made by pure functions (schedule.go, syncstate.go, fold.go,
+// With etcd, the linear mixer also follows the cluster's manifest (follow.go), begins its epochs
+// (epoch.go) and makes commits (commit.go); see docs/architecture.md.
+//
+// Decisions are made by pure functions (schedule.go, syncstate.go, standing.go, fold.go,
 // choose_peers.go). The other files carry them out with package rpc and package
 // coord. The messages have the original's format, so nodes of both
 // implementations can mix with each other. So do log lines that scripts look
@@ -31,10 +34,15 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -119,6 +127,9 @@ type Node struct {
 	// with the description of the model before, which returns that of the new one.
 	Load func(file []byte, replaced func(before changes.Model) changes.Model) error
 
+	// Membership is set by package learner. If it is nil, the cluster has no manifest.
+	Membership *member.Server
+
 	// Shutdown stops the node. It is called if the cluster uses another
 	// protocol.
 	Shutdown func()
@@ -168,6 +179,8 @@ func New(s Settings, n Node) (Mixer, error) {
 type mixer struct {
 	Settings
 	Node
+	replica   *replica.Replica
+	server    *member.Server
 	counter   *counter
 	history   history
 	transfers *transfers
@@ -182,7 +195,7 @@ type mixer struct {
 
 	// exchange is held while a diff is read from the model or put into it. It
 	// is always locked before the model.
-	exchange sync.Mutex
+	exchange waitlock.Mutex
 }
 
 func newMixer(s Settings, n Node) *mixer {
@@ -190,6 +203,11 @@ func newMixer(s Settings, n Node) *mixer {
 		n.Shared = new(changes.Model)
 	}
 	m := &mixer{Settings: s, Node: n, roundLock: make(chan struct{}, 1)}
+	m.replica = replica.New(n.Engine, n.Model, n.Shared)
+	if m.server = n.Membership; m.server == nil {
+		store := manifest.Store{Coordinator: n.Coordinator, Type: n.Type, Name: n.Name}
+		m.server = &member.Server{Member: member.New(member.Options{Store: store, Identity: n.Self, Log: n.Log}), Life: lifecycle.New()}
+	}
 	m.counter = newCounter(trigger{count: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.transfers = newTransfers(n.Server)

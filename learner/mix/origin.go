@@ -2,6 +2,7 @@ package mix
 
 import (
 	"math/rand/v2"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -52,7 +53,7 @@ func (m *linear) after(from origin, verdict changes.Verdict) changes.Model {
 	if from.result != nil {
 		return from.result.Model
 	}
-	next := *m.Shared
+	next := m.replica.Version()
 	next.Foreign = true
 	if verdict == changes.AddOwn {
 		next.Changes = next.Changes.Union(m.sentOwn)
@@ -63,7 +64,7 @@ func (m *linear) after(from origin, verdict changes.Verdict) changes.Model {
 // newest returns the newest model that can be used, the nodes whose diffs belong to it, and those
 // without a description. It also returns nodes that have missed a MIX and keep no changes, because
 // they could not make them again: a part of their diffs may fit all the same.
-func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, floor changes.Floor) (model changes.Model, current []coord.Identity) {
+func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, a admission) (model changes.Model, current []coord.Identity) {
 	model.Foreign = true      // which every other is newer than
 	nodes := map[uint64]int{} // by the name of their model
 	for _, id := range from {
@@ -71,7 +72,7 @@ func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, fl
 	}
 	for _, id := range from {
 		d, ok := described[id]
-		if !ok || !d.Of.Covers(floor) {
+		if !ok || !a.admits(d.Of) {
 			continue
 		}
 		newer := d.Of.Newer(model)
@@ -82,10 +83,13 @@ func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, fl
 			model = d.Of
 		}
 	}
+	if !a.Legacy && !slices.ContainsFunc(belongingTo(from, described), func(d changes.Diff) bool { return a.admits(d.Of) }) {
+		return model, nil
+	}
 	for _, id := range from {
 		d, ok := described[id]
 		forgets := len(d.Own) == 0 && d.Of.Clears == model.Clears
-		if !ok || forgets || d.Of.Same(model) && d.Of.Covers(floor) {
+		if !ok || forgets || d.Of.Same(model) && a.admits(d.Of) {
 			current = append(current, id)
 		}
 	}

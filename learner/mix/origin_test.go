@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 )
 
@@ -35,7 +36,7 @@ func TestNewest(t *testing.T) {
 			id := coord.Identity{Port: i + 1}
 			from, described[id] = append(from, id), d
 		}
-		model, current := newest(described, from, test.floor)
+		model, current := newest(described, from, admission{Record: manifest.Record{Manifest: manifest.Manifest{Legacy: true, Floor: test.floor.Changes}}})
 		var nodes []int
 		for _, id := range current {
 			nodes = append(nodes, id.Port)

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -62,6 +63,7 @@ func (m *push) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
+	m.server.Life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: errNotCurrent.Error()})
 	m.start(m.run)
 	return nil
 }
@@ -173,6 +175,7 @@ func (m *push) activate(ctx context.Context) error {
 	if m.draining.Load() {
 		return nil
 	}
+	m.server.Life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	select {
 	case <-m.setActive(true):
 	case <-ctx.Done():

@@ -22,18 +22,31 @@ import (
 
 // mix makes one MIX. This node is the master.
 func (m *linear) mix(ctx context.Context) error {
+	_, err := m.mixWith(ctx, nil)
+	return err
+}
+
+// outcome is what the master knows of a round.
+type outcome struct {
+	admission                  // as read before it
+	from      []coord.Identity // the nodes whose diffs are in the result
+	result    *changes.Result  // nil if no diff was described
+}
+
+// mixWith makes a MIX. If there is a marker, it is part of a commit, and the result contains that.
+func (m *linear) mixWith(ctx context.Context, marker changes.Set) (outcome, error) {
 	list, err := m.nodes(ctx)
 	if err != nil {
-		return err
+		return outcome{}, err
 	}
 	m.routine("got ZooKeeper lock, starting mix")
 	defer m.counter.led(time.Now())
-	err = m.round(ctx, list)
+	o, err := m.round(ctx, list, marker)
 	m.history.led(err)
 	var vs []uint64
 	m.read(func() { vs = modelVersions(m.mixables) })
 	m.routine(".... mix done. versions" + versions(vs))
-	return err
+	return o, err
 }
 
 // routine logs what happens in every round. With prompt sharing there can be one
@@ -59,9 +72,7 @@ var (
 // contain this node and, after an outage of the coordination service, the nodes
 // from before, which register again.
 func (m *linear) nodes(ctx context.Context) ([]coord.Identity, error) {
-	m.mu.Lock()
-	draining := m.draining
-	m.mu.Unlock()
+	draining := m.state().draining
 	if draining {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeout(ctx, serviceTimeout)
@@ -107,44 +118,54 @@ func union(a, b []coord.Identity) []coord.Identity {
 // round collects the nodes' diffs, folds them, and sends the result to all
 // nodes. Failures of single nodes are only logged; an error means that the
 // round was abandoned.
-func (m *linear) round(ctx context.Context, list []coord.Identity) error {
+func (m *linear) round(ctx context.Context, list []coord.Identity, marker changes.Set) (o outcome, err error) {
 	start := time.Now()
 	if err := m.certain(ctx); err != nil {
-		return err
+		return o, err
 	}
-	floor, version, err := m.readFloor(ctx)
-	if err != nil {
-		return err
+	if o.admission, err = m.readAdmission(ctx); err != nil {
+		return o, err
 	}
 	described := map[coord.Identity]changes.Diff{}
-	mixed, from, model := m.collect(ctx, list, described, floor)
+	mixed, from, model := m.collect(ctx, list, described, o.admission)
 	if err := m.certain(ctx); err != nil {
-		return err
+		return o, err
 	}
 	if mixed == nil {
-		for _, d := range described {
-			if !d.Of.Covers(floor) {
-				return errFloor
-			}
-		}
-		return errNoDiff
+		return o, unusable(described, o.admission)
 	}
 	diffs := belongingTo(from, described)
-	origin := appendOrigin(nil, from, describe(model, diffs, floor))
-	result := m.newResult(mixed, origin, len(described) > 0, len(described) < len(list))
+	if o.from, o.result = from, describe(model, diffs, o.LegacyFloor()); o.result != nil && marker != nil {
+		o.result.Changes = o.result.Changes.Union(marker)
+	}
+	result := m.newResult(mixed, appendOrigin(nil, from, o.result), len(described) > 0, len(described) < len(list))
 	m.distribute(ctx, list, described, result)
-	if len(diffs) == len(list) {
-		m.raise(ctx, floor, version, diffs)
+	if len(diffs) == len(list) && marker == nil {
+		m.raise(ctx, o.admission, diffs)
 	}
 	m.routine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
 		len(list), time.Since(start).Seconds(), max(len(result.compact), result.size)))
-	return m.certain(ctx)
+	return o, m.certain(ctx)
+}
+
+// unusable returns why none of these diffs can be used.
+func unusable(described map[coord.Identity]changes.Diff, a admission) error {
+	err := errNoDiff
+	for _, d := range described {
+		if !a.Legacy && d.Of.Clears != a.Epoch.Number {
+			return errEpoch
+		}
+		if !a.admits(d.Of) {
+			err = errFloor
+		}
+	}
+	return err
 }
 
 // collect gets the nodes' diffs and folds the valid ones that belong to the newest model. It
 // returns the nodes that sent these, and the model. mixed is nil if there are none. collect also
 // adds the descriptions of diffs; nodes that send one can receive the compact format.
-func (m *linear) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, floor changes.Floor) (mixed *accumulator, from []coord.Identity, model changes.Model) {
+func (m *linear) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, a admission) (mixed *accumulator, from []coord.Identity, model changes.Model) {
 	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return m.diffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
 		m.history.leftOut()
@@ -153,7 +174,7 @@ func (m *linear) collect(ctx context.Context, list []coord.Identity, described m
 	for {
 		mixed, from = fold(m.mixables, list, get, reject)
 		var current []coord.Identity
-		model, current = newest(described, from, floor)
+		model, current = newest(described, from, a)
 		if len(current) == len(from) {
 			break
 		}

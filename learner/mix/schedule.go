@@ -19,7 +19,7 @@ type counter struct {
 	prompt        bool // pace decides instead of trigger
 	pace          pace
 	began         time.Time     // the present round, with this node's diff
-	full          chan struct{} // receives a value when there are enough updates
+	full          chan struct{} // receives a value when the mixer may have something to do
 }
 
 func newCounter(t trigger) *counter {
@@ -37,10 +37,7 @@ func (c *counter) updated(examples uint64) {
 	}
 	c.mu.Unlock()
 	if full {
-		select {
-		case c.full <- struct{}{}:
-		default:
-		}
+		signal(c.full)
 	}
 }
 

@@ -23,16 +23,27 @@ func (e *versionError) Error() string {
 // catchUp copies the model of another node, if there is one, and mixes to find
 // out whether that model is the latest. This node is the master.
 func (m *linear) catchUp(ctx context.Context) error {
-	m.Log.Info("start to get model from other server")
+	err := m.adopt(ctx)
+	if !errors.Is(err, errFloor) {
+		return err
+	}
+	if err := m.lowerFloor(ctx); err != nil {
+		return err
+	}
+	return m.adopt(ctx)
+}
+
+// adopt is catchUp with the present floor.
+func (m *linear) adopt(ctx context.Context) error {
+	if m.state().stuck == nil {
+		m.Log.Info("start to get model from other server")
+	}
 	list, err := m.nodes(ctx)
 	if err != nil {
 		return err
 	}
 	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
 	if err != nil {
-		return err
-	}
-	if err := m.acceptLoss(ctx); err != nil {
 		return err
 	}
 	from := donors(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
@@ -44,7 +55,7 @@ func (m *linear) catchUp(ctx context.Context) error {
 		m.setSync(func(s syncState) syncState { return s.transferred(false) })
 		return m.mix(ctx)
 	}
-	below := false
+	below, failure := 0, errors.New("no server has a model to give")
 	for _, donor := range from {
 		if err := m.certain(ctx); err != nil {
 			return err
@@ -60,15 +71,19 @@ func (m *linear) catchUp(ctx context.Context) error {
 			m.Shutdown()
 			return err
 		}
-		if below = below || errors.Is(err, errFloor); below {
-			continue
+		switch {
+		case errors.Is(err, errFloor):
+			below++
+		case errors.Is(err, errEpoch):
+			failure = err
+		default:
+			m.Log.Warn(fmt.Sprintf("get_model failed (%v): %s", err, donor.Addr()))
 		}
-		m.Log.Warn(fmt.Sprintf("get_model failed (%v): %s", err, donor.Addr()))
 	}
-	if below {
+	if below == len(from) {
 		return errFloor
 	}
-	return errors.New("no server has a model to give")
+	return failure
 }
 
 // errNotNewer is the error for another node's model if this node's is as new, for example
@@ -102,19 +117,20 @@ func (m *linear) transfer(ctx context.Context, from coord.Identity) (err error) 
 	}
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
-	if err := m.mayTake(ctx, described); err != nil {
+	a, err := m.mayTake(ctx, described)
+	if err != nil {
 		return err
+	}
+	if own := m.replica.Current(); !a.Legacy && !described.Covers(changes.Floor{Clears: own.Clears, Changes: own.Changes}) {
+		// After a MIX that has reached only some servers, the others replay what they have contributed.
+		m.setAside(ctx, !a.Admits(own), true, "the cluster's model lacks changes that this server has received")
 	}
 	return m.take(ctx, described, commit)
 }
 
 // hasModel reports whether this node's model is one of the cluster's, although perhaps an older
 // one.
-func (m *linear) hasModel() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.sync.joined
-}
+func (m *linear) hasModel() bool { return m.state().joined }
 
 // take replaces the model by calling commit. If the new one has a description, this node's changes
 // that it lacks are made again, as far as the node keeps them.
@@ -122,32 +138,27 @@ func (m *linear) take(ctx context.Context, described *changes.Model, commit func
 	replaced := false
 	replace := func() {
 		m.change(func() {
-			replaced = true
-			commit()
-			if described == nil {
-				described = &changes.Model{Changes: m.own(), Foreign: true}
+			if replaced = true; described == nil {
+				described = &changes.Model{Changes: m.journal.Own(), Foreign: true}
 			}
-			*m.Shared = *described
+			m.replica.Replace(commit, *described)
 		})
 	}
 	m.sent = nil
 	m.counter.reset()
-	if m.State == nil {
-		replace()
-	} else {
-		// Until all is repeated, the model is none of the cluster's.
-		m.setSync(func(syncState) syncState { return syncState{} })
-		repeated, err := m.State.Take(ctx, replace)
-		if repeated > 0 {
-			m.Log.Info(fmt.Sprintf("repeated %d changes that the model of the other server lacks", repeated))
-			m.counter.updated(uint64(repeated))
-		}
-		if err != nil && replaced { // the model lacks changes, so it must not take part in a MIX
-			m.change(func() { *m.Shared = changes.Model{Name: newName()} })
-		}
-		if err != nil {
-			return err
-		}
+	m.inherited.Store(true)
+	// Until all is replayed, the model is none of the cluster's.
+	m.setSync(func(syncState) syncState { return syncState{} })
+	replayed, err := m.journal.Take(ctx, replace)
+	if replayed > 0 {
+		m.Log.Info(fmt.Sprintf("repeated %d changes that the model of the other server lacks", replayed))
+		m.counter.updated(uint64(replayed))
+	}
+	if err != nil && replaced { // the model lacks changes, so it must not take part in a MIX
+		m.change(func() { m.replica.Invalidate(newName()) })
+	}
+	if err != nil {
+		return err
 	}
 	m.setSync(func(s syncState) syncState { return s.transferred(true) })
 	return nil

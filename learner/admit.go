@@ -1,0 +1,103 @@
+package learner
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// This file lets the node's lifecycle decide about each call, and about readiness.
+
+// kindOf returns the kind of a method's calls.
+func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
+	switch {
+	case m.Name == "get_status" || m.Name == "get_config":
+		return lifecycle.Status
+	case m.Name == "clear" || m.Name == "load" || m.Routing == service.Internal:
+		return lifecycle.Control
+	case m.Lock == service.Analysis:
+		return lifecycle.Query
+	case m.Routing == service.Broadcast:
+		return lifecycle.Broadcast
+	case s.Divided:
+		return lifecycle.OwnedUpdate
+	}
+	return lifecycle.Update
+}
+
+// admitting returns the RPC handler that passes calls to another one as far as the lifecycle
+// allows. That one is set before the node leaves lifecycle.Starting.
+func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
+	kind := kindOf(n.service, m)
+	counted := n.cluster != nil && kind >= lifecycle.Update
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		n.drain.count()
+		if s := n.life.State(); !s.Admits(kind) {
+			if err := req.Pause(func() { s = n.life.Await(ctx, kind, req.Conn, req.Relayed()) }); err != nil {
+				return nil, err
+			}
+			if !s.Admits(kind) {
+				return nil, n.refusal(s)
+			}
+		}
+		if counted { // first, so that the last MIX waits for the call or the call sees that it is too late
+			n.drain.updates.Add(1)
+			defer n.drain.updates.Add(-1)
+			if n.life.State().Phase >= lifecycle.Leaving {
+				return nil, errLeaving
+			}
+		}
+		return (*to)(ctx, req, out)
+	}
+}
+
+// refusedError is the error of a call that was not executed, and that another server can execute.
+type refusedError string
+
+func (e refusedError) Error() string { return string(e) }
+
+const errLeaving = refusedError(service.Leaving)
+
+// refusal returns the error for a call that a state does not admit.
+func (n *Node) refusal(s *lifecycle.State) error {
+	switch {
+	case s.Phase >= lifecycle.Draining:
+		return errLeaving
+	case s.Phase == lifecycle.Restoring && n.journal.Ready() != nil:
+		return refusedError(n.journal.Ready().Error())
+	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy:
+		return errLeaving // proxies of release e1f43a6 retry no other error
+	}
+	return refusedError(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
+}
+
+// prepared reports whether the node has its engine, its journal and its mixer.
+func (n *Node) prepared() bool { return n.life.State().Phase > lifecycle.Starting }
+
+// ready returns an error if the node should receive no calls. One that has lost its session still
+// answers them.
+func (n *Node) ready() error {
+	s := n.life.State()
+	switch {
+	case s.Phase == lifecycle.Restoring && n.journal.Ready() != nil:
+		return n.journal.Ready()
+	case s.Phase != lifecycle.Serving:
+		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
+	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
+		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")
+	}
+	return nil
+}
+
+// mayMix returns an error while a MIX would share outdated data, or make the node active with them.
+func (n *Node) mayMix() error {
+	if s := n.life.State(); s.Phase < lifecycle.Joining || s.Cached {
+		return n.refusal(&lifecycle.State{Reason: cmp.Or(s.Reason, "it has not reached the coordination service")})
+	}
+	return n.journal.Ready()
+}

@@ -1,0 +1,164 @@
+package durable
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+)
+
+// The default directories of a cluster's servers on one machine share a folder. Each is named after
+// the address of the server that used it last, but a server is its directory, not its address.
+
+// replaced ends the name of a directory that no server uses anymore.
+const replaced = ".old"
+
+// choose locks the state directory. With Default, it first moves the best free one of the folder there.
+func (s *Store) choose() error {
+	if !s.Default {
+		return s.create()
+	}
+	folder := filepath.Dir(s.Dir)
+	if err := os.MkdirAll(folder, 0o700); err != nil {
+		return fmt.Errorf("create the state directory: %w", err)
+	}
+	choosing, err := lock(folder, os.O_CREATE)
+	if errors.Is(err, unix.EWOULDBLOCK) {
+		return errors.New("another server is choosing its directory")
+	}
+	if err == nil { // a full disk may have no room for the file
+		defer choosing.Close()
+	}
+	own := s.rank(s.Dir)
+	if _, err := os.Stat(s.Dir); errors.Is(err, fs.ErrNotExist) {
+		s.inherit(false)
+		return s.create()
+	}
+	held, err := lock(s.Dir, os.O_CREATE)
+	if err != nil {
+		return s.create() // which reports it
+	}
+	switch own {
+	case member.Foreign:
+		var to string
+		if to, err = s.retire(); err == nil {
+			s.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". " + recovery)
+			s.inherit(false)
+		}
+	case member.Unknown, member.Former:
+		s.inherit(true)
+	}
+	if err := errors.Join(err, held.Close()); err != nil {
+		return fmt.Errorf("set aside the state directory of another cluster: %w", err)
+	}
+	return s.create()
+}
+
+// recovery ends messages about a directory that was set aside.
+const recovery = "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
+
+// rank ranks a default directory. Those of release e1f43a6 only have the id in their lock.
+func (s *Store) rank(dir string) member.Rank {
+	if s.Rank != nil {
+		if r := s.Rank(dir); r != member.Unknown {
+			return r
+		}
+	}
+	switch lockID(dir) {
+	case "":
+		return member.Unknown
+	case s.ID:
+		return member.Former
+	}
+	return member.Foreign
+}
+
+// inherit takes over the directory of a server that does not run: one in the roster if possible,
+// and of these the one that was written last. If this server has a directory, which is not in the
+// roster, it only swaps it for one that is.
+func (s *Store) inherit(swap bool) {
+	folder := filepath.Dir(s.Dir)
+	all, _ := directories(folder) //nolint:errcheck // create reports what is wrong
+	ranks := map[string]member.Rank{}
+	for _, info := range all {
+		ranks[info.Name()] = s.rank(filepath.Join(folder, info.Name()))
+	}
+	slices.SortStableFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(ranks[b.Name()], ranks[a.Name()]) })
+	for _, info := range all {
+		r := ranks[info.Name()]
+		if (r == member.Enrolled || r == member.Former && !swap) && s.take(filepath.Join(folder, info.Name()), swap) {
+			s.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
+			return
+		}
+	}
+}
+
+// take makes a directory that of this server unless a process uses it. With swap, the present one
+// gets the other's name.
+func (s *Store) take(dir string, swap bool) bool {
+	f, err := lock(dir, 0)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	if !swap {
+		return os.Rename(dir, s.Dir) == nil
+	}
+	between := s.Dir + "." + stamp(s.Now())
+	if os.Rename(s.Dir, between) != nil {
+		return false
+	}
+	if os.Rename(dir, s.Dir) != nil {
+		dir = s.Dir
+	}
+	return os.Rename(between, dir) == nil && dir != s.Dir
+}
+
+// directories returns the state directories in a folder, the one that was written last first.
+func directories(folder string) (all []fs.FileInfo, err error) {
+	entries, err := os.ReadDir(folder)
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && info.IsDir() && !strings.HasSuffix(e.Name(), replaced) {
+			all = append(all, info)
+		}
+	}
+	slices.SortFunc(all, func(a, b fs.FileInfo) int { return b.ModTime().Compare(a.ModTime()) })
+	return all, err
+}
+
+// retire moves the whole directory to a sibling that no server uses or deletes, and returns its path.
+func (s *Store) retire() (string, error) {
+	to := s.Dir + replaced
+	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
+		to = s.Dir + "." + stamp(s.Now()) + replaced
+	}
+	return to, os.Rename(s.Dir, to)
+}
+
+// renew sets the directory aside, because its model does not fit the configuration, and begins
+// with an empty model.
+func (s *Store) renew(ctx context.Context, reason *configError) (next uint64, err error) {
+	defer s.lock.Close() // of the old files
+	old, err := s.retire()
+	if err == nil {
+		err = s.create()
+	}
+	if err == nil {
+		err = s.Locked()
+	}
+	if err != nil {
+		return 0, fmt.Errorf("replace the model of another configuration: %w", err)
+	}
+	s.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
+		"Its files are in %s until you delete them. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, recovery))
+	return s.first(ctx)
+}

@@ -1,0 +1,194 @@
+// Package lifecycle has the one state that decides whether a server is ready, and which calls it executes.
+package lifecycle
+
+import (
+	"context"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// Phase is a part of a server's life.
+type Phase uint8
+
+// The phases. A server may go back and forth between Comparing, Joining and Serving.
+const (
+	Starting  Phase = iota // there is no engine yet
+	Restoring              // the state directory is being read
+	Comparing              // owned data are being repaired from other servers
+	Joining                // the model is not known to be the cluster's
+	Serving
+	Draining // the server is no longer listed, but proxies may not know that yet
+	Leaving  // the model no longer changes, so that the last MIX covers every update
+	Stopping // the server ends without having the cluster's model
+)
+
+func (p Phase) String() string {
+	return [...]string{"starting", "restoring", "comparing", "joining", "serving", "draining", "leaving", "stopping"}[p]
+}
+
+// Call is a kind of call.
+type Call uint8
+
+// The kinds of calls.
+const (
+	Status      Call = iota // does not depend on the model
+	Control                 // is from another server, or replaces the model
+	Query                   // only reads
+	Broadcast               // changes the model on all servers, without a MIX
+	Update                  // changes the model, and could be executed by another server
+	OwnedUpdate             // is an Update of data that the server must not miss while it compares them
+)
+
+// State is the state of a server at one time.
+type State struct {
+	Phase  Phase
+	Reason string // why it is not ready; empty if it is
+	// Cached is set while the server serves from its cached manifest, without ever having reached
+	// the coordination service.
+	Cached bool
+	// ReadOnly is set with Cached if updates need the ring.
+	ReadOnly bool
+
+	next chan struct{} // closed when the state is replaced
+}
+
+// Admits reports whether the server executes a call.
+func (s *State) Admits(c Call) bool {
+	switch {
+	case c == Status:
+		return s.Phase > Starting
+	case s.ReadOnly:
+		return c == Query
+	case c == Control:
+		return s.Phase > Restoring
+	case s.Phase == Leaving:
+		return c == Query || c == Broadcast
+	case s.Phase == Comparing:
+		return c == OwnedUpdate
+	}
+	return s.Phase == Serving || s.Phase == Draining
+}
+
+// Lifecycle is the state of a server. Its methods may be called concurrently.
+type Lifecycle struct {
+	state atomic.Pointer[State]
+
+	mu     sync.Mutex
+	served bool            // ever
+	hurry  bool            // see Hurry
+	waited map[uint64]bool // connections with a call that has waited in vain since the server last served
+}
+
+// New returns the lifecycle of a server that is starting.
+func New() *Lifecycle {
+	l := &Lifecycle{waited: map[uint64]bool{}}
+	l.state.Store(&State{Reason: "it is starting", next: make(chan struct{})})
+	return l
+}
+
+// State returns the present state, which must not be changed.
+func (l *Lifecycle) State() *State { return l.state.Load() }
+
+// Set changes the state, unless the server is ending.
+func (l *Lifecycle) Set(s State) {
+	l.change(func(now State) State {
+		if now.Phase > Serving {
+			return now
+		}
+		return s
+	})
+}
+
+// End begins the end of the server, with Draining or Leaving. One that does not serve refuses
+// all calls from then on.
+func (l *Lifecycle) End(p Phase) {
+	l.change(func(now State) State {
+		if now.Phase < Serving {
+			p = Stopping
+		}
+		if now.Phase == Starting { // and has no engine for Status
+			return State{Reason: "it is stopping"}
+		}
+		return State{Phase: max(p, now.Phase), Reason: "it is leaving the cluster", ReadOnly: now.ReadOnly}
+	})
+}
+
+func (l *Lifecycle) change(f func(State) State) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := l.state.Load()
+	s := f(*now)
+	if s.next = now.next; s == *now {
+		return
+	}
+	if s.Phase == Serving {
+		l.served, l.hurry = true, false
+		clear(l.waited)
+	}
+	s.next = make(chan struct{})
+	l.state.Store(&s)
+	close(now.next)
+}
+
+// Hurry keeps calls from waiting until the server serves: proxies still take it for an earlier
+// process with its address, and may be of a release whose calls look like direct ones.
+func (l *Lifecycle) Hurry() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.hurry = true
+}
+
+const (
+	// Patience is how long a call waits for the server, so that scripts work which only wait for the port.
+	Patience = 5 * time.Second
+	// relayPatience replaces it for calls of proxies. All servers may be switching to a new epoch
+	// at once, for a moment.
+	relayPatience = 2 * time.Second
+	// maxWaited bounds the connections that are remembered.
+	maxWaited = 1024
+)
+
+// Await waits until the server admits a call, and returns the state then or after Patience. A call
+// that a proxy has relayed does not wait for a server that is starting. Only one call of a connection
+// waits in vain, because pipelined calls would wait one after another.
+func (l *Lifecycle) Await(ctx context.Context, c Call, conn uint64, relayed bool) *State {
+	l.mu.Lock()
+	impatient := l.waited[conn] || l.hurry && c > Control || relayed && !l.served
+	l.mu.Unlock()
+	if impatient {
+		return l.State()
+	}
+	if relayed {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, relayPatience)
+		defer cancel()
+	}
+	s := l.Until(ctx, func(s *State) bool { return s.Admits(c) || s.Phase >= Serving })
+	if !s.Admits(c) {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		if len(l.waited) == maxWaited {
+			clear(l.waited)
+		}
+		l.waited[conn] = true
+	}
+	return s
+}
+
+// Until returns the first state that is wanted, or the present one after Patience.
+func (l *Lifecycle) Until(ctx context.Context, wanted func(*State) bool) *State {
+	ctx, cancel := context.WithTimeout(ctx, Patience)
+	defer cancel()
+	for {
+		s := l.State()
+		if wanted(s) {
+			return s
+		}
+		select {
+		case <-s.next:
+		case <-ctx.Done():
+			return l.State()
+		}
+	}
+}

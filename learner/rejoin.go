@@ -1,0 +1,103 @@
+package learner
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// This file repairs the data that an engine stores only on their owners, after the node was away.
+
+// returns reports whether the node must compare its data with other nodes' before it answers.
+func (n *Node) returns() bool { return n.replica.Rejoin.Compare != nil && n.durable != nil }
+
+const (
+	returnAttempts = 3
+	returnPause    = time.Second
+)
+
+// compare compares the data of an engine that stores it only on some nodes with theirs: this node
+// may have been away. Nodes that cannot be reached compare theirs when they return.
+func (n *Node) compare(ctx context.Context) error {
+	for attempt := 1; ; attempt++ {
+		err := n.tryCompare(ctx)
+		if err == nil || ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if attempt == returnAttempts {
+			n.log.Warn("this server may lack changes of others until they return: " + err.Error())
+			return nil
+		}
+		select {
+		case <-time.After(returnPause):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
+
+// laterPauses is how long after its return a node compares its data again. Until processes have
+// noticed that it is back, they change data on the others alone, for a few seconds at most.
+var laterPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
+
+// compareLater compares the data again after these pauses, and also each time when the node was
+// missing in the ring, because it had lost its session. The returned function stops that.
+func (n *Node) compareLater(ctx context.Context) (stop func()) {
+	ctx, cancel := context.WithCancel(ctx)
+	var comparing sync.WaitGroup
+	comparing.Go(func() {
+		sessions := n.cluster.coordinator.SessionChanges(ctx)
+		for {
+			returned, session := time.Now(), n.cluster.coordinator.Session().ID
+			for _, pause := range laterPauses {
+				select {
+				case <-time.After(time.Until(returned.Add(pause))):
+				case <-ctx.Done():
+					return
+				}
+				if n.compare(ctx) != nil {
+					return
+				}
+			}
+			for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
+				select {
+				case <-sessions:
+				case <-ctx.Done():
+					return
+				}
+			}
+		}
+	})
+	return func() {
+		cancel()
+		comparing.Wait()
+	}
+}
+
+func (n *Node) tryCompare(ctx context.Context) error {
+	if err := n.durable.Begin(alone{}); err != nil {
+		return err
+	}
+	defer n.durable.End()
+	c := &engine.Call{Context: ctx}
+	c.Begin(&n.model, service.None)
+	c.Record(n.durable, "", n.durable.NextCall())
+	defer c.Recorded()
+	err := n.replica.Rejoin.Compare.Return(c)
+	if c.Learned > 0 {
+		n.cluster.mixer.Updated(c.Learned)
+	}
+	return errors.Join(err, n.durable.Commit())
+}
+
+// alone is a durable.Pauser for a call that no client has made.
+type alone struct{}
+
+func (alone) Pause(wait func()) error {
+	wait()
+	return nil
+}

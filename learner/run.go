@@ -1,0 +1,323 @@
+package learner
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+)
+
+// run is one execution of Run.
+type run struct {
+	*Node
+	listener net.Listener
+	served   chan error // receives the end of the RPC server; nil until that runs
+	stops    []func()   // of what runs in the background
+	serving  func()     // calls Options.Serving, only once
+}
+
+// Run starts the node and answers calls. It stops gracefully and returns nil
+// when ctx is done or the node is removed from its cluster. It returns a
+// *daemon.ExitError if the node could not be started, or not before ctx was
+// done.
+func (n *Node) Run(ctx context.Context) error {
+	n.logStartup()
+	r := &run{Node: n, serving: func() {}}
+	if n.opts.Serving != nil {
+		r.serving = sync.OnceFunc(n.opts.Serving)
+	}
+	start := r.startAlone
+	if n.cluster != nil {
+		start = r.startInCluster
+	}
+	err := start(ctx)
+	if err == nil {
+		r.serving()
+		err = r.wait(ctx)
+	} else if ctx.Err() != nil && n.life.State().Cached {
+		err = nil // it has served
+	}
+	if failed := r.stop(ctx); failed != nil && err == nil {
+		return n.exit(context.WithoutCancel(ctx), failed)
+	}
+	return n.exit(ctx, err)
+}
+
+// restoreWait is how long clients of a standalone node wait for a connection while it restores its model.
+const restoreWait = 2 * time.Second
+
+// startAlone starts a standalone node.
+func (r *run) startAlone(ctx context.Context) error {
+	if err := r.prepare(ctx); err != nil {
+		return err
+	}
+	if err := r.listen(); err != nil {
+		return err
+	}
+	r.begin()
+	serve := sync.OnceFunc(r.serve)
+	defer serve()
+	defer time.AfterFunc(restoreWait, serve).Stop()
+	if err := r.journal.Open(ctx); err != nil {
+		return err
+	}
+	r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	r.log.Info(r.opts.Program + " RPC server startup")
+	return nil
+}
+
+// startInCluster starts a node of a cluster. Its port is open from the beginning, so that it can say
+// what it is waiting for.
+func (r *run) startInCluster(ctx context.Context) error {
+	c := r.cluster
+	c.open()
+	if err := r.listen(); err != nil {
+		return err
+	}
+	r.life.Set(lifecycle.State{Reason: "it is waiting for the coordination service at " + r.opts.Coordinator})
+	r.serve()
+	offline, err := r.connect(ctx)
+	if err != nil {
+		return err
+	}
+	if offline {
+		err = r.checkCached(ctx)
+	} else if err = r.prepare(ctx); err == nil {
+		r.begin()
+	}
+	if err == nil {
+		err = c.supersede(ctx, r.life)
+	}
+	if err == nil && !offline {
+		err = r.journal.Open(ctx)
+	}
+	if err == nil {
+		err = r.enter(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	r.log.Info(r.opts.Program + " RPC server startup")
+	if err := c.mixer.Start(ctx); err != nil {
+		return err
+	}
+	if r.returns() {
+		r.stops = append(r.stops, r.compareLater(ctx))
+	}
+	return nil
+}
+
+// enter brings the restored model into the cluster's epoch, and registers the node.
+func (r *run) enter(ctx context.Context) error {
+	c := r.cluster
+	if c.epochs != nil {
+		if err := c.epochs.Enter(ctx); err != nil {
+			return err
+		}
+	}
+	if r.returns() {
+		if err := r.durable.ClearOutdated(ctx); err != nil {
+			return err
+		}
+		r.life.Set(lifecycle.State{Phase: lifecycle.Comparing, Reason: "it is comparing its data with those of the others"})
+	} else if s := r.life.State(); !s.Cached || !r.servesCached() {
+		r.life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: "it is registering with its cluster"})
+	} else {
+		r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
+	}
+	if err := c.register(ctx); err != nil {
+		return err
+	}
+	r.log.Info("registered group membership")
+	if r.returns() {
+		if err := r.compare(ctx); err != nil {
+			return err
+		}
+	}
+	return ctx.Err()
+}
+
+// listen opens the port.
+func (r *run) listen() (err error) {
+	if r.listener = r.opts.Listener; r.listener == nil {
+		r.listener, err = daemon.Listen(r.opts.Bind, r.opts.Port)
+	}
+	if errors.Is(err, syscall.EADDRINUSE) { // the original's servers and proxies differ
+		return daemon.Fatal(r.log, fmt.Sprintf("server failed to start: any process using port %d?", r.opts.Port), err)
+	}
+	if err != nil {
+		return daemon.Fatal(r.log, err.Error(), err)
+	}
+	r.started = r.opts.Now()
+	return nil
+}
+
+// serve accepts connections.
+func (r *run) serve() {
+	r.served = make(chan error, 1)
+	go func() {
+		r.served <- r.server.Serve(r.listener)
+		close(r.served)
+	}()
+}
+
+// begin is called when the port is open and the node is prepared.
+func (r *run) begin() {
+	r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is starting"})
+	r.log.Info(fmt.Sprintf("start listening at port %d", r.opts.Port))
+	r.overview.Start()
+	r.stops = append(r.stops, r.growth.start())
+}
+
+// wait waits until the node must stop.
+func (r *run) wait(ctx context.Context) error {
+	var shutdownRequested <-chan struct{}
+	if r.cluster != nil {
+		shutdownRequested = r.cluster.shutdownRequested
+	}
+	select {
+	case <-ctx.Done():
+	case <-shutdownRequested:
+	case err := <-r.served:
+		// Nothing else closes the listener, so this is an error of the
+		// operating system.
+		return r.exit(context.WithoutCancel(ctx), fmt.Errorf("RPC server: %w", err))
+	}
+	return nil
+}
+
+// stop ends all that has been started, and returns an error if the model could not be kept.
+func (r *run) stop(ctx context.Context) error {
+	for _, stop := range r.stops {
+		stop()
+	}
+	r.shutdownCluster(!errors.Is(context.Cause(ctx), daemon.ErrPause))
+	if r.served == nil {
+		return nil
+	}
+	prepared := r.prepared()
+	if prepared {
+		r.log.Info("stopping RPC server")
+	}
+	// Complete pending calls, however long they take.
+	r.server.Shutdown(context.WithoutCancel(ctx)) //nolint:errcheck // its context does not end
+	<-r.served
+	if !prepared {
+		return nil
+	}
+	defer r.overview.Close()
+	return r.journal.Close()
+}
+
+// shutdownCluster ends the node's part in its cluster, if it is in one. With leave, it also tries
+// to leave the roster.
+func (n *Node) shutdownCluster(leave bool) {
+	if n.cluster != nil {
+		n.life.End(lifecycle.Draining)
+		n.cluster.shutdown(leave)
+		n.log.Info("leaving from the cluster " + n.opts.Name)
+	}
+}
+
+// offlineWait is how long a member waits for the coordination service before it serves without.
+// Until it has read the manifest, it cannot know whether the model was cleared or replaced.
+const offlineWait = 4 * time.Second
+
+// connect waits for the coordination service. If that takes long and the state directory is that of
+// a member, the node meanwhile serves its model, and offline is set.
+func (r *run) connect(ctx context.Context) (offline bool, err error) {
+	c := r.cluster
+	text, member := c.member.Offline()
+	ctx, cancel := context.WithCancel(ctx)
+	connected := make(chan error, 1)
+	go func() { connected <- c.connect(ctx, member) }()
+	r.stops = append(r.stops, cancel)
+	var late <-chan time.Time
+	if member {
+		late = time.After(offlineWait)
+	}
+	select {
+	case err := <-connected:
+		return false, err
+	case <-late:
+	}
+	if offline, err = r.startOffline(ctx, text); err != nil {
+		cancel()
+		<-connected
+		return offline, err
+	}
+	return offline, <-connected
+}
+
+// startOffline restores the model with the cached configuration, and serves it if the cached
+// manifest admits it. It does nothing if the node's own file has another configuration.
+func (r *run) startOffline(ctx context.Context, text string) (prepared bool, err error) {
+	var own *config.Value
+	if r.opts.ConfigPath != "" {
+		if err := r.configureFromFile(); err != nil {
+			return false, err
+		}
+		own = r.config
+	}
+	if cached, err := config.Parse([]byte(text)); err != nil || own != nil && !config.Equal(own, cached) {
+		return false, nil //nolint:nilerr // the cluster's configuration decides
+	}
+	r.configPath = coord.ConfigPath(r.opts.Type, r.opts.Name)
+	if err := r.build(text, "<cached>", own == nil); err != nil {
+		return false, err
+	}
+	if err := r.assemble(); err != nil {
+		return false, err
+	}
+	r.begin()
+	if err := r.journal.Open(ctx); err != nil {
+		return true, err
+	}
+	if !r.servesCached() {
+		r.life.Set(lifecycle.State{Phase: lifecycle.Restoring, Reason: "it is waiting for the coordination service at " + r.opts.Coordinator})
+		return true, nil
+	}
+	r.life.Set(lifecycle.State{Phase: lifecycle.Serving, Cached: true, ReadOnly: r.service.Divided})
+	r.log.Warn("the coordination service cannot be reached yet, so this server serves the model on its disk")
+	r.serving()
+	return true, nil
+}
+
+// servesCached reports whether the cached manifest lets the node serve.
+func (n *Node) servesCached() bool {
+	m, version := n.cluster.member, n.replica.Current()
+	return m.Serving() && version.Name != 0 && m.Cached().Admits(version)
+}
+
+// checkCached joins the cluster after an offline start, and returns an error if what was cached
+// has turned out to be wrong.
+func (r *run) checkCached(ctx context.Context) error {
+	c := r.cluster
+	if err := r.join(ctx); err != nil {
+		return err
+	}
+	text, _, err := c.config(ctx, r.ownConfig())
+	if err != nil {
+		return err
+	}
+	if now, err := config.Parse([]byte(text)); err != nil || !config.Equal(now, r.config) {
+		return errors.New("the cluster's configuration has changed while this server could not reach it: start it again")
+	}
+	return c.member.Connect(ctx)
+}
+
+// ownConfig returns the configuration if the node has a file with it.
+func (n *Node) ownConfig() string {
+	if n.opts.ConfigPath == "" {
+		return ""
+	}
+	return n.configText
+}
