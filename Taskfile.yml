@@ -42,12 +42,13 @@ tasks:
       - .ci/fuzz
 
   torture:
-    desc: Test servers and a cluster's coordination with random faults, with fixed seeds, for about an hour
+    desc: Test servers and a cluster's coordination with random faults, with fixed seeds, for about two hours
     env:
       JUBATUS_TORTURE: "1"
     cmds:
       - go test -timeout 30m ./integration/crash
       - go test -run 'Simulation|ClusterCountsOnce' -timeout 30m ./coord/member ./learner
+      - go test -timeout 90m ./integration/sim
       - go test -run TestTorture -timeout 90m ./integration
 
   ci:

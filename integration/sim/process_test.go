@@ -1,0 +1,146 @@
+package sim
+
+import (
+	"context"
+	"math/rand/v2"
+	"net"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+)
+
+// latency is the longest delay of a message, so that faults also hit between the steps of a protocol.
+const latency = 4 * time.Millisecond
+
+func delay() { time.Sleep(rand.N(latency)) }
+
+// process is what a server, a proxy or a client has of the network and the coordination service.
+type process struct {
+	network *network
+	session *coordtest.FakeClient // nil for clients
+
+	// Guarded by the network's lock.
+	isolated bool // its messages are delayed until that ends
+	dead     bool
+	conns    []net.Conn
+}
+
+// network adds latency and faults to the connections of package nettest.
+type network struct {
+	dial func(ctx context.Context, addr string) (net.Conn, error)
+
+	changed *sync.Cond
+	owners  map[string]*process // by the address of a listener or of a connection's end
+}
+
+func (n *network) change(f func()) {
+	n.changed.L.Lock()
+	defer n.changed.L.Unlock()
+	f()
+	n.changed.Broadcast()
+}
+
+func (p *process) isolate(isolated bool) { p.network.change(func() { p.isolated = isolated }) }
+
+// disconnect closes all connections for good.
+func (p *process) disconnect() {
+	p.network.change(func() {
+		p.dead = true
+		for _, c := range p.conns {
+			c.Close()
+		}
+	})
+}
+
+// adopt makes a connection one of this process.
+func (p *process) adopt(c net.Conn) net.Conn {
+	p.network.change(func() {
+		p.network.owners[c.LocalAddr().String()] = p
+		if p.conns = append(p.conns, c); p.dead {
+			c.Close()
+		}
+	})
+	return &link{Conn: c, owner: p}
+}
+
+func (p *process) dial(ctx context.Context, addr string) (net.Conn, error) {
+	var dead bool
+	if p.network.change(func() { dead = p.dead }); dead {
+		return nil, syscall.ENETUNREACH
+	}
+	c, err := p.network.dial(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	return p.adopt(c), nil
+}
+
+type listener struct {
+	net.Listener
+	owner *process
+}
+
+func (l listener) Accept() (net.Conn, error) {
+	c, err := l.Listener.Accept()
+	if err != nil {
+		return nil, err
+	}
+	return l.owner.adopt(c), nil
+}
+
+// link is a connection that delivers late, and not at all while one of its ends is isolated.
+type link struct {
+	net.Conn
+	owner  *process
+	closed bool // guarded by the network's lock
+}
+
+func (l *link) Read(b []byte) (int, error) {
+	size, err := l.Conn.Read(b)
+	if size == 0 {
+		return size, err
+	}
+	delay()
+	n := l.owner.network
+	n.changed.L.Lock()
+	defer n.changed.L.Unlock()
+	peer := n.owners[l.RemoteAddr().String()]
+	for !l.closed && !l.owner.dead {
+		if peer == l.owner || !l.owner.isolated && (peer == nil || !peer.isolated) {
+			return size, err
+		}
+		n.changed.Wait()
+	}
+	return 0, net.ErrClosed
+}
+
+func (l *link) Close() error {
+	l.owner.network.change(func() { l.closed = true })
+	return l.Conn.Close()
+}
+
+// distant is a coordinator whose requests and answers take time.
+type distant struct{ *coordtest.FakeClient }
+
+func (d distant) Get(ctx context.Context, path string) (coord.Node, error) {
+	delay()
+	defer delay()
+	return d.FakeClient.Get(ctx, path)
+}
+
+func (d distant) Replace(ctx context.Context, path string, data []byte, version int64) (int64, error) {
+	delay()
+	defer delay()
+	return d.FakeClient.Replace(ctx, path, data, version)
+}
+
+// connect returns when the coordination service can be reached.
+func (p *process) connect(ctx context.Context) (coord.Coordinator, error) {
+	if err := p.session.CheckSession(ctx); err != nil {
+		return nil, err
+	}
+	return distant{p.session}, nil
+}

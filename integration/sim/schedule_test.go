@@ -1,0 +1,383 @@
+package sim
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+var proxyAddr = fmt.Sprint("127.0.0.1:", proxyPort)
+
+// schedule is a world with the calls and faults that are in progress.
+type schedule struct {
+	*world
+	calls  sync.WaitGroup
+	outage bool // of the coordination service
+	spare  bool // whether two disks had all updates at the last comparison, and none was lost since
+	lost   bool // whether a disk was lost since the last comparison
+	loads  int
+}
+
+// step is one event. It does nothing if it is not possible now.
+type step struct {
+	weight int
+	do     func(*schedule)
+}
+
+var steps = []step{
+	{14, (*schedule).startServer}, {8, (*schedule).killServer}, {2, (*schedule).killAll},
+	{8, (*schedule).leave}, {3, (*schedule).pause},
+	{3, (*schedule).freeze}, {3, (*schedule).partition}, {3, (*schedule).loseSession}, {4, (*schedule).heal},
+	{1, (*schedule).stopService}, {2, (*schedule).fillDisk},
+	{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
+	{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure},
+}
+
+// pauses are the longest times after a step: within a protocol, around a MIX, and beyond a session.
+var pauses = []time.Duration{30 * time.Millisecond, 400 * time.Millisecond, 3 * time.Second, 14 * time.Second}
+
+// advance takes a random step, with updates and a query around it.
+func (s *schedule) advance() {
+	total := 0
+	for _, x := range steps {
+		total += x.weight
+	}
+	n := s.random.IntN(total)
+	for _, x := range steps {
+		if n -= x.weight; n < 0 {
+			x.do(s)
+			break
+		}
+	}
+	pause := pauses[s.random.IntN(len(pauses))]
+	for _, call := range []func(){s.update, s.query, s.update, s.update} {
+		time.Sleep(time.Duration(s.random.Int64N(int64(pause / 2))))
+		call()
+	}
+}
+
+// pick returns a random machine with a property, or nil.
+func (s *schedule) pick(has func(*machine) bool) *machine {
+	for _, i := range s.random.Perm(len(s.machines)) {
+		if has(s.machines[i]) {
+			return s.machines[i]
+		}
+	}
+	return nil
+}
+
+func up(m *machine) bool   { return m.server.running() }
+func down(m *machine) bool { return !up(m) }
+
+func hasState(m *machine) bool {
+	directories, err := os.ReadDir(filepath.Join(m.folder, "servers"))
+	return err == nil && len(directories) > 0
+}
+
+// target returns the address of the proxy or of a server.
+func (s *schedule) target() string {
+	if m := s.pick(up); m != nil && s.random.IntN(2) == 0 {
+		return m.addr()
+	}
+	return proxyAddr
+}
+
+func (s *schedule) update() {
+	u := s.oracle.beginUpdate(s.target())
+	s.calls.Go(func() {
+		method, args := s.engine.update(u.id)
+		_, err := s.call(u.addr, method, args...)
+		s.note("%s at %s: %v", u.id, u.addr, outcome(err))
+		s.oracle.locked(func() {
+			u.acked, u.refused = err == nil, u.addr != proxyAddr && refusal(err)
+			if u.acked { // otherwise it may still be on its way
+				u.end = time.Now()
+			}
+		})
+	})
+}
+
+func outcome(err error) string {
+	if err == nil {
+		return "ok"
+	}
+	return err.Error()
+}
+
+// refusal reports whether a server says that it has not executed a call.
+func refusal(err error) bool {
+	var remote *rpc.RemoteError
+	return errors.As(err, &remote) && slices.ContainsFunc([]string{service.Leaving, service.NotReady, service.NotExecuted},
+		func(text string) bool { return strings.Contains(err.Error(), text) })
+}
+
+func (s *schedule) query() {
+	addr := s.target()
+	s.calls.Go(func() {
+		if counts, at, err := s.counts(addr); err == nil {
+			s.report(addr, s.oracle.judge(counts, at, false))
+		}
+	})
+}
+
+func (w *world) counts(addr string) (map[string]int64, *interval, error) {
+	at := &interval{begin: time.Now(), addr: addr}
+	result, err := w.call(addr, w.engine.list)
+	if at.end = time.Now(); err != nil {
+		return nil, at, err
+	}
+	listed, err := goldentest.Decode(result)
+	if err != nil {
+		return nil, at, err
+	}
+	return w.engine.counts(listed), at, nil
+}
+
+func (w *world) report(addr string, faults []string) {
+	if len(faults) > 0 {
+		w.note("WRONG at %s: %s", addr, strings.Join(faults, "; "))
+		w.t.Errorf("%s: %s", addr, strings.Join(faults, "; "))
+	}
+}
+
+func (s *schedule) startServer() {
+	if m := s.pick(down); m != nil {
+		s.startOn(m)
+	}
+}
+
+func (s *schedule) startOn(m *machine, change ...func(*learner.Options)) {
+	s.note("start %d", m.port)
+	if m.server != nil {
+		s.oracle.endCut(m.server)
+	}
+	if s.start(m, s.service, change...); s.outage {
+		s.oracle.beginCut(m.server, m.addr())
+	}
+}
+
+func (s *schedule) killServer() {
+	if m := s.pick(up); m != nil {
+		s.note("kill %d", m.port)
+		s.kill(m)
+	}
+}
+
+func (s *schedule) killAll() {
+	for range s.machines {
+		s.killServer()
+	}
+}
+
+func (s *schedule) leave() { s.stopServer("retire", nil) }
+func (s *schedule) pause() { s.stopServer("pause", daemon.ErrPause) }
+
+func (s *schedule) stopServer(verb string, cause error) {
+	if m := s.pick(func(m *machine) bool { return up(m) && !m.server.stopping }); m != nil {
+		s.note("%s %d", verb, m.port)
+		m.server.stopping = true
+		m.server.stop(cause)
+	}
+}
+
+// wipeRetired empties the disk of a server that has said that it is no longer needed.
+func (s *schedule) wipeRetired() {
+	if m := s.pick(func(m *machine) bool { return down(m) && m.server != nil && m.server.log.has(released) }); m != nil {
+		s.note("wipe the disk of %d", m.port)
+		s.freeDisk(m)
+		m.folder, m.server, s.spare = s.newFolder(), nil, false
+	}
+}
+
+// released is in the log of a server that has left its cluster.
+const released = "its state directory is no longer needed"
+
+// freeze stops all messages of a server for longer than its session lasts.
+func (s *schedule) freeze() {
+	if m := s.pick(up); m != nil {
+		s.note("freeze %d", m.port)
+		m.server.isolate(true)
+		s.cutOff(m)
+	}
+}
+
+// partition cuts a server off from the coordination service, while clients still reach it.
+func (s *schedule) partition() {
+	if m := s.pick(up); m != nil {
+		s.note("partition %d", m.port)
+		s.cutOff(m)
+	}
+}
+
+func (s *schedule) cutOff(m *machine) {
+	session := m.server.session
+	s.oracle.beginCut(m.server, m.addr())
+	session.Cut()
+	s.background.Go(func() {
+		if time.Sleep(coordtest.FakeTimeout); !session.Session().Valid {
+			session.Expire()
+		}
+	})
+}
+
+func (s *schedule) loseSession() {
+	if m := s.pick(func(m *machine) bool { return up(m) && m.server.cut == nil }); m != nil {
+		s.note("end the session of %d", m.port)
+		s.oracle.beginCut(m.server, m.addr())
+		m.server.session.Expire()
+		s.oracle.endCut(m.server)
+	}
+}
+
+func (s *schedule) stopService() {
+	s.note("stop the coordination service")
+	s.outage = true
+	s.service.Stop()
+}
+
+// heal ends all faults of the network, the disks and the coordination service.
+func (s *schedule) heal() {
+	s.note("heal")
+	s.outage = false
+	s.service.Start()
+	for _, m := range s.machines {
+		if s.freeDisk(m); m.server != nil {
+			s.oracle.endCut(m.server)
+		}
+		if up(m) {
+			m.server.isolate(false)
+			m.server.session.Heal()
+		}
+	}
+}
+
+func (s *schedule) fillDisk() {
+	if m := s.pick(func(m *machine) bool { return up(m) && m.free == nil }); m != nil {
+		s.note("fill the disk of %d", m.port)
+		m.free = files.SimulateFull(m.folder)
+	}
+}
+
+func (s *schedule) copyDisk() {
+	m := s.machines[s.random.IntN(len(s.machines))]
+	s.note("copy the disk of %d", m.port)
+	m.snapshot = s.copyFolder(m.folder)
+}
+
+// loseDisk replaces a disk by an empty one or by its earlier copy.
+func (s *schedule) loseDisk() {
+	if !s.spare {
+		return
+	}
+	m := s.machines[s.random.IntN(len(s.machines))]
+	if up(m) {
+		s.kill(m)
+	}
+	s.note("lose the disk of %d; restored from a copy: %t", m.port, m.snapshot != "")
+	s.freeDisk(m)
+	if m.folder, m.snapshot, m.server = m.snapshot, "", nil; m.folder == "" {
+		m.folder = s.newFolder()
+	}
+	s.spare, s.lost = false, true
+	s.oracle.loseDisk()
+}
+
+// serveOtherCluster lets an unused machine serve a cluster of the same name in another
+// coordination service.
+func (s *schedule) serveOtherCluster() {
+	m := s.pick(func(m *machine) bool { return down(m) && !hasState(m) })
+	if m == nil {
+		return
+	}
+	s.note("%d serves another cluster", m.port)
+	other := coordtest.NewFake()
+	admin := other.Open()
+	defer admin.Close()
+	s.configure(admin)
+	elsewhere := &machine{port: m.port + 100, folder: m.folder}
+	server := s.start(elsewhere, other, func(o *learner.Options) { o.State = strings.Replace(o.State, "_91", "_90", 1) })
+	time.Sleep(time.Second)
+	if s.random.IntN(2) == 0 {
+		s.must(elsewhere.addr(), "clear")
+	}
+	for range 20 {
+		method, args := s.engine.update("foreign")
+		s.must(elsewhere.addr(), method, args...)
+	}
+	time.Sleep(2 * time.Second)
+	server.stop(nil)
+	<-server.ended
+}
+
+func (w *world) must(addr, method string, args ...any) {
+	_, err := w.call(addr, method, args...)
+	check(w.t, err)
+}
+
+func (s *schedule) clear() { s.reset("", "clear") }
+
+// load loads a model that a standalone server has saved, which no journal of the cluster has.
+func (s *schedule) load() {
+	s.loads++
+	seed := fmt.Sprint("seed", s.loads)
+	alone := &machine{port: proxyPort + 200, folder: s.newFolder()}
+	config := filepath.Join(alone.folder, "config.json")
+	check(s.t, os.WriteFile(config, []byte(s.engine.configs[s.config]), 0o600))
+	server := s.start(alone, coordtest.NewFake(), func(o *learner.Options) {
+		o.Connect, o.State, o.DefaultState, o.ConfigPath, o.Log = nil, "", false, config, s.logger("", new(history))
+	})
+	method, args := s.engine.update(seed)
+	s.must(alone.addr(), method, args...)
+	s.must(alone.addr(), "save", seed)
+	server.stop(nil)
+	<-server.ended
+	file := fmt.Sprintf("127.0.0.1_%d_%s_%s.jubatus", alone.port, s.engine.typ, seed)
+	for _, m := range s.machines {
+		check(s.t, os.Link(filepath.Join(alone.folder, file), filepath.Join(m.folder, file)))
+	}
+	s.reset(seed, "load", seed)
+}
+
+func (s *schedule) reset(seed, method string, args ...any) {
+	addr := s.target()
+	s.note("%s %s at %s", method, seed, addr)
+	r := s.oracle.beginReset(seed)
+	s.spare = false
+	s.calls.Go(func() {
+		_, err := s.call(addr, method, args...)
+		s.note("%s %s: %s", method, seed, outcome(err))
+		s.oracle.endReset(r, err == nil)
+	})
+}
+
+// reconfigure ends all servers, stores another configuration, and starts one server.
+func (s *schedule) reconfigure() {
+	s.heal()
+	s.killAll()
+	s.calls.Wait()
+	time.Sleep(coordtest.FakeTimeout + time.Second)
+	before := s.config
+	s.config = (before + 1 + s.random.IntN(2)) % 3
+	s.note("configuration %d", s.config)
+	s.configure(s.admin)
+	if before == 2 || s.config == 2 {
+		r := s.oracle.beginReset("")
+		s.spare = false
+		defer s.oracle.endReset(r, true)
+	}
+	s.startServer()
+	time.Sleep(time.Second)
+}

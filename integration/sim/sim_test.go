@@ -1,0 +1,147 @@
+// Package sim tests real servers and a proxy under seeded schedules of faults, with a simulated
+// clock, network and coordination service. A seed fixes the steps and their times, but not the
+// order of goroutines. A failure prints its schedule (lines with **) among the processes' logs:
+//
+//	go test ./integration/sim -run 'TestSchedules/^seed=17$' -count 10
+package sim
+
+import (
+	"flag"
+	"fmt"
+	"maps"
+	"runtime/debug"
+	"testing"
+	"time"
+
+	"go.uber.org/goleak"
+
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+)
+
+var (
+	first = flag.Uint64("first", 0, "the first seed")
+	count = flag.Uint64("schedules", 0, "how many schedules to run; the default is 200, and 20,000 in task torture")
+)
+
+func TestMain(m *testing.M) {
+	debug.SetGCPercent(1000) // the heap is small, and collections would take a fifth of the time
+	goleak.VerifyTestMain(m)
+}
+
+func TestSchedules(t *testing.T) {
+	n := *count
+	switch {
+	case n > 0:
+	case need.Torturing():
+		n = 20000
+	case testing.Short():
+		n = 10
+	default:
+		n = 200
+	}
+	for seed := *first; seed < *first+n; seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Parallel()
+			nettest.Simulate(t, func(t *testing.T) { run(t, seed) })
+		})
+	}
+}
+
+func run(t *testing.T, seed uint64) {
+	s := &schedule{world: newWorld(t, seed)}
+	defer s.close()
+	defer s.calls.Wait()
+	for range 1 + s.random.IntN(3) {
+		s.startServer()
+	}
+	time.Sleep(time.Second)
+	for range 2 {
+		for range 7 {
+			s.advance()
+		}
+		if s.compare(); t.Failed() {
+			return
+		}
+	}
+}
+
+// recovery is the time within which all servers must answer and agree once no fault is left. A
+// killed server's session and a call to it can each take ten seconds of it.
+const recovery = 40 * time.Second
+
+// compare ends all faults and starts all servers whose disks the cluster may need. These must
+// then have the same model, with exactly the acknowledged updates.
+func (s *schedule) compare() {
+	s.heal()
+	s.calls.Wait()
+	for _, m := range s.machines {
+		if up(m) && m.server.stopping {
+			<-m.server.ended
+		}
+	}
+	counts, servers := s.agreement()
+	if counts == nil && s.lost {
+		s.note("accept the loss")
+		store := manifest.Store{Coordinator: s.admin, Type: s.engine.typ, Name: name}
+		_, err := store.Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+			return m.AcceptLoss(registered, time.Now()), nil
+		})
+		check(s.t, err)
+		counts, servers = s.agreement()
+	}
+	if counts == nil {
+		s.t.Errorf("the servers do not answer and agree within %v", recovery)
+		return
+	}
+	s.note("%d servers agree", servers)
+	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
+	s.spare, s.lost = servers > 1, false
+	s.oracle.settle(s.spare)
+}
+
+// agreement waits until all servers, and the proxy, give the same counts for some seconds.
+func (s *schedule) agreement() (agreed map[string]int64, servers int) {
+	const stable = 3
+	var last error
+	for began, times := time.Now(), 0; time.Since(began) < recovery; time.Sleep(time.Second) {
+		var counts map[string]int64
+		counts, servers, last = s.ask()
+		if times++; last != nil || agreed == nil || !maps.Equal(counts, agreed) {
+			agreed, times = counts, 0
+		}
+		if times == stable {
+			return agreed, servers
+		}
+	}
+	s.note("no agreement: %v", last)
+	return nil, 0
+}
+
+// ask starts the servers that are missing, and returns the counts if all have the same.
+func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
+	for _, m := range s.machines {
+		retired := m.server != nil && m.server.log.has(released)
+		if down(m) && (!retired && hasState(m) || s.pick(up) == nil && m == s.machines[machines-1]) {
+			s.startOn(m)
+		}
+	}
+	if counts, _, err = s.counts(proxyAddr); err != nil {
+		return nil, 0, fmt.Errorf("proxy: %w", err)
+	}
+	for _, m := range s.machines {
+		if down(m) {
+			continue
+		}
+		other, _, err := s.counts(m.addr())
+		if err != nil {
+			return nil, 0, fmt.Errorf("%d: %w", m.port, err)
+		}
+		if !maps.Equal(other, counts) {
+			return nil, 0, fmt.Errorf("%d has %v, and another one %v", m.port, other, counts)
+		}
+		servers++
+	}
+	return counts, servers, nil
+}
