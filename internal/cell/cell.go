@@ -68,6 +68,19 @@ func Bool(text []byte) (x float64, ok bool) {
 	return 0, is(text, "false")
 }
 
+// IsName reports whether a text is certainly no number, time or missing value, and has no blanks
+// around it. It is fast, and may return false for such a text.
+func IsName(text []byte) bool {
+	if len(text) == 0 || text[0]|0x20-'a' >= 26 || text[len(text)-1]-'!' > '~'-'!' {
+		return false
+	}
+	if len(text) > len("false") {
+		return true
+	}
+	_, boolean := Bool(text)
+	return !boolean && !Missing(text)
+}
+
 // is reports whether a text is a word in any case.
 func is[T string | []byte](text T, word string) bool {
 	return len(text) == len(word) && bytes.EqualFold([]byte(text), []byte(word))

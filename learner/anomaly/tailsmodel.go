@@ -40,6 +40,7 @@ func newTailsModel(o fv.Options, node string) tailsModel {
 		return firstTails{tails.New(node)}
 	}
 	table := columns.New(o.Columns)
+	table.Unscaled = true
 	return secondTails{tails.NewDetector(node, table), table}
 }
 

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -206,4 +207,48 @@ func BenchmarkEditions(b *testing.B) {
 			})
 		}
 	}
+}
+
+// Training takes at most 1.2 times as long in edition 2 as in edition 1. Data with both strings
+// and few numbers have no goal with "auto", because only edition 2 learns their products.
+func BenchmarkGoalEditions(b *testing.B) {
+	const adaptive, pa = `{"method":"adaptive"}`, `{"method":"PA","converter":` + plainConverter + `}`
+	strings30, _ := words(2000, 30, 0, 10)
+	numbers8, _ := words(2000, 0, 8, 10)
+	numbers64, _ := words(2000, 0, 64, 10)
+	bulk, _ := categories(300)
+	compareEditions(b, "adaptive, 30 strings", adaptive, strings30, 200, 500)
+	compareEditions(b, "adaptive, 8 numbers", adaptive, numbers8, 200, 500)
+	compareEditions(b, "adaptive, 64 numbers", adaptive, numbers64, 200, 500)
+	compareEditions(b, "PA, 30 strings", pa, strings30, 200, 500)
+	compareEditions(b, "AROW, 30 strings", arowConfig, strings30, 200, 500)
+	compareEditions(b, "AROW, 30 strings with 1,000 values", arowConfig, bulk, 2, 500)
+	compareEditions(b, "AROW, 64 numbers", arowConfig, numbers64, 200, 500)
+	compareEditions(b, "NN, 64 numbers", neighborConfig("lsh", threeNearest), numbers64, 100, 100)
+}
+
+// The same holds for learning 20 Newsgroups once.
+func BenchmarkGoalEditionsOfTexts(b *testing.B) {
+	documents, _ := newsgroups(b)
+	var train [][]byte
+	for _, d := range documents {
+		train = append(train, labeled(d.label, &datum.Datum{Strings: []datum.Pair{{Key: []byte("message"), Value: d.text}}}))
+	}
+	compareEditions(b, "adaptive, 20 Newsgroups", `{"method":"adaptive"}`, train, 50, len(train)/50)
+	compareEditions(b, "PA, 20 Newsgroups", newsConfig, train, 50, len(train)/50)
+}
+
+// compareEditions trains a model of each edition in some steps of some calls.
+func compareEditions(b *testing.B, what, cfg string, train [][]byte, calls, steps int) {
+	trainer := func(cfg string) func(int) {
+		c := newBare(build(b, cfg, false))
+		return func(step int) {
+			for i := range calls {
+				if err := c.do(c.handlers["train"], service.Update, train[(step*calls+i)%len(train)], 1); err != nil {
+					b.Fatal(err)
+				}
+			}
+		}
+	}
+	goal.Ratio(b, "edition 2 to 1: classifier "+what, steps, trainer(cfg), trainer(strings.Replace(cfg, "{", `{"edition":2,`, 1)), 1.2)
 }

@@ -18,8 +18,11 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 		return err
 	}
 	cells := s.row.Cells
-	addStrings(cells, v, s)
-	words, numbers := v.Len(), 0
+	single := 1.0
+	if c.options.Numbers == Standardized {
+		single = categoryLength
+	}
+	words, numbers := addStrings(cells, single, v, s), 0
 	for i := range cells {
 		switch x := &cells[i]; {
 		case x.Kind == cell.Binary:
@@ -55,28 +58,48 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 type stringColumn struct{ end, prefix int } // prefix is the length of their keys before the word
 
 // addStrings adds the words of all strings with 1 + ln n, where n is how often a word occurs in
-// the column.
-func addStrings(cells []columns.Cell, v *Vector, s *scratch) {
-	s.stringColumns = s.stringColumns[:0]
-	for i := 0; i < len(cells) && !s.tokens.full; i++ {
-		if !cells[i].IsString() {
+// the column, and returns their number. Categories of one word follow them with the value single:
+// their columns are scaled to that length, so it does not matter how rare they are.
+func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (words int) {
+	s.stringColumns, s.singles = s.stringColumns[:0], s.singles[:0]
+	addSingle := func(key, word []byte) {
+		n := v.Len()
+		v.addToken(single, key, word, "")
+		s.singles, v.features = append(s.singles, v.features[n:]...), v.features[:n]
+	}
+	for i, end := 0, 0; i < len(cells) && !s.tokens.full; i = end {
+		first := &cells[i]
+		if end = i + 1; !first.IsString() {
 			continue
 		}
-		key := cells[i].Key
-		s.tokens.reset()
-		for ; i < len(cells) && cells[i].IsString() && string(cells[i].Key) == string(key); i++ {
-			s.words.add(cells[i].Text, &s.tokens)
+		for end < len(cells) && cells[end].IsString() && string(cells[end].Key) == string(first.Key) {
+			end++
 		}
-		i--
+		category := end == i+1 && first.Kind == cell.Category
+		if category && isLowerWord(first.Text) {
+			addSingle(first.Key, first.Text)
+			continue
+		}
+		s.tokens.reset()
+		for j := i; j < end; j++ {
+			s.words.add(cells[j].Text, &s.tokens)
+		}
+		if category && len(s.tokens.tokens) == 1 {
+			addSingle(first.Key, s.tokens.tokens[0].bytes)
+			continue
+		}
 		for _, t := range s.tokens.tokens {
 			value := 1.0
 			if t.count > 1 {
 				value += math.Log(t.count)
 			}
-			v.addToken(value, key, t.bytes, "")
+			v.addToken(value, first.Key, t.bytes, "")
 		}
-		s.stringColumns = append(s.stringColumns, stringColumn{v.Len(), len(key) + 1})
+		s.stringColumns = append(s.stringColumns, stringColumn{v.Len(), len(first.Key) + 1})
 	}
+	words = v.Len()
+	v.features = append(v.features, s.singles...)
+	return words
 }
 
 // addBinary adds the features that the rules give a binary value, with a length of 1.

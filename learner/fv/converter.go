@@ -288,10 +288,12 @@ type scratch struct {
 
 	// Edition 2.
 	row           columns.Row
-	canonical     datum.Datum // the row, for rules
-	cells         []int       // of the features in standard
+	repeated      bool       // the rules get the same keys as in the last conversion
+	stringRules   []*ruleSet // of these keys
+	cells         []int      // of the features in standard
 	words         wordSplitter
 	stringColumns []stringColumn
+	singles       []feature // categories of one word
 
 	numCache numCache
 	lookups  lookups
@@ -329,15 +331,11 @@ func (s *scratch) weighUpTo(end int, global globalWeight) {
 // release drops references to the datum, and memory that is rarely needed.
 func (s *scratch) release() {
 	if cap(s.arena) > 1<<20 || cap(s.tokens.tokens) > 1<<16 || max(cap(s.lookups.hashes), cap(s.standard)) > 1<<18 ||
-		max(cap(s.canonical.Strings), cap(s.canonical.Nums), cap(s.canonical.Binaries), cap(s.words.folded)>>4) > 1<<16 {
+		cap(s.words.folded) > 1<<20 {
 		*s = scratch{}
 		return
 	}
 	s.row.Release()
-	clear(s.canonical.Strings)
-	clear(s.canonical.Nums)
-	clear(s.canonical.Binaries)
-	s.canonical.Reset()
 	clear(s.strings)
 	clear(s.nums)
 	s.tokens.reset()

@@ -68,6 +68,7 @@ func Build(converter *config.Value, path string, o Options) (*Converter, error) 
 	default:
 		c.columns, c.fill = columns.NewLiteral(o.Columns), c.fillCanonical
 	}
+	c.columns.Unscaled = o.Numbers != Standardized || !c.auto && !standard
 	return c, nil
 }
 
@@ -88,11 +89,22 @@ func (c *Converter) read(d *datum.Datum, v *Vector, s *scratch, update bool) err
 
 // fillCanonical applies the rules to a datum as its columns read it.
 func (c *Converter) fillCanonical(d *datum.Datum, v *Vector, s *scratch, update bool) error {
+	if plain := c.columns.ReadPlain(d, &s.row); plain != nil {
+		err := c.fillRules(plain, v, s, update)
+		if err == nil && !s.repeated {
+			s.stringRules = s.stringRules[:0]
+			for _, p := range s.strings[:min(len(s.strings), len(plain.Strings))] {
+				s.stringRules = append(s.stringRules, p.rules)
+			}
+		}
+		s.repeated = err == nil // a plain datum has the keys of the previous one
+		return err
+	}
+	s.repeated = false
 	if err := c.read(d, v, s, update); err != nil {
 		return err
 	}
-	s.row.Datum(&s.canonical)
-	return c.fillRules(&s.canonical, v, s, update)
+	return c.fillRules(s.row.Datum(), v, s, update)
 }
 
 // standardizeColumns learns the row if update is set, and converts the features of the type

@@ -21,7 +21,11 @@ func (c *Converter) addStrings(d *datum.Datum, v *Vector, s *scratch) error {
 	for i := range d.Strings {
 		s.strings = append(s.strings, stringValue{key: d.Strings[i].Key, value: d.Strings[i].Value})
 	}
-	if err := c.strings.resolveAll(s.strings, v.Call); err != nil {
+	if s.repeated {
+		for i, rules := range s.stringRules {
+			s.strings[i].rules = rules
+		}
+	} else if err := c.strings.resolveAll(s.strings, v.Call); err != nil {
 		return err
 	}
 	originals := len(s.strings)
@@ -182,7 +186,7 @@ func isBlank(c byte) bool { return c == ' ' || c-'\t' < 5 }
 // results of filters.
 func (c *Converter) addNums(d *datum.Datum, v *Vector, s *scratch) error {
 	if c.plain {
-		if s.numCache.apply(d.Nums, v) {
+		if s.numCache.apply(d.Nums, v, s.repeated) {
 			return nil
 		}
 		defer s.numCache.store(d.Nums, v, len(v.features), len(v.keys))

@@ -23,8 +23,8 @@ type cachedNum struct {
 }
 
 // apply adds the features of numbers if they have the cached names, and reports
-// whether they do.
-func (c *numCache) apply(nums []datum.Num, v *Vector) bool {
+// whether they do. repeated reports that they have those of the last call.
+func (c *numCache) apply(nums []datum.Num, v *Vector, repeated bool) bool {
 	if len(nums) != len(c.nums) {
 		return false
 	}
@@ -35,7 +35,7 @@ func (c *numCache) apply(nums []datum.Num, v *Vector) bool {
 	features := slices.Grow(v.features, len(nums))
 	for i := range nums {
 		n := &c.nums[i]
-		if string(nums[i].Key) != string(c.keys[n.start:n.numEnd]) {
+		if !repeated && string(nums[i].Key) != string(c.keys[n.start:n.numEnd]) {
 			return false
 		}
 		if x := nums[i].Value; x != 0 {

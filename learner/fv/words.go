@@ -25,19 +25,28 @@ const (
 // add counts the words of a text. One without words, such as "?!", is a word itself.
 func (w *wordSplitter) add(text []byte, t *tokenCounter) {
 	steps := t.steps
-	for chunk, rest := nextWord(text); len(chunk) > 0 && !t.full; chunk, rest = nextWord(rest) {
-		if isLowerWord(chunk) {
+	for rest := text; len(rest) > 0 && !t.full; {
+		var chunk []byte
+		var has byteKinds
+		switch chunk, has, rest = nextChunk(rest); {
+		case len(chunk) == 0:
+			continue
+		case has == 0:
 			t.add(chunk)
 			continue
-		}
-		if isASCII(chunk) {
+		case has == symbol:
+			addChunk(chunk, t)
+			continue
+		case has&nonASCII == 0:
 			w.folded = append(w.folded[:0], chunk...)
 			for i, c := range w.folded {
-				if c-'A' < 26 {
-					w.folded[i] = c + 'a' - 'A'
-				}
+				w.folded[i] = c | byte(kindsOfBytes[c]&upper)
 			}
-			addChunk(w.folded, t)
+			if has == upper {
+				t.Add(w.folded, 1)
+			} else {
+				addChunk(w.folded, t)
+			}
 			continue
 		}
 		for len(chunk) > 0 && !t.full {
@@ -56,13 +65,50 @@ func (w *wordSplitter) add(text []byte, t *tokenCounter) {
 	}
 }
 
-func isLowerWord(chunk []byte) bool {
-	for _, c := range chunk {
-		if c-'a' >= 26 && c-'0' >= 10 {
-			return false
+// byteKinds is a set of the kinds of bytes other than digits and lower-case ASCII letters.
+type byteKinds uint8
+
+const (
+	blank byteKinds = 1 << iota
+	symbol
+	nonASCII
+	upper byteKinds = 'a' - 'A'
+)
+
+var kindsOfBytes = func() (kinds [256]byteKinds) {
+	for c := range kinds {
+		switch r := rune(c); {
+		case r >= utf8.RuneSelf:
+			kinds[c] = nonASCII
+		case isBlank(byte(c)):
+			kinds[c] = blank
+		case unicode.IsUpper(r):
+			kinds[c] = upper
+		case asciiClasses[c] != letter:
+			kinds[c] = symbol
 		}
 	}
-	return true
+	return kinds
+}()
+
+// nextChunk is like nextWord, and also returns the kinds of the word's bytes.
+func nextChunk(text []byte) (chunk []byte, has byteKinds, rest []byte) {
+	for len(text) > 0 && kindsOfBytes[text[0]] == blank {
+		text = text[1:]
+	}
+	for i, c := range text {
+		if kindsOfBytes[c] == blank {
+			return text[:i], has, text[i+1:]
+		}
+		has |= kindsOfBytes[c]
+	}
+	return text, has, nil
+}
+
+// isLowerWord reports whether a text is one word of digits and lower-case ASCII letters.
+func isLowerWord(text []byte) bool {
+	word, has, _ := nextChunk(text)
+	return has == 0 && len(word) == len(text) && len(text) > 0
 }
 
 // fold returns a text in Unicode's form NFKC, without case and invisible characters.
@@ -144,7 +190,13 @@ func addChunk(chunk []byte, t *tokenCounter) {
 	first, last := -1, 0 // the chunk without the stops at its ends
 	letters, alone := 0, false
 	for i := 0; i < len(chunk); {
-		class, size := classOf(chunk[i:])
+		class, size := letter, 0
+		for i+size < len(chunk) && kindsOfBytes[chunk[i+size]] == 0 {
+			size++
+		}
+		if size == 0 {
+			class, size = classOf(chunk[i:])
+		}
 		end := i + size
 		if class != stop {
 			if last = end; first < 0 {

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"math/rand/v2"
+	"strings"
 	"sync"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -97,5 +99,22 @@ func BenchmarkLinear(b *testing.B) {
 				})
 			}
 		}
+	}
+}
+
+// Training takes at most 1.2 times as long in edition 2 as in edition 1.
+func BenchmarkGoalEditions(b *testing.B) {
+	train, _ := numbers(1000, 1, 64)
+	trainer := func(cfg string) func(int) {
+		c := newBare(build(b, cfg, false))
+		return func(step int) {
+			for i := range 200 {
+				c.do(b, "train", train[(200*step+i)%len(train)])
+			}
+		}
+	}
+	for _, x := range [][2]string{{"adaptive", `{"method":"adaptive"}`}, {"PA", paConfig}, {"AROW", arowConfig}} {
+		second := strings.Replace(x[1], "{", `{"edition":2,`, 1)
+		goal.Ratio(b, "edition 2 to 1: regression "+x[0]+", 64 numbers", 500, trainer(x[1]), trainer(second), 1.2)
 	}
 }

@@ -174,7 +174,9 @@ func (t *Table[V]) All(yield func(*Parts[V]) bool) {
 // since the last Diff.
 func (t *Table[V]) Own(i int) *V {
 	r := &t.rows[i]
-	t.split(r)
+	if r.diffs != t.diffs {
+		t.split(r)
+	}
 	r.has[own] = true
 	if !r.listed {
 		r.listed = true

@@ -8,6 +8,7 @@ package goal
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 )
@@ -28,6 +29,27 @@ func Time(t testing.TB, what string, got, limit time.Duration) {
 func Share(t testing.TB, what string, got, limit float64) {
 	t.Helper()
 	report(t, what, fmt.Sprintf("%.2f %%", 100*got), fmt.Sprintf("%g %%", 100*limit), got <= limit)
+}
+
+// Ratio reports how many times as long as base another function takes, which should be at most
+// limit. It calls both in turns with each number below steps, and takes the median of the ratios,
+// because other processes slow down some steps.
+func Ratio(t testing.TB, what string, steps int, base, other func(step int), limit float64) {
+	t.Helper()
+	ratios := make([]float64, steps)
+	for step := range ratios {
+		var took [2]float64
+		for k := range took {
+			k ^= step % 2 // the second one finds the data in the cache
+			began := time.Now()
+			[...]func(int){base, other}[k](step)
+			took[k] = time.Since(began).Seconds()
+		}
+		ratios[step] = took[1] / took[0]
+	}
+	slices.Sort(ratios)
+	got := ratios[steps/2]
+	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint(limit), got <= limit)
 }
 
 // report logs a figure in a test. In a benchmark, it prints the figure beside its

@@ -2,6 +2,7 @@ package columns
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"math"
 	"slices"
@@ -15,15 +16,20 @@ import (
 // column is a column while a datum is read.
 type column struct {
 	key []byte
-	row int
+	row int32
 	declaration
 	declared bool // whether the kind is declared and not learned
 }
 
 func (t *Table) column(key []byte) column {
-	c := column{key: key, row: t.find(key)}
-	if c.declaration, c.declared = t.declared[string(key)]; !c.declared {
-		c.kind = t.view(c.row).kind()
+	return t.columnAt(key, t.find(key), t.declared[string(key)])
+}
+
+// columnAt returns the column in a row, which may be -1.
+func (t *Table) columnAt(key []byte, row int32, d declaration) column {
+	c := column{key, row, d, d.kind != cell.Unknown}
+	if !c.declared {
+		c.kind = t.view(row).mostly
 	}
 	return c
 }
@@ -36,28 +42,79 @@ var errTooMany = fmt.Errorf("a datum has more than %d values, not counting the e
 // Read fills a row with the values of a datum, and changes nothing. It fails if there are too
 // many, if a vector does not fit its column, or with a *finite.Error if a number is not finite.
 func (t *Table) Read(d *datum.Datum, r *Row) error {
-	r.collect(d, t.declared)
+	r.Release()
+	r.layout.arrange(t, d)
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	r.epoch = t.epoch
-	for rest := r.order; len(rest) > 0; {
-		first := &r.values[rest[0]]
-		key, n := first.key[:first.base], 1
-		for ; n < len(rest); n++ {
-			if v := &r.values[rest[n]]; string(v.key[:v.base]) != string(key) {
-				break
+	slots, epoch := r.layout.slots, t.epoch.Load()
+	for i := 0; i < len(slots); i += int(slots[i].values) {
+		s := &slots[i]
+		if s.row < 0 || r.epoch != epoch {
+			s.row = t.find(s.key(d)[:s.base])
+		}
+	}
+	r.epoch, r.layout.plain = epoch, t.literal && t.Unscaled && len(slots) <= maxCells && t.isPlain(slots)
+	for i := 0; i < len(slots); i += int(slots[i].values) {
+		s := &slots[i]
+		if !s.alone || !t.readUsual(s, d, r) {
+			if err := t.readSlots(slots[i:i+int(s.values)], d, r); err != nil {
+				return err
 			}
 		}
-		start := len(r.Cells)
-		if err := t.readColumn(t.column(key), rest[:n], r); err != nil {
-			return err
+		if len(r.Cells) > maxCells {
+			return errTooMany
 		}
-		if len(r.Cells) > start+1 {
-			slices.SortFunc(r.Cells[start:], compareCells)
-		}
-		rest = rest[n:]
 	}
 	t.describeRow(r)
+	return nil
+}
+
+// readUsual is a shortcut for the only value of a column, if that is a number among numbers, or a
+// string among strings that cannot mean anything else. It reports whether it has added the cell.
+func (t *Table) readUsual(s *slot, d *datum.Datum, r *Row) bool {
+	if s.row < 0 {
+		return false
+	}
+	mostly, declared := t.views[s.row].mostly, s.kind != cell.Unknown
+	kind := cmp.Or(s.kind, mostly)
+	var c *Cell
+	switch {
+	case s.form == numberForm && kind == cell.Number:
+		n := &d.Nums[s.index]
+		if n.Value-n.Value != 0 {
+			return false
+		}
+		c = r.next()
+		c.Key, c.Number = n.Key, n.Value
+	case s.form == stringForm && isString(kind):
+		p := &d.Strings[s.index]
+		if (declared || !t.literal) && !cell.IsName(p.Value) {
+			return false
+		}
+		if !declared {
+			kind = kindOf(p.Value)
+		}
+		c = r.next()
+		c.Key, c.Text, c.quoted = p.Key, p.Value, true
+	default:
+		return false
+	}
+	c.Kind, c.Mostly, c.row, c.declared, c.known = kind, mostly, s.row, declared, true
+	return true
+}
+
+// readSlots reads the values of a column.
+func (t *Table) readSlots(slots []slot, d *datum.Datum, r *Row) error {
+	clear(r.values)
+	r.values = r.values[:0]
+	for i := range slots {
+		r.values = append(r.values, slots[i].value(d))
+	}
+	first, start := &slots[0], len(r.Cells)
+	if err := t.readColumn(t.columnAt(first.key(d)[:first.base], first.row, first.declaration), r); err != nil {
+		return err
+	}
+	slices.SortFunc(r.Cells[start:], compareCells)
 	return nil
 }
 
@@ -66,23 +123,31 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 func (t *Table) AddNumber(r *Row, key []byte, x float64) {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	c := r.add(&column{key: key, row: t.find(key)}, cell.Number)
+	c := t.addCell(&column{key: key, row: t.find(key)}, cell.Number, r)
 	c.Number = x
-	t.describe(c, t.data())
+	t.describe(c, r)
 }
 
-func (r *Row) add(c *column, kind cell.Kind) *Cell {
-	r.Cells = append(r.Cells, Cell{Key: c.key, Kind: kind, row: c.row, declared: c.declared})
+// next appends an empty cell.
+func (r *Row) next() *Cell {
+	r.Cells = append(r.Cells, Cell{})
 	return &r.Cells[len(r.Cells)-1]
 }
 
+func (t *Table) addCell(c *column, kind cell.Kind, r *Row) *Cell {
+	x := r.next()
+	x.Key, x.Kind, x.row, x.declared = c.key, kind, c.row, c.declared
+	x.Mostly, x.known = t.view(c.row).mostly, c.row >= 0 || !t.hasRoom(c.key)
+	return x
+}
+
 // readColumn reads the values whose key is that of a column, with or without indexes.
-func (t *Table) readColumn(c column, group []int32, r *Row) error {
+func (t *Table) readColumn(c column, r *Row) error {
 	if c.kind == cell.Ignored {
 		return nil
 	}
 	numbers := 0
-	for _, i := range group {
+	for i := range r.values {
 		v := &r.values[i]
 		if v.number-v.number != 0 {
 			return finite.Check("the number "+strconv.Quote(string(v.key)), v.number)
@@ -93,12 +158,12 @@ func (t *Table) readColumn(c column, group []int32, r *Row) error {
 	}
 	vector := c.kind == cell.Vector || numbers >= cell.LongArray && !c.declared && c.kind != cell.Set
 	start := len(r.elements)
-	for _, i := range group {
+	for i := range r.values {
 		v := &r.values[i]
 		switch {
 		case v.form == binaryForm:
 			own := t.column(v.key)
-			r.add(&own, cell.Binary).Text = v.text
+			t.addCell(&own, cell.Binary, r).Text = v.text
 		case vector && v.indexed() && r.addElement(v):
 		case vector && c.declared:
 			if v.form == numberForm || !cell.Missing(bytes.TrimSpace(v.text)) {
@@ -132,7 +197,7 @@ func (r *Row) addElement(v *value) bool {
 const established = 20
 
 func (t *Table) addVector(c *column, elements []datum.Num, r *Row) error {
-	if v := t.view(c.row); v.numbers >= established && v.shortest == v.longest && v.longest > 0 && len(elements) != int(v.longest) {
+	if v := t.view(c.row); v.of(cell.Vector) >= established && v.shortest == v.longest && v.longest > 0 && len(elements) != int(v.longest) {
 		return fmt.Errorf("the vector %.100q has %d numbers, but all earlier ones had %d", c.key, len(elements), v.longest)
 	}
 	squares := 0.0
@@ -142,7 +207,7 @@ func (t *Table) addVector(c *column, elements []datum.Num, r *Row) error {
 		}
 		squares += float64(e.Value * e.Value)
 	}
-	added := r.add(c, cell.Vector)
+	added := t.addCell(c, cell.Vector, r)
 	added.Elements, added.Number = elements, math.Sqrt(squares)
 	return nil
 }
@@ -197,7 +262,7 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 		x, isNumber = v.read(c.notation)
 	}
 	if isNumber && c.kind != cell.Time {
-		added := r.add(c, cell.Number)
+		added := t.addCell(c, cell.Number, r)
 		_, boolean := cell.Bool(text)
 		added.Number, added.quoted = x, v.form == stringForm && !boolean
 		return
@@ -208,7 +273,7 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 	}
 	switch {
 	case isTime && (c.kind == cell.Time || !c.declared && !t.literal):
-		added := r.add(c, cell.Time)
+		added := t.addCell(c, cell.Time, r)
 		_, offset := when.Zone()
 		added.Number, added.offset = cell.Seconds(when), int32(offset)
 		if !isNumber {
@@ -237,11 +302,17 @@ func (t *Table) addString(c *column, v *value, kind cell.Kind, r *Row) {
 	case kind != cell.Unknown:
 	case c.declared:
 		kind = c.kind
-	case len(text) > maxValue || bytes.Count(text, []byte(" ")) >= 3:
-		kind = cell.Text
 	default:
-		kind = cell.Category
+		kind = kindOf(text)
 	}
-	added := r.add(c, kind)
+	added := t.addCell(c, kind, r)
 	added.Text, added.quoted = text, true
+}
+
+// kindOf returns the kind of a string in a column that is not declared.
+func kindOf(text []byte) cell.Kind {
+	if len(text) > maxValue || bytes.IndexByte(text, ' ') >= 0 && bytes.Count(text, []byte(" ")) >= 3 {
+		return cell.Text
+	}
+	return cell.Category
 }

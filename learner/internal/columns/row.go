@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"errors"
-	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -25,8 +24,11 @@ type Row struct {
 	// Measured reports whether any of these had a time, a vector, or a number that was no code.
 	Measured bool
 
-	values   []value
-	order    []int32 // of the values
+	plain    *datum.Datum // the datum, if ReadPlain has read it
+	datum    datum.Datum  // the result of Datum or ReadPlain
+	layout   layout
+	values   []value // of one column
+	stats    []Stats
 	elements []datum.Num
 	texts    []byte // of numbers that are categories
 	epoch    uint64 // of the table when it was read
@@ -34,8 +36,7 @@ type Row struct {
 
 // Cell is a value of a datum.
 type Cell struct {
-	Key  []byte    // of the column: for sets and vectors, that of the array
-	Kind cell.Kind // of this value; never cell.Unknown or cell.Ignored
+	Key []byte // of the column: for sets and vectors, that of the array
 
 	// Number is a number, a time in seconds since 1970, or the Euclidean length of a vector.
 	Number float64
@@ -44,12 +45,18 @@ type Cell struct {
 	// Elements are those of a vector with their own keys, in the order of their indexes.
 	Elements []datum.Num
 
-	Stats
+	// Stats is nil for strings, and if the table is unscaled.
+	*Stats
 
-	offset   int32 // of a time's zone, in seconds
-	row      int   // of the column in the table, or -1
+	// Kind is that of this value, and never cell.Unknown or cell.Ignored. Mostly is that of most
+	// values of the column that the table had learned before.
+	Kind, Mostly cell.Kind
+
+	known    bool // whether the column is recorded, or the table cannot record it
 	declared bool
-	quoted   bool // whether it was a string other than a boolean
+	quoted   bool  // whether it was a string other than a boolean
+	offset   int32 // of a time's zone, in seconds
+	row      int32 // of the column in the table, or -1
 }
 
 // IsString reports whether a cell is a category, a text or an element of a set.
@@ -64,21 +71,26 @@ func (c *Cell) Clock() time.Time {
 
 // Release drops the references to the datum, and memory that is rarely needed.
 func (r *Row) Release() {
-	if max(cap(r.values), cap(r.texts)>>4) > 1<<14 {
+	if max(cap(r.layout.slots), cap(r.texts)>>4) > 1<<14 {
 		*r = Row{}
 		return
 	}
+	clear(r.datum.Strings)
+	clear(r.datum.Nums)
+	clear(r.datum.Binaries)
+	r.datum.Reset()
+	r.plain = nil
 	clear(r.Cells)
 	clear(r.values)
 	clear(r.elements)
-	r.Cells, r.values, r.order, r.elements, r.texts = r.Cells[:0], r.values[:0], r.order[:0], r.elements[:0], r.texts[:0]
+	r.Cells, r.values, r.stats, r.elements, r.texts = r.Cells[:0], r.values[:0], r.stats[:0], r.elements[:0], r.texts[:0]
 }
 
 // DropUnknown removes the cells of the columns that the model has never learned from.
 func (r *Row) DropUnknown() {
 	n := 0
 	for i := range r.Cells {
-		if r.Cells[i].Known {
+		if r.Cells[i].known {
 			if n < i {
 				r.Cells[n] = r.Cells[i]
 			}
@@ -89,8 +101,9 @@ func (r *Row) DropUnknown() {
 	r.Cells = r.Cells[:n]
 }
 
-// Datum sets d to the values of the row. The strings of an array have its key, without indexes.
-func (r *Row) Datum(d *datum.Datum) {
+// Datum returns the values of the row. The strings of an array have its key, without indexes.
+func (r *Row) Datum() *datum.Datum {
+	d := &r.datum
 	d.Reset()
 	for i := range r.Cells {
 		switch c := &r.Cells[i]; {
@@ -104,6 +117,7 @@ func (r *Row) Datum(d *datum.Datum) {
 			d.Strings = append(d.Strings, datum.Pair{Key: c.Key, Value: c.Text})
 		}
 	}
+	return d
 }
 
 // value is a value as it was sent.
@@ -124,42 +138,6 @@ const (
 )
 
 func (v *value) indexed() bool { return int(v.base) < len(v.key) }
-
-// collect sets the values to those of a datum, and orders them by column and then by index.
-func (r *Row) collect(d *datum.Datum, declared Declared) {
-	r.Release()
-	values := len(d.Strings) + len(d.Nums) + len(d.Binaries)
-	r.values, r.order = slices.Grow(r.values, values), slices.Grow(r.order, values)
-	add := func(key, text []byte, number float64, f form) {
-		n := cell.Base(key)
-		if n < len(key) && len(declared) > 0 {
-			if _, ok := declared[string(key)]; ok {
-				n = len(key)
-			}
-		}
-		r.order = append(r.order, int32(len(r.values)))
-		r.values = append(r.values, value{key, text, number, int32(n), f})
-	}
-	for _, p := range d.Strings {
-		add(p.Key, p.Value, 0, stringForm)
-	}
-	for _, p := range d.Nums {
-		add(p.Key, nil, p.Value, numberForm)
-	}
-	for _, p := range d.Binaries {
-		add(p.Key, p.Value, 0, binaryForm)
-	}
-	slices.SortFunc(r.order, func(i, j int32) int {
-		a, b := &r.values[i], &r.values[j]
-		if c := bytes.Compare(a.key[:a.base], b.key[:b.base]); c != 0 {
-			return c
-		}
-		if c := len(a.key) - len(b.key); c != 0 {
-			return c
-		}
-		return bytes.Compare(a.key[a.base:], b.key[b.base:])
-	})
-}
 
 // compareCells orders the cells that come from one key, or from the elements of one array.
 func compareCells(a, b Cell) int {

@@ -79,9 +79,12 @@ func compareRanked(a, b ranked) int {
 	return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(a.value, b.value))
 }
 
+// golden is 2⁶⁴ divided by the golden ratio. Its multiples are spread evenly.
+const golden = 0x9e3779b97f4a7c15
+
 // rank returns the nth number of a column with its rank, by the finalizer of SplitMix64.
 func rank(n uint64, x float64) ranked {
-	h := n*0x9e3779b97f4a7c15 + math.Float64bits(x)
+	h := n*golden + math.Float64bits(x)
 	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
 	h = (h ^ h>>27) * 0x94d049bb133111eb
 	return ranked{uint32(h >> 32), x}

@@ -30,6 +30,7 @@ func (t *Table) Version() uint64 {
 func (t *Table) Diff(b []byte) []byte {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.endRuns()
 	return t.summaries.Diff(b)
 }
 
@@ -48,6 +49,7 @@ func (t *Table) NewFold() engine.Fold { return shared.NewFold(summaries) }
 func (t *Table) Put(r *mpack.Reader) (ok bool, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	t.endRuns()
 	common, _ := t.summaries.Len()
 	var mixed [][]byte
 	t.summaries.Accept = func(id []byte, _ summary) bool {
@@ -71,8 +73,8 @@ func (t *Table) refreshAll(ids func(yield func([]byte) bool)) {
 			t.refresh(row)
 		}
 	}
-	t.rows = len(t.summaries.IDs())
-	t.epoch++
+	t.rows, t.all = len(t.summaries.IDs()), int32(t.summaries.Find(allData))
+	t.epoch.Add(1)
 }
 
 // Clear deletes all that was learned.
@@ -82,7 +84,7 @@ func (t *Table) replace(by *shared.Table[summary]) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.summaries.Replace(by)
-	t.views = nil
+	t.views, t.runs = nil, nil
 	t.refreshAll(func(yield func([]byte) bool) {
 		for _, id := range t.summaries.IDs() {
 			if !yield([]byte(id)) {
@@ -94,6 +96,7 @@ func (t *Table) replace(by *shared.Table[summary]) {
 
 // Pack implements engine.Part: [{key: common summary}, {key: summary since the last MIX}].
 func (t *Table) Pack(b []byte) []byte {
+	t.settle()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	return t.summaries.AppendDiff(t.summaries.AppendCommon(mpack.AppendArrayHeader(b, 2)))
@@ -125,6 +128,7 @@ var ErrNone = errors.New(`the model records no columns: that needs "edition": 2 
 // AppendList appends the answer of get_columns: the declared and the recorded columns in the order
 // of their keys, each as [key, kind, declared, data, low, high, length, [[value, count]…]].
 func (t *Table) AppendList(b []byte) []byte {
+	t.settle()
 	t.mu.RLock()
 	defer t.mu.RUnlock()
 	keys := slices.DeleteFunc(slices.Clone(t.summaries.IDs()), func(id string) bool { return id == string(allData) })
@@ -135,7 +139,7 @@ func (t *Table) AppendList(b []byte) []byte {
 	for _, key := range keys {
 		var s summary
 		if row := t.find([]byte(key)); row >= 0 {
-			s, _ = t.summaries.Value(row)
+			s, _ = t.summaries.Value(int(row))
 		}
 		kind, declared := s.kind(), false
 		if d, ok := t.declared[key]; ok {
@@ -147,7 +151,7 @@ func (t *Table) AppendList(b []byte) []byte {
 		b = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(b, 8), key), kind.String())
 		b = mpack.AppendUint(mpack.AppendBool(b, declared), s.data)
 		b = mpack.AppendFloat64(mpack.AppendFloat64(b, s.low), s.high)
-		b = mergeFrequent(s.frequent, nil).append(mpack.AppendUint(b, uint64(s.longest)))
+		b = mergeFrequent(s.frequent, frequent{}).append(mpack.AppendUint(b, uint64(s.longest)))
 	}
 	return b
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/shared"
@@ -14,23 +13,62 @@ import (
 
 // summary is what a node, or several, have learned about a column.
 type summary struct {
-	tally
-	sample   sample
-	usual    moments // of the numbers that were within the fences when they arrived
 	frequent frequent
+	tally
+	sample sample
+	usual  moments // of the numbers that were within the fences when they arrived
+}
+
+// addFrequent adds a category or an element of a set that the tally has just counted.
+func (s *summary) addFrequent(value []byte) {
+	s.frequent.add(value, s.of(cell.Category)+s.of(cell.Set))
 }
 
 // tally is the part of a summary that is the same in whatever order its values are merged.
 type tally struct {
-	data    uint64              // that have the column
-	kinds   [cell.Binary]uint64 // values by their kind, from cell.Number on
-	numbers uint64              // numbers, times and vectors, of which these are the lengths
-	low     float64             // of these numbers
-	high    float64
+	data   uint64              // that have the column
+	quoted bool                // whether a value was a string
+	kinds  [cell.Binary]uint64 // values by their kind, from cell.Number on
+	extent                     // of the numbers, the times and the lengths of the vectors
 
-	quoted, fractional bool   // whether a value was a string, and whether a number was no integer
-	shortest, longest  uint32 // the numbers of elements of vectors
+	shortest, longest uint32 // the numbers of elements of vectors
 }
+
+// extent is the count and the range of some numbers.
+type extent struct {
+	numbers    uint64
+	low, high  float64
+	fractional bool // whether any was no integer
+}
+
+// has reports whether adding a number would only change the count.
+func (e *extent) has(x float64) bool {
+	return x >= e.low && x <= e.high && e.numbers > 0 && (e.fractional || x == float64(int64(x)))
+}
+
+func (e *extent) add(x float64) {
+	if e.has(x) {
+		e.numbers++
+		return
+	}
+	if x = min(max(x, -limit), limit); x == 0 {
+		x = 0 // and not -0
+	}
+	e.merge(extent{1, x, x, x != math.Trunc(x)})
+}
+
+func (e *extent) merge(b extent) {
+	if e.numbers == 0 {
+		e.low, e.high = b.low, b.high
+	} else if b.numbers > 0 {
+		e.low, e.high = min(e.low, b.low), max(e.high, b.high)
+	}
+	e.numbers += b.numbers
+	e.fractional = e.fractional || b.fractional
+}
+
+// of returns the number of values of a kind.
+func (t *tally) of(kind cell.Kind) uint64 { return t.kinds[kind-cell.Number] }
 
 // kind returns the most frequent kind of values, so that all nodes agree after a MIX.
 func (t *tally) kind() cell.Kind {
@@ -48,78 +86,33 @@ func (t *tally) merge(b *tally) {
 	for i, n := range b.kinds {
 		t.kinds[i] += n
 	}
-	if t.numbers == 0 {
-		t.low, t.high = b.low, b.high
-	} else if b.numbers > 0 {
-		t.low, t.high = min(t.low, b.low), max(t.high, b.high)
-	}
-	t.numbers += b.numbers
-	t.quoted, t.fractional = t.quoted || b.quoted, t.fractional || b.fractional
+	t.extent.merge(b.extent)
+	t.quoted = t.quoted || b.quoted
 	if b.longest > 0 {
-		t.shortest, t.longest = min(cmp.Or(t.shortest, b.shortest), b.shortest), max(t.longest, b.longest)
+		t.addLengths(b.shortest, b.longest)
 	}
 }
 
-// frequent counts the most frequent values of a column (Misra, Gries 1982). The counts are exact
-// for up to maxFrequent different values, and otherwise too low.
-type frequent []counted
-
-type counted struct {
-	value string
-	count uint64
+// count counts a value. first reports whether it is the first of its column in a datum.
+func (t *tally) count(kind cell.Kind, first, quoted bool) {
+	if first {
+		t.data++
+	}
+	t.kinds[kind-cell.Number]++
+	if quoted {
+		t.quoted = true
+	}
 }
 
-// Values of up to maxValue bytes are counted.
-const maxFrequent, maxValue = 32, 64
-
-func (f *frequent) add(value []byte) {
-	if len(value) > maxValue {
-		return
-	}
-	for i := range *f {
-		if c := &(*f)[i]; c.value == string(value) {
-			c.count++
-			return
-		}
-	}
-	if len(*f) < maxFrequent {
-		*f = append(*f, counted{string(value), 1})
-		return
-	}
-	f.subtract(1)
-}
-
-func (f *frequent) subtract(n uint64) {
-	for i := range *f {
-		(*f)[i].count -= min((*f)[i].count, n)
-	}
-	*f = slices.DeleteFunc(*f, func(c counted) bool { return c.count == 0 })
-}
-
-// mergeFrequent returns the counts of both, the highest first.
-func mergeFrequent(a, b frequent) frequent {
-	all := slices.Clone(a)
-	for _, c := range b {
-		if i := slices.IndexFunc(all, func(x counted) bool { return x.value == c.value }); i >= 0 {
-			all[i].count += c.count
-		} else {
-			all = append(all, c)
-		}
-	}
-	slices.SortFunc(all, func(x, y counted) int {
-		return cmp.Or(cmp.Compare(y.count, x.count), strings.Compare(x.value, y.value))
-	})
-	if len(all) > maxFrequent {
-		all.subtract(all[maxFrequent].count)
-	}
-	return all
+func (t *tally) addLengths(shortest, longest uint32) {
+	t.shortest, t.longest = min(cmp.Or(t.shortest, shortest), shortest), max(t.longest, longest)
 }
 
 var summaries = shared.Kind[summary]{Merge: mergeSummaries, Append: appendSummary, Read: readSummary}
 
 func mergeSummaries(a, b summary) summary {
 	a.merge(&b.tally)
-	return summary{a.tally, mergeSamples(a.sample, b.sample), mergeMoments(a.usual, b.usual), mergeFrequent(a.frequent, b.frequent)}
+	return summary{mergeFrequent(a.frequent, b.frequent), a.tally, mergeSamples(a.sample, b.sample), mergeMoments(a.usual, b.usual)}
 }
 
 // appendSummary appends
@@ -145,14 +138,6 @@ func appendSummary(b []byte, s summary) []byte {
 	return s.frequent.append(b)
 }
 
-func (f frequent) append(b []byte) []byte {
-	b = mpack.AppendArrayHeader(b, len(f))
-	for _, c := range f {
-		b = mpack.AppendUint(mpack.AppendRaw(mpack.AppendArrayHeader(b, 2), c.value), c.count)
-	}
-	return b
-}
-
 var errInvalid = errors.New("the summary of a column is not valid")
 
 func readSummary(d *mpack.Decoder) (s summary) {
@@ -171,10 +156,7 @@ func readSummary(d *mpack.Decoder) (s summary) {
 		return r
 	})
 	d.Tuple(&s.usual.n, &s.usual.mean, &s.usual.squares)
-	s.frequent = mpack.List(d, func(d *mpack.Decoder) counted {
-		d.ArrayOf(2)
-		return counted{d.String(), d.Uint64()}
-	})
+	s.frequent = readFrequent(d)
 	if !s.valid() {
 		d.Fail(errInvalid)
 		return summary{}
@@ -192,6 +174,5 @@ func (s *summary) valid() bool {
 	return !outside(s.low) && !outside(s.high) && s.low <= s.high && !outside(m.mean/2) &&
 		m.n >= 0 && m.n < 1e18 && m.squares >= 0 && m.squares <= 8*limit*limit*m.n &&
 		len(s.sample) <= sampleSize && slices.IsSortedFunc(s.sample, compareRanked) &&
-		!slices.ContainsFunc(s.sample, func(r ranked) bool { return outside(r.value) }) &&
-		len(s.frequent) <= maxFrequent && !slices.ContainsFunc(s.frequent, func(c counted) bool { return len(c.value) > maxValue })
+		!slices.ContainsFunc(s.sample, func(r ranked) bool { return outside(r.value) }) && s.frequent.valid()
 }

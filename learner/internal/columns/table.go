@@ -10,6 +10,7 @@ package columns
 import (
 	"math"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/shared"
@@ -17,18 +18,27 @@ import (
 
 // Table is the columns of a model. It is safe for concurrent use.
 type Table struct {
+	// Unscaled can be set before the table is used. It then does not learn the scales of numbers,
+	// which is most of the cost of learning them.
+	Unscaled bool
+
 	declared Declared
 	literal  bool
 
 	mu        sync.RWMutex
 	summaries *shared.Table[summary]
 	views     []view // by row of summaries
-	rows      int    // in use
-	epoch     uint64 // changes when rows may have been renumbered
+	// runs are the numbers of plain data that summaries and views do not count yet, by row. They
+	// have the most frequent kind of their column, so they cannot change how data are read.
+	runs  []extent
+	all   int32         // the row of allData, or -1
+	rows  int           // in use
+	epoch atomic.Uint64 // changes when rows may have been renumbered, or the kind of a column changes
 }
 
 // view is derived from all parts of a column's summary, so that reading does not merge them.
 type view struct {
+	mostly cell.Kind // the kind of the tally
 	tally
 	sample  sample
 	sampled moments // of the usual numbers in the sample
@@ -44,7 +54,7 @@ const maxKey = 256
 
 // New returns a table that has learned nothing.
 func New(declared Declared) *Table {
-	return &Table{declared: declared, summaries: shared.New(summaries)}
+	return &Table{declared: declared, summaries: shared.New(summaries), all: -1}
 }
 
 // NewLiteral is like New for converters with rules, which treat strings and numbers differently.
@@ -60,14 +70,9 @@ func NewLiteral(declared Declared) *Table {
 type Stats struct {
 	Scale // of its numbers, its times in seconds or the lengths of its vectors
 
-	// Mostly is the kind of most values that the table has learned.
-	Mostly cell.Kind
 	// Recorded reports whether the table has learned values of the column. It records
 	// cell.MaxColumns keys of up to 256 bytes.
 	Recorded bool
-	// Known reports whether the model may have learned from the column: it is recorded, or the
-	// table cannot record it.
-	Known bool
 	// Coded reports whether the column's numbers may be codes: it is not declared, all are
 	// integers, and some values were strings.
 	Coded bool
@@ -78,7 +83,7 @@ type Stats struct {
 var noView view
 
 // view returns the view of a row, which may be -1.
-func (t *Table) view(row int) *view {
+func (t *Table) view(row int32) *view {
 	if row < 0 {
 		return &noView
 	}
@@ -86,11 +91,11 @@ func (t *Table) view(row int) *view {
 }
 
 // find returns the row of a key, or -1.
-func (t *Table) find(key []byte) int {
+func (t *Table) find(key []byte) int32 {
 	if string(key) == string(allData) {
 		return -1
 	}
-	return t.summaries.Find(key)
+	return int32(t.summaries.Find(key))
 }
 
 func (t *Table) hasRoom(key []byte) bool {
@@ -110,7 +115,7 @@ func (t *Table) enter(id []byte) int {
 
 func (t *Table) setView(row int, v view) {
 	for row >= len(t.views) {
-		t.views = append(t.views, view{})
+		t.views, t.runs = append(t.views, view{}), append(t.runs, extent{})
 	}
 	t.views[row] = v
 }
@@ -122,77 +127,107 @@ func (t *Table) Scale(key []byte) Scale {
 	return t.view(t.find(key)).scale
 }
 
-// data returns the number of data that were learned.
-func (t *Table) data() float64 { return float64(t.view(t.summaries.Find(allData)).data) }
-
-// describe sets the statistics of a cell, given the number of all data.
-func (t *Table) describe(c *Cell, data float64) {
+// describe sets the statistics of a cell of a row.
+func (t *Table) describe(c *Cell, r *Row) {
+	if c.Stats == nil {
+		r.stats = append(r.stats, Stats{})
+		c.Stats = &r.stats[len(r.stats)-1]
+	}
 	v := t.view(c.row)
-	c.Scale, c.Mostly, c.Recorded = v.scale, v.kind(), c.row >= 0
-	c.Known = c.Recorded || !t.hasRoom(c.Key)
+	c.Scale, c.Recorded = v.scale, c.row >= 0
 	c.Coded = v.quoted && !v.fractional && !c.declared
-	c.Share = min(float64(v.data)/max(data, 1), 1)
+	c.Share = min(float64(v.data)/max(r.Data, 1), 1)
 }
 
 // describeRow sets the statistics of a row and its cells.
 func (t *Table) describeRow(r *Row) {
-	all := t.view(t.summaries.Find(allData))
+	all := t.view(t.all)
 	r.Data, r.Measured = float64(all.data), all.numbers > 0
+	if t.Unscaled {
+		return
+	}
 	for i := range r.Cells {
-		t.describe(&r.Cells[i], r.Data)
+		if c := &r.Cells[i]; !c.IsString() {
+			t.describe(c, r)
+		}
 	}
 }
 
-// Learn counts a row that Read has filled, and updates the statistics of its cells.
+// Learn counts a row that Read or ReadPlain has read, and updates the statistics of its cells.
 func (t *Table) Learn(r *Row) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	all, one := t.enter(allData), tally{data: 1}
+	if t.all < 0 {
+		t.all = int32(t.enter(allData))
+	}
+	stale, measured := r.epoch != t.epoch.Load(), false
+	if r.plain != nil && stale {
+		r.addPlain()
+	} else if r.plain != nil {
+		t.learnPlain(r.plain, r.layout.slots)
+		measured = len(r.plain.Nums) > 0
+	}
 	for i := range r.Cells {
 		c := &r.Cells[i]
-		if !c.IsString() && c.Kind != cell.Binary && (!c.quoted || c.declared || c.Number != math.Trunc(c.Number)) {
-			one.numbers = 1
-		}
-		if c.row < 0 || r.epoch != t.epoch {
+		measured = measured || !c.IsString() && c.Kind != cell.Binary && (!c.quoted || c.declared || c.Number != math.Trunc(c.Number))
+		if c.row < 0 || stale {
 			if c.row = t.find(c.Key); c.row < 0 && t.hasRoom(c.Key) {
-				c.row = t.enter(c.Key)
+				c.row = int32(t.enter(c.Key))
 			}
 		}
 		if c.row >= 0 {
 			t.add(c, i == 0 || r.Cells[i-1].row != c.row)
 		}
 	}
-	t.summaries.Own(all).merge(&one)
-	t.views[all].merge(&one)
+	for _, all := range [...]*tally{&t.summaries.Own(int(t.all)).tally, &t.views[t.all].tally} {
+		if all.data++; measured {
+			all.numbers++
+		}
+	}
 	t.describeRow(r)
 }
 
 // trusted is the size of a sample from which on its fences decide which numbers the moments get.
 const trusted = 16
 
-// add counts a cell. first reports whether it is the first of its column in a datum.
-func (t *Table) add(c *Cell, first bool) {
-	own, v := t.summaries.Own(c.row), &t.views[c.row]
-	one := tally{quoted: c.quoted}
-	one.kinds[c.Kind-cell.Number] = 1
-	if first {
-		one.data = 1
+// count counts a value of a column, and returns the own part of its summary. first reports whether
+// the value is the first of its column in a datum.
+func (t *Table) count(row int32, kind cell.Kind, first, quoted bool) *summary {
+	own, v := t.summaries.Own(int(row)), &t.views[row]
+	own.count(kind, first, quoted)
+	v.count(kind, first, quoted)
+	if kind != v.mostly {
+		t.endRun(int(row))
+		if kind := v.kind(); kind != v.mostly {
+			v.mostly = kind
+			t.epoch.Add(1)
+		}
 	}
-	x := min(max(c.Number, -limit), limit)
+	return own
+}
+
+// add learns a cell. first reports whether it is the first of its column in a datum.
+func (t *Table) add(c *Cell, first bool) {
+	own, v := t.count(c.row, c.Kind, first, c.quoted), &t.views[c.row]
 	switch c.Kind {
+	case cell.Category, cell.Set:
+		own.addFrequent(c.Text)
 	case cell.Vector:
-		one.shortest, one.longest = uint32(len(c.Elements)), uint32(len(c.Elements))
+		n := uint32(len(c.Elements))
+		own.addLengths(n, n)
+		v.addLengths(n, n)
 		fallthrough
 	case cell.Number, cell.Time:
-		one.numbers, one.low, one.high, one.fractional = 1, x, x, x != math.Trunc(x)
-	case cell.Category, cell.Set:
-		own.frequent.add(c.Text)
+		own.extent.add(c.Number)
+		v.extent.add(c.Number)
+		if !t.Unscaled {
+			t.addToScale(own, v, c.row, min(max(c.Number, -limit), limit))
+		}
 	}
-	own.merge(&one)
-	v.merge(&one)
-	if one.numbers == 0 {
-		return
-	}
+}
+
+// addToScale updates the scale of a column that has just counted a number.
+func (t *Table) addToScale(own *summary, v *view, row int32, x float64) {
 	if r := rank(v.numbers, x); v.sample.add(r) {
 		own.sample.add(r)
 		v.scale.fences, v.sampled = v.sample.fences()
@@ -200,7 +235,7 @@ func (t *Table) add(c *Cell, first bool) {
 	if len(v.sample) >= trusted && v.scale.Place(x) == Usual {
 		own.usual.add(x)
 	}
-	v.measure(t.summaries.Parts(c.row))
+	v.measure(t.summaries.Parts(int(row)))
 }
 
 // measure computes the scale of a view whose fences are up to date.
@@ -220,5 +255,6 @@ func (t *Table) refresh(row int) {
 	}
 	v.scale.fences, v.sampled = v.sample.fences()
 	v.measure(parts)
+	v.mostly = v.kind()
 	t.setView(row, v)
 }

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"strings"
 	"testing"
@@ -132,6 +133,79 @@ func TestNodesAgree(t *testing.T) {
 	}
 }
 
+// A reused row, with its layout and its shortcut for plain data, reads and learns like a new one.
+func TestReusedRow(t *testing.T) {
+	all, err := declared(`{"n":"number"}`)
+	if err != nil {
+		t.Fatal(err)
+	}
+	reused, fresh, r := NewLiteral(all), NewLiteral(all), rand.New(rand.NewPCG(1, 2))
+	reused.Unscaled, fresh.Unscaled = true, true
+	var row Row
+	plain := 0
+	for i := range 20000 {
+		pairs := []any{"z", fmt.Sprint("v", r.IntN(100)), "x", float64(r.IntN(3)), "n", r.NormFloat64(), "a", strings.Repeat("b ", r.IntN(6))}
+		switch phase := i % 1000; {
+		case phase >= 700 && i < 3000 || phase >= 100 && i >= 3000 && i < 9000:
+			pairs[3] = "word" // until the column has mostly strings
+		case phase == 50:
+			pairs[2] = "y"
+		case phase == 60:
+			pairs[5] = math.Inf(1)
+		}
+		d := of(pairs...)
+		var first Row
+		want := fresh.Read(d, &first)
+		got := reused.ReadPlain(d, &row)
+		if got != nil {
+			plain++
+		} else if err := reused.Read(d, &row); err == nil {
+			got = row.Datum()
+		}
+		if (got == nil) != (want != nil) || got != nil && !bytes.Equal(got.Append(nil), first.Datum().Append(nil)) {
+			t.Fatalf("datum %d is read as %v, want %v, %v", i, got, first.Datum(), want)
+		}
+		switch r.IntN(2000) { // between reading and learning
+		case 0, 1, 2:
+			mix(t, reused)
+			mix(t, fresh)
+		case 3:
+			if i > 15000 {
+				reused.Clear()
+				fresh.Clear()
+			}
+		}
+		if want == nil {
+			reused.Learn(&row)
+			fresh.Learn(&first)
+		}
+		if i%333 == 0 && !bytes.Equal(reused.Pack(nil), fresh.Pack(nil)) || i%777 == 0 && !bytes.Equal(reused.AppendList(nil), fresh.AppendList(nil)) {
+			t.Fatalf("the tables differ after datum %d", i)
+		}
+	}
+	if plain < 5000 {
+		t.Errorf("only %d data were plain", plain)
+	}
+}
+
+// Counts are exact for few different values. Among many, a frequent one is still found.
+func TestFrequentValues(t *testing.T) {
+	const n = 100_000
+	var few, many frequent
+	for i := range uint64(n) {
+		few.add(fmt.Append(nil, i%maxFrequent), i+1)
+		many.add(fmt.Append(nil, i*(i%2)), i+1)
+	}
+	for _, c := range few.values {
+		if c.count != n/maxFrequent {
+			t.Errorf("%s is counted %d times", c.value, c.count)
+		}
+	}
+	if top := mergeFrequent(many, frequent{}).values[0]; top.value != "0" || top.count < n*0.45 || top.count > n*0.55 {
+		t.Errorf("the most frequent value is %+v", top)
+	}
+}
+
 func TestKeysAreBounded(t *testing.T) {
 	a, b := New(nil), New(nil)
 	for i := range cell.MaxColumns + 10 {
@@ -141,7 +215,7 @@ func TestKeysAreBounded(t *testing.T) {
 	mix(t, a, b)
 	for _, table := range []*Table{a, b} {
 		var row Row
-		if err := table.Read(of("new", 1.0), &row); err != nil || !row.Cells[0].Known || row.Cells[0].Recorded {
+		if err := table.Read(of("new", 1.0), &row); err != nil || !row.Cells[0].known || row.Cells[0].Recorded {
 			t.Errorf("read %+v, %v", row.Cells, err)
 		}
 	}
