@@ -157,7 +157,9 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	}
 	switch {
 	case server != nil:
-		r.choices.kinds = server.hasColumns(ctx)
+		if r.choices.kinds, err = server.hasColumns(ctx); err != nil {
+			return nil, err
+		}
 	case r.config != "":
 		if r.given, err = os.ReadFile(r.config); err != nil {
 			return nil, err

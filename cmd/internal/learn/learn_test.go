@@ -242,6 +242,30 @@ func TestServedAsLearned(t *testing.T) {
 	}
 }
 
+// Only a missing method and the refusal of edition 1 mean that a server has no columns.
+func TestServerHasColumns(t *testing.T) {
+	for _, x := range []struct {
+		typ, config string
+		want        bool
+	}{
+		{"classifier", `{"edition":2,"method":"adaptive"}`, true},
+		{"regression", `{"method":"adaptive"}`, false},
+		{"stat", `{"window_size":8}`, false},
+	} {
+		m, err := openModel(x.typ, x.config, t.TempDir())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := m.hasColumns(t.Context()); got != x.want || err != nil {
+			t.Errorf("%s: %t, %v", x.config, got, err)
+		}
+		m.Close()
+		if _, err := m.hasColumns(t.Context()); err == nil {
+			t.Errorf("%s: no error from a closed model", x.config)
+		}
+	}
+}
+
 // Arrays in JSON are declared as a whole, and the printed request has all of a vector.
 func TestArrays(t *testing.T) {
 	var rows string

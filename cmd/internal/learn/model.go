@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -52,12 +53,16 @@ func dial(ctx context.Context, addr, name string, options ...client.Option) (*mo
 	return m, nil
 }
 
-// hasColumns reports whether a server knows the kinds of its columns.
-func (m *model) hasColumns(ctx context.Context) bool {
+// hasColumns reports whether a server knows the kinds of its columns. One that does not either
+// lacks the method, or answers that it needs edition 2.
+func (m *model) hasColumns(ctx context.Context) (bool, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	_, err := m.Classifier(m.name).GetColumns(ctx) // which regressions have, too
-	return err == nil
+	if err != nil && (errors.Is(err, rpc.ErrMethodNotFound) || strings.Contains(err.Error(), "the model records no columns")) {
+		return false, nil
+	}
+	return err == nil, err
 }
 
 // answer is what a model says about an example: a label or a number.
