@@ -205,6 +205,6 @@ func (c Clustering) appendCenter(b []byte, v sparse.Vector, r *reverted) []byte 
 	return r.datum.Append(b)
 }
 
-// Status implements engine.Engine. There is nothing to report, not even about
-// the converter.
-func (c Clustering) Status(func(key, value string)) {}
+// Status implements engine.Engine. Like the original, it does not report the
+// converter's weights.
+func (c Clustering) Status(set func(key, value string)) { c.Converter.ColumnsStatus(set) }

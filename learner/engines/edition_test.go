@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
@@ -18,8 +19,8 @@ import (
 )
 
 // inEdition2 runs a test for each example configuration of some engines in edition 2, with its own
-// converter and with "auto".
-func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, config string)) {
+// converter and with "auto", and with several seeds.
+func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, config string, r *rand.Rand)) {
 	t.Parallel()
 	for _, typ := range types {
 		for _, path := range goldentest.Glob(t, "../../docs/examples/"+typ+"/*.json") {
@@ -44,7 +45,11 @@ func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, confi
 				if err != nil {
 					t.Fatal(err)
 				}
-				t.Run(typ+"/"+filepath.Base(path)+"/"+converter, func(t *testing.T) { test(t, typ, string(config)) })
+				for seed := range uint64(3) {
+					t.Run(fmt.Sprintf("%s/%s/%s/%d", typ, filepath.Base(path), converter, seed), func(t *testing.T) {
+						test(t, typ, string(config), rand.New(rand.NewPCG(2*seed+1, 2*seed+2)))
+					})
+				}
 			}
 		}
 	}
@@ -128,12 +133,11 @@ func (r running) ask(t *testing.T, typ string, d *data.Datum) []byte {
 // what is learned.
 func TestOrderChangesNothing(t *testing.T) {
 	types := []string{"anomaly", "classifier", "clustering", "nearest_neighbor", "recommender", "regression", "weight"}
-	inEdition2(t, types, func(t *testing.T, typ, config string) {
+	inEdition2(t, types, func(t *testing.T, typ, config string, r *rand.Rand) {
 		n := 60
 		if typ == "clustering" {
 			config, n = strings.NewReplacer(`"bucket_size":1000`, `"bucket_size":200`).Replace(config), 200
 		}
-		r := rand.New(rand.NewPCG(1, 2))
 		first, second := start(t, typ, config), start(t, typ, config)
 		for i := range n {
 			d := randomDatum(r)
@@ -153,8 +157,8 @@ func TestOrderChangesNothing(t *testing.T) {
 
 // Neither keys that were never learned nor the spelling of a number change a prediction.
 func TestUnknownKeysChangeNothing(t *testing.T) {
-	inEdition2(t, []string{"classifier", "regression"}, func(t *testing.T, typ, config string) {
-		r, e := rand.New(rand.NewPCG(3, 4)), start(t, typ, config)
+	inEdition2(t, []string{"classifier", "regression"}, func(t *testing.T, typ, config string, r *rand.Rand) {
+		e := start(t, typ, config)
 		for i := range 60 {
 			e.learn(t, typ, i, randomDatum(r))
 		}
@@ -172,6 +176,22 @@ func TestUnknownKeysChangeNothing(t *testing.T) {
 	})
 }
 
+// Every engine with a converter reports the number of its columns.
+func TestStatusHasColumns(t *testing.T) {
+	types := []string{"anomaly", "classifier", "clustering", "nearest_neighbor", "recommender", "regression", "weight"}
+	inEdition2(t, types, func(t *testing.T, typ, config string, _ *rand.Rand) {
+		c, err := embedded.Open(embedded.Config{Type: typ, Text: config})
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer c.Close()
+		status, err := c.Classifier("").GetStatus(t.Context()) // which all types have
+		if all := slices.Collect(maps.Values(status)); err != nil || all[0]["num_columns"] != "0" {
+			t.Errorf("status %v, %v", status, err)
+		}
+	})
+}
+
 // Methods that store rows and cannot rescale them refuse standardized numbers.
 func TestStoredRowsAreNotStandardized(t *testing.T) {
 	_, err := embedded.Open(embedded.Config{Type: "nearest_neighbor", Text: `{"edition":2,"method":"euclid_lsh","parameter":{"hash_num":8},
@@ -183,8 +203,8 @@ func TestStoredRowsAreNotStandardized(t *testing.T) {
 
 // No row is nearer to a stored row's data than that row, although the data drift.
 func TestRowsFindThemselves(t *testing.T) {
-	inEdition2(t, []string{"nearest_neighbor", "recommender"}, func(t *testing.T, typ, config string) {
-		r, e := rand.New(rand.NewPCG(5, 6)), start(t, typ, config)
+	inEdition2(t, []string{"nearest_neighbor", "recommender"}, func(t *testing.T, typ, config string, r *rand.Rand) {
+		e := start(t, typ, config)
 		var rows []*data.Datum
 		for i := range 40 {
 			d := randomDatum(r)

@@ -150,3 +150,10 @@ func (c *Converter) AppendColumns(out []byte) ([]byte, error) {
 	}
 	return c.columns.AppendList(out), nil
 }
+
+// ColumnsStatus reports the keys of get_status that describe the columns. Edition 1 has none.
+func (c *Converter) ColumnsStatus(set func(key, value string)) {
+	if c.columns != nil {
+		c.columns.Status(set)
+	}
+}

@@ -166,4 +166,7 @@ func (e Regression) Quality() []engine.Figure { return e.quality.Quality() }
 
 // Status implements engine.Engine. Unlike other engines, the original's
 // regression does not report the converter's weights.
-func (e Regression) Status(set func(key, value string)) { e.Model.Status(set) }
+func (e Regression) Status(set func(key, value string)) {
+	e.Model.Status(set)
+	e.Converter.ColumnsStatus(set)
+}
