@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -357,7 +357,7 @@ func TestStartOnFullDisk(t *testing.T) {
 		a.train(f.T, "a", "x", 1)
 		a.mix(f.T)
 		state := a.kill(f.T)
-		free := files.SimulateFull(state)
+		free := disktest.Fill(state)
 		defer free()
 		a = f.start(state)
 		f.expect("[{a 1}]", a)

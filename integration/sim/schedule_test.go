@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -267,7 +267,7 @@ func (s *schedule) heal() {
 func (s *schedule) fillDisk() {
 	if m := s.pick(func(m *machine) bool { return up(m) && m.free == nil }); m != nil {
 		s.note("fill the disk of %d", m.port)
-		m.free = files.SimulateFull(m.folder)
+		m.free = disktest.Fill(m.folder)
 	}
 }
 

@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -86,7 +86,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 			t.Run(name+"/"+string(s), func(t *testing.T) {
 				synctest.Test(t, func(t *testing.T) {
 					dir := t.TempDir()
-					free := files.SimulateFull(dir)
+					free := disktest.Fill(dir)
 					defer free()
 					l, err := Open(dir, 5, s)
 					if err != nil {
@@ -123,7 +123,7 @@ func TestOpenOnFullDisk(t *testing.T) {
 // Closing a journal that never had space fails only if records are lost.
 func TestCloseWithoutSegment(t *testing.T) {
 	dir := t.TempDir()
-	defer files.SimulateFull(dir)()
+	defer disktest.Fill(dir)()
 	for _, lost := range []bool{false, true} {
 		l, err := Open(dir, 1, Process)
 		if err != nil {
