@@ -117,6 +117,11 @@ func (x *network) learn(t *testing.T) {
 	poll.Until(t, "another server has learned", func() bool {
 		return strings.Contains(other.run(t, "jubatus", "call", x.machines[1].ip+":9199", "first", "get_labels"), "spam")
 	})
+	// check calls the servers with TLS. Its only findings are this test's short-lived certificates.
+	out, err := other.command(t.Context(), "jubatus", "cluster", "check").Output()
+	if n := strings.Count(string(out), "the certificate of "); n == 0 || strings.Count(string(out), "\n") != 2*n {
+		t.Errorf("check: %v\n%s", err, out)
+	}
 }
 
 // backUp saves the model, deletes it, and loads it again.

@@ -10,6 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -52,7 +54,11 @@ func TestRollingUpgrade(t *testing.T) {
 		c.proxy(t, now, i)
 		load.awaitProgress(t)
 	}
+	if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
+		t.Errorf("check does not name the old servers: %v: %s", err, out)
+	}
 	old.run(t, "jubactl", "-c", "restart", "-s", "jubaclassifier", "--wait", deadline.Seconds(), cluster)
+	m := c.awaitManifest(t)
 	load.awaitProgress(t)
 	load.stop()
 
@@ -61,6 +67,9 @@ func TestRollingUpgrade(t *testing.T) {
 		if before[id]["pid"] == "" || status["pid"] == before[id]["pid"] {
 			t.Errorf("the server %s was not replaced: its process was %q, and is %q", id, before[id]["pid"], status["pid"])
 		}
+		if got := m.Roster[status["server_id"]]; got != (manifest.Member{Address: strings.Replace(id, "_", ":", 1), Disk: true}) {
+			t.Errorf("the server %s has the id %q, and the roster is %v", id, status["server_id"], m.Roster)
+		}
 		servers = append(servers, &process{addr: strings.Replace(id, "_", ":", 1)})
 	}
 	mix(t, servers...)
@@ -68,6 +77,7 @@ func TestRollingUpgrade(t *testing.T) {
 		load.expectCounts(t, s.addr, call[map[string]int](t, dial(t, s.addr), "get_labels", clusterName))
 	}
 	(&ensemble{program: now, list: c.list}).expectConfig(t, "classifier", clusterName, dir)
+	now.run(t, "cluster", "check", c.list)
 }
 
 // site has the addresses and directories of three machines.
@@ -118,6 +128,22 @@ func (c *site) servers(t *testing.T) (status map[string]map[string]string) {
 		return err == nil && json.Unmarshal(text, &status) == nil && len(status) == 3
 	})
 	return status
+}
+
+// awaitManifest waits until the cluster's record is a manifest with three servers in its roster.
+func (c *site) awaitManifest(t *testing.T) manifest.Manifest {
+	tree, err := etcd.Open(t.Context(), etcd.Config{Endpoints: c.slots})
+	check(t, err)
+	defer tree.Close()
+	store := manifest.Store{Coordinator: tree, Type: "classifier", Name: clusterName}
+	var r manifest.Record
+	waitForCommand(t, "the manifest has three servers", func() bool {
+		ctx, cancel := context.WithTimeout(t.Context(), deadline)
+		defer cancel()
+		r, err = store.Read(ctx)
+		return err == nil && !r.Legacy && len(r.Roster) == 3
+	})
+	return r.Manifest
 }
 
 // load trains through proxies. Each update has a label of its own, whose count shows how
