@@ -174,6 +174,19 @@ func TestLoadOfAllServers(t *testing.T) {
 	})
 }
 
+// A server that cannot write the checkpoint of a loaded model finishes the load after a crash.
+func TestLoadIsFinished(t *testing.T) {
+	simulateFleet(t, func(f *fleet) {
+		a := f.start(f.dir())
+		a.train(f.T, "saved", "x", 1)
+		a.must(f.T, "save", "", "one")
+		a.train(f.T, "later", "x", 1)
+		defer disktest.Fill(filepath.Join(a.opts.State, "checkpoint-"))()
+		a.must(f.T, "load", "", "one")
+		f.expect("[{saved 1}]", f.start(a.kill(f.T)))
+	})
+}
+
 func TestModelsAreSetAside(t *testing.T) {
 	simulateFleet(t, func(f *fleet) {
 		a, b := f.start(f.dir()), f.start(f.dir())

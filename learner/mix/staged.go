@@ -52,7 +52,11 @@ func (f *follower) stage(ctx context.Context, marker uint64, file *modelfile.Fil
 		if err := saves.CheckSpace(dir, 2*int64(len(file.User))); err != nil { // with its checkpoint
 			return err
 		}
-		if err := modelfile.Write(f.stagedPath(marker), files.Private, file.System, file.User); err != nil {
+		model, err := file.Model()
+		if err == nil {
+			err = modelfile.Write(f.stagedPath(marker), files.Private, file.System, model.Rest())
+		}
+		if err != nil {
 			return modelfile.Detailed(err)
 		}
 	}
