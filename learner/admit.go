@@ -42,7 +42,7 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 				return nil, err
 			}
 			if !s.Admits(kind) {
-				return nil, n.refusal(s)
+				return nil, n.refusal(m, s)
 			}
 		}
 		if counted { // first, so that the last MIX waits for the call or the call sees that it is too late
@@ -64,14 +64,14 @@ func (e refusedError) Error() string { return string(e) }
 const errLeaving = refusedError(service.Leaving)
 
 // refusal returns the error for a call that a state does not admit.
-func (n *Node) refusal(s *lifecycle.State) error {
+func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {
 	switch {
 	case s.Phase >= lifecycle.Draining:
 		return errLeaving
 	case s.Phase == lifecycle.Restoring && n.journal.Ready() != nil:
 		return refusedError(n.journal.Ready().Error())
-	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy:
-		return errLeaving // proxies of release e1f43a6 retry no other error
+	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
+		return errLeaving // proxies of release e1f43a6 may send these calls, and retry no other error
 	}
 	return refusedError(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
 }
@@ -97,7 +97,7 @@ func (n *Node) ready() error {
 // mayMix returns an error while a MIX would share outdated data, or make the node active with them.
 func (n *Node) mayMix() error {
 	if s := n.life.State(); s.Phase < lifecycle.Joining || s.Cached {
-		return n.refusal(&lifecycle.State{Reason: cmp.Or(s.Reason, "it has not reached the coordination service")})
+		return refusedError(service.NotReady + ": " + cmp.Or(s.Reason, "it has not reached the coordination service"))
 	}
 	return n.journal.Ready()
 }

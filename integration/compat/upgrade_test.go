@@ -21,7 +21,7 @@ import (
 const upgradeConfig = `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n"
 
 // A cluster with three slots is upgraded from the latest release as docs/operations.md
-// describes: agents, proxies and servers, one process at a time, while clients train.
+// describes: agents, proxies and servers, one process at a time, while clients train. No call fails.
 func TestRollingUpgrade(t *testing.T) {
 	need.System(t) // it builds the latest release
 	t.Parallel()
@@ -50,8 +50,10 @@ func TestRollingUpgrade(t *testing.T) {
 		load.awaitProgress(t)
 	}
 	for i, proxy := range proxies {
-		proxy.stop(t, syscall.SIGTERM)
-		c.proxy(t, now, i)
+		load.without(i, func() {
+			proxy.stop(t, syscall.SIGTERM)
+			c.proxy(t, now, i)
+		})
 		load.awaitProgress(t)
 	}
 	if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
@@ -149,7 +151,8 @@ func (c *site) awaitManifest(t *testing.T) manifest.Manifest {
 // load trains through proxies. Each update has a label of its own, whose count shows how
 // often the cluster has learned it.
 type load struct {
-	stop func() // waits for the calls in flight
+	stop    func()       // waits for the calls in flight
+	calling []sync.Mutex // by proxy
 
 	mu           sync.Mutex
 	acknowledged map[string]bool // by label; false if the call failed
@@ -159,7 +162,7 @@ type load struct {
 func startLoad(t *testing.T, proxies ...string) *load {
 	ctx, cancel := context.WithCancel(t.Context())
 	var clients sync.WaitGroup
-	l := &load{acknowledged: map[string]bool{}, byProxy: make([]int, len(proxies))}
+	l := &load{acknowledged: map[string]bool{}, byProxy: make([]int, len(proxies)), calling: make([]sync.Mutex, len(proxies))}
 	l.stop = func() {
 		cancel()
 		clients.Wait()
@@ -172,7 +175,11 @@ func startLoad(t *testing.T, proxies ...string) *load {
 			for n := 0; ctx.Err() == nil; n++ {
 				<-rate.C
 				label := fmt.Sprintf("%d-%d", i, n)
-				err := train(t.Context(), addr, label)
+				l.calling[i].Lock()
+				err := train(context.WithoutCancel(ctx), addr, label)
+				if l.calling[i].Unlock(); err != nil {
+					t.Errorf("train through %s: %v", addr, err)
+				}
 				l.mu.Lock()
 				if l.acknowledged[label] = err == nil; err == nil {
 					l.byProxy[i]++
@@ -182,6 +189,13 @@ func startLoad(t *testing.T, proxies ...string) *load {
 		})
 	}
 	return l
+}
+
+// without keeps clients from calling a proxy while it is replaced, as a load balancer does.
+func (l *load) without(proxy int, replace func()) {
+	l.calling[proxy].Lock()
+	defer l.calling[proxy].Unlock()
+	replace()
 }
 
 func train(ctx context.Context, addr, label string) error {

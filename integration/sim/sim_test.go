@@ -15,6 +15,7 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
@@ -38,6 +39,8 @@ func TestSchedules(t *testing.T) {
 		n = 20000
 	case testing.Short():
 		n = 10
+	case race.Enabled: // which makes each ten times as slow
+		n = 30
 	default:
 		n = 200
 	}
