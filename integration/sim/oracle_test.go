@@ -15,6 +15,7 @@ type oracle struct {
 	updates []*update
 	resets  []*reset
 	cuts    []*interval
+	lost    bool // whether a disk was ever lost
 }
 
 // interval is the time of a call or a fault. It has not ended while end is zero.
@@ -29,9 +30,10 @@ type update struct {
 	interval
 	id       string
 	acked    bool
-	refused  bool // with an error that says that it was not executed
-	shared   bool // several disks had it when the cluster was last compared
-	mayBeOff bool // a disk was lost that may have been the only one with it
+	refused  bool      // with an error that says that it was not executed
+	shared   bool      // several disks had it when the cluster was last compared
+	retired  *interval // since the server that has acknowledged it has left; nil if it has not
+	mayBeOff bool      // a disk was lost that may have been the only one with it
 }
 
 // reset is a call of clear or load, or a configuration that does not keep the model. If it has
@@ -85,9 +87,21 @@ func (o *oracle) endCut(s *server) {
 	}
 }
 
+// retire records that a server has left with all that it has acknowledged since it started.
+func (o *oracle) retire(addr string, started time.Time) {
+	o.locked(func() {
+		for _, u := range o.updates {
+			if u.addr == addr && u.begin.After(started) {
+				u.retired = &interval{end: time.Now()}
+			}
+		}
+	})
+}
+
 // loseDisk records that updates may be gone unless they were shared.
 func (o *oracle) loseDisk() {
 	o.locked(func() {
+		o.lost = true
 		for _, u := range o.updates {
 			u.mayBeOff = u.mayBeOff || !u.shared
 		}
@@ -140,7 +154,7 @@ func (o *oracle) seedBounds(load *reset, at *interval) (least, most int64) {
 }
 
 // judge returns what is wrong with the counts that a call has returned. Unless the cluster has
-// settled, a model may still lack what other servers have learned.
+// settled, a model may still lack what other servers have learned, unless these have left.
 func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (faults []string) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -155,7 +169,7 @@ func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (fau
 	}
 	for _, u := range o.updates {
 		least, most := o.bounds(u, at)
-		if !settled {
+		if !settled && (u.retired == nil || !u.retired.before(at) || o.lost) {
 			least = 0
 		}
 		expect(u.id, least, most)

@@ -137,6 +137,34 @@ func (d distant) Replace(ctx context.Context, path string, data []byte, version 
 	return d.FakeClient.Replace(ctx, path, data, version)
 }
 
+// watchLatency is the longest delay of a notification.
+const watchLatency = 200 * time.Millisecond
+
+func (d distant) Watch(ctx context.Context, path string) <-chan struct{} {
+	from, to := d.FakeClient.Watch(ctx, path), make(chan struct{}, 1)
+	if !coord.IsFloor(path) { // locks would be slow
+		return from
+	}
+	go func() {
+		for {
+			select {
+			case <-from:
+			case <-ctx.Done():
+				return
+			}
+			select {
+			case <-time.After(rand.N(watchLatency)):
+			case <-ctx.Done():
+			}
+			select {
+			case to <- struct{}{}:
+			default:
+			}
+		}
+	}()
+	return to
+}
+
 // connect returns when the coordination service can be reached.
 func (p *process) connect(ctx context.Context) (coord.Coordinator, error) {
 	if err := p.session.CheckSession(ctx); err != nil {

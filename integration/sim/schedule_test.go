@@ -39,7 +39,7 @@ type step struct {
 
 var steps = []step{
 	{14, (*schedule).startServer}, {8, (*schedule).killServer}, {2, (*schedule).killAll},
-	{8, (*schedule).leave}, {3, (*schedule).pause},
+	{8, (*schedule).leave}, {3, (*schedule).pause}, {4, (*schedule).returnStale},
 	{3, (*schedule).freeze}, {3, (*schedule).partition}, {3, (*schedule).loseSession}, {4, (*schedule).heal},
 	{1, (*schedule).stopService}, {2, (*schedule).fillDisk},
 	{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
@@ -95,8 +95,10 @@ func (s *schedule) target() string {
 	return proxyAddr
 }
 
-func (s *schedule) update() {
-	u := s.oracle.beginUpdate(s.target())
+func (s *schedule) update() { s.updateAt(s.target()) }
+
+func (s *schedule) updateAt(addr string) {
+	u := s.oracle.beginUpdate(addr)
 	s.calls.Go(func() {
 		method, args := s.engine.update(u.id)
 		_, err := s.call(u.addr, method, args...)
@@ -126,11 +128,13 @@ func refusal(err error) bool {
 
 func (s *schedule) query() {
 	addr := s.target()
-	s.calls.Go(func() {
-		if counts, at, err := s.counts(addr); err == nil {
-			s.report(addr, s.oracle.judge(counts, at, false))
-		}
-	})
+	s.calls.Go(func() { s.probe(addr) })
+}
+
+func (w *world) probe(addr string) {
+	if counts, at, err := w.counts(addr); err == nil {
+		w.report(addr, w.oracle.judge(counts, at, false))
+	}
 }
 
 func (w *world) counts(addr string) (map[string]int64, *interval, error) {
@@ -167,6 +171,7 @@ func (s *schedule) startOn(m *machine, change ...func(*learner.Options)) {
 	if s.start(m, s.service, change...); s.outage {
 		s.oracle.beginCut(m.server, m.addr())
 	}
+	s.calls.Go(func() { s.probe(m.addr()) }) // which waits until the server answers
 }
 
 func (s *schedule) killServer() {
@@ -191,6 +196,34 @@ func (s *schedule) stopServer(verb string, cause error) {
 		m.server.stopping = true
 		m.server.stop(cause)
 	}
+}
+
+// returnStale makes a server the first to return that has missed the updates of one that has left.
+// Single steps rarely come in this order.
+func (s *schedule) returnStale() {
+	for range 3 {
+		s.startServer()
+	}
+	time.Sleep(time.Second)
+	stale := s.pick(up)
+	leaver := s.pick(func(m *machine) bool { return up(m) && m != stale })
+	if leaver == nil {
+		return
+	}
+	s.note("pause %d, and then retire %d", stale.port, leaver.port)
+	for _, m := range []*machine{stale, leaver} {
+		s.updateAt(m.addr())
+		time.Sleep(100 * time.Millisecond)
+		m.server.stop(map[*machine]error{stale: daemon.ErrPause}[m])
+		select {
+		case <-m.server.ended:
+		case <-time.After(time.Second):
+		}
+	}
+	s.killAll()
+	s.startOn(stale)
+	time.Sleep(coordtest.FakeTimeout - time.Second)
+	s.calls.Go(func() { s.probe(stale.addr()) })
 }
 
 // wipeRetired empties the disk of a server that has said that it is no longer needed.
@@ -352,14 +385,17 @@ func (s *schedule) load() {
 }
 
 func (s *schedule) reset(seed, method string, args ...any) {
-	addr := s.target()
+	addr, other := s.target(), s.target()
 	s.note("%s %s at %s", method, seed, addr)
 	r := s.oracle.beginReset(seed)
 	s.spare = false
 	s.calls.Go(func() {
 		_, err := s.call(addr, method, args...)
 		s.note("%s %s: %s", method, seed, outcome(err))
-		s.oracle.endReset(r, err == nil)
+		if s.oracle.endReset(r, err == nil); err == nil {
+			time.Sleep(time.Millisecond)
+			s.probe(other)
+		}
 	})
 }
 

@@ -169,11 +169,15 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 	check(w.t, err)
 	ctx, stop := context.WithCancelCause(context.Background())
 	m.server, s.stop = s, stop
+	started := time.Now()
 	w.background.Go(func() {
 		defer close(s.ended)
 		defer s.unlisten()
 		if err := n.Run(ctx); err != nil {
 			o.Log.Info("the process has failed: " + err.Error())
+		}
+		if s.log.has(released) {
+			w.oracle.retire(m.addr(), started)
 		}
 		s.disconnect()
 		w.expireLater(s.session)
