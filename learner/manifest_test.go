@@ -171,6 +171,9 @@ func TestLoadOfAllServers(t *testing.T) {
 		if m := f.manifest(); m.Uncommitted || len(m.Floor) < 2 {
 			f.Errorf("the result is not committed: %s", m.Text())
 		}
+		if got := f.asideIn(filepath.Join(servers[0].opts.State, "previous-*")); got != "[{later 1} {s0 1} {s1 1} {s2 1}]" {
+			f.Errorf("before the load: %s", got)
+		}
 	})
 }
 

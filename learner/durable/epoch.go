@@ -66,6 +66,13 @@ func (s *Store) Updates() changes.Set {
 	return own
 }
 
+// Updated reports whether this server may have executed an update since the model was cleared or loaded.
+func (s *Store) Updated() bool {
+	s.Model.RLock()
+	defer s.Model.RUnlock()
+	return s.updated > s.since || s.begin > s.since
+}
+
 // Imported reports whether the model is still the one that a standalone server, or one of another
 // cluster, has left in the directory. No journal of the cluster has its changes.
 func (s *Store) Imported() bool { return s.imported.Load() }

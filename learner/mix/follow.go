@@ -181,7 +181,7 @@ func (f *follower) switchTo(ctx context.Context, r manifest.Manifest) error {
 	m.update(func(s *standing) { s.switching = true })
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
-	if !entered {
+	if !entered && (missed || !m.transient(own.Clears, epoch.Number)) {
 		m.setAside(ctx, missed, missed, fmt.Sprintf("the cluster has begun epoch %d (%s)", epoch.Number, epoch.Cause))
 	}
 	loaded := first != nil && f.load(ctx, first, epoch)
@@ -204,6 +204,15 @@ func (f *follower) switchTo(ctx context.Context, r manifest.Manifest) error {
 	})
 	signal(m.counter.full)
 	return nil
+}
+
+// briefEpoch is the length up to which an epoch may be one of several that a single command begins.
+const briefEpoch = 10 * time.Minute
+
+// transient reports whether the epoch that ends was brief, and has no update of this node. jubactl
+// calls load on one server after the other, and the model from before that must stay set aside.
+func (m *linear) transient(ending, next uint64) bool {
+	return m.State != nil && next-ending < uint64(briefEpoch.Microseconds()) && !m.State.Updated()
 }
 
 // setAside keeps the model, which is about to be replaced for a reason.
