@@ -28,7 +28,7 @@ const requestLimit = 5 * time.Second
 // run follows the manifest until the mixer stops.
 func (f *follower) run() {
 	m := f.mixer
-	changed, sessions := m.Coordinator.Watch(m.ctx, m.member.Store.Path()), m.Coordinator.SessionChanges(m.ctx)
+	changed := m.Coordinator.Watch(m.ctx, m.member.Store.Path())
 	nodes := m.Coordinator.Watch(m.ctx, coord.NodesPath(m.Type, m.Name))
 	// Until there is a manifest, the end of a proxy may allow one.
 	upgrading, upgraded := context.WithCancel(m.ctx)
@@ -41,8 +41,6 @@ func (f *follower) run() {
 		select {
 		case <-m.ctx.Done():
 			return
-		case <-sessions:
-			m.update(func(*standing) {})
 		case <-sweep.C:
 			sweeping = true
 		case <-changed:
@@ -71,6 +69,21 @@ func (f *follower) run() {
 				failure = err.Error()
 				m.Log.Warn("the cluster's manifest cannot be followed: " + failure)
 			}
+		}
+	}
+}
+
+// watchSession makes the node refuse calls as soon as it has a new session, in which proxies find
+// it again, even if run is waiting for something else.
+func (f *follower) watchSession() {
+	m := f.mixer
+	for sessions := m.Coordinator.SessionChanges(m.ctx); ; {
+		select {
+		case <-m.ctx.Done():
+			return
+		case <-sessions:
+			m.update(func(*standing) {})
+			signal(f.wake)
 		}
 	}
 }

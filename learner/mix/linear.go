@@ -145,6 +145,7 @@ func (m *linear) Start(ctx context.Context) error {
 	m.start(m.run)
 	if m.update(func(*standing) {}); m.member.Epochs {
 		m.wg.Go(m.follower.run)
+		m.wg.Go(m.follower.watchSession)
 	}
 	return nil
 }
