@@ -190,6 +190,20 @@ func TestLoadIsFinished(t *testing.T) {
 	})
 }
 
+// A load that waits for the master's lock does not keep its server from stopping.
+func TestLoadEndsWithItsServer(t *testing.T) {
+	simulateFleet(t, func(f *fleet) {
+		a := f.start(f.dir())
+		a.must(f.T, "save", "", "one")
+		holdLock(f.T, f.store.Coordinator)
+		time.AfterFunc(time.Second, a.cancel)
+		began := time.Now()
+		if _, failure := a.call(f.T, "load", "", "one"); failure == "" || time.Since(began) > 2*time.Second {
+			f.Errorf("load: %q after %v", failure, time.Since(began))
+		}
+	})
+}
+
 func TestModelsAreSetAside(t *testing.T) {
 	simulateFleet(t, func(f *fleet) {
 		a, b := f.start(f.dir()), f.start(f.dir())

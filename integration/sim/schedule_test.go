@@ -214,6 +214,7 @@ func (s *schedule) returnStale() {
 	for _, m := range []*machine{stale, leaver} {
 		s.updateAt(m.addr())
 		time.Sleep(100 * time.Millisecond)
+		m.server.stopping = true
 		m.server.stop(map[*machine]error{stale: daemon.ErrPause}[m])
 		select {
 		case <-m.server.ended:

@@ -81,7 +81,11 @@ func (s *schedule) compare() {
 	s.calls.Wait()
 	for _, m := range s.machines {
 		if up(m) && m.server.stopping {
-			<-m.server.ended
+			select {
+			case <-m.server.ended:
+			case <-time.After(recovery):
+				panic(fmt.Sprintf("%s: %d does not stop, so the schedule cannot end:\n%s", s.t.Name(), m.port, &s.log))
+			}
 		}
 	}
 	counts, servers := s.agreement()

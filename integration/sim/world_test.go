@@ -240,7 +240,9 @@ func (w *world) close() {
 		c()
 	}
 	w.client.disconnect()
+	stuck := time.AfterFunc(time.Hour, func() { panic(w.t.Name() + ": a process does not end") })
 	w.background.Wait()
+	stuck.Stop()
 	w.admin.Close()
 }
 

@@ -281,8 +281,11 @@ func (m *linear) setMissed(missed bool) {
 // mixOnce makes one MIX. It waits for the lock until ctx is done.
 func (m *linear) mixOnce(ctx context.Context) error { return m.lead(ctx, m.mix) }
 
-// lead calls do as the master. It waits for the lock until ctx is done.
+// lead calls do as the master. It waits for the lock until ctx is done or the mixer stops.
 func (m *linear) lead(ctx context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(m.ctx, cancel)()
 	always := func() bool { return true }
 	for {
 		err := m.asMaster(ctx, m.ctx, always, do)
