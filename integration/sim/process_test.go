@@ -48,7 +48,7 @@ func (p *process) isolate(isolated bool) { p.network.change(func() { p.isolated 
 // disconnect closes all connections for good.
 func (p *process) disconnect() {
 	p.network.change(func() {
-		p.dead = true
+		p.dead, p.isolated = true, false // what it has sent may still arrive
 		for _, c := range p.conns {
 			c.Close()
 		}

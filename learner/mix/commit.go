@@ -166,7 +166,7 @@ func (m *linear) leave(ctx context.Context, self manifest.Server) error {
 	}
 	waiting, stop := m.answering(ctx)
 	defer stop()
-	if m.server.Life.State().Phase == lifecycle.Draining { // Drain has found no other server
+	if m.server.Life.State().Phase != lifecycle.Leaving { // Drain may have found no other server
 		others, err := m.others(waiting)
 		if err != nil || len(others) == 0 {
 			return errors.Join(err, errOnlyDisk)

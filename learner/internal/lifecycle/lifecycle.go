@@ -90,13 +90,17 @@ func New() *Lifecycle {
 // State returns the present state, which must not be changed.
 func (l *Lifecycle) State() *State { return l.state.Load() }
 
-// Set changes the state, unless the server is ending.
+// Set changes the state. A server that is ending never serves again, and refuses all calls if it
+// loses the cluster's model.
 func (l *Lifecycle) Set(s State) {
 	l.change(func(now State) State {
-		if now.Phase > Serving {
-			return now
+		if now.Phase <= Serving {
+			return s
 		}
-		return s
+		if s.Phase < Serving {
+			now.Phase = Stopping
+		}
+		return now
 	})
 }
 

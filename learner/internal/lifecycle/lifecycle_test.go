@@ -42,6 +42,16 @@ func TestEnd(t *testing.T) {
 	}
 }
 
+func TestModelIsLostWhileDraining(t *testing.T) {
+	l := New()
+	l.Set(State{Phase: Serving})
+	l.End(Draining)
+	l.Set(State{Phase: Joining})
+	if l.Set(State{Phase: Serving}); l.State().Admits(Query) {
+		t.Errorf("%+v admits queries", l.State())
+	}
+}
+
 func TestAwait(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		l := New()
