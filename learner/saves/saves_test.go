@@ -11,6 +11,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -67,36 +68,39 @@ func saved(t *testing.T, path string) int {
 	return int(n)
 }
 
-// While a model is packed, many calls save it, to one file or to several. They need one
-// more copy.
+// While a model is packed, many calls save it, to one file or to several. They share the copy,
+// except that those that wait for the same file need another one.
 func TestParallelSaves(t *testing.T) {
-	for _, count := range []int{1, 40} {
+	for count, packs := range map[int]int64{1: 2, 40: 1} {
 		t.Run(fmt.Sprintf("%d files", count), func(t *testing.T) {
-			var c counter
-			release := make(chan struct{})
-			c.packing = func() { <-release }
-			s := c.saver(t.TempDir())
-			first := make(chan error)
-			go func() { first <- s.Save(t.Context(), s.path(99), modelfile.System{}) }()
-			poll.Until(t, "packing", func() bool { return c.packs.Load() == 1 })
-			var calls sync.WaitGroup
-			for i := range 40 {
-				calls.Go(func() {
-					if err := s.Save(t.Context(), s.path(i%count), modelfile.System{}); err != nil {
-						t.Error(err)
-					}
-				})
-			}
-			poll.Until(t, "40 calls", func() bool { s.mu.Lock(); defer s.mu.Unlock(); return len(s.current)+len(s.waiting) > count })
-			close(release)
-			calls.Wait()
-			if err := <-first; err != nil {
+			synctest.Test(t, func(t *testing.T) { parallelSaves(t, count, packs) })
+		})
+	}
+}
+
+func parallelSaves(t *testing.T, count int, packs int64) {
+	var c counter
+	release := make(chan struct{})
+	c.packing = func() { <-release }
+	s := c.saver(t.TempDir())
+	var calls sync.WaitGroup
+	save := func(id int) {
+		calls.Go(func() {
+			if err := s.Save(t.Context(), s.path(id), modelfile.System{}); err != nil {
 				t.Error(err)
 			}
-			if n := c.packs.Load(); n > 4 {
-				t.Errorf("the model was packed %d times", n)
-			}
 		})
+	}
+	save(99)
+	synctest.Wait()
+	for i := range 40 {
+		save(i % count)
+		synctest.Wait()
+	}
+	close(release)
+	calls.Wait()
+	if n := c.packs.Load(); n != packs {
+		t.Errorf("the model was packed %d times, want %d", n, packs)
 	}
 }
 
