@@ -28,6 +28,7 @@ type schedule struct {
 	outage bool // of the coordination service
 	spare  bool // whether two disks had all updates at the last comparison, and none was lost since
 	lost   bool // whether a disk was lost since the last comparison
+	filled bool // whether one was full since then, so that servers may agree only in memory
 	loads  int
 }
 
@@ -301,7 +302,7 @@ func (s *schedule) heal() {
 func (s *schedule) fillDisk() {
 	if m := s.pick(func(m *machine) bool { return up(m) && m.free == nil }); m != nil {
 		s.note("fill the disk of %d", m.port)
-		m.free = disktest.Fill(m.folder)
+		m.free, s.filled = disktest.Fill(m.folder), true
 	}
 }
 

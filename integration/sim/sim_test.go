@@ -6,6 +6,7 @@
 package sim
 
 import (
+	"errors"
 	"flag"
 	"fmt"
 	"maps"
@@ -70,9 +71,16 @@ func run(t *testing.T, seed uint64) {
 	}
 }
 
-// recovery is the time within which all servers must answer and agree once no fault is left. A
-// killed server's session and a call to it can each take ten seconds of it.
-const recovery = 40 * time.Second
+const (
+	// recovery is the time within which all servers must answer once no fault is left. A killed
+	// server's session and a call to it can each take ten seconds of it.
+	recovery = 40 * time.Second
+	// mixPause is how much longer they may differ. After a MIX that has waited ten seconds for a
+	// frozen server, the mixer pauses for five times as long.
+	mixPause = 50 * time.Second
+)
+
+var errDiffer = errors.New("the servers differ")
 
 // compare ends all faults and starts all servers whose disks the cluster may need. These must
 // then have the same model, with exactly the acknowledged updates.
@@ -99,12 +107,12 @@ func (s *schedule) compare() {
 		counts, servers = s.agreement()
 	}
 	if counts == nil {
-		s.t.Errorf("the servers do not answer and agree within %v", recovery)
+		s.t.Errorf("the servers do not answer within %v, or do not agree %v later", recovery, mixPause)
 		return
 	}
 	s.note("%d servers agree", servers)
 	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
-	s.spare, s.lost = servers > 1, false
+	s.spare, s.lost, s.filled = servers > 1 && !s.filled, false, false
 	s.oracle.settle(s.spare)
 }
 
@@ -112,9 +120,12 @@ func (s *schedule) compare() {
 func (s *schedule) agreement() (agreed map[string]int64, servers int) {
 	const stable = 3
 	var last error
-	for began, times := time.Now(), 0; time.Since(began) < recovery; time.Sleep(time.Second) {
+	for began, times := time.Now(), 0; time.Since(began) < recovery+mixPause; time.Sleep(time.Second) {
 		var counts map[string]int64
 		counts, servers, last = s.ask()
+		if last != nil && !errors.Is(last, errDiffer) && time.Since(began) > recovery {
+			break
+		}
 		if times++; last != nil || agreed == nil || !maps.Equal(counts, agreed) {
 			agreed, times = counts, 0
 		}
@@ -146,7 +157,7 @@ func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 			return nil, 0, fmt.Errorf("%d: %w", m.port, err)
 		}
 		if !maps.Equal(other, counts) {
-			return nil, 0, fmt.Errorf("%d has %v, and another one %v", m.port, other, counts)
+			return nil, 0, fmt.Errorf("%w: %d has %v, and another one %v", errDiffer, m.port, other, counts)
 		}
 		servers++
 	}
