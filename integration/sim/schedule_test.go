@@ -230,7 +230,7 @@ func (s *schedule) returnStale() {
 
 // wipeRetired empties the disk of a server that has said that it is no longer needed.
 func (s *schedule) wipeRetired() {
-	if m := s.pick(func(m *machine) bool { return down(m) && m.server != nil && m.server.log.has(released) }); m != nil {
+	if m := s.pick(func(m *machine) bool { return down(m) && m.server != nil && m.server.log.has(released) }); m != nil && !s.lost {
 		s.note("wipe the disk of %d", m.port)
 		s.freeDisk(m)
 		m.folder, m.server, s.spare = s.newFolder(), nil, false

@@ -140,7 +140,7 @@ func (s *schedule) agreement() (agreed map[string]int64, servers int) {
 // ask starts the servers that are missing, and returns the counts if all have the same.
 func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 	for _, m := range s.machines {
-		retired := m.server != nil && m.server.log.has(released)
+		retired := m.server != nil && m.server.log.has(released) && !s.lost // or its disk may be the last one
 		if down(m) && (!retired && hasState(m) || s.pick(up) == nil && m == s.machines[machines-1]) {
 			s.startOn(m)
 		}
