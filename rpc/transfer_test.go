@@ -37,7 +37,11 @@ func TestSlowTransfersDoNotTimeOut(t *testing.T) {
 		test := func(t *testing.T, waits bool) {
 			synctest.Test(t, func(t *testing.T) {
 				client, server := net.Pipe()
-				c := NewClient("a", ClientOptions{Timeout: limit, Dial: func(context.Context, string) (net.Conn, error) { return client, nil }})
+				queued := make(chan struct{}) // once connected, Send would wait for the server to read
+				c := NewClient("a", ClientOptions{Timeout: limit, Dial: func(context.Context, string) (net.Conn, error) {
+					<-queued
+					return client, nil
+				}})
 				defer c.Close()
 				ends := [2]outcome{make(outcome, 1), make(outcome, 1)}
 				var calls [2]Call
@@ -58,6 +62,7 @@ func TestSlowTransfersDoNotTimeOut(t *testing.T) {
 						t.Fatal(err)
 					}
 				}
+				close(queued)
 				// The server receives and sends 2 MiB per second.
 				var wg sync.WaitGroup
 				defer wg.Wait()
