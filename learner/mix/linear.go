@@ -91,7 +91,7 @@ func newLinear(s Settings, n Node) *linear {
 	m.Server.HandleUnbounded("put_diff", m.putDiff)
 	m.Server.HandleUnbounded("get_model", m.getModel)
 	m.handleDoMix(m.mixOnce)
-	m.transfers.services = map[string]*service{
+	services := map[string]*service{
 		"get_diff": {do: func(format []byte, working func()) (payload, error) {
 			compact := bytes.Equal(format, compactDiff)
 			b, err := m.diff(compact, working)
@@ -118,13 +118,14 @@ func newLinear(s Settings, n Node) *linear {
 		"load_model": {do: m.loadModel},
 	}
 	if m.member.Epochs {
-		m.transfers.services["follow_manifest"] = &service{do: m.followManifest}
-		m.transfers.services["stage_model"] = &service{do: m.stageModel}
-		m.transfers.services["sync_model"] = &service{do: m.syncModel}
-		m.transfers.services["stage_model"].long.Store(true)
-		m.transfers.services["sync_model"].long.Store(true)
+		services["follow_manifest"] = &service{do: m.followManifest}
+		services["stage_model"] = &service{do: m.stageModel}
+		services["sync_model"] = &service{do: m.syncModel}
+		services["stage_model"].long.Store(true)
+		services["sync_model"].long.Store(true)
 	}
-	m.transfers.services["get_model"].long.Store(true)
+	services["get_model"].long.Store(true)
+	m.transfers.serve(m.Server, services)
 	return m
 }
 

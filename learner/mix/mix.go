@@ -210,7 +210,7 @@ func newMixer(s Settings, n Node) *mixer {
 	}
 	m.counter = newCounter(trigger{count: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
 	m.ctx, m.cancel = context.WithCancel(context.Background())
-	m.transfers = newTransfers(n.Server)
+	m.transfers = newTransfers()
 	return m
 }
 

@@ -77,11 +77,15 @@ var (
 	errTransfers = errors.New("too many transfers at a time")
 )
 
-func newTransfers(s *rpc.Server) *transfers {
-	t := &transfers{services: map[string]*service{}, size: partSize, expiry: transferExpiry, open: map[uint64]*transfer{}}
+func newTransfers() *transfers {
+	return &transfers{size: partSize, expiry: transferExpiry, open: map[uint64]*transfer{}}
+}
+
+// serve answers calls of services. The server may be running, so all that they use must be complete.
+func (t *transfers) serve(s *rpc.Server, services map[string]*service) {
+	t.services = services
 	s.HandleUnbounded("put_part", t.putPart)
 	s.HandleUnbounded("get_part", t.getPart)
-	return t
 }
 
 // close ends all transfers and waits for running services. Calls with small payloads are

@@ -32,11 +32,11 @@ func startAnswering(t testing.TB) *answering {
 	t.Helper()
 	l := nettest.Listen(t, 0)
 	n := &answering{server: rpc.NewServer(rpc.Options{}), addr: l.Addr().String()}
-	n.transfers = newTransfers(n.server)
+	n.transfers = newTransfers()
 	n.size = 4
 	release := func() { n.released.Add(1) }
 	ended := make(chan struct{})
-	n.services = map[string]*service{
+	n.serve(n.server, map[string]*service{
 		"echo": {do: func(b []byte, _ func()) (payload, error) { return payload{bytes.Clone(b), release}, nil }},
 		"fail": {do: func([]byte, func()) (payload, error) { return payload{}, errors.New("no") }},
 		"slow": {do: func(b []byte, working func()) (payload, error) {
@@ -49,7 +49,7 @@ func startAnswering(t testing.TB) *answering {
 			return payload{nil, release}, nil
 		}},
 		"panics": {do: func([]byte, func()) (payload, error) { panic("broken") }},
-	}
+	})
 	n.pool = newTestPool()
 	served := make(chan error, 1)
 	go func() { served <- n.server.Serve(l) }()

@@ -44,7 +44,7 @@ func newPush(s Settings, n Node, peers strategy) (Mixer, error) {
 	m.Server.HandleUnbounded("pull", m.pull)
 	m.Server.HandleUnbounded("push", m.push)
 	m.handleDoMix(m.exchangeOnce)
-	m.transfers.services = map[string]*service{
+	m.transfers.serve(m.Server, map[string]*service{
 		"get_pull_argument": {do: func(_ []byte, working func()) (payload, error) {
 			return payload{bytes: m.argument(working)}, nil
 		}},
@@ -53,7 +53,7 @@ func newPush(s Settings, n Node, peers strategy) (Mixer, error) {
 			return payload{bytes: b}, err
 		}},
 		"push": {do: func(rows []byte, working func()) (payload, error) { return payload{}, m.receive(rows, working) }},
-	}
+	})
 	return m, nil
 }
 

@@ -128,9 +128,9 @@ func BenchmarkNetwork(b *testing.B) {
 	certs := certtest.New(b).Node(b, "node")
 	policy := &access.Policy{Settings: access.Settings{Certs: certs}, Role: func(string) role.Role { return role.Node }}
 	server := rpc.NewServer(rpc.Options{Access: policy})
-	t := newTransfers(server)
+	t := newTransfers()
 	defer t.close()
-	t.services = map[string]*service{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}}
+	t.serve(server, map[string]*service{"take": {do: func([]byte, func()) (payload, error) { return payload{}, nil }}})
 	l, err := net.Listen("tcp4", "127.0.0.1:0")
 	if err != nil {
 		b.Fatal(err)
