@@ -36,12 +36,12 @@ var (
 
 // next writes a checkpoint, in another process if the model is large.
 func (s *Store) next(ctx context.Context) error {
-	if err := saves.CheckSpace(s.Dir, s.last.Load().size); err != nil {
+	last := s.last.Load()
+	if err := saves.CheckSpace(s.Dir, last.size); err != nil {
 		return err // before calls wait, or another process starts
 	}
 	s.awaitMix(ctx) // or the other process may find nothing to replay before that MIX
 	if m, ok := s.repeatable(); ok {
-		last := s.last.Load()
 		err := s.repeatApart(ctx, last, m)
 		switch {
 		case s.last.Load() != last: // also if another model was loaded meanwhile
@@ -52,7 +52,12 @@ func (s *Store) next(ctx context.Context) error {
 		s.Log.Warn("calls wait while the model is copied, because another process could not write a checkpoint: " + err.Error())
 		s.awaitMix(ctx)
 	}
-	return s.checkpoint(ctx)
+	s.writing.Lock()
+	defer s.writing.Unlock()
+	if s.last.Load() != last { // such as of an adopted model, which may be too large to copy again
+		return nil
+	}
+	return s.checkpointLocked(ctx)
 }
 
 // longestMix is how long a checkpoint waits for a MIX to end.
@@ -129,6 +134,9 @@ func (s *Store) adopt(c, last *checkpointed) error {
 func (s *Store) part(ctx context.Context, last *checkpointed) (c checkpointed, err error) {
 	s.writing.Lock()
 	defer s.writing.Unlock()
+	if s.last.Load() != last {
+		return c, errLoaded
+	}
 	if c, err = s.cut(ctx); err != nil {
 		return c, err
 	}

@@ -98,6 +98,11 @@ func (s *Store) wanted(now time.Time) bool {
 func (s *Store) checkpoint(ctx context.Context) error {
 	s.writing.Lock()
 	defer s.writing.Unlock()
+	return s.checkpointLocked(ctx)
+}
+
+// checkpointLocked is checkpoint for a caller that holds Store.writing.
+func (s *Store) checkpointLocked(ctx context.Context) error {
 	if s.incomplete {
 		return nil
 	}
