@@ -230,7 +230,7 @@ func TestEncrypt(t *testing.T) {
 		}
 	}
 	c := m.client()
-	if err := Look(t.Context(), certs[0], m.slots).Encrypt(t.Context()); err != nil {
+	if err := m.survey(certs[0], 0, 1, 2).Encrypt(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 	m.running()

@@ -228,14 +228,11 @@ func TestChangeMembers(t *testing.T) {
 	for i := 1; i < 4; i++ {
 		m.start(i)
 	}
-	change := func(add, remove []Slot) error {
-		return Look(t.Context(), nil, m.slots).Change(t.Context(), add, remove)
-	}
-	if err := change(m.slots[1:3], nil); err != nil {
+	if err := m.survey(nil, 0).Change(t.Context(), m.slots[1:3], nil); err != nil {
 		t.Fatal(err)
 	}
 	m.settled(m.slots[:3]...)
-	if err := change(m.slots[3:], m.slots[:1]); err != nil { // replace
+	if err := m.survey(nil, 0, 1, 2).Change(t.Context(), m.slots[3:], m.slots[:1]); err != nil { // replace
 		t.Fatal(err)
 	}
 	m.settled(m.slots[1:]...)
@@ -244,13 +241,27 @@ func TestChangeMembers(t *testing.T) {
 		t.Errorf("with only members that its list did not name: %v", err)
 	}
 	m.stop(1)
-	if err := change(nil, m.slots[2:3]); err == nil || !strings.Contains(err.Error(), "no majority") {
+	if err := m.survey(nil, 2, 3).Change(t.Context(), nil, m.slots[2:3]); err == nil || !strings.Contains(err.Error(), "no majority") {
 		t.Errorf("removing one of the two that are left: %v", err)
 	}
-	if err := change(nil, m.slots[1:2]); err != nil {
+	if err := m.survey(nil, 2, 3).Change(t.Context(), nil, m.slots[1:2]); err != nil {
 		t.Errorf("removing the one that is down: %v", err)
 	}
 	m.settled(m.slots[2:]...)
+}
+
+// survey returns one to which the members of some machines have answered. A survey waits only
+// briefly for each, which may not be enough on a busy machine.
+func (m *machines) survey(certs *cert.Folder, answering ...int) (s *Survey) {
+	m.t.Helper()
+	poll.Until(m.t, "the members answer", func() bool {
+		s = Look(m.t.Context(), certs, m.slots)
+		return s.Ensemble != nil && !slices.ContainsFunc(answering, func(i int) bool {
+			a := s.Answers[m.slots[i].String()]
+			return a == nil || a.Member == nil || !a.Member.Ensemble.Serves
+		})
+	})
+	return s
 }
 
 // Two of three machines lose their data, and the third one continues alone.
@@ -299,7 +310,7 @@ func TestRestore(t *testing.T) {
 	create(t, c, floor, coord.Persistent)
 	last := m.nextID(c)
 	file := filepath.Join(t.TempDir(), "backup")
-	if err := Look(t.Context(), m.certs[0], m.slots[:1]).Backup(t.Context(), file); err != nil {
+	if err := m.survey(m.certs[0], 0).Backup(t.Context(), file); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := Restore(t.Context(), m.config(0, m.slots[:1]), file, false); err == nil || !strings.Contains(err.Error(), "--force") {

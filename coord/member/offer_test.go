@@ -87,15 +87,15 @@ func TestOffers(t *testing.T) {
 	m.placed(-1, 1, 2, 3)
 
 	// One that the operator removes is not taken again until it is restarted.
-	remove := func(i int) {
+	remove := func(i int, voters ...int) {
 		t.Helper()
-		if err := Look(t.Context(), m.certs[0], m.slots).Change(t.Context(), nil, m.slots[i:i+1]); err != nil {
+		if err := m.survey(m.certs[0], voters...).Change(t.Context(), nil, m.slots[i:i+1]); err != nil {
 			t.Fatal(err)
 		}
 	}
-	remove(3)
+	remove(3, 1, 2, 3)
 	m.placed(-1, 0, 1, 2)
-	remove(0)
+	remove(0, 0, 1, 2)
 	poll.Until(t, "a voter and a learner", func() bool {
 		e := Look(t.Context(), m.certs[0], m.slots).Ensemble
 		return e != nil && len(e.Wanted) == 1 && e.Learner != "" && len(e.Members) == 2
