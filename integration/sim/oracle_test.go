@@ -8,8 +8,8 @@ import (
 )
 
 // oracle is the list of all calls. It knows nothing of the protocol, except for its documented
-// limits: a server without a session does not notice a new epoch, and unshared updates are lost
-// with their disk.
+// limits: a server without a session does not notice a new epoch, unshared updates are lost with
+// their disk, and shared ones of that disk can end in a model that is set aside.
 type oracle struct {
 	mu      sync.Mutex
 	updates []*update
@@ -34,6 +34,7 @@ type update struct {
 	shared   bool      // several disks had it when the cluster was last compared
 	retired  *interval // since the server that has acknowledged it has left; nil if it has not
 	mayBeOff bool      // a disk was lost that may have been the only one with it
+	orphaned bool      // a disk was lost that may have had the only journal with it
 }
 
 // reset is a call of clear or load, or a configuration that does not keep the model. If it has
@@ -99,11 +100,21 @@ func (o *oracle) retire(addr string, started time.Time) {
 }
 
 // loseDisk records that updates may be gone unless they were shared.
-func (o *oracle) loseDisk() {
+func (o *oracle) loseDisk(addr string) {
 	o.locked(func() {
 		o.lost = true
 		for _, u := range o.updates {
 			u.mayBeOff = u.mayBeOff || !u.shared
+			u.orphaned = u.orphaned || u.addr == addr || u.addr == proxyAddr
+		}
+	})
+}
+
+// setAside records that a server has kept a model with changes that the cluster's lacks.
+func (o *oracle) setAside() {
+	o.locked(func() {
+		for _, u := range o.updates {
+			u.mayBeOff = u.mayBeOff || u.orphaned
 		}
 	})
 }

@@ -327,7 +327,7 @@ func (s *schedule) loseDisk() {
 		m.folder = s.newFolder()
 	}
 	s.spare, s.lost = false, true
-	s.oracle.loseDisk()
+	s.oracle.loseDisk(m.addr())
 }
 
 // serveOtherCluster lets an unused machine serve a cluster of the same name in another

@@ -111,6 +111,9 @@ func (s *schedule) compare() {
 		return
 	}
 	s.note("%d servers agree", servers)
+	if s.log.has("lacks changes that this server has received: the model of this server is set aside") {
+		s.oracle.setAside()
+	}
 	s.report("all servers", s.oracle.judge(counts, &interval{begin: time.Now()}, true))
 	s.spare, s.lost, s.filled = servers > 1 && !s.filled, false, false
 	s.oracle.settle(s.spare)
