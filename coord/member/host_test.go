@@ -17,6 +17,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -34,7 +35,9 @@ func TestMain(m *testing.M) {
 		hostSlots(strings.Fields(args))
 		return
 	}
-	need.Waiting()
+	if !race.Enabled { // with which the members of one test keep a processor busy
+		need.Waiting()
+	}
 	code := m.Run()
 	if code == 0 {
 		// Idle connections of HTTP clients end a little later.
