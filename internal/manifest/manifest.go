@@ -38,6 +38,10 @@ type Manifest struct {
 
 	// Roster has the servers that have been admitted and have not left, by their ids.
 	Roster map[string]Member `json:"roster"`
+	Ring   Ring              `json:"ring,omitzero"`
+
+	// Restored is the revision of the cached manifest from which this one was last rebuilt; see Recover.
+	Restored uint64 `json:"restored,omitempty"`
 }
 
 // Epoch is the time between two replacements of a cluster's model.
@@ -122,7 +126,8 @@ func (m Manifest) AcceptLoss(registered Servers, now time.Time) Manifest {
 }
 
 // Begin starts an epoch, whose number it chooses. Members that are away have nothing of it, and
-// are dropped. onDisk reports whether a disk has the model with the epoch's marker.
+// are dropped. onDisk reports whether a disk has the model with the epoch's marker. If there is a
+// ring, all members become owners, and so does every other server that loads a part of a model.
 func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time) Manifest {
 	m = m.running(registered)
 	e.Number = later(m.Epoch.Number, now)
@@ -130,7 +135,15 @@ func (m Manifest) Begin(e Epoch, onDisk bool, registered Servers, now time.Time)
 	if e.Marker != 0 {
 		m.Floor, m.Volatile = changes.Set{e.Marker: 1}, !onDisk && !m.OnDisk()
 	}
-	return m
+	if m.Ring.Copies == 0 {
+		return m
+	}
+	for _, s := range registered {
+		if e.Marker != 0 && s.ID != "" && !m.Has(s.ID) {
+			m = m.Admit(s, registered)
+		}
+	}
+	return m.restartRing(e.Marker == 0)
 }
 
 // Raise adds changes of a model of an epoch to the floor.
@@ -149,19 +162,36 @@ func (m Manifest) Demands(some changes.Set) bool {
 
 // Recover undoes a step back of the coordination service, such as a restore, with the copy that a
 // server of the same cluster has cached. Epochs and accepted losses only move forward, and so does
-// the floor between them. changed is false if the copy adds nothing.
+// the floor between them. Roster and ring are those of the latest copy, even if a server with an
+// earlier one has changed the manifest since. changed is false if the copy adds nothing.
 func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
 	order := slices.Compare([]uint64{cached.Epoch.Number, cached.LossAccepted}, []uint64{m.Epoch.Number, m.LossAccepted})
 	switch {
 	case cached.Legacy, order < 0:
 		return m, false
 	case m.Legacy, order > 0:
-		cached.Revision = max(cached.Revision, m.Revision)
-		return cached, true
+		return m.rebuilt(cached), true
+	case cached.Revision > m.Revision, cached.Restored < m.Restored && cached.Revision > m.Restored:
+		next = m.rebuilt(cached)
+		if cached.Volatile {
+			next.Floor, next.Volatile = m.Floor, m.Volatile
+		} else if !m.Volatile {
+			next = next.Raise(m.Epoch.Number, m.Floor)
+		}
+		return next, true
 	case cached.Volatile, m.Demands(cached.Floor):
 		return m, false
 	}
 	return m.Raise(m.Epoch.Number, cached.Floor), true
+}
+
+// rebuilt returns a cached manifest as the successor of m.
+func (m Manifest) rebuilt(cached Manifest) Manifest {
+	cached.Restored, cached.Revision = max(cached.Revision, m.Restored), max(cached.Revision, m.Revision)
+	if cached.Ring.Copies > 0 {
+		cached.Ring.Version = max(cached.Ring.Version, m.Ring.Version) + 1
+	}
+	return cached
 }
 
 // running drops the members that are not registered.
@@ -172,13 +202,17 @@ func (m Manifest) running(registered Servers) Manifest {
 // keep returns a manifest with a roster of its own, which has the wanted members.
 func (m Manifest) keep(wanted func(id string, x Member) bool) Manifest {
 	roster := make(map[string]Member, len(m.Roster)+1)
+	var former []string
 	for id, x := range m.Roster {
 		if wanted(id, x) {
 			roster[id] = x
+		} else {
+			former = append(former, id)
 		}
 	}
 	m.Roster = roster
-	return m
+	slices.Sort(former)
+	return m.without(former)
 }
 
 // later returns the time in Unix microseconds, but more than an earlier result even if clocks differ.

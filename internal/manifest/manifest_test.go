@@ -176,17 +176,27 @@ func TestRecover(t *testing.T) {
 	stored := at(10, 5, 2, changes.Set{1: 3})
 	legacy, volatile := at(0, 9, 0, nil), at(11, 5, 2, changes.Set{1: 4})
 	legacy.Legacy, volatile.Volatile = true, true
+	from := func(revision uint64, m Manifest) Manifest {
+		m.Restored = revision
+		return m
+	}
+	grown := at(8, 5, 2, changes.Set{1: 3})
+	grown.Roster = map[string]Member{"new": {}}
+	regrown := from(8, grown)
+	regrown.Revision = 10
 	for name, test := range map[string]struct{ stored, cached, want Manifest }{
-		"equal":              {stored, stored, stored},
-		"legacy copy":        {stored, legacy, stored},
-		"earlier epoch":      {stored, at(99, 4, 9, changes.Set{1: 9}), stored},
-		"before a loss":      {stored, at(99, 5, 1, changes.Set{1: 9}), stored},
-		"lower floor":        {stored, at(9, 5, 2, changes.Set{1: 2}), stored},
-		"volatile floor":     {stored, volatile, stored},
-		"other floor":        {stored, at(11, 5, 2, changes.Set{1: 2, 2: 1}), at(10, 5, 2, changes.Set{1: 3, 2: 1})},
-		"later epoch":        {stored, at(3, 6, 0, nil), at(10, 6, 0, nil)},
-		"later loss":         {stored, at(12, 5, 3, nil), at(12, 5, 3, nil)},
-		"the record is lost": {Manifest{Legacy: true}, stored, stored},
+		"a stale server was first": {from(6, stored), grown, regrown},
+		"a later one was first":    {from(9, stored), grown, from(9, stored)},
+		"equal":                    {stored, stored, stored},
+		"legacy copy":              {stored, legacy, stored},
+		"earlier epoch":            {stored, at(99, 4, 9, changes.Set{1: 9}), stored},
+		"before a loss":            {stored, at(99, 5, 1, changes.Set{1: 9}), stored},
+		"lower floor":              {stored, at(9, 5, 2, changes.Set{1: 2}), stored},
+		"volatile floor":           {stored, volatile, from(11, at(11, 5, 2, changes.Set{1: 3}))},
+		"other floor":              {stored, at(11, 5, 2, changes.Set{1: 2, 2: 1}), from(11, at(11, 5, 2, changes.Set{1: 3, 2: 1}))},
+		"later epoch":              {stored, at(3, 6, 0, nil), from(3, at(10, 6, 0, nil))},
+		"later loss":               {stored, at(12, 5, 3, nil), from(12, at(12, 5, 3, nil))},
+		"the record is lost":       {Manifest{Legacy: true}, stored, from(10, stored)},
 	} {
 		got, changed := test.stored.Recover(test.cached)
 		if diff := difference(test.want, got); diff != "" || changed != (difference(test.stored, got) != "") {

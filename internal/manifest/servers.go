@@ -4,7 +4,9 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"net"
 	"slices"
+	"strconv"
 
 	"github.com/jubatus/jubatus-go/coord"
 )
@@ -18,6 +20,16 @@ type Server struct {
 
 // Member returns the server's entry in the roster.
 func (s Server) Member() Member { return Member{Address: s.Identity.Addr(), Disk: s.Disk} }
+
+// parseAddress is the inverse of coord.Identity.Addr.
+func parseAddress(address string) (id coord.Identity, ok bool) {
+	host, port, err := net.SplitHostPort(address)
+	if err == nil {
+		id.Port, err = strconv.Atoi(port)
+	}
+	id.Host = host
+	return id, err == nil
+}
 
 // Entry returns the data of the server's ephemeral node.
 func (s Server) Entry() []byte {

@@ -1,0 +1,176 @@
+package manifest
+
+import (
+	"maps"
+	"slices"
+)
+
+// Ring says which members own which keys, in a cluster whose servers keep data that MIX does not
+// carry. The zero value is that of other clusters, and of one whose ring is not recorded yet.
+type Ring struct {
+	// Copies is how many members own a key. If it is 1, data never move between them.
+	Copies int `json:"copies"`
+	// Version grows with each change of the layout, and whenever a member may have missed updates.
+	// Every owner then collects the data of its keys from all members.
+	Version uint64 `json:"version"`
+	// Layouts are the present layout, which is the last, and those under which an owner has last
+	// collected.
+	Layouts []Layout `json:"layouts"`
+	// Progress has an entry for each present owner, by its id.
+	Progress map[string]Progress `json:"progress"`
+}
+
+// Layout is a set of owners.
+type Layout struct {
+	Since uint64 `json:"since"` // the version with which it has begun
+	// Tokens decide the owners' places on the ring, by their ids. A token is the address at which
+	// its server became an owner, so that the ring is that of the original, or else its id.
+	Tokens map[string]string `json:"tokens"`
+}
+
+// Progress has the versions of an owner's latest steps.
+type Progress struct {
+	Returned  uint64 `json:"returned"`  // since which it receives all updates of its keys
+	Collected uint64 `json:"collected"` // under which it has stored what all members have of its keys
+}
+
+// maxLayouts bounds the history. An owner that has last collected under an earlier layout answers
+// no reads until it has done so again.
+const maxLayouts = 32
+
+// Layout returns the present layout.
+func (r Ring) Layout() Layout {
+	if len(r.Layouts) == 0 {
+		return Layout{}
+	}
+	return r.Layouts[len(r.Layouts)-1]
+}
+
+// Owner reports whether a member owns keys.
+func (m Manifest) Owner(id string) bool { return m.Ring.Layout().Tokens[id] != "" }
+
+// Collected reports whether all owners have collected under a version or a later one.
+func (m Manifest) Collected(version uint64) bool {
+	return !slices.ContainsFunc(slices.Collect(maps.Values(m.Ring.Progress)), func(p Progress) bool { return p.Collected < version })
+}
+
+// Settled reports whether every owner has the data of all its keys.
+func (m Manifest) Settled() bool { return m.Ring.Copies < 2 || m.Collected(m.Ring.Layout().Since) }
+
+// Found records the ring of a cluster that has used the addresses of its members so far.
+func (m Manifest) Found(copies int) Manifest {
+	if m.Ring.Copies > 0 {
+		return m
+	}
+	m.Ring.Copies = copies
+	return m.restartRing(true)
+}
+
+// Own makes a member an owner, if it is none, and records that it may have missed updates.
+func (m Manifest) Own(id string) Manifest {
+	if m.Owner(id) {
+		m = m.Renew()
+	} else {
+		m = m.withLayout(m.withToken(m.Ring.Layout().Tokens, id))
+	}
+	return m.withProgress(id, func(p *Progress) { p.Returned = m.Ring.Version })
+}
+
+// Resign gives a member's keys to the other owners. It stays in the roster, so that they collect from it.
+func (m Manifest) Resign(id string) Manifest {
+	if !m.Owner(id) {
+		return m
+	}
+	tokens := maps.Clone(m.Ring.Layout().Tokens)
+	delete(tokens, id)
+	return m.withLayout(tokens)
+}
+
+// Renew makes all owners collect again.
+func (m Manifest) Renew() Manifest {
+	m.Ring.Version++
+	return m
+}
+
+// Collect records that an owner has collected under a version. A receipt for an earlier layout
+// does not count: the owner may have lost keys and gained them again since.
+func (m Manifest) Collect(id string, version uint64) Manifest {
+	if !m.Owner(id) || version < m.Ring.Layout().Since {
+		return m
+	}
+	return m.withProgress(id, func(p *Progress) { p.Collected = max(p.Collected, version) })
+}
+
+// restartRing makes all members owners, without a history. complete reports whether they have the
+// data of their keys.
+func (m Manifest) restartRing(complete bool) Manifest {
+	tokens := m.Ring.Layout().Tokens
+	for _, id := range slices.Sorted(maps.Keys(m.Roster)) {
+		tokens = m.withToken(tokens, id)
+	}
+	m.Ring.Layouts, m.Ring.Progress = nil, nil
+	if m = m.withLayout(tokens); complete {
+		for id := range tokens {
+			m = m.Collect(id, m.Ring.Version)
+		}
+	}
+	return m
+}
+
+// withToken returns tokens that include one for a member.
+func (m Manifest) withToken(tokens map[string]string, id string) map[string]string {
+	if tokens[id] != "" {
+		return tokens
+	}
+	more := map[string]string{id: m.Roster[id].Address}
+	if slices.Contains(slices.Collect(maps.Values(tokens)), more[id]) {
+		more[id] = id
+	}
+	maps.Copy(more, tokens)
+	return more
+}
+
+// withLayout begins a layout.
+func (m Manifest) withLayout(tokens map[string]string) Manifest {
+	m = m.Renew()
+	progress := make(map[string]Progress, len(tokens))
+	for id := range tokens {
+		progress[id] = m.Ring.Progress[id]
+	}
+	m.Ring.Progress = progress
+	m.Ring.Layouts = append(slices.Clip(m.Ring.Layouts), Layout{m.Ring.Version, tokens})
+	return m.pruned()
+}
+
+func (m Manifest) withProgress(id string, change func(*Progress)) Manifest {
+	p := m.Ring.Progress[id]
+	change(&p)
+	m.Ring.Progress = maps.Clone(m.Ring.Progress)
+	m.Ring.Progress[id] = p
+	return m.pruned()
+}
+
+// pruned drops the layouts that no owner's progress refers to.
+func (m Manifest) pruned() Manifest {
+	oldest := m.Ring.Version
+	for _, p := range m.Ring.Progress {
+		if p.Collected > 0 && m.Ring.Copies > 1 {
+			oldest = min(oldest, p.Collected)
+		}
+	}
+	for l := m.Ring.Layouts; len(l) > maxLayouts || len(l) > 1 && l[1].Since <= oldest; l = l[1:] {
+		m.Ring.Layouts = l[1:]
+	}
+	return m
+}
+
+// without takes former members out of the ring. Owners that could not reach them try again.
+func (m Manifest) without(ids []string) Manifest {
+	if m.Ring.Copies == 0 || len(ids) == 0 {
+		return m
+	}
+	for _, id := range ids {
+		m = m.Resign(id)
+	}
+	return m.Renew()
+}
