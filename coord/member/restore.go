@@ -22,6 +22,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
@@ -210,11 +211,15 @@ func initialize(ctx context.Context, c *clientv3.Client, r Record) error {
 			return err
 		}
 	}
-	if _, err := c.Delete(ctx, confirmedKeys, clientv3.WithPrefix()); err != nil {
-		return err
+	for _, prefix := range []string{confirmedKeys, cert.InvitationsPath + "/"} {
+		if _, err := c.Delete(ctx, prefix, clientv3.WithPrefix()); err != nil {
+			return err
+		}
 	}
-	if _, err := c.Delete(ctx, etcd.LearnerKey); err != nil {
-		return err
+	for _, key := range []string{etcd.LearnerKey, cert.GenerationPath} {
+		if _, err := c.Delete(ctx, key); err != nil {
+			return err
+		}
 	}
 	for key, value := range map[string]string{
 		etcd.MembersKey:                   list(r.Wanted),

@@ -28,10 +28,11 @@ import (
 const (
 	accessPath       = coord.Root + "/access"
 	certificatesPath = accessPath + "/certificates" // by name, with a Certificate each
-	invitationsPath  = accessPath + "/invitations"
-	authoritiesPath  = accessPath + "/authorities" // agents that have the authority's key
-	revokedPath      = accessPath + "/revoked"     // names of removed nodes
-	tokensPath       = accessPath + "/tokens"      // by name, with a line of the file cert.TokensFile each
+	invitationsPath  = cert.InvitationsPath
+	authoritiesPath  = accessPath + "/authorities"    // agents that have the authority's key
+	revokedPath      = accessPath + "/revoked"        // names of removed nodes
+	tokensPath       = accessPath + "/tokens"         // by name, with a line of the file cert.TokensFile each
+	removedPath      = accessPath + "/removed_tokens" // their hashes
 )
 
 // callLimit is the timeout of a call to another agent.

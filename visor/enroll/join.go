@@ -30,7 +30,7 @@ func Found(dir, address string, lifetime time.Duration) error {
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o700), forgetLists(dir)); err != nil {
 		return fmt.Errorf("create a cluster: %w", err)
 	}
 	if err := files.Replace(filepath.Join(dir, cert.AuthorityKeyFile), key); err != nil {
@@ -114,6 +114,11 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	}
 	if err := record(Membership{Address: address, Members: strings.Split(members, ",")}); err != nil {
 		return err
+	}
+	if old, err := cert.Read(filepath.Join(dir, cert.AuthorityFile)); err != nil || !i.To(old.Raw) {
+		if err := forgetLists(dir); err != nil {
+			return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
+		}
 	}
 	return cert.Write(dir, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority}), certificate, key)
 }

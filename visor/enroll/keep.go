@@ -1,11 +1,9 @@
 package enroll
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"math/rand/v2"
 	"net"
 	"os"
@@ -38,10 +36,17 @@ func (s *Service) Run(ctx context.Context, c coord.Coordinator) {
 	follow := func(what, path string, do func(context.Context, coord.Coordinator) error) {
 		all.Go(func() { s.follow(ctx, what, c.Watch(ctx, path), func() error { return do(ctx, c) }) })
 	}
-	follow("revoked certificates", revokedPath, s.writeRevoked)
-	follow("tokens", tokensPath, s.writeTokens)
+	var tokens sync.Mutex
+	keepTokens := func(ctx context.Context, c coord.Coordinator) error {
+		tokens.Lock()
+		defer tokens.Unlock()
+		return s.keepTokens(ctx, c)
+	}
+	follow("revoked certificates", revokedPath, s.keepRevoked)
+	follow("tokens", tokensPath, keepTokens)
+	follow("removed tokens", removedPath, keepTokens)
 	follow("the members", s.Keys[0], func(ctx context.Context, c coord.Coordinator) error { return s.followMembers(ctx, c, presence) })
-	follow("the list of certificates", certificatesPath, s.recordOwn)
+	follow("the list of certificates", certificatesPath, s.keepIssued)
 	all.Go(func() { s.renewInTime(ctx, c) })
 	all.Wait()
 	ended, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -85,51 +90,6 @@ func (s *Service) recordOwn(ctx context.Context, c coord.Coordinator) error {
 		return err
 	}
 	return record(ctx, c, subject(leaf.Subject.CommonName, cert.Node, s.Self.Host), time.Until(leaf.NotAfter))
-}
-
-// writeRevoked adds the removed nodes to the file with their names. It never removes a
-// name, since names are not used again: an ensemble that was restored from a backup
-// may have an older list.
-func (s *Service) writeRevoked(ctx context.Context, c coord.Coordinator) error {
-	names, err := c.Children(ctx, revokedPath)
-	if err != nil {
-		return err
-	}
-	path := filepath.Join(s.Certs.Dir(), cert.RevokedFile)
-	old, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	known := strings.Fields(string(old))
-	for _, name := range names {
-		if !slices.Contains(known, name) {
-			known = append(known, name)
-			s.Log.Info("the cluster refuses connections of a certificate from now on", "name", name)
-		}
-	}
-	return update(path, old, []byte(strings.Join(known, "\n")))
-}
-
-// writeTokens replaces the file with the tokens.
-func (s *Service) writeTokens(ctx context.Context, c coord.Coordinator) error {
-	file, err := Tokens(ctx, c)
-	if err != nil {
-		return err
-	}
-	path := filepath.Join(s.Certs.Dir(), cert.TokensFile)
-	old, err := os.ReadFile(path)
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return update(path, old, file)
-}
-
-// update replaces a file if its content has changed.
-func update(path string, old, content []byte) error {
-	if bytes.Equal(old, content) {
-		return nil
-	}
-	return files.Replace(path, content)
 }
 
 // members are the addresses of the ensemble's members, host:port[/peerport].
