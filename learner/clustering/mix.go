@@ -2,6 +2,7 @@ package clustering
 
 import (
 	"bytes"
+	"cmp"
 	"maps"
 	"slices"
 
@@ -25,7 +26,12 @@ type mixable struct {
 
 // Diff implements engine.Mixable: [[server, points]].
 func (x mixable) Diff(b []byte) []byte {
-	return servers{x.model.env.ID: x.model.storage.points()}.pack(b, x.model.keys)
+	m, n := x.model, x.model.names()
+	sets := servers{cmp.Or(n.own, m.env.ID): m.storage.points()}
+	for _, name := range n.former {
+		sets[name] = nil
+	}
+	return sets.pack(b, m.keys)
 }
 
 // encoded maps the ids of servers to their points, in encoded lists as they
@@ -37,10 +43,16 @@ type list struct {
 	points []byte
 }
 
-// mixed replaces the points of the other servers.
+// mixed replaces the points of the other servers, and keeps the lasting sets of absent ones.
 func (m *model) mixed(all encoded) {
+	m.loaded = m.names()
+	m.loaded.former = slices.DeleteFunc(m.loaded.former, func(name string) bool { return all[name] != nil })
+	delete(all, m.loaded.own)
 	delete(all, m.env.ID)
-	m.others = servers{}
+	maps.DeleteFunc(m.others, func(name string, _ []*point) bool { return !lasting(name) })
+	if m.others == nil {
+		m.others = servers{}
+	}
 	x := newPointReader(m.keys)
 	for id, lists := range all {
 		var points []*point
@@ -51,7 +63,9 @@ func (m *model) mixed(all encoded) {
 				points = append(points, x.point(d))
 			}
 		}
-		m.others[id] = points
+		if m.others[id] = points; len(points) == 0 && lasting(id) {
+			delete(m.others, id)
+		}
 	}
 	m.revision++
 	m.recluster()

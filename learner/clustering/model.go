@@ -18,6 +18,7 @@ type model struct {
 
 	keys     *sparse.Keys
 	others   servers // the points of the other servers
+	loaded   names   // of the own points, as in the last file
 	revision uint64
 	runs     uint32 // of the method
 	last     run
@@ -76,7 +77,7 @@ func (m *model) rekey(to *sparse.Keys) {
 // Clear implements vectors.Model. It does not reset the number of added points.
 func (m *model) Clear() {
 	m.storage.levels, m.storage.buckets = make([][]*point, 1), 0
-	m.others, m.revision = nil, 0
+	m.others, m.revision, m.loaded = nil, 0, names{own: m.names().own}
 	m.keys, m.maxKeys = sparse.NewKeys(), minKeys
 	m.recluster()
 }
@@ -90,82 +91,72 @@ func (m *model) Pack(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, elements)
 	b = mpack.AppendArrayHeader(b, 2)
 	b = mpack.AppendUint(b, m.revision)
-	b = m.others.pack(b, m.keys)
+	if m.env.Combine {
+		return m.combined().pack(servers{}.pack(b, m.keys), m.keys)
+	}
+	b = m.others.with(m.names()).pack(b, m.keys)
 	return m.storage.pack(b, m.keys)
 }
 
 // Unpack implements vectors.Model.
-//
-// A peer's own points are not taken over, because the peer shares them at the
-// next MIX. This server keeps its own points, too, which no other server has.
-// If it has none, because it has just been restarted, it restores them from
-// those that the other servers have.
 func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
-	shared := newPointReader(sparse.NewKeys())
-	own := shared
-	if from == engine.FromPeer {
-		own = newPointReader(sparse.NewKeys()) // whose features are not needed
-	}
-	var revision, buckets uint64
-	var others servers
-	var levels [][]*point
+	s := saved{keys: sparse.NewKeys()}
+	x := newPointReader(s.keys)
 	head := func(d *mpack.Decoder) {
-		d.Fields(&revision, func(d *mpack.Decoder) { others = shared.servers(d) })
+		d.Fields(&s.revision, func(d *mpack.Decoder) { s.others = x.servers(d) })
+		if s.names = s.others.cutNames(); from == engine.FromPeer && s.names.own == "" {
+			x = newPointReader(sparse.NewKeys()) // the features of the peer's own points are not needed
+		}
 	}
 	d := mpack.Decode(r)
 	if m.storage.compressor == nil {
-		d.Tuple(head, func(d *mpack.Decoder) { levels = [][]*point{own.points(d)} })
+		d.Tuple(head, func(d *mpack.Decoder) { s.levels = [][]*point{x.points(d)} })
 	} else {
-		d.Tuple(head, func(d *mpack.Decoder) { levels = mpack.List(d, own.points) }, &buckets)
+		d.Tuple(head, func(d *mpack.Decoder) { s.levels = mpack.List(d, x.points) }, &s.buckets)
 	}
 	if err := d.Err(); err != nil {
 		return nil, fmt.Errorf("clustering: %w", err)
 	}
-	if levels == nil {
-		levels = make([][]*point, 1)
+	if s.levels == nil {
+		s.levels = make([][]*point, 1)
 	}
 	switch {
 	case m.env.Combine:
-		return func() { m.combine(revision, buckets, levels, shared.keys) }, nil
+		return func() { m.combine(s) }, nil
 	case from == engine.FromPeer:
-		return func() { m.join(revision, others, shared.keys) }, nil
+		return func() { m.join(s) }, nil
 	}
 	return func() {
 		m.Clear()
-		m.storage.levels, m.storage.buckets = levels, buckets
-		m.revision, m.others, m.keys = revision, others, shared.keys
+		m.storage.levels, m.storage.buckets = s.levels, s.buckets
+		m.revision, m.others, m.keys, m.loaded = s.revision, s.others, s.keys, s.names
+		delete(m.others, m.names().own)
 		m.recluster()
 	}, nil
 }
 
-// join takes over a peer's points of all servers except the peer's own.
-func (m *model) join(revision uint64, others servers, k *sparse.Keys) {
+// join takes over a peer's points of other servers. The peer's own are only taken over if their name
+// is known; otherwise the peer shares them at the next MIX.
+//
+// This server keeps its own points, which may be newer. If it has none, because it has just been
+// restarted, it restores them from the peer's.
+func (m *model) join(peer saved) {
 	m.others = nil
-	m.rekey(k)
+	m.rekey(peer.keys)
+	for _, name := range peer.names.former {
+		delete(peer.others, name)
+	}
+	if peer.names.own != "" {
+		peer.others[peer.names.own] = slices.Concat(peer.levels...)
+	}
+	own := m.names().own
 	if len(m.storage.points()) == 0 {
-		m.storage.levels, m.storage.buckets = [][]*point{others[m.env.ID]}, 0
+		m.storage.levels, m.storage.buckets = [][]*point{slices.Concat(peer.others[own], peer.others[m.env.ID])}, 0
 	}
-	delete(others, m.env.ID)
-	m.revision, m.others = revision, others
+	delete(peer.others, own)
+	delete(peer.others, m.env.ID)
+	m.revision, m.others = peer.revision, peer.others
 	m.recluster()
-}
-
-// combine adds those of another server's own points that belong to this one, which can be any: each
-// belongs to one. The model has no clusters then.
-func (m *model) combine(revision, buckets uint64, levels [][]*point, k *sparse.Keys) {
-	m.rekey(k)
-	s := m.storage
-	for i, points := range levels {
-		if i == len(s.levels) {
-			s.levels = append(s.levels, nil)
-		}
-		for _, p := range points {
-			if m.env.Owns([]byte(p.id), 1) {
-				s.levels[i] = append(s.levels[i], p)
-			}
-		}
-	}
-	m.revision, s.buckets = max(m.revision, revision), max(s.buckets, buckets)
 }
 
 // Status implements vectors.Model. There is nothing to report.
