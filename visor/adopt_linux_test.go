@@ -221,10 +221,10 @@ func TestStrangersAreNotAdopted(t *testing.T) {
 		resume bool
 		want   []int // ports of what runs then
 	}{
-		"others have their ids":               {savedState{bootID(), where, []*child{sameID, early, shell, odd, nil, failed}}, false, []int{1, 2}},
-		"the machine was booted":              {savedState{"before", where, []*child{sameID, failed}}, false, nil},
-		"the machine was booted, and resumes": {savedState{"before", where, []*child{sameID, early, shell, odd, nil, failed}}, true, []int{1, 2, 5}},
-		"the cluster is another":              {savedState{bootID(), []string{"-z", "elsewhere"}, []*child{sameID, failed}}, true, nil},
+		"others have their ids":               {savedState{Boot: bootID(), Where: where, Children: []*child{sameID, early, shell, odd, nil, failed}}, false, []int{1, 2}},
+		"the machine was booted":              {savedState{Boot: "before", Where: where, Children: []*child{sameID, failed}}, false, nil},
+		"the machine was booted, and resumes": {savedState{Boot: "before", Where: where, Children: []*child{sameID, early, shell, odd, nil, failed}}, true, []int{1, 2, 5}},
+		"the cluster is another":              {savedState{Boot: bootID(), Where: []string{"-z", "elsewhere"}, Children: []*child{sameID, failed}}, true, nil},
 	} {
 		t.Run(name, func(t *testing.T) {
 			s := settings{Port: port, StateDir: t.TempDir(), Resume: test.resume}

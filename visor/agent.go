@@ -417,7 +417,7 @@ func (a *Agent) save() {
 	if a.Resume && a.closing {
 		return // it starts those that this one stops now
 	}
-	err := a.state.save(savedState{Boot: a.boot, Children: a.plan.children})
+	err := a.state.save(savedState{Boot: a.boot, Children: a.plan.children, Former: a.plan.ports.former})
 	if err != nil {
 		a.Log.Error(err.Error())
 	}
@@ -440,6 +440,9 @@ func (a *Agent) adopt() error {
 			return err
 		}
 	}
+	for _, f := range left.Former {
+		a.plan.ports.remember(f)
+	}
 	sameBoot := left.Boot == a.boot
 	for _, c := range left.Children {
 		if !a.valid(c) {
@@ -461,6 +464,7 @@ func (a *Agent) adopt() error {
 				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:
 			a.Log.Info(c.label() + " has ended and is not started again: the machine was booted")
+			a.plan.ports.remember(formerPort{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))
 			a.plan.resume(c, time.Now())

@@ -55,6 +55,7 @@ type child struct {
 	Error     string      `json:"error,omitempty"`
 	Output    tail        `json:"output,omitempty"`
 	Again     bool        `json:"again,omitempty"` // stopping: to be restarted
+	Leaves    bool        `json:"-"`               // it was told to leave its cluster
 
 	Due      time.Time `json:"-"` // backoff: when it is to be started
 	Deadline time.Time `json:"-"` // stopping: when it is killed; zero if it was
@@ -132,22 +133,23 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 			fmt.Sprintf("currently remaining %d while %d requested.", remaining, need),
 		}}
 	}
+	next := *p // which is discarded if there are too few ports
+	next.children, next.ports = slices.Clone(p.children), p.ports.clone()
+	for _, c := range p.children {
+		if c.Program == program && c.Name == name && c.State == Failed {
+			actions = append(actions, next.drop(c)...)
+		}
+	}
 	var fresh []*child
 	for range need {
-		port, ok := p.ports.get(usable)
+		port, ok := next.ports.getFor(program, name, usable)
 		if !ok {
-			for _, c := range fresh {
-				p.ports.put(c.Port)
-			}
 			return nil, refusedf("no port is free for %d of %d processes.", need-len(fresh), need)
 		}
+		next.ports.use(port)
 		fresh = append(fresh, &child{server: with(port), State: Backoff})
 	}
-	for _, c := range slices.Clone(p.children) {
-		if c.Program == program && c.Name == name && c.State == Failed {
-			actions = append(actions, p.drop(c)...)
-		}
-	}
+	*p = next
 	for _, c := range fresh {
 		p.children = append(p.children, c)
 		actions = append(actions, action{spawn, c})
@@ -182,6 +184,7 @@ func (p *plan) exited(c *child, how exit, now time.Time) []action {
 		// The process has deleted its nodes. If the agent did not stop it, a
 		// signal or the deletion of its node did, and it must not be restarted.
 		if !c.Again {
+			c.Leaves = c.Leaves || !asked
 			return p.drop(c)
 		}
 		p.again(c, now)
@@ -214,6 +217,7 @@ func recent(crashes []time.Time, now time.Time) []time.Time {
 // again restarts a child at once, as if it were new.
 func (p *plan) again(c *child, now time.Time) {
 	c.State, c.Again, c.Due, c.Crashes, c.Restarts, c.Error = Backoff, false, now, nil, -1, ""
+	c.Leaves = false
 }
 
 // cleaned records that the nodes of a child's process were deleted.
@@ -288,6 +292,7 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 
 // remove is like stop for one child that leaves its cluster for good.
 func (p *plan) remove(c *child, now time.Time) []action {
+	c.Leaves = true
 	actions := p.stop(func(other *child) bool { return other == c }, now)
 	for i := range actions {
 		if actions[i].verb == terminate {
@@ -317,7 +322,7 @@ func (p *plan) restart(c *child, now time.Time) []action {
 // adopt takes over a child of the previous agent. alive reports whether its process
 // is running.
 func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
-	p.ports.remove(c.Port)
+	p.ports.use(c.Port)
 	p.children = append(p.children, c)
 	c.Adopted = true
 	if c.Started.IsZero() { // the previous agent was killed before it recorded that
@@ -340,7 +345,7 @@ func (p *plan) adopt(c *child, alive bool, now time.Time) []action {
 
 // resume starts a child that ended with the previous agent.
 func (p *plan) resume(c *child, now time.Time) {
-	p.ports.remove(c.Port)
+	p.ports.use(c.Port)
 	p.children = append(p.children, c)
 	c.PID, c.StartTime = 0, 0
 	p.again(c, now)
@@ -350,6 +355,7 @@ func (p *plan) resume(c *child, now time.Time) {
 func (p *plan) drop(c *child) []action {
 	p.children = slices.DeleteFunc(p.children, func(other *child) bool { return other == c })
 	p.ports.put(c.Port)
+	p.ports.remember(formerPort{c.Program, c.Name, c.Port, c.Leaves})
 	return []action{{release, c}}
 }
 

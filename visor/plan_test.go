@@ -118,7 +118,7 @@ func TestStartIsATarget(t *testing.T) {
 func TestPortsTakeTurns(t *testing.T) {
 	p := newTestPlan()
 	for i := range 40 {
-		if err := p.startN("jubastat", "a", 1, noon); err != nil {
+		if err := p.startN("jubastat", fmt.Sprint("cluster", i), 1, noon); err != nil {
 			t.Fatal(err)
 		}
 		c := p.children[0]
@@ -128,6 +128,33 @@ func TestPortsTakeTurns(t *testing.T) {
 		p.stop(func(*child) bool { return true }, noon)
 		p.fall(c, end, noon)
 	}
+}
+
+func TestClustersKeepTheirPorts(t *testing.T) {
+	p := newTestPlan()
+	start := func(name string, n int) {
+		t.Helper()
+		if err := p.startN("jubastat", name, n, noon); err != nil {
+			t.Fatal(err)
+		}
+	}
+	start("a", 3)
+	start("b", 1)
+	p.remove(p.children[0], noon)
+	p.stop(func(*child) bool { return true }, noon)
+	for _, c := range slices.Backward(slices.Clone(p.children)) {
+		p.fall(c, end, noon)
+	}
+
+	former := p.ports.former
+	p = newTestPlan() // the next agent
+	for _, f := range former {
+		p.ports.remember(f)
+	}
+	start("new", 1)
+	start("b", 1)
+	start("a", 4)
+	p.expect(t, "9203 running 101", "9202 running 102", "9200 running 103", "9201 running 104", "9199 running 105", "9204 running 106")
 }
 
 func TestPorts(t *testing.T) {
@@ -192,7 +219,7 @@ func TestBackoff(t *testing.T) {
 	if err := p.startN("jubastat", "a", 1, now); err != nil {
 		t.Fatal(err)
 	}
-	p.expect(t, "9200 running 107")
+	p.expect(t, "9199 running 107")
 }
 
 func TestDeathsAreForgotten(t *testing.T) {

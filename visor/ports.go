@@ -1,16 +1,20 @@
 package visor
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 const maxPort = 65535
 
 // ports are the ports for children: the sixteen after the agent's own. Ports that
-// were returned come last, so that they are not used again soon. Spare ports replace
+// were returned come last, so that other clusters do not get them soon. Spare ports replace
 // those that other processes use.
 type ports struct {
-	last  int // of the sixteen
-	free  []int
-	spare []int
+	last   int // of the sixteen
+	free   []int
+	spare  []int
+	former []formerPort // at most one for each port
 }
 
 func newPorts(agent int) ports {
@@ -19,6 +23,10 @@ func newPorts(agent int) ports {
 		p.put(port)
 	}
 	return p
+}
+
+func (p *ports) clone() ports {
+	return ports{p.last, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
 }
 
 // get returns the next port that is usable.
@@ -45,9 +53,56 @@ func (p *ports) put(port int) {
 	}
 }
 
-// remove removes a port that an adopted child uses.
+// use records that a child has a port.
+func (p *ports) use(port int) {
+	p.remove(port)
+	p.former = slices.DeleteFunc(p.former, func(f formerPort) bool { return f.Port == port })
+}
+
+// remove removes a port from the free ones.
 func (p *ports) remove(port int) {
 	is := func(other int) bool { return other == port }
 	p.free = slices.DeleteFunc(p.free, is)
 	p.spare = slices.DeleteFunc(p.spare, is)
+}
+
+// formerPort is the port of a server that has ended.
+type formerPort struct {
+	Program string `json:"program"`
+	Name    string `json:"name"`
+	Port    int    `json:"port"`
+	Left    bool   `json:"left,omitempty"` // the server has left its cluster
+}
+
+// remember records that a port was last used by a server of a cluster, unless it is not free.
+func (p *ports) remember(f formerPort) {
+	if p.has(f.Port) {
+		p.former = append(slices.DeleteFunc(p.former, func(old formerPort) bool { return old.Port == f.Port }), f)
+	}
+}
+
+func (p *ports) has(port int) bool {
+	return slices.Contains(p.free, port) || slices.Contains(p.spare, port)
+}
+
+// getFor returns a port for a cluster's server. It prefers those that the cluster has had, because
+// clients know them and state directories are named after them: the lowest one, but those of servers
+// that have left come last. It takes another cluster's only if none of the sixteen is unused.
+func (p *ports) getFor(program, name string, usable func(port int) bool) (int, bool) {
+	byPort := slices.SortedFunc(slices.Values(p.former), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
+	for _, left := range []bool{false, true} {
+		for _, f := range byPort {
+			if f == (formerPort{program, name, f.Port, left}) && p.has(f.Port) && usable(f.Port) {
+				p.remove(f.Port)
+				return f.Port, true
+			}
+		}
+	}
+	port, ok := p.get(func(port int) bool {
+		return port <= p.last && !slices.ContainsFunc(p.former, func(f formerPort) bool { return f.Port == port }) && usable(port)
+	})
+	if ok {
+		return port, true
+	}
+	return p.get(usable)
 }

@@ -34,9 +34,10 @@ const stateVersion = 2
 
 // savedState is the content of a state file.
 type savedState struct {
-	Boot     string   `json:"boot"`            // id of the boot, until the end of which process ids are valid
-	Where    []string `json:"where,omitempty"` // version 1: options of the children about the coordination service
-	Children []*child `json:"children"`
+	Boot     string       `json:"boot"`            // id of the boot, until the end of which process ids are valid
+	Where    []string     `json:"where,omitempty"` // version 1: options of the children about the coordination service
+	Children []*child     `json:"children"`
+	Former   []formerPort `json:"former_ports,omitempty"`
 }
 
 // load reads the state that the previous agent saved. A missing file is not an
