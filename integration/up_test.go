@@ -78,7 +78,7 @@ func TestUp(t *testing.T) {
 	t.Run("Stranger", func(t *testing.T) { x.refuse(t, used) })
 	t.Run("Restart", x.restart)
 	x.reboot(t) // not a subtest, with which the agents would end
-	t.Run("OtherPorts", x.otherPorts)
+	t.Run("SamePorts", x.samePorts)
 	t.Run("Replacement", func(t *testing.T) { x.replace(t, join) })
 }
 
@@ -236,9 +236,8 @@ func (x *network) reboot(t *testing.T) {
 	x.remembers(t)
 }
 
-// otherPorts stops the servers and starts new ones, which have other ports and continue with the
-// state of the old ones.
-func (x *network) otherPorts(t *testing.T) {
+// samePorts stops the servers and starts new ones, which have the ports and the state of the old ones.
+func (x *network) samePorts(t *testing.T) {
 	m := x.machines[0]
 	cluster := []string{"-s", "jubaclassifier", "-t", "classifier", "-n", "first"}
 	m.run(t, "jubactl", append([]string{"-c", "stop"}, cluster...)...)
@@ -246,7 +245,7 @@ func (x *network) otherPorts(t *testing.T) {
 	x.remembers(t)
 	for _, m := range x.machines {
 		states, err := filepath.Glob(filepath.Join(m.home(), "coordination", "servers", "classifier_first", m.ip+"_*"))
-		if err != nil || len(states) != 1 || strings.HasSuffix(states[0], "_9199") {
+		if err != nil || len(states) != 1 || !strings.HasSuffix(states[0], "_9199") {
 			t.Errorf("%s has the state directories %q, %v", m.ip, states, err)
 		}
 	}
