@@ -174,7 +174,10 @@ func (n *Node) adopt(f *modelfile.File, path string, replaced func(before change
 
 // unpack checks and decodes the model in a file. commit replaces the present one, which is locked.
 func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
-	if err := f.Check(n.opts.Type, n.configText, n.config); err != nil {
+	if err = f.CheckType(n.opts.Type); err == nil && !n.fits(f.System.Config) {
+		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
+	}
+	if err != nil {
 		return nil, err
 	}
 	return n.unpackChecked(f, path)

@@ -171,6 +171,44 @@ func TestMaxModels(t *testing.T) {
 	r.must(t, "save", "", "a")
 }
 
+// A saved model fits every configuration that would have kept it.
+func TestLoadAfterTuning(t *testing.T) {
+	dir := t.TempDir()
+	classifier := func(method, weight string) *running {
+		text := `{"method": "` + method + `", "parameter": {"regularization_weight": ` + weight + `}, "converter": {}}`
+		return start(t, configFile(t, text), func(o *Options) { o.Type, o.DataDir = "classifier", dir })
+	}
+	before := classifier("AROW", "1.0")
+	before.train(t, "a", "x", 1)
+	before.must(t, "save", "", "m")
+	tuned := classifier("AROW", "0.5")
+	if tuned.must(t, "load", "", "m"); tuned.labels(t) != "[{a 1}]" {
+		t.Errorf("labels %s", tuned.labels(t))
+	}
+	other := classifier("CW", "1.0")
+	if _, failure := other.call(t, "load", "", "m"); !strings.Contains(failure, "server config mismatched") {
+		t.Errorf("load: %q", failure)
+	}
+}
+
+// If servers have different data, a load without a member's file would lose some.
+func TestLoadNeedsEveryMember(t *testing.T) {
+	member := durableCluster(t, "recommender", rowsConfig("inverted_index"))
+	a, b := member(""), member("")
+	refused := func(why string) {
+		t.Helper()
+		if _, failure := a.call(t, "load", "", "m"); !strings.Contains(failure, why) || !strings.Contains(failure, "jubatus cluster load") {
+			t.Errorf("load: %q", failure)
+		}
+	}
+	a.must(t, "save", "", "m")
+	refused("cannot open")
+	b.must(t, "save", "", "m")
+	a.must(t, "load", "", "m")
+	b.kill(t)
+	refused("it is away")
+}
+
 // A load that fails changes nothing.
 func TestFailedLoad(t *testing.T) {
 	r := start(t)

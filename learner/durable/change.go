@@ -13,7 +13,7 @@ import (
 // adjustable lists, by type of server, the parameters that only affect what follows: what the
 // server learns from now on, or how it answers. A model stays valid when they change.
 var adjustable = map[string][]string{
-	"bandit":     {"epsilon", "decreasing_rate", "tau", "gamma"},
+	"bandit":     {"epsilon", "decreasing_rate", "tau", "gamma", "seed"},
 	"classifier": {"regularization_weight", "nearest_neighbor_num", "local_sensitivity"},
 	"regression": {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }

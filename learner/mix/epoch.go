@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -128,21 +129,34 @@ func (m *linear) LoadSaved(ctx context.Context, id string, legacy func() error) 
 const sameSave = 10 // seconds
 
 // stageAll makes all servers stage their files of a save, and returns how many have one. The
-// others will adopt a model.
+// others will adopt a model. If the servers have different data, every member needs a file.
 func (m *linear) stageAll(ctx context.Context, marker uint64, id string) (files int, err error) {
 	path, err := m.server.Find(id)
 	if err != nil {
 		return 0, err
+	}
+	others, err := m.others(ctx)
+	if err != nil {
+		return 0, err
+	}
+	refuse := func(addr string, cause error) error {
+		return fmt.Errorf("nothing was loaded, because the data of the server %s would be missing: %w. "+
+			"To divide a backup or the files of all servers among the running ones, use jubatus cluster load", addr, cause)
+	}
+	now := m.member.Cached() // which the caller has just read
+	for _, key := range slices.Sorted(maps.Keys(now.Roster)) {
+		switch addr := now.Roster[key].Address; {
+		case m.server.Divided && key != m.member.Server().ID && !others.Has(key):
+			return 0, refuse(addr, errors.New("it is away"))
+		case now.Ring.Copies == 1 && !now.Owner(key):
+			return 0, refuse(addr, errors.New("it would own keys that are in the files of others"))
+		}
 	}
 	m.Log.Info("starting load from " + path)
 	file, err := modelfile.Read(path)
 	if err == nil {
 		err = m.follower.stage(ctx, marker, file, path)
 	}
-	if err != nil {
-		return 0, err
-	}
-	others, err := m.others(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -158,8 +172,7 @@ func (m *linear) stageAll(ctx context.Context, marker uint64, id string) (files 
 		case err == nil:
 			names = append(names, string(name))
 		case m.server.Divided:
-			return 0, fmt.Errorf("nothing was loaded, because the data of the server %s would be missing: %w. "+
-				"To give each server its part of a file, use jubatus cluster load", s.Identity.Addr(), err)
+			return 0, refuse(s.Identity.Addr(), err)
 		default:
 			m.Log.Info(fmt.Sprintf("the server %s will copy the loaded model: %v", s.Identity.Addr(), err))
 		}
