@@ -88,6 +88,9 @@ func TestReplacedConfiguration(t *testing.T) {
 	replace(perceptron)
 	nodes = append(nodes, startDefault(t, service, states[0]))
 	labels("[]")
+	if nodes[0].log.count("with this configuration is in "+states[0]+".old.") != 1 {
+		t.Errorf("the log does not name the earlier model:\n%s", nodes[0].log)
+	}
 	nodes[0].train(t, "again", "x", 1)
 	nodes = append(nodes, startDefault(t, service, states[3]), startDefault(t, service, states[1]))
 	shared(t, nodes)

@@ -13,6 +13,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 )
 
@@ -51,7 +52,7 @@ func (s *Store) choose() error {
 	case member.Foreign:
 		var to string
 		if to, err = s.retire(); err == nil {
-			s.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". " + recovery)
+			s.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". " + s.recovery())
 			s.inherit(false)
 		}
 	case member.Unknown, member.Former:
@@ -64,7 +65,12 @@ func (s *Store) choose() error {
 }
 
 // recovery ends messages about a directory that was set aside.
-const recovery = "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
+func (s *Store) recovery() string {
+	if s.Service.Divided {
+		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"
+	}
+	return "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
+}
 
 // rank ranks a default directory. Those of release e1f43a6 only have the id in their lock.
 func (s *Store) rank(dir string) member.Rank {
@@ -159,6 +165,36 @@ func (s *Store) renew(ctx context.Context, reason *configError) (next uint64, er
 		return 0, fmt.Errorf("replace the model of another configuration: %w", err)
 	}
 	s.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s until you delete them. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, recovery))
+		"Its files are in %s until you delete them. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, s.recovery()))
+	if dir := s.earlier(); dir != "" {
+		s.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + s.recovery())
+	}
 	return s.first(ctx)
+}
+
+// earlier returns the last directory of the folder that was set aside with a model for this cluster and
+// configuration, or nothing. It prefers those of this server's address.
+func (s *Store) earlier() (found string) {
+	folder := filepath.Dir(s.Dir)
+	entries, _ := os.ReadDir(folder) //nolint:errcheck // nothing is found then
+	var best []int64
+	for _, e := range entries {
+		dir := filepath.Join(folder, e.Name())
+		if !strings.HasSuffix(dir, replaced) || s.rank(dir) == member.Foreign {
+			continue
+		}
+		list, err := checkpoint.List(dir)
+		if err != nil || len(list) == 0 {
+			continue
+		}
+		last, err := checkpoint.Describe(dir, list[0])
+		order := []int64{0, last.Time}
+		if strings.HasPrefix(dir, s.Dir+".") {
+			order[0] = 1
+		}
+		if err == nil && Keeps(s.Service.Type, last.Config, s.Config) && slices.Compare(order, best) > 0 {
+			found, best = dir, order
+		}
+	}
+	return found
 }
