@@ -4,8 +4,10 @@
 //
 // The file is a tar archive, so that users can take out single models:
 //
+//	version.json                 the version of the format
 //	coordination.db              the database of the coordination service
 //	TYPE/NAME/HOST_PORT.jubatus  the model of a server, as in files of the method save
+//	contents.json                these files with their checksums, and who owned which keys
 package backup
 
 import (
@@ -13,12 +15,15 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path"
+	"slices"
 	"strings"
-	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -33,8 +38,8 @@ type Cluster struct{ Type, Name string }
 
 func (c Cluster) String() string { return c.Type + "/" + c.Name }
 
-// HasIDs reports whether its servers generate ids, which are in its models.
-func (c Cluster) HasIDs() bool {
+// hasIDs reports whether its servers generate ids, which are in its models.
+func (c Cluster) hasIDs() bool {
 	t, ok := service.Lookup(c.Type)
 	return ok && t.IDs
 }
@@ -48,84 +53,233 @@ func ParseCluster(text string) (c Cluster, err error) {
 	return c, nil
 }
 
-// Archive is a file with a backup.
+// Archive is a file with a backup, or a set of model files.
 type Archive struct {
-	file     *os.File
-	database *io.SectionReader
-	models   map[Cluster][]model // in the order of the file
+	files     []*os.File
+	database  *io.SectionReader
+	models    map[Cluster][]model    // in the order of the file; those of model files have a Cluster without a name
+	described map[string]description // see contents
 }
 
 // model is the model file of a server.
 type model struct {
 	*io.SectionReader
-	server coord.Identity // zero if it was standalone
+	name   string          // of the file or entry
+	server manifest.Server // zero if it is not from a backup
 }
 
-// Open opens a backup. Those of earlier versions have only the database. The file can also be a model
-// file, which is opened as the model of a cluster without a name.
+// Open opens a backup and verifies it. It can also be only a database, as the snapshots of members are,
+// or a model file.
 func Open(name string) (*Archive, error) {
-	f, err := os.Open(name)
+	a := &Archive{models: make(map[Cluster][]model)}
+	content, err := a.open(name)
 	if err != nil {
 		return nil, err
 	}
-	a := &Archive{file: f, models: make(map[Cluster][]model)}
 	if system, err := modelfile.Describe(name); err == nil {
-		info, err := f.Stat()
-		if err != nil {
-			f.Close()
-			return nil, err
-		}
-		a.models[Cluster{Type: system.Type}] = []model{{SectionReader: io.NewSectionReader(f, 0, info.Size())}}
+		a.models[Cluster{Type: system.Type}] = []model{{SectionReader: content, name: name}}
 		return a, nil
 	}
-	if err := a.read(); err != nil {
-		f.Close()
+	if err := a.read(content); err != nil {
+		a.Close()
+		if errors.As(err, new(*format.LaterError)) {
+			return nil, err
+		}
 		return nil, fmt.Errorf("%s is not a backup, or is damaged: %w", name, err)
 	}
 	return a, nil
 }
 
-// Close closes the file.
-func (a *Archive) Close() error { return a.file.Close() }
+// AddPart adds the model file of another server to the one that was opened.
+func (a *Archive) AddPart(name string) error {
+	system, err := modelfile.Describe(name)
+	if err != nil {
+		return fmt.Errorf("%s: %w", name, modelfile.Detailed(err))
+	}
+	c := Cluster{Type: system.Type}
+	switch {
+	case len(a.models[c]) == 0:
+		return fmt.Errorf("%s and %s are not model files of one type", a.files[0].Name(), name)
+	case !c.divided():
+		return fmt.Errorf("every %s server has the whole model: name only one file", c.Type)
+	}
+	added, err := os.Stat(name)
+	if err != nil {
+		return err
+	}
+	for _, f := range a.files {
+		if other, err := f.Stat(); err == nil && os.SameFile(added, other) {
+			return fmt.Errorf("%s is named twice", name)
+		}
+	}
+	content, err := a.open(name)
+	if err == nil {
+		a.models[c] = append(a.models[c], model{SectionReader: content, name: name})
+	}
+	return err
+}
 
-func (a *Archive) read() error {
-	r := tar.NewReader(a.file)
-	for first := true; ; first = false {
-		h, err := r.Next()
-		if first && errors.Is(err, tar.ErrHeader) {
-			info, err := a.file.Stat()
-			if err == nil {
-				a.database = io.NewSectionReader(a.file, 0, info.Size())
-			}
-			return err
+// open opens a file until Close is called.
+func (a *Archive) open(name string) (*io.SectionReader, error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	a.files = append(a.files, f)
+	return io.NewSectionReader(f, 0, info.Size()), nil
+}
+
+// Close closes the files.
+func (a *Archive) Close() (err error) {
+	for _, f := range a.files {
+		err = errors.Join(err, f.Close())
+	}
+	return err
+}
+
+// Clusters returns the clusters of which the backup has models, sorted.
+func (a *Archive) Clusters() []Cluster {
+	return slices.SortedFunc(maps.Keys(a.models), func(a, b Cluster) int { return strings.Compare(a.String(), b.String()) })
+}
+
+// modelsOf returns the models of a cluster.
+func (a *Archive) modelsOf(c Cluster) ([]model, error) {
+	for _, c := range []Cluster{c, {Type: c.Type}} {
+		if models := a.models[c]; len(models) > 0 {
+			return models, nil
 		}
-		if err == io.EOF && !first {
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if h.Typeflag != tar.TypeReg {
+	}
+	return nil, errors.New("the backup has no model of " + c.String())
+}
+
+// layout returns the layout under which a cluster's models were saved. It is empty if all data of each
+// model count.
+func (a *Archive) layout(c Cluster) manifest.Layout {
+	if !c.keyed() || len(a.models[c]) < 2 {
+		return manifest.Layout{}
+	}
+	if tokens := a.described[c.String()].Tokens; len(tokens) > 0 {
+		return manifest.Layout{Tokens: tokens}
+	}
+	var servers manifest.Servers
+	for _, m := range a.models[c] {
+		servers = append(servers, m.server)
+	}
+	return byAddress(servers)
+}
+
+// read finds the database and the models in a file.
+func (a *Archive) read(file *io.SectionReader) error {
+	if isDatabase(file) {
+		a.database = file
+		return nil
+	}
+	names, entries, err := readEntries(file)
+	if err != nil {
+		return err
+	}
+	listed, err := a.verify(entries)
+	if err != nil {
+		return err
+	}
+	a.database = entries[databaseName]
+	for _, name := range names {
+		dir, base := path.Split(name)
+		if path.Ext(base) != extension {
 			continue
 		}
-		start, err := a.file.Seek(0, io.SeekCurrent)
+		c, err := ParseCluster(strings.TrimSuffix(dir, "/"))
 		if err != nil {
 			return err
 		}
-		content, name := io.NewSectionReader(a.file, start, h.Size), path.Clean(h.Name)
-		if name == databaseName {
-			a.database = content
-		} else if dir, file := path.Split(name); path.Ext(file) == extension {
-			c, err := ParseCluster(strings.TrimSuffix(dir, "/"))
-			if err != nil {
-				return err
-			}
-			server, err := coord.ParseIdentity(strings.TrimSuffix(file, extension))
-			if err != nil {
-				return err
-			}
-			a.models[c] = append(a.models[c], model{content, server})
+		identity, err := coord.ParseIdentity(strings.TrimSuffix(base, extension))
+		if err != nil {
+			return err
 		}
+		f, ok := listed[name]
+		if !ok && listed != nil {
+			return fmt.Errorf("%s does not list %.200q", contentsName, name)
+		}
+		a.models[c] = append(a.models[c], model{entries[name], name, manifest.Server{Identity: identity, ID: f.Server}})
+	}
+	return nil
+}
+
+// verify compares the entries with the archive's contents, and returns the listed files by name. They
+// are nil for an archive of release e1f43a6.
+func (a *Archive) verify(entries map[string]*io.SectionReader) (map[string]listedFile, error) {
+	if entry := entries[versionName]; entry != nil {
+		if _, err := readContents(versionName, entry); err != nil {
+			return nil, err
+		}
+	} else if entries[contentsName] == nil {
+		return nil, nil
+	}
+	if entries[contentsName] == nil {
+		return nil, errors.New("it lacks " + contentsName)
+	}
+	c, err := readContents(contentsName, entries[contentsName])
+	if err != nil {
+		return nil, err
+	}
+	listed := make(map[string]listedFile)
+	for _, f := range c.Files {
+		if _, twice := listed[f.Name]; twice {
+			return nil, fmt.Errorf("%s lists %.200q twice", contentsName, f.Name)
+		}
+		if err := f.verify(entries[f.Name]); err != nil {
+			return nil, err
+		}
+		listed[f.Name] = f
+	}
+	a.described = c.Clusters
+	return listed, nil
+}
+
+// isDatabase reports whether a file begins like a database of etcd.
+func isDatabase(file io.ReaderAt) bool {
+	var magic [4]byte
+	_, err := file.ReadAt(magic[:], 16)
+	return err == nil && (string(magic[:]) == "\xed\xda\x0c\xed" || string(magic[:]) == "\xed\x0c\xda\xed")
+}
+
+var errTruncated = errors.New("its end is missing")
+
+// readEntries returns the regular files in a tar archive, and their names in its order.
+func readEntries(file *io.SectionReader) (names []string, entries map[string]*io.SectionReader, err error) {
+	const trailer = 2 * 512 // bytes that end an archive
+	entries = make(map[string]*io.SectionReader)
+	r := tar.NewReader(file)
+	for end := int64(0); ; {
+		h, err := r.Next()
+		switch {
+		case err == io.EOF && file.Size()-end >= trailer && len(names) > 0:
+			return names, entries, nil
+		case err == io.EOF && len(names) == 0:
+			return nil, nil, errors.New("it is empty")
+		case err == io.EOF, errors.Is(err, io.ErrUnexpectedEOF):
+			return nil, nil, errTruncated
+		case err != nil:
+			return nil, nil, err
+		case h.Typeflag != tar.TypeReg:
+			continue
+		}
+		start, err := file.Seek(0, io.SeekCurrent)
+		name := path.Clean(h.Name)
+		switch {
+		case err != nil:
+			return nil, nil, err
+		case h.Size > file.Size()-start:
+			return nil, nil, errTruncated
+		case entries[name] != nil:
+			return nil, nil, fmt.Errorf("it has %.200q twice", name)
+		}
+		names, entries[name], end = append(names, name), io.NewSectionReader(file, start, h.Size), start+h.Size
 	}
 }
 
@@ -144,42 +298,4 @@ func (a *Archive) ExtractDatabase() (name string, err error) {
 		os.Remove(f.Name()) //nolint:errcheck // the first error is more useful
 	}
 	return f.Name(), err
-}
-
-// Writer writes an archive.
-type Writer struct{ tar *tar.Writer }
-
-func (w *Writer) header(name string, size int64) error {
-	return w.tar.WriteHeader(&tar.Header{Typeflag: tar.TypeReg, Name: name, Size: size, Mode: 0o600, ModTime: time.Now()})
-}
-
-// file adds a copy of a file.
-func (w *Writer) file(name, from string) error {
-	f, err := os.Open(from)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	info, err := f.Stat()
-	if err == nil {
-		err = w.header(name, info.Size())
-	}
-	if err == nil {
-		_, err = io.Copy(w.tar, f)
-	}
-	return err
-}
-
-// model adds the packed model of a server.
-func (w *Writer) model(c Cluster, server coord.Identity, config string, model []byte) error {
-	system := modelfile.System{Time: time.Now().Unix(), Type: c.Type, ID: c.Name, Config: config}
-	head := modelfile.Head(system, model)
-	err := w.header(c.String()+"/"+server.String()+extension, int64(len(head)+len(model)))
-	if err == nil {
-		_, err = w.tar.Write(head)
-	}
-	if err == nil {
-		_, err = w.tar.Write(model)
-	}
-	return err
 }

@@ -2,25 +2,32 @@ package backup
 
 import (
 	"archive/tar"
+	"bytes"
 	"errors"
+	"fmt"
+	"io"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
+
+func database(path string) error { return os.WriteFile(path, []byte("the database"), 0o600) }
 
 func TestArchive(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "backup.tar")
-	database := func(path string) error { return os.WriteFile(path, []byte("the database"), 0o600) }
 	spam, visits := Cluster{"classifier", "spam"}, Cluster{"stat", "visits"}
 	err := Save(name, database, func(to *Writer) error {
 		return errors.Join(
-			to.model(visits, coord.Identity{Host: "10.0.0.1", Port: 9199}, "{}", []byte("\x91\x01")),
-			to.model(visits, coord.Identity{Host: "10.0.0.2", Port: 9199}, "{}", []byte("\x91\x02")),
-			to.model(spam, coord.Identity{Host: "10.0.0.2", Port: 9200}, "{}", []byte("\x91\x03")),
+			to.model(visits, srvA, "{}", []byte("\x91\x01")),
+			to.model(visits, srvB, "{}", []byte("\x91\x02")),
+			to.model(spam, srvC, "{}", []byte("\x91\x03")),
 		)
 	})
 	if err != nil {
@@ -69,8 +76,8 @@ func TestWrongArchives(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		w := &Writer{tar.NewWriter(f)}
-		if err := errors.Join(w.header(entry, 0), w.tar.Close(), f.Close()); err != nil {
+		w := &Writer{tar: tar.NewWriter(f)}
+		if err := errors.Join(w.entry(entry, 0, strings.NewReader("")), w.tar.Close(), f.Close()); err != nil {
 			t.Fatal(err)
 		}
 		if a, err := Open(name); err == nil {
@@ -85,6 +92,99 @@ func TestWrongArchives(t *testing.T) {
 	if entries, err := os.ReadDir(filepath.Dir(name)); err != nil || len(entries) > 0 {
 		t.Errorf("files %v, %v remain", entries, err)
 	}
+}
+
+// example returns an archive with two models.
+func example(t testing.TB) []byte {
+	name, visits := filepath.Join(t.TempDir(), "backup.tar"), Cluster{"stat", "visits"}
+	err := Save(name, database, func(to *Writer) error {
+		return errors.Join(to.model(visits, srvA, "{}", []byte("\x91\x01")), to.model(visits, srvB, "{}", []byte("\x91\x02")))
+	})
+	content, failed := os.ReadFile(name)
+	if err := errors.Join(err, failed); err != nil {
+		t.Fatal(err)
+	}
+	return content
+}
+
+func parse(content []byte) (*Archive, error) {
+	a := &Archive{models: map[Cluster][]model{}}
+	return a, a.read(io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content))))
+}
+
+func TestDamagedArchives(t *testing.T) {
+	whole := example(t)
+	names, entries, err := readEntries(io.NewSectionReader(bytes.NewReader(whole), 0, int64(len(whole))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	without := func(omitted ...string) []byte {
+		var content bytes.Buffer
+		w := &Writer{tar: tar.NewWriter(&content)}
+		for _, name := range names {
+			if e := entries[name]; !slices.Contains(omitted, name) {
+				err = errors.Join(err, w.entry(name, e.Size(), io.NewSectionReader(e, 0, e.Size())))
+			}
+		}
+		if err := errors.Join(err, w.tar.Close()); err != nil {
+			t.Fatal(err)
+		}
+		return content.Bytes()
+	}
+	for _, content := range [][]byte{whole, without(versionName, contentsName)} { // the second as of release e1f43a6
+		for n := 0; n <= len(content); n += 256 {
+			if _, err := parse(content[:n]); (err == nil) != (n == len(content)) {
+				t.Errorf("%d of %d bytes: %v", n, len(content), err)
+			}
+		}
+	}
+	for _, name := range names[1:] {
+		if _, err := parse(without(name)); !strings.Contains(fmt.Sprint(err), name) {
+			t.Errorf("without %s: %v", name, err)
+		}
+	}
+	if _, err := parse(bytes.Replace(whole, []byte("the database"), []byte("the dataBase"), 1)); !strings.Contains(fmt.Sprint(err), "checksum") {
+		t.Errorf("a changed byte: %v", err)
+	}
+	if _, err := parse(bytes.Replace(whole, []byte(`"version": 1`), []byte(`"version": 2`), 1)); !errors.As(err, new(*format.LaterError)) {
+		t.Errorf("a later version: %v", err)
+	}
+}
+
+func TestModelFiles(t *testing.T) {
+	dir := t.TempDir()
+	file := func(name string) string {
+		typ, _, _ := strings.Cut(name, "-")
+		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
+			if err := modelfile.Write(filepath.Join(dir, name), 0o600, modelfile.System{Type: typ}, []byte{0x90}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		return filepath.Join(dir, name)
+	}
+	for _, test := range [][3]string{
+		{"stat-1", "stat-2", "<nil>"}, {"stat-1", "stat-1", "twice"}, {"stat-1", "graph-1", "one type"}, {"weight-1", "weight-2", "only one"},
+	} {
+		if err := open(t, file(test[0])).AddPart(file(test[1])); !strings.Contains(fmt.Sprint(err), test[2]) {
+			t.Errorf("%q: %v", test, err)
+		}
+	}
+}
+
+func FuzzArchive(f *testing.F) {
+	f.Add(example(f))
+	f.Fuzz(func(t *testing.T, content []byte) {
+		a, err := parse(content)
+		if err != nil {
+			return
+		}
+		for c, models := range a.models {
+			table(a.layout(c))
+			if slices.ContainsFunc(models, func(m model) bool { return m.Size() > int64(len(content)) }) {
+				t.Errorf("a model of %s is larger than the archive", c)
+			}
+		}
+	})
 }
 
 func open(t *testing.T, name string) *Archive {

@@ -4,16 +4,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // Extract writes the whole model of a cluster to a file, for a standalone server.
@@ -22,21 +20,16 @@ func (a *Archive) Extract(c Cluster, name string) error {
 	if err != nil {
 		return err
 	}
-	system, model, err := combine(models, c.Type, nil, coord.Identity{})
+	system, model, err := combine(models, c.Type, &place{before: table(a.layout(c))})
 	if err != nil {
 		return err
 	}
 	return modelfile.Detailed(modelfile.Write(name, files.Private, system, model))
 }
 
-// combine returns the packed model of one server of a cluster, which has what belongs there of the
-// models of another cluster's servers. ring is that of the new cluster, or nil for a standalone
-// server, which gets everything.
-func combine(models []model, typ string, ring *coord.Ring, self coord.Identity) (system modelfile.System, packed []byte, err error) {
-	p := &place{ring: ring, self: self}
-	if t, _ := service.Lookup(typ); t.Ring && len(models) > 1 {
-		p.before = ringOf(servers(models))
-	}
+// combine returns the packed model for a place, which has what belongs there of the models of another
+// cluster's servers.
+func combine(models []model, typ string, p *place) (system modelfile.System, packed []byte, err error) {
 	var e engine.Engine
 	add := func(m model) error {
 		f, err := read(m)
@@ -75,14 +68,6 @@ func combine(models []model, typ string, ring *coord.Ring, self coord.Identity) 
 	return system, e.Pack(nil), nil
 }
 
-func servers(models []model) []coord.Identity {
-	list := make([]coord.Identity, len(models))
-	for i, m := range models {
-		list[i] = m.server
-	}
-	return list
-}
-
 func read(m model) (*modelfile.File, error) {
 	b := make([]byte, m.Size())
 	if _, err := io.ReadFull(io.NewSectionReader(m, 0, m.Size()), b); err != nil {
@@ -102,38 +87,33 @@ func newEngine(typ, text string, p *place) (engine.Engine, error) {
 		return nil, fmt.Errorf("there is no engine %q", typ)
 	}
 	return factory(cfg, engine.Env{
-		ID: p.self.String(), Cluster: p.ring != nil, Peers: p, Combine: true,
+		ID: p.self.Identity.String(), Cluster: p.ring != nil, Peers: p, Combine: true,
 		Now: time.Now, Log: slog.New(slog.DiscardHandler), RemoteConfig: true,
 	})
 }
 
-// ringOf returns the hash ring of servers.
-func ringOf(servers []coord.Identity) *coord.Ring {
-	entries := make(map[string]coord.Identity)
-	for _, id := range servers {
-		for _, name := range coord.VirtualNodes(id) {
-			entries[name] = id
-		}
+// table returns the table of a layout, or nil if it is empty.
+func table(l manifest.Layout) *manifest.Table {
+	if len(l.Tokens) == 0 {
+		return nil
 	}
-	return coord.NewRing(entries)
+	return new(l.Table())
 }
 
 // place is the place of a server on the ring, for an engine that combines models.
 type place struct {
 	engine.Alone
-	ring *coord.Ring // nil for a standalone server
-	self coord.Identity
+	ring *manifest.Table // nil for a standalone server, which gets everything
+	self manifest.Server
 
 	// A server can have outdated data that belonged to others, because servers had joined since.
-	before *coord.Ring    // of the cluster to which the models belong; nil if all data belonged to their servers
-	from   coord.Identity // the server of the present model
-	strays bool           // whether to add the data that did not belong there, instead of those that did
+	before *manifest.Table // of the cluster to which the models belong; nil if all data belonged to their servers
+	from   manifest.Server // the server of the present model
+	strays bool            // whether to add the data that did not belong there, instead of those that did
 }
 
 // Owns implements engine.Peers.
 func (p *place) Owns(key []byte, n int) bool {
-	owns := func(r *coord.Ring, id coord.Identity) bool {
-		return r == nil || slices.Contains(r.Successors(nil, key, n), id)
-	}
+	owns := func(t *manifest.Table, s manifest.Server) bool { return t == nil || t.Owns(owner(s), key, n) }
 	return owns(p.ring, p.self) && owns(p.before, p.from) != p.strays
 }

@@ -1,39 +1,85 @@
 package backup
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// Clusters returns the clusters of which the backup has models, sorted.
-func (a *Archive) Clusters() []Cluster {
-	var list []Cluster
-	for c := range a.models {
-		list = append(list, c)
+// Check returns an error if Load is certain to fail. It changes nothing.
+func (s *Servers) Check(ctx context.Context, a *Archive, c Cluster) error {
+	models, err := a.modelsOf(c)
+	if err != nil {
+		return err
 	}
-	slices.SortFunc(list, func(a, b Cluster) int { return strings.Compare(a.String(), b.String()) })
-	return list
-}
-
-// modelsOf returns the models of a cluster.
-func (a *Archive) modelsOf(c Cluster) ([]model, error) {
-	for _, c := range []Cluster{c, {Type: c.Type}} { // the second one is that of a model file
-		if models := a.models[c]; len(models) > 0 {
-			return models, nil
+	now, err := s.read(ctx, c)
+	if err != nil {
+		return err
+	}
+	if _, err := now.division(); err != nil {
+		return err
+	}
+	for _, m := range models {
+		if err := now.accepts(m); err != nil {
+			return fmt.Errorf("%s: %w", m.name, err)
 		}
 	}
-	return nil, errors.New("the backup has no model of " + c.String())
+	return s.ping(ctx, now.registered)
+}
+
+// accepts returns an error unless a model is intact and fits the cluster's configuration.
+func (s state) accepts(m model) error {
+	f, err := read(m)
+	if err == nil {
+		err = f.CheckType(s.Type)
+	}
+	if err == nil {
+		_, err = f.Model()
+	}
+	if err != nil {
+		return modelfile.Detailed(err)
+	}
+	present, err := config.Parse([]byte(s.config))
+	if err != nil {
+		return fmt.Errorf("the cluster's configuration: %w", err)
+	}
+	if !durable.Keeps(s.Type, f.System.Config, present) {
+		return fmt.Errorf("the model does not fit the cluster's configuration. It was learned with %.2000s",
+			strings.Join(strings.Fields(f.System.Config), " "))
+	}
+	return nil
+}
+
+// maxAdvances bounds AdvanceIDs. The steps amount to what the clock adds to ids in 48 days.
+const maxAdvances = 4096
+
+// AdvanceIDs makes a cluster generate only ids that are larger than those in a backup. advance is
+// member.Survey.AdvanceIDs. One call is not enough if the backup's cluster was ahead of the clock.
+func (s *Servers) AdvanceIDs(ctx context.Context, a *Archive, c Cluster, advance func(context.Context) error) error {
+	if !c.hasIDs() {
+		return nil
+	}
+	last := a.described[c.String()].LastID
+	for range maxAdvances {
+		if err := advance(ctx); err != nil {
+			return err
+		}
+		if now, err := s.read(ctx, c); err != nil || now.lastID >= last {
+			return err
+		}
+	}
+	return fmt.Errorf("the backup of %s has ids up to %d, which is far ahead of this machine's clock: check that", c, last)
 }
 
 // Load replaces the model of a cluster's servers with that in a backup, and returns their number.
@@ -45,47 +91,87 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	// While this process has the lock, no MIX combines old and new models.
 	lock := coord.NewLock(s.coordinator, coord.MasterLockPath(c.Type, c.Name))
 	if _, err := lock.Lock(ctx, coord.NoLimit); errors.Is(err, coord.ErrNoNode) {
-		return 0, errNoServers
+		return 0, ErrNoServers
 	} else if err != nil {
 		return 0, err
 	}
-	list, err := s.replace(ctx, c, models)
+	var n int
+	err = retry(ctx, func() (err error) {
+		if n, err = s.replace(ctx, c, models, a.layout(c)); err != nil && !errors.Is(err, errLayout) {
+			return finalError{err}
+		}
+		return err
+	})
 	if err == nil && !lock.Held() {
 		err = errors.New("the connection to the coordination service was lost meanwhile, so some servers may have another model")
 	}
-	err = errors.Join(err, lock.Unlock(context.WithoutCancel(ctx)))
+	if err = errors.Join(err, lock.Unlock(context.WithoutCancel(ctx))); err != nil {
+		return 0, err
+	}
+	return n, retry(ctx, func() error {
+		now, err := s.read(ctx, c)
+		if err == nil && len(now.registered) == 0 {
+			return finalError{ErrNoServers}
+		}
+		if err == nil {
+			err = now.serving()
+		}
+		if err != nil {
+			return err
+		}
+		return s.mix(ctx, now.registered)
+	})
+}
+
+var errLayout = errors.New("its servers have changed meanwhile, and have only a part of the model")
+
+// replace replaces the models of all servers, while there is no MIX, and returns their number.
+// saved is the layout to which the models belong.
+func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved manifest.Layout) (int, error) {
+	before, err := s.read(ctx, c)
 	if err != nil {
 		return 0, err
 	}
-	_, err = s.mix(ctx, c)
-	return len(list), err
+	layout, err := before.division()
+	if err != nil {
+		return 0, err
+	}
+	as := mix.NewGeneration(time.Now())
+	for i, server := range before.registered {
+		p := place{before: table(saved), ring: table(layout), self: server}
+		if as, err = s.loadPart(ctx, c, models, p, as); err != nil && i > 0 {
+			return 0, fmt.Errorf("%w. Only %d of %s have loaded the model", err, i, Count(len(before.registered)))
+		} else if err != nil {
+			return 0, err
+		}
+		if i > 0 {
+			continue
+		}
+		// The first server has begun the epoch.
+		if now, err := s.read(ctx, c); err != nil {
+			return 0, err
+		} else if !now.divides(layout) {
+			return 0, errLayout
+		}
+	}
+	return len(before.registered), nil
 }
 
-// replace replaces the models of all servers, while there is no MIX.
-func (s *Servers) replace(ctx context.Context, c Cluster, models []model) ([]coord.Identity, error) {
-	list, err := coord.FetchNodes(ctx, s.coordinator, coord.NodesPath(c.Type, c.Name))
-	if err == nil && len(list) == 0 {
-		err = errNoServers
+// loadPart gives the server at a place what belongs there, and returns the version of its model.
+func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.Model) (changes.Model, error) {
+	size := models[0].Size()
+	file := io.Reader(io.NewSectionReader(models[0], 0, size))
+	if c.divided() {
+		system, model, err := combine(models, c.Type, &p)
+		if err != nil {
+			return as, err
+		}
+		file, size = modelFile(system, model)
 	}
+	addr := p.self.Identity.Addr()
+	as, err := s.client.Load(ctx, addr, as, file, size)
 	if err != nil {
-		return nil, err
+		return as, fmt.Errorf("%s: %w", addr, err)
 	}
-	t, _ := service.Lookup(c.Type)
-	as, ring := mix.NewGeneration(time.Now()), ringOf(list)
-	for _, id := range list {
-		size := models[0].Size()
-		file := io.Reader(io.NewSectionReader(models[0], 0, size))
-		if t.Divided {
-			system, model, err := combine(models, c.Type, ring, id)
-			if err != nil {
-				return nil, err
-			}
-			head := modelfile.Head(system, model)
-			file, size = io.MultiReader(bytes.NewReader(head), bytes.NewReader(model)), int64(len(head)+len(model))
-		}
-		if as, err = s.client.Load(ctx, id.Addr(), as, file, size); err != nil {
-			return nil, fmt.Errorf("%s: %w", id.Addr(), err)
-		}
-	}
-	return list, nil
+	return as, nil
 }

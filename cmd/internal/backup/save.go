@@ -1,168 +1,138 @@
 package backup
 
 import (
-	"archive/tar"
 	"context"
 	"errors"
 	"fmt"
 	"io"
-	"os"
+	"maps"
 	"slices"
-	"time"
+	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/mix"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// Servers are the running servers of an ensemble's clusters.
-type Servers struct {
-	coordinator coord.Coordinator
-	client      *mix.Client
-}
-
-// Connect returns the servers that a coordination service has. certs is nil for an open cluster.
-func Connect(c coord.Coordinator, certs *cert.Folder) *Servers {
-	return &Servers{c, mix.NewClient(certs)}
-}
-
-// Close closes the connections to servers.
-func (s *Servers) Close() { s.client.Close() }
-
-// Save writes a backup. saveDatabase writes the database of the coordination service to a path, and
-// saveModels adds models, unless it is nil. If anything fails, there is no backup.
-func Save(name string, saveDatabase func(path string) error, saveModels func(to *Writer) error) error {
-	f, err := files.Create(name, files.Private)
-	if err != nil {
-		return err
-	}
-	defer f.Discard()
-	to := &Writer{tar.NewWriter(f)}
-	database := f.Name() + ".db"
-	defer os.Remove(database) //nolint:errcheck // it may not exist
-	if err := saveDatabase(database); err != nil {
-		return err
-	}
-	if err := to.file(databaseName, database); err != nil {
-		return err
-	}
-	if saveModels != nil {
-		if err := saveModels(to); err != nil {
-			return err
-		}
-	}
-	if err := to.tar.Close(); err != nil {
-		return err
-	}
-	return f.Commit()
-}
-
-// Save adds the models of all clusters to a backup, and writes one line about each to w.
-func (s *Servers) Save(ctx context.Context, to *Writer, w io.Writer) error {
+// Save adds the models of some clusters to a backup, or of all if none are named. It reports on each
+// cluster to w.
+func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Writer) error {
 	configs, err := coord.ListConfigs(ctx, s.coordinator)
 	if err != nil {
 		return err
 	}
+	var all []Cluster
 	for _, c := range configs {
-		cluster := Cluster{c.Type, c.Name}
-		n, err := s.save(ctx, cluster, string(c.Text), to)
-		if errors.Is(err, mix.ErrMixer) {
-			return fmt.Errorf("the model of %s: %w. Save it with jubactl -c save, and the rest with --no_models", cluster, err)
+		all = append(all, Cluster{c.Type, c.Name})
+	}
+	for _, c := range named {
+		if !slices.Contains(all, c) {
+			return fmt.Errorf("there is no cluster %q; jubactl -c list shows their names", c)
 		}
-		if err != nil {
-			return fmt.Errorf("the model of %s: %w", cluster, err)
+	}
+	if len(named) == 0 {
+		named = all
+	}
+	for _, c := range all {
+		text := c.String() + ": configuration only, because it was not named\n"
+		if slices.Contains(named, c) {
+			saved, err := s.save(ctx, c, to)
+			if err != nil {
+				return fmt.Errorf("the model of %s: %w\nNo backup was written. %s", c, err, rest(named, c))
+			}
+			text = saved.report()
 		}
-		text := fmt.Sprintf("%s: configuration and model of %s", cluster, Count(n))
-		if n == 0 {
-			text = cluster.String() + ": configuration only, because no server is running"
-		}
-		if _, err := fmt.Fprintln(w, text); err != nil {
+		if _, err := io.WriteString(w, activity.VisibleLines(text, 1000)); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// Count returns a number of servers as text.
-func Count(servers int) string {
-	if servers == 1 {
-		return "1 server"
+// rest says how to back up the clusters other than one.
+func rest(all []Cluster, without Cluster) string {
+	if others := slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return c == without }); len(others) > 0 {
+		return "To back up the rest to another file: jubatus cluster backup FILE " + Arguments(others) +
+			"\nWith --no_models, it saves only configurations and ids"
 	}
-	return fmt.Sprint(servers, " servers")
+	return "To back up configurations and ids to another file: jubatus cluster backup --no_models FILE"
 }
 
-// save adds the models of a cluster to an archive, and returns the number of its servers.
-func (s *Servers) save(ctx context.Context, c Cluster, config string, to *Writer) (int, error) {
-	list, err := s.mix(ctx, c)
-	if errors.Is(err, errNoServers) {
-		return 0, nil
+// Arguments returns the names of clusters for a command line.
+func Arguments(clusters []Cluster) string {
+	names := make([]string, len(clusters))
+	for i, c := range clusters {
+		names[i] = shell.Quote(c.String())
 	}
+	return strings.Join(names, " ")
+}
+
+// report describes the backup of a cluster in this state.
+func (s state) report() string {
+	if len(s.registered) == 0 {
+		return s.String() + ": configuration only, because it has never had a server\n"
+	}
+	text := fmt.Sprintf("%s: configuration and model of %s\n", s.Cluster, Count(len(s.registered)))
+	away := s.describe().Away
+	for _, id := range slices.Sorted(maps.Keys(away)) {
+		text += fmt.Sprintf("%s: the server %s, last at %s, is away; the backup lacks updates that it has not shared\n", s.Cluster, id, away[id])
+	}
+	if s.manifest.Legacy && s.divided() {
+		text += s.String() + ": the cluster has no roster yet; the backup lacks the data of servers that are not running\n"
+	}
+	return text
+}
+
+// save adds the models of a cluster to an archive, and returns the state in which it has done that.
+func (s *Servers) save(ctx context.Context, c Cluster, to *Writer) (now state, err error) {
+	rewind, err := to.mark()
 	if err != nil {
-		return 0, err
+		return now, err
 	}
-	from := list
-	if t, ok := service.Lookup(c.Type); ok && !t.Divided {
-		from = list[:1]
+	var seen manifest.Servers
+	err = retry(ctx, func() (err error) {
+		if err := rewind(); err != nil {
+			return finalError{err}
+		}
+		if now, err = s.read(ctx, c); err != nil {
+			return err
+		}
+		if seen == nil {
+			seen = now.registered
+		}
+		from, err := now.sources(seen)
+		if err != nil || len(from) == 0 {
+			return err
+		}
+		return s.copyModels(ctx, now, from, to)
+	})
+	return now, err
+}
+
+// copyModels is one attempt to add the models of some servers of a cluster.
+func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Servers, to *Writer) error {
+	if err := s.mix(ctx, before.registered); err != nil {
+		return err
 	}
-	for _, id := range from {
-		model, err := s.client.Model(ctx, id.Addr())
+	for _, server := range from {
+		model, err := s.client.Model(ctx, server.Identity.Addr())
+		if errors.Is(err, mix.ErrMixer) {
+			return finalf("%w. Save it with jubactl -c save", err)
+		}
 		if err != nil {
-			return 0, fmt.Errorf("%s: %w", id.Addr(), err)
+			return fmt.Errorf("%s: %w", server.Identity.Addr(), err)
 		}
-		if err := to.model(c, id, config, model); err != nil {
-			return 0, err
-		}
-	}
-	return len(list), nil
-}
-
-// errNoServers is the error for a cluster of which no server is running.
-var errNoServers = errors.New("no server is running")
-
-// mixLimit is how long to wait until all servers take part in a MIX. Those that were killed leave
-// the cluster when their session expires.
-const mixLimit = 20 * time.Second
-
-// mix makes all servers of a cluster share what they have learned, and returns them. The first one
-// was the master.
-func (s *Servers) mix(ctx context.Context, c Cluster) ([]coord.Identity, error) {
-	for began := time.Now(); ; {
-		list, err := s.tryMix(ctx, c)
-		if err == nil || errors.Is(err, errNoServers) || time.Since(began) > mixLimit {
-			return list, err
-		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := to.model(before.Cluster, server, before.config, model); err != nil {
+			return finalError{err}
 		}
 	}
-}
-
-func (s *Servers) tryMix(ctx context.Context, c Cluster) ([]coord.Identity, error) {
-	list, err := coord.FetchNodes(ctx, s.coordinator, coord.NodesPath(c.Type, c.Name))
-	if errors.Is(err, coord.ErrNoNode) || err == nil && len(list) == 0 {
-		return nil, errNoServers
-	}
+	after, err := s.read(ctx, before.Cluster)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	actives, err := coord.FetchNodes(ctx, s.coordinator, coord.ActivesPath(c.Type, c.Name))
-	if err != nil {
-		return nil, err
-	}
-	for _, id := range list {
-		if !slices.Contains(actives, id) {
-			return nil, fmt.Errorf("%s is not active; see its log", id.Addr())
-		}
-		if err := s.client.Ping(ctx, id.Addr()); err != nil {
-			return nil, fmt.Errorf("%s: %w", id.Addr(), err)
-		}
-	}
-	if err := s.client.Mix(ctx, list[0].Addr()); err != nil {
-		return nil, fmt.Errorf("%s: %w", list[0].Addr(), err)
-	}
-	return list, nil
+	before.lastID = after.lastID
+	to.contents.Clusters[before.String()] = before.describe()
+	return after.unchanged(before, from)
 }

@@ -1,30 +1,44 @@
 package cluster
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"os"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/backup"
+	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/access"
 )
 
-func (r *run) backup(file string) error {
-	saveModels := func(to *backup.Writer) error {
-		return r.withServers(func(s *backup.Servers) error { return s.Save(r.ctx, to, r.out) })
+// backup saves all configurations, and the models of all clusters or of those that were named.
+func (r *run) backup() error {
+	without := r.cli.Bool("no_models")
+	if len(r.args) == 0 || without && len(r.args) > 1 {
+		return errors.New("usage: jubatus cluster backup FILE [TYPE/NAME...], or jubatus cluster backup --no_models FILE")
 	}
-	if r.cli.Bool("no_models") {
+	file := r.args[0]
+	named, err := parseClusters(r.args[1:])
+	if err != nil {
+		return err
+	}
+	saveModels := func(to *backup.Writer) error {
+		return r.withServers(func(s *backup.Servers) error { return s.Save(r.ctx, to, named, r.out) })
+	}
+	if without {
 		saveModels = nil
 	}
 	s := r.serving()
 	if err := backup.Save(file, func(path string) error { return s.Backup(r.ctx, path) }, saveModels); err != nil {
 		return err
 	}
-	_, err := fmt.Fprintln(r.out, "saved "+file)
+	_, err = fmt.Fprintln(r.out, "saved "+file)
 	return err
 }
 
@@ -56,7 +70,12 @@ func (r *run) restore(file string) error {
 	if err != nil {
 		return err
 	}
-	if err := r.prepared(slot); err != nil || len(a.Clusters()) == 0 {
+	err = r.prepared(slot)
+	if err == nil && r.config.TLS != nil {
+		_, err = fmt.Fprintln(r.out, "tokens and certificates that were removed since the backup stay removed, unless all machines are new: "+
+			"check jubatus token list and jubatus cert list")
+	}
+	if err != nil || len(a.Clusters()) == 0 {
 		return err
 	}
 	_, err = fmt.Fprintln(r.out, "when the servers are running, load their models: jubatus cluster load "+file)
@@ -74,7 +93,10 @@ func chosen(all []backup.Cluster, names []string) ([]backup.Cluster, error) {
 	if len(names) == 0 {
 		return all, nil
 	}
-	var clusters []backup.Cluster
+	return parseClusters(names)
+}
+
+func parseClusters(names []string) (clusters []backup.Cluster, err error) {
 	for _, name := range names {
 		c, err := backup.ParseCluster(name)
 		if err != nil {
@@ -116,35 +138,94 @@ func (r *run) load() error {
 		return err
 	}
 	defer a.Close()
-	clusters, err := chosen(a.Clusters(), r.args[1:])
-	if err != nil {
-		return err
-	}
-	if slices.ContainsFunc(clusters, backup.Cluster.HasIDs) { // so that none is generated again
-		if err := r.serving().AdvanceIDs(r.ctx); err != nil {
+	names := r.args[1:]
+	for ; len(names) > 0 && isModelFile(names[0]); names = names[1:] {
+		if err := a.AddPart(names[0]); err != nil {
 			return err
 		}
 	}
-	var failed []string
-	err = r.withServers(func(s *backup.Servers) error {
-		for _, c := range clusters {
-			n, err := s.Load(r.ctx, a, c)
-			text := fmt.Sprintf("%s: loaded into %s", c, backup.Count(n))
-			if err != nil && strings.Contains(err.Error(), access.Prefix) {
-				return err
-			}
-			if err != nil {
-				text = fmt.Sprintf("%s: not loaded: %v", c, err)
-				failed = append(failed, c.String())
-			}
-			if _, err := fmt.Fprintln(r.out, text); err != nil {
-				return err
-			}
-		}
-		return r.ctx.Err()
-	})
-	if err == nil && len(failed) > 0 {
-		err = fmt.Errorf("models are missing. When their servers are running: jubatus cluster load %s %s", r.args[0], strings.Join(failed, " "))
+	clusters, err := chosen(a.Clusters(), names)
+	if err != nil {
+		return err
 	}
-	return err
+	again := "jubatus cluster load"
+	for _, file := range r.args[:len(r.args)-len(names)] {
+		again += " " + shell.Quote(file)
+	}
+	return r.withServers(func(s *backup.Servers) error {
+		stopped, err := r.checkLoad(s, a, clusters, again)
+		if err != nil {
+			return err
+		}
+		failed, err := r.loadAll(s, a, clusters, stopped)
+		if err == nil && len(failed) > 0 {
+			err = fmt.Errorf("models are missing. When their servers are running: %s %s", again, backup.Arguments(failed))
+		}
+		return err
+	})
+}
+
+func isModelFile(arg string) bool {
+	_, err := backup.ParseCluster(arg)
+	_, missing := os.Stat(arg)
+	return strings.HasSuffix(arg, ".jubatus") && (err != nil || missing == nil)
+}
+
+// checkLoad returns the clusters that have no servers, and an error if any other cannot be loaded. It
+// advances the ids of the others. again is the command without its clusters.
+func (r *run) checkLoad(s *backup.Servers, a *backup.Archive, clusters []backup.Cluster, again string) (stopped []backup.Cluster, err error) {
+	var fit []backup.Cluster
+	for _, c := range clusters {
+		switch failed := s.Check(r.ctx, a, c); {
+		case failed == nil:
+			fit = append(fit, c)
+		case errors.Is(failed, backup.ErrNoServers):
+			stopped = append(stopped, c)
+		default:
+			err = errors.Join(err, fmt.Errorf("%s: %w", c, failed))
+		}
+	}
+	if err != nil && len(fit) > 0 {
+		err = fmt.Errorf("%w\nTo load the other models: %s %s", err, again, backup.Arguments(fit))
+	}
+	for _, c := range fit {
+		if err == nil {
+			err = s.AdvanceIDs(r.ctx, a, c, r.advanceIDs())
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("nothing was loaded: %w", err)
+	}
+	return stopped, nil
+}
+
+// advanceIDs returns a function that advances all id generators. It looks for the members when it is first called.
+func (r *run) advanceIDs() func(context.Context) error {
+	survey := sync.OnceValue(r.serving)
+	return func(ctx context.Context) error { return survey().AdvanceIDs(ctx) }
+}
+
+// loadAll loads the models of clusters other than the stopped ones, and returns those that it has not loaded.
+func (r *run) loadAll(s *backup.Servers, a *backup.Archive, clusters, stopped []backup.Cluster) (failed []backup.Cluster, err error) {
+	for _, c := range clusters {
+		n, err := 0, backup.ErrNoServers
+		if !slices.Contains(stopped, c) {
+			n, err = s.Load(r.ctx, a, c)
+		}
+		text := fmt.Sprintf("%s: loaded into %s", c, backup.Count(n))
+		if err != nil && strings.Contains(err.Error(), access.Prefix) {
+			return nil, err
+		}
+		if err != nil {
+			text = fmt.Sprintf("%s: not loaded: %v", c, err)
+			failed = append(failed, c)
+		}
+		if _, err := fmt.Fprintln(r.out, text); err != nil {
+			return nil, err
+		}
+	}
+	if len(failed) < len(clusters) {
+		_, err = fmt.Fprintln(r.out, "servers keep their earlier models in previous-TIME in their state directories; jubatus journal --output makes files of them, which this command loads")
+	}
+	return failed, cmp.Or(err, r.ctx.Err())
 }

@@ -78,10 +78,12 @@ func Command(members func(args []string) int) *cli.Command {
 				Action:      withArgument((*run).voters),
 			},
 			{
-				Name: "backup", Usage: "save configurations, ids and models to a file", ArgsUsage: "FILE",
-				Flags:       append(location(), &cli.BoolFlag{Name: "no_models", Usage: "save only configurations and ids"}),
-				Description: "The file is a tar archive, in which each model is a file that servers can load.",
-				Action:      withArgument((*run).backup),
+				Name: "backup", Usage: "save configurations, ids and models to a file", ArgsUsage: "FILE [TYPE/NAME...]",
+				Flags: append(location(), &cli.BoolFlag{Name: "no_models", Usage: "save only configurations and ids"}),
+				Description: "The file is a tar archive, in which each model is a file that servers can load. Without a\n" +
+					"TYPE/NAME, it has the models of all clusters. If one cannot be saved completely, the command fails,\n" +
+					"and an existing FILE stays as it is.",
+				Action: prepared((*run).backup),
 			},
 			{
 				Name: "restore", Usage: "continue from a backup", ArgsUsage: "FILE",
@@ -94,8 +96,8 @@ func Command(members func(args []string) int) *cli.Command {
 				Name: "load", Usage: "load the models of a backup into the running servers", ArgsUsage: "FILE [TYPE/NAME...]",
 				Flags: location(),
 				Description: "The clusters can have any number of servers, with any addresses. Without a TYPE/NAME, this loads\n" +
-					"all models in the backup. What the servers have learned before is deleted. FILE can also be the model\n" +
-					"of a standalone server.",
+					"all models in the backup. They replace what the servers have learned. FILE can also be the model\n" +
+					"of a standalone server, or the model files of all servers of a cluster, one after the other.",
 				Action: prepared((*run).load),
 			},
 			{

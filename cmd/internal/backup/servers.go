@@ -1,0 +1,119 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/mix"
+)
+
+// Servers are the running servers of an ensemble's clusters.
+type Servers struct {
+	coordinator coord.Coordinator
+	client      client
+}
+
+// client is a mix.Client.
+type client interface {
+	Ping(ctx context.Context, addr string) error
+	Mix(ctx context.Context, addr string) error
+	Model(ctx context.Context, addr string) ([]byte, error)
+	Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error)
+	Close()
+}
+
+// Connect returns the servers that a coordination service has. certs is nil for an open cluster.
+func Connect(c coord.Coordinator, certs *cert.Folder) *Servers {
+	return &Servers{c, mix.NewClient(certs)}
+}
+
+// Close closes the connections to servers.
+func (s *Servers) Close() { s.client.Close() }
+
+// Count returns a number of servers as text.
+func Count(servers int) string {
+	if servers == 1 {
+		return "1 server"
+	}
+	return fmt.Sprint(servers, " servers")
+}
+
+// read returns the state of a cluster. Its configuration is empty if it has none.
+func (s *Servers) read(ctx context.Context, c Cluster) (now state, err error) {
+	store := manifest.Store{Coordinator: s.coordinator, Type: c.Type, Name: c.Name}
+	record, err := store.Read(ctx)
+	if err != nil {
+		return now, err
+	}
+	now = state{Cluster: c, manifest: record.Manifest}
+	if now.registered, err = store.Registered(ctx); err != nil {
+		return now, err
+	}
+	if now.actives, err = coord.FetchNodes(ctx, s.coordinator, coord.ActivesPath(c.Type, c.Name)); err != nil {
+		return now, err
+	}
+	get := func(path string) (node coord.Node, exists bool) {
+		node, failed := s.coordinator.Get(ctx, path)
+		if failed != nil && !errors.Is(failed, coord.ErrNoNode) {
+			err = failed
+		}
+		return node, failed == nil
+	}
+	config, _ := get(coord.ConfigPath(c.Type, c.Name))
+	generator, _ := get(coord.IDGeneratorPath(c.Type, c.Name))
+	_, locked := get(coord.MasterLockPath(c.Type, c.Name)) // which every server creates
+	now.config, now.lastID, now.served = string(config.Data), generator.Version, locked || !record.Absent()
+	return now, err
+}
+
+// ping returns an error unless all servers answer.
+func (s *Servers) ping(ctx context.Context, servers manifest.Servers) error {
+	for _, server := range servers {
+		if err := s.client.Ping(ctx, server.Identity.Addr()); err != nil {
+			return fmt.Errorf("%s: %w", server.Identity.Addr(), err)
+		}
+	}
+	return nil
+}
+
+// mix makes all servers of a cluster share what they have learned. The first one is the master.
+func (s *Servers) mix(ctx context.Context, servers manifest.Servers) error {
+	if err := s.ping(ctx, servers); err != nil {
+		return err
+	}
+	addr := servers[0].Identity.Addr()
+	if err := s.client.Mix(ctx, addr); err != nil {
+		return fmt.Errorf("%s: %w", addr, err)
+	}
+	return nil
+}
+
+const (
+	// retryLimit is how long to wait until all servers take part. Those that were killed are
+	// registered until their session expires.
+	retryLimit = 20 * time.Second
+	// leastAttempts are made even if each takes longer than that.
+	leastAttempts = 2
+)
+
+// retry repeats an attempt until it succeeds, returns a finalError, or has failed for too long.
+func retry(ctx context.Context, attempt func() error) error {
+	for began, n := time.Now(), 1; ; n++ {
+		err := attempt()
+		if err == nil || errors.As(err, new(finalError)) || n >= leastAttempts && time.Since(began) > retryLimit {
+			return err
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+	}
+}
