@@ -22,7 +22,8 @@ const (
 
 // identified is an engine.Peers that knows the id of its server's state directory.
 type identified interface {
-	// ServerID returns nothing if the cluster has no manifest.
+	// ServerID returns nothing if the server does not support manifests. It must not change while
+	// the server runs: its journal is replayed with the name in the last checkpoint.
 	ServerID() string
 }
 
