@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -69,8 +70,12 @@ func (e storingEngine) test(t *testing.T, seed uint64) {
 	}
 	ring := coord.NewRing(entries)
 	var wrong []string
+	var wrongKey string
 	defer func() {
 		t.Logf("%d calls were answered, %d values are wrong\n%s", k.answered.Load(), len(wrong), strings.Join(wrong[:min(len(wrong), 10)], "\n"))
+		if len(wrong) > 0 {
+			k.logCalls(t, wrongKey)
+		}
 	}()
 	// Servers compare their data again after proxies have noticed that they are back.
 	poll.Until(t, "both homes have the right values", func() bool {
@@ -81,6 +86,7 @@ func (e storingEngine) test(t *testing.T, seed uint64) {
 					got := e.read(servers[home], key)
 					for name, values := range want {
 						if !slices.Contains(values, got[name]) {
+							wrongKey = key
 							wrong = append(wrong, fmt.Sprintf("%s of %s on %s is %q, want one of %q", name, key, home, got[name], values))
 						}
 					}
@@ -89,6 +95,18 @@ func (e storingEngine) test(t *testing.T, seed uint64) {
 		}
 		return len(wrong) == 0
 	})
+}
+
+// logCalls logs what the servers' journals have about a key.
+func (k *killed) logCalls(t *testing.T, key string) {
+	for i, s := range k.servers {
+		_, out, _ := result(t, "", "jubatus", "journal", "--from", "1", filepath.Join(k.files, fmt.Sprint("state", i)))
+		for line := range strings.Lines(out) {
+			if strings.Contains(line, `"`+key+`"`) {
+				t.Log(s.addr, line)
+			}
+		}
+	}
 }
 
 // storingClient makes one call after another, with keys that no other client uses.
@@ -193,11 +211,8 @@ func changeGraph(w *storingClient, n int) {
 		_, ok := w.call("remove_edge", id, edge)
 		w.stored(id, edges[0], "", ok)
 	default:
-		if _, ok := w.call("remove_node", id); ok {
-			w.stored(id, "node", "", true)
-		} else { // an outdated copy can remain: see the limits in docs/durability.md
-			delete(w.possible[id], "node")
-		}
+		_, ok := w.call("remove_node", id)
+		w.stored(id, "node", "", ok)
 		w.keys = slices.Delete(w.keys, at, at+1)
 	}
 }

@@ -120,7 +120,7 @@ func TestMonitoring(t *testing.T) {
 	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
 
 	names := make(map[string]bool)
-	for _, s := range append(slices.Clone(m.standalone), clustered...) {
+	for _, s := range slices.Concat(m.standalone, clustered, newFleet(t, countingStat.typ, countingStat.config).servers) {
 		text := s.get(t, "/metrics")
 		promtool(t, text, "check", "metrics")
 		for _, name := range samples.FindAllString(text, -1) {

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/connecting"
+	"github.com/jubatus/jubatus-go/learner/internal/handover"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -29,15 +30,17 @@ type cluster struct {
 
 	coordinator *connecting.Coordinator
 	member      *member.Member
+	handover    *handover.Handover // nil unless a manifest can assign keys to the node
 
 	// Set by open.
 	presence *coord.Presence
 	view     *coord.View
 	pool     *rpc.Pool // for the engine's calls to other nodes
 
-	mixer  mix.Mixer                    // set by attach
-	epochs member.Mixer                 // the mixer; nil unless the cluster can have a manifest
-	losses atomic.Pointer[coord.Losses] // set by register
+	mixer        mix.Mixer    // set by attach
+	epochs       member.Mixer // the mixer; nil unless the cluster can have a manifest
+	stopHandover func()
+	losses       atomic.Pointer[coord.Losses] // set by register
 
 	shutdownRequested chan struct{} // closed when the node must stop
 	requestShutdown   func()        // closes it
@@ -54,7 +57,7 @@ func newCluster(o *Options, s *service.Service) *cluster {
 	c := &cluster{
 		Options: o, self: coord.Identity{Host: o.Addr, Port: o.Port}, service: s, coordinator: connecting.New(),
 		shutdownRequested: requested, requestShutdown: sync.OnceFunc(func() { close(requested) }),
-		stopped: make(chan struct{}),
+		stopped: make(chan struct{}), stopHandover: func() {},
 	}
 	c.member = member.New(member.Options{
 		Store: manifest.Store{Coordinator: c.coordinator, Type: o.Type, Name: o.Name}, Hosts: o.Coordinator, Identity: c.self,
@@ -143,6 +146,9 @@ func (c *cluster) attach(n *Node) (err error) {
 	}
 	if c.entersRingLate() {
 		server.Ring = c.ringEntries()
+	}
+	if c.handover != nil {
+		server.Quiesce = c.handover.Quiesce
 	}
 	c.mixer, err = mix.New(c.Settings, mix.Node{
 		Type: c.Type, Name: c.Name, Self: c.self,
@@ -251,6 +257,7 @@ func (c *cluster) shutdown(leave bool) {
 		if c.DrainTimeout > 0 {
 			c.drain(leave)
 		}
+		c.stopHandover()
 		c.mixer.Stop()
 	}
 	close(c.stopped)
@@ -284,10 +291,23 @@ func (c *cluster) drain(leave bool) {
 		}
 		cancel()
 	}
-	c.mixer.Drain(ctx)
-	if leave && c.epochs != nil {
-		c.epochs.Leave(ctx)
+	if c.handover.Placement() != nil && (leave || !c.member.Server().Disk) {
+		c.handOver(ctx)
+		return
 	}
+	if c.mixer.Drain(ctx); leave && c.epochs != nil && c.handover == nil {
+		c.epochs.Leave(ctx, nil)
+	}
+}
+
+// handOver is drain for a node whose data must move to other nodes before it can leave.
+func (c *cluster) handOver(ctx context.Context) {
+	obstacle := c.handover.Resign(ctx)
+	if c.mixer.Drain(ctx); obstacle == nil {
+		obstacle = c.handover.AwaitReceipts(ctx)
+	}
+	c.epochs.Leave(ctx, obstacle)
+	c.handover.Vanish(ctx)
 }
 
 // status reports the cluster's keys of get_status.

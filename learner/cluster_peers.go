@@ -10,11 +10,16 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/handover"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-var _ engine.Peers = (*cluster)(nil)
+var (
+	_ engine.Peers = (*cluster)(nil)
+	_ owning.Ring  = (*cluster)(nil)
+)
 
 // NextID implements engine.Peers.
 func (c *cluster) NextID(ctx context.Context) (uint64, error) {
@@ -24,14 +29,22 @@ func (c *cluster) NextID(ctx context.Context) (uint64, error) {
 
 // Owners implements engine.Peers.
 func (c *cluster) Owners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
+	owners, err := c.owners(ctx, key, n)
+	if err == nil && len(owners) == 0 {
+		err = config.RuntimeError("no server found in cht: " + c.Name)
+	}
+	return owners, err
+}
+
+func (c *cluster) owners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
 	ring, err := c.lookup(ctx)
 	if err != nil {
 		return nil, err
 	}
-	ids := ring.Successors(nil, key, n)
-	if len(ids) == 0 {
-		return nil, config.RuntimeError("no server found in cht: " + c.Name)
+	if p := c.handover.Placement(); p != nil { // a server removes its ring nodes as soon as it begins to stop
+		return c.handover.Owners(ctx, p, ring.Successors(nil, key, ring.Len()), key, n), nil
 	}
+	ids := ring.Successors(nil, key, n)
 	owners := make([]engine.Peer, len(ids))
 	for i, id := range ids {
 		owners[i] = engine.Peer{ID: id.String(), Addr: id.Addr(), Self: id == c.self}
@@ -39,8 +52,21 @@ func (c *cluster) Owners(ctx context.Context, key []byte, n int) ([]engine.Peer,
 	return owners, nil
 }
 
+// ServerID returns the id of the node's state directory, or nothing if it supports no manifests.
+// Clustering names the node's points after it.
+func (c *cluster) ServerID() string { return c.member.Server().ID }
+
+// Recorded implements owning.Ring.
+func (c *cluster) Recorded() bool { return c.handover.Placement() != nil }
+
+// Releasing implements owning.Ring.
+func (c *cluster) Releasing(ctx context.Context) bool { return handover.Releasing(ctx) }
+
 // Owns implements engine.Peers.
 func (c *cluster) Owns(key []byte, n int) bool {
+	if p := c.handover.Placement(); p != nil {
+		return c.handover.Owns(p, key, n)
+	}
 	ring, err := c.lookup(ended)
 	return err == nil && slices.Contains(ring.Successors(nil, key, n), c.self)
 }
@@ -94,14 +120,26 @@ func (c *cluster) hosts(ctx context.Context, again bool) ([]string, error) {
 // idle connection.
 func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args ...[]byte) ([]byte, error) {
 	rpc.GiveWay(ctx)
-	params := mpack.AppendArrayHeader(nil, 1+len(args))
-	params = mpack.AppendRaw(params, c.Name)
+	result, err := c.call(ctx, to.Addr, method, args...)
+	if c.handover != nil {
+		m, _ := c.service.Method(method)
+		err = c.handover.Called(ctx, m, result, err)
+	}
+	return result, err
+}
+
+func (c *cluster) call(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error) {
+	name := []byte(c.Name)
+	if c.handover != nil {
+		name = c.handover.Stamp(ctx).Append(name)
+	}
+	params := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1+len(args)), name)
 	for _, a := range args {
 		params = append(params, a...)
 	}
-	result, err := c.pool.Call(ctx, to.Addr, 0, method, params)
+	result, err := c.pool.Call(ctx, addr, 0, method, params)
 	if rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect) {
-		result, err = c.pool.Call(ctx, to.Addr, 0, method, params)
+		result, err = c.pool.Call(ctx, addr, 0, method, params)
 	}
 	return result, err
 }

@@ -1,14 +1,18 @@
 package learner
 
 import (
+	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -36,11 +40,15 @@ func (n *Node) registerMethods() {
 	}
 	for i := range n.service.Methods {
 		m := &n.service.Methods[i]
-		register(m, n.callsPeers() || n.cluster != nil && m.Name == "clear")
+		register(m, n.callsPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
 	}
 	for name := range n.ownMethods() {
 		m, _ := n.service.Method(name) // every service has it
 		register(m, true)
+	}
+	if n.cluster != nil {
+		n.cluster.handover = n.newHandover()
+		n.registerRouting()
 	}
 }
 
@@ -56,8 +64,13 @@ func (n *Node) bindMethods() error {
 			missing = append(missing, m.Name)
 			continue
 		}
-		if *n.handlers[m.Name] = n.keep(m, h); m.Name == "clear" {
-			*n.handlers[m.Name] = n.clearCluster(m, *n.handlers[m.Name])
+		switch local := n.keep(m, h); {
+		case m.Name == "clear":
+			*n.handlers[m.Name] = n.clearCluster(m, local)
+		case m.Commits && n.cluster != nil:
+			*n.handlers[m.Name] = n.broadcast(m, local)
+		default:
+			*n.handlers[m.Name] = n.owning(m, local)
 		}
 	}
 	surplus := slices.Sorted(maps.Keys(handlers))
@@ -105,6 +118,35 @@ func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 		n.updates.Add(1)
 		n.growth.shrunk.Store(true)
 		return mpack.AppendBool(out, true), nil
+	}
+}
+
+// broadcast returns the handler of a method whose calls are commits. Without a manifest, it calls
+// alone: a proxy then sends each call to all nodes.
+func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
+	unlocked := *m
+	unlocked.Lock, unlocked.Counts = service.None, false
+	commit := n.handler(&unlocked, func(c *engine.Call) error {
+		result, err := n.cluster.epochs.Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
+		if errors.Is(err, member.ErrNotBroadcast) {
+			return refusedError(service.NotReady + ": " + err.Error())
+		}
+		if c.Out = append(c.Out, result...); !mpack.IsCast(err) {
+			n.updates.Add(1)
+			n.learned.Add(1)
+		}
+		return err
+	})
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		switch c, legacy := routing(m, req), n.cluster.member.Placement().Legacy; {
+		case c.Relayed && c.Stamped == legacy:
+			return nil, refusedError(manifest.ErrOutdated.Error())
+		case legacy:
+			return alone(ctx, req, out)
+		case n.life.State().Phase != lifecycle.Serving:
+			return nil, errLeaving
+		}
+		return commit(ctx, req, out)
 	}
 }
 

@@ -108,6 +108,7 @@ func (n *Node) metrics() metrics.Collector {
 		n.journal.Metrics(set)
 		if n.cluster != nil {
 			collectMix(n.cluster.mixer.Stats(), set)
+			n.cluster.handover.Metrics(set)
 		}
 	}
 }

@@ -45,7 +45,8 @@ func (n *Node) compare(ctx context.Context) error {
 var laterPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
 // compareLater compares the data again after these pauses, and also each time when the node was
-// missing in the ring, because it had lost its session. The returned function stops that.
+// missing in the ring, because it had lost its session. The returned function stops that. So does
+// a ring in the manifest, for which the handover compares.
 func (n *Node) compareLater(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var comparing sync.WaitGroup
@@ -59,7 +60,7 @@ func (n *Node) compareLater(ctx context.Context) (stop func()) {
 				case <-ctx.Done():
 					return
 				}
-				if n.compare(ctx) != nil {
+				if n.cluster.handover.Placement() != nil || n.compare(ctx) != nil {
 					return
 				}
 			}
@@ -79,19 +80,21 @@ func (n *Node) compareLater(ctx context.Context) (stop func()) {
 }
 
 func (n *Node) tryCompare(ctx context.Context) error {
-	if err := n.durable.Begin(alone{}); err != nil {
-		return err
-	}
-	defer n.durable.End()
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
-	c.Record(n.durable, "", n.durable.NextCall())
+	if n.durable != nil {
+		if err := n.durable.Begin(alone{}); err != nil {
+			return err
+		}
+		defer n.durable.End()
+		c.Record(n.durable, "", n.durable.NextCall())
+	}
 	defer c.Recorded()
 	err := n.replica.Rejoin.Compare.Return(c)
 	if c.Learned > 0 {
 		n.cluster.mixer.Updated(c.Learned)
 	}
-	return errors.Join(err, n.durable.Commit())
+	return errors.Join(err, n.journal.Commit())
 }
 
 // alone is a durable.Pauser for a call that no client has made.

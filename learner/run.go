@@ -109,6 +109,9 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if err := c.mixer.Start(ctx); err != nil {
 		return err
 	}
+	if c.handover != nil {
+		c.stopHandover = c.handover.Start()
+	}
 	if r.returns() {
 		r.stops = append(r.stops, r.compareLater(ctx))
 	}

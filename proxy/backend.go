@@ -57,6 +57,9 @@ type backend struct {
 
 	readOnlyUntil atomic.Int64 // see readOnly; Unix time in ns, or 0
 
+	missed  atomic.Bool // whether updates of its keys have gone past it, which it has not been told yet
+	telling atomic.Bool // whether a goroutine is waiting to tell it
+
 	condition atomic.Uint32
 	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns
 	mu        sync.Mutex

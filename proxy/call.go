@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -27,6 +28,10 @@ type call struct {
 	key      []byte // part of params
 	conn     uint64 // the client's connection, which determines those to the servers
 	deadline time.Time
+
+	// placement is set if the call is routed by the manifest. It may then take several rounds.
+	placement *manifest.Placement
+	rounds    *rounds // nil during a first round that goes to healthy owners only
 
 	attempts []attempt
 	first    [4]attempt // memory for attempts
@@ -66,22 +71,25 @@ func (p *Proxy) handler(m *service.Method, number int) rpc.AsyncHandler {
 		p.requests.Add(1)
 		c := p.calls.Get().(*call)
 		c.m, c.method, c.reply, c.conn = m, number, reply, req.Conn
+		c.cluster, c.deadline = p.cluster(name), time.Now().Add(p.opt.InterconnectTimeout)
+		c.key, c.attempts = append(c.key[:0], key...), c.first[:0]
+		if c.placement = c.cluster.placementFor(m); c.placement != nil {
+			c.params = stamped(c.params[:0], req.Params, c.placement.Stamp)
+			c.begin(ctx, req.Batch)
+			return
+		}
 		if err := c.route(ctx, req.Batch, name, key); err != nil {
 			c.release()
 			reply.Fail(req.Batch, err)
 			return
 		}
 		c.params = append(c.params[:0], req.Params...)
-		c.key = append(c.key[:0], key...)
-		c.deadline = time.Now().Add(p.opt.InterconnectTimeout)
 		c.sendAll(req.Batch)
 	}
 }
 
-// route chooses the servers.
+// route chooses the servers of a call that does not depend on the manifest.
 func (c *call) route(ctx context.Context, b *rpc.Batch, name, key []byte) error {
-	c.cluster = c.p.cluster(name)
-	c.attempts = c.first[:0]
 	switch c.m.Routing {
 	case service.Random:
 		actives := c.cluster.actives(ctx, b)
@@ -182,7 +190,7 @@ func (c *call) send(i int, b *rpc.Batch) {
 		a.began = servers.clock.now()
 		a.server.flight.begin(a.began)
 		servers.clock.use()
-		client, err := c.p.pool.Client(a.server.addr, c.conn)
+		client, err := c.connection(a.server)
 		if err == nil {
 			err = client.Start(&a.sent, c, i, c.m.Name, c.params, c.deadline, b)
 		}
@@ -197,11 +205,20 @@ func (c *call) send(i int, b *rpc.Batch) {
 	}
 }
 
+// connection returns the connection for an attempt. A server executes the calls of a connection one
+// after another, so commits have their own: they take long, and can share a round.
+func (c *call) connection(server *backend) (*rpc.Client, error) {
+	if c.placement != nil && c.m.Commits {
+		return c.p.commits.Client(server.addr, c.p.committed.Add(1))
+	}
+	return c.p.pool.Client(server.addr, c.conn)
+}
+
 // HandleResponse implements rpc.ResponseHandler.
 func (c *call) HandleResponse(b *rpc.Batch, i int, result []byte, err error) {
 	c.p.backends.ended(c, &c.attempts[i], err)
 	if err == nil {
-		if !c.fanOut && c.m.Aggregation == service.Pass {
+		if !c.fanOut && c.m.Aggregation == service.Pass && c.rounds == nil {
 			c.reply.Send(b, result)
 			c.release()
 			return
@@ -223,6 +240,9 @@ func (c *call) retry(i int, err error) bool {
 	notSent := rpc.NotSent(err)
 	refused := errors.Is(err, rpc.ErrConnect)
 	leaves := notExecuted(err)
+	if outdated(err) {
+		return false
+	}
 	if !leaves && !connectionFailed(err) {
 		if errors.Is(err, rpc.ErrTimeout) {
 			c.p.backends.failed(a.server, err)
@@ -274,6 +294,9 @@ func (c *call) noteTried() {
 // alternative returns a server that has not been tried and can replace one that
 // failed, or nil. The caller holds the lock.
 func (c *call) alternative() *backend {
+	if c.placement != nil { // the next round chooses
+		return nil
+	}
 	switch c.m.Routing {
 	case service.Random:
 		return chooseRandom(c.cluster.actives(c.p.ctx, nil), c.tried)
@@ -339,6 +362,9 @@ func (c *call) endAttempt() {
 // respond replies with the results so far. It is called with the lock.
 func (c *call) respond(b *rpc.Batch) {
 	c.answered = true
+	if c.carryOn() {
+		return
+	}
 	if len(c.failures) > 0 && !c.failuresTolerable() {
 		c.logFailures()
 		c.reply.Fail(b, clientError(mainFailure(c.failures)))
@@ -351,6 +377,11 @@ func (c *call) respond(b *rpc.Batch) {
 			results = append(results, a.result)
 		}
 	}
+	c.answer(b, results)
+}
+
+// answer replies with the aggregate of results.
+func (c *call) answer(b *rpc.Batch, results [][]byte) {
 	out, err := aggregate(nil, c.m.Aggregation, results)
 	if err != nil {
 		c.reply.Fail(b, err)
@@ -362,7 +393,7 @@ func (c *call) respond(b *rpc.Batch) {
 // failuresTolerable reports whether a call that reads has a result although
 // servers failed: another one that holds the key answered.
 func (c *call) failuresTolerable() bool {
-	if c.m.Routing != service.Hashed || !c.reads() || len(c.failures) == len(c.done) {
+	if c.m.Routing != service.Hashed || !c.reads() || !slices.ContainsFunc(c.done, func(i int) bool { return c.attempts[i].err == nil }) {
 		return false
 	}
 	for _, err := range c.failures {
@@ -396,7 +427,7 @@ func (c *call) release() {
 	if cap(c.params) > maxKept {
 		c.params = nil
 	}
-	c.reply, c.cluster, c.ring = nil, nil, nil
+	c.reply, c.cluster, c.ring, c.placement, c.rounds = nil, nil, nil, nil, nil
 	clear(c.first[:min(c.used, len(c.first))])
 	clear(c.failures)
 	clear(c.tried)

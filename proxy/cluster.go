@@ -4,8 +4,11 @@ import (
 	"context"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -30,6 +33,10 @@ type cluster struct {
 	// While these are not set, the view may have to wait for the service.
 	last      atomic.Pointer[activeServers]
 	ringKnown atomic.Bool
+
+	placement atomic.Pointer[manifest.Placement] // nil until a server has refused a call as outdated
+	asking    waitlock.Mutex                     // held while a server is asked for it
+	asked     time.Time                          // when it was last asked for without a refusal; guarded by asking
 }
 
 // activeServers is a result of the view, and its servers.

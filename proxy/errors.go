@@ -8,6 +8,7 @@ import (
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/internal/errno"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -100,6 +101,9 @@ func notExecuted(err error) bool {
 		strings.HasPrefix(text, service.NotReady) || strings.HasPrefix(text, service.Restoring) ||
 		notLearning(err) && strings.HasSuffix(text, service.NotExecuted)
 }
+
+// outdated reports whether a server has refused a call because it has a later manifest.
+func outdated(err error) bool { return remoteText(err) == manifest.ErrOutdated.Error() }
 
 // notLearning reports whether a call has failed because its server cannot record updates.
 func notLearning(err error) bool { return strings.HasPrefix(remoteText(err), service.NotLearning) }

@@ -1,6 +1,7 @@
 package proxy
 
 import (
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -27,4 +28,17 @@ func address(m *service.Method, params []byte) (name, key []byte, err error) {
 		}
 	}
 	return name, key, nil
+}
+
+// stamped appends valid params with another stamp after the cluster's name, or without one if that
+// is zero.
+func stamped(out, params []byte, stamp manifest.Stamp) []byte {
+	r := mpack.NewReader(params)
+	d := mpack.Decode(&r)
+	n, name := d.Array(), manifest.Unstamped(d.Raw())
+	if stamp != (manifest.Stamp{}) {
+		var memory [64]byte
+		name = stamp.Append(append(memory[:0], name...))
+	}
+	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, n), name), r.Rest()...)
 }

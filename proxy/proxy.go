@@ -72,16 +72,18 @@ type Proxy struct {
 	overview *overview.Node
 	pool     *rpc.Pool
 	probes   *rpc.Pool // a separate connection to each server that is probed
+	commits  *rpc.Pool // for calls that are commits
 	backends *backends
 	started  atomic.Int64 // Unix seconds
 	id       atomic.Pointer[coord.Identity]
 
 	ctx      context.Context // canceled by Close
 	stop     context.CancelFunc
-	watching sync.WaitGroup
+	watching sync.WaitGroup // its goroutines; see spawn
 
 	calls               sync.Pool // of *call
 	requests, forwarded atomic.Uint64
+	committed           atomic.Uint64 // selects connections of commits
 	retries             atomic.Uint64 // of forwarded, those after a failure
 	hedged              atomic.Uint64 // of forwarded, those because another server had not answered yet
 
@@ -123,6 +125,7 @@ func New(opt Options) *Proxy {
 		Size:   opt.PoolSize,
 		Conns:  min(opt.Threads, runtime.GOMAXPROCS(0)),
 	})
+	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: opt.PoolExpire, Conns: sharedCommits})
 	p.server = rpc.NewServer(rpc.Options{
 		RawSyscalls: true,
 		Access:      &access.Policy{Settings: opt.Access, Role: opt.Service.RoleOf, Log: p.log},
@@ -164,13 +167,29 @@ func (p *Proxy) Shutdown(ctx context.Context) { p.server.Shutdown(ctx) } //nolin
 
 // Close stops the proxy at once.
 func (p *Proxy) Close() {
+	p.mu.Lock() // no goroutine starts after this
 	p.stop()
+	p.mu.Unlock()
 	p.server.Close()
 	p.overview.Close()
 	p.watching.Wait()
 	p.backends.close()
 	p.probes.Close()
 	p.pool.Close()
+	p.commits.Close()
+}
+
+// sharedCommits is how many calls of a proxy can share one commit.
+const sharedCommits = 32
+
+// spawn runs f in a goroutine for which Close waits, unless the proxy is closed.
+func (p *Proxy) spawn(f func()) (started bool) {
+	p.mu.RLock()
+	defer p.mu.RUnlock()
+	if started = p.ctx.Err() == nil; started {
+		p.watching.Go(f)
+	}
+	return started
 }
 
 // silenceLimit returns the time after which a server is considered unreachable

@@ -94,6 +94,45 @@ func pickReplicas(dst []int, successors []condition, n int, reads bool) []int {
 	return dst
 }
 
+// candidate is a server for a round of a call.
+type candidate struct {
+	condition
+	executed bool // it has executed the call in an earlier round
+	failed   bool // it has failed to
+}
+
+// pickOwners chooses the servers for the next round of a call that n of these must execute. It
+// returns their indexes, and those of the servers before them that the call goes past.
+//
+// An update goes to the first n that can be reached. With one, a single answer is enough, so that
+// servers which may hang are only called if there are no others. If no server is known to be
+// reachable and none has executed the call, it tries the first n nevertheless.
+func pickOwners(list []candidate, n int, one bool) (chosen, skipped []int) {
+	worst := suspect
+	if one {
+		worst = healthy
+	}
+	for ; worst <= unreachable; worst++ {
+		have := 0
+		chosen, skipped = nil, nil
+		for i, c := range list {
+			switch {
+			case have == n:
+			case c.executed:
+				have++
+			case c.failed || c.condition > worst:
+				skipped = append(skipped, i)
+			default:
+				have, chosen = have+1, append(chosen, i)
+			}
+		}
+		if have > 0 {
+			break
+		}
+	}
+	return chosen, skipped
+}
+
 // retryPolicy is the reaction to a failed attempt to call a server.
 type retryPolicy uint8
 

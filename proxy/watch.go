@@ -194,7 +194,7 @@ func (c *call) hedge() (next int) {
 // another returns a further server for a call that no server has answered yet, or nil. The
 // caller holds the lock.
 func (c *call) another() *backend {
-	if c.used == len(c.attempts) {
+	if c.used == len(c.attempts) || c.placement != nil {
 		return nil
 	}
 	switch c.m.Routing {

@@ -48,6 +48,14 @@ func ReadStamp(name []byte) (s Stamp, ok bool) {
 	return Stamp{binary.BigEndian.Uint32(b), binary.BigEndian.Uint64(b[4:]), binary.BigEndian.Uint64(b[12:])}, true
 }
 
+// Unstamped returns a cluster's name without its stamp, if it has one.
+func Unstamped(name []byte) []byte {
+	if _, ok := ReadStamp(name); ok {
+		return name[:len(name)-stampSize]
+	}
+	return name
+}
+
 // Before reports whether a server with the stamp own knows better. One that is behind the caller
 // loses nothing by executing its calls.
 func (s Stamp) Before(own Stamp) bool {

@@ -97,7 +97,7 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 	s.incomplete = true
 	s.detours.Add(1)
 	s.imported.Store(false)
-	s.replaceShared(replace)
+	s.replica.Adopt(replace)
 	s.sent.Store(false)
 	if repeated, err = s.complete(context.WithoutCancel(ctx), clears); err != nil {
 		return repeated, fmt.Errorf("repeat what the model lacks: %w", err)
@@ -105,25 +105,6 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 	s.incomplete = false
 	write = s.copyTaken() // now, because no clients call this server yet
 	return repeated, nil
-}
-
-// replaceShared calls replace, but keeps what only this server has, unless that is from before the
-// model was cleared.
-func (s *Store) replaceShared(replace func()) {
-	home := s.replica.Rejoin.Home
-	if home == nil {
-		replace()
-		return
-	}
-	s.Model.RLock()
-	clears, restore := s.Shared.Clears, home.KeepOwn()
-	s.Model.RUnlock()
-	replace()
-	s.Model.Lock()
-	defer s.Model.Unlock()
-	if s.Shared.Clears == clears {
-		restore()
-	}
 }
 
 // copyTaken copies a model that was taken, to which the journal does not lead. It returns a function that
@@ -186,7 +167,7 @@ func (s *Store) ClearOutdated(ctx context.Context) error {
 // outdate records that the model was cleared, so that earlier changes are never repeated. It also
 // clears what the engine has kept.
 func (s *Store) outdate(ctx context.Context, kept bool) error {
-	record := func() { s.recordClear(engine.Change{}) }
+	record := func() { s.recordClear(engine.Change{}, false) }
 	if kept {
 		version := s.replica.Current()
 		err := s.replica.Clear(ctx, version.Clears, func() {

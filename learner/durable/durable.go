@@ -274,7 +274,7 @@ func (s *Store) End() { s.gate.leave() }
 func (s *Store) Changed(c engine.Change) {
 	if c.Method == clearing {
 		s.replica.Cleared(s.replica.NextEpoch())
-		s.recordClear(c)
+		s.recordClear(c, false)
 	} else {
 		s.record(c)
 	}
@@ -284,9 +284,11 @@ func (s *Store) Changed(c engine.Change) {
 }
 
 // recordClear records the beginning of the present epoch, so that earlier changes are never
-// replayed. The model is locked.
-func (s *Store) recordClear(c engine.Change) {
-	c.Method, c.Outside = clearing, mpack.AppendUint(nil, s.Shared.Clears)
+// replayed. reset reports whether the versions of the mixables were reset, too. The model is locked.
+func (s *Store) recordClear(c engine.Change, reset bool) {
+	if c.Method, c.Outside = clearing, mpack.AppendUint(nil, s.Shared.Clears); reset {
+		c.Outside = mpack.AppendBool(c.Outside, true)
+	}
 	s.since = s.journal.Stats().Next
 	s.record(c)
 }

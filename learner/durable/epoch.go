@@ -17,7 +17,11 @@ func (s *Store) Clear(ctx context.Context, epoch uint64) error {
 		return err
 	}
 	defer s.gate.open()
-	if err := s.replica.Clear(ctx, epoch, func() { s.recordClear(engine.Change{}) }); err != nil {
+	record := func() {
+		s.replica.ResetVersions()
+		s.recordClear(engine.Change{}, true)
+	}
+	if err := s.replica.Clear(ctx, epoch, record); err != nil {
 		return err
 	}
 	s.incomplete = false

@@ -6,6 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -44,13 +45,47 @@ func (s *Store) Sent() {
 // Mixed records that the result of a MIX was added to the model. with reports whether it has what
 // this server sent last, and before is the description of the model before that. The model is locked.
 func (s *Store) Mixed(result []byte, with bool, before changes.Model) {
+	s.Committed(result, with, before, nil)
+}
+
+// Committed is like Mixed for a result that has carried calls. Their changes are in the same record,
+// because the model's version claims them.
+func (s *Store) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
 	s.sent.Store(false)
 	if s.failure() != nil { // the results would fill the memory until the disk has space
 		s.detours.Add(1)
 		return
 	}
 	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), with)
-	s.record(engine.Change{Method: putDiff, Args: result, Outside: s.Shared.Append(before.Append(b))})
+	if b = s.Shared.Append(before.Append(b)); len(calls) > 0 {
+		b = replica.AppendCalls(b, calls)
+	}
+	s.record(engine.Change{Method: putDiff, Args: result, Outside: b})
+}
+
+// result is what Committed has recorded besides the result of the MIX.
+type result struct {
+	with          bool
+	before, after changes.Model
+	calls         []engine.Change
+}
+
+func readResult(c engine.Change) (x result, err error) {
+	r := mpack.NewReader(c.Outside)
+	d := mpack.Decode(&r)
+	if d.Tuple(&x.with, x.before.Read, x.after.Read); r.Len() > 0 {
+		x.calls = replica.ReadCalls(d)
+	}
+	return x, d.Err()
+}
+
+// Carried returns the calls for all servers that are in a record of a MIX.
+func Carried(c engine.Change) []engine.Change {
+	if c.Method != putDiff {
+		return nil
+	}
+	x, _ := readResult(c) // the replay reports an invalid record
+	return x.calls
 }
 
 // repeatMix repeats a change that Sent or Mixed has recorded.
@@ -62,19 +97,21 @@ func (s *Store) repeatMix(c engine.Change) error {
 		s.sent.Store(true)
 		return nil
 	}
-	var with bool
-	var before, after changes.Model
-	r := mpack.NewReader(c.Outside)
-	d := mpack.Decode(&r)
-	d.Tuple(&with, before.Read, after.Read)
-	if d.Err() != nil {
-		return d.Err()
+	x, err := readResult(c)
+	if err != nil {
+		return err
 	}
-	if before.Name != s.Shared.Name || before.Clears != s.Shared.Clears || with && !s.sent.Load() {
+	if x.before.Name != s.Shared.Name || x.before.Clears != s.Shared.Clears || x.with && !s.sent.Load() {
+		if s.purpose == toRead { // records before this one were left out, but not the calls of clients in it
+			return s.replica.Replay(x.calls)
+		}
 		return nil
 	}
-	s.replica.Mix(after, func() bool {
-		ok, err := s.mixing.Put(c.Args, with)
+	s.replica.Mix(x.after, func() bool {
+		ok, err := s.mixing.Put(c.Args, x.with)
+		if ok && err == nil {
+			err = s.replica.Replay(x.calls)
+		}
 		if err != nil { // as when a server receives it: the model may have a part of it
 			s.Log.Warn("the model must be copied from another server: the result of a MIX cannot be added: " + err.Error())
 			s.replica.Invalidate(0)

@@ -118,7 +118,9 @@ func (s *Store) repeat(ctx context.Context, number uint64, content []byte, calls
 	if change.Method == clearing {
 		outside := mpack.NewReader(change.Outside)
 		epoch, err := outside.Uint64()
-		s.replica.Cleared(epoch)
+		if s.replica.Cleared(epoch); outside.Len() > 0 {
+			s.replica.ResetVersions()
+		}
 		s.since = number
 		return err
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -18,6 +19,7 @@ import (
 //  3. The others get what they lack, because they may have been away, too.
 //  4. If it does so again some seconds later, servers delete nodes that they have only
 //     stored in place of others. Before, processes may still send them calls for these.
+//     With a recorded ring, they do so when all owners have collected.
 //
 // Each step can be repeated, and calls can change nodes meanwhile.
 
@@ -46,14 +48,20 @@ func (g *Graph) Return(c *engine.Call) error {
 	if others.Each(x.readRemovals); len(others.List) == 0 {
 		return others.Err()
 	}
-	known := x.begin()
+	releases := x.begin()
+	if ring := owning.Recorded(g.peers); ring != nil {
+		releases = ring.Releasing(c.Context)
+	}
 	x.applyRemovals()
 	others.Each(x.sendRemovals)
 	others.Each(x.copyNodes)
-	others.Each(x.sendNodes)
-	if known {
+	var strays []uint64
+	if releases {
+		strays = x.strays()
+	}
+	if others.Each(x.sendNodes); releases {
 		others.Each(x.releaseThere)
-		x.releaseHere()
+		x.releaseHere(strays)
 	}
 	return others.Err()
 }
@@ -168,12 +176,22 @@ func (x *comparison) releaseThere(o *other) error {
 	return nil
 }
 
-// releaseHere deletes nodes that do not belong here.
-func (x *comparison) releaseHere() {
-	var stored []uint64
+// strays returns pairs of the id and the digest of the nodes that do not belong here.
+func (x *comparison) strays() (pairs []uint64) {
 	for _, id := range x.ids() {
-		if _, complete := x.belongs(id, ""); complete && !x.owns(id) {
-			stored = append(stored, id, x.digestOf(id))
+		if !x.owns(id) {
+			pairs = append(pairs, id, x.digestOf(id))
+		}
+	}
+	return pairs
+}
+
+// releaseHere deletes the strays that all their servers have received, unless they have changed since.
+func (x *comparison) releaseHere(strays []uint64) {
+	var stored []uint64
+	for pair := range slices.Chunk(strays, 2) {
+		if _, complete := x.belongs(pair[0], ""); complete && !x.owns(pair[0]) {
+			stored = append(stored, pair...)
 		}
 	}
 	for list := range slices.Chunk(stored, 2*atOnce) {

@@ -48,21 +48,28 @@ func (m *linear) commit(ctx context.Context, leave bool) error {
 	self := m.member.Server()
 	onDisk := slices.ContainsFunc(members, func(s manifest.Server) bool { return s.Disk && (!leave || s.ID != self.ID) })
 	next := r.Manifest
-	if onDisk && (!leave || r.Uncommitted || !m.committed(next)) {
+	if onDisk && (!leave || r.Uncommitted || r.carries || !m.committed(next)) {
 		next = next.Raise(next.Epoch.Number, r.result.Changes)
 		next.Volatile = false
 	}
 	next.Uncommitted = next.Uncommitted && !onDisk && next.OnDisk()
-	if !leave {
-		return m.replace(ctx, r.admission, next)
+	if leave {
+		if self.Disk && !onDisk {
+			return errOnlyDisk
+		}
+		if self.Disk && r.Owner(self.ID) {
+			return errOwner
+		}
+		if err := m.member.SetLeaving(true); err != nil {
+			return err
+		}
+		next = next.Forget(self.ID)
 	}
-	if self.Disk && !onDisk {
-		return errOnlyDisk
-	}
-	if err := m.member.SetLeaving(true); err != nil {
+	if err := m.replace(ctx, r.admission, next); err != nil {
 		return err
 	}
-	return m.replace(ctx, r.admission, next.Forget(self.ID))
+	m.broadcasts.committed(r.result.Name)
+	return nil
 }
 
 // committed reports whether the floor demands all updates of this node already. Leaving then need
@@ -135,16 +142,20 @@ func (m *linear) commitLater(err error) {
 }
 
 // Leave implements member.Mixer.
-func (m *linear) Leave(ctx context.Context) {
+func (m *linear) Leave(ctx context.Context, obstacle error) {
 	self := m.member.Server()
 	if !m.running.Load() || !m.member.Cached().Has(self.ID) {
 		return
 	}
-	switch err := m.leave(ctx, self); {
+	err := obstacle
+	if err == nil {
+		err = m.leave(ctx, self)
+	}
+	switch {
 	case !self.Disk:
 	case err == nil:
 		m.Log.Info("this server has left the cluster, and its state directory is no longer needed")
-	case errors.Is(err, errOnlyDisk), errors.Is(err, errDivided):
+	case errors.Is(err, errOnlyDisk), obstacle != nil && ctx.Err() == nil:
 		m.Log.Info("this server stays in the cluster's roster, so keep its state directory: " + err.Error())
 	default:
 		m.Log.Warn("this server could not leave the cluster's roster, so keep its state directory: " + err.Error())
@@ -152,16 +163,13 @@ func (m *linear) Leave(ctx context.Context) {
 }
 
 var (
-	errDivided = errors.New("it has data that other servers lack")
+	errOwner   = errors.New("it has been given keys again")
 	errRemoved = errors.New("it was removed before it could share everything")
 )
 
 // leave tries to leave until that is certain to have succeeded or failed, or ctx ends.
 func (m *linear) leave(ctx context.Context, self manifest.Server) error {
-	switch {
-	case m.server.Divided && self.Disk:
-		return errDivided
-	case !m.Coordinator.Session().Valid:
+	if !m.Coordinator.Session().Valid {
 		return errors.New("the coordination service cannot be reached")
 	}
 	waiting, stop := m.answering(ctx)
@@ -175,7 +183,7 @@ func (m *linear) leave(ctx context.Context, self manifest.Server) error {
 	}
 	for {
 		err := m.tryLeave(waiting, self)
-		if err == nil || errors.Is(err, errOnlyDisk) || errors.Is(err, errRemoved) || errors.Is(err, errFloor) {
+		if err == nil || errors.Is(err, errOnlyDisk) || errors.Is(err, errRemoved) || errors.Is(err, errOwner) || errors.Is(err, errFloor) {
 			return err
 		}
 		pause := period

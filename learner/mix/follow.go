@@ -192,6 +192,9 @@ func (f *follower) switchTo(ctx context.Context, r manifest.Manifest) error {
 	// A server that was away, or cut off, may have acknowledged updates that the new epoch lacks.
 	missed := !r.Has(m.member.Server().ID)
 	m.update(func(s *standing) { s.switching = true })
+	if m.server.Quiesce != nil {
+		m.server.Quiesce(ctx)
+	}
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
 	if !entered && (missed || !m.transient(own.Clears, epoch.Number)) {

@@ -39,9 +39,10 @@ type linear struct {
 	sent    []uint64    // the ids of the diffs
 	sentOwn changes.Set // this node's changes that the model has together with the last one
 
-	journal  replica.Journal
-	member   *member.Member
-	follower follower
+	journal    replica.Journal
+	member     *member.Member
+	follower   follower
+	broadcasts broadcasts
 	// inherited is set if the model is from the state directory or from another node, so that it may
 	// have changes that no journal has.
 	inherited atomic.Bool
@@ -69,7 +70,7 @@ func newLinear(s Settings, n Node) *linear {
 	}
 	m.member, m.markerRun = m.server.Member, newName()
 	m.follower.mixer, m.follower.wake = m, make(chan struct{}, 1)
-	m.standing.admitted = !m.member.Epochs
+	m.standing.admitted, m.standing.collecting = !m.member.Epochs, m.server.Quiesce != nil
 	if m.journal = replica.Memory(m.replica); n.State != nil {
 		m.journal = n.State
 	}

@@ -130,7 +130,9 @@ func (m *linear) put(diff, message []byte, parts [][]byte, from origin, working 
 				return touched
 			})
 			if accepted {
-				m.journal.Mixed(message, verdict == changes.AddOwn, was)
+				outcomes, made := m.replica.Execute(from.calls)
+				m.journal.Committed(message, verdict == changes.AddOwn, was, made)
+				m.broadcasts.executed(m.replica.Version().Name, outcomes)
 			}
 		}
 		vs = modelVersions(m.mixables)

@@ -6,6 +6,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -18,6 +20,7 @@ import (
 type origin struct {
 	with   bool            // whether this node's diff is in it
 	result *changes.Result // nil if it is not known
+	calls  []engine.Change // that a commit carries; they follow the description
 }
 
 // appendOrigin appends the nodes and the description, which is nil if it is not known.
@@ -44,6 +47,9 @@ func (m *linear) readOrigin(args *mpack.Reader) (from origin) {
 	r := new(changes.Result)
 	if r.Read(d); d.Err() == nil {
 		from.result = r
+	}
+	if from.result != nil && args.Len() > 0 {
+		from.calls = replica.ReadCalls(d)
 	}
 	return from
 }

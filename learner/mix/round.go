@@ -15,7 +15,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -31,6 +33,7 @@ type outcome struct {
 	admission                  // as read before it
 	from      []coord.Identity // the nodes whose diffs are in the result
 	result    *changes.Result  // nil if no diff was described
+	carries   bool             // whether the result has calls
 }
 
 // mixWith makes a MIX. If there is a marker, it is part of a commit, and the result contains that.
@@ -135,10 +138,15 @@ func (m *linear) round(ctx context.Context, list []coord.Identity, marker change
 		return o, unusable(described, o.admission)
 	}
 	diffs := belongingTo(from, described)
+	var calls []engine.Change
 	if o.from, o.result = from, describe(model, diffs, o.LegacyFloor()); o.result != nil && marker != nil {
-		o.result.Changes = o.result.Changes.Union(marker)
+		o.result.Changes, calls = o.result.Changes.Union(marker), m.passengers(o, list)
 	}
-	result := m.newResult(mixed, appendOrigin(nil, from, o.result), len(described) > 0, len(described) < len(list))
+	origin := appendOrigin(nil, from, o.result)
+	if o.carries = len(calls) > 0; o.carries {
+		origin = replica.AppendCalls(origin, calls)
+	}
+	result := m.newResult(mixed, origin, len(described) > 0, len(described) < len(list))
 	m.distribute(ctx, list, described, result)
 	if len(diffs) == len(list) && marker == nil {
 		m.raise(ctx, o.admission, diffs)

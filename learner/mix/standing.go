@@ -10,12 +10,13 @@ import (
 // standing is all that decides whether a node with the linear mixer serves.
 type standing struct {
 	syncState
-	admitted  bool   // it is in the roster, or there is none
-	confirmed string // the session in which it has last read the manifest while it was registered
-	switching bool   // it is entering another epoch
-	draining  bool   // it must not become active again
-	stuck     error  // why it cannot get the cluster's model; nil if that is not known
-	barred    error  // why its model must not even take part in a MIX
+	admitted   bool   // it is in the roster, or there is none
+	confirmed  string // the session in which it has last read the manifest while it was registered
+	switching  bool   // it is entering another epoch
+	collecting bool   // it has not got the data of its keys yet
+	draining   bool   // it must not become active again
+	stuck      error  // why it cannot get the cluster's model; nil if that is not known
+	barred     error  // why its model must not even take part in a MIX
 }
 
 var (
@@ -25,7 +26,9 @@ var (
 )
 
 // listed reports whether the node should be in the list of active nodes.
-func (s standing) listed() bool { return s.current && s.admitted && !s.draining && s.barred == nil }
+func (s standing) listed() bool {
+	return s.current && s.admitted && !s.collecting && !s.draining && s.barred == nil
+}
 
 // refusal returns why the node must refuse calls, or nil. Without a valid session it cannot check
 // anything, and continues. epochs is set if it supports manifests.
@@ -79,6 +82,14 @@ func (m *linear) update(change func(*standing)) (before, after standing, listed 
 		signal(m.counter.full)
 	}
 	return before, after, listed
+}
+
+// Activate implements member.Mixer.
+func (m *linear) Activate() {
+	if m.state().collecting {
+		m.update(func(s *standing) { s.collecting = false })
+		signal(m.counter.full)
+	}
 }
 
 // setSync changes the sync state.

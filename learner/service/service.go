@@ -86,6 +86,9 @@ type Method struct {
 	Counts      bool // whether a call counts as an update
 	Deletes     bool // whether it only deletes data
 	Aggregation Aggregation
+	// Commits is set for a Broadcast method whose calls a cluster with a manifest executes in a commit.
+	// Proxies then send them to one server.
+	Commits bool
 }
 
 // Leaving is the error of a server that is leaving its cluster and no longer
@@ -132,8 +135,11 @@ func (s *Service) RoleOf(method string) Role {
 			return m.Role
 		}
 	}
-	if method == "get_activity" { // of package overview, which HTTP shows to all who may read
+	switch method {
+	case "get_activity", "get_manifest": // for HTTP's overview, and for proxies
 		return Read
+	case "missed_updates": // from proxies
+		return Write
 	}
 	return Node
 }

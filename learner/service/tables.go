@@ -61,6 +61,13 @@ func everywhere(name, doc string, a args, r result, merge Aggregation) Method {
 	return m
 }
 
+// committed is like everywhere for a method whose calls no server may miss.
+func committed(name, doc string, a args, r result, merge Aggregation) Method {
+	m := everywhere(name, doc, a, r, merge)
+	m.Commits = true
+	return m
+}
+
 // keyed returns a method that reads the data of a key, its first argument, on
 // the servers of that key.
 func keyed(name string, copies int, doc string, a args, r result) Method {

@@ -100,7 +100,7 @@ func readExact(e edition.Edition, name string) reader {
 		return func(x *Index) error {
 			rows := exact.NewEdition(e, name, env)
 			rows.OnRemove(func(id []byte) {
-				if !x.setAgain(id) {
+				if !x.setAgain(id) && !x.guards(id) {
 					x.originals.Remove(id)
 				}
 				if x.unlearner != nil {

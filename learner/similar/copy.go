@@ -29,6 +29,9 @@ const noFeature = ""
 func (x *Index) copyOf(id []byte) rowCopy {
 	row, exists := x.originals.Row(id)
 	times, removed := x.originals.Times(id)
+	if removed == stoodIn {
+		removed = 0
+	}
 	c := rowCopy{id, removed, make([]value, len(row))}
 	for i, e := range row {
 		c.values[i] = value{x.originals.Name(e.Feature), e.Value, times.At(i)}

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -38,13 +39,16 @@ func (h *Homes) AddHandlers(to map[string]engine.Handler) map[string]engine.Hand
 }
 
 // KeepOwn implements engine.Home. Of the peer's original features, only those of rows that this
-// node never had remain.
+// node never had remain. With a recorded ring, none do: it collects them together with their times.
 func (h *Homes) KeepOwn() (restore func()) {
 	x, own := h.index, *h.index.originals
 	return func() {
 		var v fv.Vector
 		own.SetTime(0)
 		for id := range x.originals.IDs {
+			if owning.Recorded(x.env.Peers) != nil {
+				break
+			}
 			_, has := own.Row([]byte(id))
 			if _, removed := own.Times([]byte(id)); !has && removed == 0 {
 				x.originals.Vector([]byte(id), &v)
@@ -125,7 +129,7 @@ func (h *Homes) digests(c *engine.Call, part, parts uint32) map[string]uint64 {
 
 // offers reports whether other nodes may need this node's copy of a row. They do not if it was
 // evicted. Unless this is a home, they do not either if MIX has removed the row, or if it only came with
-// the model of a peer.
+// the model of a peer, which does not happen with a recorded ring.
 func (h *Homes) offers(id []byte) bool {
 	x := h.index
 	if _, stored := x.originals.Row(id); !stored || x.setAgain(id) {
@@ -133,7 +137,7 @@ func (h *Homes) offers(id []byte) bool {
 	}
 	times, _ := x.originals.Times(id)
 	_, exists := x.Rows.Find(id)
-	return exists && len(times) > 0 || (exists || x.unlearner == nil) && x.env.Owns(id, copies)
+	return exists && (len(times) > 0 || owning.Recorded(x.env.Peers) != nil) || (exists || x.unlearner == nil) && x.env.Owns(id, copies)
 }
 
 // get returns copies of rows. It can leave out some at the end.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/sparse"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
@@ -159,6 +160,17 @@ func (x *Index) setAgain(id []byte) bool {
 	return removed > 0 && x.unlearner == nil && x.HasOriginal(id)
 }
 
+// stoodIn is recorded as the time of a row's removal if this node has stored it in place of its
+// owners. It may have the only copy, which then stays and is offered like one that was set again.
+const stoodIn = 1
+
+// guards reports whether the original features of a row stay although MIX or a peer's model lacks it.
+// An owner in a recorded ring gets every removal with its time, by a call or a comparison, whereas
+// MIX can bring one late.
+func (x *Index) guards(id []byte) bool {
+	return x.unlearner == nil && owning.Recorded(x.env.Peers) != nil && x.env.Owns(id, copies)
+}
+
 // Update merges the features of a vector into the row with an id and adds the
 // row if necessary. If the unlearner cannot make room, Update fails and changes
 // nothing.
@@ -170,7 +182,9 @@ func (x *Index) Update(id []byte, v *fv.Vector) error {
 	case !x.touchFirst && !u.CanTouch(id):
 		return unlearner.Full("row", id)
 	}
-	x.originals.Merge(id, v)
+	if x.originals.Merge(id, v); owning.Recorded(x.env.Peers) != nil && !x.env.Owns(id, copies) {
+		x.originals.MarkRemoved(id, stoodIn)
+	}
 	if !x.merges {
 		v = &x.vector
 		x.originals.Vector(id, v)

@@ -102,6 +102,9 @@ func combine(a, b *window) *window {
 	return all
 }
 
+// Empty reports whether there are no values.
+func (s *Stat) Empty() bool { return s.window.len() == 0 }
+
 // KeepsOwn implements engine.Keeper.
 func (s *Stat) KeepsOwn() {}
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -58,6 +59,21 @@ func TestCluster(t *testing.T) {
 	for label, want := range map[string]bool{"mine": true, "other": true, "later": false} {
 		if got := strings.Contains(string(f.User), label); got != want {
 			t.Errorf("the model before %s has the label %q: %v, want %v", last, label, got, want)
+		}
+	}
+	if _, err := second.CallArgs(t.Context(), "delete_label", "", "mine"); err != nil {
+		t.Fatal(err)
+	}
+	deletion := strings.Fields(must(t, dir, "--from", "1", "--method", "delete_label"))
+	if len(deletion) == 0 || deletion[len(deletion)-1] != `"mine"` {
+		t.Fatalf("the call of the other server is listed as %q", deletion)
+	}
+	number, _ := strconv.Atoi(deletion[0])
+	for until, want := range map[string]bool{deletion[0]: true, strconv.Itoa(number + 1): false} {
+		file := filepath.Join(t.TempDir(), "undone.jubatus")
+		must(t, dir, "--until", until, "--output", file)
+		if f, err := modelfile.Read(file); err != nil || strings.Contains(string(f.User), "\xa4mine") != want {
+			t.Errorf("whether the model before %s has the deleted label is not %t: %v", until, want, err)
 		}
 	}
 	if _, err := run(t, dir, "--output", filepath.Join(t.TempDir(), "copy")); err == nil || !strings.Contains(err.Error(), `cluster "spam"`) {

@@ -3,6 +3,7 @@ package journal
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -38,10 +39,8 @@ func (l *lister) list(s *state) error {
 		}
 	}
 	out := bufio.NewWriter(l.out)
-	_, err := s.readAll(func(r *record) error {
+	show := func(r *record) error {
 		switch {
-		case l.until.reached(r):
-			return errDone
 		case !l.from.zero() && !l.from.reached(r), l.method != "" && r.Method != l.method:
 			return nil
 		case r.Method == "": // the end of a call that was recorded in parts
@@ -54,6 +53,16 @@ func (l *lister) list(s *state) error {
 		}
 		line := fmt.Sprintf("%8d  %s  %s  ", r.number, r.time.Format(timeFormat), activity.Visible(r.Method, width))
 		_, err := fmt.Fprintln(out, line+activity.Visible(string(l.arguments(r)), max(width-len(line)-1, 0)))
+		return err
+	}
+	_, err := s.readAll(func(r *record) error {
+		if l.until.reached(r) {
+			return errDone
+		}
+		err := show(r)
+		for _, call := range durable.Carried(r.Change) {
+			err = cmp.Or(err, show(&record{number: r.number, time: r.time, Change: call}))
+		}
 		return err
 	})
 	if failed := out.Flush(); failed != nil {

@@ -49,9 +49,17 @@ type State struct {
 	Cached bool
 	// ReadOnly is set with Cached if updates need the ring.
 	ReadOnly bool
+	// Term counts how often the server has begun to serve. The Lifecycle sets it.
+	Term uint64
 
 	next chan struct{} // closed when the state is replaced
 }
+
+// Next returns a channel that is closed when the state is replaced.
+func (s *State) Next() <-chan struct{} { return s.next }
+
+// Complete reports whether the server has the cluster's model, even if it is leaving.
+func (s *State) Complete() bool { return s.Phase >= Serving && s.Phase < Stopping }
 
 // Admits reports whether the server executes a call.
 func (s *State) Admits(c Call) bool {
@@ -123,10 +131,11 @@ func (l *Lifecycle) change(f func(State) State) {
 	defer l.mu.Unlock()
 	now := l.state.Load()
 	s := f(*now)
-	if s.next = now.next; s == *now {
+	if s.next, s.Term = now.next, now.Term; s == *now {
 		return
 	}
 	if s.Phase == Serving {
+		s.Term++
 		l.served, l.hurry = true, false
 		clear(l.waited)
 	}

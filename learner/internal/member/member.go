@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"sync"
+	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -40,7 +41,10 @@ type Member struct {
 	writing sync.Mutex // held while the card is written; taken before mu
 	saved   card       // on disk; guarded by writing
 
+	placement atomic.Pointer[manifest.Placement] // of the card's manifest
+
 	mu       sync.Mutex
+	changed  chan struct{} // closed when placement is replaced
 	card     card
 	opened   bool              // whether the state directory is locked, so that the card can be written
 	record   manifest.Manifest // as read last, also if it is Legacy or of another cluster
@@ -50,8 +54,9 @@ type Member struct {
 
 // New returns a member with a new id, which Open replaces by that of the state directory.
 func New(o Options) *Member {
-	m := &Member{Options: o, record: manifest.Manifest{Legacy: true}}
+	m := &Member{Options: o, record: manifest.Manifest{Legacy: true}, changed: make(chan struct{})}
 	m.card = m.newCard("")
+	m.placement.Store(m.card.cached.Placement())
 	return m
 }
 
@@ -78,6 +83,16 @@ func (m *Member) Cached() manifest.Manifest {
 		return m.record
 	}
 	return m.card.cached
+}
+
+// Placement is like Cached for routing calls. It is Legacy until there is a manifest.
+func (m *Member) Placement() *manifest.Placement { return m.placement.Load() }
+
+// Changed returns a channel that is closed when Placement has changed.
+func (m *Member) Changed() <-chan struct{} {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	return m.changed
 }
 
 // Serving reports whether the server is in the cached roster, and has not tried to leave it.
@@ -183,6 +198,11 @@ func (m *Member) changeCard(change func(*card)) error {
 	m.mu.Lock()
 	change(&m.card)
 	c, opened := m.card, m.opened
+	if !reflect.DeepEqual(c.cached, m.Placement().Manifest) {
+		m.placement.Store(c.cached.Placement())
+		close(m.changed)
+		m.changed = make(chan struct{})
+	}
 	m.mu.Unlock()
 	if !opened || reflect.DeepEqual(c, m.saved) {
 		return nil

@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // Journal keeps the transitions of a replica. *durable.Store implements it, and documents the methods.
@@ -17,7 +18,7 @@ type Journal interface {
 	Own() changes.Set
 	Kept() changes.Set
 	Sent()
-	Mixed(result []byte, with bool, before changes.Model)
+	Committed(result []byte, with bool, before changes.Model, calls []engine.Change)
 	Commit() error
 	Flush(ctx context.Context) error
 
@@ -43,7 +44,6 @@ func (memory) Pause(context.Context) func()                   { return func() {}
 func (memory) Own() changes.Set                               { return nil }
 func (m memory) Kept() changes.Set                            { return m.r.Version().Changes }
 func (memory) Sent()                                          {}
-func (memory) Mixed([]byte, bool, changes.Model)              {}
 func (memory) Commit() error                                  { return nil }
 func (memory) Flush(context.Context) error                    { return nil }
 func (memory) SetAside(context.Context, bool) (string, error) { return "", nil }
@@ -51,8 +51,10 @@ func (memory) Copies() int                                    { return 0 }
 func (memory) Status(func(key, value string))                 {}
 func (memory) Metrics(metrics.Set)                            {}
 
-func (memory) Take(_ context.Context, replace func()) (int, error) {
-	replace()
+func (memory) Committed([]byte, bool, changes.Model, []engine.Change) {}
+
+func (m memory) Take(_ context.Context, replace func()) (int, error) {
+	m.r.Adopt(replace)
 	return 0, nil
 }
 
@@ -64,5 +66,5 @@ func (m memory) Replace(_ context.Context, _ int, commit func()) error {
 }
 
 func (m memory) Clear(ctx context.Context, epoch uint64) error {
-	return m.r.Clear(ctx, epoch, func() {})
+	return m.r.Clear(ctx, epoch, m.r.ResetVersions)
 }

@@ -20,7 +20,8 @@ type Replica struct {
 	Engine engine.Engine
 	Rejoin Rejoin
 
-	version *changes.Model
+	version  *changes.Model
+	handlers func() map[string]engine.Handler
 }
 
 // Rejoin is how an engine gets back its own data after it has adopted another server's model.
@@ -33,7 +34,7 @@ type Rejoin struct {
 
 // New returns the replica that consists of these parts. Several may share the same ones.
 func New(e engine.Engine, lock *sync.RWMutex, version *changes.Model) *Replica {
-	r := &Replica{RWMutex: lock, Engine: e, version: version}
+	r := &Replica{RWMutex: lock, Engine: e, version: version, handlers: sync.OnceValue(func() map[string]engine.Handler { return e.Handlers() })}
 	_, r.Rejoin.Keeps = e.(engine.Keeper)
 	r.Rejoin.Home, _ = e.(engine.Home)
 	r.Rejoin.Compare, _ = e.(engine.Returner)
@@ -58,6 +59,25 @@ func (r *Replica) Replace(commit func(), v changes.Model) {
 	*r.version = v
 }
 
+// Adopt calls replace, which locks the model and replaces it by that of another server. It keeps
+// what only this server has, unless that is of another epoch (no lock).
+func (r *Replica) Adopt(replace func()) {
+	home := r.Rejoin.Home
+	if home == nil {
+		replace()
+		return
+	}
+	r.RLock()
+	epoch, restore := r.version.Clears, home.KeepOwn()
+	r.RUnlock()
+	replace()
+	r.Lock()
+	defer r.Unlock()
+	if r.version.Clears == epoch {
+		restore()
+	}
+}
+
 // Cleared records that the engine's method clear has begun an epoch (exclusive lock).
 func (r *Replica) Cleared(epoch uint64) {
 	*r.version = changes.Model{Clears: epoch, Changes: r.version.Changes}
@@ -73,12 +93,23 @@ func (r *Replica) Clear(ctx context.Context, epoch uint64, record func()) error 
 	c.Begin(r.RWMutex, service.Update)
 	c.Repeat(engine.Change{})
 	defer c.Unlock()
-	if err := r.Engine.Handlers()["clear"](&c); err != nil {
+	if err := r.handlers()["clear"](&c); err != nil {
 		return fmt.Errorf("clear the model: %w", err)
 	}
 	r.Cleared(epoch)
 	record()
 	return nil
+}
+
+// ResetVersions follows a clear that has begun an epoch of the manifest (exclusive lock). Mixables
+// keep their versions when they are cleared, and these differ between servers if a MIX was in
+// progress. The next one would drop the diffs with the lower versions.
+func (r *Replica) ResetVersions() {
+	for _, m := range r.Engine.Mixables() {
+		if v, ok := m.(interface{ ResetVersion() }); ok {
+			v.ResetVersion()
+		}
+	}
 }
 
 // Invalidate records that the model lacks changes which its version claims, so that no other

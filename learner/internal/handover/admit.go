@@ -1,0 +1,90 @@
+package handover
+
+import (
+	"errors"
+
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Call is a call of a method that depends on the ring.
+type Call struct {
+	Method  *service.Method
+	Relayed bool // whether a proxy or a server has sent it
+	Stamped bool
+	Stamp   manifest.Stamp
+	Key     []byte // of a hashed method
+}
+
+// Refusal is the error of a call that was not executed.
+type Refusal struct{ error }
+
+func refusal(reason string) error { return Refusal{errors.New(service.NotReady + ": " + reason)} }
+
+var (
+	errEpoch      = refusal("it has the model of another epoch")
+	errNoOwner    = refusal("it does not own the key")
+	errCollecting = refusal("it is collecting the data of the key from all members; jubatus cluster check lists those that are away")
+	errReserved   = refusal("its keys are being divided anew")
+)
+
+// Execute calls do unless the server must refuse the call. Clients that call a server directly get
+// what it has.
+func (h *Handover) Execute(c *Call, do func() error) error {
+	reads := c.Method.Lock == service.Analysis
+	p, reserved := h.Member.Placement(), false
+	if !reads {
+		p, reserved = h.fence.enter(h.Member.Placement)
+		defer h.fence.leave(p)
+	}
+	routed := c.Relayed && c.Method.Routing == service.Hashed && (!c.Stamped || c.Stamp.Ring != 0)
+	switch {
+	case routed && (c.Stamped != (p.Ring.Copies > 0) || c.Stamped && c.Stamp.Before(p.Stamp)):
+		return Refusal{manifest.ErrOutdated}
+	case !c.Stamped || p.Ring.Copies == 0:
+		return do()
+	}
+	if err := h.admitPeer(p, c.Stamp); err != nil {
+		return err
+	}
+	if !routed {
+		if reads && c.Method.Routing == service.Hashed && h.behind() {
+			return errCollecting
+		}
+		return do()
+	}
+	id := h.Member.Server().ID
+	complete := func() bool { return !h.behind() && p.Complete(id, c.Key) }
+	switch {
+	case !p.Owner(id), h.Copies == 1 && !p.Owns(id, c.Key, 1):
+		return errNoOwner
+	case reserved:
+		return errReserved
+	case (reads || h.Linked && c.Method.Deletes) && !complete():
+		return errCollecting
+	}
+	err := do()
+	if err != nil && !reads && h.Copies > 1 && !mpack.IsCast(err) && !complete() {
+		// For example, it lacks the node that is to be changed.
+		return refusal("it may lack data of the key: " + err.Error())
+	}
+	return err
+}
+
+// admitPeer returns an error if the caller has another model, or compares under an earlier layout.
+func (h *Handover) admitPeer(p *manifest.Placement, s manifest.Stamp) error {
+	switch {
+	case s.Epoch != h.Epoch():
+		return errEpoch
+	case s.Ring != 0 && s.Ring < p.Ring.Layout().Since:
+		return Refusal{manifest.ErrOutdated}
+	}
+	return nil
+}
+
+// behind reports whether the server may have missed updates that it can get from others.
+func (h *Handover) behind() bool {
+	s := h.Life.State()
+	return h.Copies > 1 && !s.Cached && (!s.Complete() || h.caughtUp.Load() != h.absences(s))
+}

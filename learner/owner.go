@@ -1,0 +1,113 @@
+package learner
+
+import (
+	"context"
+	"errors"
+
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/internal/handover"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file connects a node with the ring in its cluster's manifest.
+
+// newHandover returns the node's handover, or nil if the manifest assigns no keys.
+func (n *Node) newHandover() *handover.Handover {
+	c := n.cluster
+	if !c.member.Epochs || !n.service.Divided || !n.service.Ring {
+		return nil
+	}
+	copies, graph := 1, n.service.Type == "graph"
+	for _, m := range n.service.Methods {
+		copies = max(copies, m.Copies)
+	}
+	return handover.New(handover.Server{
+		Member: c.member, Life: n.life, Copies: copies, Releases: graph, Linked: graph,
+		Compare: n.collect, Empty: n.empty, Epoch: func() uint64 { return n.replica.Current().Clears },
+		Call: c.call, Ready: func() { c.epochs.Activate() }, Log: n.log,
+	})
+}
+
+// collect compares the node's data with those of other nodes, and puts the result on disk.
+func (n *Node) collect(ctx context.Context) error {
+	if n.replica.Rejoin.Compare != nil { // otherwise MIX carries everything
+		if err := n.tryCompare(ctx); err != nil {
+			return err
+		}
+	}
+	return n.journal.Flush(ctx)
+}
+
+// empty reports whether the engine is known to have no data.
+func (n *Node) empty() bool {
+	n.model.RLock()
+	defer n.model.RUnlock()
+	e, ok := n.engine.(interface{ Empty() bool })
+	return ok && e.Empty()
+}
+
+// routing returns what decides whether a call has reached the right server.
+func routing(m *service.Method, req *rpc.Request) handover.Call {
+	c := handover.Call{Method: m, Relayed: req.Relayed()}
+	if c.Relayed {
+		r := mpack.NewReader(req.Params)
+		d := mpack.Decode(&r) // the handler reports invalid arguments
+		d.Array()
+		if c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw()); m != nil && m.Routing == service.Hashed {
+			c.Key = d.Raw()
+		}
+	}
+	return c
+}
+
+// owning returns a handler that passes on only the calls that the node may execute as an owner.
+func (n *Node) owning(m *service.Method, h rpc.Handler) rpc.Handler {
+	if n.cluster == nil || n.cluster.handover == nil || m.Routing == service.Broadcast {
+		return h
+	}
+	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
+		c := routing(m, req)
+		err = n.cluster.handover.Execute(&c, func() (err error) {
+			result, err = h(ctx, req, out)
+			return err
+		})
+		return result, refused(err)
+	}
+}
+
+// refused marks a refusal of the handover, which is no failure of this node.
+func refused(err error) error {
+	if err != nil && errors.As(err, new(handover.Refusal)) {
+		return refusedError(err.Error())
+	}
+	return err
+}
+
+// registerRouting registers the methods with which proxies and servers follow the manifest.
+func (n *Node) registerRouting() {
+	c := n.cluster
+	n.server.HandleUnbounded(manifest.GetMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+		return mpack.AppendRaw(out, c.member.Placement().Text()), nil
+	})
+	if c.handover == nil {
+		return
+	}
+	n.server.HandleUnbounded(manifest.MissedMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+		c.handover.Missed()
+		return mpack.AppendBool(out, true), nil
+	})
+	n.server.HandleUnbounded(handover.BarrierMethod, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		r := mpack.NewReader(req.Params)
+		d := mpack.Decode(&r)
+		d.ArrayOf(2)
+		stamp, _ := manifest.ReadStamp(d.Raw())
+		reserve := d.Bool()
+		if err := d.Err(); err != nil {
+			return nil, err
+		}
+		result, err := c.handover.Barrier(ctx, stamp, reserve)
+		return append(out, result...), refused(err)
+	})
+}

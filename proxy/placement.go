@@ -1,0 +1,135 @@
+package proxy
+
+import (
+	"context"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// A proxy gets the manifest from servers, which refuse calls that were routed by an earlier one. So
+// it follows the ring even while it cannot reach the coordination service.
+
+// placementFor returns the placement by which calls of a method are routed, or nil.
+func (c *cluster) placementFor(m *service.Method) *manifest.Placement {
+	if !m.Commits && m.Routing != service.Hashed {
+		return nil
+	}
+	if p := c.placement.Load(); p != nil && !p.Legacy && (m.Commits || p.Ring.Copies > 0) {
+		return p
+	}
+	return nil
+}
+
+// askPause is the least time between questions for the manifest that no refusal has caused.
+const askPause = 100 * time.Millisecond
+
+// refresh gets the manifest from a server that has refused a call routed by used, unless another
+// call has done that. Without such a server, it asks an active one whether there is a later manifest.
+func (c *cluster) refresh(ctx context.Context, used *manifest.Placement, refuser *backend) {
+	if c.asking.LockContext(ctx) != nil {
+		return
+	}
+	defer c.asking.Unlock()
+	known, from := c.placement.Load(), refuser
+	if known != used && known != nil && !known.Legacy && (used != nil || known.Ring.Copies > 0) {
+		return
+	}
+	if from == nil {
+		actives := c.actives(ctx, nil)
+		if time.Since(c.asked) < askPause || len(actives) == 0 {
+			return
+		}
+		if from = chooseRandom(actives, nil); from.state() != healthy {
+			return
+		}
+		c.asked = time.Now()
+	}
+	next, err := c.p.askManifest(ctx, from)
+	switch {
+	case err != nil:
+		c.p.log.Debug("the manifest is not known", "server", from.addr, "error", err)
+	case refuser != nil || known == nil || known.Stamp.Before(next.Stamp):
+		c.adopt(known, next)
+	}
+}
+
+func (p *Proxy) askManifest(ctx context.Context, server *backend) (*manifest.Placement, error) {
+	result, err := p.probes.Call(ctx, server.addr, 0, manifest.GetMethod, nil)
+	if err != nil {
+		return nil, err
+	}
+	r := mpack.NewReader(result)
+	text, err := r.Raw()
+	if err != nil {
+		return nil, err
+	}
+	m, err := manifest.Parse(text)
+	return m.Placement(), err
+}
+
+// adopt routes calls by the next placement. Owners that have returned since the one before get all
+// updates from now on: they collect only those from before their return.
+func (c *cluster) adopt(before, next *manifest.Placement) {
+	for id, progress := range next.Ring.Progress {
+		if before == nil || before.Cluster != next.Cluster || progress.Returned > before.Ring.Version {
+			b := c.p.backends.get(next.Identity(id))
+			b.missed.Store(false)
+			c.p.backends.recovered(b, true)
+		}
+	}
+	c.placement.Store(next)
+}
+
+// owners appends the servers of the first n owners for a key.
+func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte, n int) []*backend {
+	var memory [4]string
+	for _, id := range placement.Successors(memory[:0], key, n) {
+		dst = appendNew(dst, p.backends.get(placement.Identity(id))) // a new server can have the address of one that is away
+	}
+	return dst
+}
+
+// tellMissed tells a server that updates have gone past it, if they have.
+func (p *Proxy) tellMissed(ctx context.Context, b *backend) error {
+	if !b.missed.Swap(false) {
+		return nil
+	}
+	_, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil)
+	if err != nil {
+		b.missed.Store(true)
+		p.backends.failed(b, err)
+	}
+	return err
+}
+
+// passBy records that an update has gone past an owner. The proxy tells it as soon as it answers,
+// because other proxies read from it.
+func (p *Proxy) passBy(b *backend) {
+	if b.missed.Store(true); b.telling.Swap(true) {
+		return
+	}
+	p.spawn(func() {
+		defer b.telling.Store(false)
+		for began := time.Now(); b.missed.Load() && time.Since(began) < tellLimit; {
+			select {
+			case <-time.After(tellPause):
+			case <-p.ctx.Done():
+				return
+			}
+			if b.state() == healthy {
+				p.tellMissed(p.ctx, b) //nolint:errcheck // it remains to be told
+			}
+		}
+	})
+}
+
+const (
+	// tellPause is the time between attempts to tell an owner that it has missed updates.
+	tellPause = 250 * time.Millisecond
+	// tellLimit ends them. A server that is silent for so long has usually lost its session, and
+	// otherwise it is told before the next call.
+	tellLimit = time.Minute
+)
