@@ -68,6 +68,9 @@ func (c *change) since(r *row, base *cellIndex) part {
 // Version implements engine.Mixable.
 func (t *Table) Version() uint64 { return t.version }
 
+// ResetVersion sets the version to 0, as for a new epoch.
+func (t *Table) ResetVersion() { t.version = 0 }
+
 // Diff implements engine.Mixable. The format is that of appendDiff.
 func (t *Table) Diff(b []byte) []byte {
 	t.waiting = true

@@ -18,6 +18,9 @@ type columnsState struct {
 // Version implements engine.Mixable.
 func (s columnsState) Version() uint64 { return s.weights.Version() }
 
+// ResetVersion sets the version to 0, as for a new epoch.
+func (s columnsState) ResetVersion() { s.weights.ResetVersion() }
+
 // Diff implements engine.Mixable.
 func (s columnsState) Diff(b []byte) []byte {
 	return s.columns.Diff(s.weights.Diff(mpack.AppendArrayHeader(b, 2)))

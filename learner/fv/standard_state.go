@@ -39,6 +39,9 @@ func (c *Converter) State() State {
 // Version implements engine.Mixable.
 func (z *standardizer) Version() uint64 { return z.weights.Version() }
 
+// ResetVersion sets the version to 0, as for a new epoch.
+func (z *standardizer) ResetVersion() { z.weights.ResetVersion() }
+
 // Diff implements engine.Mixable: [weights, numbers].
 func (z *standardizer) Diff(b []byte) []byte {
 	b = z.weights.Diff(mpack.AppendArrayHeader(b, 2))

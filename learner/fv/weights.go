@@ -44,6 +44,13 @@ func (w *WeightManager) Version() uint64 {
 	return w.version
 }
 
+// ResetVersion sets the version to 0, as for a new epoch.
+func (w *WeightManager) ResetVersion() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.version = 0
+}
+
 // Clear deletes all counts and keeps the version.
 func (w *WeightManager) Clear() {
 	w.mu.Lock()

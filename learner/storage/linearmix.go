@@ -71,6 +71,9 @@ func (t *Linear) sum(n number, l Label) {
 // Version returns the number of diffs that have been put.
 func (t *Linear) Version() uint64 { return t.version }
 
+// ResetVersion sets the version to 0, as for a new epoch.
+func (t *Linear) ResetVersion() { t.version = 0 }
+
 // Diff appends what was learned since the last MIX and marks it as sent:
 //
 //	[count, [[[feature, [[label, [weight, variance, 0.0]]…]]…], [version]]]
