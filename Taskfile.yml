@@ -48,7 +48,7 @@ tasks:
     cmds:
       - go test -timeout 30m ./integration/crash
       - go test -run 'Simulation|ClusterCountsOnce' -timeout 30m ./coord/member ./learner
-      - go test -timeout 90m ./integration/sim
+      - go test -timeout 3h ./integration/sim
       - go test -run TestTorture -timeout 90m ./integration
 
   ci:

@@ -16,6 +16,8 @@ type oracle struct {
 	resets  []*reset
 	cuts    []*interval
 	lost    bool // whether a disk was ever lost
+	faults  int  // since the last comparison; a server that is leaving counts until it has left
+	engine  *engine
 }
 
 // interval is the time of a call or a fault. It has not ended while end is zero.
@@ -28,7 +30,10 @@ func (a *interval) before(b *interval) bool { return !a.end.IsZero() && a.end.Be
 
 type update struct {
 	interval
-	id       string
+	id string
+	kind
+	faulty   bool    // whether there had been a fault when it was acknowledged
+	deletion *update // nil if none was tried
 	acked    bool
 	refused  bool      // with an error that says that it was not executed
 	shared   bool      // several disks had it when the cluster was last compared
@@ -51,9 +56,63 @@ func (o *oracle) locked(f func()) {
 	f()
 }
 
-func (o *oracle) beginUpdate(addr string) (u *update) {
+func (o *oracle) fault(n int) { o.locked(func() { o.faults = max(o.faults+n, 0) }) }
+
+// ids returns those of all updates that a model may have.
+func (o *oracle) ids() (ids []string) {
 	o.locked(func() {
-		u = &update{interval: interval{begin: time.Now(), addr: addr}, id: fmt.Sprint("u", len(o.updates))}
+		for _, u := range o.updates {
+			ids = append(ids, u.id)
+		}
+		for _, r := range o.resets {
+			if r.seed != "" {
+				ids = append(ids, r.seed)
+			}
+		}
+	})
+	return append(ids, foreign)
+}
+
+// beginDeletion chooses an acknowledged update. d is nil if there is none.
+func (o *oracle) beginDeletion(addr string, choice int) (d *update) {
+	o.locked(func() {
+		if len(o.updates) == 0 {
+			return
+		}
+		if u := o.updates[choice%len(o.updates)]; u.acked && u.deletion == nil && time.Since(u.end) > 0 {
+			d = &update{interval: interval{begin: time.Now(), addr: addr}, id: u.id, kind: o.engine.deletion, shared: u.shared}
+			u.deletion = d
+		}
+	})
+	return d
+}
+
+// end records the outcome of an update or a deletion.
+func (o *oracle) end(u *update, err error) {
+	o.locked(func() {
+		u.acked, u.refused, u.faulty = err == nil, u.addr != proxyAddr && refusal(err), o.faults > 0
+		if u.acked { // otherwise it may still be on its way
+			u.end = time.Now()
+		}
+	})
+}
+
+// visible reports whether every answer must reflect an acknowledged call, even before the cluster has settled.
+func (o *oracle) visible(u *update, at *interval) bool {
+	switch {
+	case !u.before(at):
+		return false
+	case u.reach == committed: // but a server notices only after a moment that it has been cut off
+		return true
+	case u.reach == owned: // a returning owner answers even if those that have stood in for it are away
+		return !o.lost && (!u.faulty || o.faults <= 1)
+	}
+	return u.retired != nil && u.retired.before(at) && !o.lost
+}
+
+func (o *oracle) beginUpdate(addr string, k kind) (u *update) {
+	o.locked(func() {
+		u = &update{interval: interval{begin: time.Now(), addr: addr}, id: fmt.Sprint("u", len(o.updates)), kind: k}
 		o.updates = append(o.updates, u)
 	})
 	return u
@@ -74,7 +133,7 @@ func (o *oracle) endReset(r *reset, acked bool) {
 func (o *oracle) beginCut(s *server, addr string) {
 	if s.cut == nil {
 		s.cut = &interval{begin: time.Now(), addr: addr}
-		o.locked(func() { o.cuts = append(o.cuts, s.cut) })
+		o.locked(func() { o.cuts, o.faults = append(o.cuts, s.cut), o.faults+1 })
 	}
 }
 
@@ -90,6 +149,7 @@ func (o *oracle) endCut(s *server) {
 
 // retire records that a server has left with all that it has acknowledged since it started.
 func (o *oracle) retire(addr string, started time.Time) {
+	o.fault(-1)
 	o.locked(func() {
 		for _, u := range o.updates {
 			if u.addr == addr && u.begin.After(started) {
@@ -104,7 +164,10 @@ func (o *oracle) loseDisk(addr string) {
 	o.locked(func() {
 		o.lost = true
 		for _, u := range o.updates {
-			u.mayBeOff = u.mayBeOff || !u.shared
+			u.mayBeOff = u.mayBeOff || !u.shared || o.engine.oneCopy
+			if d := u.deletion; d != nil {
+				d.mayBeOff = true
+			}
 			u.orphaned = u.orphaned || u.addr == addr || u.addr == proxyAddr
 		}
 	})
@@ -174,14 +237,22 @@ func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (fau
 	}
 	known := map[string]bool{}
 	expect := func(id string, least, most int64) {
-		if known[id] = true; counts[id] < least || counts[id] > most {
+		if known[id] = true; counts[id] == unanswered {
+			return
+		}
+		if counts[id] < least || counts[id] > most {
 			faults = append(faults, fmt.Sprintf("%s counts %d times, want %d to %d", id, counts[id], least, most))
 		}
 	}
 	for _, u := range o.updates {
 		least, most := o.bounds(u, at)
-		if !settled && (u.retired == nil || !u.retired.before(at) || o.lost) {
+		if !settled && !o.visible(u, at) || u.deletion != nil {
 			least = 0
+		}
+		// The update of a server that is away during a commit counts when that returns.
+		if d := u.deletion; d != nil && d.acked && !d.mayBeOff && (settled || o.visible(d, at)) && !o.cutOff(&d.interval) &&
+			(u.reach != mixed || d.shared || !d.faulty) {
+			most = 0
 		}
 		expect(u.id, least, most)
 	}
@@ -192,7 +263,7 @@ func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (fau
 		}
 	}
 	for id := range counts {
-		if !known[id] {
+		if !known[id] && counts[id] > 0 {
 			faults = append(faults, id+" is from another cluster")
 		}
 	}
@@ -202,7 +273,11 @@ func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (fau
 // settle records that no call is pending anymore. If shared is set, several disks have all updates.
 func (o *oracle) settle(shared bool) {
 	o.locked(func() {
+		o.faults = 0
 		for _, u := range o.updates {
+			if u.faulty = false; u.deletion != nil && u.deletion.end.IsZero() {
+				u.deletion.end = time.Now()
+			}
 			if u.shared = u.shared || shared; u.end.IsZero() {
 				u.end = time.Now()
 			}

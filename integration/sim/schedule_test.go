@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
-	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -64,7 +63,7 @@ func (s *schedule) advance() {
 		}
 	}
 	pause := pauses[s.random.IntN(len(pauses))]
-	for _, call := range []func(){s.update, s.query, s.update, s.update} {
+	for _, call := range []func(){s.update, s.query, s.update, s.updateOrDelete} {
 		time.Sleep(time.Duration(s.random.Int64N(int64(pause / 2))))
 		call()
 	}
@@ -90,7 +89,7 @@ func hasState(m *machine) bool {
 
 // target returns the address of the proxy or of a server.
 func (s *schedule) target() string {
-	if m := s.pick(up); m != nil && s.random.IntN(2) == 0 {
+	if m := s.pick(up); m != nil && s.random.IntN(2) == 0 && !s.engine.keyed {
 		return m.addr()
 	}
 	return proxyAddr
@@ -99,17 +98,25 @@ func (s *schedule) target() string {
 func (s *schedule) update() { s.updateAt(s.target()) }
 
 func (s *schedule) updateAt(addr string) {
-	u := s.oracle.beginUpdate(addr)
+	if s.engine.keyed {
+		addr = proxyAddr
+	}
+	s.execute("", s.oracle.beginUpdate(addr, s.engine.updates[s.random.IntN(len(s.engine.updates))]))
+}
+
+func (s *schedule) updateOrDelete() {
+	if s.engine.deletion.do == nil || s.random.IntN(2) == 0 {
+		s.update()
+	} else if d := s.oracle.beginDeletion(s.target(), s.random.Int()); d != nil {
+		s.execute("delete ", d)
+	}
+}
+
+func (s *schedule) execute(verb string, u *update) {
 	s.calls.Go(func() {
-		method, args := s.engine.update(u.id)
-		_, err := s.call(u.addr, method, args...)
-		s.note("%s at %s: %v", u.id, u.addr, outcome(err))
-		s.oracle.locked(func() {
-			u.acked, u.refused = err == nil, u.addr != proxyAddr && refusal(err)
-			if u.acked { // otherwise it may still be on its way
-				u.end = time.Now()
-			}
-		})
+		err := u.do(s.at(u.addr), u.id)
+		s.note("%s%s at %s: %v", verb, u.id, u.addr, outcome(err))
+		s.oracle.end(u, err)
 	})
 }
 
@@ -133,6 +140,9 @@ func (s *schedule) query() {
 }
 
 func (w *world) probe(addr string) {
+	if w.engine.keyed {
+		addr = proxyAddr
+	}
 	if counts, at, err := w.counts(addr); err == nil {
 		w.report(addr, w.oracle.judge(counts, at, false))
 	}
@@ -140,15 +150,9 @@ func (w *world) probe(addr string) {
 
 func (w *world) counts(addr string) (map[string]int64, *interval, error) {
 	at := &interval{begin: time.Now(), addr: addr}
-	result, err := w.call(addr, w.engine.list)
-	if at.end = time.Now(); err != nil {
-		return nil, at, err
-	}
-	listed, err := goldentest.Decode(result)
-	if err != nil {
-		return nil, at, err
-	}
-	return w.engine.counts(listed), at, nil
+	counts, err := w.engine.read(w.at(addr), w.oracle.ids())
+	at.end = time.Now()
+	return counts, at, err
 }
 
 func (w *world) report(addr string, faults []string) {
@@ -179,6 +183,7 @@ func (s *schedule) killServer() {
 	if m := s.pick(up); m != nil {
 		s.note("kill %d", m.port)
 		s.kill(m)
+		s.oracle.fault(1)
 	}
 }
 
@@ -195,6 +200,7 @@ func (s *schedule) stopServer(verb string, cause error) {
 	if m := s.pick(func(m *machine) bool { return up(m) && !m.server.stopping }); m != nil {
 		s.note("%s %d", verb, m.port)
 		m.server.stopping = true
+		s.oracle.fault(1)
 		m.server.stop(cause)
 	}
 }
@@ -216,6 +222,7 @@ func (s *schedule) returnStale() {
 		s.updateAt(m.addr())
 		time.Sleep(100 * time.Millisecond)
 		m.server.stopping = true
+		s.oracle.fault(1)
 		m.server.stop(map[*machine]error{stale: daemon.ErrPause}[m])
 		select {
 		case <-m.server.ended:
@@ -280,6 +287,7 @@ func (s *schedule) loseSession() {
 func (s *schedule) stopService() {
 	s.note("stop the coordination service")
 	s.outage = true
+	s.oracle.fault(2)
 	s.service.Stop()
 }
 
@@ -303,6 +311,7 @@ func (s *schedule) fillDisk() {
 	if m := s.pick(func(m *machine) bool { return up(m) && m.free == nil }); m != nil {
 		s.note("fill the disk of %d", m.port)
 		m.free, s.filled = disktest.Fill(m.folder), true
+		s.oracle.fault(1)
 	}
 }
 
@@ -349,8 +358,7 @@ func (s *schedule) serveOtherCluster() {
 		s.must(elsewhere.addr(), "clear")
 	}
 	for range 20 {
-		method, args := s.engine.update("foreign")
-		s.must(elsewhere.addr(), method, args...)
+		check(s.t, s.engine.updates[0].do(s.at(elsewhere.addr()), foreign))
 	}
 	time.Sleep(2 * time.Second)
 	server.stop(nil)
@@ -366,6 +374,9 @@ func (s *schedule) clear() { s.reset("", "clear") }
 
 // load loads a model that a standalone server has saved, which no journal of the cluster has.
 func (s *schedule) load() {
+	if t, _ := service.Lookup(s.engine.typ); t.Divided { // whose servers need files of their own
+		return
+	}
 	s.loads++
 	seed := fmt.Sprint("seed", s.loads)
 	alone := &machine{port: proxyPort + 200, folder: s.newFolder()}
@@ -374,8 +385,7 @@ func (s *schedule) load() {
 	server := s.start(alone, coordtest.NewFake(), func(o *learner.Options) {
 		o.Connect, o.State, o.DefaultState, o.ConfigPath, o.Log = nil, "", false, config, s.logger("", new(history))
 	})
-	method, args := s.engine.update(seed)
-	s.must(alone.addr(), method, args...)
+	check(s.t, s.engine.updates[0].do(s.at(alone.addr()), seed))
 	s.must(alone.addr(), "save", seed)
 	server.stop(nil)
 	<-server.ended

@@ -23,6 +23,7 @@ import (
 )
 
 var (
+	only  = flag.String("engine", "", "the type of server for all schedules; by default, the seed decides")
 	first = flag.Uint64("first", 0, "the first seed")
 	count = flag.Uint64("schedules", 0, "how many schedules to run; the default is 200, and 20,000 in task torture")
 )
@@ -54,7 +55,7 @@ func TestSchedules(t *testing.T) {
 }
 
 func run(t *testing.T, seed uint64) {
-	s := &schedule{world: newWorld(t, seed)}
+	s := &schedule{world: newWorld(t, seed, engineFor(seed))}
 	defer s.close()
 	defer s.calls.Wait()
 	for range 1 + s.random.IntN(3) {
@@ -148,11 +149,26 @@ func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 			s.startOn(m)
 		}
 	}
+	if m := s.pick(up); m != nil && s.engine.unmixed {
+		s.call(m.addr(), "do_mix") //nolint:errcheck // the servers then differ
+	}
 	if counts, _, err = s.counts(proxyAddr); err != nil {
 		return nil, 0, fmt.Errorf("proxy: %w", err)
 	}
+	for id, count := range counts {
+		if count == unanswered {
+			return nil, 0, errors.New("no owner answers for " + id)
+		}
+	}
 	for _, m := range s.machines {
 		if down(m) {
+			continue
+		}
+		if s.engine.keyed {
+			if !m.server.log.has("active created") {
+				return nil, 0, fmt.Errorf("%d is not active", m.port)
+			}
+			servers++
 			continue
 		}
 		other, _, err := s.counts(m.addr())

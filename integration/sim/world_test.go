@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner"
+	builtin "github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/proxy"
@@ -45,8 +46,9 @@ type world struct {
 	client  *process
 
 	machines []*machine
-	config   int // the index in engine.configs
-	folders  int // that were made
+	config   int      // the index in engine.configs
+	folders  int      // that were made
+	issued   sync.Map // the ids that servers have given to what updates have created
 
 	background sync.WaitGroup // everything that ends by itself
 	closers    []func()
@@ -86,12 +88,13 @@ func (s *server) running() bool {
 	}
 }
 
-func newWorld(t *testing.T, seed uint64) *world {
+func newWorld(t *testing.T, seed uint64, e engine) *world {
 	w := &world{
-		t: t, random: rand.New(rand.NewPCG(seed, 1)), engine: engines[seed%uint64(len(engines))],
+		t: t, random: rand.New(rand.NewPCG(seed, 1)), engine: e,
 		root: tempDir(t), began: time.Now(), service: coordtest.NewFake(),
 		network: &network{dial: nettest.Dialer(t), changed: sync.NewCond(new(sync.Mutex)), owners: map[string]*process{}},
 	}
+	w.oracle.engine = &w.engine
 	w.client, w.admin = &process{network: w.network}, w.service.Open()
 	w.configure(w.admin)
 	for i := range machines {
@@ -165,7 +168,8 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 	for _, c := range change {
 		c(&o)
 	}
-	n, err := learner.New(o, w.engine.factory)
+	factory, _ := builtin.Lookup(w.engine.typ)
+	n, err := learner.New(o, factory)
 	check(w.t, err)
 	ctx, stop := context.WithCancelCause(context.Background())
 	m.server, s.stop = s, stop
@@ -222,6 +226,9 @@ func (w *world) call(addr, method string, args ...any) ([]byte, error) {
 	defer c.Close()
 	return c.CallArgs(context.Background(), method, append([]any{name}, args...)...)
 }
+
+// at returns a client of a server or the proxy.
+func (w *world) at(addr string) client { return client{w, addr} }
 
 // close ends all processes, and prints what has happened if the test has failed.
 func (w *world) close() {

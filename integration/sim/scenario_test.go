@@ -1,0 +1,293 @@
+package sim
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+)
+
+// These scenarios demand what schedules only allow: that calls succeed, or fail.
+
+// scenario runs f with some servers that have 40 updates.
+func scenario(t *testing.T, typ string, servers int, f func(s *schedule)) {
+	t.Parallel()
+	nettest.Simulate(t, func(t *testing.T) {
+		s := &schedule{world: newWorld(t, 0, engineOf(typ))}
+		defer s.close()
+		for _, m := range s.machines[:servers] {
+			s.start(m, s.service)
+		}
+		time.Sleep(2 * time.Second)
+		s.write(40)
+		f(s)
+	})
+}
+
+// write makes updates through the proxy, which must succeed.
+func (s *schedule) write(n int) {
+	s.t.Helper()
+	for range n {
+		u := s.oracle.beginUpdate(proxyAddr, s.engine.updates[0])
+		check(s.t, u.do(s.at(proxyAddr), u.id))
+		s.oracle.end(u, nil)
+	}
+}
+
+// failures reads all updates at an address, and returns how many reads have failed. None may be wrong.
+func (s *schedule) failures(addr string) (n int) {
+	s.t.Helper()
+	counts, _, err := s.counts(addr)
+	check(s.t, err)
+	for _, u := range s.oracle.updates {
+		if counts[u.id] == unanswered {
+			n++
+		} else if counts[u.id] != 1 {
+			s.t.Fatalf("%s counts %d times", u.id, counts[u.id])
+		}
+	}
+	return n
+}
+
+func (s *schedule) wantAll() {
+	s.t.Helper()
+	if n := s.failures(proxyAddr); n > 0 {
+		s.t.Fatalf("%d reads have failed", n)
+	}
+}
+
+func (s *schedule) end(m *machine, cause error) {
+	m.server.stop(cause)
+	<-m.server.ended
+}
+
+func (s *schedule) manifest() manifest.Manifest {
+	r, err := manifest.Store{Coordinator: s.admin, Type: s.engine.typ, Name: name}.Read(s.t.Context())
+	check(s.t, err)
+	return r.Manifest
+}
+
+func TestReadsWithoutAnOwnerFail(t *testing.T) {
+	scenario(t, "recommender", 3, func(s *schedule) {
+		s.kill(s.machines[0])
+		s.wantAll()
+		s.kill(s.machines[1])
+		for range 2 { // before and after their sessions have ended
+			if s.failures(proxyAddr) == 0 {
+				s.t.Error("one of three servers has answered for all rows")
+			}
+			time.Sleep(2 * coordtest.FakeTimeout)
+		}
+	})
+}
+
+func TestKeysOfAnAbsentOwnerGetTwoCopiesAgain(t *testing.T) {
+	scenario(t, "graph", 3, func(s *schedule) {
+		lost := s.machines[0]
+		s.kill(lost)
+		time.Sleep(2 * coordtest.FakeTimeout)
+		s.write(20)
+		time.Sleep(10 * time.Minute)
+		m := s.manifest()
+		if len(m.Roster) != 3 || m.Placement().Len() != 2 {
+			s.t.Fatalf("the server that is away must stay in the roster, but not in the ring:\n%s", m.Text())
+		}
+		s.wantAll()
+		store := manifest.Store{Coordinator: s.admin, Type: s.engine.typ, Name: name}
+		_, err := store.Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+			return m.Forget(m.Away(registered)[0]), nil
+		})
+		check(s.t, err)
+		time.Sleep(time.Second)
+		s.kill(s.machines[1])
+		s.wantAll()
+	})
+}
+
+// Its session lasts, so only the proxy knows that it has missed updates.
+func TestAnOwnerThatHangsCatchesUp(t *testing.T) {
+	scenario(t, "recommender", 2, func(s *schedule) {
+		hung := s.machines[0].server
+		hung.isolate(true)
+		s.wantAll()
+		time.Sleep(2 * time.Second)
+		s.write(20)
+		hung.isolate(false)
+		time.Sleep(4 * time.Second)
+		s.kill(s.machines[1])
+		s.wantAll()
+	})
+}
+
+func TestTwoServersLeaveAtOnce(t *testing.T) {
+	scenario(t, "graph", 3, func(s *schedule) {
+		var leaving sync.WaitGroup
+		for _, m := range s.machines[:2] {
+			leaving.Go(func() { s.end(m, nil) })
+		}
+		s.write(20)
+		if leaving.Wait(); len(s.manifest().Roster) != 1 {
+			s.t.Errorf("they have not left:\n%s", s.manifest().Text())
+		}
+		s.wantAll()
+	})
+}
+
+func TestStatWaitsForItsOwner(t *testing.T) {
+	scenario(t, "stat", 3, func(s *schedule) {
+		if n := s.manifest().Placement().Len(); n != 3 {
+			s.t.Fatalf("%d of the first three servers own keys", n)
+		}
+		from, to := s.machines[0], s.machines[3]
+		s.end(from, nil)
+		began, named := time.Now(), false
+		for i := 0; !named; i++ {
+			_, err := s.call(proxyAddr, "sum", fmt.Sprint("u", i%40))
+			if named = err != nil; named && (!strings.Contains(err.Error(), from.addr()) || time.Since(began) < 9*time.Second) {
+				s.t.Fatalf("after %v: %v", time.Since(began), err)
+			}
+		}
+		to.folder, from.folder = from.folder, to.folder
+		s.calls.Go(func() {
+			time.Sleep(3 * time.Second)
+			s.start(to, s.service)
+		})
+		s.write(20)
+		s.calls.Wait()
+		s.start(from, s.service) // with an empty disk
+		time.Sleep(2 * time.Second)
+		if s.wantAll(); !from.server.log.has("owns no keys") {
+			s.t.Error("the new server does not say that it is idle")
+		}
+	})
+}
+
+func TestArmsSurviveARollingRestart(t *testing.T) {
+	scenario(t, "bandit", 3, func(s *schedule) {
+		s.calls.Go(func() {
+			for _, m := range s.machines[:3] {
+				s.end(m, daemon.ErrPause)
+				for s.start(m, s.service); !m.server.log.has("active created"); {
+					time.Sleep(10 * time.Millisecond)
+				}
+			}
+		})
+		for range 60 {
+			s.write(1)
+			time.Sleep(50 * time.Millisecond)
+		}
+		s.calls.Wait()
+		s.killAll()
+		last := s.machines[2]
+		s.start(last, s.service) // which has the arms only in its journal
+		time.Sleep(2 * coordtest.FakeTimeout)
+		s.failures(last.addr())
+	})
+}
+
+func TestCallsShareACommit(t *testing.T) {
+	scenario(t, "bandit", 3, func(s *schedule) {
+		before := s.manifest().Revision
+		added := make([]any, 20)
+		for i := range added {
+			s.calls.Go(func() {
+				var err error
+				if added[i], err = s.at(proxyAddr).get("register_arm", fmt.Sprint("arm", i/2)); err != nil {
+					s.t.Error(err)
+				}
+			})
+		}
+		s.calls.Wait()
+		for i := 0; i < len(added); i += 2 {
+			if added[i] == added[i+1] {
+				s.t.Errorf("both calls for arm%d have returned %v", i/2, added[i])
+			}
+		}
+		if n := s.manifest().Revision - before; n > 3 {
+			s.t.Errorf("%d commits for %d calls", n, len(added))
+		}
+	})
+}
+
+// Rows are removed and set again while servers leave, are killed and return. The index of euclid
+// travels by MIX, also late, and must not overrule what the owners know.
+func TestRowsChangeDuringFaults(t *testing.T) {
+	e := engineOf("recommender")
+	e.configs[0] = `{"method":"euclid",` + converter + `}`
+	for seed := *first; seed < *first+max(*count, 4); seed++ {
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Parallel()
+			nettest.Simulate(t, func(t *testing.T) {
+				s := &schedule{world: newWorld(t, seed, e)}
+				defer s.close()
+				s.changeRows(seed)
+			})
+		})
+	}
+}
+
+func (s *schedule) changeRows(seed uint64) {
+	startAll := func() {
+		for _, m := range s.machines[:3] {
+			if down(m) {
+				s.startOn(m)
+			}
+		}
+	}
+	startAll()
+	var exists [30]*bool // nil if the last call has failed
+	var done atomic.Bool
+	s.calls.Go(func() {
+		for random := rand.New(rand.NewPCG(seed, 2)); !done.Load(); time.Sleep(60 * time.Millisecond) {
+			i, set := random.IntN(len(exists)), random.IntN(2) == 0
+			k := map[bool]kind{true: s.engine.updates[0], false: s.engine.deletion}[set]
+			err := k.do(s.at(proxyAddr), fmt.Sprint("row", i))
+			if exists[i] = &set; err != nil {
+				exists[i] = nil
+			}
+			s.note("row%d is set: %t: %s", i, set, outcome(err))
+		}
+	})
+	pause := func(most time.Duration) { time.Sleep(time.Duration(s.random.Int64N(int64(most)))) }
+	for range 3 {
+		pause(coordtest.FakeTimeout + 4*time.Second)
+		for range 1 + s.random.IntN(3) {
+			if s.random.IntN(3) == 0 {
+				s.leave()
+			}
+			pause(time.Second)
+			s.killServer()
+		}
+		pause(time.Second)
+		startAll()
+	}
+	done.Store(true)
+	s.calls.Wait()
+	for range 2 { // a server may still have been leaving
+		time.Sleep(recovery)
+		startAll()
+	}
+	s.calls.Wait()
+	time.Sleep(recovery)
+	ids := make([]string, len(exists))
+	for i := range ids {
+		ids[i] = fmt.Sprint("row", i)
+	}
+	for what, read := range map[string]func(client, []string) (map[string]int64, error){"data": s.engine.read, "index": listing("get_all_rows")} {
+		counts, err := read(s.at(proxyAddr), ids)
+		check(s.t, err)
+		for i, want := range exists {
+			if n := counts[ids[i]]; n == unanswered || want != nil && *want != (n == 1) {
+				s.t.Errorf("the %s of %s counts %d times", what, ids[i], n)
+			}
+		}
+	}
+}
