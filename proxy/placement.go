@@ -76,7 +76,7 @@ func (c *cluster) adopt(before, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
 		if before == nil || before.Cluster != next.Cluster || progress.Returned > before.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
-			b.missed.Store(false)
+			b.told.Store(b.missed.Load())
 			c.p.backends.recovered(b, true)
 		}
 	}
@@ -94,26 +94,27 @@ func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte
 
 // tellMissed tells a server that updates have gone past it, if they have.
 func (p *Proxy) tellMissed(ctx context.Context, b *backend) error {
-	if !b.missed.Swap(false) {
+	missed := b.missed.Load()
+	if !b.behind() {
 		return nil
 	}
-	_, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil)
-	if err != nil {
-		b.missed.Store(true)
+	if _, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil); err != nil {
 		p.backends.failed(b, err)
+		return err
 	}
-	return err
+	b.told.Store(missed) // only now, so that no other call reads from it before it knows
+	return nil
 }
 
 // passBy records that an update has gone past an owner. The proxy tells it as soon as it answers,
 // because other proxies read from it.
 func (p *Proxy) passBy(b *backend) {
-	if b.missed.Store(true); b.telling.Swap(true) {
+	if b.missed.Add(1); b.telling.Swap(true) {
 		return
 	}
 	p.spawn(func() {
 		defer b.telling.Store(false)
-		for began := time.Now(); b.missed.Load() && time.Since(began) < tellLimit; {
+		for began := time.Now(); b.behind() && time.Since(began) < tellLimit; {
 			select {
 			case <-time.After(tellPause):
 			case <-p.ctx.Done():

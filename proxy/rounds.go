@@ -38,7 +38,7 @@ func (c *call) begin(ctx context.Context, b *rpc.Batch) {
 	} else {
 		servers = c.p.owners(memory[:0], c.placement, c.key, c.m.Copies)
 	}
-	if len(servers) == 0 || slices.ContainsFunc(servers, func(b *backend) bool { return b.state() != healthy || b.missed.Load() }) {
+	if len(servers) == 0 || slices.ContainsFunc(servers, func(b *backend) bool { return b.state() != healthy || b.behind() }) {
 		if c.rounds = new(rounds); !c.p.spawn(c.next) {
 			c.fail(rpc.ErrClosed)
 		}
