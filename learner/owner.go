@@ -19,12 +19,12 @@ func (n *Node) newHandover() *handover.Handover {
 	if !c.member.Epochs || !n.service.Divided || !n.service.Ring {
 		return nil
 	}
-	copies, graph := 1, n.service.Type == "graph"
+	copies := 1
 	for _, m := range n.service.Methods {
 		copies = max(copies, m.Copies)
 	}
 	return handover.New(handover.Server{
-		Member: c.member, Life: n.life, Copies: copies, Releases: graph, Linked: graph,
+		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: "remove_node",
 		Compare: n.collect, Empty: n.empty, Epoch: func() uint64 { return n.replica.Current().Clears },
 		Call: c.call, Ready: func() { c.epochs.Activate() }, Log: n.log,
 	})

@@ -61,7 +61,7 @@ func (h *Handover) Execute(c *Call, do func() error) error {
 		return errNoOwner
 	case reserved:
 		return errReserved
-	case (reads || h.Linked && c.Method.Deletes) && !complete():
+	case (reads || c.Method.Name == h.Conditional) && !complete():
 		return errCollecting
 	}
 	err := do()
