@@ -28,8 +28,8 @@ type answer struct {
 }
 
 // barrier makes servers pass the barrier of the pass in ctx, and returns those that have.
-func (h *Handover) barrier(ctx context.Context, servers manifest.Servers, reserve bool) (passed []answer, err error) {
-	ctx, cancel := context.WithTimeout(ctx, barrierLimit+time.Second)
+func (h *Handover) barrier(parent context.Context, servers manifest.Servers, reserve bool) (passed []answer, err error) {
+	ctx, cancel := context.WithTimeout(parent, barrierLimit+time.Second)
 	defer cancel()
 	answers, errs := make([]answer, len(servers)), make([]error, len(servers))
 	var calls sync.WaitGroup
@@ -58,6 +58,11 @@ func (h *Handover) barrier(ctx context.Context, servers manifest.Servers, reserv
 		} else {
 			err = errors.Join(err, fmt.Errorf("%s: %w", servers[i].Identity.Addr(), errs[i]))
 		}
+	}
+	if err != nil && h.Member.Store.Coordinator.Session().Valid { // they may have a later manifest
+		limited, cancel := context.WithTimeout(parent, requestLimit)
+		defer cancel()
+		h.Member.Read(limited) //nolint:errcheck // the caller compares placements
 	}
 	return passed, err
 }
