@@ -37,9 +37,9 @@ type cluster struct {
 	view     *coord.View
 	pool     *rpc.Pool // for the engine's calls to other nodes
 
-	mixer        mix.Mixer    // set by attach
-	epochs       member.Mixer // the mixer; nil unless the cluster can have a manifest
-	stopHandover func()
+	mixer        mix.Mixer                    // set by attach
+	epochs       member.Mixer                 // the mixer; nil unless the cluster can have a manifest
+	stopHandover func()                       // set when the handover starts
 	losses       atomic.Pointer[coord.Losses] // set by register
 
 	shutdownRequested chan struct{} // closed when the node must stop
@@ -307,7 +307,7 @@ func (c *cluster) handOver(ctx context.Context) {
 		obstacle = c.handover.AwaitReceipts(ctx)
 	}
 	c.epochs.Leave(ctx, obstacle)
-	c.handover.Vanish(ctx)
+	c.handover.ForgetIfDiskless(ctx)
 }
 
 // status reports the cluster's keys of get_status.

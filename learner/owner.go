@@ -55,7 +55,7 @@ func routing(m *service.Method, req *rpc.Request) handover.Call {
 		r := mpack.NewReader(req.Params)
 		d := mpack.Decode(&r) // the handler reports invalid arguments
 		d.Array()
-		if c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw()); m != nil && m.Routing == service.Hashed {
+		if c.Stamp, c.Stamped = manifest.ReadStamp(d.Raw()); m.Routing == service.Hashed {
 			c.Key = d.Raw()
 		}
 	}

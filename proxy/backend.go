@@ -57,8 +57,8 @@ type backend struct {
 
 	readOnlyUntil atomic.Int64 // see readOnly; Unix time in ns, or 0
 
-	missed, told atomic.Uint64 // updates of its keys that have gone past it, and of how many it knows
-	telling      atomic.Bool   // whether a goroutine is waiting to tell it
+	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
+	reporting        atomic.Bool   // whether a goroutine is waiting to report them
 
 	condition atomic.Uint32
 	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns
@@ -80,7 +80,7 @@ func (b *backend) state() condition {
 }
 
 // behind reports whether the server has missed updates without knowing.
-func (b *backend) behind() bool { return b.missed.Load() != b.told.Load() }
+func (b *backend) behind() bool { return b.missed.Load() != b.reported.Load() }
 
 // readOnlyPause is how long random updates avoid a server that could not record one.
 const readOnlyPause = time.Second

@@ -76,7 +76,7 @@ func (c *cluster) adopt(before, next *manifest.Placement) {
 	for id, progress := range next.Ring.Progress {
 		if before == nil || before.Cluster != next.Cluster || progress.Returned > before.Ring.Version {
 			b := c.p.backends.get(next.Identity(id))
-			b.told.Store(b.missed.Load())
+			b.reported.Store(b.missed.Load())
 			c.p.backends.recovered(b, true)
 		}
 	}
@@ -92,8 +92,8 @@ func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte
 	return dst
 }
 
-// tellMissed tells a server that updates have gone past it, if they have.
-func (p *Proxy) tellMissed(ctx context.Context, b *backend) error {
+// reportMissed reports to a server that it has missed updates, if it has.
+func (p *Proxy) reportMissed(ctx context.Context, b *backend) error {
 	missed := b.missed.Load()
 	if !b.behind() {
 		return nil
@@ -102,35 +102,35 @@ func (p *Proxy) tellMissed(ctx context.Context, b *backend) error {
 		p.backends.failed(b, err)
 		return err
 	}
-	b.told.Store(missed) // only now, so that no other call reads from it before it knows
+	b.reported.Store(missed) // only now, so that no other call reads from it before it knows
 	return nil
 }
 
-// passBy records that an update has gone past an owner. The proxy tells it as soon as it answers,
+// passBy records that an update has gone past an owner. The proxy reports that as soon as it answers,
 // because other proxies read from it.
 func (p *Proxy) passBy(b *backend) {
-	if b.missed.Add(1); b.telling.Swap(true) {
+	if b.missed.Add(1); b.reporting.Swap(true) {
 		return
 	}
 	p.spawn(func() {
-		defer b.telling.Store(false)
-		for began := time.Now(); b.behind() && time.Since(began) < tellLimit; {
+		defer b.reporting.Store(false)
+		for began := time.Now(); b.behind() && time.Since(began) < reportLimit; {
 			select {
-			case <-time.After(tellPause):
+			case <-time.After(reportPause):
 			case <-p.ctx.Done():
 				return
 			}
 			if b.state() == healthy {
-				p.tellMissed(p.ctx, b) //nolint:errcheck // it remains to be told
+				p.reportMissed(p.ctx, b) //nolint:errcheck // the next attempt repeats it
 			}
 		}
 	})
 }
 
 const (
-	// tellPause is the time between attempts to tell an owner that it has missed updates.
-	tellPause = 250 * time.Millisecond
-	// tellLimit ends them. A server that is silent for so long has usually lost its session, and
-	// otherwise it is told before the next call.
-	tellLimit = time.Minute
+	// reportPause is the time between attempts to report missed updates to an owner.
+	reportPause = 250 * time.Millisecond
+	// reportLimit ends them. A server that is silent for so long has usually lost its session, and
+	// otherwise it receives the report before the next call.
+	reportLimit = time.Minute
 )

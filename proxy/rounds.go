@@ -175,7 +175,7 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 			}
 		}
 		for _, i := range chosen {
-			if err := c.p.tellMissed(ctx, all[i]); err != nil {
+			if err := c.p.reportMissed(ctx, all[i]); err != nil {
 				r.failed, r.failure = append(r.failed, all[i]), err
 			} else {
 				servers = append(servers, all[i])

@@ -54,9 +54,6 @@ func (m Manifest) Collected(version uint64) bool {
 	return !slices.ContainsFunc(slices.Collect(maps.Values(m.Ring.Progress)), func(p Progress) bool { return p.Collected < version })
 }
 
-// Settled reports whether every owner has the data of all its keys.
-func (m Manifest) Settled() bool { return m.Ring.Copies < 2 || m.Collected(m.Ring.Layout().Since) }
-
 // Found records the ring of a cluster that has used the addresses of its members so far.
 func (m Manifest) Found(copies int) Manifest {
 	if m.Ring.Copies > 0 {

@@ -22,6 +22,9 @@ func founded(servers ...Server) (m Manifest) {
 	return m.Found(2)
 }
 
+// settled reports whether every owner has the data of all its keys.
+func settled(m Manifest) bool { return m.Collected(m.Ring.Layout().Since) }
+
 func TestNoKeyMovesWhenTheRingIsRecorded(t *testing.T) {
 	servers := Servers{serverAt("c", 1), serverAt("a", 2), serverAt("b", 3)}
 	entries := map[string]coord.Identity{}
@@ -55,10 +58,10 @@ func TestLoadMakesAllServersOwners(t *testing.T) {
 	registered := Servers{serverAt("a", 7), serverAt("joining", 3)}
 	m := founded(serverAt("a", 1), serverAt("away", 2))
 	loaded := m.Begin(Epoch{Marker: 1}, true, registered, time.Now())
-	if want := map[string]string{"a": "127.0.0.1:1", "joining": "127.0.0.1:3"}; !reflect.DeepEqual(loaded.Ring.Layout().Tokens, want) || loaded.Settled() {
+	if want := map[string]string{"a": "127.0.0.1:1", "joining": "127.0.0.1:3"}; !reflect.DeepEqual(loaded.Ring.Layout().Tokens, want) || settled(loaded) {
 		t.Errorf("after load: %+v", loaded.Ring)
 	}
-	if cleared := m.Begin(Epoch{}, true, registered, time.Now()); cleared.Placement().Len() != 1 || !cleared.Settled() {
+	if cleared := m.Begin(Epoch{}, true, registered, time.Now()); cleared.Placement().Len() != 1 || !settled(cleared) {
 		t.Errorf("after clear: %+v", cleared.Ring)
 	}
 }
@@ -82,7 +85,7 @@ func TestCompleteOwnersHaveTheLatestWrite(t *testing.T) {
 					m = m.Resign(id)
 				}
 			case 2:
-				if m.Has(id) && !m.Owner(id) && m.Settled() {
+				if m.Has(id) && !m.Owner(id) && settled(m) {
 					m, has[id] = m.Forget(id), 0
 				}
 			case 3:
@@ -105,11 +108,11 @@ func TestCompleteOwnersHaveTheLatestWrite(t *testing.T) {
 			}
 			p := parsed.Placement()
 			for _, id := range ids {
-				if complete := p.Complete(id, key); complete && has[id] != latest || !complete && p.Settled() && p.Owns(id, key, 2) {
+				if complete := p.Complete(id, key); complete && has[id] != latest || !complete && settled(p.Manifest) && p.Owns(id, key, 2) {
 					t.Fatalf("seed %d: %s has write %d of %d, and complete is %t:\n%s", seed, id, has[id], latest, complete, m.Text())
 				}
 			}
-			if m.Settled() && len(m.Ring.Layouts) != 1 {
+			if settled(m) && len(m.Ring.Layouts) != 1 {
 				t.Fatalf("seed %d: layouts remain:\n%s", seed, m.Text())
 			}
 		}

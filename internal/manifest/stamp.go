@@ -18,7 +18,7 @@ type Stamp struct {
 const (
 	// GetMethod returns the text of the server's cached manifest.
 	GetMethod = "get_manifest"
-	// MissedMethod tells a server that updates of its keys have gone to other servers only.
+	// MissedMethod reports to a server that updates of its keys have gone to other servers only.
 	MissedMethod = "missed_updates"
 )
 

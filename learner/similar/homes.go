@@ -45,12 +45,10 @@ func (h *Homes) KeepOwn() (restore func()) {
 	return func() {
 		var v fv.Vector
 		own.SetTime(0)
+		adopts := owning.Recorded(x.env.Peers) == nil
 		for id := range x.originals.IDs {
-			if owning.Recorded(x.env.Peers) != nil {
-				break
-			}
 			_, has := own.Row([]byte(id))
-			if _, removed := own.Times([]byte(id)); !has && removed == 0 {
+			if _, removed := own.Times([]byte(id)); adopts && !has && removed == 0 {
 				x.originals.Vector([]byte(id), &v)
 				own.Merge([]byte(id), &v)
 			}

@@ -26,7 +26,7 @@ var (
 	errEpoch      = refusal("it has the model of another epoch")
 	errNoOwner    = refusal("it does not own the key")
 	errCollecting = refusal("it is collecting the data of the key from all members; jubatus cluster check lists those that are away")
-	errReserved   = refusal("its keys are being divided anew")
+	errReserved   = refusal("its keys are being reassigned")
 )
 
 // Execute calls do unless the server must refuse the call. Clients that call a server directly get

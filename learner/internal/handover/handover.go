@@ -109,7 +109,7 @@ type driver struct {
 	id       string
 	outsider bool // whether the server has started outside the roster, and not been an owner since
 
-	announced uint64               // the absences that the manifest has been told of
+	announced uint64               // the absences that the manifest records
 	attempted uint64               // the version of the last comparison that reached all running members
 	released  uint64               // the version of the last one that could drop data
 	repeats   []time.Time          // when to compare again
@@ -229,7 +229,7 @@ func (h *Handover) registered(ctx context.Context) (list manifest.Servers, err e
 	return list, err
 }
 
-// announce makes the server an owner, and tells proxies with a new version that it is back.
+// announce makes the server an owner, and begins a version, from which proxies learn that it is back.
 func (d *driver) announce(ctx context.Context, absences uint64) error {
 	p := d.Member.Placement()
 	owner := p.Owner(d.id)

@@ -87,8 +87,8 @@ func (h *Handover) AwaitReceipts(ctx context.Context) error {
 	}
 }
 
-// Vanish removes a server without a disk from the roster, so that nobody waits for its return.
-func (h *Handover) Vanish(ctx context.Context) {
+// ForgetIfDiskless removes a server without a disk from the roster, so that nobody waits for its return.
+func (h *Handover) ForgetIfDiskless(ctx context.Context) {
 	if self := h.Member.Server(); !self.Disk {
 		h.leaving.Store(true)
 		//nolint:errcheck // the others forget it later
