@@ -321,6 +321,23 @@ func TestClonedDirectory(t *testing.T) {
 	})
 }
 
+// A new server that starts first after a restore knows nothing of the cluster.
+func TestNewServerJoinsRestoredCluster(t *testing.T) {
+	simulateFleet(t, func(f *fleet) {
+		a := f.start(f.dir())
+		a.must(f.T, "clear", "")
+		a.train(f.T, "old", "x", 1)
+		state := a.kill(f.T)
+		if _, err := f.store.Coordinator.Set(f.Context(), f.store.Path(), nil); err != nil {
+			f.Fatal(err)
+		}
+		b := f.start(f.dir())
+		a = f.start(state)
+		shared(f.T, []*running{a, b})
+		f.expect("[{old 1}]", a, b)
+	})
+}
+
 // A restore of the coordination service empties the record.
 func TestManifestIsRestored(t *testing.T) {
 	simulateFleet(t, func(f *fleet) {

@@ -215,6 +215,14 @@ var engines = []engine{
 		updates: []kind{by(mixed, "update", func(id string) []any { return []any{texts(id)} })},
 		read:    countDocuments, unmixed: true,
 	},
+	{
+		typ: "clustering",
+		configs: varying(`{"method":"kmeans","parameter":{"k":1,"seed":0},"compressor_method":"simple",`+
+			`"compressor_parameter":{"bucket_size":2},"distance":%q,`+converter+`}`, "euclidean", "cosine"),
+		// The points without an id fill a bucket.
+		updates: []kind{by(mixed, "push", func(id string) []any { return []any{[]any{withDatum(id), withDatum(""), withDatum("")}} })},
+		read:    countPoints,
+	},
 }
 
 var train = by(mixed, "train", func(id string) []any { return []any{[]any{withDatum(id)}} })
@@ -281,6 +289,24 @@ func countWeights(c client, ids []string) (map[string]int64, error) {
 		}
 	}
 	return counts, err
+}
+
+// countPoints counts the members of the only cluster.
+func countPoints(c client, _ []string) (map[string]int64, error) {
+	counts := map[string]int64{}
+	clusters, err := c.get("get_core_members_light")
+	if err != nil && strings.Contains(err.Error(), "not performed") {
+		return counts, nil
+	} else if err != nil {
+		return nil, err
+	}
+	for _, members := range clusters.(goldentest.List) {
+		for _, m := range members.(goldentest.List) {
+			counts[m.(goldentest.List)[1].(string)]++
+		}
+	}
+	delete(counts, "")
+	return counts, nil
 }
 
 // texts returns a datum with a text for each key.

@@ -2,6 +2,7 @@ package sim
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
@@ -46,9 +47,16 @@ type update struct {
 // failed, it may still take effect at any time until the next comparison.
 type reset struct {
 	interval
-	acked bool
-	seed  string // the only update in the loaded model; empty if none was loaded
+	acked    bool
+	loaded   contents // nil if no model was loaded
+	mayBeOff bool     // a disk was lost that had the only copy of a part of that model
 }
+
+// bounds are how often a model must and may have an update.
+type bounds struct{ least, most int64 }
+
+// contents are the bounds of all updates that a model may have, by their ids.
+type contents map[string]bounds
 
 func (o *oracle) locked(f func()) {
 	o.mu.Lock()
@@ -65,12 +73,11 @@ func (o *oracle) ids() (ids []string) {
 			ids = append(ids, u.id)
 		}
 		for _, r := range o.resets {
-			if r.seed != "" {
-				ids = append(ids, r.seed)
-			}
+			ids = slices.AppendSeq(ids, maps.Keys(r.loaded))
 		}
 	})
-	return append(ids, foreign)
+	slices.Sort(ids)
+	return append(slices.Compact(ids), foreign)
 }
 
 // beginDeletion chooses an acknowledged update. d is nil if there is none.
@@ -118,8 +125,8 @@ func (o *oracle) beginUpdate(addr string, k kind) (u *update) {
 	return u
 }
 
-func (o *oracle) beginReset(seed string) *reset {
-	r := &reset{interval: interval{begin: time.Now()}, seed: seed}
+func (o *oracle) beginReset(loaded contents) *reset {
+	r := &reset{interval: interval{begin: time.Now()}, loaded: loaded}
 	o.locked(func() { o.resets = append(o.resets, r) })
 	return r
 }
@@ -163,6 +170,9 @@ func (o *oracle) retire(addr string, started time.Time) {
 func (o *oracle) loseDisk(addr string) {
 	o.locked(func() {
 		o.lost = true
+		for _, r := range o.resets {
+			r.mayBeOff = o.engine.oneCopy
+		}
 		for _, u := range o.updates {
 			u.mayBeOff = u.mayBeOff || !u.shared || o.engine.oneCopy
 			if d := u.deletion; d != nil {
@@ -189,82 +199,96 @@ func (o *oracle) cutOff(call *interval) bool {
 	})
 }
 
-// bounds returns how often a model must and may have an update at a time.
-func (o *oracle) bounds(u *update, at *interval) (least, most int64) {
+// learned returns the bounds of an update, unless it is deleted or in a loaded model.
+func (o *oracle) learned(u *update, at *interval) bounds {
 	if u.refused {
-		return 0, 0
+		return bounds{}
 	}
-	owed := u.acked && !u.mayBeOff
+	b := bounds{1, 1}
 	for _, r := range o.resets {
 		switch {
 		case r.acked && u.before(&r.interval) && r.before(at):
-			return 0, 0
+			return bounds{}
 		case !r.before(&u.interval), o.cutOff(&u.interval):
-			owed = false
+			b.least = 0
 		}
 	}
-	if owed {
-		return 1, 1
+	if !u.acked || u.mayBeOff || !u.before(at) {
+		b.least = 0
 	}
-	return 0, 1
+	return b
 }
 
-// seedBounds is like bounds for the update in a loaded model.
-func (o *oracle) seedBounds(load *reset, at *interval) (least, most int64) {
-	owed := load.acked && load.before(at)
+// inEffect reports whether the cluster must, and whether it may, have the model of a reset.
+func (o *oracle) inEffect(load *reset, at *interval) (must, may bool) {
+	must = load.acked && load.before(at)
 	for _, r := range o.resets {
 		switch {
 		case r == load:
 		case r.acked && load.before(&r.interval) && r.before(at):
-			return 0, 0
+			return false, false
 		case !r.before(&load.interval):
-			owed = false
+			must = false
 		}
 	}
-	if owed {
-		return 1, 1
-	}
-	return 0, 1
+	return must, true
 }
 
-// judge returns what is wrong with the counts that a call has returned. Unless the cluster has
-// settled, a model may still lack what other servers have learned, unless these have left.
-func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (faults []string) {
+// deleted reports whether answers must lack an update because of its deletion. The update of a
+// server that is away during a commit counts when that returns.
+func (o *oracle) deleted(u *update, at *interval, settled bool) bool {
+	d := u.deletion
+	return d != nil && d.acked && !d.mayBeOff && (settled && d.before(at) || o.visible(d, at)) && !o.cutOff(&d.interval) &&
+		(u.reach != mixed || d.shared || !d.faulty)
+}
+
+// expected returns what a call or a backup may find. Unless the cluster has settled, a model may
+// still lack what other servers have learned, unless these have left.
+func (o *oracle) expected(at *interval, settled bool) contents {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	if !settled && o.cutOff(at) {
-		return nil
-	}
-	known := map[string]bool{}
-	expect := func(id string, least, most int64) {
-		if known[id] = true; counts[id] == unanswered {
-			return
-		}
-		if counts[id] < least || counts[id] > most {
-			faults = append(faults, fmt.Sprintf("%s counts %d times, want %d to %d", id, counts[id], least, most))
-		}
-	}
+	all, updates := contents{}, map[string]*update{}
 	for _, u := range o.updates {
-		least, most := o.bounds(u, at)
+		b := o.learned(u, at)
 		if !settled && !o.visible(u, at) || u.deletion != nil {
-			least = 0
+			b.least = 0
 		}
-		// The update of a server that is away during a commit counts when that returns.
-		if d := u.deletion; d != nil && d.acked && !d.mayBeOff && (settled || o.visible(d, at)) && !o.cutOff(&d.interval) &&
-			(u.reach != mixed || d.shared || !d.faulty) {
-			most = 0
+		if o.deleted(u, at, settled) {
+			b.most = 0
 		}
-		expect(u.id, least, most)
+		all[u.id], updates[u.id] = b, u
 	}
 	for _, r := range o.resets {
-		if r.seed != "" {
-			least, most := o.seedBounds(r, at)
-			expect(r.seed, least, most)
+		must, may := o.inEffect(r, at)
+		for id, b := range r.loaded {
+			u := updates[id]
+			if !may || u != nil && o.deleted(u, at, settled) && r.before(&u.deletion.interval) {
+				continue
+			}
+			if !must || r.mayBeOff || u != nil && u.deletion != nil && !u.deletion.before(&r.interval) {
+				b.least = 0
+			}
+			all[id] = bounds{max(all[id].least, b.least), max(all[id].most, b.most)}
 		}
 	}
+	return all
+}
+
+// judge returns what is wrong with the counts that a call has returned.
+func (o *oracle) judge(counts map[string]int64, at *interval, settled bool) (faults []string) {
+	var cutOff bool
+	if o.locked(func() { cutOff = o.cutOff(at) }); cutOff && !settled {
+		return nil
+	}
+	expected := o.expected(at, settled)
 	for id := range counts {
-		if !known[id] && counts[id] > 0 {
-			faults = append(faults, id+" is from another cluster")
+		if _, known := expected[id]; !known { // for example, of another cluster
+			expected[id] = bounds{}
+		}
+	}
+	for _, id := range slices.Sorted(maps.Keys(expected)) {
+		if n, b := counts[id], expected[id]; n != unanswered && (n < b.least || n > b.most) {
+			faults = append(faults, fmt.Sprintf("%s counts %d times, want %d to %d", id, n, b.least, b.most))
 		}
 	}
 	return faults

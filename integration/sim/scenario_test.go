@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -69,12 +70,6 @@ func (s *schedule) end(m *machine, cause error) {
 	<-m.server.ended
 }
 
-func (s *schedule) manifest() manifest.Manifest {
-	r, err := manifest.Store{Coordinator: s.admin, Type: s.engine.typ, Name: name}.Read(s.t.Context())
-	check(s.t, err)
-	return r.Manifest
-}
-
 func TestReadsWithoutAnOwnerFail(t *testing.T) {
 	scenario(t, "recommender", 3, func(s *schedule) {
 		s.kill(s.machines[0])
@@ -101,8 +96,7 @@ func TestKeysOfAnAbsentOwnerGetTwoCopiesAgain(t *testing.T) {
 			s.t.Fatalf("the server that is away must stay in the roster, but not in the ring:\n%s", m.Text())
 		}
 		s.wantAll()
-		store := manifest.Store{Coordinator: s.admin, Type: s.engine.typ, Name: name}
-		_, err := store.Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+		_, err := s.store().Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 			return m.Forget(m.Away(registered)[0]), nil
 		})
 		check(s.t, err)
@@ -138,6 +132,38 @@ func TestTwoServersLeaveAtOnce(t *testing.T) {
 			s.t.Errorf("they have not left:\n%s", s.manifest().Text())
 		}
 		s.wantAll()
+	})
+}
+
+// Servers keep their copies of the rows that they have handed over, and miss later changes of them.
+func TestBackupLacksOutdatedCopies(t *testing.T) {
+	scenario(t, "recommender", 2, func(s *schedule) {
+		for _, m := range s.machines[2:] {
+			s.start(m, s.service)
+		}
+		time.Sleep(2 * time.Minute)
+		for i, u := range s.oracle.updates {
+			if i%2 == 0 {
+				s.must(proxyAddr, "update_row", u.id, []any{[]any{}, []any{[]any{"x", 2.0}}})
+			} else {
+				s.must(proxyAddr, "clear_row", u.id)
+			}
+		}
+		rows := func() (all []string) {
+			for _, u := range s.oracle.updates {
+				row, err := s.at(proxyAddr).get("decode_row", u.id)
+				all = append(all, fmt.Sprint(u.id, row, err))
+			}
+			return all
+		}
+		before := rows()
+		s.backUp()
+		s.calls.Wait()
+		check(s.t, s.loadNow(s.backup.file))
+		time.Sleep(time.Second)
+		if after := rows(); !slices.Equal(before, after) {
+			s.t.Errorf("saved %v, loaded %v", before, after)
+		}
 	})
 }
 

@@ -29,6 +29,9 @@ type schedule struct {
 	lost   bool // whether a disk was lost since the last comparison
 	filled bool // whether one was full since then, so that servers may agree only in memory
 	loads  int
+
+	backup  *saved // the last complete one, or nil; guarded by the oracle's mutex
+	restore func() // puts the coordination service back to an earlier time; nil before the first snapshot
 }
 
 // step is one event. It does nothing if it is not possible now.
@@ -37,13 +40,16 @@ type step struct {
 	do     func(*schedule)
 }
 
-var steps = []step{
-	{14, (*schedule).startServer}, {8, (*schedule).killServer}, {2, (*schedule).killAll},
-	{8, (*schedule).leave}, {3, (*schedule).pause}, {4, (*schedule).returnStale},
-	{3, (*schedule).freeze}, {3, (*schedule).partition}, {3, (*schedule).loseSession}, {4, (*schedule).heal},
-	{1, (*schedule).stopService}, {2, (*schedule).fillDisk},
-	{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
-	{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure},
+func steps() []step {
+	return []step{
+		{14, (*schedule).startServer}, {8, (*schedule).killServer}, {2, (*schedule).killAll},
+		{8, (*schedule).leave}, {3, (*schedule).pause}, {4, (*schedule).returnStale},
+		{3, (*schedule).freeze}, {3, (*schedule).partition}, {3, (*schedule).loseSession}, {4, (*schedule).heal},
+		{1, (*schedule).stopService}, {2, (*schedule).fillDisk},
+		{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
+		{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure},
+		{3, (*schedule).backUp}, {5, (*schedule).loadBackup}, {3, (*schedule).restoreService}, {1, (*schedule).restoreStoppedCluster},
+	}
 }
 
 // pauses are the longest times after a step: within a protocol, around a MIX, and beyond a session.
@@ -52,11 +58,11 @@ var pauses = []time.Duration{30 * time.Millisecond, 400 * time.Millisecond, 3 * 
 // advance takes a random step, with updates and a query around it.
 func (s *schedule) advance() {
 	total := 0
-	for _, x := range steps {
+	for _, x := range steps() {
 		total += x.weight
 	}
 	n := s.random.IntN(total)
-	for _, x := range steps {
+	for _, x := range steps() {
 		if n -= x.weight; n < 0 {
 			x.do(s)
 			break
@@ -368,64 +374,4 @@ func (s *schedule) serveOtherCluster() {
 func (w *world) must(addr, method string, args ...any) {
 	_, err := w.call(addr, method, args...)
 	check(w.t, err)
-}
-
-func (s *schedule) clear() { s.reset("", "clear") }
-
-// load loads a model that a standalone server has saved, which no journal of the cluster has.
-func (s *schedule) load() {
-	if t, _ := service.Lookup(s.engine.typ); t.Divided { // whose servers need files of their own
-		return
-	}
-	s.loads++
-	seed := fmt.Sprint("seed", s.loads)
-	alone := &machine{port: proxyPort + 200, folder: s.newFolder()}
-	config := filepath.Join(alone.folder, "config.json")
-	check(s.t, os.WriteFile(config, []byte(s.engine.configs[s.config]), 0o600))
-	server := s.start(alone, coordtest.NewFake(), func(o *learner.Options) {
-		o.Connect, o.State, o.DefaultState, o.ConfigPath, o.Log = nil, "", false, config, s.logger("", new(history))
-	})
-	check(s.t, s.engine.updates[0].do(s.at(alone.addr()), seed))
-	s.must(alone.addr(), "save", seed)
-	server.stop(nil)
-	<-server.ended
-	file := fmt.Sprintf("127.0.0.1_%d_%s_%s.jubatus", alone.port, s.engine.typ, seed)
-	for _, m := range s.machines {
-		check(s.t, os.Link(filepath.Join(alone.folder, file), filepath.Join(m.folder, file)))
-	}
-	s.reset(seed, "load", seed)
-}
-
-func (s *schedule) reset(seed, method string, args ...any) {
-	addr, other := s.target(), s.target()
-	s.note("%s %s at %s", method, seed, addr)
-	r := s.oracle.beginReset(seed)
-	s.spare = false
-	s.calls.Go(func() {
-		_, err := s.call(addr, method, args...)
-		s.note("%s %s: %s", method, seed, outcome(err))
-		if s.oracle.endReset(r, err == nil); err == nil {
-			time.Sleep(time.Millisecond)
-			s.probe(other)
-		}
-	})
-}
-
-// reconfigure ends all servers, stores another configuration, and starts one server.
-func (s *schedule) reconfigure() {
-	s.heal()
-	s.killAll()
-	s.calls.Wait()
-	time.Sleep(coordtest.FakeTimeout + time.Second)
-	before := s.config
-	s.config = (before + 1 + s.random.IntN(2)) % 3
-	s.note("configuration %d", s.config)
-	s.configure(s.admin)
-	if before == 2 || s.config == 2 {
-		r := s.oracle.beginReset("")
-		s.spare = false
-		defer s.oracle.endReset(r, true)
-	}
-	s.startServer()
-	time.Sleep(time.Second)
 }

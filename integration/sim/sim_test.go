@@ -63,6 +63,9 @@ func run(t *testing.T, seed uint64) {
 	}
 	time.Sleep(time.Second)
 	for range 2 {
+		if s.restore == nil || s.random.IntN(2) == 0 {
+			s.snapshotService()
+		}
 		for range 7 {
 			s.advance()
 		}
@@ -100,8 +103,7 @@ func (s *schedule) compare() {
 	counts, servers := s.agreement()
 	if counts == nil && s.lost {
 		s.note("accept the loss")
-		store := manifest.Store{Coordinator: s.admin, Type: s.engine.typ, Name: name}
-		_, err := store.Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+		_, err := s.store().Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 			return m.AcceptLoss(registered, time.Now()), nil
 		})
 		check(s.t, err)

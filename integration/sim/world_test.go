@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner"
@@ -126,6 +127,16 @@ func (w *world) configure(c coord.Coordinator) {
 	check(w.t, coord.WriteConfig(w.t.Context(), c, w.engine.typ, name, []byte(w.engine.configs[w.config])))
 }
 
+func (w *world) store() manifest.Store {
+	return manifest.Store{Coordinator: w.admin, Type: w.engine.typ, Name: name}
+}
+
+func (w *world) manifest() manifest.Manifest {
+	r, err := w.store().Read(w.t.Context())
+	check(w.t, err)
+	return r.Manifest
+}
+
 func (w *world) newFolder() string {
 	w.folders++
 	folder := filepath.Join(w.root, fmt.Sprintf("disk%03d", w.folders))
@@ -204,11 +215,11 @@ func (w *world) expireLater(session *coordtest.FakeClient) {
 func (w *world) kill(m *machine) {
 	s := m.server
 	m.folder, m.server = w.copyFolder(m.folder), nil
-	w.freeDisk(m)
+	s.disconnect() // before anything wakes it up
 	s.log.mute()
+	w.freeDisk(m)
 	w.expireLater(s.session)
 	s.unlisten()
-	s.disconnect()
 	s.stop(nil)
 	w.oracle.endCut(s)
 }

@@ -139,7 +139,8 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 // is known; otherwise the peer shares them at the next MIX.
 //
 // This server keeps its own points, which may be newer. If it has none, because it has just been
-// restarted, it restores them from the peer's.
+// restarted, it restores them from the peer's. So it does if simple storage, which only grows, has
+// fewer: its state directory is an earlier copy.
 func (m *model) join(peer saved) {
 	m.others = nil
 	m.rekey(peer.keys)
@@ -150,7 +151,7 @@ func (m *model) join(peer saved) {
 		peer.others[peer.names.own] = slices.Concat(peer.levels...)
 	}
 	own := m.names().own
-	if len(m.storage.points()) == 0 {
+	if n := len(m.storage.points()); n == 0 || m.storage.compressor == nil && own != "" && n < len(peer.others[own]) {
 		m.storage.levels, m.storage.buckets = [][]*point{slices.Concat(peer.others[own], peer.others[m.env.ID])}, 0
 	}
 	delete(peer.others, own)

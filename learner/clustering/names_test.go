@@ -98,6 +98,16 @@ func TestAbsentServersKeepTheirPoints(t *testing.T) {
 	r.expect("", back)
 }
 
+func TestEarlierCopyOfAServerGetsItsSharedPoints(t *testing.T) {
+	r := roster{t}
+	a, b, c := r.three()
+	earlier := r.copy(r.server("B", nameB, ""), engine.FromFile, b)
+	newBare(b).xs(t, "x", 5)
+	mix(t, a, b, c)
+	mix(t, a, r.copy(earlier, engine.FromPeer, a), c)
+	r.expect("abcx", a, earlier, c)
+}
+
 // Points that get another name count once.
 func TestRenamedPoints(t *testing.T) {
 	r := roster{t}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"net"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -25,20 +26,24 @@ const (
 // Client copies models from and to the nodes of a cluster, for tools that make backups.
 type Client struct {
 	certs     *cert.Folder
+	dial      func(ctx context.Context, addr string) (net.Conn, error)
 	pool      *rpc.Pool
 	transfers transfers // of which it only makes calls
 }
 
 // NewClient returns a client. certs is nil for an open cluster.
-func NewClient(certs *cert.Folder) *Client {
-	c := &Client{certs: certs, transfers: transfers{size: partSize}}
+func NewClient(certs *cert.Folder) *Client { return NewClientWithDial(certs, nil) }
+
+// NewClientWithDial is like NewClient. dial is as in rpc.ClientOptions.
+func NewClientWithDial(certs *cert.Folder, dial func(ctx context.Context, addr string) (net.Conn, error)) *Client {
+	c := &Client{certs: certs, dial: dial, transfers: transfers{size: partSize}}
 	c.pool = c.newPool(clientTimeout)
 	return c
 }
 
 func (c *Client) newPool(timeout time.Duration) *rpc.Pool {
 	return rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
-		Timeout: timeout, ConnectTimeout: clientTimeout, TLS: c.certs.Client,
+		Timeout: timeout, ConnectTimeout: clientTimeout, TLS: c.certs.Client, Dial: c.dial,
 	}})
 }
 

@@ -73,7 +73,7 @@ func NewEdition(e edition.Edition, name string, parameter *config.Value, path st
 		x.Rows.SetUnlearner(x.unlearner)
 		x.unlearner.OnEvict(func(id string) { x.drop([]byte(id)) })
 	}
-	x.Parts = unlearner.Parts(x.unlearner, originalsPart{x.originals, env}, x.Rows)
+	x.Parts = unlearner.Parts(x.unlearner, originalsPart{x.originals, env, x.Rows}, x.Rows)
 	return x, nil
 }
 

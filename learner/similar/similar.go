@@ -101,7 +101,23 @@ type Index struct {
 // originalsPart is the part of a model with the original features of rows.
 type originalsPart struct {
 	*sparse.Store
-	env engine.Env
+	env  engine.Env
+	rows Rows
+}
+
+// strayFinder is the engine.Peers of a combined model. Strays reports whether Owns selects the
+// copies that servers have kept of other servers' rows, which come last.
+type strayFinder interface{ Strays() bool }
+
+// outdated reports whether a copy of a row must stay out of a combined model: a server that does
+// not own the row misses its updates and its removal.
+func (p originalsPart) outdated(id []byte) bool {
+	if f, ok := p.env.Peers.(strayFinder); !ok || !f.Strays() {
+		return false
+	}
+	_, known := p.Row(id)
+	_, exists := p.rows.Find(id)
+	return known || !exists
 }
 
 // copies is the number of nodes that store the original features of a row.
@@ -120,7 +136,7 @@ func (p originalsPart) Unpack(r *mpack.Reader, from engine.Source) (commit func(
 	return func() {
 		var v fv.Vector
 		for _, id := range slices.Sorted(next.IDs) {
-			if p.env.Owns([]byte(id), copies) {
+			if p.env.Owns([]byte(id), copies) && !p.outdated([]byte(id)) {
 				next.Vector([]byte(id), &v)
 				p.Merge([]byte(id), &v)
 			}

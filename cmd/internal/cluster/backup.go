@@ -10,11 +10,12 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/backup"
-	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
 // backup saves all configurations, and the models of all clusters or of those that were named.
@@ -45,7 +46,7 @@ func (r *run) backup() error {
 // withServers calls f with the servers of all clusters.
 func (r *run) withServers(f func(s *backup.Servers) error) error {
 	err := r.withCoordinator(func(c coord.Coordinator) error {
-		s := backup.Connect(c, r.config.TLS)
+		s := backup.Connect(c, mix.NewClient(r.config.TLS))
 		defer s.Close()
 		return f(s)
 	})

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/backup"
-	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 

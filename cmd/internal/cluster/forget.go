@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/backup"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/service"
 )

@@ -8,8 +8,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/backup"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/rpc/client"

@@ -39,19 +39,28 @@ func TestCluster(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	// A member also writes to its directory between calls, so must cannot compare that yet.
+	read := func(options ...string) string {
+		t.Helper()
+		out, err := execute(append(options, dir)...)
+		if err != nil {
+			t.Fatalf("%q: %v", options, err)
+		}
+		return out
+	}
 	first := member(dir)
 	train(first, "mine")
 	second := member(filepath.Join(t.TempDir(), "state"))
 	train(second, "other")
 	train(first, "later")
 
-	list := must(t, dir, "--from", "1")
+	list := read("--from", "1")
 	if n := strings.Count(list, "\n"); n != 2 {
 		t.Fatalf("%d calls, want 2:\n%s", n, list)
 	}
 	last := strings.Fields(strings.Split(list, "\n")[1])[0]
 	file := filepath.Join(t.TempDir(), "before.jubatus")
-	must(t, dir, "--until", last, "--output", file)
+	read("--until", last, "--output", file)
 	f, err := modelfile.Read(file)
 	if err != nil {
 		t.Fatal(err)
@@ -64,18 +73,20 @@ func TestCluster(t *testing.T) {
 	if _, err := second.CallArgs(t.Context(), "delete_label", "", "mine"); err != nil {
 		t.Fatal(err)
 	}
-	deletion := strings.Fields(must(t, dir, "--from", "1", "--method", "delete_label"))
+	deletion := strings.Fields(read("--from", "1", "--method", "delete_label"))
 	if len(deletion) == 0 || deletion[len(deletion)-1] != `"mine"` {
 		t.Fatalf("the call of the other server is listed as %q", deletion)
 	}
 	number, _ := strconv.Atoi(deletion[0])
 	for until, want := range map[string]bool{deletion[0]: true, strconv.Itoa(number + 1): false} {
 		file := filepath.Join(t.TempDir(), "undone.jubatus")
-		must(t, dir, "--until", until, "--output", file)
+		read("--until", until, "--output", file)
 		if f, err := modelfile.Read(file); err != nil || strings.Contains(string(f.User), "\xa4mine") != want {
 			t.Errorf("whether the model before %s has the deleted label is not %t: %v", until, want, err)
 		}
 	}
+	first.stop(t)
+	must(t, dir, "--output", filepath.Join(t.TempDir(), "last.jubatus"))
 	if _, err := run(t, dir, "--output", filepath.Join(t.TempDir(), "copy")); err == nil || !strings.Contains(err.Error(), `cluster "spam"`) {
 		t.Errorf("copying the directory: %v", err)
 	}

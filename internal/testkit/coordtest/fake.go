@@ -85,6 +85,32 @@ func (f *Fake) Start() {
 	f.wakeLocked()
 }
 
+// Snapshot copies the persistent nodes. The returned function replaces the tree by them, as edit
+// leaves them, and ends all sessions.
+func (f *Fake) Snapshot(edit func(path string, n *coord.Node)) (restore func()) {
+	f.mu.Lock()
+	defer f.mu.Unlock()
+	saved := map[string]fakeNode{}
+	for path, n := range f.nodes {
+		if n.owner == "" {
+			saved[path] = *n
+		}
+	}
+	return func() {
+		f.mu.Lock()
+		defer f.mu.Unlock()
+		clear(f.nodes)
+		for path, n := range saved {
+			edited := n.copy()
+			edit(path, &edited)
+			f.nodes[path] = &fakeNode{data: edited.Data, version: edited.Version, sequence: n.sequence}
+		}
+		for c := range f.clients {
+			c.expireLocked()
+		}
+	}
+}
+
 // Calls returns the number of calls that the service has answered.
 func (f *Fake) Calls() int {
 	f.mu.Lock()
@@ -179,6 +205,10 @@ func (c *FakeClient) Heal() {
 func (c *FakeClient) Expire() {
 	c.f.mu.Lock()
 	defer c.f.mu.Unlock()
+	c.expireLocked()
+}
+
+func (c *FakeClient) expireLocked() {
 	if !c.alive {
 		return
 	}

@@ -23,9 +23,10 @@ const (
 )
 
 // belongs reports whether the card is of the cluster with a manifest, in a service. A manifest
-// that has replaced a legacy record, for example after a restore, has the service's id.
+// that has replaced a legacy record, for example after a restore, has the service's id, until a
+// member of the earlier cluster rebuilds it with the earlier id.
 func (c card) belongs(m manifest.Manifest, service string) bool {
-	if m.Legacy || m.Cluster == service {
+	if m.Legacy || m.Cluster == service || m.Restored > 0 && c.cached.Cluster == service {
 		return c.Service == service || !m.Legacy && c.cached.Cluster == m.Cluster
 	}
 	return c.cached.Cluster == m.Cluster

@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
@@ -113,7 +113,7 @@ func (s *Servers) save(ctx context.Context, c Cluster, to *Writer) (now state, e
 
 // copyModels is one attempt to add the models of some servers of a cluster.
 func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Servers, to *Writer) error {
-	if err := s.mix(ctx, before.registered); err != nil {
+	if err := s.mix(ctx, before); err != nil {
 		return err
 	}
 	for _, server := range from {

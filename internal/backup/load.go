@@ -95,9 +95,9 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	} else if err != nil {
 		return 0, err
 	}
-	var n int
+	var loaded manifest.Servers
 	err = retry(ctx, func() (err error) {
-		if n, err = s.replace(ctx, c, models, a.layout(c)); err != nil && !errors.Is(err, errLayout) {
+		if loaded, err = s.replace(ctx, c, models, a.layout(c)); err != nil && !errors.Is(err, errLayout) {
 			return finalError{err}
 		}
 		return err
@@ -108,53 +108,59 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	if err = errors.Join(err, lock.Unlock(context.WithoutCancel(ctx))); err != nil {
 		return 0, err
 	}
-	return n, retry(ctx, func() error {
-		now, err := s.read(ctx, c)
-		if err == nil && len(now.registered) == 0 {
-			return finalError{ErrNoServers}
-		}
-		if err == nil {
-			err = now.serving()
-		}
-		if err != nil {
-			return err
-		}
-		return s.mix(ctx, now.registered)
-	})
+	return len(loaded), retry(ctx, func() error { return s.share(ctx, c, loaded) })
+}
+
+// share is one attempt to mix the models that some servers have loaded.
+func (s *Servers) share(ctx context.Context, c Cluster, loaded manifest.Servers) error {
+	before, err := s.read(ctx, c)
+	if err == nil && len(before.registered) == 0 {
+		return finalError{ErrNoServers}
+	}
+	if err == nil {
+		err = before.hasParts(loaded)
+	}
+	if err == nil {
+		err = before.serving()
+	}
+	if err != nil {
+		return err
+	}
+	return s.mix(ctx, before)
 }
 
 var errLayout = errors.New("its servers have changed meanwhile, and have only a part of the model")
 
-// replace replaces the models of all servers, while there is no MIX, and returns their number.
+// replace replaces the models of all servers, while there is no MIX, and returns these.
 // saved is the layout to which the models belong.
-func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved manifest.Layout) (int, error) {
+func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved manifest.Layout) (manifest.Servers, error) {
 	before, err := s.read(ctx, c)
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	layout, err := before.division()
 	if err != nil {
-		return 0, err
+		return nil, err
 	}
 	as := mix.NewGeneration(time.Now())
 	for i, server := range before.registered {
 		p := place{before: table(saved), ring: table(layout), self: server}
 		if as, err = s.loadPart(ctx, c, models, p, as); err != nil && i > 0 {
-			return 0, fmt.Errorf("%w. Only %d of %s have loaded the model", err, i, Count(len(before.registered)))
+			return nil, fmt.Errorf("%w. Only %d of %s have loaded the model", err, i, Count(len(before.registered)))
 		} else if err != nil {
-			return 0, err
+			return nil, err
 		}
 		if i > 0 {
 			continue
 		}
 		// The first server has begun the epoch.
 		if now, err := s.read(ctx, c); err != nil {
-			return 0, err
+			return nil, err
 		} else if !now.divides(layout) {
-			return 0, errLayout
+			return nil, errLayout
 		}
 	}
-	return len(before.registered), nil
+	return before.registered, nil
 }
 
 // loadPart gives the server at a place what belongs there, and returns the version of its model.

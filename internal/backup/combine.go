@@ -117,3 +117,6 @@ func (p *place) Owns(key []byte, n int) bool {
 	owns := func(t *manifest.Table, s manifest.Server) bool { return t == nil || t.Owns(owner(s), key, n) }
 	return owns(p.ring, p.self) && owns(p.before, p.from) != p.strays
 }
+
+// Strays reports whether Owns selects the data that did not belong to the present model's server.
+func (p *place) Strays() bool { return p.strays }

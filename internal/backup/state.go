@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/shell"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -110,9 +110,24 @@ func (s state) unchanged(before state, from manifest.Servers) error {
 	case m.Ring.Version != was.Ring.Version, s.divided() && !slices.Equal(s.registered, before.registered):
 		return errors.New("its servers have changed during the backup")
 	}
-	for _, server := range from {
+	return s.stillServing(from)
+}
+
+// stillServing returns an error unless the servers of an earlier state are active.
+func (s state) stillServing(servers manifest.Servers) error {
+	for _, server := range servers {
 		if !slices.Contains(s.registered, server) || !slices.Contains(s.actives, server.Identity) {
-			return fmt.Errorf("%s has stopped serving during the backup", server.Identity.Addr())
+			return fmt.Errorf("%s has stopped serving meanwhile", server.Identity.Addr())
+		}
+	}
+	return nil
+}
+
+// hasParts returns an error if a server is away that has loaded a part of the model.
+func (s state) hasParts(loaded manifest.Servers) error {
+	for _, server := range loaded {
+		if s.divided() && s.manifest.Has(server.ID) && !s.registered.Has(server.ID) {
+			return fmt.Errorf("%s has stopped after loading its part of the model. Start it again, or repeat the command", server.Identity.Addr())
 		}
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -29,10 +28,8 @@ type client interface {
 	Close()
 }
 
-// Connect returns the servers that a coordination service has. certs is nil for an open cluster.
-func Connect(c coord.Coordinator, certs *cert.Folder) *Servers {
-	return &Servers{c, mix.NewClient(certs)}
-}
+// Connect returns the servers that a coordination service has. Close closes the client.
+func Connect(c coord.Coordinator, client *mix.Client) *Servers { return &Servers{c, client} }
 
 // Close closes the connections to servers.
 func (s *Servers) Close() { s.client.Close() }
@@ -83,16 +80,24 @@ func (s *Servers) ping(ctx context.Context, servers manifest.Servers) error {
 	return nil
 }
 
-// mix makes all servers of a cluster share what they have learned. The first one is the master.
-func (s *Servers) mix(ctx context.Context, servers manifest.Servers) error {
-	if err := s.ping(ctx, servers); err != nil {
+// mix makes the servers of a cluster share what they have learned.
+// A MIX succeeds without the servers that end meanwhile, so these are an error.
+func (s *Servers) mix(ctx context.Context, before state) error {
+	if err := s.ping(ctx, before.registered); err != nil {
 		return err
 	}
-	addr := servers[0].Identity.Addr()
-	if err := s.client.Mix(ctx, addr); err != nil {
-		return fmt.Errorf("%s: %w", addr, err)
+	master := before.registered[0].Identity.Addr()
+	if err := s.client.Mix(ctx, master); err != nil {
+		return fmt.Errorf("%s: %w", master, err)
 	}
-	return nil
+	if err := s.ping(ctx, before.registered); err != nil {
+		return err
+	}
+	after, err := s.read(ctx, before.Cluster)
+	if err != nil {
+		return err
+	}
+	return after.stillServing(before.registered)
 }
 
 const (
