@@ -65,7 +65,19 @@ const stateVariable = "XDG_STATE_HOME"
 // test's own: servers in clusters continue from there when their address is used again.
 func environment(t testing.TB) []string {
 	name, _, _ := strings.Cut(t.Name(), "/")
-	return append(os.Environ(), stateVariable+"="+filepath.Join(scratch, "state", name))
+	own, _ := variables.Load(name)
+	more, _ := own.([]string)
+	return slices.Concat(os.Environ(), more, []string{stateVariable + "=" + filepath.Join(scratch, "state", name)})
+}
+
+// variables has further entries for the environment, by the name of a test.
+var variables sync.Map
+
+// setenv replaces these entries for the processes that a test starts from now on. Unlike t.Setenv, it
+// works in parallel tests.
+func setenv(t testing.TB, entries ...string) {
+	variables.Store(t.Name(), entries)
+	t.Cleanup(func() { variables.Delete(t.Name()) })
 }
 
 // build makes the program once, with the race detector if the tests have it.

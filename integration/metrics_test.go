@@ -152,6 +152,7 @@ func TestMonitoring(t *testing.T) {
 		{`jubatus_examples_total{kind="server", type="classifier", cluster="test"}`, 3},
 		{`jubatus_proxy_backends{kind="proxy", type="classifier", condition="healthy"} == 3`, 1},
 		{`jubatus_ensemble_hosted{kind="agent"} == 1`, 1},
+		{`jubatus_ensemble_hosting_failed{kind="agent"} == 0`, 1},
 		{`sum(jubatus_examples_total) == 20`, 1},
 	} {
 		poll.Until(t, want.query, func() bool { return len(p.query(t, want.query)) == want.n })

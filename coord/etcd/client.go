@@ -20,6 +20,10 @@
 // last successful renewal was sent recently enough that the lease cannot have
 // expired, with a fifth of the timeout to spare.
 //
+// An ensemble that is restored from a snapshot can have the session's lease with
+// the nodes of an earlier time, such as locks that were released since. The client
+// ends such a session.
+//
 // # Connections
 //
 // A client is connected to one member at a time, preferably the one on its own
@@ -36,8 +40,10 @@ import (
 	"fmt"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc/connectivity"
 
@@ -59,6 +65,10 @@ type Config struct {
 	// not use TLS. Insecure is as in Dialer.
 	TLS      *cert.Folder
 	Insecure bool
+
+	// User and Password are for an etcd with authentication. The user must be
+	// permitted to read and write the keys with the Prefixes.
+	User, Password string
 
 	// SessionTimeout is how long ephemeral nodes outlive their client, in
 	// full seconds, rounded up; 10 s if zero. The ensemble may have a minimum.
@@ -83,8 +93,9 @@ type Client struct {
 	wg   sync.WaitGroup
 
 	session    *session
-	watches    notify.Group  // by path; all are notified after an outage
-	sequencing chan struct{} // full while a sequential node is created
+	watches    notify.Group                  // by path; all are notified after an outage
+	restart    atomic.Pointer[chan struct{}] // closed and replaced when watches must start again
+	sequencing chan struct{}                 // full while a sequential node is created
 	closeOnce  sync.Once
 	closeErr   error
 }
@@ -103,21 +114,36 @@ func Open(ctx context.Context, config Config) (*Client, error) {
 	if config.Logger == nil {
 		config.Logger = slog.Default()
 	}
-	eps, err := dial(config)
+	c := &Client{config: config, logger: config.Logger, sequencing: make(chan struct{}, 1)}
+	c.restart.Store(new(make(chan struct{})))
+	eps, err := dial(config, c.restored)
 	if err != nil {
 		return nil, fmt.Errorf("open etcd: %w", err)
 	}
-	c := &Client{config: config, logger: config.Logger, endpoints: eps, sequencing: make(chan struct{}, 1)}
+	c.endpoints = eps
 	c.ctx, c.stop = context.WithCancel(context.Background())
 	c.session = newSession(c)
 	if err := c.session.open(ctx); err != nil {
 		c.stop()
-		return nil, errors.Join(fmt.Errorf("open etcd: %w", err), eps.close())
+		return nil, errors.Join(c.failure("open", "etcd", err), eps.close())
 	}
 	c.wg.Go(c.session.run)
 	c.wg.Go(c.followConnection)
 	c.wg.Go(c.followMembers)
+	c.wg.Go(c.keepCompacting)
 	return c, nil
+}
+
+// Do calls f with a client of the member in use, and a context with the user's
+// token. After a transient error it calls f again, until ctx ends.
+func (c *Client) Do(ctx context.Context, f func(context.Context, *clientv3.Client) error) error {
+	return c.call(ctx, "call", "/", func(ctx context.Context, etcd *clientv3.Client, _ bool) error { return f(ctx, etcd) })
+}
+
+// restored is called when the ensemble has the data of another time.
+func (c *Client) restored() {
+	c.session.abandon()
+	c.restartWatches()
 }
 
 // Endpoint implements coord.Coordinator.
@@ -166,7 +192,7 @@ func (c *Client) Close() error {
 
 // followConnection reacts to changes of the connection in use. When it breaks,
 // the session is checked at once, which finds another endpoint. When it is
-// established, all watches are notified.
+// established, all watches start again.
 func (c *Client) followConnection() {
 	for c.ctx.Err() == nil {
 		ep, inUse := c.endpoints.use()
@@ -178,7 +204,7 @@ func (c *Client) followConnection() {
 				c.session.checkSoon()
 			}
 			if state = conn.GetState(); state == connectivity.Ready {
-				c.watches.NotifyAll()
+				c.restartWatches()
 			}
 		}
 		stop()
@@ -219,6 +245,9 @@ func (c *Client) begin(ctx context.Context, path string) (context.Context, conte
 func (c *Client) failure(what, path string, err error) error {
 	if c.ctx.Err() != nil && errors.Is(err, context.Canceled) {
 		err = coord.ErrClosed
+	}
+	if errors.Is(err, rpctypes.ErrUserEmpty) {
+		err = fmt.Errorf("%w: etcd requires a user and a password (JUBATUS_ETCD_USER)", err)
 	}
 	return fmt.Errorf("%s %s: %w", what, path, err)
 }

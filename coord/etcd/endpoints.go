@@ -45,6 +45,8 @@ type endpoint struct {
 // with ZooKeeper: all calls and watches use it until it fails.
 type endpoints struct {
 	identity identity
+	history  history
+	login    login
 	logger   *zap.Logger
 	options  []grpc.DialOption
 
@@ -56,10 +58,11 @@ type endpoints struct {
 	leave   context.CancelFunc
 }
 
-// dial prepares a client for each endpoint. No connection is made yet.
-func dial(c Config) (*endpoints, error) {
+// dial prepares a client for each endpoint. No connection is made yet. restored is as in history.
+func dial(c Config, restored func()) (*endpoints, error) {
 	e := &endpoints{
 		logger: etcdlog.New(c.Logger), identity: identity{logger: c.Logger},
+		history: history{restored: restored}, login: login{user: c.User, password: c.Password},
 		options: DialOptions(c.TLS, c.Insecure),
 	}
 	addrs := c.Endpoints
@@ -87,7 +90,7 @@ func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 		MaxUnaryRetries:      1,               // do retries, with all endpoints
 		Logger:               e.logger,
 		DialOptions: append([]grpc.DialOption{
-			grpc.WithChainUnaryInterceptor(e.identity.intercept),
+			grpc.WithChainUnaryInterceptor(e.history.intercept, e.identity.intercept),
 			grpc.WithConnectParams(grpc.ConnectParams{
 				Backoff: backoff.Config{
 					BaseDelay:  firstPause,
@@ -227,7 +230,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 			return fmt.Errorf("%w (%v)", err, last)
 		}
 		ep, inUse := e.use()
-		err := try(ctx, inUse, limit, ep.client, again, f)
+		err := e.try(ctx, inUse, limit, ep.client, again, f)
 		var foreign *foreignError
 		if errors.As(err, &foreign) && e.identity.follow(ctx, ep, foreign) {
 			continue
@@ -251,13 +254,20 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 
 // try makes one attempt, which ends early when its endpoint is not in use any
 // more.
-func try(ctx, inUse context.Context, limit time.Duration, c *clientv3.Client, again bool,
+func (e *endpoints) try(ctx, inUse context.Context, limit time.Duration, c *clientv3.Client, again bool,
 	f func(context.Context, *clientv3.Client, bool) error) error {
 	ctx, cancel := context.WithTimeout(clientv3.WithRequireLeader(ctx), limit)
 	defer cancel()
 	stop := context.AfterFunc(inUse, cancel)
 	defer stop()
-	return f(ctx, c, again)
+	ctx, err := e.login.authorize(ctx, c)
+	if err == nil {
+		err = f(ctx, c, again)
+	}
+	if expired(err) {
+		e.login.reject(ctx)
+	}
+	return err
 }
 
 // errLearner is the error of a member that has not caught up with the others yet.
@@ -272,7 +282,7 @@ func transient(err error) bool {
 		errors.Is(err, coord.ErrChanged), errors.Is(err, coord.ErrUncertain),
 		errors.Is(err, coord.ErrNoSession), errors.Is(err, errCounter):
 		return false
-	case errors.Is(err, rpctypes.ErrTooManyRequests), errors.Is(err, errLearner), errors.As(err, new(*foreignError)):
+	case errors.Is(err, rpctypes.ErrTooManyRequests), errors.Is(err, errLearner), expired(err), errors.As(err, new(*foreignError)):
 		return true
 	}
 	switch code(err) {

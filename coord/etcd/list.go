@@ -1,6 +1,7 @@
 package etcd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -69,7 +70,7 @@ func list(ctx context.Context, etcd *clientv3.Client, path string, nodes map[str
 			if err != nil {
 				return err
 			}
-			revision = resp.Header.Revision
+			revision = cmp.Or(revision, resp.Header.Revision) // which is the newest one, also in later pages
 			if more = resp.More; more {
 				from = nextPage(prefix, string(resp.Kvs[len(resp.Kvs)-1].Key))
 			}

@@ -30,6 +30,7 @@ type session struct {
 	lease     clientv3.LeaseID // 0 if there is none
 	ttl       time.Duration    // as granted
 	confirmed time.Time        // when the last answered keepalive was sent
+	abandoned clientv3.LeaseID // must be revoked before there is a new one; 0 if none
 	ended     int              // number of leases that were lost
 }
 
@@ -123,6 +124,20 @@ func (s *session) lost(lease clientv3.LeaseID) {
 	}
 }
 
+// abandon ends the session, whose lease may still exist.
+func (s *session) abandon() {
+	lease, err := s.current()
+	if err != nil {
+		return
+	}
+	s.c.logger.Error("etcd was restored from a snapshot; ending the session", "session", owner(lease))
+	s.mu.Lock()
+	s.abandoned = lease
+	s.mu.Unlock()
+	s.lost(lease)
+	s.checkSoon()
+}
+
 // checkSoon makes run renew the lease at once, which shows whether it still
 // exists.
 func (s *session) checkSoon() {
@@ -186,9 +201,19 @@ func (s *session) period() time.Duration {
 func (s *session) reopen(ctx context.Context) error {
 	limited, cancel := context.WithTimeout(ctx, s.c.config.SessionTimeout)
 	defer cancel()
+	s.mu.Lock()
+	abandoned := s.abandoned
+	s.abandoned = 0 // if revoking fails, it expires
+	s.mu.Unlock()
+	if abandoned != 0 {
+		if err := s.end(limited, abandoned); err != nil {
+			return err
+		}
+	}
 	if err := s.open(limited); err != nil {
 		return err
 	}
+	s.c.restartWatches()
 	s.c.logger.Info("etcd session established", "session", s.state().ID, "endpoint", s.c.Endpoint())
 	return nil
 }
@@ -212,6 +237,7 @@ func (s *session) renew(ctx context.Context, lease clientv3.LeaseID) error {
 func (s *session) keepAlive(ctx context.Context, c *clientv3.Client, lease clientv3.LeaseID) (time.Duration, error) {
 	ctx, cancel := context.WithCancel(ctx) // also ends the stream
 	defer cancel()
+	answered := s.c.endpoints.history.expect(false)
 	stream, err := pb.NewLeaseClient(c.ActiveConnection()).LeaseKeepAlive(ctx)
 	if err != nil {
 		return 0, rpctypes.Error(err)
@@ -230,6 +256,7 @@ func (s *session) keepAlive(ctx context.Context, c *clientv3.Client, lease clien
 	if err := s.c.endpoints.identity.check(resp.Header); err != nil {
 		return 0, err
 	}
+	answered(resp.Header.GetRevision())
 	if resp.TTL <= 0 {
 		return 0, rpctypes.ErrLeaseNotFound
 	}
@@ -245,12 +272,18 @@ func (s *session) revoke() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), revokeTimeout)
 	defer cancel()
-	err = s.c.endpoints.do(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
-		_, err := c.Revoke(ctx, lease)
-		return err
-	})
-	if err != nil && !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+	if err := s.end(ctx, lease); err != nil {
 		s.c.logger.Warn("etcd session not ended; it expires by itself", "error", err)
 	}
 	s.lost(lease)
+}
+
+// end revokes a lease, unless it has expired.
+func (s *session) end(ctx context.Context, lease clientv3.LeaseID) error {
+	return s.c.endpoints.do(ctx, func(ctx context.Context, c *clientv3.Client, _ bool) error {
+		if _, err := c.Revoke(ctx, lease); !errors.Is(err, rpctypes.ErrLeaseNotFound) {
+			return err
+		}
+		return nil
+	})
 }

@@ -60,3 +60,17 @@ func (b backend) Expire(t testing.TB, c coord.Coordinator) {
 func (b backend) Interrupt(testing.TB) { b.m.stop() }
 
 func (b backend) Resume(testing.TB) { b.m.start() }
+
+func (b backend) Snapshot(t testing.TB) (restore func()) {
+	b.m.stop()
+	saved := b.m.t.TempDir()
+	if err := os.CopyFS(saved, os.DirFS(b.m.dir)); err != nil {
+		t.Fatal(err)
+	}
+	b.m.start()
+	return func() {
+		b.m.stop()
+		b.m.dir = saved
+		b.m.start()
+	}
+}

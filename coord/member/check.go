@@ -26,10 +26,10 @@ func (s *Survey) Check() []Problem {
 			"start the cluster's processes on these machines, or correct --cluster",
 		}}
 	case s.Ensemble == nil:
-		return s.checkLost()
+		return append(s.checkAlarms(), s.checkLost()...)
 	}
 	e := s.Ensemble
-	var problems []Problem
+	problems := s.checkAlarms()
 	if !e.Open {
 		problems = append(problems, Problem{"the ensemble is not complete, and accepts no writes yet", "see below"})
 	}
@@ -50,6 +50,30 @@ func (s *Survey) Check() []Problem {
 			fmt.Sprintf("%d of %d members run: the loss of one more stops the cluster's coordination", up, voters),
 			"repair what is named above",
 		})
+	}
+	return problems
+}
+
+// checkAlarms returns the corruptions that members report.
+func (s *Survey) checkAlarms() (problems []Problem) {
+	for _, address := range s.Asked {
+		a := s.Answers[address]
+		if a == nil || a.Member == nil {
+			continue
+		}
+		for _, id := range a.Member.Corrupt {
+			p := Problem{"the members' data differ, so they accept no writes", "jubatus cluster restore --force FILE, with a backup"}
+			if m := a.Member.Ensemble.member(id); m != nil {
+				p = Problem{
+					"the data of " + m.Address + " differ from those of the other members, so these accept no writes",
+					"stop the processes there, and delete that slot's directory in their --coord_dir. " +
+						"Run etcdctl alarm disarm on the machine of another member, and start them again",
+				}
+			}
+			if !slices.Contains(problems, p) {
+				problems = append(problems, p)
+			}
+		}
 	}
 	return problems
 }

@@ -135,4 +135,5 @@ type Status struct {
 	InUse    int64    `json:"inUse"`   // of Size
 	Quota    int64    `json:"quota"`   // for InUse
 	Ensemble Ensemble `json:"ensemble"`
+	Corrupt  []ID     `json:"corrupt,omitempty"` // members whose data differ from the others'; 0 if it is not known which
 }

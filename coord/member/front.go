@@ -204,6 +204,11 @@ func (f *front) answer(ctx context.Context) Answer {
 		Size:    f.server.Backend().Size(), InUse: f.server.Backend().SizeInUse(), Quota: f.upkeep.quota,
 		Ensemble: f.ensemble(ctx),
 	}
+	for _, a := range f.server.Alarms() {
+		if a.Alarm == pb.AlarmType_CORRUPT {
+			s.Corrupt = append(s.Corrupt, ID(a.MemberID))
+		}
+	}
 	if own := s.Ensemble.member(s.ID); own != nil {
 		s.Learner = own.Learner
 	}

@@ -41,8 +41,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"log/slog"
+	"net/netip"
 	"os"
 	"strings"
 	"sync"
@@ -96,14 +96,13 @@ type Config struct {
 	// nil, that is the default logger.
 	Logger *slog.Logger
 
-	calm time.Duration // defaultCalm if zero
+	calm     time.Duration                           // defaultCalm if zero
+	resolver func(host string) ([]netip.Addr, error) // the system's if nil
 }
 
 // Host hosts slots of this machine, or waits as a standby while other processes
 // do. It may have none.
 type Host struct {
-	slots  []*slotHost
-	known  []string // slots of the ensemble, as last recorded
 	offer  bool
 	client atomic.Pointer[etcd.Client] // of the ensemble; nil until Use
 	logger *slog.Logger
@@ -112,6 +111,19 @@ type Host struct {
 	wg     sync.WaitGroup
 
 	refused chan error
+	found   chan struct{} // closed when there is a slot
+
+	mu      sync.Mutex
+	slots   []*slotHost
+	known   []string // slots of the ensemble, as last recorded
+	failure string   // why a slot of this machine has no host, or empty
+}
+
+// hosted returns the slots for which this process contends so far.
+func (h *Host) hosted() []*slotHost {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return h.slots
 }
 
 // Start begins to contend for the slots of this machine and returns at once. The
@@ -137,46 +149,18 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 	if !config.Offer {
 		config.Voters = 0
 	}
-	local, err := config.localSlots(ctx)
-	if err != nil {
+	h := &Host{offer: config.Offer, logger: config.Logger, refused: make(chan error, 1), found: make(chan struct{})}
+	h.ctx, h.stop = context.WithCancel(context.Background())
+	err := h.adopt(ctx, config)
+	if err != nil && !errors.As(err, new(*obstacle)) {
+		h.Stop()
 		return nil, fmt.Errorf("host a slot: %w", err)
 	}
-	h := &Host{offer: config.Offer, logger: config.Logger, refused: make(chan error, len(local))}
-	h.ctx, h.stop = context.WithCancel(context.Background())
-	for _, l := range local {
-		s := &slotHost{
-			Slot: l.Slot, listen: l.listen, list: addresses(config.Slots),
-			folder: folderOf(config.Dir, l.Slot), logger: config.Logger.With("slot", l.String()),
-			certs: config.TLS, quota: config.Quota, calm: config.calm, insecure: config.Insecure, refused: h.refused,
-			voters: config.Voters, replaceAfter: config.ReplaceAfter, ensemble: &h.client,
-		}
-		err := s.folder.prepare()
-		if errors.Is(err, fs.ErrPermission) {
-			s.logger.Info("not hosting a slot of this machine: its directory belongs to another user", "error", err)
-			continue
-		}
-		if err != nil {
-			h.Stop()
-			return nil, fmt.Errorf("host a slot: %w", err)
-		}
-		r, _ := readRecord(string(s.folder))
-		if r != nil {
-			h.known = append(h.known, r.Wanted...)
-		}
-		switch {
-		case config.TLS == nil && r != nil && r.Encrypted:
-			h.Stop()
-			return nil, fmt.Errorf("host slot %s: %w", l, errUnencrypted)
-		case config.TLS == nil:
-			s.logger.Info("without certificates, anyone who reaches this slot can read and change configurations, and add and remove servers")
-		case r != nil && !r.Encrypted:
-			s.logger.Info("members still accept connections without certificates; to end that: jubatus cluster close")
-		}
-		h.slots = append(h.slots, s)
-		h.wg.Go(func() { s.run(h.ctx) })
+	if config.SlotFlag != SlotNone {
+		h.wg.Go(func() { h.search(config, err) })
 	}
 	// Later, and if machines offer themselves, the list only says where to look.
-	if advice := Advice(config.Slots); advice != "" && len(h.slots) > 0 && len(h.known) == 0 && !config.Offer {
+	if advice := Advice(config.Slots); advice != "" && h.Local() != "" && len(h.Known()) == 0 && !config.Offer {
 		config.Logger.Warn(advice)
 	}
 	return h, nil
@@ -185,15 +169,20 @@ func Start(ctx context.Context, config Config) (*Host, error) {
 // Local returns the client address of a slot of this machine, or "" if it has
 // none. It is the endpoint that processes on this machine should prefer.
 func (h *Host) Local() string {
-	if len(h.slots) == 0 {
+	slots := h.hosted()
+	if len(slots) == 0 {
 		return ""
 	}
-	return h.slots[0].Addr()
+	return slots[0].Addr()
 }
 
 // Known returns the client addresses of the ensemble's members, as last
 // recorded on this machine.
-func (h *Host) Known() []string { return clientAddresses(h.known) }
+func (h *Host) Known() []string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	return clientAddresses(h.known)
+}
 
 // Refused returns a channel that receives an error wrapping ErrInsecure if this
 // process should found an ensemble but must not.
@@ -201,7 +190,12 @@ func (h *Host) Refused() <-chan error { return h.refused }
 
 // Waits returns a description of what the slots of this machine wait for, or "".
 func (h *Host) Waits() string {
+	h.mu.Lock()
+	defer h.mu.Unlock()
 	var reasons []string
+	if h.failure != "" {
+		reasons = append(reasons, h.failure)
+	}
 	for _, s := range h.slots {
 		s.mu.Lock()
 		if s.waits != "" {
@@ -215,17 +209,23 @@ func (h *Host) Waits() string {
 // Metrics reports the part that this process has in the ensemble. A process that is
 // only a client reports nothing.
 func (h *Host) Metrics(set metrics.Set) {
-	if len(h.slots) == 0 {
+	h.mu.Lock()
+	slots, failed := h.slots, h.failure != ""
+	h.mu.Unlock()
+	if len(slots) > 0 || failed {
+		set(hostingFailed, metrics.Flag(failed))
+	}
+	if len(slots) == 0 {
 		return
 	}
 	hosted := 0
-	for _, s := range h.slots {
+	for _, s := range slots {
 		if s.hosting.Load() {
 			hosted++
 		}
 	}
 	set(membersHosted, float64(hosted))
-	if r, err := readRecord(string(h.slots[0].folder)); r != nil && err == nil && len(r.Wanted) > 0 {
+	if r, err := readRecord(string(slots[0].folder)); r != nil && err == nil && len(r.Wanted) > 0 {
 		set(membersWanted, float64(len(r.Wanted)))
 	}
 }
@@ -233,6 +233,8 @@ func (h *Host) Metrics(set metrics.Set) {
 var (
 	membersHosted = metrics.Gauge("jubatus_ensemble_hosted",
 		"Members of the embedded coordination service that this process runs.")
+	hostingFailed = metrics.Gauge("jubatus_ensemble_hosting_failed",
+		"1 while this process cannot host its machine's member of the coordination service, and no other one does.")
 	membersWanted = metrics.Gauge("jubatus_ensemble_members",
 		"Members that the embedded coordination service should have.")
 )

@@ -7,6 +7,8 @@ import (
 	"sync"
 	"time"
 
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
@@ -65,7 +67,9 @@ func (r *Report) askEtcd(ctx context.Context, certs *cert.Folder) error {
 	}
 	defer client.Close()
 	status, err := client.Status(ctx, r.Slot.Addr())
-	if err != nil {
+	if errors.Is(err, rpctypes.ErrUserEmpty) {
+		return nil // it runs, and answers only its users
+	} else if err != nil {
 		return err
 	}
 	r.Version, r.Size, r.InUse = status.Version, status.DbSize, status.DbSizeInUse

@@ -167,7 +167,7 @@ func (c *Config) thisMachine(ctx context.Context, slots []Slot) (machine, error)
 		if m.names[s.Host] != nil {
 			continue
 		}
-		addrs, err := net.DefaultResolver.LookupNetIP(ctx, "ip", s.Host)
+		addrs, err := c.resolve(ctx, s.Host)
 		if err != nil {
 			c.Logger.Warn("cannot find out whether a slot is this machine's", "slot", s.String(), "error", err)
 			continue
@@ -177,6 +177,13 @@ func (c *Config) thisMachine(ctx context.Context, slots []Slot) (machine, error)
 		}
 	}
 	return m, nil
+}
+
+func (c *Config) resolve(ctx context.Context, host string) ([]netip.Addr, error) {
+	if c.resolver != nil {
+		return c.resolver(host)
+	}
+	return net.DefaultResolver.LookupNetIP(ctx, "ip", host)
 }
 
 // recorded returns slots that are not in the list, but that this machine has

@@ -25,9 +25,16 @@ const offerPause = time.Second
 // called or end with it. With the client the host makes and reads offers.
 func (h *Host) Use(client *etcd.Client) {
 	h.client.Store(client)
-	if h.offer && len(h.slots) > 0 {
-		h.wg.Go(func() { h.keepOffer(client, h.slots[0].String()) })
+	if !h.offer {
+		return
 	}
+	h.wg.Go(func() {
+		select {
+		case <-h.found:
+			h.keepOffer(client, h.hosted()[0].String())
+		case <-h.ctx.Done():
+		}
+	})
 }
 
 // keepOffer offers a slot in each session of the client.

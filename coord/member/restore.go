@@ -109,6 +109,24 @@ func rebuild(ctx context.Context, f folder, slot Slot, from source, wanted []str
 	return files.SyncDir(string(f))
 }
 
+// WriteDatabase writes a database with these keys and values, from which Restore can continue.
+func WriteDatabase(ctx context.Context, path string, keys map[string]string) (err error) {
+	dir, err := os.MkdirTemp("", "jubatus-database")
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
+	slot := Slot{Host: "localhost", Port: 2379, PeerPort: 2380} // at which nothing listens
+	return edit(ctx, dir, slot, Record{}, false, path, func(c *clientv3.Client) error {
+		for key, value := range keys {
+			if _, err := c.Put(ctx, key, value); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+}
+
 // founded returns the record of an ensemble that a slot founds.
 func founded(slot Slot, wanted []string, encrypted bool) (Record, error) {
 	var random [16]byte

@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"go.etcd.io/etcd/pkg/v3/featuregate"
 	"go.etcd.io/etcd/server/v3/embed"
+	"go.etcd.io/etcd/server/v3/features"
 	"go.etcd.io/etcd/server/v3/storage/wal"
 
 	"github.com/jubatus/jubatus-go/coord/etcd/etcdlog"
@@ -23,6 +25,8 @@ const (
 	// segments is how many are kept.
 	segmentSize = 16 << 20
 	segments    = 2
+
+	corruptCheckPeriod = 10 * time.Minute
 )
 
 // configure returns the etcd configuration of a member.
@@ -64,6 +68,11 @@ func configure(l launch, certs *cert.Folder, logger *slog.Logger) *embed.Config 
 	c.SnapshotCount, c.SnapshotCatchUpEntries = logEntries, logEntries
 	c.MaxWalFiles = segments
 	c.CompactionBatchLimit, c.CompactionSleepInterval = 100, time.Millisecond // writes wait for a batch, which may be large
+	// The leader compares the members' data, and stops all writes if they differ. The check at a
+	// member's start stays off: it would wait for every member that does not answer.
+	c.CorruptCheckTime = corruptCheckPeriod
+	_ = c.ServerFeatureGate.(featuregate.MutableFeatureGate).Set(string(features.CompactHashCheck) + "=true") // which exists
+
 	c.EnableGRPCGateway = false
 	c.EnablePprof = false
 	c.ZapLoggerBuilder = embed.NewZapLoggerBuilder(etcdlog.New(logger))

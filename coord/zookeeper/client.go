@@ -11,6 +11,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"sync"
 	"time"
 
@@ -74,7 +75,7 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 	}
 	c := &Client{
 		root: root, log: log,
-		dialer:     &dialer{replyTimeout: max(time.Second, cfg.SessionTimeout/3)},
+		dialer:     &dialer{replyTimeout: max(time.Second, cfg.SessionTimeout/3), sessionTimeout: cfg.SessionTimeout},
 		generation: make(chan struct{}),
 		watches:    map[string]*watch{},
 	}
@@ -98,6 +99,12 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 	if _, err := c.connected(ctx); err != nil {
 		c.Close()
 		return nil, fmt.Errorf("%s: %w", failed, err)
+	}
+	if root != "" {
+		if _, err := c.Get(ctx, "/"); errors.Is(err, coord.ErrNoNode) {
+			c.Close()
+			return nil, fmt.Errorf("ZooKeeper has no node %s, with which the list of hosts ends: create it, for example with zkCli.sh", root)
+		}
 	}
 	return c, nil
 }
@@ -189,6 +196,20 @@ func call[T any](ctx context.Context, c *Client, once bool, f func() (T, error))
 			return none, unavailable(ctx.Err())
 		}
 	}
+}
+
+// maxData is the size of a node's data that fits into a request, with ZooKeeper's default for jute.maxbuffer.
+const maxData = 1<<20 - 1024
+
+// write is like call for a request with data. A server closes the connection if they are too large for it,
+// so such a request is not repeated.
+func write[T any](ctx context.Context, c *Client, data []byte, once bool, f func() (T, error)) (T, error) {
+	large := len(data) > maxData
+	value, err := call(ctx, c, once || large, f)
+	if large && (lostConnection(err) || errors.Is(err, zk.ErrShortBuffer) || errors.As(err, new(*net.OpError))) {
+		err = fmt.Errorf("ZooKeeper has not accepted %d bytes; its default limit is 1 MB (jute.maxbuffer): %w", len(data), err)
+	}
+	return value, err
 }
 
 // attempt calls f once. It returns early if the context ends or the client is

@@ -1,8 +1,11 @@
 package zookeeper
 
 import (
+	"cmp"
 	"encoding/binary"
+	"errors"
 	"net"
+	"slices"
 	"sync"
 	"time"
 )
@@ -11,13 +14,33 @@ import (
 // needed because the library does not report the negotiated session timeout,
 // and has a very long timeout for a server that accepts a connection but does
 // not reply.
+//
+// A server that has lost its data, or was restored, closes the connections of a client that has seen
+// later transactions, and the library would try again forever. When servers have done so for a session's
+// timeout, the dialer makes the handshake that of an expired session, after which the library starts over.
 type dialer struct {
-	replyTimeout time.Duration // for the server's reply to the handshake
+	replyTimeout   time.Duration // for the server's reply to the handshake
+	sessionTimeout time.Duration
 
-	mu      sync.Mutex
-	current *connection
-	closed  bool
+	mu       sync.Mutex
+	current  *connection
+	closed   bool
+	refused  time.Duration // for how long servers have accepted connections without replying
+	accepted time.Time     // when one last did
+	err      error         // of the last attempt to connect
 }
+
+// The places of the last transaction and of the password in a client's handshake, which begins with its
+// length and the protocol version. The timeout, the session's id and the password's length are between them.
+const (
+	transactionAt = 8
+	passwordAt    = 32
+)
+
+// maxPause is more than the library's pause between two connections. In a longer one, no server was running.
+const maxPause = 2 * time.Second
+
+var errRefused = errors.New("the server closes connections without a reply: it has no leader, or has lost its data")
 
 // replyLen is the length of the recorded part of a server's reply to the
 // handshake: its length, the protocol version and the session timeout, of 4
@@ -28,6 +51,7 @@ const replyLen = 20
 type connection struct {
 	net.Conn
 	replyTimeout time.Duration
+	expire       bool // whether to give up the session
 
 	mu    sync.Mutex
 	sent  time.Time // when the handshake was sent
@@ -36,11 +60,11 @@ type connection struct {
 
 func (d *dialer) dial(network, address string, timeout time.Duration) (net.Conn, error) {
 	conn, err := net.DialTimeout(network, address, timeout)
-	if err != nil {
-		return nil, err
-	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
+	if d.err = err; err != nil {
+		return nil, err
+	}
 	if d.closed {
 		conn.Close()
 		return nil, net.ErrClosed
@@ -48,8 +72,19 @@ func (d *dialer) dial(network, address string, timeout time.Duration) (net.Conn,
 	if d.current != nil {
 		d.current.Close() // which the library does not do when a session has expired
 	}
-	d.current = &connection{Conn: conn, replyTimeout: d.replyTimeout}
+	d.refused += min(time.Since(d.accepted), maxPause)
+	if d.accepted = time.Now(); d.current == nil || d.current.replied() {
+		d.refused = 0
+	}
+	d.current = &connection{Conn: conn, replyTimeout: d.replyTimeout, expire: d.refused > d.sessionTimeout}
 	return d.current, nil
+}
+
+// failure returns why there is no connection.
+func (d *dialer) failure() error {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return cmp.Or(d.err, errRefused)
 }
 
 // close closes the current connection and all later ones.
@@ -91,7 +126,11 @@ func (d *dialer) handshake() (session int64, timeout time.Duration, sent time.Ti
 func (c *connection) Write(b []byte) (int, error) {
 	c.mu.Lock()
 	if c.sent.IsZero() {
-		c.sent = time.Now()
+		if c.sent = time.Now(); c.expire && len(b) > passwordAt {
+			b = slices.Clone(b)
+			clear(b[transactionAt : transactionAt+8])
+			b[passwordAt] ^= 0xff
+		}
 	}
 	c.mu.Unlock()
 	return c.Conn.Write(b)
@@ -108,12 +147,15 @@ func (c *connection) Read(b []byte) (int, error) {
 	return n, err
 }
 
+func (c *connection) replied() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return len(c.reply) >= replyLen
+}
+
 // SetReadDeadline limits the time for the reply to the handshake.
 func (c *connection) SetReadDeadline(t time.Time) error {
-	c.mu.Lock()
-	replied := len(c.reply) >= replyLen
-	c.mu.Unlock()
-	if limit := time.Now().Add(c.replyTimeout); !replied && (t.IsZero() || t.After(limit)) {
+	if limit := time.Now().Add(c.replyTimeout); !c.replied() && (t.IsZero() || t.After(limit)) {
 		t = limit
 	}
 	return c.Conn.SetReadDeadline(t)

@@ -39,7 +39,7 @@ func (c *Client) Get(ctx context.Context, path string) (coord.Node, error) {
 // Set implements coord.Coordinator. If an answer is lost, the node may be set
 // twice, which increases its version by two.
 func (c *Client) Set(ctx context.Context, path string, data []byte) (int64, error) {
-	version, err := call(ctx, c, false, func() (int64, error) {
+	version, err := write(ctx, c, data, false, func() (int64, error) {
 		stat, err := c.conn.Set(c.full(path), notNil(data), -1)
 		if err != nil {
 			return 0, err
@@ -55,7 +55,7 @@ func (c *Client) Replace(ctx context.Context, path string, data []byte, version 
 		return 0, at(path, coord.ErrChanged) // no node has it, but -1 would stand for any version
 	}
 	unanswered := false
-	next, err := call(ctx, c, false, func() (int64, error) {
+	next, err := write(ctx, c, data, false, func() (int64, error) {
 		stat, err := c.conn.Set(c.full(path), notNil(data), int32(version))
 		switch {
 		case err == nil:
@@ -81,7 +81,7 @@ func (c *Client) Create(ctx context.Context, path string, data []byte, kind coor
 		flags = zk.FlagEphemeral | zk.FlagSequence
 	}
 	retried := false
-	made, err := call(ctx, c, kind == coord.Sequential, func() (string, error) {
+	made, err := write(ctx, c, data, kind == coord.Sequential, func() (string, error) {
 		made, err := c.conn.Create(c.full(path), notNil(data), flags, zk.WorldACL(zk.PermAll))
 		if err == zk.ErrNodeExists && retried && kind == coord.Ephemeral && c.owns(path) {
 			return c.full(path), nil // an earlier attempt has created it

@@ -86,6 +86,8 @@ func (c *Client) confirm(id string, sent time.Time) bool {
 // ping sends a request several times per session timeout, and notifies
 // subscribers when the session becomes valid or invalid. The library's own
 // pings would keep the session, but it does not report when they were answered.
+// The request is a sync, which needs the leader: only that extends sessions, while
+// a follower that is cut off from it still answers reads.
 func (c *Client) ping() {
 	defer c.wg.Done()
 	for {
@@ -101,7 +103,7 @@ func (c *Client) ping() {
 			ctx, cancel := context.WithTimeout(c.ctx, 3*interval)
 			sent, err := call(ctx, c, true, func() (time.Time, error) {
 				sent := time.Now()
-				_, _, err := c.conn.Exists(c.full("/"))
+				_, err := c.conn.Sync(c.full("/"))
 				return sent, err
 			})
 			cancel()
@@ -126,11 +128,14 @@ func (c *Client) checkValidity() {
 	valid := s.valid(time.Now())
 	changed := valid != s.wasValid
 	s.wasValid = valid
-	log := !valid && !s.connected && s.id != "" && !s.timedOut
-	s.timedOut = s.timedOut || log
+	log, connected := !valid && s.id != "" && !s.timedOut, s.connected
+	s.timedOut = !valid && s.id != ""
 	c.mu.Unlock()
-	if log {
-		c.log.Error("ZooKeeper session recovery timed out: state CONNECTING_STATE(1)")
+	switch {
+	case log && connected:
+		c.log.Error("the ZooKeeper server does not confirm the session; it may have lost its leader", "server", c.dialer.server())
+	case log:
+		c.log.Error("ZooKeeper session recovery timed out: state CONNECTING_STATE(1)", "error", c.dialer.failure())
 	}
 	if changed {
 		c.sessions.Notify("")

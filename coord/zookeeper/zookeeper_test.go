@@ -3,6 +3,7 @@ package zookeeper_test
 import (
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"log/slog"
 	"net"
@@ -73,6 +74,8 @@ func (b *backend) Expire(t testing.TB, c coord.Coordinator) {
 func (b *backend) Interrupt(t testing.TB) { b.server.Kill(t) }
 func (b *backend) Resume(t testing.TB)    { b.server.Restart(t) }
 
+func (b *backend) Snapshot(t testing.TB) func() { return b.server.Snapshot(t) }
+
 func TestConformance(t *testing.T) {
 	t.Parallel()
 	b := &backend{server: zktest.Start(t), links: map[coord.Coordinator]*zktest.Link{}}
@@ -120,6 +123,36 @@ func TestPause(t *testing.T) {
 	case path := <-r.Deleted():
 		t.Errorf("%s reported as deleted", path)
 	default:
+	}
+}
+
+// A follower that is cut off from its leader answers reads, but does not extend sessions.
+func TestFollowerWithoutLeader(t *testing.T) {
+	t.Parallel()
+	link := zktest.NewLink(t, zktest.Start(t).Addr())
+	c := open(t, link.Addr(), 3*time.Second, quiet)
+	link.DropSyncs()
+	poll.Until(t, "no valid session", func() bool {
+		_, err := c.Get(t.Context(), "/")
+		return err == nil && !c.Session().Valid
+	})
+	link.Heal()
+	poll.Until(t, "a valid session", func() bool { return c.Session().Valid })
+}
+
+func TestErrorsNameTheirCause(t *testing.T) {
+	t.Parallel()
+	server := zktest.Start(t)
+	if _, err := zookeeper.Open(t.Context(), zookeeper.Config{Hosts: server.Addr() + "/missing", Logger: quiet}); err == nil ||
+		!strings.Contains(err.Error(), "no node /missing") {
+		t.Errorf("below a path that does not exist: %v", err)
+	}
+	c := open(t, server.Addr(), 10*time.Second, quiet)
+	for _, size := range []int{1_200_000, 5_000_000} {
+		_, err := c.Create(t.Context(), "/large", make([]byte, size), coord.Persistent)
+		if err == nil || !strings.Contains(err.Error(), fmt.Sprint(size, " bytes")) {
+			t.Errorf("%d bytes: %v", size, err)
+		}
 	}
 }
 

@@ -58,7 +58,7 @@ func Reissue(dir, address string, lifetime time.Duration) error {
 	if err != nil {
 		return err
 	}
-	return cert.Write(dir, nil, certificate, nil)
+	return install(dir, certificate)
 }
 
 // hostName returns the name of this machine, which is only a part of the node's name.
@@ -112,6 +112,10 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	if err := answer.Err(); err != nil {
 		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 	}
+	authorities := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority})
+	if err := cert.Verify(authorities, certificate); err != nil {
+		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
+	}
 	if err := record(Membership{Address: address, Members: strings.Split(members, ",")}); err != nil {
 		return err
 	}
@@ -120,7 +124,7 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 			return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 		}
 	}
-	return cert.Write(dir, pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority}), certificate, key)
+	return cert.Write(dir, authorities, certificate, key)
 }
 
 // config returns a configuration that accepts only nodes of the invitation's cluster. It

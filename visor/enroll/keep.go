@@ -26,7 +26,7 @@ const (
 	lastRetry  = 5 * time.Minute
 
 	// maxWait is how long a timer runs at most. Timers stop while a machine sleeps.
-	maxWait = time.Hour
+	maxWait = time.Minute
 )
 
 // Run keeps the folder current until ctx is done.
@@ -183,8 +183,8 @@ func (s *Service) getKey(ctx context.Context, c coord.Coordinator, path string) 
 	return files.Replace(path, key)
 }
 
-// renewInTime renews the machine's certificate when a third of its time is left, or when
-// the machine has another address.
+// renewInTime renews the machine's certificate when a third of its time is left, when it is
+// not valid yet, or when the machine has another address.
 func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 	retry := min(firstRetry, s.Lifetime/20)
 	early := rand.N(s.Lifetime / 12)
@@ -197,7 +197,7 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 		}
 		leaf := s.Certs.Certificate()
 		wait = time.Until(leaf.NotAfter) - s.Lifetime/3 - early
-		if wait > 0 && leaf.VerifyHostname(s.Self.Host) == nil {
+		if wait > 0 && cert.CheckTime(leaf, time.Now()) == nil && leaf.VerifyHostname(s.Self.Host) == nil {
 			wait = min(wait, maxWait)
 			continue
 		}
@@ -216,6 +216,15 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 // renew replaces the machine's certificate. The key stays, so that there is no moment
 // at which the files do not fit together.
 func (s *Service) renew(ctx context.Context, c coord.Coordinator) error {
+	if invalid := cert.CheckTime(s.Certs.Certificate(), time.Now()); invalid != nil { // so no machine accepts a request
+		if _, err := os.Stat(filepath.Join(s.Certs.Dir(), cert.AuthorityKeyFile)); err != nil {
+			return fmt.Errorf("it %w. If the clocks are right, run here what \"jubatus cert token\" prints on another machine", invalid)
+		}
+		s.Log.Warn("replacing this machine's certificate, which " + invalid.Error())
+		return Reissue(s.Certs.Dir(), s.Self.Host, s.Lifetime)
+	}
+	ctx, cancel := context.WithTimeout(ctx, maxWait) // it may expire meanwhile
+	defer cancel()
 	request, err := requestAgain(s.Certs.Dir())
 	if err != nil {
 		return err
@@ -233,11 +242,23 @@ func (s *Service) renew(ctx context.Context, c coord.Coordinator) error {
 	if err != nil {
 		return err
 	}
-	if err := cert.Write(s.Certs.Dir(), nil, certificate, nil); err != nil {
+	if err := install(s.Certs.Dir(), certificate); err != nil {
 		return err
 	}
 	s.Log.Info("renewed this machine's certificate")
 	return nil
+}
+
+// install replaces the certificate in a folder, unless the new one is not valid.
+func install(dir string, certificate []byte) error {
+	authority, err := os.ReadFile(filepath.Join(dir, cert.AuthorityFile))
+	if err == nil {
+		err = cert.Verify(authority, certificate)
+	}
+	if err != nil {
+		return err
+	}
+	return cert.Write(dir, nil, certificate, nil)
 }
 
 // requestAgain returns a request for another certificate with the key in a folder.

@@ -9,8 +9,12 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/backup"
@@ -35,8 +39,11 @@ func (r *run) backup() error {
 	if without {
 		saveModels = nil
 	}
-	s := r.serving()
-	if err := backup.Save(file, func(path string) error { return s.Backup(r.ctx, path) }, saveModels); err != nil {
+	saveDatabase := func(path string) error { return r.serving().Backup(r.ctx, path) }
+	if r.external(r.look()) {
+		saveDatabase = r.exportDatabase
+	}
+	if err := backup.Save(file, saveDatabase, saveModels); err != nil {
 		return err
 	}
 	_, err = fmt.Fprintln(r.out, "saved "+file)
@@ -202,8 +209,13 @@ func (r *run) checkLoad(s *backup.Servers, a *backup.Archive, clusters []backup.
 
 // advanceIDs returns a function that advances all id generators. It looks for the members when it is first called.
 func (r *run) advanceIDs() func(context.Context) error {
-	survey := sync.OnceValue(r.serving)
-	return func(ctx context.Context) error { return survey().AdvanceIDs(ctx) }
+	survey, external := sync.OnceValue(r.serving), sync.OnceValue(func() bool { return r.external(r.look()) })
+	return func(ctx context.Context) error {
+		if external() {
+			return r.withEtcd(func(ctx context.Context, c *clientv3.Client) error { return etcd.AdvanceIDs(ctx, c, time.Now()) })
+		}
+		return survey().AdvanceIDs(ctx)
+	}
 }
 
 // loadAll loads the models of clusters other than the stopped ones, and returns those that it has not loaded.

@@ -25,22 +25,30 @@ const (
 	handshakeLimit = 2 * time.Second
 )
 
-// certificates returns the problems with the certificates of this machine, and of agents
-// on machines without a member. The survey itself has those of members.
+// certificates returns the problems with the certificates of this machine, of agents on
+// machines without a member, and of slots that do not answer. The survey has those of the others.
 func (r *run) certificates(s *member.Survey) []member.Problem {
 	if r.config.TLS == nil {
 		return nil
 	}
-	if own := r.config.TLS.Certificate(); time.Now().After(own.NotAfter) {
+	if own := r.config.TLS.Certificate(); cert.CheckTime(own, time.Now()) != nil {
 		return []member.Problem{expiry("this machine", own, time.Now())} // others do not answer
 	}
-	agents := r.agentsBeside(s)
-	problems := make([]member.Problem, len(agents))
+	var addrs []string
+	for _, a := range r.agentsBeside(s) {
+		addrs = append(addrs, a.Addr())
+	}
+	for _, slot := range s.Asked {
+		if addr, _, _ := strings.Cut(slot, "/"); s.Answers[slot] == nil {
+			addrs = append(addrs, addr)
+		}
+	}
+	problems := make([]member.Problem, len(addrs))
 	var all sync.WaitGroup
-	for i, a := range agents {
+	for i, addr := range addrs {
 		all.Go(func() {
-			if c := presented(r.ctx, r.config.TLS, a.Addr()); c != nil {
-				problems[i] = expiry(a.Addr(), c, time.Now())
+			if c := presented(r.ctx, r.config.TLS, addr); c != nil {
+				problems[i] = expiry(addr, c, time.Now())
 			}
 		})
 	}
@@ -86,14 +94,20 @@ func presented(ctx context.Context, certs *cert.Folder, addr string) *x509.Certi
 	return c.(*tls.Conn).ConnectionState().PeerCertificates[0]
 }
 
-// expiry returns the problem of a certificate that expires soon, or the zero Problem.
+// expiry returns the problem of a certificate that is not valid or expires soon, or the zero Problem.
 func expiry(where string, c *x509.Certificate, now time.Time) member.Problem {
 	left := c.NotAfter.Sub(now)
 	switch {
+	case now.Before(c.NotBefore):
+		return member.Problem{
+			What: fmt.Sprintf("the certificate of %s %v", where, cert.CheckTime(c, now)),
+			Do:   "synchronize the clocks of all machines. \"jubatus up\" then replaces the certificate if its machine hosts a member",
+		}
 	case left <= 0:
 		return member.Problem{
 			What: fmt.Sprintf("the certificate of %s has expired: no other machine accepts its connections", where),
-			Do:   "run there what \"jubatus cert token\" prints here, or replace the certificate if it is your own",
+			Do: "check the clocks. On a machine that hosts a member, \"jubatus up\" renews it within a minute. Otherwise, run there what " +
+				"\"jubatus cert token\" prints on another machine, or replace the certificate if it is your own",
 		}
 	case left < expirySoon:
 		return member.Problem{

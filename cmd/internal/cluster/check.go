@@ -3,6 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -18,9 +19,14 @@ const settleTime = 4 * time.Second
 
 func (r *run) check() error {
 	s := r.look()
-	problems := append(s.Check(), r.certificates(s)...)
-	if s.Ensemble != nil && s.Ensemble.Open { // otherwise the survey has reported why not
-		problems = append(problems, r.servers()...)
+	problems := r.certificates(s) // first, because they can be why slots do not answer
+	switch {
+	case r.external(s):
+		problems = slices.Concat(problems, r.checkExternal(), r.servers())
+	case s.Ensemble != nil && s.Ensemble.Open:
+		problems = slices.Concat(problems, s.Check(), r.servers())
+	default:
+		problems = append(problems, s.Check()...)
 	}
 	if len(problems) == 0 {
 		_, err := fmt.Fprintln(r.out, "nothing is wrong")
@@ -34,10 +40,15 @@ func (r *run) check() error {
 	return cli.Exit("", 1)
 }
 
-// servers returns the problems of the servers of all clusters.
+// servers returns the problems of the processes of all clusters.
 func (r *run) servers() (problems []member.Problem) {
 	var findings []finding
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
+		limited, cancel := context.WithTimeout(r.ctx, recordLimit)
+		defer cancel()
+		if problems, err = member.Unhosted(limited, c); err != nil {
+			return err
+		}
 		findings, err = lasting(r.ctx, func(ctx context.Context) ([]finding, error) {
 			clusters, err := observe(ctx, c, statusClient(r.config.TLS))
 			return diagnose(clusters), err

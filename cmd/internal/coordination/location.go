@@ -17,6 +17,13 @@ const (
 	ZooKeeperVariable = "ZK"
 )
 
+// The environment variables for an etcd with authentication. There are no such options, because
+// other users of a machine can read those.
+const (
+	UserVariable     = "JUBATUS_ETCD_USER"
+	PasswordVariable = "JUBATUS_ETCD_PASSWORD"
+)
+
 // DefaultZooKeeper is the default location for proxies.
 const DefaultZooKeeper = "localhost:2181"
 

@@ -1,16 +1,20 @@
 package coordination
 
 import (
+	"cmp"
 	"context"
-	"fmt"
+	"errors"
 	"log/slog"
+	"os"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
+	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
 // waitingPeriod is the interval at which a process logs that it is still
@@ -116,10 +120,11 @@ func connect(ctx context.Context, o Options, slots []member.Slot, host *member.H
 		err    error
 	}
 	result := make(chan opened, 1)
+	user, password := credentials(os.Getenv(UserVariable), os.Getenv(PasswordVariable))
 	go func() {
 		client, err := etcd.Open(ctx, etcd.Config{
 			Endpoints: endpoints, Local: host.Local(),
-			TLS: o.TLS, Insecure: o.Insecure,
+			TLS: o.TLS, Insecure: o.Insecure, User: user, Password: password,
 			SessionTimeout: o.SessionTimeout, Logger: o.Log,
 			Closed: host.Stop, // after the session has ended, because this process may host the service
 		})
@@ -139,12 +144,11 @@ func connect(ctx context.Context, o Options, slots []member.Slot, host *member.H
 		case err := <-host.Refused():
 			cancel(err)
 		case <-timeout:
-			cancel(fmt.Errorf("no majority of %s answers", o.Cluster))
-		case <-waiting.C:
-			reason := host.Waits()
-			if reason == "" {
-				reason = "no majority of " + o.Cluster + " answers"
+			if host.Local() == "" { // otherwise it has found its slot meanwhile
+				cancel(errors.New(o.obstacle(host)))
 			}
+		case <-waiting.C:
+			reason := o.obstacle(host)
 			o.Log.Info("waiting for the cluster's coordination: " + reason)
 			o.Waiting(reason)
 		case <-first:
@@ -153,4 +157,23 @@ func connect(ctx context.Context, o Options, slots []member.Slot, host *member.H
 			}
 		}
 	}
+}
+
+// obstacle returns why there is no connection to the ensemble yet.
+func (o Options) obstacle(host *member.Host) string {
+	if o.TLS != nil {
+		if err := cert.CheckTime(o.TLS.Certificate(), time.Now()); err != nil {
+			return "this machine's certificate " + err.Error()
+		}
+	}
+	return cmp.Or(host.Waits(), "no majority of "+o.Cluster+" answers")
+}
+
+// credentials returns the user and the password for etcd. As with etcdctl, the first text can be
+// USER:PASSWORD.
+func credentials(user, password string) (string, string) {
+	if password == "" {
+		user, password, _ = strings.Cut(user, ":")
+	}
+	return user, password
 }

@@ -122,9 +122,9 @@ func (t *tool) show() error {
 	}
 	certs := t.location.TLS
 	leaf := certs.Certificate()
-	validity := "valid until "
-	if time.Now().After(leaf.NotAfter) {
-		validity = "expired on "
+	validity := "valid until " + leaf.NotAfter.Local().Format(timeFormat)
+	if err := cert.CheckTime(leaf, time.Now()); err != nil {
+		validity = err.Error()
 	}
 	endpoints := strings.Split(t.location.Cluster, ",")
 	err := t.with(func(ctx context.Context, c coord.Coordinator) error {
@@ -146,7 +146,7 @@ func (t *tool) show() error {
 		agent = "https://" + coord.Identity{Host: m.Address, Port: m.Port}.Addr()
 	}
 	return show(t.Stdout, shown{
-		cluster: certs.Cluster(), name: leaf.Subject.CommonName, validity: validity + leaf.NotAfter.Local().Format(timeFormat),
+		cluster: certs.Cluster(), name: leaf.Subject.CommonName, validity: validity,
 		fingerprint: fmt.Sprintf("%x", sha256.Sum256(leaf.Raw)),
 		dir:         certs.Dir(), endpoints: strings.Join(endpoints, ","), agent: agent,
 	})

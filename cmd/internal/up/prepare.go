@@ -35,6 +35,8 @@ const (
 type state struct {
 	authority []byte    // the certificate of the cluster's authority; nil if the machine is in no cluster
 	expires   time.Time // when the machine's certificate does
+	begins    time.Time // when that certificate becomes valid
+	founded   time.Time // when that of the authority does
 	key       bool      // whether it has the authority's key
 }
 
@@ -47,7 +49,9 @@ func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 		return join, nil
 	case i != nil && !i.To(s.authority):
 		return "", errors.New("this machine is in another cluster: use another --dir, or delete the directory if that cluster is not needed")
-	case now.Before(s.expires):
+	case now.Before(s.begins) && s.key && now.After(s.founded):
+		return renew, nil
+	case now.Before(s.expires): // if it is not valid yet, the log says so, and the clock may be set later
 		return resume, nil // also with an invitation, so that the command line can be used again
 	case s.key:
 		return renew, nil
@@ -73,7 +77,7 @@ func readState(dir string) (state, error) {
 		return s, err
 	}
 	_, err = os.Stat(filepath.Join(dir, cert.AuthorityKeyFile))
-	return state{authority: authority.Raw, expires: own.NotAfter, key: err == nil}, nil
+	return state{authority: authority.Raw, founded: authority.NotBefore, begins: own.NotBefore, expires: own.NotAfter, key: err == nil}, nil
 }
 
 // prepare makes the machine a part of a cluster, unless it is already.

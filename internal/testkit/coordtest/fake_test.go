@@ -19,6 +19,8 @@ func (f fake) Interrupt(testing.TB)                   { f.Stop() }
 func (f fake) Resume(testing.TB)                      { f.Start() }
 func (fake) Expire(_ testing.TB, c coord.Coordinator) { c.(*coordtest.FakeClient).Expire() }
 
+func (f fake) Snapshot(testing.TB) func() { return f.Fake.Snapshot(func(string, *coord.Node) {}) }
+
 func TestConformance(t *testing.T) {
 	coordtest.Run(t, func(*testing.T) coordtest.Backend { return fake{coordtest.NewFake()} })
 }

@@ -25,6 +25,9 @@ type Backend interface {
 	Interrupt(t testing.TB)
 	// Resume starts it again, with the data that it had.
 	Resume(t testing.TB)
+	// Snapshot copies the service's data, for which it may interrupt the service. restore starts
+	// the service again with that copy.
+	Snapshot(t testing.TB) (restore func())
 }
 
 // limit is how long the suite waits for anything. The session timeouts of a
@@ -78,6 +81,8 @@ func Run(t *testing.T, open func(t *testing.T) Backend) {
 		{"ClusterID", testClusterID},
 		{"IDs", testIDs},
 		{"Interruption", testInterruption},
+		{"Restored", testRestored},
+		{"Emptied", testEmptied},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {

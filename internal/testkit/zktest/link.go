@@ -21,6 +21,7 @@ type Link struct {
 	mu     sync.Mutex
 	cut    bool
 	mute   bool
+	noSync bool
 	closed bool
 	conns  map[net.Conn]bool
 	reply  []byte // the server's reply to the handshake of the newest connection
@@ -71,11 +72,33 @@ func (l *Link) Mute() {
 	l.mute = true
 }
 
+// DropSyncs discards the clients' sync requests until Heal is called, as a follower without a leader does.
+func (l *Link) DropSyncs() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.noSync = true
+}
+
+// filter returns the requests that reach the server. It expects only whole ones.
+func (l *Link) filter(requests []byte) (passed []byte) {
+	const opSync, head = 9, 12 // a request begins with its length, its id and its operation
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for l.noSync && len(requests) >= head {
+		size := min(4+int(binary.BigEndian.Uint32(requests)), len(requests))
+		if binary.BigEndian.Uint32(requests[8:]) != opSync {
+			passed = append(passed, requests[:size]...)
+		}
+		requests = requests[size:]
+	}
+	return append(passed, requests...)
+}
+
 // Heal accepts connections again.
 func (l *Link) Heal() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.cut, l.mute = false, false
+	l.cut, l.mute, l.noSync = false, false, false
 }
 
 func (l *Link) muted() bool {
@@ -201,6 +224,8 @@ func (l *Link) carry(to, from net.Conn, fromServer bool) {
 		}
 		if fromServer && l.muted() {
 			n = 0
+		} else if !fromServer {
+			n = copy(buf, l.filter(buf[:n]))
 		}
 		if _, writing := to.Write(buf[:n]); err != nil || writing != nil {
 			break

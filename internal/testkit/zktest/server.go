@@ -5,6 +5,7 @@ package zktest
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io"
 	"net"
@@ -118,6 +119,24 @@ func (s *Server) Restart(t testing.TB) {
 	s.run(t)
 }
 
+// Snapshot copies the server's data while it is paused. restore starts the server again with that copy.
+func (s *Server) Snapshot(t testing.TB) (restore func()) {
+	t.Helper()
+	data, saved := filepath.Join(s.dir, "data"), t.TempDir()
+	s.Pause(t)
+	err := os.CopyFS(saved, os.DirFS(data))
+	if s.Continue(t); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		s.end()
+		if err := errors.Join(os.RemoveAll(data), os.CopyFS(data, os.DirFS(saved))); err != nil {
+			t.Fatal(err)
+		}
+		s.run(t)
+	}
+}
+
 // Pause suspends the server's process until Continue is called.
 func (s *Server) Pause(t testing.TB) { s.signal(t, syscall.SIGSTOP) }
 
@@ -146,7 +165,8 @@ func (s *Server) run(t testing.TB) {
 	t.Helper()
 	s.cmd = exec.Command("java",
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", // a small, quickly started JVM
-		"-Dzookeeper.forceSync=no", // a killed process loses nothing by it
+		"-Dzookeeper.forceSync=no",    // a killed process loses nothing by it
+		"-Dzookeeper.preAllocSize=64", // KB of the log, which Snapshot copies
 		"-cp", s.dir+string(os.PathListSeparator)+s.classpath,
 		"org.apache.zookeeper.server.quorum.QuorumPeerMain", s.config())
 	s.cmd.Stdout, s.cmd.Stderr = s.output, s.output

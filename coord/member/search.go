@@ -1,0 +1,149 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+)
+
+// This file finds the slots that a process hosts. A name may resolve late, an interface may get its
+// address late, and a directory may be repaired, so a process without a slot keeps searching.
+
+const (
+	// firstSearch and lastSearch are the shortest and the longest pause between two searches.
+	firstSearch = 500 * time.Millisecond
+	lastSearch  = 10 * time.Second
+
+	// unhostedPath has a node for each process that cannot host a slot which no other one hosts.
+	// Its data is the reason.
+	unhostedPath = "/.jubatus/unhosted"
+)
+
+// obstacle is why this process cannot host a slot of its machine.
+type obstacle struct {
+	slot Slot
+	err  error
+}
+
+func (o *obstacle) Error() string {
+	return fmt.Sprintf("cannot host the member at %s: %v", o.slot, o.err)
+}
+
+// adopt begins to contend for the slots of this machine. The error is an *obstacle if one of them
+// has a directory that this process cannot write.
+func (h *Host) adopt(ctx context.Context, config Config) (err error) {
+	local, err := config.localSlots(ctx)
+	if err != nil {
+		return err
+	}
+	for _, l := range local {
+		if slices.ContainsFunc(h.hosted(), func(s *slotHost) bool { return s.Slot == l.Slot }) {
+			continue
+		}
+		if failed := h.host(config, l); errors.Is(failed, fs.ErrPermission) {
+			err = &obstacle{l.Slot, failed}
+		} else if failed != nil {
+			return failed
+		}
+	}
+	return err
+}
+
+// host begins to contend for a slot.
+func (h *Host) host(config Config, l localSlot) error {
+	s := &slotHost{
+		Slot: l.Slot, listen: l.listen, list: addresses(config.Slots),
+		folder: folderOf(config.Dir, l.Slot), logger: h.logger.With("slot", l.String()),
+		certs: config.TLS, quota: config.Quota, calm: config.calm, insecure: config.Insecure, refused: h.refused,
+		voters: config.Voters, replaceAfter: config.ReplaceAfter, ensemble: &h.client,
+	}
+	if err := s.folder.prepare(); err != nil {
+		return err
+	}
+	r, _ := readRecord(string(s.folder))
+	switch {
+	case config.TLS == nil && r != nil && r.Encrypted:
+		return fmt.Errorf("%s: %w", l, errUnencrypted)
+	case config.TLS == nil:
+		s.logger.Info("without certificates, anyone who reaches this slot can read and change configurations, and add and remove servers")
+	case r != nil && !r.Encrypted:
+		s.logger.Info("members still accept connections without certificates; to end that: jubatus cluster close")
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if r != nil {
+		h.known = append(h.known, r.Wanted...)
+	}
+	if h.slots = append(h.slots, s); len(h.slots) == 1 {
+		close(h.found)
+	}
+	h.wg.Go(func() { s.run(h.ctx) })
+	return nil
+}
+
+// search repeats adopt until it has succeeded with at least one slot. err is its first result.
+func (h *Host) search(config Config, err error) {
+	config.Logger = slog.New(slog.DiscardHandler) // the first attempt has logged the names that are unknown
+	var presence *coord.Presence
+	defer func() {
+		if presence != nil {
+			presence.Close(h.ctx)
+		}
+	}()
+	node := fmt.Sprintf("%s/%x_%d", unhostedPath, time.Now().UnixNano(), os.Getpid())
+	for pause := firstSearch; ; pause = min(2*pause, lastSearch) {
+		reason := h.unhosted(config, err)
+		if c := h.client.Load(); c != nil && presence == nil && reason != "" {
+			presence = coord.NewPresence(c, h.logger)
+		}
+		if presence != nil && reason != "" {
+			presence.Keep(node, []byte(reason))
+		} else if presence != nil {
+			_ = presence.Remove(h.ctx, node) // it only fails when the host stops
+		}
+		if err == nil && h.Local() != "" {
+			return
+		}
+		select {
+		case <-h.ctx.Done():
+			return
+		case <-time.After(pause):
+		}
+		err = h.adopt(h.ctx, config)
+	}
+}
+
+// unhosted records and returns why a slot of this machine has no host after a search, or "". It is
+// no problem if the process of another user hosts it.
+func (h *Host) unhosted(config Config, err error) (reason string) {
+	var o *obstacle
+	if err != nil && (!errors.As(err, &o) || len(Ask(h.ctx, config.TLS, []string{o.slot.String()})) == 0) {
+		reason = err.Error()
+	}
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if reason != "" && reason != h.failure && h.ctx.Err() == nil {
+		h.logger.Error(reason)
+	}
+	h.failure = reason
+	return reason
+}
+
+// Unhosted returns the problems of running processes that cannot host the slots of their machines.
+func Unhosted(ctx context.Context, c coord.Coordinator) (problems []Problem, err error) {
+	nodes, err := c.List(ctx, unhostedPath, nil)
+	for _, n := range nodes {
+		p := Problem{"a process " + string(n.Node.Data), "correct that on its machine, or use another --coord_dir. The process then continues by itself"}
+		if !slices.Contains(problems, p) {
+			problems = append(problems, p)
+		}
+	}
+	return problems, err
+}
