@@ -61,7 +61,10 @@ type refusedError string
 
 func (e refusedError) Error() string { return string(e) }
 
-const errLeaving = refusedError(service.Leaving)
+const (
+	errLeaving  = refusedError(service.Leaving)
+	errStopping = refusedError(service.NotReady + ": it is stopping")
+)
 
 // refusal returns the error for a call that a state does not admit.
 func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {

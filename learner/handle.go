@@ -182,6 +182,10 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 		if err != nil {
 			return nil, err
 		}
+		reserved, err := n.scratch.Reserve(ctx, req, m, args)
+		if err != nil {
+			return nil, err
+		}
 
 		c, _ := n.calls.Get().(*engine.Call)
 		if c == nil {
@@ -194,6 +198,7 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 		// arguments do not count as updates.
 		defer func() {
 			c.Unlock()
+			n.scratch.Release(reserved)
 			if m.Role != service.Read && !grows {
 				n.growth.shrunk.Store(true)
 			}

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/footprint"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -61,8 +62,9 @@ type Node struct {
 
 	reported atomic.Pointer[report] // the last one
 
-	drain  drain
-	growth growth
+	drain   drain
+	growth  growth
+	scratch *footprint.Limit
 }
 
 // Server returns the RPC server with the node's methods.
@@ -105,6 +107,7 @@ func (n *Node) newServer() *rpc.Server {
 		Logger:      n.log,
 		Commit:      n.commit,
 		Failed:      n.failed,
+		Stopping:    errStopping,
 	})
 }
 

@@ -42,6 +42,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/footprint"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/packed"
@@ -153,6 +154,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.engine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}
+	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory
 	n.growth = growth{max: opts.MaxModel, temporary: n.temporary, loading: n.replacing}
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)

@@ -18,6 +18,7 @@ import (
 // Errors for clients. Scripts look for these texts.
 var (
 	errConnect        = errors.New("connect error in proxy")
+	errStopping       = errors.New(service.NotReady + ": the proxy is stopping")
 	errMethodNotFound = errors.New("jubatus::server::common::mprpc::rpc_method_not_found")
 )
 

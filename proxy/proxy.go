@@ -133,6 +133,7 @@ func New(opt Options) *Proxy {
 		Limits:      opt.Limits,
 		Logger:      p.log,
 		Failed:      p.failed,
+		Stopping:    errStopping,
 	})
 	for i, m := range methods {
 		if m.Routing != service.Internal {

@@ -26,6 +26,8 @@ const (
 	// drainTime is how long a connection continues to read when the server
 	// stops.
 	drainTime = 500 * time.Millisecond
+	// quietTime is how long it then waits for requests that are on their way.
+	quietTime = 50 * time.Millisecond
 	// lingerTime and lingerBytes bound what is read after garbage.
 	lingerTime  = time.Second
 	lingerBytes = 1 << 20
@@ -70,6 +72,7 @@ type conn struct {
 	// drainUntil is when the connection stops reading after the server has
 	// stopped; 0 before that.
 	drainUntil time.Duration
+	refusing   bool     // whether further requests get Options.Stopping
 	async      *replies // nil until the first asynchronous call; written with s.mu
 	batch      Batch
 	turn       turn
@@ -213,6 +216,12 @@ func (c *conn) executeAll() (executed bool, err error) {
 
 // dispatch executes the request in c.req.
 func (c *conn) dispatch() {
+	if c.refusing {
+		if !c.req.Notify {
+			c.out = appendError(appendHead(c.out, c.req.ID), c.s.opt.Stopping)
+		}
+		return
+	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && c.role < m.role {
 		m = c.permit(m)

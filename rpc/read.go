@@ -112,13 +112,29 @@ func (c *conn) drain() (more bool) {
 	if c.drainUntil == 0 {
 		c.drainUntil = now + drainTime
 	}
-	if now >= c.drainUntil {
-		return false
-	}
 	defer c.interruptRead()
-	c.clock = now
 	c.nc.SetReadDeadline(time.Time{}) // or reading would fail at once
-	return c.in.fill(sock.Available{Conn: c.nc}) == nil
+	if !c.refusing && now < c.drainUntil && c.in.fill(sock.Available{Conn: c.nc}) == nil {
+		c.clock = now
+		return true
+	}
+	return c.s.opt.Stopping != nil && c.awaitStragglers()
+}
+
+// awaitStragglers reports whether a client that has just received replies sends further requests, which
+// are refused. A client that pipelines its calls always has some on their way.
+func (c *conn) awaitStragglers() (more bool) {
+	if c.async.busy() {
+		c.async.waitUntilIdle()
+		c.clock = c.s.now()
+	}
+	if !c.refusing {
+		c.refusing, c.drainUntil = true, c.s.now()+drainTime
+	}
+	c.nc.SetReadDeadline(c.s.base.Add(min(c.clock+quietTime, c.drainUntil)))
+	more = c.in.fill(c.r) == nil
+	c.clock = c.s.now()
+	return more
 }
 
 // interruptRead makes the connection stop waiting for requests. Local

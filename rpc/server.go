@@ -73,6 +73,9 @@ type Options struct {
 	// IdleTimeout closes connections on which no call has finished for that
 	// long, unless one is in execution; 0 means never.
 	IdleTimeout time.Duration
+	// Stopping is the error for the requests that arrive during Shutdown and are
+	// not executed. If it is nil, they get no reply.
+	Stopping error
 	// MaxFrame is the largest size of a message in bytes; 0 means DefaultMaxFrame.
 	// Only other nodes may send more than MaxRequest.
 	MaxFrame int64

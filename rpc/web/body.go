@@ -25,7 +25,8 @@ var errLarge = &callError{status: http.StatusRequestEntityTooLarge, Code: "too_l
 // allocated for what arrives, not for the size that a client declares.
 type body struct {
 	*input
-	length  int64 // that the client declares; -1: none
+	content io.Reader // input, decompressed
+	length  int64     // that the client declares; -1: none
 	ctx     context.Context
 	reading atomic.Bool
 	text    []byte
@@ -37,8 +38,11 @@ type body struct {
 
 // newBody returns the body of a request. Its memory must be closed after the response has
 // been written.
-func (s *site) newBody(w http.ResponseWriter, r *http.Request) *body {
+func (s *site) newBody(w http.ResponseWriter, r *http.Request, compressed bool) *body {
 	b := &body{input: newInput(w, r), length: r.ContentLength, ctx: r.Context()}
+	if b.content = b.input; compressed {
+		b.content, b.length = &gunzip{from: b.input}, -1
+	}
 	b.memory = s.server.Memory().Account(b.reading.Load, b.interrupt)
 	return b
 }
@@ -61,7 +65,7 @@ func (b *body) read() error {
 			b.refused = true
 			return b.memory.Refusal()
 		}
-		n, err := b.Read(b.text[len(b.text):cap(b.text)])
+		n, err := b.content.Read(b.text[len(b.text):cap(b.text)])
 		b.text = b.text[:len(b.text)+n]
 		switch {
 		case errors.Is(err, io.EOF):
@@ -69,7 +73,7 @@ func (b *body) read() error {
 		case b.memory.Refused(): // again
 		case err != nil:
 			return &callError{status: http.StatusBadRequest, Code: "incomplete",
-				Message: "the request has not arrived completely: " + err.Error()}
+				Message: "the request has not arrived completely, or is damaged: " + err.Error()}
 		}
 	}
 }
@@ -91,6 +95,15 @@ func (b *body) grow() error {
 	}
 	b.text = append(make([]byte, 0, size), b.text...)
 	return nil
+}
+
+// reserve acquires n more bytes for what is made of the text.
+func (b *body) reserve(n int) error {
+	err := b.memory.Acquire(b.ctx, n)
+	if err == nil {
+		b.held += n
+	}
+	return err
 }
 
 // hold counts n bytes, which have replaced what was held before.

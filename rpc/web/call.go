@@ -37,15 +37,19 @@ func (s *site) call(w http.ResponseWriter, r *http.Request) {
 	if err == nil {
 		err = s.permit(w, r, t.Name, t.Role)
 	}
+	var compressed bool
+	if err == nil {
+		compressed, err = contentEncoding(w, r)
+	}
 	if err != nil {
 		fail(w, explain(err, r.PathValue("method")))
 		return
 	}
 	if r.Method == http.MethodPost && isLines(r.Header.Get("Content-Type")) {
-		s.stream(w, r, t)
+		s.stream(w, r, t, compressed)
 		return
 	}
-	b := s.newBody(w, r)
+	b := s.newBody(w, r, compressed)
 	defer b.memory.Close()
 	defer b.finish()
 	result, err := s.answer(w, r, t, b)
@@ -88,15 +92,18 @@ func (s *site) target(r *http.Request) (target, error) {
 func allowed(w http.ResponseWriter, r *http.Request, m *service.Method) error {
 	verbs := "POST"
 	if m.Role == service.Read {
-		verbs = "GET, POST"
+		verbs = "GET, HEAD, POST"
 	}
-	if r.Method == http.MethodPost || r.Method == http.MethodGet && m.Role == service.Read {
+	if r.Method == http.MethodPost || isQuery(r) && m.Role == service.Read {
 		return nil
 	}
 	w.Header().Set("Allow", verbs)
 	return &callError{status: http.StatusMethodNotAllowed, Code: "wrong_verb",
 		Message: fmt.Sprintf("%s answers %s, not %s", m.Name, verbs, r.Method)}
 }
+
+// isQuery reports whether a request has its arguments in the URL, and no body.
+func isQuery(r *http.Request) bool { return r.Method == http.MethodGet || r.Method == http.MethodHead }
 
 // answer makes the call and returns its result as JSON, which b holds.
 func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body) ([]byte, error) {
@@ -130,13 +137,13 @@ func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body)
 
 // arguments returns the params of a call, which b holds.
 func arguments(r *http.Request, t target, b *body) ([]byte, error) {
-	if r.Method == http.MethodGet {
+	if isQuery(r) {
 		return jsonwire.AppendQuery(t.params(), t.Method, r.URL.Query())
 	}
 	if err := b.read(); err != nil {
 		return nil, err
 	}
-	params, err := jsonwire.AppendArgs(t.params(), t.Method, b.text)
+	params, err := jsonwire.AppendArgsWithin(t.params(), t.Method, b.text, b.reserve)
 	b.text = nil
 	b.hold(len(params))
 	return params, err

@@ -30,7 +30,7 @@ type input struct {
 
 func newInput(w http.ResponseWriter, r *http.Request) *input {
 	// The body of a GET is not read: net/http discards it.
-	return &input{from: r.Body, w: w, ctrl: http.NewResponseController(w), ended: r.Method == http.MethodGet}
+	return &input{from: r.Body, w: w, ctrl: http.NewResponseController(w), ended: isQuery(r)}
 }
 
 // Read implements io.Reader.

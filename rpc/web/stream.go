@@ -23,7 +23,7 @@ const (
 	maxLine    = 1 << 20
 	// maxAnswers is the size of results from which on they do not wait for more.
 	maxAnswers = 64 << 10
-	// pause is how long a client may neither send nor receive.
+	// pause is how long a client may leave results unread.
 	pause = 5 * time.Minute
 )
 
@@ -47,7 +47,7 @@ type sentLine struct {
 	err  error
 }
 
-func (s *site) stream(w http.ResponseWriter, r *http.Request, t target) {
+func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compressed bool) {
 	st := &stream{
 		target: t, input: newInput(w, r), sent: make(chan sentLine, window),
 		pool:    rpc.NewPool(rpc.PoolOptions{Client: s.client(r), Expire: 24 * time.Hour}),
@@ -71,7 +71,11 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target) {
 		defer close(done)
 		defer close(st.sent)
 		defer st.lines.Close()
-		st.send(ctx, &pausing{st, ctx, s.closing})
+		from := io.Reader(&pausing{st, ctx, s.closing})
+		if compressed {
+			from = &gunzip{from: from}
+		}
+		st.send(ctx, from)
 	}()
 	defer context.AfterFunc(s.closing, st.interrupt)()
 	answered := st.receive(ctx)
@@ -110,7 +114,7 @@ func (s *stream) send(ctx context.Context, from io.Reader) {
 			return
 		}
 		if len(bytes.TrimSpace(line)) > 0 || err == nil && len(s.Args) == 0 {
-			if !s.queue(ctx, s.start(line)) {
+			if !s.queue(ctx, s.start(ctx, line)) {
 				return
 			}
 		}
@@ -123,8 +127,20 @@ func (s *stream) send(ctx context.Context, from io.Reader) {
 	}
 }
 
-func (s *stream) start(line []byte) sentLine {
-	params, err := jsonwire.AppendArgs(s.params(), s.Method, line)
+func (s *stream) start(ctx context.Context, line []byte) sentLine {
+	reserved := 0
+	defer func() {
+		if reserved > 0 {
+			s.lines.Add(-reserved) // the client has a copy
+		}
+	}()
+	params, err := jsonwire.AppendArgsWithin(s.params(), s.Method, line, func(n int) error {
+		err := s.lines.Acquire(ctx, n)
+		if err == nil {
+			reserved += n
+		}
+		return err
+	})
 	if err != nil {
 		return sentLine{err: err}
 	}
@@ -210,8 +226,8 @@ func (s *stream) readLine(ctx context.Context, in *bufio.Reader) ([]byte, error)
 	return long, err
 }
 
-// pausing reads from a client that may pause, but not forever, and not when the
-// server stops.
+// pausing reads from a client that may pause for any time, unless the server stops or
+// needs the memory. TCP's keepalives end the connection of a client that is gone.
 type pausing struct {
 	*stream
 	ctx     context.Context // ends when no more results can be written
@@ -223,7 +239,7 @@ var errClosing = &callError{status: http.StatusServiceUnavailable, Code: "unavai
 
 // Read implements io.Reader.
 func (p *pausing) Read(b []byte) (int, error) {
-	if err := p.ctrl.SetReadDeadline(time.Now().Add(pause)); err != nil {
+	if err := p.ctrl.SetReadDeadline(time.Time{}); err != nil {
 		return 0, err
 	}
 	p.reading.Store(true)

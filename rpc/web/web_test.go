@@ -143,7 +143,7 @@ func TestRequests(t *testing.T) {
 		{server, `POST /v1/set_label "x"`, 500, `"internal"`},
 		{server, `GET /v1/train`, 405, `train answers POST, not GET`},
 		{server, `GET /v1/clear`, 405, ``},
-		{server, `DELETE /v1/classify`, 405, `GET, POST`},
+		{server, `DELETE /v1/classify`, 405, `GET, HEAD, POST`},
 		{server, `POST /v1/do_mix`, 404, ``},
 		{server, `GET /v1/get_proxy_status`, 404, ``},
 		{server, `GET /nosuch`, 404, `calls are POST /v1/METHOD`},

@@ -6,6 +6,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"os/signal"
+	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -36,14 +39,19 @@ are not valid UTF-8 are written as {"$b64":"..."}, and doubles that JSON does no
 support as {"$f64":"NaN"}. For unknown methods, numbers with a decimal point or
 an exponent are doubles, and all others are integers.
 
-If the only argument is -, each line of standard input is a JSON array with the
-arguments of one call. Calls are sent without waiting for responses and executed
-in order. Each result is printed on one line.
+If the only argument is -, each line of standard input is one call: a JSON array
+of its arguments, or the body of an HTTP request. Blank lines are skipped. Calls
+are sent without waiting for responses and executed in order. One line is printed
+for each: its result, or {"error": {"code": ..., "line": ..., "message": ...}}.
+Calls that were not executed are repeated, for example while the server restarts.
+The code no_response means that a call may have been executed. After SIGTERM or
+SIGINT, the lines that were read are completed.
 
 Exit codes: 0 success, 1 invalid usage or JSON, 2 error returned by the server,
 3 no response.`,
 		Flags: append([]cli.Flag{
 			&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "time limit for connecting and for each call; 0 for no limit"},
+			&cli.DurationFlag{Name: "retry", Value: 5 * time.Minute, Usage: "with -, how long to repeat a call that was not executed"},
 			&cli.BoolFlag{Name: "no-name", Usage: "omit NAME, for internal methods such as do_mix and get_diff"},
 		}, connect.Flags()...),
 		Action: action,
@@ -62,7 +70,10 @@ func action(c *cli.Context) error {
 	o := connection.Client()
 	o.Timeout, o.ConnectTimeout = c.Duration("timeout"), c.Duration("timeout")
 	if len(args) == 1 && args[0] == "-" {
-		s := stream{request: request, client: o, in: c.App.Reader, out: c.App.Writer, diag: c.App.ErrWriter}
+		signals := make(chan os.Signal, 1)
+		signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+		defer signal.Stop(signals)
+		s := stream{request: request, client: o, retry: c.Duration("retry"), signals: signals, in: c.App.Reader, out: c.App.Writer, diag: c.App.ErrWriter}
 		return s.run(c.Context)
 	}
 	client := rpc.NewClient(request.addr, o)

@@ -72,9 +72,18 @@ func TestCall(t *testing.T) {
 		{args: addr + " n", code: 1, stderr: "are needed"},
 		{args: addr + " n echo -", stdin: "[1]\n\n[2.5,\"x\"]\n[]", stdout: "[\"n\",1]\n[\"n\",2.5,\"x\"]\n[\"n\"]\n"},
 		{args: addr + " n echo -", stdin: "", stdout: ""},
-		{args: addr + " n echo -", stdin: "[1]\nx\n{}\n[2]\n", code: 2, stdout: "[\"n\",1]\n[\"n\",2]\n", stderr: "line 2: not JSON"},
-		{args: addr + " n fail -", stdin: "[1]\n[2]\n", code: 2, stderr: "2 of 2 calls failed"},
-		{args: unreachable + " n echo -", stdin: "[1]\n", code: 3, stderr: "line 1: " + unreachable + ": connect failed"},
+		{args: addr + " n echo -", stdin: "[1]\nx\n{}\n[2]\n", code: 2, stderr: "line 2: not JSON", stdout: `["n",1]
+{"error":{"code":"bad_argument","line":2,"message":"not JSON: invalid character 'x' looking for beginning of value"}}
+{"error":{"code":"bad_argument","line":3,"message":"not a JSON array"}}
+["n",2]
+`},
+		{args: addr + " n fail -", stdin: "[1]\n[2]\n", code: 2, stderr: "2 of 2 calls failed", stdout: `{"error":{"code":"failed","line":1,"message":"on purpose\u001b[2J"}}
+{"error":{"code":"failed","line":2,"message":"on purpose\u001b[2J"}}
+`},
+		{
+			args: "--retry 0 " + unreachable + " n echo -", stdin: "[1]\n", code: 3, stderr: "line 1: " + unreachable + ": connect failed",
+			stdout: `{"error":{"code":"unavailable","line":1,"message":"connect failed: dial tcp ` + unreachable + `: connect: connection refused"}}` + "\n",
+		},
 	}
 	for _, test := range tests {
 		var stdout, stderr bytes.Buffer

@@ -17,10 +17,51 @@ func (r request) params(args [][]byte) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
+	return r.envelope(encoded, n), nil
+}
+
+// envelope returns the params with n encoded arguments.
+func (r request) envelope(encoded []byte, n int) []byte {
 	if !r.named {
-		return append(mpack.AppendArrayHeader(nil, n), encoded...), nil
+		return append(mpack.AppendArrayHeader(nil, n), encoded...)
 	}
-	return append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, n+1), r.name), encoded...), nil
+	return append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, n+1), r.name), encoded...)
+}
+
+// lineParams encodes the params for a line. It is an array of the arguments, or the body of an HTTP
+// request. Surplus arguments, which servers ignore, are the last reading: they may be further examples.
+func (r request) lineParams(line []byte) (params []byte, err error) {
+	methods := r.signatures()
+	args, err := split(line)
+	if err == nil {
+		params, err = r.params(args)
+	}
+	if err == nil && slices.ContainsFunc(methods, func(m *service.Method) bool { return len(m.Args) == len(args) }) {
+		return params, nil
+	}
+	for i, m := range methods {
+		encoded, failed := jsonwire.AppendArgs(nil, m, line)
+		if failed == nil {
+			return r.envelope(encoded, len(m.Args)), nil
+		}
+		if i == 0 && err != nil && len(args) != len(m.Args) {
+			err = failed
+		}
+	}
+	return params, err
+}
+
+// readsOnly reports whether the method is known, and changes nothing.
+func (r request) readsOnly() bool {
+	known := false
+	for _, s := range service.Services() {
+		if m, ok := s.Method(r.method); ok && r.named {
+			if known = true; m.Role != service.Read {
+				return false
+			}
+		}
+	}
+	return known
 }
 
 // split returns the arguments in a line, which is a JSON array.

@@ -2,13 +2,18 @@ package call
 
 import (
 	"bufio"
-	"bytes"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"os/signal"
+	"sync"
+	"syscall"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -19,138 +24,183 @@ const (
 	window = 256
 	// reportEvery is the time between two reports of progress.
 	reportEvery = 5 * time.Second
+	// firstRetry and lastRetry are the shortest and the longest pause before a call is repeated.
+	firstRetry = 200 * time.Millisecond // in which a server that stops closes its connections
+	lastRetry  = time.Second
 )
 
-// stream makes one call for each line of its input.
+// stream makes one call for each line of its input, and prints one line for each call.
 type stream struct {
 	request
-	client    rpc.ClientOptions
-	in        io.Reader
-	out, diag io.Writer
+	client   rpc.ClientOptions
+	retry    time.Duration  // how long to repeat a call that was not executed
+	signals  chan os.Signal // the first one ends the input, and the second one the process
+	in       io.Reader
+	out      io.Writer
+	diag     io.Writer
+	pool     *rpc.Pool
+	stopped  context.Context // ends with a signal
+	pending  []*line         // sent and not printed, in order
+	draining bool            // a pending call was repeated, so later ones wait for all of them
+	absent   error           // why the stream has given up, or nil
 
-	calls, failed int
-	started       time.Time
-	reported      time.Time
+	calls, failed, unknown int
+	started, reported      time.Time
 }
 
-// sent is a pending call, or the reason why there is none for a line.
-type sent struct {
-	line int
-	call *rpc.Pending
-	err  error
-}
-
-// run returns after all lines or when the connection is lost. It reports errors
-// from the server and invalid lines on diag and continues.
+// run returns after all lines, after a signal, or when the server has been away for too long.
 func (s *stream) run(ctx context.Context) error {
-	pool := rpc.NewPool(rpc.PoolOptions{Client: s.client, Expire: time.Hour})
-	defer pool.Close()
-	ctx, cancel := context.WithCancel(ctx)
-	queue := make(chan sent, window)
-	done := make(chan error, 1)
-	go func() { done <- s.send(ctx, pool, queue) }()
-
-	// The sender may be blocked in a read that cannot be interrupted. If the
-	// connection is lost, do not wait for it.
-	err := s.receive(ctx, queue)
-	cancel()
-	if err != nil {
+	s.pool = rpc.NewPool(rpc.PoolOptions{Client: s.client, Expire: 2 * time.Second}) // before the server closes an idle connection
+	defer s.pool.Close()
+	var stop context.CancelFunc
+	s.stopped, stop = context.WithCancel(ctx)
+	var received os.Signal
+	var watching sync.WaitGroup
+	watching.Go(func() {
+		select {
+		case received = <-s.signals:
+			signal.Stop(s.signals)
+			stop()
+		case <-s.stopped.Done():
+		}
+	})
+	in := newLines(s.stopped, s.in, s.request)
+	err := s.execute(ctx, in, stop)
+	stop()
+	watching.Wait()
+	switch number, _ := received.(syscall.Signal); {
+	case err != nil:
 		return fail(err, exit.NoAnswer)
-	}
-	if err := <-done; err != nil {
-		return fail(err, exit.Usage)
-	}
-	if s.failed > 0 {
+	case in.err != nil:
+		return fail(in.err, exit.Usage)
+	case s.absent != nil:
+		return fail(fmt.Errorf("%s: %w; input after line %d was not read", s.addr, s.absent, in.count), exit.NoAnswer)
+	case s.unknown > 0:
+		return fail(fmt.Errorf("%d of %d calls got no response, and may have been executed", s.unknown, s.calls), exit.NoAnswer)
+	case s.failed > 0:
 		return fail(fmt.Errorf("%d of %d calls failed", s.failed, s.calls), exit.Remote)
+	case received != nil:
+		return fail(fmt.Errorf("%v after line %d", received, in.count), 128+int(number))
 	}
 	return nil
 }
 
-// send sends the calls and queues them for receive.
-func (s *stream) send(ctx context.Context, pool *rpc.Pool, queue chan<- sent) error {
-	defer close(queue)
-	in := bufio.NewReaderSize(s.in, 1<<16)
-	for line := 1; ; line++ {
-		text, err := in.ReadBytes('\n')
-		if err != nil && !errors.Is(err, io.EOF) {
-			return fmt.Errorf("read standard input: %w", err)
-		}
-		if len(bytes.TrimSpace(text)) > 0 {
-			item := sent{line: line}
-			var params []byte
-			args, bad := split(text)
-			if bad == nil {
-				params, bad = s.params(args)
-			}
-			if item.err = bad; bad == nil {
-				item.call, item.err = pool.Send(s.addr, 0, s.method, params)
-			}
-			select {
-			case queue <- item:
-			case <-ctx.Done():
-				return ctx.Err()
-			}
-		}
-		if err != nil {
-			return nil
-		}
-	}
-}
-
-// receive prints the results in the order of the calls. It fails only if the
-// connection is lost or the output cannot be written.
-func (s *stream) receive(ctx context.Context, queue <-chan sent) error {
+// execute sends the lines and prints their results in order. It only fails if it cannot print.
+func (s *stream) execute(ctx context.Context, in *lines, stopReading func()) error {
 	out := bufio.NewWriter(s.out)
 	s.started = time.Now()
 	s.reported = s.started
-	for item := range queue {
-		s.calls++
-		result, err := item.answer(ctx)
-		if err == nil {
-			_, err = fmt.Fprintf(out, "%s\n", result)
-			if err != nil {
-				return fmt.Errorf("print result: %w", err)
-			}
-		} else {
-			if lost := (*rpc.CallError)(nil); errors.As(err, &lost) {
-				return errors.Join(fmt.Errorf("line %d: %s: %w", item.line, s.addr, err), out.Flush())
-			}
-			s.failed++
-			fmt.Fprintf(s.diag, "jubatus call: line %d: %s\n", item.line, activity.Visible(err.Error(), maxError))
+	for s.fill(in.ready); len(s.pending) > 0; s.fill(in.ready) {
+		l := s.pending[0]
+		s.pending = s.pending[1:]
+		text := s.result(ctx, l, out)
+		if s.absent != nil {
+			stopReading()
 		}
-		s.report()
-		if len(queue) == 0 {
-			if err := out.Flush(); err != nil {
-				return fmt.Errorf("print result: %w", err)
+		_, err := fmt.Fprintln(out, text)
+		if err == nil && len(s.pending) == 0 {
+			err = out.Flush()
+		}
+		if err != nil {
+			stopReading()
+			for range in.ready {
 			}
+			return fmt.Errorf("print result: %w", err)
+		}
+		if s.calls++; s.calls%64 == 0 && time.Since(s.reported) >= reportEvery {
+			s.printRate()
 		}
 	}
 	if time.Since(s.started) >= reportEvery {
 		s.printRate()
 	}
-	return out.Flush()
+	return nil
 }
 
-func (i *sent) answer(ctx context.Context) (string, error) {
-	if i.err != nil {
-		return "", i.err
+// fill sends the lines that are ready. It waits for one only if no call is pending.
+func (s *stream) fill(ready <-chan *line) {
+	s.draining = s.draining && len(s.pending) > 0
+	for !s.draining && len(s.pending) < window && (len(s.pending) == 0 || len(ready) > 0) {
+		l, ok := <-ready
+		if !ok {
+			return
+		}
+		if l.invalid == nil {
+			s.send(l)
+		}
+		s.pending = append(s.pending, l)
 	}
-	result, err := i.call.Wait(ctx)
-	if err != nil {
-		return "", err
-	}
-	return render(result)
 }
 
-// report prints the progress every few seconds.
-func (s *stream) report() {
-	if s.calls%64 == 0 && time.Since(s.reported) >= reportEvery {
-		s.printRate()
-		s.reported = time.Now()
+func (s *stream) send(l *line) {
+	if l.call, l.unsent = nil, s.absent; s.absent == nil {
+		l.call, l.unsent = s.pool.Send(s.addr, 0, s.method, l.params)
 	}
+}
+
+// result returns the output for a line.
+func (s *stream) result(ctx context.Context, l *line, out *bufio.Writer) string {
+	code, err := "bad_argument", l.invalid
+	if err == nil {
+		var result []byte
+		var text string
+		if result, err = s.await(ctx, l, out); err == nil {
+			if text, err = render(result); err == nil {
+				return text
+			}
+		}
+		code = string(outcomeOf(err))
+	}
+	if s.failed++; code == string(unknown) {
+		s.unknown++
+	}
+	message := connect.Explain(err).Error()
+	if s.absent == nil { // otherwise all remaining lines have that error
+		fmt.Fprintf(s.diag, "jubatus call: line %d: %s\n", l.number, activity.Visible(message, maxError))
+	}
+	text, _ := json.Marshal(map[string]any{"error": map[string]any{"code": code, "message": message, "line": l.number}}) // never fails
+	return activity.VisibleJSON(string(text))
+}
+
+// await returns the result of a call, which it repeats while that is safe and may help.
+func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result []byte, err error) {
+	var began time.Time
+	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
+		if err = l.unsent; err == nil {
+			result, err = l.call.Wait(ctx)
+		}
+		if err == nil || s.absent != nil || !s.repeatable(err) {
+			return result, err
+		}
+		if began.IsZero() {
+			began = time.Now()
+			if s.draining { // the reason may have ended while the line before was repeated
+				s.send(l)
+				continue
+			}
+			_ = out.Flush() // the next write returns its error
+			fmt.Fprintf(s.diag, "jubatus call: line %d: %s: %s; trying again for %v\n", l.number, s.addr, activity.Visible(err.Error(), maxError), s.retry)
+		}
+		if s.draining = true; time.Since(began) >= s.retry || s.stopped.Err() != nil {
+			s.absent = err
+			return nil, err
+		}
+		select {
+		case <-time.After(pause):
+		case <-s.stopped.Done():
+		}
+		s.send(l)
+	}
+}
+
+// repeatable reports whether a call may succeed later, and would count once.
+func (s *stream) repeatable(err error) bool {
+	o := outcomeOf(err)
+	return o == unavailable || o == unknown && s.readsOnly() && !errors.Is(err, rpc.ErrTimeout)
 }
 
 func (s *stream) printRate() {
+	s.reported = time.Now()
 	rate := float64(s.calls) / time.Since(s.started).Seconds()
 	fmt.Fprintf(s.diag, "jubatus call: %d calls, %.0f per second\n", s.calls, rate)
 }

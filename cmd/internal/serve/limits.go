@@ -24,7 +24,7 @@ func (f *flags) declareMemory(o *option.Set) {
 // declareModelLimits declares the options that limit what clients can use of a server.
 func (r *server) declareModelLimits(o *option.Set) {
 	r.callTimeout = o.Int("call_timeout", 0, "time out of a call that converts data or searches (sec); 0: none", 60, option.Min(0))
-	r.maxModel = o.String("max_model", 0, "size of the model in memory above which it learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's", "")
+	r.maxModel = o.String("max_model", 0, "size of the model in memory above which it learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster", "")
 	r.maxModels = o.Int("max_models", 0, "maximum number of saved models; 0: no limit", saves.DefaultMax, option.Min(0))
 }
 
@@ -49,7 +49,7 @@ func (r *server) settleModelLimits() (err error) {
 	if r.limit > 0 {
 		paceGC()
 	}
-	r.modelSize = defaultMaxModel(r.limit, int64(procinfo.MemoryLimit()))
+	r.modelSize = defaultMaxModel(r.limit, int64(procinfo.MemoryLimit()), !r.location.IsZero())
 	if *r.maxModel != "" {
 		if r.modelSize, err = parseSize(*r.maxModel); err != nil {
 			return r.usageError("max_model " + err.Error())
@@ -60,10 +60,14 @@ func (r *server) settleModelLimits() (err error) {
 
 // defaultMaxModel returns the default of --max_model. available is the memory of the container or the
 // machine, or 0 if that is not known. The process is killed when it exceeds that, and a model that
-// enlarges its arrays briefly needs up to twice its size.
-func defaultMaxModel(limit, available int64) int64 {
+// enlarges its arrays briefly needs up to twice its size. In a cluster, a MIX or the model of another
+// server adds a further copy.
+func defaultMaxModel(limit, available int64, cluster bool) int64 {
 	size := limit / requestShare * (requestShare - 1)
-	if available > 0 {
+	switch {
+	case available > 0 && cluster:
+		return min(size, available/3)
+	case available > 0:
 		return min(size, available/2)
 	}
 	return size

@@ -11,11 +11,12 @@ func TestGCPercent(t *testing.T) {
 }
 
 func TestDefaultMaxModel(t *testing.T) {
-	for _, test := range []struct{ limit, available, want int64 }{
-		{0, 0, 0}, {400, 0, 300}, {400, 1000, 300}, {900, 1000, 500},
+	for _, test := range []struct{ limit, available, want, inCluster int64 }{
+		{0, 0, 0, 0}, {400, 0, 300, 300}, {400, 1000, 300, 300}, {900, 1000, 500, 333},
 	} {
-		if got := defaultMaxModel(test.limit, test.available); got != test.want {
-			t.Errorf("%+v: got %d", test, got)
+		alone, inCluster := defaultMaxModel(test.limit, test.available, false), defaultMaxModel(test.limit, test.available, true)
+		if alone != test.want || inCluster != test.inCluster {
+			t.Errorf("%+v: got %d and %d", test, alone, inCluster)
 		}
 	}
 }

@@ -15,6 +15,12 @@ import (
 // the argument itself if it has one, and otherwise an object with a member for
 // each argument or an array of them. Errors are of type *Error.
 func AppendArgs(out []byte, m *service.Method, body []byte) ([]byte, error) {
+	return AppendArgsWithin(out, m, body, nil)
+}
+
+// AppendArgsWithin is like AppendArgs. As large arguments grow, it calls reserve with the number
+// of further bytes that it needs, unless that is nil, and fails with its error.
+func AppendArgsWithin(out []byte, m *service.Method, body []byte, reserve func(n int) error) ([]byte, error) {
 	if only(body) {
 		if len(m.Args) == 0 {
 			return out, nil
@@ -22,12 +28,13 @@ func AppendArgs(out []byte, m *service.Method, body []byte) ([]byte, error) {
 		return out, missing(m, nil)
 	}
 	if len(m.Args) == 1 {
-		return AppendArg(out, &m.Args[0], body)
+		return appendArg(out, &m.Args[0], body, reserve)
 	}
 	c, err := newCursor(out, body)
 	if err != nil {
 		return out, withArgs(err, m)
 	}
+	c.reserve = reserve
 	switch b := c.next(); {
 	case len(m.Args) == 0:
 		if b = body[c.pos]; (b == '{' || b == '[') && c.enter() == nil && !c.more() || b == 'n' {
@@ -49,8 +56,13 @@ func AppendArgs(out []byte, m *service.Method, body []byte) ([]byte, error) {
 
 // AppendArg converts one argument from JSON and appends it.
 func AppendArg(out []byte, f *service.Field, text []byte) ([]byte, error) {
+	return appendArg(out, f, text, nil)
+}
+
+func appendArg(out []byte, f *service.Field, text []byte, reserve func(n int) error) ([]byte, error) {
 	c, err := newCursor(out, text)
 	if err == nil {
+		c.reserve = reserve
 		err = c.value(f.Type)
 	}
 	if err != nil {

@@ -20,6 +20,26 @@ type cursor struct {
 
 	values datum.Encoder // of the datum at pos
 	key    []byte        // of the value at pos in it
+
+	reserve  func(n int) error // nil if memory is not limited
+	reserved int               // the size of out and values for which it has been called
+}
+
+// reserveStep is how much the output may grow between two calls of reserve.
+const reserveStep = 64 << 10
+
+// account reserves memory for the output so far. That is twice its size, because it is copied when
+// it grows.
+func (c *cursor) account() error {
+	more := len(c.out) + c.values.Len() - c.reserved
+	if more < reserveStep || c.reserve == nil {
+		return nil
+	}
+	err := c.reserve(2 * more)
+	if err == nil {
+		c.reserved += more
+	}
+	return err
 }
 
 // newCursor returns a cursor at the start of a JSON value, which may only be

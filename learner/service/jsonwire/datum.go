@@ -30,6 +30,7 @@ func (c *cursor) datum(t *service.Type) error {
 		return err
 	}
 	c.out = c.values.Append(c.out)
+	c.values.Reset() // so that account does not count them twice
 	return nil
 }
 
@@ -62,6 +63,9 @@ func (c *cursor) leaf() error {
 	// Values in an array have a key each, which may be long.
 	if c.values.Len()+len(c.out) > expansion*len(c.text)+small {
 		return c.fail("the datum gets too large: it repeats long keys")
+	}
+	if err := c.account(); err != nil {
+		return err
 	}
 	switch b := c.next(); b {
 	case '"':

@@ -81,9 +81,11 @@ func inArgument(err error, f *service.Field) error {
 	return err
 }
 
-// further returns the error at the later position in the text.
+// further returns the error at the later position in the text, or the one that is not about the text.
 func further(a, b error) error {
-	if a.(*Error).Offset >= b.(*Error).Offset {
+	x, first := a.(*Error)
+	y, second := b.(*Error)
+	if !first || second && x.Offset >= y.Offset {
 		return a
 	}
 	return b

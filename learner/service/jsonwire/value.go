@@ -12,6 +12,9 @@ import (
 
 // value converts the value at the cursor to a type.
 func (c *cursor) value(t *service.Type) error {
+	if err := c.account(); err != nil {
+		return err
+	}
 	b := c.next()
 	switch t.Kind {
 	case service.String:
@@ -134,8 +137,8 @@ func (c *cursor) list(t *service.Type) error {
 	at, length, depth := c.pos, len(c.out), c.depth
 	if c.next() == '[' {
 		err := c.elements(t)
-		if err == nil {
-			return nil
+		if _, wrong := err.(*Error); !wrong {
+			return err
 		}
 		c.pos, c.out, c.depth = at, c.out[:length], depth
 		if single := c.single(t); single != nil {
