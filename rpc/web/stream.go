@@ -142,7 +142,7 @@ func (s *stream) start(ctx context.Context, line []byte) sentLine {
 		return err
 	})
 	if err != nil {
-		return sentLine{err: err}
+		return sentLine{err: explain(err, s.Name)} // now, because it refers to the line, whose buffer is reused
 	}
 	call, err := s.pool.Send("", 0, s.Name, params)
 	return sentLine{call, err}

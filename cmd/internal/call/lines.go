@@ -39,7 +39,7 @@ func newLines(ctx context.Context, in io.Reader, r request) *lines {
 			for part := range bytes.Lines(chunk) {
 				if text = append(text, part...); bytes.HasSuffix(part, []byte("\n")) {
 					l.add(r, text)
-					text = text[:0]
+					text = nil // an error refers to it
 				}
 			}
 			if errors.Is(err, io.EOF) && len(text) > 0 {
@@ -59,7 +59,7 @@ func (l *lines) add(r request, text []byte) {
 	if l.count++; l.count == 1 {
 		text = bytes.TrimPrefix(text, []byte("\ufeff"))
 	}
-	if len(bytes.TrimSpace(text)) > 0 {
+	if text = bytes.TrimRight(text, " \t\r\n"); len(text) > 0 {
 		params, err := r.lineParams(text)
 		l.ready <- &line{number: l.count, params: params, invalid: err}
 	}
