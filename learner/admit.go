@@ -61,10 +61,15 @@ type refusedError string
 
 func (e refusedError) Error() string { return string(e) }
 
-const (
-	errLeaving  = refusedError(service.Leaving)
-	errStopping = refusedError(service.NotReady + ": it is stopping")
-)
+const errLeaving = refusedError(service.Leaving)
+
+// stopping returns the error for the calls that arrive while the node closes its connections.
+func (n *Node) stopping() error {
+	if n.opts.Connect != nil {
+		return errLeaving // after which proxies of all releases try another server
+	}
+	return refusedError(service.NotReady + ": it is stopping")
+}
 
 // refusal returns the error for a call that a state does not admit.
 func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {

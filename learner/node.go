@@ -107,7 +107,7 @@ func (n *Node) newServer() *rpc.Server {
 		Logger:      n.log,
 		Commit:      n.commit,
 		Failed:      n.failed,
-		Stopping:    errStopping,
+		Stopping:    n.stopping(),
 	})
 }
 

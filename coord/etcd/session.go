@@ -256,10 +256,10 @@ func (s *session) keepAlive(ctx context.Context, c *clientv3.Client, lease clien
 	if err := s.c.endpoints.identity.check(resp.Header); err != nil {
 		return 0, err
 	}
-	answered(resp.Header.GetRevision())
 	if resp.TTL <= 0 {
 		return 0, rpctypes.ErrLeaseNotFound
 	}
+	answered(resp.Header.GetRevision())
 	return time.Duration(resp.TTL) * time.Second, nil
 }
 

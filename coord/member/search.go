@@ -124,7 +124,11 @@ func (h *Host) search(config Config, err error) {
 // no problem if the process of another user hosts it.
 func (h *Host) unhosted(config Config, err error) (reason string) {
 	var o *obstacle
-	if err != nil && (!errors.As(err, &o) || len(Ask(h.ctx, config.TLS, []string{o.slot.String()})) == 0) {
+	switch {
+	case err == nil:
+	case !errors.As(err, &o):
+		reason = "cannot host its machine's member: " + err.Error()
+	case len(Ask(h.ctx, config.TLS, []string{o.slot.String()})) == 0:
 		reason = err.Error()
 	}
 	h.mu.Lock()

@@ -3,6 +3,7 @@
 package footprint
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -60,7 +61,7 @@ func (l *Limit) Reserve(ctx context.Context, req *rpc.Request, m *service.Method
 	err := req.Pause(func() { waited = l.free.Acquire(ctx, need) })
 	switch {
 	case waited != nil:
-		return 0, waited
+		return 0, cmp.Or(err, waited)
 	case err != nil:
 		l.Release(need)
 		return 0, err
