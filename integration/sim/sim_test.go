@@ -29,7 +29,8 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(1000) // the heap is small, and collections would take a fifth of the time
+	debug.SetGCPercent(1000)      // the heap is small, and collections would take a fifth of the time
+	debug.SetMemoryLimit(1 << 30) // ended servers stay for two collections, with their pools
 	goleak.VerifyTestMain(m)
 }
 
