@@ -37,6 +37,7 @@ type cluster struct {
 	placement atomic.Pointer[manifest.Placement] // nil until a server has refused a call as outdated
 	asking    waitlock.Mutex                     // held while a server is asked for it
 	asked     time.Time                          // when it was last asked for without a refusal; guarded by asking
+	ahead     time.Time                          // since when active servers have had an earlier manifest, or zero; guarded by asking
 }
 
 // activeServers is a result of the view, and its servers.

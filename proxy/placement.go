@@ -53,8 +53,18 @@ func (c *cluster) refresh(ctx context.Context, used *manifest.Placement, refuser
 		c.p.log.Debug("the manifest is not known", "server", from.addr, "error", err)
 	case refuser != nil || known == nil || known.Stamp.Before(next.Stamp):
 		c.adopt(known, next)
+	case known.Stamp == next.Stamp:
+		c.ahead = time.Time{}
+	case c.ahead.IsZero():
+		c.ahead = time.Now()
+	case time.Since(c.ahead) > aheadLimit:
+		c.p.log.Warn("the servers have an earlier manifest than this proxy, as after a restore; it follows them", "server", from.addr)
+		c.adopt(known, next)
 	}
 }
+
+// aheadLimit is longer than an active server takes to read a new manifest.
+const aheadLimit = 10 * time.Second
 
 func (p *Proxy) askManifest(ctx context.Context, server *backend) (*manifest.Placement, error) {
 	result, err := p.probes.Call(ctx, server.addr, 0, manifest.GetMethod, nil)
@@ -80,6 +90,7 @@ func (c *cluster) adopt(before, next *manifest.Placement) {
 			c.p.backends.recovered(b, true)
 		}
 	}
+	c.ahead = time.Time{}
 	c.placement.Store(next)
 }
 

@@ -207,7 +207,7 @@ func (s *schedule) registered() map[string]string {
 // restoreStoppedCluster restores the coordination service while no server runs. The servers start in
 // any order, and clients wait until all have had time to report what they know.
 func (s *schedule) restoreStoppedCluster() {
-	if s.restore == nil {
+	if s.restore == nil || s.filled { // then only the service may have the latest manifest
 		return
 	}
 	s.stopCluster()

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
@@ -164,6 +165,25 @@ func TestBackupLacksOutdatedCopies(t *testing.T) {
 		if after := rows(); !slices.Equal(before, after) {
 			s.t.Errorf("saved %v, loaded %v", before, after)
 		}
+	})
+}
+
+// The coordination service and the disks are restored from snapshots, while the proxy continues.
+func TestProxyFollowsAnEarlierManifest(t *testing.T) {
+	scenario(t, "recommender", 1, func(s *schedule) {
+		restore := s.service.Snapshot(func(string, *coord.Node) {})
+		m := s.machines[0]
+		earlier := s.copyFolder(m.folder)
+		s.must(proxyAddr, "clear")
+		s.must(proxyAddr, "update_row", withDatum("later")...)
+		s.stopCluster()
+		restore()
+		m.folder = earlier
+		s.start(m, s.service)
+		for began := time.Now(); time.Since(began) < recovery; time.Sleep(time.Second) {
+			s.call(proxyAddr, "decode_row", "u0") //nolint:errcheck // it fails at first
+		}
+		s.wantAll()
 	})
 }
 
