@@ -187,6 +187,20 @@ func TestProxyFollowsAnEarlierManifest(t *testing.T) {
 	})
 }
 
+// Servers load their parts one after the other.
+func TestLoadedNodesAreHandedOver(t *testing.T) {
+	scenario(t, "graph", 4, func(s *schedule) {
+		s.backUp()
+		s.calls.Wait()
+		check(s.t, s.loadNow(s.backup.file))
+		for _, m := range s.machines[:3] {
+			time.Sleep(time.Second)
+			s.end(m, nil)
+		}
+		s.wantAll()
+	})
+}
+
 func TestStatWaitsForItsOwner(t *testing.T) {
 	scenario(t, "stat", 3, func(s *schedule) {
 		if n := s.manifest().Placement().Len(); n != 3 {

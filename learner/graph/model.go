@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -150,11 +151,17 @@ func (s *store) read(d *mpack.Decoder) {
 	}
 }
 
+// hasEpochs reports whether servers set aside what they have from before a clear or load. A removal
+// of everything would then only hit the nodes of servers that have entered the epoch earlier.
+func (g *Graph) hasEpochs() bool { return owning.Recorded(g.peers) != nil }
+
 // renew sets the time of all nodes and edges of a loaded model, which replaces
 // everything that is older.
 func (s *store) renew(g *Graph) {
 	at := uint64(g.now().UnixNano())
-	g.removed.addAll(g.next, at)
+	if !g.hasEpochs() {
+		g.removed.addAll(g.next, at)
+	}
 	for i := range s.nodes.rows {
 		s.nodes.rows[i].changed = at + 1
 	}

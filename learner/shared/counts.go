@@ -93,7 +93,18 @@ func (c *Counts) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err
 	d := mpack.Decode(r)
 	d.Fields(
 		fresh.ReadCommon,
-		func(d *mpack.Decoder) { fresh.ReadDiff(d, from) },
+		func(d *mpack.Decoder) {
+			if from == engine.FromFile {
+				fresh.ReadDiff(d, from)
+				return
+			}
+			// A peer shares its counts itself. But a label that was set for all servers is only in its diff until then.
+			for _, e := range fresh.read(d) {
+				if fresh.Find(e.id) < 0 {
+					fresh.Own(fresh.Row(e.id))
+				}
+			}
+		},
 		func(d *mpack.Decoder) { d.Fields(&fresh.version) })
 	return func() {
 		c.Replace(fresh)

@@ -22,6 +22,21 @@ func countsOf(t fataler, c *Counts) map[string]uint64 {
 	return m
 }
 
+func TestPeersModelHasItsLabels(t *testing.T) {
+	peer, c := NewCounts(), NewCounts()
+	peer.Enter([]byte("set"))
+	peer.Add([]byte("trained"))
+	r := mpack.NewReader(peer.Pack(nil))
+	commit, err := c.Unpack(&r, engine.FromPeer)
+	if err != nil {
+		t.Fatal(err)
+	}
+	commit()
+	if diff := cmp.Diff(map[string]uint64{"set": 0, "trained": 0}, countsOf(t, c)); diff != "" {
+		t.Error(diff)
+	}
+}
+
 func TestCounts(t *testing.T) {
 	c := NewCounts()
 	c.Add([]byte("a"))
