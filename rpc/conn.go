@@ -72,6 +72,7 @@ type conn struct {
 	// drainUntil is when the connection stops reading after the server has
 	// stopped; 0 before that.
 	drainUntil time.Duration
+	pipelines  bool     // whether the client has ever sent several requests at once
 	refusing   bool     // whether further requests get Options.Stopping
 	async      *replies // nil until the first asynchronous call; written with s.mu
 	batch      Batch
@@ -202,6 +203,8 @@ func (c *conn) executeAll() (executed bool, err error) {
 		case !executed:
 			executed = true
 			c.executing.Store(true)
+		default:
+			c.pipelines = true
 		}
 		if !c.in.s.request(msg, &c.req) {
 			return executed, errGarbage

@@ -118,11 +118,12 @@ func (c *conn) drain() (more bool) {
 		c.clock = now
 		return true
 	}
-	return c.s.opt.Stopping != nil && c.awaitStragglers()
+	return c.s.opt.Stopping != nil && c.pipelines && c.awaitStragglers()
 }
 
 // awaitStragglers reports whether a client that has just received replies sends further requests, which
-// are refused. A client that pipelines its calls always has some on their way.
+// are refused. A client that pipelines its calls always has some on their way. Others expect that the
+// connection is closed.
 func (c *conn) awaitStragglers() (more bool) {
 	if c.async.busy() {
 		c.async.waitUntilIdle()

@@ -74,7 +74,7 @@ type Options struct {
 	// long, unless one is in execution; 0 means never.
 	IdleTimeout time.Duration
 	// Stopping is the error for the requests that arrive during Shutdown and are
-	// not executed. If it is nil, they get no reply.
+	// not executed, from clients that pipeline. If it is nil, they get no reply.
 	Stopping error
 	// MaxFrame is the largest size of a message in bytes; 0 means DefaultMaxFrame.
 	// Only other nodes may send more than MaxRequest.
