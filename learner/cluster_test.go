@@ -30,13 +30,15 @@ func TestTree(t *testing.T) {
 	service := newService(t, perceptron)
 	a := startMember(t, service, func(o *Options) { o.InterconnectTimeout, o.Foreign = 11, true })
 	own := "[" + a.opts.id() + "]"
+	poll.Until(t, "the MIX that has made it active releases the lock", func() bool {
+		return children(t, service, "/jubatus/actors/classifier/test/master_lock") == "[]"
+	})
 	for path, want := range map[string]string{
 		"/jubatus":                        "[actors config jubaproxies supervisors]",
 		"/jubatus/actors/classifier/test": "[actives config_lock master_lock nodes]",
 		nodesDir:                          own,
 		activesDir:                        own,
 		"/jubatus/actors/classifier/test/config_lock": "[rlock_0000000001]", // 0 was the writer's
-		"/jubatus/actors/classifier/test/master_lock": "[]",
 	} {
 		if got := children(t, service, path); got != want {
 			t.Errorf("%s: %s, want %s", path, got, want)

@@ -4,12 +4,14 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // graphs are the nodes of a graph cluster.
@@ -42,7 +44,7 @@ func (g graphs) homes(t *testing.T, id string) []engine.Peer {
 	return homes
 }
 
-// settle waits until all nodes are active and know each other.
+// settle waits until all nodes are active, know each other and answer reads.
 func (g graphs) settle(t *testing.T) {
 	t.Helper()
 	for _, r := range g {
@@ -50,6 +52,13 @@ func (g graphs) settle(t *testing.T) {
 		poll.Until(t, "the ring is known", func() bool {
 			all, err := r.cluster.Owners(t.Context(), []byte("1"), 99)
 			return err == nil && len(all) == len(g)
+		})
+	}
+	all, _ := g[0].cluster.Owners(t.Context(), []byte("1"), 99)
+	for _, o := range all {
+		poll.Until(t, "the server has collected its data", func() bool {
+			_, err := g[0].cluster.Call(t.Context(), o, "get_node", encoded([]goldentest.Value{"1", true})...)
+			return err == nil || !strings.Contains(err.Error(), service.NotReady)
 		})
 	}
 }
