@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -26,6 +27,12 @@ func TestQualityOfNeighbors(t *testing.T) {
 	if os.Getenv("JUBATUS_QUALITY") == "" {
 		t.Skip("set JUBATUS_QUALITY to measure how many neighbors are found")
 	}
+	qualityOfNeighbors(t)
+}
+
+func BenchmarkGoalNeighborsOfImages(b *testing.B) { qualityOfNeighbors(b) }
+
+func qualityOfNeighbors(t testing.TB) {
 	page, err := os.ReadFile("../../docs/quality.md")
 	if err != nil {
 		t.Fatal(err)
@@ -63,15 +70,19 @@ func TestQualityOfNeighbors(t *testing.T) {
 		if !strings.Contains(string(page), row) {
 			t.Errorf("docs/quality.md does not have the row %s", row)
 		}
-		if name == "euclid" && (min(first, then) < 0.98 || speed < 2000) {
-			t.Errorf("%s finds %.3f and %.3f of the neighbors, %.0f queries per second", name, first, then, speed)
+		if name != "euclid" {
+			continue
 		}
+		if min(first, then) < 0.98 {
+			t.Errorf("%s finds %.3f and %.3f of the neighbors", name, first, then)
+		}
+		goal.Time(t, "CPU time of a query for images with euclid", time.Duration(float64(time.Second)/speed), 500*time.Microsecond)
 	}
 }
 
 // neighbors is a server that stores images.
 type neighbors struct {
-	t *testing.T
+	t testing.TB
 	c client.NearestNeighbor
 }
 
@@ -156,7 +167,7 @@ func distance(a, b []byte) int {
 }
 
 // images returns Fashion-MNIST, from Debian's package dataset-fashion-mnist.
-func images(t *testing.T, name string) (list [][]byte) {
+func images(t testing.TB, name string) (list [][]byte) {
 	t.Helper()
 	text, err := os.ReadFile("/usr/share/datasets/fashion-mnist/" + name + "-images-idx3-ubyte.gz")
 	if errors.Is(err, fs.ErrNotExist) {
