@@ -58,6 +58,9 @@ func (r *server) settleModelLimits() (err error) {
 	return nil
 }
 
+// mixOverhead is what a server of a cluster needs whatever its model: the program, and buffers for transfers.
+const mixOverhead = 64 << 20
+
 // defaultMaxModel returns the default of --max_model. available is the memory of the container or the
 // machine, or 0 if that is not known. The process is killed when it exceeds that, and a model that
 // enlarges its arrays briefly needs up to twice its size. In a cluster, a MIX or the model of another
@@ -66,7 +69,7 @@ func defaultMaxModel(limit, available int64, cluster bool) int64 {
 	size := limit / requestShare * (requestShare - 1)
 	switch {
 	case available > 0 && cluster:
-		return min(size, available/3)
+		return min(size, max((available-mixOverhead)/3, available/8))
 	case available > 0:
 		return min(size, available/2)
 	}

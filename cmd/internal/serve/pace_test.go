@@ -12,7 +12,7 @@ func TestGCPercent(t *testing.T) {
 
 func TestDefaultMaxModel(t *testing.T) {
 	for _, test := range []struct{ limit, available, want, inCluster int64 }{
-		{0, 0, 0, 0}, {400, 0, 300, 300}, {400, 1000, 300, 300}, {900, 1000, 500, 333},
+		{0, 0, 0, 0}, {400, 0, 300, 300}, {400, 1000, 300, 125}, {900, 1000, 500, 125}, {900 << 20, 1024 << 20, 512 << 20, 320 << 20},
 	} {
 		alone, inCluster := defaultMaxModel(test.limit, test.available, false), defaultMaxModel(test.limit, test.available, true)
 		if alone != test.want || inCluster != test.inCluster {
