@@ -116,6 +116,12 @@ func (k *killing) record(t *testing.T) (d *disk, trace []*call, promised []promi
 			d = readDisk(k.State, before, trace)
 			return maps.EqualFunc(d.fail(math.MaxInt, 1, k.random), left, bytes.Equal)
 		}) {
+			traced := d.fail(math.MaxInt, 1, k.random)
+			for _, name := range slices.Concat(slices.Collect(maps.Keys(traced)), slices.Collect(maps.Keys(left))) {
+				if !bytes.Equal(traced[name], left[name]) || (traced[name] == nil) != (left[name] == nil) {
+					t.Logf("%s has %d bytes, and %d in the trace", name, len(left[name]), len(traced[name]))
+				}
+			}
 			text, err := os.ReadFile(out)
 			lines := strings.Split(regexp.MustCompile(`(\\x..){8,}`).ReplaceAllString(string(text), "…"), "\n")
 			t.Fatalf("the trace does not lead to the files that are there (%v); it ends with\n%s", err, strings.Join(lines[max(len(lines)-20, 0):], "\n"))
