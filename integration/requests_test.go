@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -92,7 +93,7 @@ func BenchmarkGoalRequests(b *testing.B) {
 func peakMemory(t testing.TB, pid int) int {
 	status, err := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid))
 	if err != nil {
-		t.Skip("memory is read from /proc: ", err)
+		need.Missing(t, "memory is read from /proc: "+err.Error())
 	}
 	field := func(name string) int {
 		n, _ := strconv.Atoi(string(regexp.MustCompile(name + `:\s*(\d+)`).FindSubmatch(status)[1]))

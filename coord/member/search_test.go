@@ -14,6 +14,7 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -39,7 +40,7 @@ func TestNameResolvesLate(t *testing.T) {
 
 func TestUnwritableDirectory(t *testing.T) {
 	if runtime.GOOS != "linux" {
-		t.Skip("it needs /sys, in which not even root can write")
+		need.Missing(t, "the /sys of Linux, in which not even root can write")
 	}
 	t.Parallel()
 	ensemble, list, dir := freeList(t, 1), freeList(t, 1), filepath.Join(t.TempDir(), "link")

@@ -87,7 +87,7 @@ func (h *Handover) AwaitReceipts(ctx context.Context) error {
 	}
 }
 
-// ForgetIfDiskless removes a server without a disk from the roster, so that nobody waits for its return.
+// ForgetIfDiskless removes a server without a disk from the roster, so that no server waits for its return.
 func (h *Handover) ForgetIfDiskless(ctx context.Context) {
 	if self := h.Member.Server(); !self.Disk {
 		h.leaving.Store(true)
