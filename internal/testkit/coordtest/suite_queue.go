@@ -22,9 +22,9 @@ type contender struct {
 
 var errLimit = errors.New("the limit is over")
 
-// contend starts to wait for the lock on a directory. It returns when the
-// contender is in the queue.
-func (e *env) contend(dir string, write bool, limit time.Duration) *contender {
+// contend starts to wait for the lock on a directory, for at most patience. It returns when the
+// contender has entered the queue, which it may have left already.
+func (e *env) contend(dir string, write bool, patience time.Duration) *contender {
 	e.t.Helper()
 	n := &contender{client: e.client(), result: make(chan error, 1)}
 	n.Lock = coord.NewLock(n.client, dir)
@@ -37,7 +37,7 @@ func (e *env) contend(dir string, write bool, limit time.Duration) *contender {
 	ctx, cancel := context.WithCancel(e.ctx())
 	n.leave = cancel
 	go func() {
-		got, err := get(ctx, limit)
+		got, err := get(ctx, patience)
 		if !got && err == nil {
 			err = errLimit
 		}
@@ -45,9 +45,8 @@ func (e *env) contend(dir string, write bool, limit time.Duration) *contender {
 	}()
 	select {
 	case <-waiting:
-	case err := <-n.result:
-		e.t.Fatalf("a contender does not wait: %v", err)
 	case <-time.After(limit):
+		e.waits(n, "a contender")
 		e.t.Fatal("a contender is not in the queue")
 	}
 	return n
@@ -150,6 +149,7 @@ func testLockQueueGaps(t *testing.T, e *env) {
 	third.leave()
 	e.ends(third, context.Canceled, "one that gives up")
 	e.try(third.TryLock, false, "the lock after giving up")
+	e.check(fourth.Clean(e.ctx())) // on a slow disk, it has returned before its node was deleted
 	if got, want := e.children(c, dir), []string{"wlock_0000000000", "wlock_0000000001", "wlock_0000000004"}; !slices.Equal(got, want) {
 		t.Errorf("nodes of the lock: %q, want %q", got, want)
 	}
