@@ -61,6 +61,9 @@ func readDisk(dir string, files map[string][]byte, trace []*call) *disk {
 				continue
 			}
 			file, exists := names[name]
+			if !exists && !strings.Contains(c.args, "O_CREAT") {
+				continue // a subdirectory
+			}
 			if !exists {
 				last++
 				file, names[name] = last, last
@@ -87,7 +90,7 @@ func readDisk(dir string, files map[string][]byte, trace []*call) *disk {
 		case "renameat":
 			from, ok := inside(c.strings[0])
 			to, into := inside(c.strings[1])
-			if ok && into {
+			if _, isFile := names[from]; ok && into && isFile {
 				add(change{remove: from, add: to, added: names[from]})
 				names[to] = names[from]
 				delete(names, from)
@@ -205,8 +208,8 @@ func readFiles(t *testing.T, dir string) map[string][]byte {
 	}
 	files := map[string][]byte{}
 	for _, e := range entries {
-		// A server keeps its journal there if that ends between a failed call and its failure record.
-		if strings.HasPrefix(e.Name(), "unreplayed") {
+		// A server keeps its journal in a subdirectory if that ends between a failed call and its failure record.
+		if e.IsDir() {
 			continue
 		}
 		if files[e.Name()], err = os.ReadFile(filepath.Join(dir, e.Name())); err != nil {
