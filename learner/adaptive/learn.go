@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/fastexp"
 )
 
 const (
@@ -121,24 +122,16 @@ const (
 // gets weights for the right label and for those that were likely. s must be the vector's scores.
 func (t *Table) LearnOdds(v *fv.Vector, s *Scores, y Label) {
 	s.prepare(len(t.labels.names))
-	if t.softmax(s, 1); len(t.labels.byName) == 1 {
-		// The only label competes with the next one, whose scores will start at 0.
-		s.probabilities[y] = 1 / (1 + math.Exp(-s.sums[y]))
-	}
-	if s.probabilities[y] >= certain {
+	list := t.Listing()
+	s.probabilities = slices.Grow(s.probabilities[:0], len(s.sums))[:len(s.sums)]
+	odds := s.probabilities // the probabilities are these times scale
+	wrong, squares := exponentiate(odds, s.sums, list, y)
+	scale := 1 / (odds[y] + wrong)
+	right, missed := odds[y]*scale, wrong*scale
+	if right >= certain {
 		return
 	}
-	squares := 0.0
-	s.likely = s.likely[:0]
-	for _, l := range t.Listing() {
-		g := s.gradient(l, y)
-		if l == y || g >= likely {
-			s.likely = append(s.likely, l)
-		}
-		s.active = append(s.active, l)
-		squares += g * g
-	}
-	total, ok := t.see(v, s, squares)
+	total, ok := t.see(v, s, squares*scale*scale+missed*missed)
 	if !ok {
 		return
 	}
@@ -146,19 +139,51 @@ func (t *Table) LearnOdds(v *fv.Vector, s *Scores, y Label) {
 	if v.Dense() {
 		rate = 1
 	}
-	for _, l := range s.active {
-		p := s.probabilities[l]
-		s.steps[l] = -float32(rate * s.gradient(l, y) / (1 + rate*total*p*(1-p)))
+	steps := s.steps[:len(odds)]
+	descend(steps, odds, scale, rate, total)
+	steps[y] = float32(rate * missed / (1 + rate*total*right*missed))
+	s.likely = append(s.likely[:0], y)
+	if squares*scale*scale >= likely*likely {
+		for _, l := range list {
+			if l != y && odds[l]*scale >= likely {
+				s.likely = append(s.likely, l)
+			}
+		}
 	}
 	t.move(v, s, s.likely)
+	clear(steps)
 }
 
-// gradient returns that of the log loss for the score of l, if the right label is y.
-func (s *Scores) gradient(l, y Label) float64 {
-	if l == y {
-		return s.probabilities[l] - 1
+// descend sets the steps of wrong labels from their odds, also for deleted labels, which have no weights.
+func descend(steps []float32, odds []float64, scale, rate, total float64) {
+	// With p = x*scale, a step is -rate*p / (1 + rate*total*p*(1-p)).
+	sum := 1 / scale
+	a, b := -sum/rate, -total*scale
+	for l, x := range odds {
+		steps[l] = float32(x / (a + b*x*(sum-x)))
 	}
-	return s.probabilities[l]
+}
+
+// exponentiate sets the odds of the listed labels, of which the highest are 1, from their scores.
+// It returns the sum of the odds of the wrong labels, and of their squares.
+func exponentiate(odds, scores []float64, list []Label, y Label) (wrong, squares float64) {
+	odds, top := odds[:len(scores)], scores[y]
+	if len(list) == 1 { // it competes with the next label, whose scores will start at 0
+		top = max(top, 0)
+		wrong = fastexp.Of(-top)
+	}
+	for _, l := range list {
+		if scores[l] > top {
+			top = scores[l]
+		}
+	}
+	for _, l := range list {
+		x := fastexp.Of(scores[l] - top)
+		if odds[l] = x; l != y {
+			wrong, squares = wrong+x, squares+x*x
+		}
+	}
+	return wrong, squares
 }
 
 // Approach learns that the score of a vector for y should be off more than it
@@ -233,8 +258,9 @@ func (t *Table) move(v *fv.Vector, s *Scores, create []Label) {
 			continue
 		}
 		x := float32(v.Value(i) / math.Sqrt(float64(r.seen)))
-		for j := range r.cells {
-			r.cells[j].weight += s.steps[r.cells[j].label] * x
+		cells, steps := r.cells, s.steps
+		for j := range cells {
+			cells[j].weight += steps[cells[j].label] * x
 		}
 		if len(r.cells) == len(t.labels.byName) {
 			continue

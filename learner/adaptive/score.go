@@ -42,9 +42,9 @@ func (t *Table) Score(v *fv.Vector, s *Scores) {
 		end := min(start+batch, v.Len())
 		t.locate(v, s, start, end)
 		for i := start; i < end; i++ {
-			x := v.Value(i)
+			x, sums := v.Value(i), s.sums
 			for _, c := range t.at(s.rows[i]).cells {
-				s.sums[c.label] += x * float64(c.weight)
+				sums[c.label] += x * float64(c.weight)
 			}
 		}
 	}

@@ -93,16 +93,21 @@ func learnByDensity(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adapt
 // scores returns the scores of all labels in the order of the table's listing,
 // scaled so that their softmax is the probabilities.
 func (a *adaptiveMethod) scores(m *scratch) []float64 {
-	m.sums = m.sums[:0]
-	for _, l := range a.table.Listing() {
-		m.sums = append(m.sums, a.table.Factor()*m.adaptive.Of(l))
+	listing, factor := a.table.Listing(), a.table.Factor()
+	scores := slices.Grow(m.sums[:0], len(listing))[:len(listing)]
+	for i, l := range listing {
+		scores[i] = factor * m.adaptive.Of(l)
 	}
-	return m.sums
+	m.sums = scores
+	return scores
 }
 
 func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m *scratch) {
 	listing := a.table.Listing()
-	right := slices.Index(listing, a.table.Find(label))
+	right := -1
+	if y := a.table.Find(label); y != adaptive.NoLabel {
+		right = slices.Index(listing, y)
+	}
 	best, loss := evaluation.Judge(a.scores(m), right)
 	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
 	if best >= 0 && !x.Right {

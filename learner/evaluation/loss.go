@@ -1,6 +1,10 @@
 package evaluation
 
-import "math"
+import (
+	"math"
+
+	"github.com/jubatus/jubatus-go/learner/internal/fastexp"
+)
 
 // maxLoss limits the loss of one example. A probability whose logarithm is
 // smaller than -maxLoss is hardly a positive float64.
@@ -11,9 +15,11 @@ const maxLoss = 700
 // first label with the highest score, or -1 if there is none, and its loss.
 func Judge(scores []float64, right int) (answer int, loss float64) {
 	top, own := 0.0, 0.0
-	answer = -1
+	if answer = -1; len(scores) > 0 {
+		answer, top = 0, scores[0]
+	}
 	for i, s := range scores {
-		if i == 0 || s > top {
+		if s > top {
 			answer, top = i, s
 		}
 	}
@@ -31,39 +37,13 @@ func Loss(scores []float64, top, own float64, known bool) float64 {
 	sum := 0.0
 	if !known {
 		top = max(top, 0)
-		sum = exp(-top)
+		sum = fastexp.Of(-top)
 	}
 	for _, s := range scores {
-		sum += exp(s - top)
+		sum += fastexp.Of(s - top)
 	}
 	if loss := math.Log(sum) + (top - own); loss < maxLoss {
 		return max(loss, 0)
 	}
 	return maxLoss
 }
-
-// exp returns e^x for x <= 0, as a part of a sum that is at least 1: parts that
-// would not change it are 0. It takes a third of the time of math.Exp, which
-// would be most of the time of an evaluation.
-func exp(x float64) float64 {
-	if x < -40 {
-		return 0
-	}
-	// x = k ln 2 / steps + r. Adding and subtracting shift rounds to an integer.
-	const shift = 0x1.8p52
-	k := x*(steps/math.Ln2) + shift
-	bits := math.Float64bits(k)
-	r := x - (k-shift)*(math.Ln2/steps)
-	power := math.Float64frombits(powers[bits%steps] + bits/steps<<52)
-	return power + power*r*(1+r*(1.0/2+r*(1.0/6+r*(1.0/24))))
-}
-
-const steps = 256
-
-// powers are the bits of 2^(i/steps).
-var powers = func() (p [steps]uint64) {
-	for i := range p {
-		p[i] = math.Float64bits(math.Exp2(float64(i) / steps))
-	}
-	return p
-}()
