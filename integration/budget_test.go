@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -194,11 +195,14 @@ func TestModelLimit(t *testing.T) {
 	poll.Until(t, "the server learns again", func() bool { return update(0) == nil })
 }
 
+// groups counts the control groups.
+var groups atomic.Int32
+
 // launchInGroup starts the program in a control group with a limited memory. Without the
 // permission for that, the limit is an option.
 func launchInGroup(t testing.TB, limit int, name string, args ...string) *process {
 	t.Helper()
-	group, file := filepath.Join("/sys/fs/cgroup/memory", fmt.Sprint("jubatus-test-", os.Getpid())), "memory.limit_in_bytes"
+	group, file := filepath.Join("/sys/fs/cgroup/memory", fmt.Sprint("jubatus-test-", os.Getpid(), "-", groups.Add(1))), "memory.limit_in_bytes"
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
 		group, file = strings.Replace(group, "/memory", "", 1), "memory.max"
 	}

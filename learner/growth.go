@@ -1,25 +1,43 @@
 package learner
 
 import (
+	"context"
 	"fmt"
 	"runtime"
 	"runtime/metrics"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // growth limits the size of the model: updates fail while it is too large. Its size is
 // what is left on the heap after a garbage collection, without what is only there for
 // some time, such as requests.
+//
+// In a cluster, the next MIX adds what all nodes have learned. So each node uses only its part of
+// the room that the last MIX has left.
 type growth struct {
 	max       int64        // bytes
 	temporary func() int64 // bytes on the heap that do not belong to the model
 	loading   func() bool  // whether there may be a second model on the heap
+	sharing   func() sharing
 
 	full   atomic.Bool
+	ahead  atomic.Bool  // the node has used its part of the room until the next MIX
 	size   atomic.Int64 // of the model after the last garbage collection
 	shrunk atomic.Bool  // a client has deleted or replaced data since last
 	last   collection
+	rounds uint64 // of MIX at the last check
+	mixed  int64  // size of the model when the other nodes had all of it last
+}
+
+// sharing is the state of MIX. It is zero for a standalone node.
+type sharing struct {
+	peers    int    // other nodes
+	rounds   uint64 // so far
+	unshared bool   // whether the node has learned something that no MIX covers
 }
 
 // heap is the state of the heap, without what does not belong to the model.
@@ -65,7 +83,7 @@ func (g *growth) start() (stop func()) {
 				return
 			case <-tick.C:
 				if !g.loading() {
-					g.check(g.heap, runtime.GC)
+					g.check(g.heap, runtime.GC, g.sharing())
 				}
 				all := g.heap().all
 				tick.Reset(g.period(all - before))
@@ -88,9 +106,13 @@ func (g *growth) period(change int64) time.Duration {
 }
 
 // check measures the model, if necessary after a garbage collection.
-func (g *growth) check(read func() heap, collect func()) {
+func (g *growth) check(read func() heap, collect func(), s sharing) {
 	h := read()
-	if h.all >= g.max && g.useful(h) {
+	mixed := s.rounds != g.rounds
+	if g.rounds = s.rounds; mixed && g.ahead.Load() {
+		g.shrunk.Store(true)
+	}
+	if g.expected(h.all, s) >= g.max && g.useful(h) {
 		g.shrunk.Store(false)
 		began := time.Now()
 		collect()
@@ -99,6 +121,15 @@ func (g *growth) check(read func() heap, collect func()) {
 	}
 	g.size.Store(h.live)
 	g.full.Store(h.live >= g.max)
+	if mixed || !s.unshared {
+		g.mixed = h.live
+	}
+	g.ahead.Store(g.expected(h.live, s) >= g.max)
+}
+
+// expected returns the size of the model after the next MIX, if each peer adds as much as this node.
+func (g *growth) expected(size int64, s sharing) int64 {
+	return size + int64(s.peers)*max(size-g.mixed, 0)
 }
 
 // useful reports whether a garbage collection may show another size than the last one. A
@@ -120,11 +151,15 @@ func (g *growth) heap() heap {
 
 // refuse returns an error if the model must not grow.
 func (g *growth) refuse() error {
-	if !g.full.Load() {
-		return nil
+	switch {
+	case g.full.Load():
+		return fmt.Errorf("the model has %d MB, and may have %d (--max_model): data must be deleted before it can learn more",
+			g.size.Load()>>20, g.max>>20)
+	case g.ahead.Load():
+		return refusedError(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
+			service.NotReady, g.size.Load()>>20, g.max>>20))
 	}
-	return fmt.Errorf("the model has %d MB, and may have %d (--max_model): data must be deleted before it can learn more",
-		g.size.Load()>>20, g.max>>20)
+	return nil
 }
 
 // temporary returns the number of bytes on the heap that will be released soon.
@@ -134,6 +169,19 @@ func (n *Node) temporary() int64 {
 		copies += n.cluster.mixer.Stats().Copies
 	}
 	return int64(copies) + n.opts.Limits.Memory.Stats().Used
+}
+
+// sharing returns the state of MIX.
+func (n *Node) sharing() sharing {
+	c := n.cluster
+	if c == nil {
+		return sharing{}
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), growthPeriod)
+	defer cancel()
+	nodes, _ := c.view.Nodes(ctx, coord.NodesPath(c.Type, c.Name)) // without the list, there is no MIX
+	stats := c.mixer.Stats()
+	return sharing{peers: max(len(nodes)-1, 0), rounds: stats.Rounds, unshared: stats.Unshared > 0}
 }
 
 // replacing reports whether another model is being loaded.

@@ -22,7 +22,7 @@ func TestGrowth(t *testing.T) {
 	} {
 		g := growth{max: 100}
 		now, collections := test.before, 0
-		g.check(func() heap { return now }, func() { now = test.after; collections++ })
+		g.check(func() heap { return now }, func() { now = test.after; collections++ }, sharing{})
 		if collections != test.collections || (g.refuse() != nil) != test.full {
 			t.Errorf("%s: %d collections, %v", test.name, collections, g.refuse())
 		}
@@ -38,7 +38,7 @@ func TestGrowthCollections(t *testing.T) {
 			g.check(func() heap { return heap{live: 100, all: 100} }, func() {
 				collections++
 				time.Sleep(10 * time.Millisecond)
-			})
+			}, sharing{})
 		}
 		if collections > 2 {
 			t.Errorf("%d collections", collections)
@@ -47,15 +47,39 @@ func TestGrowthCollections(t *testing.T) {
 		time.Sleep(collectionShare * g.last.took)
 		read := func() heap { return heap{live: 100, all: 100} }
 		collections = 0
-		if g.check(read, func() { collections++ }); collections != 0 {
+		if g.check(read, func() { collections++ }, sharing{}); collections != 0 {
 			t.Error("a collection although nothing has changed")
 		}
 		g.shrunk.Store(true)
-		if g.check(read, func() { collections++ }); collections != 1 {
+		if g.check(read, func() { collections++ }, sharing{}); collections != 1 {
 			t.Error("no collection after data were deleted")
 		}
 		if err := g.refuse(); err == nil || !strings.Contains(err.Error(), "--max_model") {
 			t.Error(err)
 		}
 	})
+}
+
+// Nodes that learn different data between two MIXes stay within the limit together.
+func TestGrowthInCluster(t *testing.T) {
+	g := growth{max: 100}
+	for i, step := range []struct {
+		size int64
+		sharing
+		want string // in the error
+	}{
+		{10, sharing{peers: 2}, ""},
+		{39, sharing{peers: 2, unshared: true}, ""},
+		{40, sharing{peers: 2, unshared: true}, "after the next MIX"},
+		{40, sharing{peers: 1, unshared: true}, ""},
+		{70, sharing{peers: 2, rounds: 1, unshared: true}, ""},
+		{80, sharing{peers: 2, rounds: 1, unshared: true}, "after the next MIX"},
+		{90, sharing{peers: 2, rounds: 1}, ""}, // rows were handed over, and no MIX is due
+		{100, sharing{peers: 2, rounds: 2}, "must be deleted"},
+	} {
+		g.check(func() heap { return heap{live: step.size, all: step.size} }, func() {}, step.sharing)
+		if err := g.refuse(); (err == nil) != (step.want == "") || err != nil && !strings.Contains(err.Error(), step.want) {
+			t.Errorf("step %d: %v, want %q", i, err, step.want)
+		}
+	}
 }
