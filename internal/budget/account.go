@@ -2,6 +2,7 @@ package budget
 
 import (
 	"context"
+	"fmt"
 	"sync/atomic"
 	"time"
 )
@@ -106,6 +107,10 @@ func (a *Account) Acquire(ctx context.Context, n int) error {
 	}
 	if a.size == 0 {
 		a.refused.Store(false)
+	}
+	if !possible && a.waits != nil {
+		b.refused.Add(1)
+		return fmt.Errorf("%w for the request: requests and replies together may have %s (option --memory); send less at a time", ErrFull, Size(b.limit))
 	}
 	return b.refuse("request")
 }
