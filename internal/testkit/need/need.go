@@ -117,10 +117,10 @@ func Torture(t testing.TB) {
 	}
 }
 
-// Waiting lets twice as many tests run in parallel as there are processors, unless the flag
+// Waiting lets three times as many tests run in parallel as there are processors, unless the flag
 // -parallel is set. TestMain calls it if the package's tests mostly wait for processes.
 func Waiting() {
-	if err := flag.Set("test.parallel", strconv.Itoa(2*runtime.GOMAXPROCS(0))); err != nil {
+	if err := flag.Set("test.parallel", strconv.Itoa(3*runtime.GOMAXPROCS(0))); err != nil {
 		panic(err) // package testing defines the flag
 	}
 }
