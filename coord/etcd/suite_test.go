@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
 func TestMain(m *testing.M) {
@@ -37,14 +38,24 @@ func TestSuite(t *testing.T) {
 
 type backend struct{ m *member }
 
-func (b backend) Open(t testing.TB) coord.Coordinator {
+func (b backend) Open(t testing.TB, sessionTimeout time.Duration) coord.Coordinator {
 	c, err := Open(t.Context(), Config{
-		Endpoints: []string{b.m.client}, SessionTimeout: 2 * time.Second, Logger: quiet(),
+		Endpoints: []string{b.m.client}, SessionTimeout: sessionTimeout, Logger: quiet(),
 	})
 	if err != nil {
 		t.Fatal(err)
 	}
 	return c
+}
+
+// OpenAtFollower starts a member of its own, which loses its majority when it gets a peer that never starts.
+func (backend) OpenAtFollower(t testing.TB, sessionTimeout time.Duration) (coord.Coordinator, func()) {
+	m := startMember(t)
+	return backend{m}.Open(t, sessionTimeout), func() {
+		if _, err := m.plain().MemberAdd(t.Context(), []string{"http://" + porttest.Addr(t)}); err != nil {
+			t.Fatal(err)
+		}
+	}
 }
 
 func (b backend) Expire(t testing.TB, c coord.Coordinator) {

@@ -48,11 +48,11 @@ type backend struct {
 	links  map[coord.Coordinator]*zktest.Link
 }
 
-func (b *backend) Open(t testing.TB) coord.Coordinator {
+func (b *backend) Open(t testing.TB, sessionTimeout time.Duration) coord.Coordinator {
 	t.Helper()
 	link := zktest.NewLink(t, b.server.Addr())
 	c, err := zookeeper.Open(context.Background(), zookeeper.Config{
-		Hosts: link.Addr(), SessionTimeout: 3 * time.Second, Logger: quiet,
+		Hosts: link.Addr(), SessionTimeout: sessionTimeout, Logger: quiet,
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -61,6 +61,14 @@ func (b *backend) Open(t testing.TB) coord.Coordinator {
 	defer b.mu.Unlock()
 	b.links[c] = link
 	return c
+}
+
+// OpenAtFollower imitates a follower: without its leader, that answers reads, but no sync request.
+func (b *backend) OpenAtFollower(t testing.TB, sessionTimeout time.Duration) (coord.Coordinator, func()) {
+	c := b.Open(t, sessionTimeout)
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return c, b.links[c].DropSyncs
 }
 
 func (b *backend) Expire(t testing.TB, c coord.Coordinator) {

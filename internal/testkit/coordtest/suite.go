@@ -17,7 +17,10 @@ import (
 // Backend is a running coordination service and its Coordinator.
 type Backend interface {
 	// Open returns a new client with a session of its own. The caller closes it.
-	Open(t testing.TB) coord.Coordinator
+	Open(t testing.TB, sessionTimeout time.Duration) coord.Coordinator
+	// OpenAtFollower returns such a client. After cutOff, the member that it is connected to still
+	// answers, but has no leader.
+	OpenAtFollower(t testing.TB, sessionTimeout time.Duration) (c coord.Coordinator, cutOff func())
 	// Expire makes the service end a client's session. It returns when the
 	// session's nodes are deleted, which may be before the client has noticed.
 	Expire(t testing.TB, c coord.Coordinator)
@@ -34,6 +37,12 @@ type Backend interface {
 // Backend should be a few seconds at most.
 const limit = 30 * time.Second
 
+// Session timeouts. Only tests that wait for the end of a session have a short one.
+const (
+	expiring = 3 * time.Second
+	lasting  = limit
+)
+
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 
 // Run runs the conformance suite. It calls open for each of its tests, which run
@@ -41,52 +50,54 @@ var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 // return the same Backend every time.
 func Run(t *testing.T, open func(t *testing.T) Backend) {
 	tests := []struct {
-		name string
-		run  func(t *testing.T, e *env)
+		name           string
+		run            func(t *testing.T, e *env)
+		sessionTimeout time.Duration
 	}{
-		{"Nodes", testNodes},
-		{"Versions", testVersions},
-		{"Replace", testReplace},
-		{"ReplaceRace", testReplaceRace},
-		{"ReplaceInterrupted", testReplaceInterrupted},
-		{"Delete", testDelete},
-		{"Children", testChildren},
-		{"List", testList},
-		{"ThousandChildren", testThousandChildren},
-		{"LargeValue", testLargeValue},
-		{"Ephemeral", testEphemeral},
-		{"EphemeralRace", testEphemeralRace},
-		{"Sequential", testSequential},
-		{"Order", testOrder},
-		{"Context", testContext},
-		{"Close", testClose},
-		{"WatchNode", testWatchNode},
-		{"WatchChildren", testWatchChildren},
-		{"WatchMany", testWatchMany},
-		{"WatchEnds", testWatchEnds},
-		{"WriteLock", testWriteLock},
-		{"ReadLock", testReadLock},
-		{"LockContention", testLockContention},
-		{"LockEndsWithSession", testLockEndsWithSession},
-		{"LockQueue", testLockQueue},
-		{"LockQueueReaders", testLockQueueReaders},
-		{"LockQueueGaps", testLockQueueGaps},
-		{"LockQueueExpiry", testLockQueueExpiry},
-		{"Expiry", testExpiry},
-		{"RegistrationAfterExpiry", testRegistrationAfterExpiry},
-		{"DeletionOfOwnNode", testDeletionOfOwnNode},
-		{"TakeOver", testTakeOver},
-		{"Membership", testMembership},
-		{"ConfigStore", testConfigStore},
-		{"ClusterID", testClusterID},
-		{"IDs", testIDs},
-		{"Interruption", testInterruption},
-		{"Restored", testRestored},
-		{"Emptied", testEmptied},
+		{"Nodes", testNodes, lasting},
+		{"Versions", testVersions, lasting},
+		{"Replace", testReplace, lasting},
+		{"ReplaceRace", testReplaceRace, lasting},
+		{"ReplaceInterrupted", testReplaceInterrupted, expiring},
+		{"Delete", testDelete, lasting},
+		{"Children", testChildren, lasting},
+		{"List", testList, lasting},
+		{"ThousandChildren", testThousandChildren, lasting},
+		{"LargeValue", testLargeValue, lasting},
+		{"Ephemeral", testEphemeral, lasting},
+		{"EphemeralRace", testEphemeralRace, lasting},
+		{"Sequential", testSequential, lasting},
+		{"Order", testOrder, lasting},
+		{"Context", testContext, lasting},
+		{"Close", testClose, lasting},
+		{"WatchNode", testWatchNode, lasting},
+		{"WatchChildren", testWatchChildren, expiring},
+		{"WatchMany", testWatchMany, lasting},
+		{"WatchEnds", testWatchEnds, lasting},
+		{"WriteLock", testWriteLock, lasting},
+		{"ReadLock", testReadLock, lasting},
+		{"LockContention", testLockContention, lasting},
+		{"LockEndsWithSession", testLockEndsWithSession, expiring},
+		{"LockAtCutOffMember", testLockAtCutOffMember, expiring},
+		{"LockQueue", testLockQueue, lasting},
+		{"LockQueueReaders", testLockQueueReaders, lasting},
+		{"LockQueueGaps", testLockQueueGaps, lasting},
+		{"LockQueueExpiry", testLockQueueExpiry, expiring},
+		{"Expiry", testExpiry, expiring},
+		{"RegistrationAfterExpiry", testRegistrationAfterExpiry, expiring},
+		{"DeletionOfOwnNode", testDeletionOfOwnNode, lasting},
+		{"TakeOver", testTakeOver, expiring},
+		{"Membership", testMembership, lasting},
+		{"ConfigStore", testConfigStore, lasting},
+		{"ClusterID", testClusterID, lasting},
+		{"IDs", testIDs, lasting},
+		{"Interruption", testInterruption, expiring},
+		{"Restored", testRestored, expiring},
+		{"Emptied", testEmptied, expiring},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			test.run(t, newEnv(t, open(t)))
+			test.run(t, newEnv(t, open(t), test.sessionTimeout))
 		})
 	}
 }
@@ -97,20 +108,22 @@ type env struct {
 	t    *testing.T
 	root string // a directory for this test
 	name string // a cluster for this test
+
+	sessionTimeout time.Duration
 }
 
 var unique atomic.Int64
 
-func newEnv(t *testing.T, b Backend) *env {
+func newEnv(t *testing.T, b Backend, sessionTimeout time.Duration) *env {
 	name := fmt.Sprintf("suite%d_%d", time.Now().UnixNano(), unique.Add(1))
-	return &env{Backend: b, t: t, name: name, root: "/" + name}
+	return &env{Backend: b, t: t, name: name, root: "/" + name, sessionTimeout: sessionTimeout}
 }
 
 // client returns a client that is closed when the test ends, and creates the
 // test's directory.
 func (e *env) client() coord.Coordinator {
 	e.t.Helper()
-	c := e.Open(e.t)
+	c := e.Open(e.t, e.sessionTimeout)
 	e.t.Cleanup(func() {
 		if err := c.Close(); err != nil {
 			e.t.Errorf("Close: %v", err)

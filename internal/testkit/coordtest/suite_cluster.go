@@ -121,7 +121,7 @@ func testLockEndsWithSession(t *testing.T, e *env) {
 		t.Error("the other lost the lock")
 	}
 	// A client that ends without unlocking frees the lock, too.
-	gone := e.Open(t)
+	gone := e.Open(t, e.sessionTimeout)
 	e.check(theirs.Unlock(e.ctx()))
 	e.try(coord.NewLock(gone, e.path("lock")).TryLock, true, "a free lock")
 	e.check(gone.Close())
@@ -224,7 +224,7 @@ func testMembership(t *testing.T, e *env) {
 	ids := []coord.Identity{{Host: "10.0.0.10", Port: 9199}, {Host: "10.0.0.9", Port: 10000}, {Host: "10.0.0.9", Port: 9199}}
 	var servers []coord.Coordinator
 	for i, id := range ids {
-		server := e.Open(t)
+		server := e.Open(t, e.sessionTimeout)
 		defer server.Close()
 		servers = append(servers, server)
 		r := coord.NewPresence(server, quiet)

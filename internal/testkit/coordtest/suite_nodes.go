@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -198,6 +199,33 @@ func testThousandChildren(t *testing.T, e *env) {
 	if len(nodes) != len(want) {
 		t.Errorf("%d nodes, want %d", len(nodes), len(want))
 	}
+	e.listsOneState(c, dir)
+}
+
+// listsOneState checks that a long listing does not combine several states of a directory: while
+// it is read, there is always a child "!" at its beginning or a child "~" at its end.
+func (e *env) listsOneState(c coord.Coordinator, dir string) {
+	there, next := dir+"/!", dir+"/~"
+	e.create(c, there, "", coord.Persistent)
+	var moving sync.WaitGroup
+	var moved atomic.Bool
+	defer moving.Wait()
+	moving.Go(func() {
+		defer moved.Store(true)
+		for range 100 {
+			_, err := c.Create(e.ctx(), next, nil, coord.Persistent)
+			if err := errors.Join(err, c.Delete(e.ctx(), there)); err != nil {
+				e.t.Error(err)
+				return
+			}
+			there, next = next, there
+		}
+	})
+	for !moved.Load() {
+		if names := e.children(c, dir); names[0] != "!" && names[len(names)-1] != "~" {
+			e.t.Fatal("a listing has neither of two children, although one exists at any time")
+		}
+	}
 }
 
 func testLargeValue(t *testing.T, e *env) {
@@ -225,7 +253,7 @@ func testLargeValue(t *testing.T, e *env) {
 
 func testEphemeral(t *testing.T, e *env) {
 	watcher := e.client()
-	holder := e.Open(t)
+	holder := e.Open(t, e.sessionTimeout)
 	path := e.path("10.0.0.1_9199")
 	e.create(holder, path, "mine", coord.Ephemeral)
 	n, err := watcher.Get(e.ctx(), path)
@@ -373,7 +401,7 @@ func testContext(t *testing.T, e *env) {
 }
 
 func testClose(t *testing.T, e *env) {
-	c := e.Open(t)
+	c := e.Open(t, e.sessionTimeout)
 	began := time.Now()
 	e.check(c.Close())
 	e.check(c.Close())

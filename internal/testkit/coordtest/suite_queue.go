@@ -176,3 +176,15 @@ func testLockQueueExpiry(t *testing.T, e *env) {
 	e.ends(third, nil, "the last")
 	poll.Until(e.t, "the loss noticed", func() bool { return !holder.Held() })
 }
+
+// testLockAtCutOffMember: only the leader extends sessions, so another member's answers do not
+// prove that a lock is still held.
+func testLockAtCutOffMember(t *testing.T, e *env) {
+	c, cutOff := e.OpenAtFollower(t, e.sessionTimeout)
+	defer c.Close()
+	e.mkdir(c, e.root)
+	lock := coord.NewLock(c, e.root)
+	e.try(lock.TryLock, true, "a free lock")
+	cutOff()
+	poll.Until(t, "the lock is no longer trusted", func() bool { return !lock.Held() })
+}

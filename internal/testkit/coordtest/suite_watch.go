@@ -83,7 +83,7 @@ func testWatchEnds(t *testing.T, e *env) {
 	e.settle(watch)
 	e.create(c, path, "", coord.Ephemeral)
 	e.notified(watch, "the node made", func() bool { return e.exists(c, path) })
-	closing := e.Open(t)
+	closing := e.Open(t, e.sessionTimeout)
 	closing.Watch(context.Background(), path)
 	closing.SessionChanges(context.Background())
 	e.check(closing.Close())
