@@ -44,7 +44,7 @@ func TestEncodingsAndExpansion(t *testing.T) {
 		{"gzip", "", zipped(strings.Repeat(" ", 16<<20)), 429, "--memory"},
 		{"br", "", example, 415, "unknown_encoding"},
 		{"", "", expanding, 429, "--memory"},
-		{"", lines, expanding + example, 200, `try again later","method":"train"}}` + "\n1\n"},
+		{"", lines, expanding + example, 200, `send less at a time","method":"train"}}` + "\n1\n"},
 	} {
 		r, _ := http.NewRequestWithContext(t.Context(), http.MethodPost, "http://"+addr+"/v1/train", strings.NewReader(test.body))
 		r.Header = http.Header{"Content-Encoding": {test.encoding}, "Content-Type": {test.contentType}}
