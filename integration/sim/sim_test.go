@@ -10,6 +10,7 @@ import (
 	"flag"
 	"fmt"
 	"maps"
+	"runtime"
 	"runtime/debug"
 	"testing"
 	"time"
@@ -29,8 +30,12 @@ var (
 )
 
 func TestMain(m *testing.M) {
-	debug.SetGCPercent(1000)      // the heap is small, and collections would take a fifth of the time
-	debug.SetMemoryLimit(1 << 30) // ended servers stay for two collections, with their pools
+	// The heap is small, so collections would be frequent. A memory limit does not suit: each
+	// checkpoint would then collect garbage, and take the heap of all servers for its model.
+	debug.SetGCPercent(300)
+	if !race.Enabled {
+		runtime.GOMAXPROCS(1) // waking another thread at each simulated event takes more time than it saves
+	}
 	goleak.VerifyTestMain(m)
 }
 
