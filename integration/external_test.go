@@ -2,8 +2,14 @@ package integration
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"runtime"
+	"strings"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -70,4 +76,27 @@ func TestOwnEtcdWithPassword(t *testing.T) {
 	if config, err := coord.ReadConfig(t.Context(), hosted.tree(t), "graph", g.name); string(config) != savedGraph.config {
 		t.Errorf("the restored configuration is %q, %v", config, err)
 	}
+}
+
+// A process that cannot write to the directory of its member says so, and hosts the member after a repair.
+func TestUnwritableMemberDirectory(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		need.Missing(t, "the /sys of Linux, in which not even root can write")
+	}
+	t.Parallel()
+	dir := filepath.Join(t.TempDir(), "link")
+	if err := os.Symlink("/sys", dir); err != nil {
+		t.Fatal(err)
+	}
+	s := &server{addr: porttest.Addr(t)}
+	_, port, _ := strings.Cut(s.addr, ":")
+	s.process = launch(t, "jubastat_proxy", "-b", "127.0.0.1", "-p", port, "-Z", seconds(timeout),
+		"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), "--coord_dir", dir)
+	reported := regexp.MustCompile("ERROR .*" + regexp.QuoteMeta(dir))
+	poll.Until(t, "an error names the directory", func() bool { return reported.MatchString(s.out.String()) })
+	if err := errors.Join(os.Symlink(t.TempDir(), dir+".new"), os.Rename(dir+".new", dir)); err != nil {
+		t.Fatal(err)
+	}
+	s.await(t)
+	s.stop(t)
 }
