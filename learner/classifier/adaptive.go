@@ -90,28 +90,22 @@ func learnByDensity(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adapt
 	}
 }
 
-// scores returns the scores of all labels in the order of the table's listing,
-// scaled so that their softmax is the probabilities.
-func (a *adaptiveMethod) scores(m *scratch) []float64 {
+// evaluate records how well the scores, which are in m, predict the label.
+func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m *scratch) {
 	listing, factor := a.table.Listing(), a.table.Factor()
-	scores := slices.Grow(m.sums[:0], len(listing))[:len(listing)]
+	scores := slices.Grow(m.sums[:0], len(listing))[:len(listing)] // their softmax is the probabilities
+	best, top := adaptive.NoLabel, 0.0
 	for i, l := range listing {
-		scores[i] = factor * m.adaptive.Of(l)
+		if scores[i] = factor * m.adaptive.Of(l); scores[i] > top || i == 0 {
+			best, top = l, scores[i]
+		}
 	}
 	m.sums = scores
-	return scores
-}
-
-func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m *scratch) {
-	listing := a.table.Listing()
-	right := -1
-	if y := a.table.Find(label); y != adaptive.NoLabel {
-		right = slices.Index(listing, y)
-	}
-	best, loss := evaluation.Judge(a.scores(m), right)
-	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
-	if best >= 0 && !x.Right {
-		x.Label = a.table.Name(listing[best])
+	y := a.table.Find(label)
+	x := evaluation.Answer{None: best == adaptive.NoLabel, Right: best == y && y != adaptive.NoLabel}
+	x.Loss = evaluation.Loss(scores, top, factor*m.adaptive.Of(y), y != adaptive.NoLabel)
+	if !x.None && !x.Right {
+		x.Label = a.table.Name(best)
 	}
 	a.quality.record(label, x, d, v, m)
 }

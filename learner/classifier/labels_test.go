@@ -13,19 +13,21 @@ import (
 // Each method learns 10,000 labels that share a feature within five seconds.
 func BenchmarkGoalManyLabels(b *testing.B) {
 	for _, m := range []string{"perceptron", "PA", "PA1", "PA2", "CW", "AROW", "NHERD", "adaptive"} {
-		began := time.Now()
-		trainLabels(b, m, 10_000)
-		goal.Time(b, m+" learns 10,000 labels", time.Since(began), 5*time.Second)
+		for edition := 1; edition <= 2; edition++ {
+			began := time.Now()
+			trainLabels(b, edition, m, 10_000)
+			goal.Time(b, fmt.Sprint(m, " learns 10,000 labels in edition ", edition), time.Since(began), 5*time.Second)
+		}
 	}
 }
 
-// trainLabels trains a classifier with one datum under n labels.
-func trainLabels(t testing.TB, method string, n int) {
+// trainLabels trains a classifier of an edition with one datum under n labels.
+func trainLabels(t testing.TB, edition int, method string, n int) {
 	parameter := `{"regularization_weight": 1}`
 	if method == "perceptron" || method == "PA" || method == "adaptive" {
 		parameter = `{}`
 	}
-	c := newBare(build(t, fmt.Sprintf(`{"method":%q,"parameter":%s,"converter":%s}`, method, parameter, plainConverter), false))
+	c := newBare(build(t, fmt.Sprintf(`{"edition":%d,"method":%q,"parameter":%s,"converter":%s}`, edition, method, parameter, plainConverter), false))
 	var d datum.Datum
 	d.AddString("key", "value")
 	for i := range n {
@@ -38,10 +40,12 @@ func trainLabels(t testing.TB, method string, n int) {
 // BenchmarkLabels is per 2,000 labels that share a feature.
 func BenchmarkLabels(b *testing.B) {
 	for _, m := range []string{"PA", "AROW", "adaptive"} {
-		b.Run(m, func(b *testing.B) {
-			for b.Loop() {
-				trainLabels(b, m, 2000)
-			}
-		})
+		for edition := 1; edition <= 2; edition++ {
+			b.Run(fmt.Sprint(m, "/edition=", edition), func(b *testing.B) {
+				for b.Loop() {
+					trainLabels(b, edition, m, 2000)
+				}
+			})
+		}
 	}
 }
