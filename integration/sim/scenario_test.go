@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"math/rand/v2"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -350,4 +351,25 @@ func (s *schedule) changeRows(seed uint64) {
 			}
 		}
 	}
+}
+
+// A server that is killed during a load finishes it when it returns, and gets what the others have learned since.
+func TestResumedLoadCatchesUp(t *testing.T) {
+	scenario(t, "clustering", 3, func(s *schedule) {
+		s.backUp()
+		s.calls.Wait()
+		last := s.machines[2]
+		s.calls.Go(func() { s.loadNow(s.backup.file) }) //nolint:errcheck // the kill makes it fail
+		for staged := []string(nil); len(staged) == 0; staged, _ = filepath.Glob(filepath.Join(last.folder, "servers", "*", "staged-*")) {
+			time.Sleep(100 * time.Microsecond)
+		}
+		s.kill(last)
+		s.calls.Wait()
+		time.Sleep(3 * time.Second)
+		s.start(last, s.service)
+		time.Sleep(recovery)
+		if n := s.failures(last.addr()); n > 0 || !last.server.log.has("loaded from") {
+			s.t.Errorf("%d reads have failed, or the load was not resumed", n)
+		}
+	})
 }

@@ -212,8 +212,8 @@ func (f *follower) switchTo(ctx context.Context, r manifest.Manifest) error {
 	stays := !missed && r.Admits(m.replica.Current())
 	m.update(func(s *standing) {
 		s.switching = false
-		if loaded {
-			s.syncState = syncState{joined: true, current: true}
+		if loaded { // after a crash, the others may have mixed since the epoch began
+			s.syncState = syncState{joined: true, current: !first.resumed}
 		} else if !stays {
 			s.syncState = syncState{}
 		}

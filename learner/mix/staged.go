@@ -19,10 +19,11 @@ import (
 // staged is a model that waits for the epoch with its marker. It is also a file in the state
 // directory, so that a server which crashes after that epoch has begun can finish the load.
 type staged struct {
-	marker uint64
-	size   int
-	commit func()
-	at     time.Time
+	marker  uint64
+	size    int
+	commit  func()
+	at      time.Time
+	resumed bool // an earlier process has staged it
 }
 
 // stagedExpiry is the time after which a load that has not begun its epoch has failed.
@@ -60,7 +61,7 @@ func (f *follower) stage(ctx context.Context, marker uint64, file *modelfile.Fil
 			return modelfile.Detailed(err)
 		}
 	}
-	f.staged = &staged{marker, len(file.User), commit, time.Now()}
+	f.staged = &staged{marker, len(file.User), commit, time.Now(), false}
 	return nil
 }
 
@@ -84,7 +85,7 @@ func (f *follower) stagedFor(marker uint64) *staged {
 		m.Log.Error("the load of " + path + " cannot be finished: " + modelfile.Detailed(err).Error())
 		return nil
 	}
-	return &staged{marker, len(file.User), commit, time.Now()}
+	return &staged{marker, len(file.User), commit, time.Now(), true}
 }
 
 // load replaces the model by a staged one, and reports whether it has. The caller holds the lock
