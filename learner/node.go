@@ -50,15 +50,16 @@ type Node struct {
 	engine     engine.Engine
 	started    time.Time
 
-	model   sync.RWMutex   // guards the engine, and common
-	common  changes.Model  // the version of the model; only replica changes it
-	calls   sync.Pool      // of *engine.Call
-	updates atomic.Uint64  // calls
-	learned atomic.Uint64  // examples
-	loading waitlock.Mutex // one load at a time
-	saver   saves.Saver
-	saved   event
-	loaded  event
+	model     sync.RWMutex   // guards the engine, and common
+	common    changes.Model  // the version of the model; only replica changes it
+	calls     sync.Pool      // of *engine.Call
+	updates   atomic.Uint64  // calls
+	learned   atomic.Uint64  // examples
+	loading   waitlock.Mutex // one load at a time
+	comparing waitlock.Mutex // one comparison with other owners at a time
+	saver     saves.Saver
+	saved     event
+	loaded    event
 
 	reported atomic.Pointer[report] // the last one
 

@@ -79,7 +79,12 @@ func (n *Node) compareLater(ctx context.Context) (stop func()) {
 	}
 }
 
+// tryCompare compares the data once. While a ring is founded, the handover may do that beside compareLater.
 func (n *Node) tryCompare(ctx context.Context) error {
+	if err := n.comparing.LockContext(ctx); err != nil {
+		return err
+	}
+	defer n.comparing.Unlock()
 	c := &engine.Call{Context: ctx}
 	c.Begin(&n.model, service.None)
 	if n.durable != nil {
