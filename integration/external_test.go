@@ -97,6 +97,6 @@ func TestUnwritableMemberDirectory(t *testing.T) {
 	if err := errors.Join(os.Symlink(t.TempDir(), dir+".new"), os.Rename(dir+".new", dir)); err != nil {
 		t.Fatal(err)
 	}
-	s.await(t)
+	poll.Until(t, "the proxy has registered", func() bool { return strings.Contains(s.out.String(), "RPC server startup") })
 	s.stop(t)
 }
