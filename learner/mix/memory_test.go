@@ -116,7 +116,7 @@ func length(raw any) int {
 	return raw.(int)
 }
 
-// object reads an array, a number or a raw, of which it keeps only the length if it is long.
+// object reads a value. Of a raw, it keeps only the length if it is long.
 func object(r *bufio.Reader) any {
 	c, err := r.ReadByte()
 	n := uint64(c)
@@ -127,13 +127,18 @@ func object(r *bufio.Reader) any {
 		n = binary.BigEndian.Uint64(b[:])
 	}
 	switch {
-	case err != nil:
+	case err != nil || c == 0xc0:
 		return nil
+	case c == 0xc2 || c == 0xc3:
+		return c == 0xc3
 	case c < 0x80 || c >= 0xcc && c <= 0xcf:
 		return n
 	case c < 0xa0 || c == 0xdc:
 		if c != 0xdc {
 			n &= 0xf
+		}
+		if c < 0x90 { // a map
+			n *= 2
 		}
 		list := make([]any, n)
 		for i := range list {

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
@@ -145,7 +144,7 @@ func startServing(t testing.TB, service *coordtest.Fake, mixer string, e engine.
 		Engine: e, Model: new(sync.RWMutex), Server: rpc.NewServer(rpc.Options{}), Log: log,
 		FinishUpdates: func(context.Context) {},
 	}}
-	if n.mixer, err = New(Settings{Mixer: mixer, InterconnectTimeout: 1}, n.Node); err != nil {
+	if n.mixer, err = New(Settings{Mixer: mixer, InterconnectTimeout: int(poll.Limit.Seconds())}, n.Node); err != nil {
 		t.Fatal(err)
 	}
 	switch m := n.mixer.(type) {
@@ -186,7 +185,7 @@ func (n *testNode) active(t testing.TB) bool {
 
 func (n *testNode) call(t testing.TB, method string, args ...any) ([]byte, error) {
 	t.Helper()
-	c, err := rpc.Dial(t.Context(), n.Self.Addr(), 10*time.Second)
+	c, err := rpc.Dial(t.Context(), n.Self.Addr(), poll.Limit)
 	if err != nil {
 		t.Fatal(err)
 	}
