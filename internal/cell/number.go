@@ -85,7 +85,8 @@ func isDigit(b byte) bool { return '0' <= b && b <= '9' }
 func ungroup(whole, separator string) (string, bool) {
 	groups := strings.Split(whole, separator)
 	for i, group := range groups {
-		if i > 0 && len(group) != 3 || i == 0 && len(groups) > 1 && len(strings.TrimLeft(group, "+-")) > 3 {
+		first := strings.TrimLeft(group, "+-")
+		if i > 0 && len(group) != 3 || i == 0 && len(groups) > 1 && (len(first) > 3 || first == "" || first[0] == '0') {
 			return "", false
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -12,8 +13,11 @@ type Declared map[string]declaration
 
 type declaration struct {
 	kind     cell.Kind
-	notation cell.Notation
+	spelling *cell.Spelling // nil for plain numbers and the usual marks for missing values
 }
+
+// marked reports whether the column has marks of its own for missing values.
+func (d declaration) marked() bool { return d.spelling != nil && d.spelling.Missing != nil }
 
 // Split returns the columns that a configuration declares under the key "columns", and the
 // configuration without that key. Errors are those of package config.
@@ -39,24 +43,11 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 	return all, cfg, nil
 }
 
-// declare reads the name of a kind, or an object with a kind and a notation.
-func declare(key string, v *config.Value) (d declaration, err error) {
-	kind, notation, noted := v.Str, "", false
-	if v.Kind == config.Object {
-		o := config.Read(v, ".columns."+key)
-		kind = o.String("kind")
-		notation, noted = o.OptString("notation")
-		if err := o.Err(); err != nil {
-			return d, err
-		}
+// declare reads the name of a kind, or an object with a kind and a spelling.
+func declare(key string, v *config.Value) (declaration, error) {
+	d, err := declared.Read(key, v)
+	if s := d.Spelling; s.Notation != cell.Point || s.Unit != "" || s.Missing != nil {
+		return declaration{d.Kind, &s}, err
 	}
-	var ok bool
-	if d.kind, ok = cell.KindNamed(kind); !ok {
-		return d, config.Invalid(fmt.Sprintf("the kind of the column %.100q must be one of %q", key, cell.Declarable))
-	}
-	if d.notation, ok = cell.NotationNamed(notation); noted && (!ok || d.kind != cell.Number) {
-		return d, config.Invalid(fmt.Sprintf("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q or %q",
-			key, notation, cell.Point, cell.Comma, cell.Grouped))
-	}
-	return d, nil
+	return declaration{kind: d.Kind}, err
 }

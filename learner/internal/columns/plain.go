@@ -17,7 +17,7 @@ func (t *Table) isPlain(slots []slot) bool {
 		mostly := t.view(s.row).mostly
 		number := s.form == numberForm && mostly == cell.Number && (s.kind == cell.Unknown || s.kind == cell.Number)
 		text := s.form == stringForm && isString(mostly) && s.kind == cell.Unknown
-		if !s.alone || !number && !text {
+		if !s.alone || s.marked() || !number && !text {
 			return false
 		}
 	}

@@ -72,7 +72,7 @@ func (t *Table) Read(d *datum.Datum, r *Row) error {
 // readUsual is a shortcut for the only value of a column, if that is a number among numbers, or a
 // string among strings that cannot mean anything else. It reports whether it has added the cell.
 func (t *Table) readUsual(s *slot, d *datum.Datum, r *Row) bool {
-	if s.row < 0 {
+	if s.row < 0 || s.marked() {
 		return false
 	}
 	mostly, declared := t.views[s.row].mostly, s.kind != cell.Unknown
@@ -161,12 +161,13 @@ func (t *Table) readColumn(c column, r *Row) error {
 	for i := range r.values {
 		v := &r.values[i]
 		switch {
+		case c.marked() && v.form != binaryForm && c.isMissing(v):
 		case v.form == binaryForm:
 			own := t.column(v.key)
 			t.addCell(&own, cell.Binary, r).Text = v.text
 		case vector && v.indexed() && r.addElement(v):
 		case vector && c.declared:
-			if v.form == numberForm || !cell.Missing(bytes.TrimSpace(v.text)) {
+			if !c.isMissing(v) {
 				return fmt.Errorf("the column %.100q is a vector, but %.100q is not a number in an array", c.key, v.key)
 			}
 		case v.indexed():
@@ -184,9 +185,20 @@ func (t *Table) readColumn(c column, r *Row) error {
 	return t.addVector(&c, r.elements[start:], r)
 }
 
+// isMissing reports whether a value is a mark for a missing one.
+func (c *column) isMissing(v *value) bool {
+	switch {
+	case !c.marked():
+		return v.form != numberForm && cell.Missing(bytes.TrimSpace(v.text))
+	case v.form == numberForm:
+		return c.spelling.IsMissingNumber(v.number)
+	}
+	return c.spelling.IsMissing(string(bytes.TrimSpace(v.text)))
+}
+
 // addElement adds a value to the elements of a vector, unless it is no number.
 func (r *Row) addElement(v *value) bool {
-	x, ok := v.read(cell.Point)
+	x, ok := v.read()
 	if ok {
 		r.elements = append(r.elements, datum.Num{Key: v.key, Value: x})
 	}
@@ -227,11 +239,11 @@ func (t *Table) readElement(array *column, v *value, r *Row) {
 }
 
 // read returns the number that a value is or stands for.
-func (v *value) read(n cell.Notation) (float64, bool) {
+func (v *value) read() (float64, bool) {
 	if v.form == numberForm {
 		return v.number, true
 	}
-	return n.Read(bytes.TrimSpace(v.text))
+	return cell.Point.Read(bytes.TrimSpace(v.text))
 }
 
 // maxDigits is the number of digits that a float64 always keeps.
@@ -239,7 +251,7 @@ const maxDigits = 15
 
 // code returns the number that a value stands for, unless that loses digits of a long id.
 func (v *value) code() (float64, bool) {
-	x, ok := v.read(cell.Point)
+	x, ok := v.read()
 	return x, ok && (v.form == numberForm || finite.Ok(x) && (len(v.text) <= maxDigits || bytes.ContainsAny(v.text, ".") || math.Abs(x) < 1e15))
 }
 
@@ -250,6 +262,8 @@ func (v *value) numeric() bool {
 
 func isString(k cell.Kind) bool { return k == cell.Category || k == cell.Text || k == cell.Set }
 
+var plainSpelling cell.Spelling
+
 // readValue reads a single value of a column.
 func (t *Table) readValue(c *column, v *value, r *Row) {
 	text := bytes.TrimSpace(v.text)
@@ -258,8 +272,8 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 		return
 	}
 	x, isNumber := v.code()
-	if c.declared {
-		x, isNumber = v.read(c.notation)
+	if c.declared && v.form == stringForm {
+		x, isNumber = cmp.Or(c.spelling, &plainSpelling).Number(text)
 	}
 	if isNumber && c.kind != cell.Time {
 		added := t.addCell(c, cell.Number, r)
@@ -279,7 +293,7 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 		if !isNumber {
 			added.Text = text
 		}
-	case !c.declared && (v.form == numberForm || !cell.Missing(text)):
+	case !c.declared && !c.isMissing(v):
 		t.addString(c, v, cell.Unknown, r)
 	}
 }
@@ -294,7 +308,7 @@ func (t *Table) addString(c *column, v *value, kind cell.Kind, r *Row) {
 			start := len(r.texts)
 			r.texts = cell.AppendNumber(r.texts, x)
 			text = r.texts[start:len(r.texts):len(r.texts)]
-		} else if cell.Missing(text) {
+		} else if c.isMissing(v) {
 			return
 		}
 	}

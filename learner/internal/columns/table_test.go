@@ -38,7 +38,7 @@ func learn(t testing.TB, table *Table, pairs ...any) {
 	table.Learn(&r)
 }
 
-func declared(text string) (Declared, error) {
+func declaring(text string) (Declared, error) {
 	v, err := config.Parse([]byte(`{"columns":` + text + `}`))
 	if err != nil {
 		return nil, err
@@ -48,13 +48,16 @@ func declared(text string) (Declared, error) {
 }
 
 func TestRead(t *testing.T) {
-	all, err := declared(`{"n":"number","c":"category","t":"time","s":"set","v":"vector","i":"ignored","e":{"kind":"number","notation":"1.234,5"}}`)
+	all, err := declaring(`{"n":"number","c":"category","t":"time","s":"set","v":"vector","i":"ignored","e":{"kind":"number","notation":"1.234,5"},
+		"p":{"kind":"number","unit":"$","missing":["-999"]},"r":{"kind":"category","missing":["none"]}}`)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for want, data := range map[string][]*datum.Datum{
 		"n number 3.5":           {of("n", 3.5), of("n", " 3.50 "), of("n", "35e-1", "i", "x")},
 		"e number 1234.5":        {of("e", 1234.5), of("e", "1.234,5"), of("e", "1234.5")},
+		"p number -5":            {of("p", -5.0), of("p", "($5.00)"), of("p", "-5", "r", "none")},
+		"r category 0 NA":        {of("r", "NA"), of("r", "NA", "p", -999.0), of("r", "NA", "p", "-999.0"), of("r", "NA", "p", "5 kg")},
 		"c category 0 1":         {of("c", 1.0), of("c", "True"), of("c", "1.0"), of("c", "01")},
 		"s set 0 3, s set 0 a":   {of("s[0]", "a", "s[1]", 3.0), of("s[0]", "3", "s[1]", "a")},
 		"v vector 5":             {of("v[0]", 3.0, "v[1]", "4")},
@@ -85,7 +88,7 @@ func TestRead(t *testing.T) {
 		}
 	}
 	for _, bad := range []string{`[]`, `{"a":"integer"}`, `{"a":1}`, `{"a":{"kind":"text","notation":"1234.5"}}`, `{"a":{"kind":"number","unit":1}}`} {
-		if _, err := declared(bad); err == nil {
+		if _, err := declaring(bad); err == nil {
 			t.Errorf("%s is accepted", bad)
 		}
 	}
@@ -135,7 +138,7 @@ func TestNodesAgree(t *testing.T) {
 
 // A reused row, with its layout and its shortcut for plain data, reads and learns like a new one.
 func TestReusedRow(t *testing.T) {
-	all, err := declared(`{"n":"number"}`)
+	all, err := declaring(`{"n":"number"}`)
 	if err != nil {
 		t.Fatal(err)
 	}

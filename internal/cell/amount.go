@@ -1,0 +1,98 @@
+package cell
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// amount matches a number as reports and spreadsheets show it. Its groups are a sign, a currency
+// before the number, another sign, the digits, and a unit after them.
+var amount = regexp.MustCompile(`^([-+]?)((?:[A-Z]{0,2}\p{Sc}|[A-Z]{3} )?) ?([-+]?)([.,]?\d(?:[\d.,]|[ ']\d{3})*) ?(\p{Sc}|[%‰°\pL][\pL²³/]{0,7})?$`)
+
+var typography = strings.NewReplacer("\u2212", "-", "\u2013", "-", "\u00a0", " ", "\u202f", " ", "\u2009", " ", "\u2019", "'")
+
+// Amount divides a text such as "$1,200.50", "(12 %)" or "1 200 kg" into a number, which may still
+// have points and commas, and its unit or currency, which may be empty. Brackets are a minus sign, and
+// that may also be at the end.
+func Amount(text string) (number, unit string, ok bool) {
+	if len(text) > maxNumber || !strings.ContainsAny(text, "0123456789") {
+		return "", "", false
+	}
+	text = typography.Replace(text)
+	if text[0] == '(' && text[len(text)-1] == ')' {
+		text = "-" + text[1:len(text)-1]
+	} else if digits, ok := strings.CutSuffix(text, "-"); ok {
+		text = "-" + digits
+	}
+	m := amount.FindStringSubmatch(text)
+	if m == nil || m[1] != "" && m[3] != "" || m[2] != "" && m[5] != "" {
+		return "", "", false
+	}
+	digits := strings.ReplaceAll(m[4], "'", " ")
+	if first, _, grouped := strings.Cut(digits, " "); grouped {
+		if digits, ok = ungroupBlanks(digits); !ok || strings.ContainsAny(first, ".,") {
+			return "", "", false
+		}
+	}
+	return m[1] + m[3] + digits, strings.TrimSpace(m[2]) + m[5], true
+}
+
+// ungroupBlanks removes the blanks from the groups of thousands of a number.
+func ungroupBlanks(digits string) (string, bool) {
+	end := strings.IndexAny(digits+".", ".,")
+	whole, ok := ungroup(digits[:end], " ")
+	return whole + digits[end:], ok && !strings.Contains(digits[end:], " ")
+}
+
+// Spelling is how the values of a column are written. The zero value stands for plain numbers
+// and the usual marks for missing values.
+type Spelling struct {
+	Notation Notation
+	Unit     string   // that numbers may have, or their currency
+	Missing  []string // the marks for missing values; nil for the usual ones
+}
+
+// Number returns the number that a value stands for. A number with another unit is none.
+func (s *Spelling) Number(text []byte) (float64, bool) {
+	if x, ok := s.Notation.Read(text); ok {
+		return x, true
+	}
+	number, unit, ok := Amount(string(text))
+	if !ok || unit != "" && unit != s.Unit {
+		return 0, false
+	}
+	return s.Notation.Read([]byte(number))
+}
+
+// IsMissing reports whether a text without surrounding blanks stands for a missing value. A mark
+// that is a number stands for all its spellings.
+func (s *Spelling) IsMissing(text string) bool {
+	if s.Missing == nil {
+		return Missing(text)
+	}
+	if text == "" || slices.Contains(s.Missing, text) {
+		return true
+	}
+	x, ok := decimal(text)
+	return ok && s.IsMissingNumber(x)
+}
+
+// IsMissingNumber reports whether a number stands for a missing value.
+func (s *Spelling) IsMissingNumber(x float64) bool {
+	return slices.ContainsFunc(s.Missing, func(mark string) bool {
+		y, ok := decimal(mark)
+		return ok && x == y
+	})
+}
+
+// Placeholder reports whether a text stands for a missing value if it is among numbers or times.
+// In other columns, it can be a category.
+func Placeholder(text string) bool {
+	switch strings.ToLower(text) {
+	case "-", "--", "---", "\u2013", "\u2014", ".", "..", "none", "nil", `\n`, "n.a.", "<na>", "nat", "missing",
+		"#div/0!", "#value!", "#ref!", "#num!", "#null!", "#name?":
+		return true
+	}
+	return false
+}

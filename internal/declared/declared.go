@@ -1,0 +1,111 @@
+// Package declared reads and writes the members of "columns" in a configuration, for engines and
+// for the commands that read files.
+package declared
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/config"
+)
+
+// Column is what a configuration states about a key.
+type Column struct {
+	Key  string
+	Kind cell.Kind
+	cell.Spelling
+	Target bool // the model predicts this column, which engines ignore
+}
+
+// maxMarks is the number of marks for missing values that a column may have.
+const maxMarks = 100
+
+// Read reads the name of a kind, or an object with a kind. Errors are those of package config.
+func Read(key string, v *config.Value) (Column, error) {
+	c, kind, notation, noted := Column{Key: key}, v.Str, "", false
+	invalid := func(format string, args ...any) (Column, error) {
+		return c, config.Invalid(fmt.Sprintf(format, append([]any{key}, args...)...))
+	}
+	if v.Kind == config.Object {
+		o := config.Read(v.Without("missing"), ".columns."+key)
+		kind = o.String("kind")
+		notation, noted = o.OptString("notation")
+		c.Unit, _ = o.OptString("unit")
+		c.Target, _ = o.OptBool("target")
+		if err := o.Err(); err != nil {
+			return c, err
+		}
+	}
+	var ok bool
+	if c.Kind, ok = cell.KindNamed(kind); !ok {
+		return invalid("the kind of the column %.100q must be one of %q", cell.Declarable)
+	}
+	if c.Notation, ok = cell.NotationNamed(notation); noted && (!ok || c.Kind != cell.Number) {
+		return invalid("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q or %q", notation, cell.Point, cell.Comma, cell.Grouped)
+	}
+	if c.Unit != "" && c.Kind != cell.Number {
+		return invalid("the column %.100q cannot have a unit: only columns of numbers have one")
+	}
+	if c.Target && c.Kind != cell.Ignored {
+		return invalid(`the column %.100q is the target, so its kind must be "ignored"`)
+	}
+	if list, has := v.Member("missing"); has {
+		if c.Missing, ok = marks(list); !ok {
+			return invalid(`"missing" of the column %.100q must be an array of up to %d strings, such as ["-999"]`, maxMarks)
+		}
+	}
+	return c, nil
+}
+
+func marks(list *config.Value) ([]string, bool) {
+	all := []string{}
+	for _, mark := range list.Elems {
+		if mark.Kind != config.String || len(all) == maxMarks {
+			return nil, false
+		}
+		all = append(all, mark.Str)
+	}
+	return all, list.Kind == config.Array
+}
+
+// All returns the columns that a configuration declares, in its order.
+func All(cfg *config.Value) (all []Column, err error) {
+	block, ok := cfg.Member("columns")
+	for i := 0; ok && i < len(block.Members) && err == nil; i++ {
+		var c Column
+		c, err = Read(block.Members[i].Name, block.Members[i].Value)
+		all = append(all, c)
+	}
+	return all, err
+}
+
+// String returns the column as a member of "columns".
+func (c Column) String() string {
+	more := ""
+	if c.Notation != cell.Point {
+		more += `, "notation": ` + encode(c.Notation.String())
+	}
+	if c.Unit != "" {
+		more += `, "unit": ` + encode(c.Unit)
+	}
+	if c.Missing != nil {
+		more += `, "missing": ` + encode(c.Missing)
+	}
+	if c.Target {
+		more += `, "target": true`
+	}
+	if more == "" {
+		return fmt.Sprintf("%s: %q", encode(c.Key), c.Kind)
+	}
+	return fmt.Sprintf(`%s: {"kind": %q%s}`, encode(c.Key), c.Kind, more)
+}
+
+func encode(v any) string {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	e.Encode(v) //nolint:errcheck // strings, into memory
+	return string(bytes.TrimSpace(b.Bytes()))
+}

@@ -1,0 +1,32 @@
+package declared
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/config"
+)
+
+func TestReadAndWrite(t *testing.T) {
+	for member, problem := range map[string]string{
+		`"a<b": "text"`: "",
+		`"price": {"kind": "number", "notation": "1.234,5", "unit": "€", "missing": ["-999","x"]}`: "",
+		`"region": {"kind": "category", "missing": []}`:                                            "",
+		`"y": {"kind": "ignored", "target": true}`:                                                 "",
+		`"y": {"kind": "number", "target": true}`:                                                  `its kind must be "ignored"`,
+		`"a": {"kind": "text", "unit": "kg"}`:                                                      "cannot have a unit",
+		`"a": {"kind": "number", "missing": [-999]}`:                                               "array of up to 100 strings",
+		`"a": {"kind": "number", "missing": "x"}`:                                                  "array of up to 100 strings",
+	} {
+		cfg, err := config.Parse([]byte(`{"columns": {` + member + `}}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		switch all, err := All(cfg); {
+		case problem == "" && (err != nil || all[0].String() != member):
+			t.Errorf("%s is read as %v, %v", member, all, err)
+		case problem != "" && (err == nil || !strings.Contains(config.Diagnostic(err), problem)):
+			t.Errorf("%s: %v, want %s", member, err, problem)
+		}
+	}
+}
