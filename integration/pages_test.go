@@ -76,6 +76,9 @@ type session struct {
 var (
 	consoles = regexp.MustCompile("(?s)```console\n(.*?)```")
 	starting = regexp.MustCompile(`^(juba\w+) (.*?) --listen_addr 127\.0\.0\.1 --daemon$`)
+	serving  = regexp.MustCompile(`^jubatus serve (\S+) --daemon$`)
+	// stateFolder matches the folder of jubatus serve, whose name depends on the time of a model file.
+	stateFolder = regexp.MustCompile(`\S+/jubatus/serve/\S+`)
 )
 
 // play runs every command on a page and compares its output.
@@ -92,7 +95,7 @@ func (s *session) play(t *testing.T, page string) {
 				command = strings.TrimSuffix(command, "\\") + more
 			}
 			typed++
-			if got := s.enter(t, command); got != want {
+			if got := s.enter(t, command); stateFolder.ReplaceAllString(got, "") != stateFolder.ReplaceAllString(want, "") {
 				t.Errorf("%s\nsays\n%s\nwant\n%s", command, got, want)
 			}
 		}
@@ -112,6 +115,11 @@ func (s *session) enter(t *testing.T, command string) string {
 		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), m[1], args...)
 		s.server.await(t)
 		return ""
+	}
+	if m := serving.FindStringSubmatch(command); m != nil {
+		s.server = quickServer(t, filepath.Join(s.dir, m[1]))
+		out := strings.ReplaceAll(s.server.out.String(), s.server.addr, "127.0.0.1:9199")
+		return strings.TrimSuffix(out[strings.Index(out, "\nThe "):], "\n")
 	}
 	if s.server != nil {
 		command = strings.ReplaceAll(command, "localhost:9199", s.server.addr)

@@ -2,8 +2,10 @@ package main
 
 import (
 	"bytes"
+	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -26,16 +28,22 @@ import (
 
 // Categories of commands in the help text.
 const (
-	servers = "servers"
-	proxies = "proxies"
-	agents  = "agents"
-	tools   = "tools"
+	first    = "to begin with"
+	clusters = "clusters"
+	tools    = "tools"
+	original = "programs of the original"
+	servers  = "servers"
+	proxies  = "proxies"
 )
 
 // register returns all commands. called returns the name by which a command was
 // called.
 func register(called func(name string) string, stdout, stderr io.Writer) *registry {
 	r := &registry{called: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
+	r.add(first, demo.Command())
+	r.add(first, learn.Command(called))
+	r.add(first, learn.PredictCommand())
+	r.add(first, serve.Command())
 	for _, s := range service.Services() {
 		r.server(s)
 	}
@@ -43,35 +51,56 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 		r.proxy(s)
 	}
 
-	r.program("jubavisor", agents, "start and supervise servers on this machine for jubactl", func(called string, args []string) int {
+	r.program("jubavisor", original, "start and supervise servers on this machine for jubactl", func(called string, args []string) int {
 		return serve.Visor{Called: called, Stdout: stdout, Stderr: stderr}.Run(args)
 	})
-	r.program("jubaconfig", tools, "write, read, list and delete configurations of clusters", func(called string, args []string) int {
+	r.program("jubaconfig", original, "write, read, list and delete configurations of clusters", func(called string, args []string) int {
 		return jubaconfig(coordination.Tool{Called: called, Stdout: stdout, Stderr: stderr}, args)
 	})
-	r.program("jubactl", tools, "start, stop and restart servers of clusters, and show their status", func(called string, args []string) int {
+	r.program("jubactl", original, "start, stop and restart servers of clusters, and show their status", func(called string, args []string) int {
 		return jubactl.Run(coordination.Tool{Called: called, Stdout: stdout, Stderr: stderr}, args)
 	})
-	r.program("jubaconv", tools, "convert JSON to a datum or a feature vector", func(_ string, args []string) int {
+	r.program("jubaconv", original, "convert JSON to a datum or a feature vector", func(_ string, args []string) int {
 		return jubaconv(args, stdout, stderr)
 	})
-	r.add(agents, up.Command())
-	r.add(tools, up.CertificateCommand())
-	r.add(tools, up.TokenCommand())
-	r.add(tools, cluster.Command(func(args []string) int {
+	r.add(clusters, up.Command())
+	r.add(clusters, up.CertificateCommand())
+	r.add(clusters, up.TokenCommand())
+	r.add(clusters, cluster.Command(func(args []string) int {
 		return jubactl.Run(coordination.Tool{Called: "jubatus cluster", Stdout: stdout, Stderr: stderr}, args)
 	}))
 	r.add(tools, starter.Command())
-	r.add(tools, learn.Command(called))
 	r.add(tools, call.Command())
-	r.add(tools, top.Command())
+	r.add(clusters, top.Command())
 	r.add(tools, bench.Command())
 	r.add(tools, journal.Command())
 	r.add(tools, journal.CheckpointCommand())
-	r.add(tools, demo.Command())
 	r.add(tools, linkCommand(r.programs))
 	r.add(tools, completion.Command(usage))
 	return r
+}
+
+// overview returns the list of commands for the help text. Servers and proxies take two lines.
+func overview(all []*cli.Command) string {
+	var b strings.Builder
+	for _, category := range []string{first, clusters, tools, original} {
+		fmt.Fprintf(&b, "\n   %s:\n", category)
+		for _, c := range all {
+			if c.Category == category && !c.Hidden {
+				fmt.Fprintf(&b, "     %-10s  %s\n", c.Name, c.Usage)
+			}
+		}
+	}
+	for _, category := range []string{servers, proxies} {
+		var names []string
+		for _, c := range all {
+			if c.Category == category {
+				names = append(names, c.Name)
+			}
+		}
+		fmt.Fprintf(&b, "     %-10s  %s\n", category+":", strings.Join(names, " "))
+	}
+	return b.String()
 }
 
 // usage returns the usage text of one of the original's programs, or "" for

@@ -48,6 +48,8 @@ func run(argv []string, stdout, stderr io.Writer) int {
 		Version:         version.Program + " (compatible with Jubatus " + version.Protocol + ")",
 		ExitErrHandler:  func(*cli.Context, error) {}, // run does it
 		Action:          unknown,
+
+		CustomAppHelpTemplate: "{{.Name}} {{.Version}}: {{.Usage}}\n\nUSAGE:\n   {{.UsageText}}\n   jubatus --version\n\nCOMMANDS:" + overview(all) + "\n{{.Description}}\n",
 	}
 	err := app.Run(argv)
 	var exit cli.ExitCoder
@@ -75,13 +77,13 @@ const guide = `Jubatus learns from data as it arrives, and answers at any time.
 See a cluster of three servers learn:
    jubatus demo
 
-Train a model with a CSV file or the like, and see how good it is:
+Train a model with a CSV file or the like, and add its answers to another one:
    jubatus learn FILE --label COLUMN
+   jubatus predict MODEL FILE
 
-Start a server on port 9199 (docs/examples has configurations), and call it:
-   jubatus jubaclassifier --configpath FILE --daemon
-   jubatus call localhost:9199 "" train '[["ham", {"text": "see you at lunch"}]]'
-   jubatus call localhost:9199 "" classify '{"text": "lunch"}'
+Start a server on port 9199, with that model or an empty one:
+   jubatus serve MODEL
+   jubatus serve classifier
 
 List all commands:
    jubatus --help

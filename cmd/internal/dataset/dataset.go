@@ -1,24 +1,27 @@
 // Package dataset reads rows from files as people have them: CSV from a
 // spreadsheet or a program, TSV, JSON, LIBSVM and Vowpal Wabbit text, also
-// compressed with gzip.
+// compressed with gzip, and xlsx and Parquet.
 //
-//	r, err := dataset.Open(file, dataset.Options{Name: "iris.csv"})
+//	r, err := dataset.Open(ctx, file, dataset.Options{Name: "iris.csv"})
 //	for {
 //		row, err := r.Read() // io.EOF at the end
 //	}
 //
-// The format, the separator and whether the first line has the names of the columns
-// follow from the content. Rows are read one by one, so that a file may be larger
-// than the memory.
+// The format, the separator and the line with the names of the columns follow from the content.
+// A line that is left out or read in an unusual way gets a note, and an ambiguous one an error.
+// Rows are read one by one, so that a file may be larger than the memory, or a pipe without end.
 package dataset
 
 import (
-	"bufio"
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // Format is the format of a file.
@@ -26,15 +29,20 @@ type Format string
 
 // The formats. CSV has any separator, TSV has tabs.
 const (
-	CSV    Format = "csv"
-	TSV    Format = "tsv"
-	JSON   Format = "json" // an object per line, or an array of objects
-	LIBSVM Format = "libsvm"
-	VW     Format = "vw"
+	CSV     Format = "csv"
+	TSV     Format = "tsv"
+	JSON    Format = "json" // an object per line, an array of objects, or a table of pandas
+	LIBSVM  Format = "libsvm"
+	VW      Format = "vw"
+	XLSX    Format = "xlsx"
+	Parquet Format = "parquet"
 )
 
 // Formats returns all formats.
-func Formats() []Format { return []Format{CSV, TSV, JSON, LIBSVM, VW} }
+func Formats() []Format { return []Format{CSV, TSV, JSON, LIBSVM, VW, XLSX, Parquet} }
+
+// Sparse reports whether a number that a row omits is 0, and the first column is the label.
+func (f Format) Sparse() bool { return f == LIBSVM || f == VW }
 
 // Limits of what a file can make a Reader allocate.
 const (
@@ -45,10 +53,18 @@ const (
 
 // Options say what is known about a file. The zero value is that nothing is.
 type Options struct {
-	Name   string   // of the file; its extension can determine the format
-	Format Format   // if it is not to be guessed
-	Header string   // "yes" or "no" says whether a table's first line has the names of the columns
-	Names  []string // that it probably has, from a similar file
+	Name    string   // of the file; its extension can determine the format
+	Format  Format   // if it is not to be guessed
+	Names   []string // that some of its columns probably have
+	Missing []string // the marks for missing values; nil for the usual ones
+
+	// For tables.
+	Header       string // "yes" or "no" says whether the first line has the names of the columns
+	Sheet        string // of a workbook
+	Separator    byte   // a blank stands for any number of blanks and tabs
+	Skip         int    // lines before the table
+	NoQuotes     bool   // quotation marks are ordinary characters
+	SkipBadLines bool   // instead of failing at a line that is malformed
 }
 
 // Kind is what a file says about the type of a value.
@@ -69,66 +85,96 @@ type Value struct {
 	Kind   Kind
 }
 
-// Reader reads a file. It is not safe for concurrent use.
-type Reader struct {
-	input    *input
-	format   Format
-	named    bool
-	label    bool
-	commas   bool
-	names    []string
-	ids      map[string]int32
-	repeated map[string]int // how often a name has occurred again
-	bytes    int            // of the names
-	next     func() ([]Value, error)
-	row      int // the number of rows read
+// Row is a row of a file.
+type Row struct {
+	Line   int     // in which it begins, from 1
+	Values []Value // without missing ones
+	// Fields are those of a table as they were written, by column; nil for other formats.
+	Fields []string
 }
 
-// Open starts to read a file.
-func Open(r io.Reader, o Options) (*Reader, error) {
-	in, text, err := open(r)
+// Reader reads a file. It is not safe for concurrent use.
+type Reader struct {
+	lines       *lines
+	format      Format
+	spelling    cell.Spelling
+	named       bool
+	separatedBy byte
+	names       []string
+	ids         map[string]int32
+	repeated    map[string]int // how often a name has occurred again
+	bytes       int            // of the names
+	notes       notes
+	sheets      []string // of a workbook that were not read
+	next        func() (Row, error)
+	buffered    func() bool // whether next has a row without reading; may be nil
+}
+
+// Open starts to read a file. Once the context is done, reading fails with its cause.
+func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
+	lines, err := openLines(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	start, err := text.Peek(sample)
-	if err != nil && !errors.Is(err, io.EOF) {
-		return nil, fmt.Errorf("read: %w", err)
+	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, repeated: map[string]int{}}
+	switch magic, _ := lines.text.Peek(4); {
+	case o.Format == Parquet || string(magic) == "PAR1" && lines.binary():
+		d.format = Parquet
+		return d, d.openParquet(r)
+	case o.Format == XLSX || string(magic) == "PK\x03\x04":
+		var text []byte
+		if text, d.sheets, err = sheetAsCSV(lines.text, o.Sheet); err != nil {
+			return nil, err
+		}
+		d.format, o.Separator, o.NoQuotes = XLSX, ',', false
+		if d.lines, err = openLines(ctx, bytes.NewReader(text)); err != nil {
+			return nil, err
+		}
+	case o.Sheet != "":
+		return nil, errors.New("--sheet is for a workbook, which this file is not")
 	}
-	if len(strings.TrimSpace(string(start))) == 0 {
-		return nil, errors.New("the file is empty")
-	}
-	if bytes.IndexByte(start, 0) >= 0 {
-		return nil, errors.New("the file is not text; save spreadsheets as CSV, and extract archives first")
-	}
-	if o.Format == "" {
-		o.Format = guessFormat(o.Name, start)
-	}
-	d := &Reader{input: in, format: o.Format, ids: make(map[string]int32), repeated: make(map[string]int)}
-	switch o.Format {
-	case CSV, TSV:
-		return d, d.openTable(text, start, o)
-	case JSON:
-		return d, d.openJSON(text, start)
-	case LIBSVM:
-		d.openLines(text, d.libsvm)
-	case VW:
-		d.openLines(text, d.vw)
-	default:
-		return nil, fmt.Errorf("there is no format %q; the formats are %q", o.Format, Formats())
-	}
-	return d, nil
+	return d, d.openText(o)
 }
 
-// Read returns the values of the next row, without missing ones, or io.EOF. The
-// caller owns them.
-func (d *Reader) Read() ([]Value, error) {
-	d.row++
-	row, err := d.next()
-	if err != nil && !errors.Is(err, io.EOF) {
-		err = fmt.Errorf("row %d: %w", d.row, err)
+// openText starts to read a format with lines.
+func (d *Reader) openText(o Options) error {
+	start, err := d.lines.sample(o.Skip)
+	switch {
+	case err != nil:
+		return err
+	case len(bytes.TrimSpace(start)) == 0:
+		return errors.New("the file is empty")
+	case isBinary(start):
+		return errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")
+	case d.format == "":
+		d.format = guessFormat(o.Name, d.lines.of(start))
 	}
-	return row, err
+	switch d.format {
+	case CSV, TSV, XLSX:
+		err = d.openTable(start, o)
+	case JSON:
+		d.openJSON()
+	case LIBSVM:
+		d.openSparse(d.libsvm, o.SkipBadLines)
+	case VW:
+		d.openSparse(d.vw, o.SkipBadLines)
+	default:
+		err = fmt.Errorf("there is no format %q; the formats are %q", d.format, Formats())
+	}
+	return err
 }
+
+// Read returns the next row, which the caller owns, or io.EOF.
+func (d *Reader) Read() (Row, error) { return d.next() }
+
+// Await waits at most for a time until another line has arrived or the input has ended, and
+// reports whether that has happened. Only pipes and terminals make it wait.
+func (d *Reader) Await(limit time.Duration) bool {
+	return d.buffered != nil && d.buffered() || d.lines.await(limit)
+}
+
+// Pipe reports whether rows arrive over time.
+func (d *Reader) Pipe() bool { return d.lines.input.pipe != nil }
 
 // Format returns the format.
 func (d *Reader) Format() Format { return d.format }
@@ -141,18 +187,21 @@ func (d *Reader) Names() []string { return d.names }
 // column2 and so on.
 func (d *Reader) Named() bool { return d.named }
 
-// HasLabel reports whether the format says which value is the label: that in the
-// first column.
-func (d *Reader) HasLabel() bool { return d.label }
-
-// CommaSeparated reports whether commas separate the columns, so that there are
-// probably no decimal commas.
-func (d *Reader) CommaSeparated() bool { return d.commas }
+// Separator returns that of a table, and 0 for other formats.
+func (d *Reader) Separator() byte { return d.separatedBy }
 
 // Offset returns how much of the file has been read, in bytes.
-func (d *Reader) Offset() int64 { return d.input.offset }
+func (d *Reader) Offset() int64 { return d.lines.input.offset }
 
-var errColumns = errors.New("the file has too many columns, or their names are too long")
+// Notes returns sentences about the lines so far that were left out or read in an unusual way.
+func (d *Reader) Notes() (all []string) {
+	if len(d.sheets) > 0 {
+		all = append(all, fmt.Sprintf("only the first sheet was read; --sheet chooses one of %q", d.sheets))
+	}
+	return append(all, d.notes.texts()...)
+}
+
+var errColumns = fmt.Errorf("the file has more than %d columns, or their names more than %d MB", maxColumns, maxNames>>20)
 
 // column returns the column with a name, and adds it if it is new.
 func (d *Reader) column(name string) (int32, error) {
@@ -170,28 +219,8 @@ func (d *Reader) column(name string) (int32, error) {
 	return id, nil
 }
 
-func (d *Reader) has(name string) bool {
-	_, ok := d.ids[name]
-	return ok
-}
+// atLine adds the number of a line to an error.
+func atLine(line int, err error) error { return fmt.Errorf("line %d: %w", line, err) }
 
-// openLines reads formats with a row in each line that is not empty.
-func (d *Reader) openLines(text *bufio.Reader, parse func(line string) ([]Value, error)) {
-	d.label, d.named = true, true
-	d.names = []string{"label"}
-	lines := bufio.NewScanner(text)
-	lines.Buffer(nil, maxRecord)
-	d.next = func() ([]Value, error) {
-		for lines.Scan() {
-			if line := strings.TrimSpace(decode(lines.Text())); line != "" && line[0] != '#' {
-				return parse(line)
-			}
-		}
-		if err := lines.Err(); errors.Is(err, bufio.ErrTooLong) {
-			return nil, errLong
-		} else if err != nil {
-			return nil, fmt.Errorf("read: %w", err)
-		}
-		return nil, io.EOF
-	}
-}
+// short returns the start of a text, for messages.
+func short(text string) string { return strings.ToValidUTF8(text[:min(len(text), 40)], "") }

@@ -3,11 +3,14 @@ package dataset
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
 	"strings"
 	"testing"
+	"time"
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
@@ -15,9 +18,9 @@ import (
 )
 
 // render reads everything and returns a line for each row: NAME=TEXT for values of
-// unknown type, NAME="TEXT" for texts and NAME:NUMBER for numbers.
+// unknown type, NAME="TEXT" for texts and NAME:NUMBER for numbers. The notes follow.
 func render(r io.Reader, o Options) (string, error) {
-	d, err := Open(r, o)
+	d, err := Open(context.Background(), r, o)
 	if err != nil {
 		return "", err
 	}
@@ -25,12 +28,15 @@ func render(r io.Reader, o Options) (string, error) {
 	for {
 		row, err := d.Read()
 		if errors.Is(err, io.EOF) {
+			for _, note := range d.Notes() {
+				b.WriteString("! " + note + "\n")
+			}
 			return b.String(), nil
 		}
 		if err != nil {
 			return b.String(), err
 		}
-		for i, v := range row {
+		for i, v := range row.Values {
 			if i > 0 {
 				b.WriteByte(' ')
 			}
@@ -83,7 +89,6 @@ func TestRead(t *testing.T) {
 		{"quotes", "a,b\n\"x, \"\"y\"\"\nz\",1\n5\" pipe,2\n", Options{}, "a=x, \"y\"\nz b=1\na=5\" pipe b=2\n"},
 		{"missing values", "a,b,c,d,e,f\n1,,NA,nan,?,null\n1,2,3,4,5,6\n", Options{}, "a=1\na=1 b=2 c=3 d=4 e=5 f=6\n"},
 		{"equal and empty names", "a,a,,a\n1,2,3,4\n", Options{}, "a=1 a_2=2 column3=3 a_3=4\n"},
-		{"ragged rows", "a,b\n1\n1,2,3\n\n4,5\n", Options{}, "a=1\na=1 b=2 column3=3\na=4 b=5\n"},
 		{"names without numbers", "family,first\nx,a\nx,b\ny,c\n", Options{}, "family=x first=a\nfamily=x first=b\nfamily=y first=c\n"},
 		{"no names without numbers", "x,a\nx,b\ny,c\n", Options{}, "column1=x column2=a\ncolumn1=x column2=b\ncolumn1=y column2=c\n"},
 		{"years as names", "name,2023\nx,1\n", Options{Header: "yes"}, "name=x 2023=1\n"},
@@ -91,12 +96,12 @@ func TestRead(t *testing.T) {
 		{"one column", "a\n1\n2\n", Options{}, "a=1\na=2\n"},
 		{"tabs", "a\tb\n1,5\t\"x\"\n", Options{Name: "x.tsv"}, "a=1,5 b=x\n"},
 		{"JSON", "{\"a\": 1, \"user\": {\"age\": 31, \"tags\": [\"x\"]}}\n\n{\"a\": null, \"b\": \"5\", \"c\": true}", Options{},
-			"user/tags[0]=\"x\" a:1 user/age:31\nb=\"5\" c:1\n"},
+			"user/tags[0]=x a:1 user/age:31\nb=5 c:1\n"},
 		{"a JSON array", "[\n{\"a\": 1},\n{\"a\": 2}\n]\n", Options{}, "a:1\na:2\n"},
 		{"LIBSVM", "+1 1:0.5 3:1 # comment\n-1 2:2\n", Options{}, "label=+1 1:0.5 3:1\nlabel=-1 2:2\n"},
 		{"LIBSVM for ranking", "2 qid:1 1:5\n", Options{}, "label=2 1:5\n"},
 		{"VW", "1 |n price:2 old house |s:2 x:3\n-1 0.5 'tag|n new\n| price:1 a b\n", Options{},
-			"label=1 n/price:2 n=\"old house\" s/x:6\nlabel=-1 n=\"new\"\nprice:1 text=\"a b\"\n"},
+			"label=1 n/price:2 n=\"old house\" s/x:6\nlabel=-1 n=\"new\"\nprice:1 text=\"a b\"\n! line 2: has an importance weight, which is ignored\n"},
 	} {
 		got, err := render(strings.NewReader(test.text), test.options)
 		if diff := cmp.Diff(test.want, got); diff != "" || err != nil {
@@ -105,26 +110,154 @@ func TestRead(t *testing.T) {
 	}
 }
 
+// Each form of a table gives the rows of the clean one, and notes that begin with these texts.
+func TestForms(t *testing.T) {
+	const head, body = "n,color,y\n", "1,red,a\n2,blue,b\n3,red,a\n"
+	const want = "n=1 color=red y=a\nn=2 color=blue y=b\nn=3 color=red y=a\n"
+	with := func(separator string) string { return strings.ReplaceAll(head+body, ",", separator) }
+	for _, test := range []struct {
+		text    string
+		options Options
+		notes   []string
+	}{
+		{strings.ReplaceAll(head+body, "\n", "\r"), Options{}, nil},
+		{with("   "), Options{}, nil},
+		{with(" , "), Options{}, nil},
+		{with(":"), Options{Separator: ':'}, nil},
+		{head + "  \n" + body + ",,\n,,\n", Options{}, nil},
+		{head + strings.ReplaceAll(body, "\n", ",\n"), Options{}, nil},
+		{"Sales report\n\n" + head + body, Options{}, []string{`line 1 ("Sales report"): skipped before the table`}},
+		{"Sales, by color\nExported:,2024-05-01\n" + head + body, Options{}, []string{`line 1 ("Sales, by color"): skipped before the table; also line 2`}},
+		{"Report,,\n,,\n" + head + body, Options{}, []string{`line 1 ("Report,,")`}},
+		{"Size,Looks,\n" + head + body, Options{}, []string{`line 1 ("Size,Looks,")`}},
+		{"# 5\" pipes, all\n" + head + body + "# end\n", Options{}, []string{"line 1", `line 6 ("# end"): skipped as a comment`}},
+		{"```csv\n" + head + body + "```\n", Options{}, []string{"line 1", "line 6"}},
+		{"a,b,c\n" + head + body, Options{Skip: 1}, nil},
+		{head + "kg,,\n" + body, Options{}, []string{`line 2 ("kg,,"): skipped as units`}},
+		{head + body[:8] + "\ufeff" + head + body[8:], Options{}, []string{"line 3: skipped, because it repeats the names"}},
+		{head + body + "4,red, dark,a\n5,\"x,a\n", Options{SkipBadLines: true}, []string{`line 5 ("4,red, dark,a"): skipped, because it is malformed; also line 6`}},
+	} {
+		got, err := render(strings.NewReader(test.text), test.options)
+		rows, notes, _ := strings.Cut(got, "! ")
+		if err != nil || rows != want || strings.Count(got, "! ") != len(test.notes) {
+			t.Errorf("%q: %v\n%s", test.text, err, got)
+			continue
+		}
+		for i, note := range test.notes {
+			if !strings.HasPrefix(strings.Split(notes, "! ")[i], note) {
+				t.Errorf("%q: notes %q, want %q", test.text, notes, note)
+			}
+		}
+	}
+}
+
+func TestUnusualValues(t *testing.T) {
+	for _, test := range []struct {
+		text    string
+		options Options
+		want    string
+	}{
+		{"n,t\n1,\"Nice\" box\n2,x\n", Options{}, "n=1 t=\"Nice\" box\nn=2 t=x\n"},
+		{"n,t\n1,\"say \"hi\" to, Bob\"\n2,x\n3,y\n", Options{}, "n=1 t=say \"hi\" to, Bob\nn=2 t=x\nn=3 t=y\n"},
+		{"n, t, y\n1, \"red, dark\" , a\n", Options{}, "n=1 t=red, dark y=a\n"},
+		{"n\tt\n1\t\"Nice\n2\tx\n3\t5 inches\"\n", Options{}, "n=1 t=\"Nice\nn=2 t=x\nn=3 t=5 inches\"\n"},
+		{"n\tt\n1\tx\n2\t\"Nice\n", Options{}, "n=1 t=x\nn=2 t=\"Nice\n"},
+		{"n\tt\n1\t\"two\nlines\"\n2\tx\n", Options{}, "n=1 t=two\nlines\nn=2 t=x\n"},
+		{"n,t\n1,\"Nice\n2,x\n3,5 inches\"\n", Options{NoQuotes: true}, "n=1 t=\"Nice\nn=2 t=x\nn=3 t=5 inches\"\n"},
+		{"n,t\n1,\"Nice\n2,x\n3,y\"\n", Options{}, "n=1 t=Nice\n2,x\n3,y\n! line 2 (\"1,\\\"Nice\"): " + string(rowsInQuotes) + "\n"},
+		{"\"a b\" c\n\"x y\" 1\nz 2\n", Options{}, "a b=x y c=1\na b=z c=2\n"},
+		{"a\tb\nr1\t1\tx\nr2\t2\ty\n", Options{}, "row=r1 a=1 b=x\nrow=r2 a=2 b=y\n! line 1: " + string(rowNames) + "\n"},
+		{"a,b\n1\n4,5\n6,7\n", Options{}, "a=1\na=4 b=5\na=6 b=7\n! line 2 (\"1\"): " + string(fewerFields) + "\n"},
+		{"0,1,y\n5,6,a\n7,8,a\n", Options{}, "0=5 1=6 y=a\n0=7 1=8 y=a\n"},
+		{"2024,y\n5,a\n7,a\n", Options{}, "2024=5 y=a\n2024=7 y=a\n"},
+		{"2024,b\n2023,a\n2022,a\n", Options{}, "column1=2024 column2=b\ncolumn1=2023 column2=a\ncolumn1=2022 column2=a\n"},
+		{"$5,a\n$6,b\n$7,b\n", Options{}, "column1=$5 column2=a\ncolumn1=$6 column2=b\ncolumn1=$7 column2=b\n"},
+		{"text,Y\nhi,a\nho,b\n", Options{Names: []string{"y"}}, "text=hi Y=a\ntext=ho Y=b\n"},
+		{"#,y\n1,#a\n", Options{}, "#=1 y=#a\n"},
+		{"a,b\n", Options{}, ""},
+		{"name,number\npadded\x00,1000000\n", Options{}, "name=padded\x00 number=1000000\n"},
+		{"n,y\n-999.0,NA\n", Options{Missing: []string{"-999"}}, "y=NA\n"},
+
+		{`{"a": NaN, "b": -Infinity, "c": "NaN\\", "d": -999, "e": 1}`, Options{Missing: []string{"-999"}}, "c=NaN\\ e:1\n"},
+		{"```json\n[{\"a\": 1}]\n[{\"a\": 2},]\n```", Options{}, "a:1\na:2\n! line 1 (\"```json\"): skipped as a comment; also line 4\n"},
+		{`{"a": {"0": 1, "1": 2}, "b": {"0": "x", "1": null}}`, Options{}, "b=x a:1\na:2\n"},
+		{`{"0": {"a": 1, "b": 2}, "1": {"a": 3, "b": 4}}`, Options{}, "a:1 b:2\na:3 b:4\n"},
+		{`{"a": [1, 3], "b": [2, 4]}`, Options{}, "a:1 b:2\na:3 b:4\n"},
+		{`{"columns": ["a", 5], "index": [0], "data": [[1, 2]]}`, Options{}, "a:1 5:2\n"},
+		{`{"count": 2, "items": [{"a": 1}, {"a": 2}]}`, Options{}, "a:1\na:2\n"},
+		{`{"a": [1, 3], "b": [2, 4]} {"c": 1}`, Options{}, "a[0]:1 a[1]:3 b[0]:2 b[1]:4\nc:1\n"},
+		{`{"from": {"x": 1, "y": 2}, "to": {"x": 3, "y": 4}}`, Options{}, "from/x:1 from/y:2 to/x:3 to/y:4\n"},
+
+		{"# made today\n0\n1\t1:2\t3:4\n", Options{}, "label=0\nlabel=1 1:2 3:4\n"},
+		{"1 row7|f a a:1 |g q:1 |f c a:0.5\nrow8|f city:paris\n1|f:-1 a b\n", Options{},
+			"label=1 f=\"a c\" f/a:1.5 g/q:1\nf/city=\"paris\"\nlabel=1 f/a:-1 f/b:-1\n"},
+	} {
+		got, err := render(strings.NewReader(test.text), test.options)
+		if diff := cmp.Diff(test.want, got); diff != "" || err != nil {
+			t.Errorf("%q: %v (-want +got)\n%s", test.text, err, diff)
+		}
+	}
+}
+
+// Rows are there as soon as their lines have arrived, and a context ends the wait for more.
+func TestPipe(t *testing.T) {
+	for _, text := range [][2]string{{"a,b\n1,2\n3,", "4\n"}, {"{\"a\": 1}\n{\"a\":", " 3}\n"}} {
+		r, w, err := os.Pipe()
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer r.Close()
+		defer w.Close()
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		io.WriteString(w, text[0])
+		d, err := Open(ctx, r, Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, more := range []string{text[1], ""} {
+			if !d.Await(time.Minute) {
+				t.Fatalf("%q: no row", text)
+			}
+			if row, err := d.Read(); err != nil || len(row.Values) == 0 || d.Await(0) {
+				t.Fatalf("%q: %v, %v, or another row", text, row, err)
+			}
+			io.WriteString(w, more)
+		}
+		cancel()
+		if _, err := d.Read(); !errors.Is(err, context.Canceled) {
+			t.Errorf("%q: %v after the end of the context", text, err)
+		}
+	}
+}
+
 func TestErrors(t *testing.T) {
+	const skip = ". --bad-lines skip leaves out such lines"
 	for _, test := range []struct{ name, text, want string }{
 		{"x.csv", " \n", "the file is empty"},
-		{"x.xlsx", "PK\x03\x04\x14\x00", "the file is not text; save spreadsheets as CSV, and extract archives first"},
-		{"x.csv", "a,b\n1,\"" + strings.Repeat("x\n", maxRecord), "row 2: the row is too long; is a quote missing?"},
-		{"x.vw", "1 |a " + strings.Repeat("x", maxRecord), "row 1: the row is too long; is a quote missing?"},
-		{"x.json", `{"a": "` + strings.Repeat("x", maxRecord), "row 1: the row is too long; is a quote missing?"},
-		{"x.json", "{\"a\": 1}\n{\"a\": x}\n", "row 2: not JSON: invalid character 'x' looking for beginning of value"},
-		{"x.json", "5", "row 1: not a JSON object"},
-		{"x.svm", "1 1:x", `row 1: the value of "1" is not a number: "x"`},
-		{"x.svm", "1 x y", `row 1: "x" is not INDEX:VALUE`},
-		{"x.vw", "1 a:2", `row 1: there is no | in "1 a:2"`},
-		{"x.vw", "1 |a:b c", `row 1: the scale of the namespace "a" is not a number: "b"`},
+		{"x.xls", "\xd0\xcf\x11\xe0\x00", "the file is not text; save spreadsheets as xlsx or CSV, and extract archives first"},
+		{"x.csv", "a,b\n1,\"" + strings.Repeat(strings.Repeat("x", 1023)+"\n", maxRecord/1000), "line 2: " + errOpenQuote.Error() + skip},
+		{"x.csv", "a,b\n1,x\n2,\"y\n3,z\n4,\"w\"\n", "line 3: " + errOpenQuote.Error() + skip},
+		{"x.csv", "a,b\n1,x\n\n2,y,z\n3,x\n", "line 4: there are 3 fields, but the table has 2 columns. A value with ',' needs quotes; --separator sets another separator" + skip},
+		{"x.vw", "1 |a " + strings.Repeat("x", 2*maxRecord), "line 1: a row has more than 16 MB"},
+		{"x.json", `{} {"a": "` + strings.Repeat("x", maxRecord), "line 1: a row has more than 16 MB"},
+		{"x.json", "{\"a\":\n1}\n{\"a\": x}\n", "line 3: not JSON: invalid character 'x' looking for beginning of value"},
+		{"x.json", "{\"a\": \"x}\n{\"a\": \"y\"}\n", "line 1: not JSON: a string has no end"},
+		{"x.json", "[{\"a\": 1},\n", "line 2: not JSON: the file ends too early"},
+		{"x.json", "5", "line 1: not a JSON object"},
+		{"x.svm", "1 1:x", `line 1: the value of "1" is not a number: "x"`},
+		{"x.svm", "1 1:nan", `line 1: the value of "1" is not a finite number`},
+		{"x.svm", "1 x y", `line 1: "x" is not INDEX:VALUE`},
+		{"x.vw", "1 a:2", `line 1: there is no | in "1 a:2"`},
+		{"x.vw", "1 |a:b c", `line 1: the scale of the namespace "a" is not a number: "b"`},
 		{"x.csv.gz", "\x1f\x8bx", "decompress: unexpected EOF"},
+		{"x.csv.gz", zipped("a,b\n1,2\n")[:20], "read: unexpected EOF"},
 	} {
 		if _, err := render(strings.NewReader(test.text), Options{Name: test.name}); err == nil || err.Error() != test.want {
 			t.Errorf("%s, %.20q: %v, want %s", test.name, test.text, err, test.want)
 		}
 	}
-	if _, err := Open(strings.NewReader("x"), Options{Format: "xls"}); err == nil {
+	if _, err := Open(context.Background(), strings.NewReader("x"), Options{Format: "xls"}); err == nil {
 		t.Error("opened an unknown format")
 	}
 }
@@ -150,16 +283,19 @@ func FuzzRead(f *testing.F) {
 	for i, text := range []string{
 		"a,b\n1,x\n", "a;b\n1,5;x\n", "sep=;\r\n\"a\nb\";2", "{\"a\": {\"b\": [1]}}", "[{\"a\": 1}]",
 		"1 1:2 # x", "1 2 'x|a:2 b:3 c |d", "\xff\xfea\x00,\x00b\x00", zipped("a\tb\n"), "\xef\xbb\xbf\x80,\x81",
+		"t\n\na,b\n-,\n1,\"x\n2,y\"\n", `{"a":{"0":NaN,"1":2},"b":{"0":1,"1":2}}`,
 	} {
 		f.Add([]byte(text), uint8(i))
 	}
+	f.Add(workbook(f), uint8(0))
+	f.Add(columns(f), uint8(0))
 	formats := append(Formats(), "")
 	f.Fuzz(func(t *testing.T, text []byte, format uint8) {
-		d, err := Open(bytes.NewReader(text), Options{Format: formats[int(format)%len(formats)]})
+		d, err := Open(t.Context(), bytes.NewReader(text), Options{Format: formats[int(format)%len(formats)]})
 		for err == nil {
-			var row []Value
+			var row Row
 			row, err = d.Read()
-			for _, v := range row {
+			for _, v := range row.Values {
 				if v.Column < 0 || int(v.Column) >= len(d.Names()) || v.Kind == Number && v.Number-v.Number != 0 || !utf8.ValidString(v.Text) {
 					t.Fatalf("%+v of %d columns", v, len(d.Names()))
 				}
@@ -182,7 +318,7 @@ func BenchmarkRead(b *testing.B) {
 			b.SetBytes(int64(len(text)))
 			b.ReportAllocs()
 			for b.Loop() {
-				d, err := Open(strings.NewReader(text), Options{Format: test.format})
+				d, err := Open(context.Background(), strings.NewReader(text), Options{Format: test.format})
 				for err == nil {
 					_, err = d.Read()
 				}

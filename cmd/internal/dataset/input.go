@@ -4,34 +4,70 @@ import (
 	"bufio"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"errors"
 	"fmt"
 	"io"
+	"os"
+	"time"
 	"unicode/utf8"
 
+	"golang.org/x/sys/unix"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 )
 
-// sample is how many bytes at the start of a file determine its format.
-const sample = 64 << 10
-
-// input counts the bytes that are read from a file.
+// input counts the bytes that are read from a file, and ends a read when its context is done.
 type input struct {
 	io.Reader
+	ctx    context.Context
+	pipe   *os.File // the Reader, unless that never waits
 	offset int64
 }
 
+// pollPeriod is how often a read that waits looks at its context.
+const pollPeriod = 100 * time.Millisecond
+
 func (in *input) Read(p []byte) (int, error) {
-	n, err := in.Reader.Read(p)
-	in.offset += int64(n)
-	return n, err
+	for ready := false; ; ready = in.ready(pollPeriod) {
+		if err := context.Cause(in.ctx); err != nil {
+			return 0, err
+		}
+		if ready {
+			n, err := in.Reader.Read(p)
+			in.offset += int64(n)
+			return n, err
+		}
+	}
 }
 
-// open returns the text in a file: decompressed, without a byte order mark, and in
+// ready waits at most for a time until a read would return at once, and reports whether it would.
+func (in *input) ready(limit time.Duration) bool {
+	if in.pipe == nil {
+		return true
+	}
+	for end := time.Now().Add(limit); in.ctx.Err() == nil; {
+		left := min(max(time.Until(end), 0), pollPeriod)
+		n, err := unix.Poll([]unix.PollFd{{Fd: int32(in.pipe.Fd()), Events: unix.POLLIN}}, int(left.Milliseconds()))
+		if n > 0 || err != nil && !errors.Is(err, unix.EINTR) { // the read reports the error
+			break
+		}
+		if !time.Now().Before(end) {
+			return false
+		}
+	}
+	return true
+}
+
+// openText returns the text in a file: decompressed, without a byte order mark, and in
 // UTF-8 if it was in UTF-16.
-func open(r io.Reader) (*input, *bufio.Reader, error) {
-	in := &input{Reader: r}
+func openText(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
+	in := &input{Reader: r, ctx: ctx}
+	if f, ok := r.(*os.File); ok {
+		if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
+			in.pipe = f
+		}
+	}
 	text := bufio.NewReaderSize(in, sample)
 	if start, _ := text.Peek(2); bytes.Equal(start, []byte{0x1f, 0x8b}) {
 		z, err := gzip.NewReader(text)
@@ -60,24 +96,4 @@ func decode(text string) string {
 	}
 	text, _ = charmap.Windows1252.NewDecoder().String(text) // decodes every byte
 	return text
-}
-
-var errLong = errors.New("the row is too long; is a quote missing?")
-
-// limited ends with errLong when a parser reads more than a row may have.
-type limited struct {
-	io.Reader
-	left int
-}
-
-// renew allows another row.
-func (l *limited) renew() { l.left = maxRecord }
-
-func (l *limited) Read(p []byte) (int, error) {
-	if l.left <= 0 {
-		return 0, errLong
-	}
-	n, err := l.Reader.Read(p[:min(len(p), l.left)])
-	l.left -= n
-	return n, err
 }

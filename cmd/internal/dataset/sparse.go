@@ -6,96 +6,178 @@ import (
 	"strings"
 )
 
+// openSparse reads formats with a row in each line. lenient skips those that are malformed.
+func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, lenient bool) {
+	d.named, d.names = true, []string{"label"}
+	row := sparseRow{Reader: d}
+	d.next = func() (Row, error) {
+		for {
+			line, err := d.lines.read()
+			if err != nil {
+				return Row{}, err
+			}
+			if line = strings.TrimSpace(line); line == "" || isComment(line) {
+				continue
+			}
+			row.values = nil
+			switch err := parse(line, &row); {
+			case err == nil:
+				return Row{Line: d.lines.number, Values: row.finish()}, nil
+			case lenient:
+				row.finish()
+				d.notes.add(malformed, d.lines.number, line)
+			default:
+				return Row{}, atLine(d.lines.number, err)
+			}
+		}
+	}
+}
+
+// sparseRow collects the values of a row in which a feature may occur several times.
+type sparseRow struct {
+	*Reader
+	values []Value
+	places []int32    // by column: 1 + the index of its value, or 0
+	words  [][]string // by index of a value; nil for a number
+}
+
+// place returns the index of the value of a column, which it adds if the row has none.
+func (r *sparseRow) place(name string, kind Kind) (int, error) {
+	id, err := r.column(name)
+	if err != nil {
+		return 0, err
+	}
+	r.places = append(r.places, make([]int32, max(int(id)+1-len(r.places), 0))...)
+	if r.places[id] == 0 {
+		r.values = append(r.values, Value{Kind: kind, Column: id})
+		r.places[id] = int32(len(r.values))
+	}
+	i := int(r.places[id]) - 1
+	if r.values[i].Kind != kind {
+		return 0, fmt.Errorf("%q has both a number and a text", short(name))
+	}
+	return i, nil
+}
+
+// add adds to the number of a feature.
+func (r *sparseRow) add(name string, x float64) error {
+	i, err := r.place(name, Number)
+	if err != nil {
+		return err
+	}
+	if r.values[i].Number += x; r.values[i].Number-r.values[i].Number != 0 {
+		return fmt.Errorf("the value of %q is not a finite number", short(name))
+	}
+	return nil
+}
+
+// addWord adds a word to the text of a column.
+func (r *sparseRow) addWord(name, word string) error {
+	i, err := r.place(name, Text)
+	if err == nil {
+		r.words = append(r.words, make([][]string, max(i+1-len(r.words), 0))...)
+		r.words[i] = append(r.words[i], word)
+	}
+	return err
+}
+
+// finish returns the values, and prepares for the next row.
+func (r *sparseRow) finish() []Value {
+	for i, v := range r.values {
+		if v.Column > 0 {
+			r.places[v.Column] = 0
+		}
+		if v.Kind == Text {
+			r.values[i].Text = strings.Join(r.words[i], " ")
+		}
+	}
+	r.words = nil
+	return r.values
+}
+
 // libsvm parses "LABEL INDEX:VALUE …". The label may be missing, and a comment
 // begins with #.
-func (d *Reader) libsvm(line string) ([]Value, error) {
+func (d *Reader) libsvm(line string, row *sparseRow) error {
 	line, _, _ = strings.Cut(line, "#")
-	var row []Value
 	first := true
 	for token := range strings.FieldsSeq(line) {
 		index, value, pair := strings.Cut(token, ":")
-		switch {
+		switch x, err := strconv.ParseFloat(value, 64); {
 		case !pair && first:
-			row = append(row, Value{Text: token})
+			row.values = append(row.values, Value{Text: token})
 		case !pair:
-			return nil, fmt.Errorf("%q is not INDEX:VALUE", short(token))
+			return fmt.Errorf("%q is not INDEX:VALUE", short(token))
 		case index == "qid": // groups rows for ranking
+		case err != nil:
+			return fmt.Errorf("the value of %q is not a number: %q", short(index), short(value))
 		default:
-			v, err := d.feature(index, value, 1)
-			if err != nil {
-				return nil, err
+			if err := row.add(index, x); err != nil {
+				return err
 			}
-			row = append(row, v)
 		}
 		first = false
 	}
-	return row, nil
+	return nil
 }
 
-// feature returns a number with a name.
-func (d *Reader) feature(name, text string, scale float64) (Value, error) {
-	x, err := strconv.ParseFloat(text, 64)
-	if err != nil || x-x != 0 {
-		return Value{}, fmt.Errorf("the value of %q is not a number: %q", short(name), short(text))
-	}
-	id, err := d.column(name)
-	return Value{Number: x * scale, Kind: Number, Column: id}, err
-}
-
-// vw parses "LABEL IMPORTANCE 'TAG|NAMESPACE:SCALE FEATURE:VALUE … |NAMESPACE …".
-// Features with a value become numbers, and the others of a namespace the words of
-// a text.
-func (d *Reader) vw(line string) ([]Value, error) {
+// vw parses "LABEL IMPORTANCE TAG|NAMESPACE:SCALE FEATURE:VALUE … |NAMESPACE …".
+func (d *Reader) vw(line string, row *sparseRow) error {
 	about, rest, ok := strings.Cut(line, "|")
 	if !ok {
-		return nil, fmt.Errorf("there is no | in %q", short(line))
+		return fmt.Errorf("there is no | in %q", short(line))
 	}
-	var row []Value
-	if words := strings.Fields(about); len(words) > 0 && words[0][0] != '\'' {
-		row = append(row, Value{Text: words[0]}) // the importance and the tag have no equivalent
-	}
-	for part := range strings.SplitSeq(rest, "|") {
-		var err error
-		if row, err = d.namespace(row, part); err != nil {
-			return nil, err
+	words := strings.Fields(about)
+	if last := len(words) - 1; last >= 0 {
+		// A tag begins with an apostrophe or touches the bar. A lone number there can only be meant as a label.
+		_, text := strconv.ParseFloat(words[last], 64)
+		if words[last][0] == '\'' || strings.HasSuffix(about, words[last]) && (last > 0 || text != nil) {
+			words = words[:last]
 		}
 	}
-	return row, nil
+	if len(words) > 0 {
+		row.values = append(row.values, Value{Text: words[0]})
+	}
+	if len(words) > 1 {
+		if weight, err := strconv.ParseFloat(words[1], 64); err == nil && weight != 1 {
+			d.notes.add(importance, d.lines.number, "")
+		}
+	}
+	for part := range strings.SplitSeq(rest, "|") {
+		if err := row.namespace(part); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// namespace appends the values of a namespace.
-func (d *Reader) namespace(row []Value, part string) ([]Value, error) {
+// namespace adds the features of a namespace. Those without a value become the words of a text,
+// unless they are scaled.
+func (r *sparseRow) namespace(part string) (err error) {
 	features := strings.Fields(part)
 	name, prefix, scale := "text", "", 1.0
 	if len(features) > 0 && part[0] != ' ' && part[0] != '\t' {
 		space, factor, scaled := strings.Cut(features[0], ":")
-		features = features[1:]
-		if name, prefix = space, space+"/"; scaled {
-			var err error
+		if features = features[1:]; space != "" {
+			name, prefix = space, space+"/"
+		}
+		if scaled {
 			if scale, err = strconv.ParseFloat(factor, 64); err != nil || scale-scale != 0 {
-				return nil, fmt.Errorf("the scale of the namespace %q is not a number: %q", short(space), short(factor))
+				return fmt.Errorf("the scale of the namespace %q is not a number: %q", short(space), short(factor))
 			}
 		}
 	}
-	words := features[:0]
-	for _, token := range features {
-		feature, value, pair := strings.Cut(token, ":")
-		if !pair {
-			words = append(words, token)
-			continue
+	for i := 0; i < len(features) && err == nil; i++ {
+		feature, value, pair := strings.Cut(features[i], ":")
+		switch x, text := strconv.ParseFloat(value, 64); {
+		case pair && text == nil:
+			err = r.add(prefix+feature, x*scale)
+		case scale != 1:
+			err = r.add(prefix+features[i], scale)
+		case pair:
+			err = r.addWord(prefix+feature, value)
+		default:
+			err = r.addWord(name, feature)
 		}
-		v, err := d.feature(prefix+feature, value, scale)
-		if err != nil {
-			return nil, err
-		}
-		row = append(row, v)
 	}
-	if len(words) == 0 {
-		return row, nil
-	}
-	id, err := d.column(name)
-	return append(row, Value{Text: strings.Join(words, " "), Kind: Text, Column: id}), err
+	return err
 }
-
-// short returns the start of a text, for error messages.
-func short(text string) string { return strings.ToValidUTF8(text[:min(len(text), 40)], "") }

@@ -1,94 +1,115 @@
 package dataset
 
 import (
-	"bufio"
-	"bytes"
-	"encoding/csv"
-	"errors"
 	"fmt"
-	"io"
 	"slices"
 	"strings"
-
-	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// openTable reads a table with separators.
-func (d *Reader) openTable(text *bufio.Reader, start []byte, o Options) error {
-	separator := '\t'
-	if line, rest, _ := bytes.Cut(start, []byte("\n")); len(line) >= 5 && bytes.EqualFold(line[:4], []byte("sep=")) {
-		// Excel's way to name the separator.
-		if _, err := text.Discard(len(start) - len(rest)); err != nil {
+// table reads the rows of a table with separators.
+type table struct {
+	*Reader
+	records
+	header  []string // nil if there is none
+	started bool
+	lenient bool // malformed lines are skipped
+}
+
+// openTable reads up to the first row.
+func (d *Reader) openTable(start []byte, o Options) error {
+	t := &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes}, lenient: o.SkipBadLines}
+	sampled := t.records
+	sampled.lines = d.lines.of(start)
+	if line, _ := sampled.lines.read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
+		t.separator, start = line[4], start[min(len(line)+1, len(start)):]
+		if _, err := d.lines.read(); err != nil {
 			return err
 		}
-		separator = rune(line[4])
-	} else if o.Format == CSV {
-		separator = guessSeparator(start)
 	}
-	d.commas = separator == ','
-	limit := &limited{Reader: text}
-	table := newTable(limit, separator)
-	read := func() ([]string, error) {
-		limit.renew()
-		record, err := table.Read()
-		if err != nil && !errors.Is(err, io.EOF) && !errors.Is(err, errLong) {
-			err = fmt.Errorf("read: %w", err)
-		}
-		return record, err
+	switch {
+	case t.separator != 0:
+	case d.format == TSV:
+		t.separator = '\t'
+	default:
+		t.separator = guessSeparator(t.records, start)
 	}
+	d.separatedBy, d.next = t.separator, t.next
+	t.width = usualWidth(t.records.sample(start))
+	return t.begin(guessLayout(t.records.sample(start), t.width, o))
+}
 
-	// The first rows show whether there are names.
-	var ahead [][]string
-	var failed error
-	for size := 0; len(ahead) < 100 && size < 1<<20 && failed == nil; {
-		var record []string
-		if record, failed = read(); failed == nil {
-			ahead = append(ahead, slices.Clone(record))
-			for _, field := range record {
-				size += len(field)
+// begin reads the records before the first row.
+func (t *table) begin(l layout) error {
+	t.width = l.width
+	for i := range l.skipped + l.header + l.units {
+		x, err := t.filled()
+		switch {
+		case err != nil:
+			return err
+		case i < l.skipped:
+			t.notes.add(beforeTable, x.line, x.text)
+		case i > l.skipped:
+			t.notes.add(units, x.line, x.text)
+		case x.broken != nil:
+			return atLine(x.line, x.broken)
+		default:
+			t.header, t.named = x.fields, true
+			if l.rowNames {
+				t.notes.add(rowNames, x.line, "")
 			}
 		}
 	}
-	if len(ahead) > 0 && (o.Header == "yes" || o.Header == "" && (hasHeader(ahead) || isSubset(ahead[0], o.Names))) {
-		d.named = true
-		if err := d.name(ahead[0]); err != nil {
-			return err
-		}
-		ahead = ahead[1:]
+	names := t.header
+	if l.rowNames {
+		names = append([]string{"row"}, names...)
 	}
-	d.next = func() ([]Value, error) {
-		if len(ahead) > 0 {
-			record := ahead[0]
-			ahead = ahead[1:]
-			return d.values(record)
+	if !t.named {
+		names = make([]string, t.width)
+	}
+	t.width = len(names) // also if the header is longer than the sample
+	return t.name(names)
+}
+
+// filled returns the next record that has more than separators.
+func (r *records) filled() (record, error) {
+	for {
+		if x, err := r.read(); err != nil || x.broken != nil || filled(x.fields) > 0 {
+			return x, err
 		}
-		if failed != nil {
-			return nil, failed
+	}
+}
+
+// filled returns the number of fields that are not blank.
+func filled(fields []string) (n int) {
+	for _, field := range fields {
+		if strings.TrimSpace(field) != "" {
+			n++
 		}
-		record, err := read()
+	}
+	return n
+}
+
+// sample returns the first records of a text.
+func (r records) sample(start []byte) (all []record) {
+	r.lines = r.of(start)
+	for len(all) < 100 {
+		x, err := r.filled()
 		if err != nil {
-			return nil, err
+			break // the text is read again, with errors
 		}
-		return d.values(record)
+		all = append(all, x)
 	}
-	return nil
+	return all
 }
 
-func newTable(r io.Reader, separator rune) *csv.Reader {
-	table := csv.NewReader(r)
-	table.Comma, table.LazyQuotes, table.FieldsPerRecord, table.ReuseRecord = separator, true, -1, true
-	return table
-}
-
-// name names the columns. Names that are empty or occur twice get a number.
+// name adds columns. Names that are empty or occur twice get a number.
 func (d *Reader) name(header []string) error {
 	for _, name := range header {
-		name = strings.TrimSpace(decode(name))
-		if name == "" {
+		if name = strings.TrimSpace(name); name == "" {
 			name = fmt.Sprint("column", len(d.names)+1)
 		}
 		unique := name
-		for d.has(unique) {
+		for _, taken := d.ids[unique]; taken; _, taken = d.ids[unique] {
 			d.repeated[name]++
 			unique = fmt.Sprint(name, "_", d.repeated[name]+1)
 		}
@@ -99,19 +120,52 @@ func (d *Reader) name(header []string) error {
 	return nil
 }
 
-// values returns the values of a record. It may have fewer fields than others, or
-// more.
-func (d *Reader) values(record []string) ([]Value, error) {
-	if len(record) > len(d.names) {
-		if err := d.name(make([]string, len(record))[len(d.names):]); err != nil {
-			return nil, err
+// next implements Reader.Read.
+func (t *table) next() (Row, error) {
+	for {
+		x, err := t.filled()
+		if err != nil {
+			return Row{}, err
+		}
+		if !t.named && !t.started && len(x.fields) > t.width { // it may be longer than the sample, or than other rows
+			err, t.width = t.name(make([]string, len(x.fields)-t.width)), len(x.fields)
+		}
+		t.started = true
+		if x.broken == nil && len(x.fields) > t.width && filled(x.fields[t.width:]) > 0 {
+			x.broken = fmt.Errorf("there are %d fields, but the table has %d columns. A value with %q needs quotes; --separator sets another separator",
+				len(x.fields), t.width, t.separator)
+		}
+		switch {
+		case err != nil:
+			return Row{}, err
+		case isComment(x.text) && (len(x.fields) != t.width || t.width > 2 && filled(x.fields) == 1):
+			t.notes.add(comment, x.line, x.text)
+		case x.broken != nil && t.lenient:
+			t.notes.add(malformed, x.line, x.text)
+		case x.broken != nil:
+			return Row{}, atLine(x.line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.broken))
+		case t.named && slices.Equal(x.fields, t.header):
+			t.notes.add(headerAgain, x.line, "")
+		default:
+			return t.row(x), nil
 		}
 	}
-	row := make([]Value, 0, len(record))
-	for i, field := range record {
-		if field = strings.TrimSpace(field); !cell.Missing(field) {
-			row = append(row, Value{Text: decode(field), Column: int32(i)})
+}
+
+// row returns the values of a record.
+func (t *table) row(x record) Row {
+	if len(x.fields) < t.width {
+		t.notes.add(fewerFields, x.line, x.text)
+	}
+	if x.joined {
+		t.notes.add(rowsInQuotes, x.line, x.text)
+	}
+	row := Row{Line: x.line, Fields: x.fields[:min(len(x.fields), t.width)]}
+	row.Values = make([]Value, 0, len(row.Fields))
+	for i, field := range row.Fields {
+		if field = strings.TrimSpace(field); !t.spelling.IsMissing(field) {
+			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}
 	}
-	return row, nil
+	return row
 }

@@ -1,13 +1,19 @@
 package learn
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"syscall"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 )
 
 var errHelp = errors.New("help requested")
@@ -32,7 +38,7 @@ func interleaved(c *cli.Context) (files []string, err error) {
 		}
 		i := slices.IndexFunc(c.Command.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
 		if i < 0 {
-			return nil, fmt.Errorf("there is no option %s; see jubatus learn --help", arg)
+			return nil, fmt.Errorf("there is no option %s; see jubatus %s --help", arg, c.Command.Name)
 		}
 		f := c.Command.Flags[i]
 		if doc, ok := f.(cli.DocGenerationFlag); !inline && ok && !doc.TakesValue() {
@@ -50,8 +56,83 @@ func interleaved(c *cli.Context) (files []string, err error) {
 	return files, nil
 }
 
-// withPort adds the default port to an address without one.
+// command returns the action of a command whose options may follow its other arguments.
+func command(run func(c *cli.Context, args []string) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		args, err := interleaved(c)
+		if errors.Is(err, errHelp) {
+			return cli.ShowSubcommandHelp(c)
+		}
+		if err == nil {
+			err = run(c, args)
+		}
+		if err != nil {
+			return cli.Exit(fmt.Sprintf("jubatus %s: %v", c.Command.Name, err), 1)
+		}
+		return nil
+	}
+}
+
+var errInterrupted = errors.New("interrupted")
+
+// interruptible returns a context that the first SIGINT or SIGTERM ends with errInterrupted. A second
+// signal ends the process.
+func interruptible(parent context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(parent)
+	signalled, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(signalled, func() {
+		stop()
+		cancel(errInterrupted)
+	})
+	return ctx, stop
+}
+
+// inputFlags returns the options that say how a file is written.
+func inputFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm, vw, xlsx or parquet, if it is not recognized"},
+		&cli.StringFlag{Name: "sheet", Usage: "the `NAME` of the sheet of a workbook (default: the first one)"},
+		&cli.StringFlag{Name: "header", Usage: "yes or no: whether the first line names the columns, if that is not recognized"},
+		&cli.StringFlag{Name: "separator", Usage: "the `CHARACTER` between fields, tab or space, if it is not recognized"},
+		&cli.StringFlag{Name: "decimal", Usage: "point or comma: the decimal mark, if numbers such as 1.500 are ambiguous"},
+		&cli.StringFlag{Name: "quotes", Usage: "no: quotation marks are ordinary characters"},
+		&cli.IntFlag{Name: "skip", Usage: "leave out the first `N` lines"},
+		&cli.StringFlag{Name: "bad-lines", Usage: "skip: leave out malformed lines instead of failing"},
+		&cli.StringSliceFlag{Name: "missing", Usage: "the `VALUES` that mean missing, instead of NA, NaN, null and the like; an empty one always does"},
+	}
+}
+
+// inputOptions reads the options of inputFlags.
+func inputOptions(c *cli.Context) (o dataset.Options, decimal string, err error) {
+	for _, choice := range [][3]string{{"header", "yes", "no"}, {"quotes", "yes", "no"}, {"decimal", "point", "comma"}, {"bad-lines", "error", "skip"}} {
+		if value := c.String(choice[0]); value != "" && !slices.Contains(choice[1:], value) {
+			return o, "", fmt.Errorf("--%s is %s or %s, not %q", choice[0], choice[1], choice[2], value)
+		}
+	}
+	o = dataset.Options{
+		Format: dataset.Format(c.String("input-format")), Header: c.String("header"), Skip: c.Int("skip"), Sheet: c.String("sheet"),
+		NoQuotes: c.String("quotes") == "no", SkipBadLines: c.String("bad-lines") == "skip",
+	}
+	if c.IsSet("missing") {
+		o.Missing = slices.DeleteFunc(append([]string{}, c.StringSlice("missing")...), func(mark string) bool { return mark == "" })
+	}
+	separator := strings.NewReplacer("tab", "\t", `\t`, "\t", "space", " ").Replace(c.String("separator"))
+	switch {
+	case o.Skip < 0:
+		return o, "", errors.New("--skip must not be negative")
+	case len(separator) > 1 || strings.ContainsAny(separator, "\"\r\n"):
+		return o, "", fmt.Errorf("--separator is one character of ASCII, tab or space, not %q", separator)
+	case separator != "":
+		if o.Separator = separator[0]; o.Format == "" {
+			o.Format = dataset.CSV
+		}
+	}
+	return o, c.String("decimal"), nil
+}
+
+// withPort adds the default port to an address without one, which may be a URL.
 func withPort(addr string) string {
+	addr = strings.TrimSuffix(strings.TrimPrefix(addr, "http://"), "/")
 	if _, _, err := net.SplitHostPort(addr); err != nil && addr != "" {
 		return net.JoinHostPort(addr, "9199")
 	}

@@ -2,6 +2,7 @@ package learn
 
 import (
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -14,12 +15,8 @@ import (
 // read returns a table with a text.
 func read(t testing.TB, text string) *table {
 	t.Helper()
-	r, err := dataset.Open(strings.NewReader(text), dataset.Options{})
+	all, err := open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, ahead{bytes: memory}, io.Discard)
 	if err != nil {
-		t.Fatal(err)
-	}
-	all := &table{Reader: r}
-	if err := all.load(memory, func(int) {}); err != nil {
 		t.Fatal(err)
 	}
 	return all
@@ -58,7 +55,11 @@ func TestColumns(t *testing.T) {
 		{"no spaces", repeat("c,t,y", 30, func(i int) string { return fmt.Sprintf("%s,東京で%dつ,%d", words[i%3], i, i%2) }),
 			"c text 3 different, t text 30 different"},
 		{"nothing else", repeat("name,y", 30, func(i int) string { return fmt.Sprintf("n%d,%d", i, i%2) }), "name text 30 different"},
-		{"JSON", `{"n": 1, "s": "5", "y": "a"} {"n": 2, "s": "6", "y": "b"}`, "s text 2 different, n number 1 to 2"},
+		{"JSON", `{"n": 1, "s": "5", "y": "a"} {"n": 2, "s": "6", "y": "b"}`, "s number 5 to 6, n number 1 to 2"},
+		{"amounts", "a;b;c;d;y\n$1,200.50;12 %;(5);3 kg;a\n-$3;7%;−2;4 lb;b\n", "a number -3 to 1200.5, b number 7 to 12, c number -5 to -2, d text 2 different"},
+		{"the decimal mark of other columns", "a;b;y\n1.100;2,5;a\n950;1;b\n", "a number 950 to 1100, b number 1 to 2.5"},
+		{"a decimal mark of its own", "a;b;y\n0.125;2,5;a\n1.500;1;b\n", "a number 0.125 to 1.5, b number 1 to 2.5"},
+		{"placeholders", "a,b,y\n1,None,a\n-,x,b\nNone,-,a\n3,x,b\n", "a number 1 to 3, b text 3 different"},
 	} {
 		table := read(t, test.text)
 		s, err := newSchema(table, choices{label: "y"})
@@ -112,7 +113,7 @@ func TestChoiceErrors(t *testing.T) {
 		{names, choices{}, "--label COLUMN is needed: which column is to be predicted? The columns are color, size, kind"},
 		{names, choices{label: "colour"}, `there is no column "colour"; did you mean "color"? The columns are color, size, kind`},
 		{names, choices{label: "4"}, `there is no column "4"; did you mean "size"? The columns are color, size, kind`},
-		{none, choices{label: "kind"}, `there is no column "kind": the file has no names for its columns. Use a number. The columns are 1 (red), 2 (1), 3 (a)`},
+		{none, choices{label: "kind"}, `there is no column "kind": the file has no names for its columns. Use a number, or --header yes if the first line has names. The columns are 1 (red), 2 (1), 3 (a)`},
 		{names, choices{label: "kind", text: []string{"kind"}}, `the column "kind" cannot be used in two ways`},
 		{names, choices{label: "kind", typ: "regression"}, `the column "kind" has no numbers, which a regression needs`},
 		{"a,b\n1,x\n2,x\n", choices{label: "b"}, `there is nothing to learn: the column "b" is always "x"`},
@@ -136,8 +137,8 @@ func TestConvert(t *testing.T) {
 	c := &converter{schema: s, table: table}
 	var got []string
 	for _, row := range table.ahead[:4] {
-		x, ok := c.convert(row)
-		got = append(got, fmt.Sprint(x.label, ok, x.data))
+		x := c.convert(row, nil)
+		got = append(got, fmt.Sprint(x.label, x.labeled, x.data))
 	}
 	want := []string{"1true map[a:1 b:x c:5]", "2true map[b:z c:6]", "2true map[b:z c:6]", "false map[a:2 b:x c:7]"}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -153,7 +154,7 @@ func TestConvert(t *testing.T) {
 		"1,x,5,2\n2,x,5,1\n": "2 map[a:1 b:x c:5]",
 	} {
 		other := read(t, text)
-		x, _ := (&converter{schema: s, table: other}).convert(other.ahead[0])
+		x := (&converter{schema: s, table: other}).convert(other.ahead[0], nil)
 		if got := fmt.Sprint(x.label, " ", x.data); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
@@ -209,14 +210,11 @@ func TestNotation(t *testing.T) {
 // Rows that do not fit into the memory are read later, once.
 func TestLargeTable(t *testing.T) {
 	text := repeat("a,y", 1000, func(i int) string { return fmt.Sprintf("%d,%d", i*i%97, i%2) })
-	r, err := dataset.Open(strings.NewReader(text), dataset.Options{})
+	table, err := open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, ahead{bytes: 20000}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	table := &table{Reader: r, size: int64(len(text))}
-	if err := table.load(20000, func(int) {}); err != nil {
-		t.Fatal(err)
-	}
+	table.size = int64(len(text))
 	if n := len(table.ahead); n == 0 || n > 300 || table.whole || table.estimate() < n {
 		t.Errorf("%d rows in memory, about %d in all", n, table.estimate())
 	}
@@ -227,8 +225,8 @@ func TestLargeTable(t *testing.T) {
 	c := &converter{schema: s, table: table}
 	rows := 0
 	for row, err := range table.rows {
-		x, ok := c.convert(row)
-		if want := fmt.Sprint(map[string]any{"a": rows * rows % 97}); err != nil || !ok || fmt.Sprint(map[string]any(x.data)) != want {
+		x := c.convert(row, nil)
+		if want := fmt.Sprint(map[string]any{"a": rows * rows % 97}); err != nil || !x.labeled || fmt.Sprint(map[string]any(x.data)) != want {
 			t.Fatalf("row %d: %+v, %v, want %s", rows, x, err, want)
 		}
 		rows++

@@ -3,10 +3,9 @@ package learn
 import (
 	"bytes"
 	"cmp"
-	"encoding/json"
-	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -29,16 +28,9 @@ func kindOf(c *column, s *stats) cell.Kind {
 	return cell.Category
 }
 
-// declaration is a member of the "columns" of a configuration.
-type declaration struct {
-	key      string
-	kind     cell.Kind
-	notation cell.Notation
-}
-
 // arrays returns the kinds of the arrays whose elements are not separate columns, by key: sets of
 // strings, and long vectors of numbers that are always complete.
-func (s *schema) arrays(all []stats, separated bool) map[string]cell.Kind {
+func (s *schema) arrays(all []stats) map[string]cell.Kind {
 	type array struct {
 		elements, numbers, present int
 		gaps                       bool
@@ -50,7 +42,7 @@ func (s *schema) arrays(all []stats, separated bool) map[string]cell.Kind {
 			continue
 		}
 		a := found[key]
-		if a.elements++; all[i].isNumber(separated) {
+		if a.elements++; all[i].isNumber() {
 			a.numbers++
 		}
 		a.present = cmp.Or(a.present, all[i].present)
@@ -60,7 +52,7 @@ func (s *schema) arrays(all []stats, separated bool) map[string]cell.Kind {
 	kinds := map[string]cell.Kind{}
 	for key, a := range found {
 		switch own, ok := s.byName[key]; {
-		case ok && (own == s.label || s.columns[own].forced || all[own].isNumber(separated)):
+		case ok && (own == s.label || s.columns[own].forced || all[own].isNumber()):
 		case a.numbers == 0:
 			kinds[key] = cell.Set
 		case a.numbers == a.elements && a.elements >= cell.LongArray && !a.gaps && !ok:
@@ -72,12 +64,12 @@ func (s *schema) arrays(all []stats, separated bool) map[string]cell.Kind {
 
 // useKinds uses the columns that only models of edition 2 understand: times, and all elements of
 // sets and vectors.
-func (s *schema) useKinds(all []stats, separated bool) {
-	arrays := s.arrays(all, separated)
+func (s *schema) useKinds(all []stats) {
+	arrays := s.arrays(all)
 	for i := range s.columns {
 		c := &s.columns[i]
 		switch array := arrays[c.Name[:cell.Base(c.Name)]]; {
-		case i == s.label || c.forced:
+		case i == s.label || c.forced || c.Use == asItComes:
 		case array == cell.Set:
 			c.Use, c.Why = asText, ""
 		case array == cell.Vector:
@@ -89,18 +81,24 @@ func (s *schema) useKinds(all []stats, separated bool) {
 }
 
 // listKinds sets the declarations. The label is ignored, so that a request may contain it.
-func (s *schema) listKinds(all []stats, separated bool) {
-	arrays, declared := s.arrays(all, separated), map[string]bool{}
+func (s *schema) listKinds(all []stats) {
+	arrays, listed := s.arrays(all), map[string]bool{}
 	for i := range s.columns {
 		c := &s.columns[i]
-		d, array := declaration{c.Name, kindOf(c, &all[i]), c.notation}, c.Name[:cell.Base(c.Name)]
+		d, array := declared.Column{Key: c.Name, Kind: kindOf(c, &all[i])}, c.Name[:cell.Base(c.Name)]
 		if kind, ok := arrays[array]; i == s.label {
-			d.kind = cell.Ignored
+			d.Kind, d.Target = cell.Ignored, true
 		} else if ok && !c.forced {
-			d = declaration{key: array, kind: kind}
+			d = declared.Column{Key: array, Kind: kind}
 		}
-		if !declared[d.key] {
-			declared[d.key] = true
+		if d.Kind == cell.Number {
+			d.Spelling = c.spelling
+		}
+		if d.Kind != cell.Ignored || d.Target {
+			d.Missing = s.missing
+		}
+		if !listed[d.Key] && c.Use != asItComes {
+			listed[d.Key] = true
 			s.declarations = append(s.declarations, d)
 		}
 	}
@@ -127,25 +125,16 @@ func (s *schema) declare(text []byte) []byte {
 	end := bytes.LastIndexByte(text, '}')
 	b := bytes.NewBuffer(bytes.Clone(bytes.TrimSpace(text[:end])))
 	b.WriteString(",\n  \"columns\": {")
-	keys := json.NewEncoder(b)
-	keys.SetEscapeHTML(false)
 	n := 0
 	for _, d := range s.declarations {
-		plain := d.kind != cell.Number || d.notation == cell.Point
-		if n == cell.MaxColumns || len(s.declarations) > manyColumns && d.kind == cell.Number && plain {
+		plain := d.Kind == cell.Number && d.Notation == cell.Point && d.Unit == "" && d.Missing == nil
+		if n >= cell.MaxColumns-1 && !d.Target || len(s.declarations) > manyColumns && plain {
 			continue
 		}
 		if n++; n > 1 {
 			b.WriteByte(',')
 		}
-		b.WriteString("\n    ")
-		keys.Encode(d.key) //nolint:errcheck // a string, into memory
-		b.Truncate(b.Len() - 1)
-		if plain {
-			fmt.Fprintf(b, ": %q", d.kind)
-		} else {
-			fmt.Fprintf(b, `: {"kind": %q, "notation": %q}`, d.kind, d.notation)
-		}
+		b.WriteString("\n    " + d.String())
 	}
 	b.WriteString("\n  }\n}\n")
 	return b.Bytes()

@@ -84,13 +84,13 @@ func (o outputs) ours(kind string) (bool, error) {
 }
 
 // save writes the model and its configuration.
-func (o outputs) save(ctx context.Context, t *trial) error {
-	paths, err := t.model.Classifier("").Save(ctx, modelID) // which all types have
+func (o outputs) save(ctx context.Context, m *model, config []byte) error {
+	paths, err := m.Classifier("").Save(ctx, modelID) // which all types have
 	if err != nil {
 		return err
 	}
 	for _, path := range paths {
 		err = errors.Join(err, os.Rename(path, o.prefix+modelFile))
 	}
-	return errors.Join(err, files.Replace(o.prefix+configFile, t.config))
+	return errors.Join(err, files.Replace(o.prefix+configFile, config))
 }

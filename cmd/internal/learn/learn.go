@@ -1,18 +1,21 @@
 // Package learn implements "jubatus learn", which trains a model with the rows of a
-// file and shows how good it is.
+// file and shows how good it is, and "jubatus predict", which adds a model's answers to such rows.
 package learn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -28,18 +31,21 @@ func Command(called func(name string) string) *cli.Command {
 		Name:      "learn",
 		Usage:     "train a model with the rows of a file, and show how good it is",
 		UsageText: "jubatus learn FILE --label COLUMN [OPTION...]",
-		Description: `Reads CSV, TSV, JSON, LIBSVM or Vowpal Wabbit text, also compressed with gzip, from
-FILE or, if it is -, from standard input:
+		Description: `Reads CSV, TSV, JSON, xlsx, Parquet, LIBSVM or Vowpal Wabbit text from FILE or, if it
+is -, from standard input:
 
    jubatus learn iris.csv --label species
 
 The label decides what is trained: a classifier for texts and a few integers, and
 otherwise a regression. Every row is predicted before it is learned, so that all of
 them test the model. The result is a model file, its configuration and a picture of
-the learning curve.`,
-		Flags: append([]cli.Flag{
+the learning curve. --type anomaly and --type clustering need no label.
+
+Ctrl-C ends the input, and keeps what was learned.`,
+		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
-			&cli.StringFlag{Name: "type", Usage: "classifier or regression"},
+			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly or clustering"},
+			&cli.IntFlag{Name: "clusters", Value: 3, Usage: "how many clusters to find"},
 			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text; can be repeated, like the next two"},
 			&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
@@ -50,23 +56,9 @@ the learning curve.`,
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is a proxy"},
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
-			&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm or vw, if it is not recognized"},
-			&cli.StringFlag{Name: "header", Usage: "yes or no: whether the first line names the columns, if that is not recognized"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
-		}, connect.Flags()...),
-		Action: func(c *cli.Context) error {
-			names, err := interleaved(c)
-			if errors.Is(err, errHelp) {
-				return cli.ShowSubcommandHelp(c)
-			}
-			if err == nil {
-				err = action(c, names, called)
-			}
-			if err != nil {
-				return cli.Exit("jubatus learn: "+err.Error(), 1)
-			}
-			return nil
-		},
+		}, inputFlags(), connect.Flags()),
+		Action: command(func(c *cli.Context, args []string) error { return action(c, args, called) }),
 	}
 }
 
@@ -77,27 +69,33 @@ type settings struct {
 	addr, name         string // of a server or a cluster
 	out                string
 	compare, force     bool
+	clusters           int
 	input              dataset.Options
 	called             func(name string) string
 }
 
 func action(c *cli.Context, names []string, called func(string) string) error {
+	input, decimal, err := inputOptions(c)
+	if err != nil {
+		return err
+	}
 	s := settings{
 		choices: choices{label: c.String("label"), typ: c.String("type"), text: c.StringSlice("text"),
-			numbers: c.StringSlice("number"), ignore: c.StringSlice("ignore")},
+			numbers: c.StringSlice("number"), ignore: c.StringSlice("ignore"), missing: input.Missing, decimal: decimal},
 		test: c.String("test"), config: c.String("config"), addr: withPort(c.String("server")), name: c.String("name"),
 		out: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"),
-		input:  dataset.Options{Format: dataset.Format(c.String("input-format")), Header: c.String("header")},
-		called: called,
+		clusters: c.Int("clusters"), input: input, called: called,
 	}
 	format := c.String("format")
 	switch {
 	case len(names) != 1:
 		return errors.New("one FILE is needed, for example: jubatus learn iris.csv --label species")
-	case !slices.Contains([]string{"", "classifier", "regression"}, s.typ):
-		return fmt.Errorf("--type is classifier or regression, not %q", s.typ)
-	case !slices.Contains([]string{"", "yes", "no"}, s.input.Header):
-		return fmt.Errorf("--header is yes or no, not %q", s.input.Header)
+	case s.typ != "" && !slices.Contains(types, s.typ):
+		return fmt.Errorf("--type is one of %s, not %q", strings.Join(types, ", "), s.typ)
+	case c.IsSet("clusters") && (s.typ != "clustering" || s.config != "" || s.addr != ""):
+		return errors.New("--clusters needs --type clustering, and cannot be combined with --config or --server")
+	case s.clusters < 1 || s.clusters > maxClusters:
+		return fmt.Errorf("--clusters must be from 1 to %d", maxClusters)
 	case format != "text" && format != "json":
 		return fmt.Errorf("--format is text or json, not %q; --input-format is for FILE", format)
 	case s.addr != "" && (s.config != "" || s.compare):
@@ -116,9 +114,15 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	if format == "text" {
 		r.out = c.App.Writer
 	}
+	var stop func()
+	r.reading, stop = interruptible(c.Context)
+	defer stop()
 	report, err := r.run(c.Context)
 	if err == nil && format == "json" {
 		err = report.writeJSON(c.App.Writer)
+	}
+	if err == nil && !errors.Is(r.stopped(), errInterrupted) {
+		err = r.stopped()
 	}
 	return err
 }
@@ -127,6 +131,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 type run struct {
 	settings
 	connection connect.Options
+	reading    context.Context // ends the input, but not the calls of a model
 
 	in   io.Reader // the file -
 	out  io.Writer // for the result as text
@@ -157,7 +162,7 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	}
 	switch {
 	case server != nil:
-		if r.choices.kinds, err = server.hasColumns(ctx); err != nil {
+		if _, r.choices.kinds, err = server.columns(ctx); err != nil {
 			return nil, err
 		}
 	case r.config != "":
@@ -168,23 +173,38 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	default:
 		r.choices.kinds = true
 	}
-	t, err := open(r.file, r.in, r.input, r.diag)
+	if typ := cmp.Or(r.typ, r.server); !supervised(typ) && (r.test != "" || r.compare) {
+		return nil, fmt.Errorf("--test and --compare need labels, which the type %s does not have", typ)
+	}
+	return r.learn(ctx, server)
+}
+
+// learn reads the file, and trains a server, or a model in this process if that is nil.
+func (r *run) learn(ctx context.Context, server *model) (*report, error) {
+	input, first := r.input, ahead{bytes: memory}
+	input.Names = []string{r.choices.label}
+	if server != nil && !strings.HasSuffix(r.test, "%") {
+		first.pause = time.Second
+	}
+	t, err := open(r.reading, r.file, r.in, input, first, r.diag)
 	if err != nil {
 		return nil, err
 	}
 	defer t.file.Close()
 	if r.schema, err = newSchema(t, r.choices); err != nil {
-		return nil, fmt.Errorf("%s: %w", r.file, err)
+		return nil, fmt.Errorf("%s: %w", r.file, errors.Join(err, t.notes()))
 	}
 	r.train = &converter{schema: r.schema, table: t}
-	p := &report{File: r.file, Type: r.schema.typ, Label: r.schema.columns[r.schema.label].Name, Columns: r.schema.columns}
-	first := t.ahead[0]
-	isSorted := r.train.sorted()
-	if isSorted && t.whole {
-		t.shuffle()
-		p.Shuffled = true
+	p := &report{File: r.file, Type: r.schema.typ, Columns: r.schema.columns, diag: r.diag}
+	request := r.train.request(t.ahead[0])
+	isSorted := false
+	if supervised(p.Type) {
+		p.Label, isSorted = p.Columns[r.schema.label].Name, r.train.sorted()
 	}
-	if r.test != "" {
+	if p.Shuffled = isSorted && t.whole; p.Shuffled {
+		t.shuffle()
+	}
+	if r.test != "" && t.stopped == nil {
 		if err := r.openTests(); err != nil {
 			return nil, err
 		}
@@ -194,19 +214,30 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	switch {
 	case p.Shuffled:
 		fmt.Fprintf(r.out, "The rows are sorted by %s, so they are learned in random order.\n", cut(p.Label, 40))
-	case isSorted:
+	case isSorted && !t.paused:
 		fmt.Fprintf(r.out, "The rows are sorted by %s, and there are too many to shuffle them. Models learn better from mixed rows.\n", cut(p.Label, 40))
 	}
-	if server != nil {
+	switch {
+	case !supervised(p.Type):
+		err = r.observe(ctx, server, p)
+	case server != nil:
 		err = r.teach(ctx, server, p)
-	} else {
+	default:
 		err = r.build(ctx, p)
 	}
 	if err != nil {
 		return nil, err
 	}
-	p.next(r.out, r, r.train.request(first))
+	p.next(r.out, r, request)
 	return p, nil
+}
+
+// stopped returns why the rows have ended before their file, or nil.
+func (r *run) stopped() error {
+	if r.train.stopped == nil && r.tests != nil {
+		return r.tests.stopped
+	}
+	return r.train.stopped
 }
 
 // openTests opens the file with the test, or takes the last rows.
@@ -229,13 +260,13 @@ func (r *run) openTests() error {
 	if t.Named() {
 		input.Names = t.Names()
 	}
-	tests, err := open(r.test, r.in, input, r.diag)
+	tests, err := open(r.reading, r.test, r.in, input, ahead{bytes: memory}, r.diag)
 	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
 		return fmt.Errorf("--test: there is no file %s; for a share, write %s%%", r.test, r.test)
 	} else if err != nil {
 		return fmt.Errorf("--test: %w", err)
 	}
-	r.tests = &converter{schema: r.schema, table: tests}
+	r.tests = r.schema.forTable(tests, r.decimal)
 	return nil
 }
 
@@ -246,7 +277,11 @@ func (r *run) teach(ctx context.Context, server *model, p *report) error {
 		return err
 	}
 	p.add(one)
-	p.results(r.out)
+	known, err := server.labels(ctx)
+	if err != nil {
+		return err
+	}
+	p.conclude(r, one, known)
 	return r.draw(p, one)
 }
 
@@ -257,8 +292,8 @@ func (r *run) build(ctx context.Context, p *report) error {
 		return err
 	}
 	defer best.model.Close()
-	p.results(r.out)
-	if err := r.files.save(ctx, best); err != nil {
+	p.conclude(r, best, slices.Collect(maps.Keys(best.learned.labels)))
+	if err := r.files.save(ctx, best.model, best.config); err != nil {
 		return err
 	}
 	p.Files = append(p.Files, r.files.prefix+modelFile, r.files.prefix+configFile)

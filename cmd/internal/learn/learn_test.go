@@ -21,13 +21,18 @@ import (
 // execute runs the command and returns its exit code and output. The package cli has
 // global variables, so it must not run in parallel.
 func execute(stdin string, args ...string) (code int, stdout, stderr string) {
+	return executeAny(stdin, append([]string{"learn"}, args...)...)
+}
+
+// executeAny is execute with the name of the command.
+func executeAny(stdin string, args ...string) (code int, stdout, stderr string) {
 	var out, diag bytes.Buffer
 	app := &cli.App{
 		Name: "jubatus", Reader: strings.NewReader(stdin), Writer: &out, ErrWriter: &diag,
-		Commands:       []*cli.Command{Command(func(name string) string { return "jubatus " + name })},
+		Commands:       []*cli.Command{Command(func(name string) string { return "jubatus " + name }), PredictCommand()},
 		ExitErrHandler: func(*cli.Context, error) {},
 	}
-	err := app.Run(append([]string{"jubatus", "learn"}, args...))
+	err := app.Run(append([]string{"jubatus"}, args...))
 	var exit cli.ExitCoder
 	if errors.As(err, &exit) {
 		code = exit.ExitCode()
@@ -70,6 +75,7 @@ type published struct {
 	Shuffled bool
 	Skipped  int
 	Files    []string
+	Warnings []string
 	Results  []struct {
 		Method                  string
 		Learned, Baseline, Test figures
@@ -93,7 +99,7 @@ func TestIris(t *testing.T) {
 	for _, want := range []string{
 		"iris.csv: 150 rows\n", "species       label   3 different", "petal_length  number  1 to 6.9",
 		"sorted by species", "(the most frequent label alone: 33.3 %)",
-		"jubatus jubaclassifier --model_file iris.jubatus --listen_addr 127.0.0.1 --daemon",
+		"jubatus serve iris.jubatus\n", "jubatus predict iris.jubatus FILE\n", "label       rows  recall  precision\n",
 		`curl localhost:9199/v1/classify -d '{"sepal_length": 5.1, "sepal_width": 3.5, "petal_length": 1.4, "petal_width": 0.2}'`,
 	} {
 		if !strings.Contains(stdout, want) {
@@ -167,7 +173,7 @@ func TestMisuse(t *testing.T) {
 		{"b.csv --label b", "open b.csv: no such file"},
 		{"a.csv --lable b", "there is no option --lable"},
 		{"a.csv --label", "the option --label needs a value"},
-		{"a.csv --label b --type bandit", "--type is classifier or regression"},
+		{"a.csv --label b --type bandit", "--type is one of classifier, regression, anomaly, clustering"},
 		{"a.csv --label b --format csv", "--input-format is for FILE"},
 		{"a.csv --label b --test 100%", "the share must be above 0%"},
 		{"a.csv --label b --test c.csv", "--test: open c.csv"},
@@ -256,11 +262,11 @@ func TestServerHasColumns(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if got, err := m.hasColumns(t.Context()); got != x.want || err != nil {
+		if _, got, err := m.columns(t.Context()); got != x.want || err != nil {
 			t.Errorf("%s: %t, %v", x.config, got, err)
 		}
 		m.Close()
-		if _, err := m.hasColumns(t.Context()); err == nil {
+		if _, _, err := m.columns(t.Context()); err == nil {
 			t.Errorf("%s: no error from a closed model", x.config)
 		}
 	}

@@ -4,11 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"math"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -16,7 +20,10 @@ import (
 // callTimeout limits the time of each call to a server.
 const callTimeout = time.Minute
 
-// model is a classifier or a regression in this process, on a server, or on the
+// types are those of the models that files can train.
+var types = []string{"classifier", "regression", "anomaly", "clustering"}
+
+// model is a model in this process, on a server, or on the
 // servers behind a proxy.
 type model struct {
 	*client.Client
@@ -31,6 +38,19 @@ func openModel(typ, config, dir string) (*model, error) {
 	return &model{Client: c, typ: typ}, err
 }
 
+// openFile opens a saved model in this process.
+func openFile(path string) (*model, error) {
+	system, err := modelfile.Describe(path)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a model file: %w", path, err)
+	}
+	if !slices.Contains(types, system.Type) {
+		return nil, fmt.Errorf("%s is a model of type %q; files are for the types %s", path, system.Type, strings.Join(types, ", "))
+	}
+	c, err := embedded.Open(embedded.Config{Type: system.Type, Model: path})
+	return &model{Client: c, typ: system.Type}, err
+}
+
 // dial connects to a server, or to a proxy with the name of a cluster.
 func dial(ctx context.Context, addr, name string, options ...client.Option) (*model, error) {
 	m := &model{Client: client.Dial(addr, options...), remote: true, name: name}
@@ -43,8 +63,8 @@ func dial(ctx context.Context, addr, name string, options ...client.Option) (*mo
 	for _, values := range status {
 		m.typ = values["type"]
 	}
-	if err == nil && m.typ != "classifier" && m.typ != "regression" {
-		err = fmt.Errorf("%s is a server of type %q, which does not learn labels or numbers", addr, m.typ)
+	if err == nil && !slices.Contains(types, m.typ) {
+		err = fmt.Errorf("%s is a server of type %q; files are for the types %s", addr, m.typ, strings.Join(types, ", "))
 	}
 	if err != nil {
 		m.Close()
@@ -53,26 +73,33 @@ func dial(ctx context.Context, addr, name string, options ...client.Option) (*mo
 	return m, nil
 }
 
-// hasColumns reports whether a server knows the kinds of its columns. One that does not either
+// columns returns those of the model, if it knows their kinds. One that does not either
 // lacks the method, or answers that it needs edition 2.
-func (m *model) hasColumns(ctx context.Context) (bool, error) {
+func (m *model) columns(ctx context.Context) (all []client.Column, known bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
-	_, err := m.Classifier(m.name).GetColumns(ctx) // which regressions have, too
+	all, err = m.Classifier(m.name).GetColumns(ctx) // which the other types have, too
 	if err != nil && (errors.Is(err, rpc.ErrMethodNotFound) || strings.Contains(err.Error(), "the model records no columns")) {
-		return false, nil
+		return nil, false, nil
 	}
-	return err == nil, err
+	return all, err == nil, err
 }
 
 // answer is what a model says about an example: a label or a number.
 type answer struct {
 	label string
-	value float64
+	value float64 // of a classifier: the label's score
+	share float64 // the softmax of that score
 }
 
 // answers returns the answers to some examples.
 func (m *model) answers(ctx context.Context, batch []example) ([]answer, error) {
+	switch m.typ {
+	case "anomaly":
+		return m.scores(ctx, batch)
+	case "clustering":
+		return m.nearestClusters(ctx, batch)
+	}
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
 	data, all := make([]client.Datum, len(batch)), make([]answer, len(batch))
@@ -99,7 +126,7 @@ func (m *model) answers(ctx context.Context, batch []example) ([]answer, error) 
 			scores[j] = s.Score
 		}
 		if best, _ := evaluation.Judge(scores, -1); best >= 0 {
-			all[i].label = results[i][best].Label
+			all[i] = answer{results[i][best].Label, scores[best], math.Exp(-evaluation.Loss(scores, scores[best], scores[best], true))}
 		}
 	}
 	return all, err
@@ -145,4 +172,15 @@ func (m *model) learn(ctx context.Context, batch []example) error {
 	}
 	_, err := m.Classifier(m.name).Train(ctx, all...)
 	return err
+}
+
+// labels returns those that a classifier has learned.
+func (m *model) labels(ctx context.Context) ([]string, error) {
+	if m.typ != "classifier" {
+		return nil, nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	counts, err := m.Classifier(m.name).GetLabels(ctx)
+	return slices.Collect(maps.Keys(counts)), err
 }

@@ -9,10 +9,16 @@ import (
 
 // parse returns the number that a text stands for in a notation. Codes such as 007 are no numbers.
 func parse(n cell.Notation, text string) (float64, bool) {
-	if digits := strings.TrimLeft(text, "+-"); len(digits) > 1 && digits[0] == '0' && '0' <= digits[1] && digits[1] <= '9' {
+	if isCode(text) {
 		return 0, false
 	}
 	return n.Parse(text)
+}
+
+// isCode reports whether a text begins with a zero and another digit.
+func isCode(text string) bool {
+	digits := strings.TrimLeft(text, "+-")
+	return len(digits) > 1 && digits[0] == '0' && '0' <= digits[1] && digits[1] <= '9'
 }
 
 // format returns the shortest text for a number.

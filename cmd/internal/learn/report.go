@@ -1,15 +1,14 @@
 package learn
 
 import (
+	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"io"
+	"path/filepath"
 	"slices"
 	"strings"
-
-	"golang.org/x/text/width"
-
-	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // report is the result of a run.
@@ -23,7 +22,13 @@ type report struct {
 	Results  []outcome `json:"results"`  // one, or one for each method, the best first
 	Files    []string  `json:"files"`
 
+	Warnings    []string   `json:"warnings,omitempty"`
+	Interrupted bool       `json:"interrupted,omitempty"`
+	Anomalies   *anomalies `json:"anomalies,omitempty"`
+	Clusters    []cluster  `json:"clusters,omitempty"`
+
 	trials []*trial
+	diag   io.Writer // for warnings
 }
 
 // outcome is the result of a method.
@@ -35,6 +40,8 @@ type outcome struct {
 	Test     *result `json:"test,omitempty"`
 	TestBase *result `json:"test_baseline,omitempty"`
 	Error    string  `json:"error,omitempty"`
+
+	Labels []labelResult `json:"labels,omitempty"` // in the test, if there is one
 }
 
 func (p *report) add(t *trial) {
@@ -58,7 +65,7 @@ func (p *report) sort() {
 
 func (p *report) writeJSON(w io.Writer) error {
 	for _, t := range p.trials {
-		o := outcome{Method: t.method, Seconds: t.seconds}
+		o := outcome{Method: t.method, Seconds: t.seconds, Labels: t.score().byLabel()}
 		o.Learned, o.Baseline = t.learned.results()
 		if t.tested != nil {
 			test, base := t.tested.results()
@@ -105,38 +112,53 @@ func (p *report) describe(w io.Writer, r *run) {
 	}
 	fmt.Fprintln(w)
 	if r.schema.why == "" {
-		fmt.Fprintf(w, "This trains a %s.\n", p.Type)
+		fmt.Fprintf(w, "This trains %s.\n", cmp.Or(map[string]string{"anomaly": "an anomaly detector"}[p.Type], "a "+p.Type))
 	} else {
 		fmt.Fprintf(w, "%s %s, so this trains a %s.%s\n", cut(p.Label, 40), r.schema.why, p.Type, r.schema.other)
 	}
 }
 
-// results shows how good the model is, or those of all methods.
-func (p *report) results(w io.Writer) {
+// warn shows warnings about a file.
+func (p *report) warn(file string, warnings ...string) {
+	for _, text := range warnings {
+		p.Warnings = append(p.Warnings, file+": "+text)
+		showWarning(p.diag, file, text)
+	}
+}
+
+// warnOfInput shows what was unusual about the rows that were learned.
+func (p *report) warnOfInput(r *run, values *problems) {
+	p.warn(r.file, slices.Concat(r.train.Notes(), r.schema.guesses(), values.warnings())...)
+	if p.Interrupted = errors.Is(r.stopped(), errInterrupted); p.Interrupted {
+		fmt.Fprintln(r.out, "Interrupted. The model keeps what it has learned.")
+	}
+}
+
+// conclude shows the warnings, and how good the best model is, or those of all methods. A
+// classifier has these labels.
+func (p *report) conclude(r *run, best *trial, labels []string) {
+	w := r.out
+	p.warnOfInput(r, &best.learning)
+	p.warn(r.file, spellings(best.learned.labels)...)
+	var mismatches []string
+	if best.tested != nil {
+		mismatches = append(r.tests.mismatches(), unlearned(best.tested.labels, labels)...)
+		if r.tests.Reader == r.train.Reader {
+			p.warn(r.file, append(best.testing.warnings(), mismatches...)...)
+		} else {
+			p.warn(r.test, slices.Concat(r.tests.Notes(), best.testing.warnings(), mismatches)...)
+		}
+	}
 	if p.Skipped > 0 {
-		fmt.Fprintf(w, "%s rows have no label and were left out.\n", count(p.Skipped))
+		fmt.Fprintf(w, "%s rows have no label and were left out. --missing says which values are missing.\n", count(p.Skipped))
 	}
 	fmt.Fprintln(w)
-	p.sort()
-	best := p.trials[0]
-	if len(p.trials) > 1 {
+	if p.sort(); len(p.trials) > 1 {
 		p.compare(w)
 		return
 	}
 	score := best.score()
-	model, baseline := score.results()
-	name, constant := "Right", "the most frequent label alone"
-	if p.Type != "classifier" {
-		name, constant = "RMSE", "the mean alone"
-	}
-	latest := ""
-	if best.tested == nil {
-		latest = ", in the last third " + write(p.Type, score.latest())
-	}
-	fmt.Fprintf(w, "%s: %s%s (%s: %s)\n", name, write(p.Type, model.main), latest, constant, write(p.Type, baseline.main))
-	if p.Type != "classifier" {
-		fmt.Fprintf(w, "MAE: %s (%s: %s)\n", write(p.Type, model.mae), constant, write(p.Type, baseline.mae))
-	}
+	score.writeFigures(w, best.tested == nil)
 	if best.tested != nil {
 		fmt.Fprintf(w, "This is for %s rows that were not learned.\n", count(best.tested.rows))
 	} else {
@@ -145,11 +167,64 @@ func (p *report) results(w io.Writer) {
 	if best.passes > 1 {
 		fmt.Fprintf(w, "Because there are few rows, the model has learned them %d times.\n", best.passes)
 	}
-	if latest := (result{typ: p.Type, main: score.latest()}); !latest.better(baseline) {
-		fmt.Fprintf(w, "That is no better than %s: the other columns say little about %s.\n", constant, cut(p.Label, 40))
+	_, baseline := score.results()
+	if latest := (result{typ: p.Type, main: score.latest()}); !latest.better(baseline) && len(mismatches) == 0 {
+		fmt.Fprintf(w, "That is no better than %s: the other columns say little about %s.\n", score.constant(), cut(p.Label, 40))
 	}
-	if worst := score.worst(3); len(worst) > 0 {
+	score.writeLabels(w)
+}
+
+// constant names the best answer that is always the same.
+func (s *score) constant() string {
+	if s.typ == "classifier" {
+		return "the most frequent label alone"
+	}
+	return "the mean alone"
+}
+
+// writeFigures shows how good the answers were. With learning, it also shows that for the latest ones.
+func (s *score) writeFigures(w io.Writer, learning bool) {
+	model, baseline := s.results()
+	name, latest := "Right", ""
+	if s.typ != "classifier" {
+		name = "RMSE"
+	}
+	if learning {
+		latest = ", in the last third " + write(s.typ, s.latest())
+	}
+	fmt.Fprintf(w, "%s: %s%s (%s: %s)\n", name, write(s.typ, model.main), latest, s.constant(), write(s.typ, baseline.main))
+	if s.typ != "classifier" {
+		fmt.Fprintf(w, "MAE: %s (%s: %s)\n", write(s.typ, model.mae), s.constant(), write(s.typ, baseline.mae))
+	}
+}
+
+// maxLabelsShown is how many labels are shown with their recall and precision.
+const maxLabelsShown = 20
+
+// writeLabels shows the most frequent mistakes of a classifier, and how well it recognizes each label.
+func (s *score) writeLabels(w io.Writer) {
+	if worst := s.worst(3); len(worst) > 0 {
 		fmt.Fprintf(w, "Most frequent mistakes: %s\n", strings.Join(worst, ", "))
+	}
+	all := s.byLabel()
+	if len(all) == 0 {
+		return
+	}
+	if len(all) > maxLabelsShown {
+		slices.SortStableFunc(all, func(a, b labelResult) int { return cmp.Compare(a.Recall, b.Recall) })
+	}
+	lines := [][]string{{"label", "rows", "recall", "precision"}}
+	for _, r := range all[:min(len(all), maxLabelsShown)] {
+		precision := "never answered"
+		if r.Precision != nil {
+			precision = write(s.typ, *r.Precision)
+		}
+		lines = append(lines, []string{cut(r.Label, 40), count(r.Rows), write(s.typ, r.Recall), precision})
+	}
+	fmt.Fprintln(w)
+	writeTable(w, lines)
+	if more := len(all) - maxLabelsShown; more > 0 {
+		fmt.Fprintf(w, "  and %s more, whose recall is no lower\n", count(more))
 	}
 }
 
@@ -175,84 +250,30 @@ func (p *report) compare(w io.Writer) {
 	writeTable(w, slices.Insert(lines, place, []string{constant, write(p.Type, baseline.main), "", ""}))
 }
 
-// next shows the files and the commands to go on with.
+// next shows the files and the commands to go on with. request is the first row, or empty if that is long.
 func (p *report) next(w io.Writer, r *run, request string) {
-	method := map[string]string{"classifier": "classify", "regression": "estimate"}[p.Type]
-	addr, path := "localhost:9199", "/v1/"
+	what := map[string]string{modelFile: "the model", configFile: "its configuration", curveFile: "the learning curve"}
+	if len(p.trials) > 1 {
+		what[modelFile] += ", " + p.trials[0].method
+	}
 	fmt.Fprintln(w)
+	for _, file := range p.Files {
+		fmt.Fprintf(w, "%s: %s\n", cut(file, 200), what[filepath.Ext(file)])
+	}
+	addr, path, model := "localhost:9199", "/v1/", quote(r.addr)
 	if r.addr == "" {
-		model := "the model"
-		if method := p.trials[0].method; method != "" {
-			model += ", " + method
-		}
-		for i, what := range []string{model, "its configuration", "the learning curve"} {
-			fmt.Fprintf(w, "%s: %s\n", cut(p.Files[i], 200), what)
-		}
-		fmt.Fprintf(w, "\nStart a server with the model, and ask it about the first row:\n\n  %s --model_file %s --listen_addr 127.0.0.1 --daemon\n",
-			r.called("juba"+p.Type), quote(p.Files[0]))
+		model = quote(p.Files[0])
+	} else if addr = r.addr; r.name != "" {
+		path, model = path+r.name+"/", model+" --name "+quote(r.name)
+	}
+	fmt.Fprintf(w, "\nAdd the answers to the rows of a file:\n\n  %s %s FILE\n\n", r.called("predict"), model)
+	if r.addr == "" {
+		fmt.Fprintf(w, "Start a server with the model:\n\n  %s %s\n", r.called("serve"), model)
 	} else {
-		addr = r.addr
-		if r.name != "" {
-			path += r.name + "/"
-		}
-		fmt.Fprintf(w, "%s: the learning curve\n\nThe server's page shows its latest mistakes: http://%s/\n\nAsk the server about the first row:\n\n", cut(p.Files[0], 200), addr)
+		fmt.Fprintf(w, "The server's page shows what it does: http://%s/\n", addr)
 	}
-	fmt.Fprintf(w, "  curl %s -d %s\n", quote(addr+path+method), quote(request))
-}
-
-// quote quotes a text for the shell if it needs that.
-func quote(text string) string {
-	if !strings.ContainsFunc(text, func(r rune) bool {
-		return !(r == '.' || r == '/' || r == ':' || r == '-' || r == '_' || '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z')
-	}) && text != "" {
-		return text
+	if request != "" {
+		method := map[string]string{"classifier": "classify", "regression": "estimate", "anomaly": "calc_score", "clustering": "get_nearest_center"}[p.Type]
+		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", quote(addr+path+method), quote(request))
 	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-// writeTable writes lines with aligned columns.
-func writeTable(w io.Writer, lines [][]string) {
-	widths := make([]int, len(lines[0]))
-	for _, line := range lines {
-		for i, cell := range line {
-			widths[i] = max(widths[i], columns(cell))
-		}
-	}
-	for _, line := range lines {
-		var b strings.Builder
-		for i, cell := range line {
-			b.WriteString("  " + cell + strings.Repeat(" ", widths[i]-columns(cell)))
-		}
-		fmt.Fprintln(w, strings.TrimRight(b.String(), " "))
-	}
-}
-
-// columns returns the width of a text in a terminal.
-func columns(text string) (n int) {
-	for _, r := range text {
-		if k := width.LookupRune(r).Kind(); k == width.EastAsianWide || k == width.EastAsianFullwidth {
-			n++
-		}
-		n++
-	}
-	return n
-}
-
-// cut returns at most n characters of a text from a file, in one line and without
-// characters that control a terminal.
-func cut(text string, n int) string {
-	text = activity.Visible(strings.ToValidUTF8(text[:min(len(text), 4*n+4)], ""), 8*n+8)
-	if r := []rune(text); len(r) > n {
-		return string(r[:n-1]) + "…"
-	}
-	return text
-}
-
-// count formats a number of rows.
-func count(n int) string {
-	digits := fmt.Sprint(n)
-	for i := len(digits) - 3; i > 0; i -= 3 {
-		digits = digits[:i] + "," + digits[i:]
-	}
-	return digits
 }

@@ -13,7 +13,8 @@ import (
 type score struct {
 	typ      string
 	rows     int
-	labels   map[string]int // how often each label was right
+	labels   map[string]int     // how often each label was right
+	answers  map[string]answers // by the label that was answered
 	mistakes map[mistake]int
 	mean     float64 // of the values so far
 
@@ -26,6 +27,9 @@ type score struct {
 	curve []segment
 	span  int // rows in each point but the last
 }
+
+// answers counts the answers with a label, and the right ones of these.
+type answers struct{ all, right int }
 
 type mistake struct{ label, answer string }
 
@@ -43,7 +47,7 @@ const (
 )
 
 func newScore(typ string) *score {
-	return &score{typ: typ, labels: make(map[string]int), mistakes: make(map[mistake]int), span: 1}
+	return &score{typ: typ, labels: make(map[string]int), answers: make(map[string]answers), mistakes: make(map[mistake]int), span: 1}
 }
 
 // add compares the answer to an example with its label.
@@ -56,10 +60,13 @@ func (s *score) add(x *example, a answer) {
 		s.count(x, off*off, off)
 		return
 	}
+	given := s.answers[a.label]
 	if a.label == x.label {
+		s.answers[a.label] = answers{given.all + 1, given.right + 1}
 		s.count(x, 1, 0)
 		return
 	}
+	s.answers[a.label] = answers{given.all + 1, given.right}
 	s.count(x, 0, 0)
 	m := mistake{x.label, a.label}
 	if _, known := s.mistakes[m]; known || len(s.mistakes) < maxMistakes {
@@ -174,4 +181,28 @@ func (s *score) worst(n int) (list []string) {
 		}
 	}
 	return list
+}
+
+// labelResult is how well a label was recognized.
+type labelResult struct {
+	Label     string   `json:"label"`
+	Rows      int      `json:"rows"`
+	Recall    float64  `json:"recall"`    // the share of these rows with the right answer
+	Precision *float64 `json:"precision"` // the share of its answers that were right; nil if it was never answered
+}
+
+// byLabel returns the results of the labels, sorted by name. It returns nil if the answers are not known.
+func (s *score) byLabel() (all []labelResult) {
+	if len(s.answers) == 0 {
+		return nil
+	}
+	for _, label := range slices.Sorted(maps.Keys(s.labels)) {
+		given, rows := s.answers[label], s.labels[label]
+		r := labelResult{Label: label, Rows: rows, Recall: float64(given.right) / float64(rows)}
+		if given.all > 0 {
+			r.Precision = new(float64(given.right) / float64(given.all))
+		}
+		all = append(all, r)
+	}
+	return all
 }

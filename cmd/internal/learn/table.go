@@ -1,33 +1,48 @@
 package learn
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
 	"math/rand/v2"
 	"os"
+	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 )
 
-// table is a file with rows. Those that fit into the memory for them have been
-// read, and the others are read when they are needed.
+// table is a file with rows. The first ones have been read, and the others are read when they are needed.
 type table struct {
 	*dataset.Reader
-	file  io.Closer
-	size  int64 // of the file in bytes; 0 if it is not known
-	ahead [][]dataset.Value
-	whole bool // whether ahead has all rows
+	ctx    context.Context // ends the rows
+	file   io.Closer
+	size   int64 // of the file in bytes; 0 if it is not known
+	ahead  []dataset.Row
+	whole  bool // whether ahead has all rows
+	paused bool // whether ahead may be short, because a pipe has not delivered more
+	left   int  // rows of ahead that rows has not yielded yet
+
+	// stopped is why the rows have ended early: errInterrupted, or an error in a pipe, whose earlier
+	// rows cannot be read again.
+	stopped error
 }
 
-// memory is how many bytes rows may take, except for single large ones.
+// memory is how many bytes the rows that learn reads ahead may take, except for single large ones.
 const memory = 256 << 20
 
-// open opens a file, or stdin if its name is "-", and reads the rows that fit into
-// the memory for them.
-func open(name string, stdin io.Reader, o dataset.Options, diag io.Writer) (*table, error) {
-	t := &table{file: io.NopCloser(nil)}
+// ahead limits the rows that are read at first.
+type ahead struct {
+	bytes  int
+	pause  time.Duration // how long to wait for a pipe after its first row; 0 for no limit
+	fields bool          // whether rows keep their Fields
+}
+
+// open opens a file, or stdin if its name is "-", and reads its first rows.
+func open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, first ahead, diag io.Writer) (*table, error) {
+	t := &table{ctx: ctx, file: io.NopCloser(nil)}
 	input := stdin
 	if name != "-" {
 		f, err := os.Open(name)
@@ -40,9 +55,9 @@ func open(name string, stdin io.Reader, o dataset.Options, diag io.Writer) (*tab
 		}
 	}
 	var err error
-	if t.Reader, err = dataset.Open(input, o); err == nil {
+	if t.Reader, err = dataset.Open(ctx, input, o); err == nil {
 		bar := progress.New(diag, "reading rows", 0)
-		err = t.load(memory, bar.Set)
+		err = t.load(first, bar.Set)
 		bar.Clear()
 	}
 	if err != nil {
@@ -52,45 +67,77 @@ func open(name string, stdin io.Reader, o dataset.Options, diag io.Writer) (*tab
 	return t, nil
 }
 
-func (t *table) load(limit int, step func(rows int)) error {
-	for used := 0; used < limit; {
+var errNoRows = errors.New("the file has no rows")
+
+func (t *table) load(first ahead, step func(rows int)) error {
+	var end time.Time
+	for used := 0; used < first.bytes && !t.paused; {
 		row, err := t.Read()
-		if errors.Is(err, io.EOF) {
-			t.whole = true
-			break
-		}
-		if err != nil {
+		if errors.Is(err, errInterrupted) && len(t.ahead) > 0 {
+			t.stopped = errInterrupted
+		} else if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
-		t.ahead = append(t.ahead, row)
-		if len(t.ahead)%1000 == 0 {
+		if t.whole = err != nil; t.whole {
+			break
+		}
+		if !first.fields {
+			row.Fields = nil
+		}
+		if t.ahead = append(t.ahead, row); len(t.ahead) == 1 {
+			end = time.Now().Add(first.pause)
+		} else if len(t.ahead)%1000 == 0 {
 			step(len(t.ahead))
 		}
-		used += 24 + 32*cap(row)
-		for i := range row {
-			used += len(row[i].Text)
+		used += 56 + 32*cap(row.Values) + 16*cap(row.Fields)
+		for _, v := range row.Values {
+			used += len(v.Text)
 		}
+		t.paused = first.pause > 0 && t.Pipe() && (!t.Await(time.Until(end)) || time.Now().After(end))
 	}
 	if len(t.ahead) == 0 {
-		return errors.New("there are no rows")
+		return errors.Join(errNoRows, t.notes())
 	}
 	return nil
 }
 
-// rows yields all rows, once if not all of them are in memory.
-func (t *table) rows(yield func([]dataset.Value, error) bool) {
-	for _, row := range t.ahead {
-		if !yield(row, nil) {
+// notes returns the notes of the reader as an error, which explain another one, or nil.
+func (t *table) notes() error {
+	if notes := t.Notes(); len(notes) > 0 {
+		return errors.New(strings.Join(notes, "\n"))
+	}
+	return nil
+}
+
+// rows yields all rows, once if not all of them are in memory. After an interruption of load, they
+// are those that it has read.
+func (t *table) rows(yield func(dataset.Row, error) bool) {
+	for i, row := range t.ahead {
+		if t.stopped == nil && t.ctx.Err() != nil {
+			t.stopped = context.Cause(t.ctx)
+			return
+		}
+		if !t.whole {
+			t.ahead[i] = dataset.Row{}
+		}
+		if t.left = len(t.ahead) - 1 - i; !yield(row, nil) {
 			return
 		}
 	}
 	for !t.whole {
 		row, err := t.Read()
+		if err != nil && !errors.Is(err, io.EOF) && (t.Pipe() || errors.Is(err, errInterrupted)) {
+			t.stopped = err
+			return
+		}
 		if errors.Is(err, io.EOF) || !yield(row, err) || err != nil {
 			return
 		}
 	}
 }
+
+// waits reports whether the row after the one that rows has yielded last has not arrived yet.
+func (t *table) waits() bool { return t.left == 0 && !t.whole && !t.Await(0) }
 
 // estimate returns about how many rows there are, or 0 if that is not known.
 func (t *table) estimate() int {
@@ -114,7 +161,7 @@ func (t *table) shuffle() {
 func (t *table) split(share float64) *table {
 	n := int(float64(len(t.ahead))*share + 0.5)
 	cut := len(t.ahead) - min(max(n, 1), len(t.ahead)-1)
-	rest := &table{Reader: t.Reader, file: io.NopCloser(nil), ahead: t.ahead[cut:], whole: true}
+	rest := &table{Reader: t.Reader, ctx: t.ctx, file: io.NopCloser(nil), ahead: t.ahead[cut:], whole: true}
 	t.ahead = t.ahead[:cut]
 	return rest
 }

@@ -3,6 +3,7 @@ package learn
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -28,15 +29,15 @@ type pass struct {
 	limit time.Duration  // ends the pass with errSlow; 0 for none
 	learn bool           // whether to learn the rows after predicting them
 
-	skipped int    // rows without a label
-	before  totals // of a server
-	latest  totals // what the latest batch has added
+	problems *problems // of the values
+	skipped  int       // rows without a label
+	before   totals    // of a server
+	latest   totals    // what the latest batch has added
 }
 
 // run predicts the label of every row, and learns it after that.
 func (p *pass) run(ctx context.Context) error {
-	var batch []example
-	size, most, begin := 0, maxBatch, time.Now()
+	most, begin := maxBatch, time.Now()
 	if p.learn && !p.model.remote {
 		most = 1
 	} else if p.learn {
@@ -45,39 +46,21 @@ func (p *pass) run(ctx context.Context) error {
 			return err
 		}
 	}
-	flush := func() error {
+	return p.rows.batches(most, p.problems, func(batch []example) error {
 		if p.limit > 0 && time.Since(begin) > p.limit {
 			return errSlow
 		}
-		err := p.process(ctx, batch)
-		batch, size = batch[:0], 0
-		return err
-	}
-	for row, err := range p.rows.rows {
-		if err != nil {
-			return err
-		}
-		x, ok := p.rows.convert(row)
-		if !ok {
-			p.skipped++
-			continue
-		}
-		batch = append(batch, x)
-		size += x.size
-		if len(batch) >= most || size >= maxBatchBytes {
-			if err := flush(); err != nil {
-				return err
-			}
-		}
-	}
-	return flush()
+		labeled := slices.DeleteFunc(batch, func(x example) bool { return !x.labeled })
+		p.skipped += len(batch) - len(labeled)
+		return p.process(ctx, labeled)
+	})
 }
 
 // again learns all rows in memory once more.
 func (p *pass) again(ctx context.Context) error {
 	var all []example
 	for _, row := range p.rows.ahead {
-		if x, ok := p.rows.convert(row); ok {
+		if x := p.rows.convert(row, nil); x.labeled {
 			all = append(all, x)
 		}
 	}
@@ -137,11 +120,11 @@ func (c *converter) sorted() bool {
 	var labels []string
 	var values []float64
 	for _, row := range c.ahead {
-		for i := range row {
-			if c.index(row[i].Column) != c.label {
+		for _, v := range row.Values {
+			if c.index(v.Column) != c.label {
 				continue
 			}
-			if label, value, ok := c.answer(&row[i]); ok {
+			if label, value, ok := c.answer(&v); ok {
 				labels, values = append(labels, label), append(values, value)
 			}
 		}

@@ -1,6 +1,7 @@
 package learn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -20,13 +21,14 @@ type trial struct {
 	model  *model
 	config []byte
 
-	method  string // its name, if several are compared
-	passes  int    // how often it learned all rows
-	seconds float64
-	learned *score // of every row before it was learned
-	tested  *score // of the test; nil if there is none
-	skipped int
-	failed  error // why the method is not comparable
+	method            string // its name, if several are compared
+	passes            int    // how often it learned all rows
+	seconds           float64
+	learned           *score // of every row before it was learned
+	tested            *score // of the test; nil if there is none
+	skipped           int
+	learning, testing problems // of the values in these rows
+	failed            error    // why the method is not comparable
 }
 
 // score returns the score that counts.
@@ -56,22 +58,25 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 	bar := progress.New(r.diag, strings.TrimSpace("learning "+method), r.train.estimate())
 	defer func() { bar.Clear() }()
 	begin := time.Now()
-	learn := pass{model: m, rows: r.train, score: t.learned, step: bar.Set, limit: limit, learn: true}
+	learn := pass{model: m, rows: r.train, score: t.learned, step: bar.Set, limit: limit, learn: true, problems: &t.learning}
 	err := learn.run(ctx)
 	t.skipped = learn.skipped
 	if err == nil && t.learned.rows == 0 {
-		err = errors.New("no row has a label")
+		err = cmp.Or(r.train.stopped, errors.New("no row has a label"))
 	}
 	for pass := 1; pass < passes && err == nil; pass++ {
 		err = learn.again(ctx)
 	}
-	if err == nil && r.tests != nil {
+	if err == nil && r.tests != nil && r.train.stopped == nil {
 		bar.Clear()
 		bar = progress.New(r.diag, strings.TrimSpace("testing "+method), r.tests.estimate())
 		t.tested = newScore(m.typ)
-		test := pass{model: m, rows: r.tests, score: t.tested, step: bar.Set, limit: limit}
+		test := pass{model: m, rows: r.tests, score: t.tested, step: bar.Set, limit: limit, problems: &t.testing}
 		if err = test.run(ctx); err == nil && t.tested.rows == 0 {
 			err = errors.New("no row of the test has a label")
+		}
+		if r.tests.stopped != nil { // which does not affect the model
+			t.tested, err = nil, nil
 		}
 	}
 	t.seconds = time.Since(begin).Seconds()
@@ -84,9 +89,7 @@ func (r *run) try(ctx context.Context, method string, config []byte, limit time.
 	if r.train.whole && recommended(config) {
 		again = passes(len(r.train.ahead))
 	}
-	if filepath.Clean(r.config) != filepath.Clean(r.files.prefix+configFile) { // the user's file stays as it is
-		config = r.schema.declare(config)
-	}
+	config = r.declaring(config)
 	m, err := openModel(r.schema.typ, string(config), filepath.Dir(r.files.prefix))
 	if err != nil {
 		return nil, err
@@ -97,6 +100,14 @@ func (r *run) try(ctx context.Context, method string, config []byte, limit time.
 		m.Close()
 	}
 	return t, err
+}
+
+// declaring returns a configuration with the kinds of the columns, unless that would replace the user's file.
+func (r *run) declaring(config []byte) []byte {
+	if filepath.Clean(r.config) == filepath.Clean(r.files.prefix+configFile) {
+		return config
+	}
+	return r.schema.declare(config)
 }
 
 // patience is how long a method may take when several are compared.
@@ -117,8 +128,11 @@ func (r *run) tryAll(ctx context.Context, p *report) (*trial, error) {
 			continue
 		}
 		t, err := r.try(ctx, method, configs[method], patience)
-		if ctx.Err() != nil || t == nil {
+		if t == nil {
 			return nil, err
+		}
+		if stopped := r.stopped(); stopped != nil {
+			return nil, fmt.Errorf("%w before all methods were compared", stopped)
 		}
 		t.failed = err
 		p.add(t)

@@ -35,7 +35,8 @@ type server struct {
 	process
 	typ     string
 	factory engine.Factory
-	prompt  bool // share updates at once
+	prompt  bool   // share updates at once
+	serving func() // is called when it answers calls; may be nil
 
 	dataDir                    *string
 	configPath, modelPath      *string
@@ -87,7 +88,11 @@ func (r *server) main() error {
 	case *r.configTest:
 		return r.test()
 	case *r.daemon:
-		return r.background()
+		err := r.background()
+		if err == nil && r.serving != nil {
+			r.serving()
+		}
+		return err
 	default:
 		return r.serve()
 	}
@@ -166,7 +171,7 @@ func (r *server) node() (*learner.Node, error) {
 		HTTP:       r.http(),
 		Collectors: r.collectors(),
 		Log:        r.logger,
-		Serving:    func() { r.starter.report(serving, "") },
+		Serving:    r.started,
 		Overview:   r.overview(),
 	}
 	if !r.location.IsZero() {
@@ -174,6 +179,13 @@ func (r *server) node() (*learner.Node, error) {
 		o.Connect = func(ctx context.Context) (coord.Coordinator, error) { return r.open(ctx, !*r.configTest) }
 	}
 	return learner.New(o, r.factory)
+}
+
+// started reports that the server answers calls.
+func (r *server) started() {
+	if r.starter.report(serving, ""); r.serving != nil {
+		r.serving()
+	}
 }
 
 // check returns an error for invalid settings and makes all paths absolute. It

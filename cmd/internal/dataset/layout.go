@@ -1,0 +1,211 @@
+package dataset
+
+import (
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// layout is how a table begins. It has numbers of records, which are in this order.
+type layout struct {
+	skipped  int // titles and comments
+	header   int // 0 or 1
+	units    int // 0 or 1
+	rowNames bool
+	width    int // the number of columns
+}
+
+// guessLayout returns the layout of a table with these first records, most of which have width fields.
+func guessLayout(all []record, width int, o Options) layout {
+	l := layout{width: width}
+	for o.Skip == 0 && l.skipped+1 < len(all) && isTitle(all[l.skipped:], width, o) {
+		l.skipped++
+	}
+	all = all[l.skipped:]
+	if len(all) == 0 || o.Header == "no" {
+		return l
+	}
+	first, rows := all[0].fields, all[1:]
+	if o.Header == "yes" || !isComment(all[0].text) || len(first) == width {
+		l.rowNames = hasRowNames(all, width)
+	}
+	if l.rowNames {
+		first = append([]string{""}, first...)
+	}
+	if o.Header != "yes" && !isHeader(first, rows, o.Names) {
+		l.rowNames = false
+		return l
+	}
+	if l.header, l.width = 1, len(first); len(rows) > 0 && areUnits(rows[0].fields, rows[1:]) {
+		l.units = 1
+	}
+	return l
+}
+
+// isTitle reports whether the first record is text above the table, or names groups of its columns.
+func isTitle(all []record, width int, o Options) bool {
+	first := all[0]
+	if first.broken != nil {
+		return false
+	}
+	if len(first.fields) != width && isComment(first.text) {
+		return true
+	}
+	if len(first.fields) == width && filled(first.fields) == width || len(first.fields) > width && !isHeaderBelow(all, width, o) {
+		return false
+	}
+	lone := width > 2 && filled(first.fields) == 1 && !isNumber(first.fields[0])
+	return lone && len(first.fields) < width || isHeaderBelow(all, width, o)
+}
+
+// isHeaderBelow reports whether the first record with all its fields, apart from a first one, comes
+// after the first record, and is certainly a header.
+func isHeaderBelow(all []record, width int, o Options) bool {
+	i := slices.IndexFunc(all, func(x record) bool {
+		return len(x.fields) == width && filled(x.fields[1:]) == width-1 && !(isComment(x.text) && filled(x.fields) == 1)
+	})
+	if i <= 0 || o.Header == "no" {
+		return false
+	}
+	header, rows := all[i].fields, all[i+1:]
+	return hasKnownName(header, rows, o.Names) || namesNumbers(header, rows) && !areUnits(header, rows) ||
+		filled(all[0].fields) == 1 && width > 1 && isHeader(header, rows, nil)
+}
+
+// hasRowNames reports whether each row begins with a name of its own that the header lacks, as R writes it.
+func hasRowNames(all []record, width int) bool {
+	seen := map[string]bool{}
+	for _, x := range all[1:] {
+		if len(x.fields) != width || seen[x.fields[0]] {
+			return false
+		}
+		seen[x.fields[0]] = true
+	}
+	last := func(x record) bool { return strings.TrimSpace(x.fields[width-1]) != "" }
+	return len(all[0].fields) == width-1 && slices.ContainsFunc(all[1:], last)
+}
+
+// profile is what some rows have in a column, apart from missing values.
+type profile struct {
+	numbers, texts int
+	seen           map[string]bool
+}
+
+func profileOf(rows []record, column int, header []string) profile {
+	p := profile{seen: map[string]bool{}}
+	for _, x := range rows {
+		if column >= len(x.fields) || slices.Equal(x.fields, header) {
+			continue
+		}
+		switch field := strings.TrimSpace(x.fields[column]); {
+		case isMissing(field):
+			continue
+		case isNumber(field):
+			p.numbers++
+		default:
+			p.texts++
+		}
+		p.seen[strings.TrimSpace(x.fields[column])] = true
+	}
+	return p
+}
+
+func (p profile) numeric() bool { return p.numbers > 9*p.texts }
+
+// repeats reports whether a value occurs again.
+func (p profile) repeats() bool { return len(p.seen) < p.numbers+p.texts }
+
+// isHeader reports whether fields are the names of the columns of some rows: they are texts where the
+// rows have numbers, or do not occur again although other values do.
+func isHeader(fields []string, rows []record, known []string) bool {
+	if hasKnownName(fields, rows, known) {
+		return true
+	}
+	evidence, positions := len(rows) == 0, 0
+	for i, name := range fields {
+		if name = strings.TrimSpace(name); isMissing(name) {
+			continue
+		}
+		switch p := profileOf(rows, i, fields); {
+		case name == strconv.Itoa(i) && len(rows) > 0:
+			positions++
+		case isYear(name) && len(rows) > 0 && !p.seen[name] && !isYear(firstOf(rows, i)):
+		case isNumber(name) || p.seen[name]:
+			return false
+		default:
+			evidence = evidence || p.numeric() || p.repeats()
+		}
+	}
+	return evidence && positions != 1 || positions == len(fields) && positions > 2
+}
+
+// firstOf returns the field of the first row in a column.
+func firstOf(rows []record, column int) string {
+	if column >= len(rows[0].fields) {
+		return ""
+	}
+	return strings.TrimSpace(rows[0].fields[column])
+}
+
+// hasKnownName reports whether a field is one of some names, and no value of its column.
+func hasKnownName(fields []string, rows []record, names []string) bool {
+	known := make(map[string]bool, len(names))
+	for _, name := range names {
+		known[strings.ToLower(name)] = true
+	}
+	for i, name := range fields {
+		if name = strings.TrimSpace(name); known[strings.ToLower(name)] && !isNumber(name) && !profileOf(rows, i, fields).seen[name] {
+			return true
+		}
+	}
+	return false
+}
+
+// namesNumbers reports whether there are columns of numbers, and the fields have a text for each.
+func namesNumbers(fields []string, rows []record) bool {
+	found := false
+	for i, field := range fields {
+		if profileOf(rows, i, fields).numeric() {
+			if field = strings.TrimSpace(field); isNumber(field) || cell.Missing(field) {
+				return false
+			}
+			found = true
+		}
+	}
+	return found
+}
+
+// areUnits reports whether fields are short texts for the columns of numbers, and nothing or a dash
+// for the others.
+func areUnits(fields []string, rows []record) bool {
+	for i, field := range fields {
+		field = strings.TrimSpace(field)
+		if !profileOf(rows, i, fields).numeric() && !isMissing(field) && !strings.ContainsAny(field[:1], "([") {
+			return false
+		}
+	}
+	return len(rows) > 1 && namesNumbers(fields, rows)
+}
+
+func isMissing(field string) bool { return cell.Missing(field) || cell.Placeholder(field) }
+
+func isYear(field string) bool {
+	year, err := strconv.Atoi(field)
+	return err == nil && 1900 <= year && year <= 2100
+}
+
+// isNumber reports whether a field is a number in any notation, an amount or a time.
+func isNumber(field string) bool {
+	field = strings.TrimSpace(field)
+	if _, err := strconv.ParseFloat(field, 64); err == nil {
+		return strings.ContainsAny(field, "0123456789")
+	}
+	_, unit, amount := cell.Amount(field)
+	_, time := cell.ParseTime([]byte(field))
+	return amount && (unit == "" || !isLetter(field[len(field)-len(unit)]) || strings.Contains(field, " ")) || time
+}
+
+// isLetter reports whether a byte is a letter of ASCII. Names such as "3d" begin with digits, too.
+func isLetter(b byte) bool { return b|0x20-'a' < 26 }

@@ -1,0 +1,162 @@
+package dataset
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+	"time"
+)
+
+const (
+	// sample is how many bytes at the start of a file determine its format.
+	sample = 64 << 10
+	// samplePause is how long to wait for them once two lines have arrived through a pipe.
+	samplePause = 500 * time.Millisecond
+)
+
+var errLong = fmt.Errorf("a row has more than %d MB", maxRecord>>20)
+
+// lines reads a text line by line.
+type lines struct {
+	input  *input
+	text   *bufio.Reader
+	end    byte     // of each line
+	number int      // of the line that was read last
+	again  []string // lines to read once more, the next one last
+}
+
+func openLines(ctx context.Context, r io.Reader) (*lines, error) {
+	in, text, err := openText(ctx, r)
+	return &lines{input: in, text: text, end: '\n'}, err
+}
+
+// of returns the lines of a sample.
+func (l *lines) of(start []byte) *lines {
+	return &lines{input: &input{}, text: bufio.NewReader(bytes.NewReader(start)), end: l.end, number: l.number}
+}
+
+// sample skips some lines, and returns the start of the rest without reading it. That ends with a
+// line, unless the first line is longer.
+func (l *lines) sample(skip int) ([]byte, error) {
+	start, err := l.peek(2 + skip)
+	if breaks := bytes.Count(start, []byte("\n")); bytes.Count(start, []byte("\r")) > 2*breaks {
+		l.end = '\r'
+	}
+	for ; skip > 0 && (err == nil || errors.Is(err, io.EOF)); skip-- {
+		if _, err = l.read(); skip == 1 && err == nil {
+			start, err = l.peek(2)
+		} else if err != nil {
+			return nil, fmt.Errorf("skip line %d: %w", l.number+1, err)
+		}
+	}
+	if errors.Is(err, io.EOF) {
+		return start, nil
+	}
+	if last := bytes.LastIndexByte(start, l.end); last > 0 && len(bytes.TrimSpace(start[:last])) > 0 {
+		start = start[:last+1]
+	}
+	return start, err
+}
+
+// peek returns a full buffer, or less if a pipe pauses after some lines or a JSON object.
+func (l *lines) peek(some int) ([]byte, error) {
+	var end time.Time
+	for {
+		start, _ := l.text.Peek(l.text.Buffered())
+		breaks := bytes.Count(start, []byte("\n"))
+		if end.IsZero() && (breaks >= some || breaks > 0 && start[0] == '{') {
+			end = time.Now().Add(samplePause)
+		}
+		if len(start) == sample || !end.IsZero() && l.input.pipe != nil && !l.arrives(end) {
+			return start, nil
+		}
+		if start, err := l.text.Peek(len(start) + 1); errors.Is(err, io.EOF) {
+			return start, err
+		} else if err != nil {
+			return nil, fmt.Errorf("read: %w", err)
+		}
+	}
+}
+
+// binary reports whether the bytes that have arrived are no text.
+func (l *lines) binary() bool {
+	start, _ := l.text.Peek(l.text.Buffered())
+	return bytes.IndexByte(start, 0) >= 0
+}
+
+// isBinary reports whether a sample has more zero bytes than some exports leave in their texts.
+func isBinary(start []byte) bool {
+	first, _, _ := bytes.Cut(start, []byte("\n"))
+	return bytes.IndexByte(first, 0) >= 0 || 20*bytes.Count(start, []byte{0}) > len(start)
+}
+
+// arrives reports whether there is more to read before a time.
+func (l *lines) arrives(end time.Time) bool {
+	return time.Now().Before(end) && l.input.ready(time.Until(end))
+}
+
+// await implements Reader.Await.
+func (l *lines) await(limit time.Duration) bool {
+	if l.input.pipe == nil || len(l.again) > 0 {
+		return true
+	}
+	for end := time.Now().Add(limit); ; {
+		text, _ := l.text.Peek(l.text.Buffered())
+		if len(text) == sample || bytes.IndexByte(bytes.TrimLeft(text, ", \t\r\n"), l.end) >= 0 {
+			return true
+		}
+		if !l.input.ready(time.Until(end)) {
+			return false
+		}
+		if _, err := l.text.Peek(len(text) + 1); err != nil { // which the next read returns again
+			return true
+		}
+	}
+}
+
+// read returns the next line in UTF-8, without its end, or io.EOF.
+func (l *lines) read() (string, error) {
+	if last := len(l.again) - 1; last >= 0 {
+		line := l.again[last]
+		l.again = l.again[:last]
+		l.number++
+		return line, nil
+	}
+	var long []byte
+	line, err := l.text.ReadSlice(l.end)
+	for ; errors.Is(err, bufio.ErrBufferFull); line, err = l.text.ReadSlice(l.end) {
+		if long = append(long, line...); len(long) > maxRecord {
+			return "", atLine(l.number+1, errLong)
+		}
+	}
+	if long != nil {
+		line = append(long, line...)
+	}
+	if err != nil && !errors.Is(err, io.EOF) {
+		return "", fmt.Errorf("read line %d: %w", l.number+1, err)
+	}
+	if len(line) == 0 {
+		return "", io.EOF
+	}
+	l.number++
+	// A byte order mark remains where files were joined.
+	return decode(strings.TrimPrefix(string(bytes.TrimRight(line, "\r\n")), "\ufeff")), nil
+}
+
+// unread makes the lines that were read last the next ones.
+func (l *lines) unread(all []string) {
+	for _, line := range slices.Backward(all) {
+		l.again = append(l.again, line)
+	}
+	l.number -= len(all)
+}
+
+// isComment reports whether a line is a comment, or the fence of a block in Markdown.
+func isComment(line string) bool {
+	return strings.HasPrefix(line, "#") || strings.HasPrefix(line, "//") || strings.HasPrefix(line, "```")
+}

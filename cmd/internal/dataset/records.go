@@ -1,0 +1,216 @@
+package dataset
+
+import (
+	"errors"
+	"io"
+	"strings"
+)
+
+// records divides lines into fields, as RFC 4180 says. Package encoding/csv either refuses a stray
+// quotation mark, or reads the following rows into its field.
+type records struct {
+	*lines
+	separator byte
+	quotes    bool
+	width     int // the number of columns; 0 if it is not known
+}
+
+// record is a line, or several that quotes join.
+type record struct {
+	line   int
+	text   string // of the first line
+	fields []string
+	joined bool  // quotes have joined lines that look like rows
+	broken error // why it has no fields
+}
+
+var (
+	errOpenQuote = errors.New("a quotation mark begins a value, but none ends it. If these marks are ordinary characters, add --quotes no")
+)
+
+// read returns the next record that is not blank, or io.EOF.
+func (r *records) read() (record, error) {
+	for {
+		line, err := r.lines.read()
+		if err != nil {
+			return record{}, err
+		}
+		if strings.TrimSpace(line) == "" {
+			continue
+		}
+		if strings.Count(line, string(r.separator)) >= maxColumns && r.separator != ' ' {
+			return record{}, atLine(r.number, errColumns)
+		}
+		x := record{line: r.number, text: line}
+		if !r.quotes || !strings.Contains(line, `"`) {
+			x.fields = r.plain(line)
+			return x, nil
+		}
+		return x, r.unquote(&x)
+	}
+}
+
+// plain divides a line without regard to quotes.
+func (r *records) plain(line string) []string {
+	if r.separator == ' ' {
+		return strings.Fields(line)
+	}
+	return strings.Split(line, string(r.separator))
+}
+
+// unquote sets the fields of a record with quotation marks.
+func (r *records) unquote(x *record) error {
+	fields, open := r.split(x.text, closesAtOnce)
+	if open < 0 && r.width > 0 && len(fields) != r.width {
+		// Some programs do not double the quotation marks within a value.
+		if other, open := r.split(x.text, closesAtSeparator); open < 0 && len(other) == r.width {
+			fields = other
+		}
+	}
+	if x.fields = fields; open < 0 {
+		return nil
+	}
+	if isComment(x.text) && len(fields)+1 != r.width {
+		x.fields = r.plain(x.text)
+		return nil
+	}
+	more, err := r.continuation(x.text)
+	if err != nil {
+		return err
+	}
+	if len(more) > 0 && !r.literal(x.text, more) {
+		whole := x.text + "\n" + strings.Join(more, "\n")
+		if x.fields, open = r.split(whole, closesAtOnce); open < 0 && !r.spills(whole, x.fields) {
+			x.joined = len(more) > 1 && r.areRows(x.text, more)
+			return nil
+		}
+	}
+	r.unread(more)
+	if x.fields = r.plain(x.text); r.separator != '\t' || r.width > 0 && len(x.fields) != r.width {
+		x.fields, x.broken = nil, errOpenQuote
+	}
+	return nil
+}
+
+// continuation reads the lines after one that ends within quotes, until that is no longer so.
+func (r *records) continuation(first string) (more []string, err error) {
+	for size, open := len(first), true; open && size <= maxRecord && !r.literal(first, more); {
+		line, err := r.lines.read()
+		if errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return nil, err
+		}
+		more, size = append(more, line), size+len(line)+1
+		if strings.Contains(line, `"`) {
+			_, at := r.split(`"`+line, closesAtOnce)
+			open = at >= 0
+		}
+	}
+	return more, nil
+}
+
+// literal reports whether quotes mean nothing in a line, because tabs divide it and the next one
+// into all columns. Values in TSV need no quotes.
+func (r *records) literal(first string, more []string) bool {
+	return r.separator == '\t' && r.width > 1 && len(more) > 0 && r.areRows(first, more[:1])
+}
+
+// areRows reports whether each line has a field for each column if quotes are ignored.
+func (r *records) areRows(first string, more []string) bool {
+	for _, line := range more {
+		if len(r.plain(line)) != r.width {
+			return false
+		}
+	}
+	return len(r.plain(first)) == r.width
+}
+
+// spills reports whether the fields of joined lines have a line break outside of quotes, or are too many.
+func (r *records) spills(whole string, fields []string) bool {
+	_, open := r.split(whole, closesStrictly)
+	return open >= 0 || r.width > 0 && len(fields) > r.width
+}
+
+// closing is a rule for the quotation mark that ends a value.
+type closing uint8
+
+const (
+	closesAtOnce      closing = iota // the first single one; if the field continues, its marks are ordinary characters
+	closesStrictly                   // the same, but such a field must not have several lines
+	closesAtSeparator                // the first one at the end of a field
+)
+
+// split divides a text into fields. If a value in quotes has no end, open is its position,
+// and otherwise -1.
+func (r *records) split(text string, rule closing) (fields []string, open int) {
+	blanks := " "
+	if r.separator == ' ' {
+		blanks = " \t"
+		text = strings.TrimRight(text, blanks)
+	}
+	for rest, more := text, true; more; {
+		field, start := "", strings.TrimLeft(rest, blanks)
+		if r.separator == ' ' {
+			rest = start
+		}
+		if strings.HasPrefix(start, `"`) {
+			end := r.closer(start, rule)
+			if end < 0 {
+				return fields, len(text) - len(start)
+			}
+			if after := start[end+1:]; r.endsField(after) {
+				fields = append(fields, strings.ReplaceAll(start[1:end], `""`, `"`))
+				_, rest, more = r.cut(after)
+				continue
+			}
+			if rule == closesStrictly && strings.Contains(start[:end], "\n") {
+				return fields, len(text) - len(start)
+			}
+		}
+		field, rest, more = r.cut(rest)
+		fields = append(fields, field)
+	}
+	return fields, -1
+}
+
+// cut divides a text at its first separator.
+func (r *records) cut(text string) (before, after string, found bool) {
+	i := strings.IndexByte(text, r.separator)
+	if r.separator == ' ' {
+		i = strings.IndexAny(text, " \t")
+	}
+	if i < 0 {
+		return text, "", false
+	}
+	return text[:i], text[i+1:], true
+}
+
+// closer returns the position of the quotation mark that ends the value at the start of a text, or -1.
+func (r *records) closer(text string, rule closing) int {
+	for at := 1; ; at++ {
+		i := strings.IndexByte(text[at:], '"')
+		if i < 0 {
+			return -1
+		}
+		switch at += i; {
+		case rule == closesAtSeparator:
+			if r.endsField(text[at+1:]) {
+				return at
+			}
+		case strings.HasPrefix(text[at+1:], `"`):
+			at++
+		default:
+			return at
+		}
+	}
+}
+
+// endsField reports whether a text begins with a separator or is empty, apart from blanks.
+func (r *records) endsField(text string) bool {
+	if r.separator == ' ' {
+		return text == "" || text[0] == ' ' || text[0] == '\t'
+	}
+	text = strings.TrimLeft(text, " ")
+	return text == "" || text[0] == r.separator
+}

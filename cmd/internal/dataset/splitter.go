@@ -1,0 +1,105 @@
+package dataset
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+)
+
+// splitter finds the objects in a JSON text, without reading ahead. It does not check their syntax.
+type splitter struct {
+	text    *bufio.Reader
+	line    int
+	inArray bool
+	notes   *notes
+	value   []byte
+}
+
+var errCutOff = errors.New("not JSON: the file ends too early")
+
+// next returns the next object, which is valid until the next call, and the line in which it begins.
+// NaN and Infinity, which Python writes, become null.
+func (s *splitter) next() (value []byte, line int, err error) {
+	switch c, err := s.skip(); {
+	case errors.Is(err, io.EOF) && s.inArray:
+		return nil, s.line, errCutOff
+	case err != nil:
+		return nil, s.line, err
+	case c != '{':
+		return nil, s.line, errors.New("not a JSON object")
+	}
+	s.value, line = s.value[:0], s.line
+	for depth, quoted, escaped := 0, false, false; ; {
+		c, err := s.text.ReadByte()
+		switch {
+		case errors.Is(err, io.EOF):
+			return nil, line, errCutOff
+		case err != nil:
+			return nil, line, fmt.Errorf("read: %w", err)
+		case len(s.value) > maxRecord:
+			return nil, line, errLong
+		case c == '\n' && quoted:
+			return nil, s.line, errors.New("not JSON: a string has no end")
+		}
+		switch s.value = append(s.value, c); {
+		case quoted:
+			quoted, escaped = escaped || c != '"', !escaped && c == '\\'
+		case c == '"':
+			quoted = true
+		case c == '\n':
+			s.line++
+		case c == 'N' || c == 'y':
+			s.value = withoutNaN(s.value)
+		case c == '{':
+			depth++
+		case c == '}':
+			if depth--; depth == 0 {
+				return s.value, line, nil
+			}
+		}
+	}
+}
+
+// withoutNaN replaces a word for a number that is not finite at the end of a text.
+func withoutNaN(text []byte) []byte {
+	for _, word := range []string{"NaN", "-Infinity", "Infinity"} {
+		if rest, ok := bytes.CutSuffix(text, []byte(word)); ok {
+			return append(rest, "null"...)
+		}
+	}
+	return text
+}
+
+// ended reports whether there is no further value.
+func (s *splitter) ended() bool {
+	_, err := s.skip()
+	return errors.Is(err, io.EOF)
+}
+
+// skip reads what may be between objects, and returns the byte after that without reading it.
+func (s *splitter) skip() (byte, error) {
+	for {
+		c, err := s.text.ReadByte()
+		switch {
+		case err != nil:
+			return 0, err
+		case c == '\n':
+			s.line++
+		case c == ' ' || c == '\t' || c == '\r' || c == ',' || c == '\x1e':
+		case c == 0xef || c == 0xbb || c == 0xbf: // a byte order mark where files were joined
+		case c == '[' && !s.inArray, c == ']' && s.inArray:
+			s.inArray = !s.inArray
+		case c == '#' || c == '/' || c == '`':
+			rest, err := s.text.ReadSlice('\n')
+			if err != nil && !errors.Is(err, io.EOF) {
+				return 0, fmt.Errorf("read a comment: %w", err)
+			}
+			s.notes.add(comment, s.line, string(c)+string(bytes.TrimSpace(rest)))
+			s.line++
+		default:
+			return c, s.text.UnreadByte()
+		}
+	}
+}

@@ -1,0 +1,198 @@
+package learn
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/rpc/client"
+)
+
+// example is a row to learn from, or to test with.
+type example struct {
+	label   string  // for a classifier
+	value   float64 // for a regression
+	data    client.Datum
+	size    int // about, in bytes
+	row     dataset.Row
+	labeled bool
+}
+
+// converter converts the rows of a table, which need not be the one that the schema
+// is from.
+type converter struct {
+	*schema
+	*table
+	columns []int // indexes in the schema by column, or unknown
+}
+
+// unknown is the index of a column that the schema lacks.
+const unknown = -2
+
+// index returns the index of a table's column in the schema.
+func (c *converter) index(id int32) int {
+	for names := c.Names(); int(id) >= len(c.columns); {
+		i := len(c.columns)
+		index, ok := c.byName[names[i]]
+		switch {
+		case i == 0 && c.Format().Sparse():
+			index, ok = max(c.label, 0), true
+		case !c.Named():
+			index, ok = i, i < len(c.schema.columns)
+		case !ok && c.Separator() != 0 && len(c.schema.columns) <= manyColumns:
+			index, ok = similar(names[i], c.names())
+		}
+		if !ok {
+			index = unknown
+		}
+		c.columns = append(c.columns, index)
+	}
+	return c.columns[id]
+}
+
+// names returns those of the schema's columns.
+func (s *schema) names() (all []string) {
+	for _, c := range s.columns {
+		all = append(all, c.Name)
+	}
+	return all
+}
+
+// column returns how to use a column of the table.
+func (c *converter) column(id int32) *column {
+	if index := c.index(id); index != unknown {
+		return &c.schema.columns[index]
+	}
+	if c.Separator() != 0 {
+		return &column{Use: leftOut}
+	}
+	return &column{Name: c.Names()[id], Use: asItComes}
+}
+
+// convert returns the example in a row. It adds the values that it cannot read to bad,
+// which may be nil.
+func (c *converter) convert(row dataset.Row, bad *problems) example {
+	x := example{data: make(client.Datum, len(row.Values)), row: row}
+	if c.Format().Sparse() {
+		for _, name := range c.zeros {
+			x.data[name] = 0.0
+		}
+	}
+	for i := range row.Values {
+		v, readable := &row.Values[i], true
+		x.size += len(v.Text) + 16
+		use := c.column(v.Column)
+		if c.index(v.Column) == c.label {
+			x.label, x.value, x.labeled = c.answer(v)
+			readable = x.labeled
+		} else if value, ok := use.value(v); value != nil {
+			x.data[use.Name] = value
+		} else {
+			readable = ok
+		}
+		if !readable && !cell.Placeholder(v.Text) {
+			bad.add(use, row.Line, v.Text)
+		}
+	}
+	return x
+}
+
+// batches calls process with the examples of all rows, with or without a label. A batch ends early if
+// the next row has not arrived yet.
+func (c *converter) batches(most int, bad *problems, process func([]example) error) error {
+	var batch []example
+	size := 0
+	flush := func() (err error) {
+		if len(batch) > 0 {
+			err = process(batch)
+		}
+		batch, size = batch[:0], 0
+		return err
+	}
+	for row, err := range c.rows {
+		if err != nil {
+			return cmp.Or(flush(), err)
+		}
+		x := c.convert(row, bad)
+		if batch, size = append(batch, x), size+x.size; len(batch) >= most || size >= maxBatchBytes || c.waits() {
+			if err := flush(); err != nil {
+				return err
+			}
+		}
+	}
+	return flush()
+}
+
+// answer returns the label in a value.
+func (c *converter) answer(v *dataset.Value) (label string, value float64, ok bool) {
+	switch spelling := &c.schema.columns[c.label].spelling; {
+	case v.Kind == dataset.Number:
+		value, ok = v.Number, true
+	case c.typ != "classifier":
+		value, ok = spelling.Number([]byte(v.Text))
+	default:
+		if value, ok = parse(spelling.Notation, v.Text); !ok {
+			return v.Text, 0, true
+		}
+	}
+	return format(value), value, ok // 1.0 and +1 are the same label
+}
+
+// value returns a value of a datum, or nil. ok is false if it does not fit the column.
+func (c *column) value(v *dataset.Value) (value any, ok bool) {
+	switch {
+	case c.Use == leftOut:
+		return nil, true
+	case v.Kind == dataset.Number && !(c.forced && c.Use == asText):
+		return v.Number, true
+	case c.Use == asNumber && (v.Kind == dataset.Unknown || c.forced):
+		if x, ok := c.spelling.Number([]byte(v.Text)); ok {
+			return x, true
+		}
+		return nil, false
+	case c.Use == asTime:
+		_, time := cell.ParseTime([]byte(v.Text))
+		if _, number := cell.Point.Parse(v.Text); !time && !number {
+			return nil, false
+		}
+	}
+	return text(v), true
+}
+
+// maxRequest is the length of the longest request that is shown.
+const maxRequest = 2000
+
+// request returns the data of a row as JSON in the order of its columns, or "" if that is long.
+func (c *converter) request(row dataset.Row) string {
+	x := c.convert(row, nil)
+	var members []string
+	add := func(name string) {
+		if value, ok := x.data[name]; ok {
+			members = append(members, encode(name)+": "+encode(value))
+			delete(x.data, name)
+		}
+	}
+	for _, v := range row.Values {
+		add(c.column(v.Column).Name)
+	}
+	for _, name := range c.zeros {
+		add(name)
+	}
+	if request := "{" + strings.Join(members, ", ") + "}"; len(request) <= maxRequest {
+		return activity.VisibleJSON(request)
+	}
+	return ""
+}
+
+// encode returns a string or a finite number in JSON.
+func encode(v any) string {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	e.Encode(v) //nolint:errcheck // into memory
+	return strings.TrimSuffix(b.String(), "\n")
+}

@@ -1,0 +1,224 @@
+package learn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/declared"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/rpc/client"
+)
+
+// knowledge is what a trained model says about its data and its answers.
+type knowledge struct {
+	declared []declared.Column
+	columns  []client.Column
+	kinds    bool // whether it knows its columns, as in edition 2
+	labels   []string
+
+	probabilities bool // the scores of a classifier are probabilities
+	logOdds       bool // their softmax is
+}
+
+// knowledge asks a model for that.
+func (m *model) knowledge(ctx context.Context) (k *knowledge, err error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	text, err := m.Classifier(m.name).GetConfig(ctx) // which all types have
+	if err != nil {
+		return nil, err
+	}
+	cfg, err := config.Parse([]byte(text))
+	if err != nil {
+		return nil, err
+	}
+	k = &knowledge{}
+	if k.declared, err = declared.All(cfg); err != nil {
+		return nil, err
+	}
+	if k.columns, k.kinds, err = m.columns(ctx); err != nil {
+		return nil, err
+	}
+	if k.labels, err = m.labels(ctx); err != nil {
+		return nil, err
+	}
+	if m.typ == "classifier" && len(k.labels) == 0 || k.kinds && k.examples() == 0 {
+		return nil, errors.New("the model has not learned anything yet")
+	}
+	if method, ok := cfg.Member("method"); ok && method.Str == "adaptive" {
+		parameter, _ := cfg.Member("parameter")
+		probabilities, ok := parameter.Member("probabilities")
+		k.probabilities = ok && probabilities.Bool
+		k.logOdds = k.kinds && !k.probabilities
+	}
+	return k, nil
+}
+
+// examples returns how often the most frequent column was learned.
+func (k *knowledge) examples() (most uint64) {
+	for _, c := range k.columns {
+		most = max(most, c.Count)
+	}
+	return most
+}
+
+// names returns the keys of the columns.
+func (k *knowledge) names() (all []string) {
+	for _, c := range k.columns {
+		all = append(all, c.Key)
+	}
+	return all
+}
+
+// target returns the index of the declared label, or -1.
+func (k *knowledge) target() int {
+	return slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Target })
+}
+
+// missing returns the marks for missing values that learn has declared, or nil.
+func (k *knowledge) missing() []string {
+	if i := slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Missing != nil }); i >= 0 {
+		return k.declared[i].Missing
+	}
+	return nil
+}
+
+// keys returns the key of each column of a table. Those without names have the order of the
+// declarations, with or without the label.
+func (k *knowledge) keys(t *table) ([]string, error) {
+	keys, target := slices.Clone(t.Names()), k.target()
+	switch {
+	case !t.Named() && len(k.declared) > 0 && len(k.declared) == len(k.columns):
+		all := k.declared
+		if target >= 0 && len(keys) == len(all)-1 {
+			all = slices.Delete(slices.Clone(all), target, target+1)
+		}
+		if len(keys) != len(all) {
+			return nil, fmt.Errorf("the file has %d columns without names, but the model has %d: %s", len(keys), len(all), some(k.names()))
+		}
+		for i := range keys {
+			keys[i] = all[i].Key
+		}
+	case len(k.columns) <= manyColumns && !t.Format().Sparse():
+		names := k.names()
+		for i, name := range keys {
+			if j, ok := similar(name, names); ok && !slices.Contains(keys, names[j]) {
+				keys[i] = names[j]
+			}
+		}
+	}
+	return keys, nil
+}
+
+// schema returns how to read a table for the model, and warnings about columns that only one of them has.
+func (k *knowledge) schema(t *table, want choices) (s *schema, warnings []string, err error) {
+	keys, err := k.keys(t)
+	if err != nil {
+		return nil, nil, err
+	}
+	s = emptySchema(t, want)
+	switch s.typ = want.typ; {
+	case want.label != "" || !supervised(s.typ):
+		_, err = s.findLabel(t, want.label, supervised(s.typ))
+	case t.Format().Sparse():
+		s.label = 0
+	case k.target() >= 0:
+		s.label = slices.Index(keys, k.declared[k.target()].Key)
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	s.stats = gather(t, s.label, want.decimal)
+	for i, key := range keys {
+		s.columns = append(s.columns, newColumn(key, "", &s.stats[i], true))
+	}
+	if t.Format().Sparse() && s.label == noLabel {
+		s.columns[0].Use = leftOut
+	}
+	if k.kinds {
+		warnings, err = k.apply(s, t.Format().Sparse())
+	}
+	return s, warnings, err
+}
+
+// apply makes a schema read the columns as the model has learned them.
+func (k *knowledge) apply(s *schema, sparse bool) ([]string, error) {
+	learned, spellings, present := map[string]client.Column{}, map[string]cell.Spelling{}, map[string]bool{}
+	for _, c := range k.columns {
+		learned[c.Key] = c
+	}
+	for _, d := range k.declared {
+		spellings[d.Key] = d.Spelling
+	}
+	var extra, lacking []string
+	for i := range s.columns {
+		c := &s.columns[i]
+		own, ok := learned[c.Name]
+		if !ok {
+			own, ok = learned[c.Name[:cell.Base(c.Name)]]
+		}
+		if i == s.label || sparse && i == 0 {
+			continue
+		}
+		if !ok && len(learned) < cell.MaxColumns {
+			c.Use, c.forced, extra = leftOut, true, append(extra, c.Name)
+			continue
+		}
+		c.Use, c.forced = useOf(own.Kind), own.Kind != cell.Time.String()
+		if present[own.Key] = c.Use != leftOut; own.Declared {
+			c.spelling, s.stats[i].ambiguous = s.stats[i].reading(spellings[own.Key]), ""
+		}
+	}
+	most, used := k.examples(), false
+	for _, c := range k.columns {
+		if used = used || present[c.Key]; c.Count > 0 && !present[c.Key] {
+			lacking = append(lacking, c.Key)
+		}
+		if c.Kind == cell.Number.String() && 2*c.Count > most {
+			s.zeros = append(s.zeros, c.Key)
+		}
+	}
+	switch {
+	case sparse:
+		return nil, nil
+	case !used:
+		return nil, fmt.Errorf("the file has none of the model's columns, which are %s. It has %s", some(lacking), some(s.names()))
+	}
+	return columnWarnings(lacking, extra), nil
+}
+
+// useOf returns how to use the column of a file for a model's column of a kind.
+func useOf(kind string) string {
+	switch k, _ := cell.KindNamed(kind); k {
+	case cell.Number, cell.Vector:
+		return asNumber
+	case cell.Time:
+		return asTime
+	case cell.Ignored:
+		return leftOut
+	}
+	return asItComes
+}
+
+// answerNames returns the names of the columns with the answers of a type of model.
+func (k *knowledge) answerNames(typ string) []string {
+	if typ == "classifier" && (k.probabilities || k.logOdds) {
+		return []string{"prediction", "probability"}
+	}
+	return strings.Fields(map[string]string{"classifier": "prediction score", "regression": "prediction", "anomaly": "score", "clustering": "cluster"}[typ])
+}
+
+// answerValues returns the values of these columns.
+func (k *knowledge) answerValues(typ string, a answer) []any {
+	switch {
+	case typ != "classifier":
+		return []any{a.value}
+	case k.logOdds:
+		return []any{a.label, round(a.share)}
+	}
+	return []any{a.label, round(a.value)}
+}

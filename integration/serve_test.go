@@ -1,0 +1,152 @@
+package integration
+
+import (
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	catalog "github.com/jubatus/jubatus-go/learner/service"
+)
+
+// quickServer runs jubatus serve, and waits for its welcome.
+func quickServer(t *testing.T, args ...string) *server {
+	t.Helper()
+	s := &server{addr: porttest.Addr(t)}
+	_, port, _ := strings.Cut(s.addr, ":")
+	s.process = launch(t, "jubatus", append(append([]string{"serve"}, args...), "--port", port)...)
+	s.await(t)
+	poll.Until(t, "the welcome", func() bool { return strings.Contains(s.out.String(), "\nIt ") })
+	return s
+}
+
+// labelsOf returns the labels of a standalone classifier, as JSON.
+func labelsOf(t *testing.T, s *server) string {
+	t.Helper()
+	_, stdout, _ := result(t, "", "jubatus", "call", s.addr, "", "get_labels")
+	return strings.TrimSpace(stdout)
+}
+
+// A server of each type starts without preparation, and answers the request that it prints.
+func TestServeTypes(t *testing.T) {
+	t.Parallel()
+	for _, typ := range catalog.Services() {
+		s := quickServer(t, typ.Type)
+		m := regexp.MustCompile(`curl http://\S+/v1/(\w+)(?: -d '(.*)')?\n`).FindStringSubmatch(s.out.String())
+		if m == nil {
+			t.Fatalf("no request in\n%s", s.out.String())
+		}
+		if code, stdout, stderr := result(t, m[2]+map[bool]string{true: "[]"}[m[2] == ""]+"\n", "jubatus", "call", s.addr, "", m[1], "-"); code != 0 {
+			t.Errorf("%s: %s%s", m[0], stdout, stderr)
+		}
+		s.stop(t)
+	}
+}
+
+func TestServeKeepsItsState(t *testing.T) {
+	t.Parallel()
+	const learned = `{"a":1}`
+	s := quickServer(t, "classifier")
+	if err := callRaw(s.addr, request("train", listOf(pair("a", strDatum("text", "x")))), timeout); err != nil {
+		t.Fatal(err)
+	}
+	_, port, _ := strings.Cut(s.addr, ":")
+	if code, _, stderr := result(t, "", "jubatus", "serve", "stat", "--port="+port); code != 1 || !strings.Contains(stderr, "in use") || !strings.Contains(stderr, "--port") {
+		t.Errorf("on a port in use: code %d, %s", code, stderr)
+	}
+	if second := quickServer(t, "classifier"); labelsOf(t, second) != "{}" {
+		t.Error("a second server has the state of the first")
+	}
+	kill(t, s.process)
+	if s = quickServer(t, "classifier"); labelsOf(t, s) != learned || !strings.Contains(s.out.String(), "--fresh") {
+		t.Errorf("after a kill, the labels are %s", labelsOf(t, s))
+	}
+	s.stop(t)
+	if s = quickServer(t, "classifier", "--fresh"); labelsOf(t, s) != "{}" {
+		t.Errorf("with --fresh, the labels are %s", labelsOf(t, s))
+	}
+}
+
+// A served model file answers as the file does, and goes on learning until the file is learned again.
+func TestServeModel(t *testing.T) {
+	t.Parallel()
+	table := writeFile(t, "iris.csv", string(docs.Iris))
+	prefix := filepath.Join(t.TempDir(), "iris")
+	learn := func(label string) {
+		if code, _, stderr := result(t, "", "jubatus", "learn", table, "--label", label, "--type", "classifier", "--out", prefix); code != 0 {
+			t.Fatal(stderr)
+		}
+	}
+	learn("species")
+	s := quickServer(t, prefix+".jubatus")
+	_, want, quality := result(t, "", "jubatus", "predict", prefix+".jubatus", table)
+	if code, got, stderr := result(t, "", "jubatus", "predict", s.addr, table); code != 0 || got != want || stderr != quality || !strings.HasPrefix(quality, "Right: 9") {
+		t.Errorf("code %d\n%.200s\n%s\nwant\n%.200s\n%s", code, got, stderr, want, quality)
+	}
+	if err := callRaw(s.addr, request("train", listOf(pair("rose", numDatum("petal_width")))), timeout); err != nil {
+		t.Fatal(err)
+	}
+	s.stop(t)
+	if s = quickServer(t, prefix+".jubatus"); !strings.Contains(labelsOf(t, s), "rose") {
+		t.Errorf("after a restart, the labels are %s", labelsOf(t, s))
+	}
+	s.stop(t)
+	learn("petal_width")
+	if s = quickServer(t, prefix+".jubatus"); strings.Contains(labelsOf(t, s), "setosa") {
+		t.Errorf("with a new file, the labels are %s", labelsOf(t, s))
+	}
+}
+
+// piped starts a command whose standard input stays open.
+func piped(t *testing.T, args ...string) (*process, io.Writer) {
+	t.Helper()
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	t.Cleanup(func() { w.Close() })
+	p := &process{Cmd: exec.Command(binary(t), args...), done: make(chan struct{})}
+	p.Dir, p.Env, p.Stdin, p.Stdout, p.Stderr = t.TempDir(), environment(t), r, &p.out, &p.out
+	p.start(t)
+	return p, w
+}
+
+// Rows are handled when they arrive, and an interruption keeps what was learned.
+func TestEndlessPipes(t *testing.T) {
+	t.Parallel()
+	interrupt := func(p *process) {
+		if err := p.Process.Signal(syscall.SIGINT); err != nil || p.exit(t) != 0 {
+			t.Fatalf("%v, or an exit code\n%s", err, p.out.String())
+		}
+	}
+	s := quickServer(t, "classifier")
+	p, in := piped(t, "learn", "-", "--label", "y", "--server", s.addr)
+	for _, step := range [][2]string{{"x,z,y\n1,,a\n", `{"a":1}`}, {"9,k,b\n", `{"a":1,"b":1}`}, {"8,k,b\n1,", `{"a":1,"b":2}`}} {
+		io.WriteString(in, step[0])
+		poll.Until(t, "the labels are "+step[1], func() bool { return labelsOf(t, s) == step[1] })
+	}
+	interrupt(p)
+
+	p, in = piped(t, "learn", "-", "--label", "y")
+	rows := 100_000 // more than a pipe holds, so that the process has begun
+	io.WriteString(in, "x,y\n"+strings.Repeat("1,a\n9,b\n", rows/2))
+	interrupt(p)
+	model := filepath.Join(p.Dir, "model.jubatus")
+
+	p, in = piped(t, "predict", model, "-")
+	io.WriteString(in, "x\n")
+	for _, row := range []string{"9,b,", "1,a,"} {
+		fmt.Fprintln(in, row[:1])
+		poll.Until(t, "the answer "+row, func() bool { return strings.Contains(p.out.String(), row) })
+	}
+	interrupt(p)
+}
