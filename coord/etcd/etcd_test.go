@@ -51,7 +51,7 @@ func (m *member) start() {
 	config := embed.NewConfig()
 	config.Dir = m.dir
 	config.TickMs, config.ElectionMs = 10, 100
-	config.BcryptCost = 4 // the least; the default takes seconds with the race detector
+	config.BcryptCost = 4       // the least; the default takes seconds with the race detector
 	config.UnsafeNoFsync = true // these tests simulate no crashes
 	config.ListenClientUrls = []url.URL{{Scheme: "http", Host: m.client}}
 	config.AdvertiseClientUrls = config.ListenClientUrls
