@@ -373,3 +373,20 @@ func TestResumedLoadCatchesUp(t *testing.T) {
 		}
 	})
 }
+
+// A server that is joining while a model is loaded does not hand over nodes of the earlier one.
+func TestLoadDuringAJoin(t *testing.T) {
+	for delay := 100 * time.Millisecond; delay < 250*time.Millisecond; delay += 10 * time.Millisecond {
+		t.Run(delay.String(), func(t *testing.T) {
+			scenario(t, "graph", 3, func(s *schedule) {
+				s.backUp()
+				s.calls.Wait()
+				s.write(10)
+				s.start(s.machines[3], s.service)
+				time.Sleep(delay)
+				s.loadFile(s.backup)
+				s.compare()
+			})
+		})
+	}
+}

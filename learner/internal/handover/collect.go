@@ -62,6 +62,9 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	if d.Copies == 1 || !p.Owner(d.id) || !returning && !again && !x.releasing && !(behind && (all || d.attempted != version)) {
 		return nil
 	}
+	if d.Epoch() != p.Stamp.Epoch { // the others would take its data for those of the new epoch
+		return errMoved
+	}
 	ctx, end := d.begin(ctx, x)
 	answers, err := d.barrier(ctx, running, false)
 	for _, a := range answers {
