@@ -52,6 +52,35 @@ func TestPythonServices(t *testing.T) {
 	}
 }
 
+// The client takes the data of pandas and numpy, and its estimators work in scikit-learn.
+func TestPythonTables(t *testing.T) {
+	need.NoRace(t, longScenario)
+	t.Parallel()
+	cmd := python(t.Context(), t, "python/tables.py")
+	for _, path := range []string{cmd.Path, "/usr/bin/python3"} {
+		if exec.Command(path, "-c", "import pandas, sklearn").Run() == nil {
+			cmd.Path, cmd.Args[0] = path, path
+			if out, err := cmd.CombinedOutput(); err != nil {
+				t.Errorf("%v\n%s", err, out)
+			}
+			return
+		}
+	}
+	need.Missing(t, "Python needs pandas and scikit-learn (Debian: apt install python3-pandas python3-sklearn)")
+}
+
+// A process that forks while a thread is in a call, or while its own server runs, does not hang.
+func TestPythonFork(t *testing.T) {
+	t.Parallel()
+	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	defer cancel()
+	cmd := python(ctx, t, "python/fork.py")
+	cmd.WaitDelay = timeout
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
 // The calls of the original's tutorial.py learn 20 Newsgroups as well as there.
 func TestPythonTutorial(t *testing.T) {
 	need.System(t)

@@ -35,7 +35,7 @@ func Zip(version string) ([]byte, error) {
 		case "jubatus/version.py":
 			text = fmt.Appendf(nil, "__version__ = %q\n", version)
 		case "pyproject.toml":
-			text = bytes.Replace(text, []byte(`version = "0"`), fmt.Appendf(nil, "version = %q", distribution(version)), 1)
+			text = versionLine.ReplaceAllLiteral(text, fmt.Appendf(nil, "version = %q", distribution(version)))
 		}
 		w, err := z.Create(name)
 		if err != nil {
@@ -54,8 +54,9 @@ func Zip(version string) ([]byte, error) {
 }
 
 var (
-	release   = regexp.MustCompile(`^v?(\d+(?:\.\d+)*)`)
-	separator = regexp.MustCompile(`[^0-9A-Za-z]+`)
+	versionLine = regexp.MustCompile(`(?m)^version = .*`)
+	release     = regexp.MustCompile(`^v?(\d+(?:\.\d+)*)`)
+	separator   = regexp.MustCompile(`[^0-9A-Za-z]+`)
 )
 
 // distribution returns a version that pip accepts: the numbers at the beginning,

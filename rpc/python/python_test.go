@@ -5,6 +5,8 @@ import (
 	"bytes"
 	"io"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/version"
 )
 
 func TestZip(t *testing.T) {
@@ -47,6 +49,15 @@ func TestDistribution(t *testing.T) {
 	} {
 		if got := distribution(version); got != want {
 			t.Errorf("%q is %q to pip, want %q", version, got, want)
+		}
+	}
+}
+
+// A package that pip builds from the repository has the version of the program.
+func TestVersionInTheRepository(t *testing.T) {
+	for name, line := range map[string]string{"pyproject.toml": `version = "`, "jubatus/version.py": `__version__ = "`} {
+		if text, err := files.ReadFile(name); err != nil || !bytes.Contains(text, []byte(line+version.Program+`"`)) {
+			t.Errorf("%s lacks the version %s: %v", name, version.Program, err)
 		}
 	}
 }

@@ -66,6 +66,10 @@ def describe_module(module: ModuleType) -> Iterator[str]:
 
 def main() -> None:
     sys.path.insert(0, sys.argv[1])
+    for name in "numpy", "sklearn.base", "sklearn.utils.validation":  # which jubatus.estimators imports
+        sys.modules[name] = ModuleType(name)
+    for name in "BaseEstimator", "ClassifierMixin", "RegressorMixin":
+        setattr(sys.modules["sklearn.base"], name, type(name, (), {}))
     package = importlib.import_module("jubatus")
     names = [m.name for m in pkgutil.walk_packages(package.__path__, "jubatus.") if "._" not in m.name]
     for name in ["jubatus", "msgpackrpc", *names]:

@@ -38,6 +38,7 @@ def local(config: Union[Mapping[str, Any], str], *options: str, program: Optiona
     """Returns services that run on this machine, for this process alone.
 
     config is the configuration: a dictionary, JSON text or the name of a file.
+    It can also be the name of a model file, which the service then starts with.
     The first use of a service, such as local(config).classifier, starts its
     program on a free port. It ends with close, with a with statement, or with
     this process. options are further options of the program.
@@ -89,11 +90,13 @@ class Program:
         command = find(service, path) + [
             "--listen_addr", self.address.host, "--rpc-port", str(self.address.port), "--timeout", "0", *options]
         with tempfile.TemporaryDirectory(prefix="jubatus-") as folder, tempfile.TemporaryFile() as log:
-            command += ["--configpath", _file(config, folder)]
+            file = _file(config, folder)
+            command += ["--model_file" if _is_model(file) else "--configpath", file]
             # In a session of its own it does not receive the signal of Ctrl-C.
             process = subprocess.Popen(["sh", "-c", _UNTIL_EOF, "sh"] + command, stdin=subprocess.PIPE,
                                        stdout=log, stderr=log, start_new_session=True)
             self.stop = weakref.finalize(self, _stop, process)
+            _processes.add(process)
             self._await(process, log)
 
     def _await(self, process: subprocess.Popen, log: IO[bytes]) -> None:
@@ -116,6 +119,28 @@ def _stop(process: subprocess.Popen) -> None:
     process.wait()
 
 
+_processes: "weakref.WeakSet[subprocess.Popen]" = weakref.WeakSet()
+
+
+def _forked() -> None:
+    """Closes a new process's copies of the pipes, which would keep the programs of its parent running."""
+    for process in list(_processes):
+        assert process.stdin is not None
+        process.stdin.close()
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_forked)
+
+
+def _is_model(name: str) -> bool:
+    try:
+        with open(name, "rb") as file:
+            return file.read(8) == b"jubatus\0"
+    except OSError:  # which the program reports
+        return False
+
+
 def find(service: str, path: Optional[str] = None) -> List[str]:
     """Returns the command that starts the program of a service."""
     command = "juba" + service
@@ -131,6 +156,8 @@ def find(service: str, path: Optional[str] = None) -> List[str]:
 
 def _file(config: Union[Mapping[str, Any], str], folder: str) -> str:
     """Returns the name of a file with the configuration."""
+    if isinstance(config, os.PathLike):
+        return os.fspath(config)
     if isinstance(config, str) and not config.lstrip().startswith("{"):
         return config
     name = os.path.join(folder, "config.json")

@@ -5,6 +5,7 @@ import selectors
 import socket
 import ssl
 import threading
+import weakref
 from typing import Any, Callable, Dict, NoReturn, Optional, Tuple
 
 from . import errors
@@ -147,11 +148,11 @@ class Client:
         self._encoding = unpack_encoding
         self._lock = threading.RLock()
         self._socket: Optional[socket.socket] = None
-        self._process = 0  # the one that has connected; after a fork the other needs its own connection
         self._unpacker = Unpacker(self._receive, unpack_encoding)
         self._unsent = bytearray()
         self._waiting: Dict[int, Future] = {}
         self._last = 0
+        _clients.add(self)
 
     def call(self, method: str, *args: Any) -> Any:
         """Calls the method and returns its result."""
@@ -187,13 +188,11 @@ class Client:
     def connect(self) -> None:
         """Connects to the server, unless there is a working connection."""
         with self._lock:
-            if (self._socket is not None and self._process == os.getpid()
-                    and (self._waiting or not self._ended(self._socket))):
+            if self._socket is not None and (self._waiting or not self._ended(self._socket)):
                 return
             self.close()
             try:
                 self._socket = self.address.socket(self._timeout)
-                self._process = os.getpid()
                 if self._tls is not None:
                     self._socket = self._tls.encrypt(self._socket)
             except OSError as error:
@@ -339,3 +338,19 @@ class Client:
             return False
         except OSError:
             return True
+
+
+_clients: "weakref.WeakSet[Client]" = weakref.WeakSet()
+
+
+def _forked() -> None:
+    """Frees the clients of a new process from the locks and calls of its parent's threads."""
+    for client in list(_clients):
+        client._lock = threading.RLock()
+        for future in client._waiting.values():
+            future._callback = None
+        client._drop(errors.TransportError("the call belongs to the process before the fork"))
+
+
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(after_in_child=_forked)

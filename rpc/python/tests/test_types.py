@@ -22,7 +22,7 @@ class ConvertTest(unittest.TestCase):
         self.assertIs(Datum.of(datum), datum)
 
     def test_bad_datum(self):
-        for value in ["text", 1, None, [], {1: "a"}, {"a": object()}, {"a": {"b": {1, 2}}}]:
+        for value in ["text", 1, None, [], {1.5: "a"}, {"a": object()}, {"a": {"b": 1j}}]:
             with self.subTest(value=value), self.assertRaises(TypeError):
                 Datum.of(value)
 
@@ -44,11 +44,11 @@ class ConvertTest(unittest.TestCase):
         for kind, value, error in [
             (TList(TDatum()), "text", TypeError), (TList(TDatum()), 5, TypeError), (TList(TDatum()), None, TypeError),
             (TList(TUserDef(LabeledDatum)), [("a",)], TypeError),
-            (TList(TUserDef(LabeledDatum)), [(1, {})], TypeError),
+            (TList(TUserDef(LabeledDatum)), [(1.5, {})], TypeError),
             (TUserDef(LabeledDatum), {"name": "a"}, TypeError), (TUserDef(LabeledDatum), 5, TypeError),
             (TFloat(), "1", TypeError), (TInt(True, 4), 1.0, TypeError), (TInt(True, 4), 2**31, ValueError),
             (TInt(False, 4), -1, ValueError), (TString(), b"a", TypeError),
-            (TMap(TString(), TString()), {"a": 1}, TypeError), (TMap(TString(), TString()), [], TypeError),
+            (TMap(TString(), TString()), {"a": 1.5}, TypeError), (TMap(TString(), TString()), [], TypeError),
         ]:
             with self.subTest(value=value), self.assertRaises(error):
                 kind.convert(value)

@@ -1,9 +1,9 @@
 """The datum: named text, numbers and bytes."""
 
 from collections import abc
-from numbers import Real
 from typing import Any, Iterator, List, Mapping, Sequence, Tuple, Union
 
+from . import _values
 from .message_string_generator import MessageStringGenerator
 from .types import TDatum, TFloat, TList, TRaw, TString, TTuple, describe
 
@@ -46,30 +46,33 @@ class Datum:
         """Returns a datum of a dictionary that may hold others, as JSON does.
 
         {"user": {"age": 31}, "tags": ["a", "b"]} has the values user/age,
-        tags[0] and tags[1]. True and False are the numbers 1 and 0, and None is
-        left out.
+        tags[0] and tags[1]. True and False are the numbers 1 and 0, and None and
+        NaN are left out. A row of pandas or numpy can take the place of the
+        dictionary.
         """
         if isinstance(values, cls):
             return values
-        if not isinstance(values, abc.Mapping):
+        row = _values.row(values)
+        if row is None:
             raise TypeError("a datum is a dictionary, not %s" % describe(values))
         datum = cls()
-        for key, value in values.items():
-            datum._add(key, value)
+        for key, value in row.items():
+            datum._add(key if type(key) is str else _values.name(key) or key, value)
         return datum
 
     def _add(self, key: str, value: Any) -> None:
         kind = type(value)
         if type(key) is not str:
             raise TypeError("the names in a datum are text, not %s" % describe(key))
+        if kind is not str and kind is not float and kind is not int:
+            value = _values.plain(value)
         if kind is str:
             self.string_values.append((key, value))
-        elif kind is float:
-            self.num_values.append((key, value))
+        elif isinstance(value, (float, int)):
+            if value == value:
+                self.num_values.append((key, float(value)))
         elif value is None:
             pass
-        elif isinstance(value, Real):
-            self.num_values.append((key, float(value)))
         elif isinstance(value, str):
             self.string_values.append((key, str(value)))
         elif isinstance(value, (bytes, bytearray)):

@@ -11,6 +11,7 @@ from collections import abc
 from numbers import Real
 from typing import Any, Iterable, Iterator, Mapping, Tuple, TypeVar, Union
 
+from . import _values
 from .compat import binary_types, int_types, string_types
 
 __all__ = [
@@ -77,6 +78,8 @@ class TFloat(TPrimitive):
         super().__init__((float,))
 
     def convert(self, m: Any) -> float:
+        if not isinstance(m, Real):
+            m = _values.plain(m)
         check_type(m, Real)
         return float(m)
 
@@ -118,6 +121,9 @@ class TString(_Type):
     def from_msgpack(self, m: Any) -> str:
         return m.decode("utf-8", "surrogateescape") if isinstance(m, binary_types) else self.to_msgpack(m)
 
+    def convert(self, m: Any) -> str:
+        return self.to_msgpack(m if isinstance(m, str) else _values.name(m) or m)
+
 
 class TDatum(_Type):
     datum: Any = None  # the class Datum, set by its module, which imports this one
@@ -133,7 +139,7 @@ class TDatum(_Type):
         return self.datum.of(m).to_msgpack()
 
     def single(self, m: Any) -> bool:
-        return isinstance(m, (self.datum, abc.Mapping))
+        return isinstance(m, self.datum) or _values.row(m) is not None
 
 
 class TNullable(_Type):
@@ -169,7 +175,7 @@ class TList(_Type):
             return [self.type.convert(m)]
         if isinstance(m, (str, bytes)) or not isinstance(m, abc.Iterable):
             check_type(m, list)
-        return [self.type.convert(element) for element in m]
+        return [self.type.convert(element) for element in _values.rows(m)]
 
 
 class TMap(_Type):
@@ -238,7 +244,8 @@ class TUserDef(_Type):
     def single(self, m: Any) -> bool:
         # The first member of every struct that is in lists of arguments is text or a number.
         return (isinstance(m, (self.type, abc.Mapping))
-                or isinstance(m, (list, tuple)) and len(m) > 0 and isinstance(m[0], (str, Real)))
+                or isinstance(m, (list, tuple)) and len(m) > 0
+                and (isinstance(m[0], Real) or _values.name(m[0]) is not None))
 
 
 class TEnum(_Type):
