@@ -25,7 +25,8 @@ X, y = IRIS.drop(columns="species"), IRIS["species"]
 class Values(unittest.TestCase):
     def test_values(self):
         datum = jubatus.Datum.of({
-            "nan": float("nan"), "nan32": np.float32("nan"), "na": pd.NA, "nat": pd.NaT, "nat64": np.datetime64("NaT", "s"),
+            "nan": float("nan"), "nan32": np.float32("nan"), "na": pd.NA, "nat": pd.NaT,
+            "nat64": np.datetime64("NaT", "s"),
             np.str_("flag"): np.bool_(True), 7: np.int8(3), "price": decimal.Decimal("1.5"), "v": np.array([1, 2]),
             "at": pd.Timestamp("2024-05-01 10:30"), "day": datetime.date(2024, 5, 1), "t": np.datetime64("2024-05-01"),
             "wait": pd.Timedelta(minutes=1), "wait64": np.timedelta64(2, "m"), "tags": {"b", "a"}, "s": np.str_("x"),

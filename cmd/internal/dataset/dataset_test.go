@@ -175,6 +175,10 @@ func TestUnusualValues(t *testing.T) {
 		{"text,Y\nhi,a\nho,b\n", Options{Names: []string{"y"}}, "text=hi Y=a\ntext=ho Y=b\n"},
 		{"#,y\n1,#a\n", Options{}, "#=1 y=#a\n"},
 		{"a,b\n", Options{}, ""},
+		{"s,s,k\nl,w,y\n1,2,a\n3,4,a\n", Options{}, "l=1 w=2 y=a\nl=3 w=4 y=a\n! line 1 (\"s,s,k\"): " + string(beforeTable) + "\n"},
+		{"l,w,y\ncm,cm,kind\n1,2,a\n3,4,a\n", Options{}, "l=1 w=2 y=a\nl=3 w=4 y=a\n! line 2 (\"cm,cm,kind\"): " + string(units) + "\n"},
+		{",l,y\nno,cm,-\n0,2,a\n1,4,a\n", Options{}, "column1=0 l=2 y=a\ncolumn1=1 l=4 y=a\n! line 2 (\"no,cm,-\"): " + string(units) + "\n"},
+		{"l,w,y\n-,-,b\n1,2,a\n3,4,a\n", Options{}, "l=- w=- y=b\nl=1 w=2 y=a\nl=3 w=4 y=a\n"},
 		{"name,number\npadded\x00,1000000\n", Options{}, "name=padded\x00 number=1000000\n"},
 		{"n,y\n-999.0,NA\n", Options{Missing: []string{"-999"}}, "y=NA\n"},
 

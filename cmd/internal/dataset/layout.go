@@ -53,11 +53,21 @@ func isTitle(all []record, width int, o Options) bool {
 	if len(first.fields) != width && isComment(first.text) {
 		return true
 	}
-	if len(first.fields) == width && filled(first.fields) == width || len(first.fields) > width && !isHeaderBelow(all, width, o) {
+	if len(first.fields) == width && filled(first.fields) == width {
+		return o.Header != "no" && namesGroups(first.fields, all[1].fields, all[2:], o.Names)
+	}
+	if len(first.fields) > width && !isHeaderBelow(all, width, o) {
 		return false
 	}
 	lone := width > 2 && filled(first.fields) == 1 && !isNumber(first.fields[0])
 	return lone && len(first.fields) < width || isHeaderBelow(all, width, o)
+}
+
+// namesGroups reports whether the first of two rows of names has those of groups of columns.
+func namesGroups(first, second []string, rows []record, known []string) bool {
+	repeats := func(fields []string) bool { return len(slices.Compact(slices.Clone(fields))) < len(fields) }
+	return len(first) == len(second) && !slices.Equal(first, second) && areUnits(second, rows) &&
+		(repeats(first) && !repeats(second) || hasKnownName(second, rows, known) && !hasKnownName(first, rows, known))
 }
 
 // isHeaderBelow reports whether the first record with all its fields, apart from a first one, comes
@@ -70,7 +80,7 @@ func isHeaderBelow(all []record, width int, o Options) bool {
 		return false
 	}
 	header, rows := all[i].fields, all[i+1:]
-	return hasKnownName(header, rows, o.Names) || namesNumbers(header, rows) && !areUnits(header, rows) ||
+	return hasKnownName(header, rows, o.Names) || namesNumbers(header, rows) && namesTexts(header, rows) ||
 		filled(all[0].fields) == 1 && width > 1 && isHeader(header, rows, nil)
 }
 
@@ -177,16 +187,29 @@ func namesNumbers(fields []string, rows []record) bool {
 	return found
 }
 
-// areUnits reports whether fields are short texts for the columns of numbers, and nothing or a dash
-// for the others.
-func areUnits(fields []string, rows []record) bool {
+// namesTexts reports whether a field for a column of texts has more than a dash or a remark in brackets.
+func namesTexts(fields []string, rows []record) bool {
 	for i, field := range fields {
-		field = strings.TrimSpace(field)
-		if !profileOf(rows, i, fields).numeric() && !isMissing(field) && !strings.ContainsAny(field[:1], "([") {
+		if field = strings.TrimSpace(field); !profileOf(rows, i, fields).numeric() && !isMissing(field) && !strings.ContainsAny(field[:1], "([") {
+			return true
+		}
+	}
+	return false
+}
+
+// areUnits reports whether fields are texts for the columns of numbers, and no values of the others.
+// A row with one unreadable number, or with placeholders for numbers, and a new text is a row of data.
+func areUnits(fields []string, rows []record) bool {
+	numeric := 0
+	for i, field := range fields {
+		if p := profileOf(rows, i, fields); p.numeric() {
+			numeric++
+		} else if p.seen[strings.TrimSpace(field)] {
 			return false
 		}
 	}
-	return len(rows) > 1 && namesNumbers(fields, rows)
+	return len(rows) > 1 && namesNumbers(fields, rows) &&
+		(!namesTexts(fields, rows) || numeric > 1 && !slices.ContainsFunc(fields, cell.Placeholder))
 }
 
 func isMissing(field string) bool { return cell.Missing(field) || cell.Placeholder(field) }

@@ -50,8 +50,10 @@ func (l *lines) sample(skip int) ([]byte, error) {
 	for ; skip > 0 && (err == nil || errors.Is(err, io.EOF)); skip-- {
 		if _, err = l.read(); skip == 1 && err == nil {
 			start, err = l.peek(2)
+		} else if errors.Is(err, io.EOF) {
+			return nil, fmt.Errorf("--skip: the file has only %d lines", l.number)
 		} else if err != nil {
-			return nil, fmt.Errorf("skip line %d: %w", l.number+1, err)
+			return nil, err
 		}
 	}
 	if errors.Is(err, io.EOF) {

@@ -2,6 +2,7 @@ package learn
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -49,7 +50,7 @@ func newColumn(name, use string, s *stats, keep bool) column {
 		if c.Use = asText; s.isNumber() {
 			c.Use = asNumber
 		}
-		switch why := s.useless(name, c.Use); {
+		switch why := s.useless(c.Use); {
 		case keep && why == empty:
 			c.Use = asItComes
 		case why != "" && !(keep && why == alwaysTheSame):
@@ -75,7 +76,7 @@ func (s *stats) different() string {
 }
 
 // useless returns why a column cannot help to predict anything, or "".
-func (s *stats) useless(name, use string) string {
+func (s *stats) useless(use string) string {
 	number, numbers, rows := use == asNumber, s.numbers, s.rows
 	unique := s.present >= many && len(s.seen) == min(s.present, maxSeen)
 	switch {
@@ -85,7 +86,7 @@ func (s *stats) useless(name, use string) string {
 		return alwaysTheSame
 	case number && !numbers.fraction && s.present >= many && s.steps == s.present-1:
 		return "row number"
-	case number && !numbers.fraction && unique && isID(name):
+	case number && !numbers.fraction && unique && s.id:
 		return "id"
 	case !number && unique && !s.words:
 		return allDifferent
@@ -97,7 +98,7 @@ func (s *stats) useless(name, use string) string {
 // isID reports whether a column's name says that its values are ids.
 func isID(name string) bool {
 	name = strings.ToLower(name)
-	return name == "id" || strings.HasSuffix(name, "_id") || strings.HasSuffix(name, " id") || name == "uuid"
+	return slices.Contains([]string{"id", "uuid", "index", "row", "unnamed: 0"}, name) || strings.HasSuffix(name, "_id") || strings.HasSuffix(name, " id")
 }
 
 // maxLabels is how many different integers are labels rather than numbers.

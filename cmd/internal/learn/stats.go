@@ -16,6 +16,7 @@ type stats struct {
 	words         bool // whether texts can have several words
 	seen          map[string]int
 	example       string
+	id            bool // whether its name says that its values are ids
 
 	spelling  cell.Spelling
 	decided   bool   // whether the file or the user says which decimal mark it has
@@ -33,6 +34,10 @@ const dense = 0.25
 // gather returns the stats of a table's columns. decimal is the decimal mark, or empty.
 func gather(t *table, label int, decimal string) []stats {
 	all := make([]stats, len(t.Names()))
+	for i, name := range t.Names() {
+		// pandas and R leave the name of their index empty.
+		all[i].id = isID(name) || i == 0 && t.Named() && name == "column1"
+	}
 	for _, row := range t.ahead {
 		for i := range row.Values {
 			v := &row.Values[i]
@@ -84,13 +89,13 @@ func (s span) String() string { return format(round(s.low)) + " to " + format(ro
 const maxSeen = 10000
 
 // add counts a value of a column. Different values are not counted if the file
-// declares them as numbers, unless they are the label: there may be very many such
+// declares them as numbers, unless they are the label or ids: there may be very many such
 // columns.
 func (s *stats) add(v *dataset.Value, label bool) {
 	if s.present++; s.present == 1 {
 		s.example, s.last = text(v), math.NaN()
 	}
-	if v.Kind == dataset.Number && !label {
+	if v.Kind == dataset.Number && !label && !s.id {
 		return
 	}
 	if _, ok := cell.ParseTime([]byte(v.Text)); ok {
