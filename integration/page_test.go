@@ -10,6 +10,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	tables "github.com/jubatus/jubatus-go/learner/service"
 )
@@ -57,12 +58,12 @@ func TestPageOfUnknownData(t *testing.T) {
 	t.Parallel()
 	browser := browse(t)
 	for _, test := range []struct {
-		typ      string
-		examples [][]any
-		want     string
+		typ                string
+		examples           [][]any
+		first, field, want string
 	}{
-		{"regression", [][]any{{0, map[string]any{"x": 1}}}, "None of these fields"},
-		{"classifier", [][]any{{"a", map[string]any{"text": "red"}}, {"b", map[string]any{"text": "blue"}}}, "None of these values"},
+		{"regression", [][]any{{0, map[string]any{"x": 1}}}, "About", ".line .name", "None of these fields"},
+		{"classifier", [][]any{{"a", map[string]any{"text": "red"}}, {"b", map[string]any{"text": "blue"}}}, "Write something", "textarea", "None of these values"},
 	} {
 		s := serve(t, "juba"+test.typ, `{"edition": 2, "method": "adaptive"}`)
 		if !post(t.Context(), "http://"+s.addr+"/v1/train", test.examples) {
@@ -72,10 +73,48 @@ func TestPageOfUnknownData(t *testing.T) {
 		p.mu.Lock()
 		p.refused = "/v1/explain"
 		p.mu.Unlock()
-		p.says(t, "h1", "Write something")
-		p.tabTo(t, "textarea")
+		p.says(t, "h1", test.first)
+		p.tabTo(t, test.field)
 		p.press(t, "lunch")
 		p.says(t, ".answer .sub", test.want)
+	}
+}
+
+// The page has a field with an example for each column, and judges answers on the scale of their method.
+func TestPageKnowsTheModel(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	browser := browse(t)
+	var readings []any
+	for i := range 200 {
+		readings = append(readings, map[string]any{"load": 20 + i*7%11, "host": "web1", "day": "2024-05-01"})
+	}
+	for _, test := range []struct {
+		typ, method string
+		data        any
+		fields      string
+		says        []string
+		unknown     string // after the first field was renamed
+	}{
+		{"anomaly", "add_bulk", readings, "day=2024-05-01 host=web1 load=25", []string{"This is like the others", "3: one in a thousand"}, "Outlier score"},
+		{"recommender", "update_row", []any{"ann", map[string]any{"dune": 5}}, "dune=5", []string{"Most like ann"}, "None of these fields"},
+	} {
+		config, _ := docs.Starter(test.typ)
+		s := serve(t, "juba"+test.typ, string(config))
+		if !post(t.Context(), "http://"+s.addr+"/v1/"+test.method, test.data) {
+			t.Fatal("the data were refused")
+		}
+		p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
+		for _, text := range test.says {
+			p.says(t, ".answer", text)
+		}
+		const fields = `[...document.querySelectorAll('.line')].map(l => l.children[0].value + '=' + l.children[1].value).join(' ')`
+		if got := evaluate[string](t, p, fields); got != test.fields {
+			t.Errorf("%s: the fields are %s, want %s", test.typ, got, test.fields)
+		}
+		p.tabTo(t, ".line .name")
+		p.press(t, "other")
+		p.says(t, ".answer", test.unknown)
 	}
 }
 

@@ -55,18 +55,28 @@ function labels([list], {unknown, before, taught, pick, proxy}) {
 
 const number = x => Number.isFinite(Number(x)) ? short(Number(x)) : 'infinite';
 
+// outlier shows a score on the scale of its method.
+function outlier(value, {method}) {
+  const [odd, mark, key] = method === 'tails' ? [Number(value) >= 3, 3, '3: one in a thousand is as odd'] : [Number(value) > 1.5, 1, '1: like the others'];
+  return [title('Outlier score', number(value), odd ? 'This is unlike the others.' : 'This is like the others.'),
+    Number.isFinite(Number(value)) && [bars([{name: 'this', value: Number(value), first: true}], {mark}),
+      h('p', {class: 'dim key'}, h('i', {class: 'waskey'}), key)]];
+}
+
+// similar shows rows. Their scores are similarities, or negative distances, of which 0 is the best.
+function similar(list, {method}) {
+  if (!list.length) return title('', 'Nothing like it yet', 'Keep it under an id, and write something similar.');
+  if (!known(list) && ['cosine', 'inverted_index', 'minhash'].includes(method)) return title('', 'Can’t tell', 'No row has anything in common with it.');
+  return [title('Most like', list[0].id), bars(list.map((r, i) => ({name: r.id, value: r.score, first: i === 0})))];
+}
+
 // views shows results by their type.
 const views = {
   '[[estimate_result]]': labels,
   '[double]': ([value], {unknown, before}) => unknown ? title('', 'Can’t tell', unknown)
     : title('About', number(value), before && `Before you taught it, it said ${number(before[0])}.`),
-  double: value => [
-    title('Outlier score', number(value), Number(value) > 1.5 ? 'This is unlike the others.' : 'This is like the others.'),
-    Number.isFinite(Number(value)) && [bars([{name: 'this', value: Number(value), first: true}], {mark: 1}),
-      h('p', {class: 'dim key'}, h('i', {class: 'waskey'}), '1: like the others')]],
-  '[id_with_score]': list => list.length
-    ? [title('Most like', list[0].id), bars(list.map((r, i) => ({name: r.id, value: r.score, first: i === 0})))]
-    : title('', 'Nothing like it yet', 'Keep it under an id, and write something similar.'),
+  double: outlier,
+  '[id_with_score]': similar,
   '[feature]': list => [title('', plural(list.length, 'feature'), list.length ? 'This is what engines see of the data, and how much each part counts.'
     : 'Parts that all documents have count for nothing. Count different ones.'),
     bars(list.slice(0, 12).map(f => ({name: f.key, value: f.value})), {})],
@@ -74,8 +84,11 @@ const views = {
     h('ul', {class: 'known next'}, Object.entries(value).map(([k, v]) => h('li', null, h('span', null, k), h('span', null, typeof v === 'number' ? short(v) : String(v)))))],
 };
 
-export const answer = (type, result, options) => result === null
-  ? title('', 'Too little to compare with', 'Keep more, and the server finds groups.') : views[type](result, options);
+export function answer(type, result, options) {
+  if (result === null) return title('', 'Too little to compare with', 'Keep more, and the server finds groups.');
+  const compares = ['double', '[id_with_score]', 'datum'].includes(type);
+  return options.unknown && compares ? title('', 'Can’t tell', options.unknown) : views[type](result, options);
+}
 
 // hideMore shows only the best rows again.
 export function hideMore() { all = false; }

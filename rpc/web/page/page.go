@@ -14,6 +14,7 @@ import (
 	"mime"
 	"net/http"
 	"path"
+	"regexp"
 	"strings"
 	"sync"
 )
@@ -32,6 +33,10 @@ type file struct {
 	text, packed []byte // as it is, and with gzip
 }
 
+// commentLine matches a line of JavaScript that browsers do not need, without its end, so that
+// errors keep their line numbers.
+var commentLine = regexp.MustCompile(`(?m)^ *//.*`)
+
 // load reads and compresses all files once, when the first browser asks.
 var load = sync.OnceValue(func() map[string]file {
 	entries, err := files.ReadDir(".")
@@ -43,6 +48,9 @@ var load = sync.OnceValue(func() map[string]file {
 		text, err := files.ReadFile(e.Name())
 		if err != nil {
 			panic(err) // likewise
+		}
+		if path.Ext(e.Name()) == ".js" {
+			text = commentLine.ReplaceAll(text, nil)
 		}
 		var packed bytes.Buffer
 		z := gzip.NewWriter(&packed)

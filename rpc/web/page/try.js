@@ -7,6 +7,7 @@ import {answer, hideMore} from './answer.js';
 import {program} from './code.js';
 import {reasons, marked, unknown} from './why.js';
 import {sets} from './sets.js';
+import {model, describe, fields, unlearned} from './columns.js';
 import * as form from './form.js';
 import {first} from './words.js';
 
@@ -39,8 +40,13 @@ async function start() {
   started = true;
   try {
     await countLabels();
-    const known = method('get_evaluation') && (await evaluation(true))?.mistakes?.[0]?.data;
-    if (known && !Object.keys(datum()).length) box.fields = fieldsOf(known).map(f => ({...f, value: ''}));
+    await describe();
+    const mistake = !fields().length && method('get_evaluation') && (await evaluation(true))?.mistakes?.[0]?.data;
+    const known = mistake ? fieldsOf(mistake).map(f => ({...f, value: ''})) : fields();
+    if (known.length && !Object.keys(datum()).length) {
+      box.fields = known;
+      await query();
+    }
   } catch (e) {
     box.problem = e.message;
   }
@@ -72,7 +78,7 @@ async function query() {
   }
   try {
     const result = after && !await ask(after) ? null : await ask(name, body(name, values(name, data, '')), signal);
-    answered = {datum: data, result, unknown: method('explain') ? await unknown(data, signal) : ''};
+    answered = {datum: data, result, unknown: method('explain') ? await unknown(data, signal) : unlearned(data)};
     box.problem = '';
     changed();
     if (labels) await explain(data, result[0], signal);
@@ -107,6 +113,7 @@ async function teach(e) {
     await call(name, body(name, values(name, data, said)));
     taught.unshift({fields: box.fields.map(f => ({...f})), said});
     await countLabels();
+    if (model.columns.length) await describe();
     await query();
     if (same(data, datum())) before = {result: old?.unknown ? undefined : old?.result, said};
     // Behind a proxy, another server may have answered. It learns of this with a MIX.
@@ -154,7 +161,7 @@ function area(f) {
       marked(f.value, words).map(([part, weight]) => weight ? h('mark', {style: {'--w': weight.toFixed(2)}}, part) : part), '\u200b'),
     h('textarea', {
       class: 'text', 'aria-label': f.name, rows: 1, value: f.value, spellcheck: 'false', onkeydown: keys,
-      placeholder: 'Write something, such as: cheap pills, no questions asked',
+      placeholder: f.name === 'text' ? 'Write something, such as: cheap pills, no questions asked' : 'Write something',
       oninput: e => { f.value = e.target.value; typed(); },
     }));
 }
@@ -200,7 +207,7 @@ const pick = label => { box.said = label; document.getElementById('said').focus(
 function reply() {
   const {ask: name} = engine();
   if (answered && (!labels || answered.result[0].length)) {
-    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, before: before?.result, taught: before?.said, pick, proxy: server.about.kind === 'proxy'});
+    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, before: before?.result, taught: before?.said, pick, method: model.method, proxy: server.about.kind === 'proxy'});
   }
   const known = Object.entries(labels || {}).sort((a, b) => b[1] - a[1]);
   if (labels && !known.length) return firstRun();

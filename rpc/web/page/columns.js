@@ -1,0 +1,40 @@
+// What a model knows about its data: its columns, and the method that learns them.
+import {ask, method} from './server.js';
+
+const most = 40; // fields
+
+// model has the learned columns, of which there are none in edition 1, and the method's name.
+export const model = {columns: [], method: ''};
+
+// describe asks the server for these. The page also works without them.
+export async function describe() {
+  try {
+    const config = JSON.parse(await ask('get_config'));
+    model.method = config.method ?? '';
+    if (config.edition >= 2 && method('get_columns')) model.columns = (await ask('get_columns')).filter(c => c.count > 0);
+  } catch {
+    model.columns = [];
+  }
+}
+
+// example returns a value of a column, or nothing if the model keeps none.
+function example({kind, min, max, values}) {
+  if (kind === 'time') return new Date(max * 1000).toISOString().replace(/(T00:00:00)?\.000Z$/, '');
+  if (kind !== 'number') return values[0]?.value ?? '';
+  const middle = (min + max) / 2;
+  return String(Number.isInteger(min) && Number.isInteger(max) ? Math.round(middle) : Number(middle.toPrecision(4)));
+}
+
+// fields returns one for each of the most frequent columns, with an example. A single
+// text stays empty, because the server answers while it is written.
+export function fields() {
+  const all = model.columns.filter(c => c.kind !== 'vector' && c.kind !== 'binary').sort((a, b) => b.count - a.count).slice(0, most);
+  const long = all.find(c => c.kind === 'text' || c.key === 'text' && c.kind === 'category');
+  return all.map(c => ({name: c.key, value: c === long ? '' : example(c), type: c.kind === 'number' ? 'number' : 'text', long: c === long}));
+}
+
+// unlearned says so if the model has columns, but none of the keys of a datum.
+export function unlearned(datum) {
+  const none = model.columns.length > 0 && !model.columns.some(c => Object.hasOwn(datum, c.key));
+  return none ? 'None of these fields has been taught.' : '';
+}
