@@ -18,20 +18,23 @@ import (
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
-// attempts is how often a copy is begun.
+// attempts is how often a copy is begun without a new checkpoint in between.
 const attempts = 3
 
 // copyState writes everything before a point to a new state directory, or the model that results
 // from it to a model file. If resume is not zero, that includes everything from there on.
 func copyState(ctx context.Context, out, warnings io.Writer, dir, to string, until, resume point) error {
-	for i := 1; ; i++ {
+	for i, latest := 1, uint64(0); ; i++ {
 		s, err := open(dir)
 		if err == nil {
+			if s.last().Next > latest {
+				i, latest = 1, s.last().Next
+			}
 			err = s.copy(ctx, out, warnings, to, until, resume)
 			s.journal.Close()
 		}
 		// The server may have written new checkpoints and deleted the one to copy.
-		if i == attempts || !errors.Is(err, fs.ErrNotExist) {
+		if i == attempts || !errors.Is(err, fs.ErrNotExist) || ctx.Err() != nil {
 			return err
 		}
 	}

@@ -32,11 +32,15 @@ func open(dir string) (*state, error) {
 	}
 	s := &state{dir: dir, journal: view}
 	if err = s.findCheckpoints(); err != nil {
-		view.Close()
+		if view.Close(); errors.Is(err, errReplaced) {
+			return open(dir)
+		}
 		return nil, err
 	}
 	return s, nil
 }
+
+var errReplaced = errors.New("the server has replaced all checkpoints meanwhile")
 
 func (s *state) findCheckpoints() error {
 	numbers, err := checkpoint.List(s.dir)
@@ -54,6 +58,9 @@ func (s *state) findCheckpoints() error {
 		}
 	}
 	if len(s.checkpoints) == 0 {
+		if now, _ := checkpoint.List(s.dir); len(now) > 0 && !slices.Contains(numbers, slices.Max(now)) {
+			return errReplaced
+		}
 		return errors.Join(append(s.damaged, fmt.Errorf("%s has no checkpoint that can be read, so it is not the state directory of a server", s.dir))...)
 	}
 	typ := s.last().Type
