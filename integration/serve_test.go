@@ -137,8 +137,8 @@ func TestEndlessPipes(t *testing.T) {
 	interrupt(p)
 
 	p, in = piped(t, "learn", "-", "--label", "y")
-	rows := 100_000 // more than a pipe holds, so that the process has begun
-	io.WriteString(in, "x,y\n"+strings.Repeat("1,a\n9,b\n", rows/2))
+	blanks := strings.Repeat(" ", 400) // more in all than a pipe holds, so that the process has begun
+	io.WriteString(in, "x,y\n"+strings.Repeat("1,a"+blanks+"\n9,b"+blanks+"\n", 500))
 	interrupt(p)
 	model := filepath.Join(p.Dir, "model.jubatus")
 
