@@ -145,6 +145,10 @@ func (g *group) start(t testing.TB, program, addr string, options ...string) *se
 	t.Helper()
 	host, port, _ := strings.Cut(addr, ":")
 	args := append([]string{"-b", host, "-p", port}, g.location...)
+	if strings.HasSuffix(program, "_proxy") {
+		// The default of 10 s would limit the CPU time of a call, such as one with many images.
+		args = append(args, "-I", seconds(timeout))
+	}
 	s := &server{process: launch(t, program, longTimeout(append(args, options...))...), addr: addr}
 	s.await(t)
 	return s
