@@ -135,7 +135,7 @@ func (c *Client) send(method string, params, body []byte) (*Pending, error) {
 	if c.state == open && !c.writing && c.outstanding == 1 && len(c.ahead) == 0 && len(c.out) <= minBuffer {
 		buf := c.beginWrite()
 		n, err := c.w.Write(buf)
-		if c.endWrite(buf, n, err); len(c.out) > 0 {
+		if c.endWrite(buf, n, err); c.written < c.queued {
 			c.wakeWriter()
 		}
 	} else {

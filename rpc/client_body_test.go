@@ -2,8 +2,12 @@ package rpc
 
 import (
 	"bytes"
+	"context"
+	"io"
+	"net"
 	"sync"
 	"testing"
+	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -39,4 +43,26 @@ func TestCallBody(t *testing.T) {
 	if !bytes.Equal(body, before) {
 		t.Error("the body has changed")
 	}
+}
+
+// A call with a body is sent if it is queued while another caller writes its own request.
+func TestBodyDuringWrite(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		near, far := net.Pipe()
+		c := NewClient("", ClientOptions{Dial: func(context.Context, string) (net.Conn, error) { return near, nil }})
+		body := make([]byte, 2*busyBuffer)
+		var calls sync.WaitGroup
+		synctest.Wait()
+		calls.Go(func() { c.Call(t.Context(), "small", []byte{0x90}) }) //nolint:errcheck // nothing answers
+		synctest.Wait()
+		calls.Go(func() { c.CallBody(t.Context(), "large", mpack.AppendRawHeader([]byte{0x91}, len(body)), body) }) //nolint:errcheck // likewise
+		synctest.Wait()
+		var received int64
+		calls.Go(func() { received, _ = io.Copy(io.Discard, far) })
+		synctest.Wait()
+		c.Close()
+		if calls.Wait(); received < int64(len(body)) {
+			t.Errorf("only %d bytes were sent", received)
+		}
+	})
 }

@@ -262,7 +262,7 @@ func (c *Client) flushNow() {
 	for c.state == open && !c.writing && !c.blocked && len(c.ahead) == 0 && len(c.out) > 0 {
 		buf := c.beginWrite()
 		n, err := c.w.TryWrite(buf)
-		if c.endWrite(buf, n, err); c.blocked {
+		if c.endWrite(buf, n, err); c.blocked || len(c.ahead) > 0 {
 			c.wakeWriter()
 		}
 	}
