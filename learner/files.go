@@ -23,18 +23,19 @@ type event struct {
 	mu   sync.Mutex
 	at   int64 // Unix seconds, 0 if never
 	path string
+	id   string // in the file
 }
 
-func (e *event) set(at int64, path string) {
+func (e *event) set(at int64, path, id string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	e.at, e.path = at, path
+	e.at, e.path, e.id = at, path, id
 }
 
-func (e *event) get() (at int64, path string) {
+func (e *event) get() (at int64, path, id string) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	return e.at, e.path
+	return e.at, e.path, e.id
 }
 
 // modelPath returns the path of the model file with an id.
@@ -98,7 +99,7 @@ func (n *Node) save(c *engine.Call) error {
 	if err := n.saver.Save(c.Context, path, system); err != nil {
 		return err
 	}
-	n.saved.set(now, path)
+	n.saved.set(now, path, id)
 	n.log.Info("saved to " + path)
 	c.Out = mpack.AppendMapHeader(c.Out, 1)
 	c.Out = mpack.AppendRaw(c.Out, n.opts.id())
@@ -197,7 +198,7 @@ func (n *Node) unpackChecked(f *modelfile.File, path string) (commit func(), err
 		if replace(); notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
-		n.loaded.set(n.opts.Now().Unix(), path)
+		n.loaded.set(n.opts.Now().Unix(), path, f.System.ID)
 		n.log.Info("loaded from " + path)
 	}, nil
 }

@@ -93,7 +93,7 @@ func (n *Node) metrics() metrics.Collector {
 			set(modelMemory, float64(n.growth.size.Load()))
 			set(modelMemoryLimit, float64(n.growth.max))
 		}
-		if at, _ := n.saved.get(); at > 0 {
+		if at, _, _ := n.saved.get(); at > 0 {
 			set(modelSaved, float64(at))
 		}
 		if n.cluster != nil {

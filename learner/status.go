@@ -39,12 +39,15 @@ func (n *Node) status(set func(key, value string)) {
 	set("configpath", n.configPath)
 	flag("is_standalone", n.cluster == nil)
 	set("update_count", strconv.FormatUint(n.updates.Load(), 10))
-	at, path := n.saved.get()
+	at, path, _ := n.saved.get()
 	number("last_saved", at)
 	set("last_saved_path", path)
-	at, path = n.loaded.get()
+	at, path, id := n.loaded.get()
 	number("last_loaded", at)
 	set("last_loaded_path", path)
+	if id != "" {
+		set("last_loaded_id", id)
+	}
 
 	n.server.Status(set)
 	number("call_timeout", int64(n.server.Stats().CallTimeout/time.Second))

@@ -89,6 +89,9 @@ func (a *Anomaly) addHere(c *engine.Call, s *call) (float64, error) {
 	c.Lock()
 	a.begin(c, s.id)
 	score, err := a.Model.add(s.id, &s.sample)
+	if err == nil {
+		a.latest.Add(c, s.id, score, &s.datum)
+	}
 	c.Unlock()
 	return score, err
 }

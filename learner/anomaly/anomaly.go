@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/ids"
+	"github.com/jubatus/jubatus-go/learner/internal/outliers"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/inverted"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
@@ -23,6 +24,9 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
+// The lowest scores of anomalies.
+const lofThreshold, tailsThreshold = 2, 3
+
 // Anomaly is the engine of the anomaly service.
 type Anomaly struct {
 	*vectors.Engine[method]
@@ -30,6 +34,7 @@ type Anomaly struct {
 	log   *slog.Logger
 	homes *similar.Homes // nil if the method stores no original features
 
+	latest *outliers.List
 	nextID atomic.Uint64 // for the next row, if standalone
 	calls  sync.Pool     // of *call, for add
 }
@@ -113,7 +118,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	e.Converter.Weights().CountOccurrences(env.Foreign)
-	a := &Anomaly{Engine: e, peers: env.Peers, log: env.Log}
+	a := &Anomaly{Engine: e, peers: env.Peers, log: env.Log, latest: outliers.New(lofThreshold, env.Now)}
 	if l, ok := e.Model.(*fullLOF); ok && env.Peers != nil {
 		a.homes = similar.NewHomes(l.index, l.restore, l.discard)
 		return withHomes{a, a.homes}, nil
@@ -124,16 +129,24 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 // Handlers implements engine.Engine.
 func (a *Anomaly) Handlers() map[string]engine.Handler {
 	return a.homes.AddHandlers(map[string]engine.Handler{
-		"add":          a.add,
-		"add_bulk":     a.addBulk,
-		"update":       engine.Handle(a.store(method.update), readID, a.readUpdate),
-		"overwrite":    engine.Handle(a.store(method.overwrite), readID, a.readUpdate),
-		"clear_row":    engine.Handle(a.clearRow, readID),
-		"clear":        a.Clear, // ids are not reused
-		"get_columns":  engine.Append0(a.Converter.AppendColumns),
-		"calc_score":   engine.Handle(a.score, a.readDatum),
-		"get_all_rows": engine.Append0(a.ids),
+		"add":           a.add,
+		"add_bulk":      a.addBulk,
+		"update":        engine.Handle(a.store(method.update), readID, a.readUpdate),
+		"overwrite":     engine.Handle(a.store(method.overwrite), readID, a.readUpdate),
+		"clear_row":     engine.Handle(a.clearRow, readID),
+		"clear":         a.clear,
+		"get_anomalies": engine.Append0(a.latest.Append),
+		"get_columns":   engine.Append0(a.Converter.AppendColumns),
+		"calc_score":    engine.Handle(a.score, a.readDatum),
+		"get_all_rows":  engine.Append0(a.ids),
 	})
+}
+
+// clear deletes all rows. Their ids are not reused.
+func (a *Anomaly) clear(c *engine.Call) error {
+	err := a.Clear(c)
+	a.latest.Clear()
+	return err
 }
 
 func readID(r *mpack.Reader, c *call) (err error) {
@@ -177,6 +190,9 @@ func (a *Anomaly) store(how func(m method, id []byte, x *sample) (float64, error
 			return out, nil
 		}
 		score, err := how(a.Model, c.id, &c.sample)
+		if err == nil {
+			a.latest.Add(c.Call, c.id, score, &c.datum)
+		}
 		return mpack.AppendFloat64(out, score), err
 	}
 }
@@ -189,7 +205,11 @@ func (a *Anomaly) score(out []byte, c *call) ([]byte, error) {
 
 func (a *Anomaly) clearRow(out []byte, c *call) ([]byte, error) {
 	a.begin(c.Call, c.id)
-	return mpack.AppendBool(out, true), a.Model.remove(c.id)
+	err := a.Model.remove(c.id)
+	if err == nil {
+		a.latest.Remove(c.id)
+	}
+	return mpack.AppendBool(out, true), err
 }
 
 // begin is that of the method in a cluster. Standalone servers need no times.
@@ -227,6 +247,7 @@ func (a *Anomaly) Unpack(r *mpack.Reader, from engine.Source) (commit func(), er
 	}
 	return func() {
 		model()
+		a.latest.Clear()
 		a.nextID.Store(a.maxID() + 1)
 	}, nil
 }

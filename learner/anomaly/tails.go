@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/outliers"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/tails"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -26,6 +27,7 @@ type tailsEngine struct {
 	now      func() time.Time
 	log      *slog.Logger
 	ids      idRange
+	latest   *outliers.List
 	calls    sync.Pool // of *tailsCall, for add
 	silent   sync.Map  // by ID of a peer that has not answered: the time.Time until which it is not called
 }
@@ -33,7 +35,8 @@ type tailsEngine struct {
 // tailsCall contains the arguments of a call and reusable memory.
 type tailsCall struct {
 	engine.Current
-	id      uint64
+	id      uint64 // of add
+	given   []byte // the id of other methods
 	datum   datum.Datum
 	scratch tails.Scratch
 }
@@ -44,37 +47,46 @@ func newTails(o fv.Options, env engine.Env) *tailsEngine {
 		node = env.ID
 	}
 	m := newTailsModel(o, node)
-	return &tailsEngine{tailsModel: m, mixables: m.Mixables(), peers: env.Peers, now: env.Now, log: env.Log}
+	return &tailsEngine{tailsModel: m, mixables: m.Mixables(), peers: env.Peers, now: env.Now, log: env.Log,
+		latest: outliers.New(tailsThreshold, env.Now)}
 }
 
 // Handlers implements engine.Engine. As there are no rows, update and overwrite
-// learn a datum like add, and clear_row does nothing.
+// learn a datum like add, and clear_row only affects get_anomalies.
 func (t *tailsEngine) Handlers() map[string]engine.Handler {
-	skipID := func(r *mpack.Reader, _ *tailsCall) error {
-		_, err := r.Raw()
+	readID := func(r *mpack.Reader, c *tailsCall) (err error) {
+		c.given, err = r.Raw()
 		return err
 	}
 	learn := engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
 		score, err := t.Learn(&c.datum, c.Call.Time(t.now), &c.scratch)
+		if err == nil {
+			t.latest.Add(c.Call, c.given, score, &c.datum)
+		}
 		return mpack.AppendFloat64(out, score), err
-	}, skipID, t.readDatum)
+	}, readID, t.readDatum)
 	var none *similar.Homes
 	return none.AddHandlers(map[string]engine.Handler{
 		"add":       t.add,
 		"add_bulk":  t.addBulk,
 		"update":    learn,
 		"overwrite": learn,
-		"clear_row": engine.Do1(func([]byte) (bool, error) { return true, nil }),
+		"clear_row": engine.Do1(func(id []byte) (bool, error) {
+			t.latest.Remove(id)
+			return true, nil
+		}),
 		"clear": engine.Do0(func() (bool, error) {
 			t.Clear()
+			t.latest.Clear()
 			return true, nil
 		}),
 		"calc_score": engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
 			score, err := t.Score(&c.datum, t.now(), &c.scratch)
 			return mpack.AppendFloat64(out, score), err
 		}, t.readDatum),
-		"get_columns":  engine.Append0(t.appendColumns),
-		"get_all_rows": engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
+		"get_anomalies": engine.Append0(t.latest.Append),
+		"get_columns":   engine.Append0(t.appendColumns),
+		"get_all_rows":  engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
 	})
 }
 
@@ -116,9 +128,19 @@ func (t *tailsEngine) add(c *engine.Call) error {
 			return err
 		}
 	}
+	if !learned {
+		t.record(c, s, score)
+	}
 	c.Out = appendID(mpack.AppendArrayHeader(c.Out, 2), s.id)
 	c.Out = mpack.AppendFloat64(c.Out, score)
 	return nil
+}
+
+// record keeps a datum that was learned under a new id, if it is an anomaly.
+func (t *tailsEngine) record(c *engine.Call, s *tailsCall, score float64) {
+	if score >= tailsThreshold {
+		t.latest.Add(c, strconv.AppendUint(nil, s.id, 10), score, &s.datum)
+	}
 }
 
 // forward gives a datum its id in a cluster, and has the owner of its series learn it, unless there
@@ -197,12 +219,12 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 		}
 	}
 	out := mpack.AppendArrayHeader(c.Out, n)
-	for range n {
-		id, err := t.newID(c)
-		if err != nil {
+	ids := make([]uint64, n)
+	for i := range ids {
+		if ids[i], err = t.newID(c); err != nil {
 			return err
 		}
-		out = appendID(out, id)
+		out = appendID(out, ids[i])
 	}
 	if _, err := start.ArrayHeader(); err != nil {
 		return err
@@ -217,7 +239,10 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 			if err := s.datum.Decode(&start); err != nil {
 				return err
 			}
-			if _, err := t.Learn(&s.datum, c.Time(t.now), &s.scratch); err != nil && refused == nil {
+			s.id, ids = ids[0], ids[1:]
+			if score, err := t.Learn(&s.datum, c.Time(t.now), &s.scratch); err == nil {
+				t.record(c, s, score)
+			} else if refused == nil {
 				refused = fmt.Errorf("%w; all data that fit their columns were learned", err)
 			}
 		}
@@ -249,6 +274,7 @@ func (t *tailsEngine) Unpack(r *mpack.Reader, from engine.Source) (commit func()
 	}
 	return func() {
 		model()
+		t.latest.Clear()
 		if t.peers == nil {
 			t.ids.restart(id)
 		}

@@ -64,6 +64,7 @@ func (b *Bandit) Handlers() map[string]engine.Handler {
 		"select_arm":      b.selectArm,
 		"register_reward": b.registerReward,
 		"get_arm_info":    engine.Append1(b.getArmInfo),
+		"get_arms":        engine.Append0(b.getArms),
 		"reset":           engine.Do1(b.reset),
 		"get_evaluation":  engine.Append0(b.getEvaluation),
 		"clear":           engine.Do0(b.clear),
@@ -222,6 +223,23 @@ func (b *Bandit) getArmInfo(out, player []byte) ([]byte, error) {
 		out = sum(parts, arm, i).append(out)
 	}
 	return out, nil
+}
+
+// getArms appends the sums of all players' results with each arm.
+func (b *Bandit) getArms(out []byte) []byte {
+	totals := make([]armInfo, len(b.arms.list))
+	for parts := range b.players.All {
+		for i := range parts {
+			for _, c := range parts[i].cells {
+				totals[c.arm] = totals[c.arm].plus(c.armInfo)
+			}
+		}
+	}
+	out = mpack.AppendMapHeader(out, len(b.arms.sorted))
+	for _, arm := range b.arms.sorted {
+		out = totals[arm].append(mpack.AppendRaw(out, b.arms.list[arm].name))
+	}
+	return out
 }
 
 // reset deletes a player on this node.

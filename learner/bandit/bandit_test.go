@@ -94,6 +94,18 @@ func (n node) wantInfo(player, want string) {
 	}
 }
 
+func TestArmsOfAllPlayers(t *testing.T) {
+	n := newNode(t, settings("ucb1", false), "b", "a", "gone")
+	n.must("register_reward", "jp", "a", 1.5)
+	n.must("register_reward", "de", "a", 2.0)
+	n.must("register_reward", "de", "gone", 1.0)
+	n.must("delete_arm", "gone")
+	n.must("register_arm", "new")
+	if got, want := fmt.Sprint(n.must("get_arms")), "[{a [2 3.5]} {b [0 0]} {new [0 0]}]"; got != want {
+		t.Errorf("the arms are %s, want %s", got, want)
+	}
+}
+
 // The choices of a new server among three arms without results.
 func TestSequences(t *testing.T) {
 	for method, want := range map[string]string{

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/excerpt"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -91,7 +92,7 @@ func (a *Answers) Add(label []byte, x Answer) (explain bool) {
 // Explain keeps the mistake that was added last, and the features that caused
 // it.
 func (a *Answers) Explain(d *datum.Datum, label []byte, answer string, features []Feature) {
-	a.mistakes.add(a.now(), d, mpack.AppendRaw(mpack.AppendRaw(nil, clip(label)), clip(answer)), features)
+	a.mistakes.add(a.now(), d, mpack.AppendRaw(mpack.AppendRaw(nil, excerpt.Clip(label)), excerpt.Clip(answer)), features)
 }
 
 // numberOf returns the number of a label and assigns one if there is room.

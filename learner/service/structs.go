@@ -152,7 +152,15 @@ var structs = []StructType{
 
 	structOf("arm_info", "What is known about an arm.",
 		entry{"trial_count", "int32", "How often the arm was tried."},
-		entry{"weight", "double", "The arm's mean reward, or its weight with the method exp3."}),
+		entry{"weight", "double", "The sum of its rewards, or its weight with the method exp3."}),
+	structOf("arm_total", "What all players together know about an arm.",
+		entry{"trials", "uint64", "How often the arm was tried."},
+		entry{"weight", "double", "The sum of its rewards, or of its weights with the method exp3."}),
+
+	structOf("outlier", "A row that was unlike the others.",
+		entry{"at", "double", "When it was learned, in Unix seconds."},
+		entry{"score", "double", "Its outlier score at that time."},
+		entry{"data", "datum", "The datum, without the end of long texts."}),
 
 	structOf("keyword_with_params", "A keyword to watch, and when it counts as bursting.",
 		entry{"keyword", "string", "The keyword."},

@@ -79,6 +79,13 @@ func (s Anomaly) CalcScore(ctx context.Context, row Datum) (score float64, err e
 	return call(ctx, s.Common, "calc_score", always, e, (*decoder).Float64)
 }
 
+// GetAnomalies returns the latest rows that had the score of an anomaly when they were learned.
+//
+//   - anomalies: up to 50 rows of each server, by their ids
+func (s Anomaly) GetAnomalies(ctx context.Context) (anomalies map[string]Outlier, err error) {
+	return call(ctx, s.Common, "get_anomalies", always, s.encoder(0), func(d *decoder) map[string]Outlier { return decodeMap(d, (*decoder).outlier) })
+}
+
 // GetAllRows returns the ids of all rows.
 //
 //   - ids: the ids

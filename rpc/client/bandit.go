@@ -65,6 +65,13 @@ func (s Bandit) GetArmInfo(ctx context.Context, playerID string) (arms map[strin
 	return call(ctx, s.Common, "get_arm_info", always, e, func(d *decoder) map[string]ArmInfo { return decodeMap(d, (*decoder).armInfo) })
 }
 
+// GetArms returns all arms, with the results of all players.
+//
+//   - arms: the trials and the weight of each arm
+func (s Bandit) GetArms(ctx context.Context) (arms map[string]ArmTotal, err error) {
+	return call(ctx, s.Common, "get_arms", always, s.encoder(0), func(d *decoder) map[string]ArmTotal { return decodeMap(d, (*decoder).armTotal) })
+}
+
 // Reset deletes what is known about the arms for a player.
 //
 //   - playerID: the player: whatever has its own best arm, such as a site or a country

@@ -425,13 +425,41 @@ func (d *decoder) banditEvaluation() (v BanditEvaluation) {
 // ArmInfo is what is known about an arm.
 type ArmInfo struct {
 	TrialCount int     // how often the arm was tried
-	Weight     float64 // the arm's mean reward, or its weight with the method exp3
+	Weight     float64 // the sum of its rewards, or its weight with the method exp3
 }
 
 func (d *decoder) armInfo() (v ArmInfo) {
 	d.ArrayOf(2)
 	v.TrialCount = d.integer()
 	v.Weight = d.Float64()
+	return v
+}
+
+// ArmTotal is what all players together know about an arm.
+type ArmTotal struct {
+	Trials uint64  // how often the arm was tried
+	Weight float64 // the sum of its rewards, or of its weights with the method exp3
+}
+
+func (d *decoder) armTotal() (v ArmTotal) {
+	d.ArrayOf(2)
+	v.Trials = d.Uint64()
+	v.Weight = d.Float64()
+	return v
+}
+
+// Outlier is a row that was unlike the others.
+type Outlier struct {
+	At    float64 // when it was learned, in Unix seconds
+	Score float64 // its outlier score at that time
+	Data  Datum   // the datum, without the end of long texts
+}
+
+func (d *decoder) outlier() (v Outlier) {
+	d.ArrayOf(3)
+	v.At = d.Float64()
+	v.Score = d.Float64()
+	v.Data = d.datum()
 	return v
 }
 

@@ -21,7 +21,7 @@ const (
 	modelFile  = ".jubatus"
 	curveFile  = ".svg"
 
-	modelID = "learn" // in the model files of this command
+	modelID = "learn" // the first word of the id in the model files of this command
 	svgMark = `id="jubatus-learn"`
 )
 
@@ -77,15 +77,28 @@ func (o outputs) ours(kind string) (bool, error) {
 		return strings.Contains(string(text), svgMark), nil
 	}
 	model, err := modelfile.Read(o.prefix + modelFile)
-	if err != nil || model.System.ID != modelID {
+	if err != nil || !strings.HasPrefix(model.System.ID+" ", modelID+" ") {
 		return false, nil // whatever is wrong with it
 	}
 	return kind == modelFile || model.System.Config == string(text), nil
 }
 
+// id returns the id of a model's file, which says how good the model is. The page of a server shows that.
+func (t *trial) id() string {
+	model, baseline := t.score().results()
+	figure, tested := "accuracy", 0
+	if model.typ == "regression" {
+		figure = "rmse"
+	}
+	if t.tested != nil {
+		tested = t.tested.rows
+	}
+	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, figure, model.main, baseline.main, t.learned.rows, tested)
+}
+
 // save writes the model and its configuration.
-func (o outputs) save(ctx context.Context, m *model, config []byte) error {
-	paths, err := m.Classifier("").Save(ctx, modelID) // which all types have
+func (o outputs) save(ctx context.Context, m *model, id string, config []byte) error {
+	paths, err := m.Classifier("").Save(ctx, id) // which all types have
 	if err != nil {
 		return err
 	}

@@ -293,7 +293,7 @@ func (r *run) build(ctx context.Context, p *report) error {
 	}
 	defer best.model.Close()
 	p.conclude(r, best, slices.Collect(maps.Keys(best.learned.labels)))
-	if err := r.files.save(ctx, best.model, best.config); err != nil {
+	if err := r.files.save(ctx, best.model, best.id(), best.config); err != nil {
 		return err
 	}
 	p.Files = append(p.Files, r.files.prefix+modelFile, r.files.prefix+configFile)

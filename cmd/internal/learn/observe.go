@@ -50,7 +50,7 @@ func (r *run) observe(ctx context.Context, m *model, p *report) (err error) {
 		fmt.Fprintf(r.out, "\nThe server has learned %s rows.\n", count(rows))
 		return nil
 	}
-	if err := r.files.save(ctx, m, config); err != nil {
+	if err := r.files.save(ctx, m, modelID, config); err != nil {
 		return err
 	}
 	p.Files = append(p.Files, r.files.prefix+modelFile, r.files.prefix+configFile)

@@ -1,5 +1,6 @@
 // Shows the answer to what is in the box. The type of the result decides how.
 import {h, changed} from './draw.js';
+import {threshold} from './anomalies.js';
 import {plural, score, short} from './words.js';
 
 let all = false; // whether all rows are shown
@@ -19,7 +20,7 @@ export function bars(rows, {pick, digits = 2, mark, more = 0} = {}) {
         h('i', {class: 'bar', style: {left: `${x(Math.min(0, r.value))}%`, width: `${x(Math.abs(r.value)) - x(0)}%`}}),
         h('i', {class: 'was', hidden: !moved && mark === undefined, style: {left: `${x(mark ?? r.was ?? 0)}%`}})),
       h('span', {class: 'r'}, score(r.value, digits)),
-      h('span', {class: 'r chg'}, moved ? (r.value > r.was ? '+' : '') + score(r.value - r.was, digits) : ''));
+      h('span', {class: 'r chg'}, moved ? (r.value > r.was ? '+' : '') + score(r.value - r.was, digits) : r.note));
   };
   const rest = h('li', {key: 'more'}, h('button', {type: 'button', class: 'dim name', onclick: () => { all = true; changed(); }}, `${more} more`));
   return h('ul', {class: 'scores'}, rows.flatMap((r, i) => r.apart && more && !rows[i - 1]?.apart ? [rest, row(r)] : [row(r)]),
@@ -57,7 +58,7 @@ const number = x => Number.isFinite(Number(x)) ? short(Number(x)) : 'infinite';
 
 // outlier shows a score on the scale of its method.
 function outlier(value, {method}) {
-  const [odd, mark, key] = method === 'tails' ? [Number(value) >= 3, 3, '3: one in a thousand is as odd'] : [Number(value) > 1.5, 1, '1: like the others'];
+  const odd = Number(value) >= threshold(method), [mark, key] = method === 'tails' ? [3, '3: one in a thousand is as odd'] : [1, '1: like the others'];
   return [title('Outlier score', number(value), odd ? 'This is unlike the others.' : 'This is like the others.'),
     Number.isFinite(Number(value)) && [bars([{name: 'this', value: Number(value), first: true}], {mark}),
       h('p', {class: 'dim key'}, h('i', {class: 'waskey'}), key)]];

@@ -1,6 +1,6 @@
 // Draws the frame of the page and the view that the address names.
 import {h, draw, onChange, changed} from './draw.js';
-import {server, start, method, clusterName} from './server.js';
+import {server, start, clusterName} from './server.js';
 import {clock} from './words.js';
 import {health} from './health.js';
 import * as tryIt from './try.js';
@@ -14,7 +14,7 @@ let slow = false, shown = '';
 // offered are the views that this process has data for.
 function offered() {
   const none = server.about?.kind === 'proxy' && !clusterName(); // a proxy without servers
-  return Object.keys(views).filter(name => name === 'cluster' || !server.about || !none && (name === 'try' ? server.about.service : method('get_evaluation')));
+  return Object.keys(views).filter(name => name === 'cluster' || !server.about || !none && (name === 'try' ? server.about.service : model.offered()));
 }
 
 // ready reports whether calls are possible: those of a proxy name the cluster.

@@ -1,17 +1,26 @@
 // The view Model: how often the model is right, which labels it confuses, and its
 // latest mistakes. The server answers each example before it learns from it.
 import {h, changed} from './draw.js';
-import {server, ask, evaluation} from './server.js';
+import {server, method, ask, evaluation} from './server.js';
 import {curve} from './curve.js';
 import {matrix} from './matrix.js';
 import {feature} from './why.js';
-import {clock, first, percent, plural, short, whole} from './words.js';
+import {measured} from './measured.js';
+import * as anomaly from './anomalies.js';
+import * as bandit from './arms.js';
+import * as clustering from './clusters.js';
+import {clock, first, percent, plural, short, textOf, whole} from './words.js';
 
 const every = 5000;  // milliseconds between requests, at least
 const settle = 2000; // until the server's answer has all that was learned
 const enough = 20;   // examples before anything is said
 
-let data, facts = {}, problem = '', opened = -1;
+// contents returns the module that shows what this engine has learned, if there is one.
+const contents = () => ({anomaly, bandit, clustering})[server.about.service];
+
+export const offered = () => method('get_evaluation') || contents();
+
+let data, content, facts = {}, problem = '', opened = -1;
 let state = '', learned = 0, asked = 0;
 
 // refresh asks again if the servers have learned something since. It is called with
@@ -22,6 +31,7 @@ async function refresh() {
   if (server.lost || asked > learned + settle || now - asked < every) return;
   asked = now;
   try {
+    content = await contents()?.load();
     const next = await evaluation(data === undefined);
     if (next !== undefined) data = next;
     problem = '';
@@ -34,7 +44,7 @@ async function refresh() {
 // describe gets what does not change, or not often.
 async function describe() {
   const config = JSON.parse(await ask('get_config')), status = Object.values(await ask('get_status'));
-  facts = {method: config.method, features: Math.max(...status.map(s => Number(s.num_features ?? NaN)))};
+  facts = {method: config.method, file: measured(status[0]), features: Math.max(...status.map(s => Number(s.num_features ?? NaN)))};
   changed();
 }
 
@@ -90,8 +100,6 @@ function push(m, said, was) {
     sorted.map(f => h('li', null, f.value > 0 ? [name(f), bar(f)] : [bar(f), name(f)])));
 }
 
-const textOf = datum => Object.entries(datum).map(([key, value]) => (typeof value === 'string' && Object.keys(datum).length === 1 ? value : `${key}: ${typeof value === 'number' ? short(value) : value}`)).join(', ');
-
 function mistakes() {
   const number = data.mistakes[0]?.value !== undefined;
   return h('section', null, h('div', {class: 'head'}, h('h2', null, 'Latest mistakes')),
@@ -113,13 +121,21 @@ function drifts() {
 }
 
 export function view() {
-  const kind = kinds[server.about.service];
   refresh();
-  if (!data) return problem && [h('h1', null, 'No figures'), h('p', {class: 'sub isbad'}, problem)];
-  const count = kind.count(data);
+  if (data === undefined) return problem && [h('h1', null, 'No figures'), h('p', {class: 'sub isbad'}, problem)];
+  return [method('get_evaluation') && quality(), content && facts.method && contents().view(content, facts)];
+}
+
+// quality shows the server's own figures or, until it has enough, those of its model file.
+function quality() {
+  const kind = kinds[server.about.service], count = data ? kind.count(data) : 0, {file} = facts;
+  if (count < enough && file) return [h('h1', null, file.title), h('p', {class: 'sub'}, file.text)];
+  if (!data) return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'The configuration turns evaluation off.')];
+  const unit = data.rewards === undefined ? 'example' : 'reward';
   if (count < enough) {
-    return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `Teach ${enough} examples first.${count ? ` So far, there ${count === 1 ? 'is' : 'are'} ${plural(count, 'example')}.` : ''}`)];
+    return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `${unit === 'reward' ? 'Register' : 'Teach'} ${enough} ${unit}s first.${count ? ` So far, there ${count === 1 ? 'is' : 'are'} ${plural(count, unit)}.` : ''}`)];
   }
-  return [lead(kind), curve(data.curve, {...kind, guess: data.labels ? guess() : null, unit: data.rewards === undefined ? 'examples' : 'rewards'}), drifts(),
+  return [lead(kind), curve(data.curve, {...kind, guess: data.labels ? guess() : null, unit: `${unit}s`}), drifts(),
+    file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),
     data.labels || data.mistakes ? h('div', {class: data.labels ? 'split' : ''}, data.labels && matrix(data), data.mistakes && mistakes()) : null];
 }

@@ -33,9 +33,9 @@ type file struct {
 	text, packed []byte // as it is, and with gzip
 }
 
-// commentLine matches a line of JavaScript that browsers do not need, without its end, so that
-// errors keep their line numbers.
-var commentLine = regexp.MustCompile(`(?m)^ *//.*`)
+// needless matches the indentation and the comment lines of JavaScript, which browsers do not need.
+// Errors keep their line numbers.
+var needless = regexp.MustCompile(`(?m)^ *(?://.*)?`)
 
 // load reads and compresses all files once, when the first browser asks.
 var load = sync.OnceValue(func() map[string]file {
@@ -50,7 +50,7 @@ var load = sync.OnceValue(func() map[string]file {
 			panic(err) // likewise
 		}
 		if path.Ext(e.Name()) == ".js" {
-			text = commentLine.ReplaceAll(text, nil)
+			text = needless.ReplaceAll(text, nil)
 		}
 		var packed bytes.Buffer
 		z := gzip.NewWriter(&packed)

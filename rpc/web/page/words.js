@@ -49,3 +49,6 @@ export const and = list => list.length < 2 ? list.join('') : `${list.slice(0, -1
 
 // first returns the start of a long text.
 export const first = (text, n) => text.length > n ? `${text.slice(0, n - 1).trimEnd()}…` : text;
+
+// textOf writes a datum.
+export const textOf = datum => Object.entries(datum).map(([key, value]) => (typeof value === 'string' && Object.keys(datum).length === 1 ? value : `${key}: ${typeof value === 'number' ? short(value) : value}`)).join(', ');

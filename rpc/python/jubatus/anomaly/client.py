@@ -98,6 +98,15 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "calc_score", [row], TFloat(), [TDatum()])
 
+    def get_anomalies(self) -> Dict[str, Outlier]:
+        """Returns the latest rows that had the score of an anomaly when they were learned.
+
+        Returns:
+            Up to 50 rows of each server, by their ids.
+        """
+        return self.jubatus_client.call(
+            "get_anomalies", [], TMap(TString(), TUserDef(Outlier)), [])
+
     def get_all_rows(self) -> List[str]:
         """Returns the ids of all rows.
 

@@ -78,3 +78,25 @@ class Column(Struct):
 
 
 ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+
+
+class Outlier(Struct):
+    """A row that was unlike the others.
+
+    Attributes:
+        at: When it was learned, in Unix seconds.
+        score: Its outlier score at that time.
+        data: The datum, without the end of long texts.
+    """
+
+    NAME = "outlier"
+    FIELDS = ("at", "score", "data")
+    TYPE = TTuple(TFloat(), TFloat(), TDatum())
+
+    def __init__(self, at: float, score: float, data: Datum) -> None:
+        self.at = at
+        self.score = score
+        self.data = data
+
+
+OutlierLike = Union[Outlier, Tuple[float, float, DatumLike], Mapping[str, Any]]

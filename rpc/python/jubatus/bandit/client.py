@@ -77,6 +77,15 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_arm_info", [player_id], TMap(TString(), TUserDef(ArmInfo)), [TString()])
 
+    def get_arms(self) -> Dict[str, ArmTotal]:
+        """Returns all arms, with the results of all players.
+
+        Returns:
+            The trials and the weight of each arm.
+        """
+        return self.jubatus_client.call(
+            "get_arms", [], TMap(TString(), TUserDef(ArmTotal)), [])
+
     def reset(self, player_id: str) -> bool:
         """Deletes what is known about the arms for a player.
 

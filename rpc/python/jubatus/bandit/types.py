@@ -85,7 +85,7 @@ class ArmInfo(Struct):
 
     Attributes:
         trial_count: How often the arm was tried.
-        weight: The arm's mean reward, or its weight with the method exp3.
+        weight: The sum of its rewards, or its weight with the method exp3.
     """
 
     NAME = "arm_info"
@@ -98,3 +98,23 @@ class ArmInfo(Struct):
 
 
 ArmInfoLike = Union[ArmInfo, Tuple[int, float], Mapping[str, Any]]
+
+
+class ArmTotal(Struct):
+    """What all players together know about an arm.
+
+    Attributes:
+        trials: How often the arm was tried.
+        weight: The sum of its rewards, or of its weights with the method exp3.
+    """
+
+    NAME = "arm_total"
+    FIELDS = ("trials", "weight")
+    TYPE = TTuple(TInt(False, 8), TFloat())
+
+    def __init__(self, trials: int, weight: float) -> None:
+        self.trials = trials
+        self.weight = weight
+
+
+ArmTotalLike = Union[ArmTotal, Tuple[int, float], Mapping[str, Any]]
