@@ -8,13 +8,16 @@ import (
 )
 
 // Members returns all processes of a cluster: its servers, the proxies of its type,
-// and all agents. After the first call for a cluster it does not wait. Without a name
+// and all gateways and agents. After the first call for a cluster it does not wait. Without a name
 // or a type, there are no servers or no proxies.
 func (v *View) Members(ctx context.Context, c activity.Cluster) ([]activity.Process, error) {
 	type directory struct{ kind, path string }
 	directories := []directory{{activity.Agent, Supervisors}}
 	if c.Type != "" {
 		directories = append(directories, directory{activity.Proxy, ProxiesPath(c.Type)})
+	}
+	if c.Type != activity.Gateway {
+		directories = append(directories, directory{activity.Proxy, ProxiesPath(activity.Gateway)})
 	}
 	var actives []Identity
 	if c.Name != "" {

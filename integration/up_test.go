@@ -23,10 +23,22 @@ var upOptions = []string{"--certificate_lifetime", "60s", "--replace_after", "6s
 // nextMachine finds the command for the next machine in the output of "jubatus up".
 var nextMachine = regexp.MustCompile(`jubatus up (--join \S+)`)
 
+// startUp starts "jubatus up" on a machine.
+func (m *machine) startUp(t *testing.T, options ...string) *process {
+	t.Helper()
+	t.Cleanup(func() {
+		if t.Failed() {
+			log, _ := os.ReadFile(filepath.Join(m.home(), "log"))
+			t.Logf("%s:\n%s", m.ip, log[max(0, len(log)-6000):])
+		}
+	})
+	return m.start(t, "jubatus", slices.Concat([]string{"up"}, upOptions, options)...)
+}
+
 // up runs "jubatus up" on a machine, and returns the options for the next one.
 func (m *machine) up(t *testing.T, join ...string) (next []string) {
 	t.Helper()
-	p := m.start(t, "jubatus", append(append([]string{"up"}, join...), upOptions...)...)
+	p := m.startUp(t, join...)
 	poll.Until(t, m.ip+" is up", func() bool {
 		select {
 		case <-p.done:
@@ -38,12 +50,6 @@ func (m *machine) up(t *testing.T, join ...string) (next []string) {
 			next = strings.Fields(found[1])
 		}
 		return found != nil
-	})
-	t.Cleanup(func() {
-		if t.Failed() {
-			log, _ := os.ReadFile(filepath.Join(m.home(), "log"))
-			t.Logf("%s:\n%s", m.ip, log[max(0, len(log)-6000):])
-		}
 	})
 	return next
 }
@@ -97,7 +103,7 @@ func (m *machine) voters(t *testing.T) (slots []string) {
 	return slots
 }
 
-// learn starts a server on each machine as the guide says, and trains one of them.
+// learn starts a server on each machine with the tools of the original, and trains one of them.
 func (x *network) learn(t *testing.T) {
 	m := x.machines[0]
 	m.run(t, "sh", "-c", "jubatus config classifier > classifier.json")
@@ -231,7 +237,7 @@ func (x *network) reboot(t *testing.T) {
 		m.kill(t)
 	}
 	for _, m := range x.machines {
-		m.start(t, "jubatus", append([]string{"up"}, upOptions...)...)
+		m.startUp(t)
 	}
 	x.remembers(t)
 }
@@ -283,8 +289,11 @@ func (x *network) replace(t *testing.T, join []string) {
 		voters := strings.Join(x.machines[0].voters(t), " ")
 		return strings.Contains(voters, spare.ip+":") && !strings.Contains(voters, dead.ip+":")
 	})
-	poll.Until(t, "the new voter has the key of the authority", func() bool {
-		_, err := os.Stat(filepath.Join(spare.home(), "tls", cert.AuthorityKeyFile))
-		return err == nil
-	})
+	poll.Until(t, "the new voter has the key of the authority", spare.hasKey)
+}
+
+// hasKey reports whether the machine has the key of the cluster's authority.
+func (m *machine) hasKey() bool {
+	_, err := os.Stat(filepath.Join(m.home(), "tls", cert.AuthorityKeyFile))
+	return err == nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/catalog"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -60,32 +61,30 @@ type attempt struct {
 	late     bool          // another attempt has been made because of it
 }
 
-// handler returns the RPC handler of the method with a number.
-func (p *Proxy) handler(m *service.Method, number int) rpc.AsyncHandler {
-	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
-		name, key, err := address(m, req.Params)
-		if err != nil {
-			reply.Fail(req.Batch, rpc.ErrArgument)
-			return
-		}
-		p.requests.Add(1)
-		c := p.calls.Get().(*call)
-		c.m, c.method, c.reply, c.conn = m, number, reply, req.Conn
-		c.cluster, c.deadline = p.cluster(name), time.Now().Add(p.opt.InterconnectTimeout)
-		c.key, c.attempts = append(c.key[:0], key...), c.first[:0]
-		if c.placement = c.cluster.placementFor(m); c.placement != nil {
-			c.params = stamped(c.params[:0], req.Params, c.placement.Stamp)
-			c.begin(ctx, req.Batch)
-			return
-		}
-		if err := c.route(ctx, req.Batch, name, key); err != nil {
-			c.release()
-			reply.Fail(req.Batch, err)
-			return
-		}
-		c.params = append(c.params[:0], req.Params...)
-		c.sendAll(req.Batch)
+// forward starts a call. model is nil unless this is a gateway.
+func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply, m served, model *catalog.Model) {
+	name, key, err := address(m.Method, req.Params)
+	if err != nil {
+		reply.Fail(req.Batch, rpc.ErrArgument)
+		return
 	}
+	p.requests.Add(1)
+	c := p.calls.Get().(*call)
+	c.m, c.method, c.reply, c.conn = m.Method, m.number, reply, req.Conn
+	c.cluster, c.deadline = p.cluster(name, model), time.Now().Add(p.opt.InterconnectTimeout)
+	c.key, c.attempts = append(c.key[:0], key...), c.first[:0]
+	if c.placement = c.cluster.placementFor(m.Method); c.placement != nil {
+		c.params = stamped(c.params[:0], req.Params, c.placement.Stamp)
+		c.begin(ctx, req.Batch)
+		return
+	}
+	if err := c.route(ctx, req.Batch, name, key); err != nil {
+		c.release()
+		reply.Fail(req.Batch, err)
+		return
+	}
+	c.params = append(c.params[:0], req.Params...)
+	c.sendAll(req.Batch)
 }
 
 // route chooses the servers of a call that does not depend on the manifest.

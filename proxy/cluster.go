@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/catalog"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -28,6 +29,7 @@ const maxClusters = 4096
 type cluster struct {
 	p                     *Proxy
 	name                  string
+	key                   string // in Proxy.clusters
 	activesPath, ringPath string
 
 	// While these are not set, the view may have to wait for the service.
@@ -46,25 +48,32 @@ type activeServers struct {
 	backends []*backend
 }
 
-// cluster returns the cluster with a name, which need not exist.
-func (p *Proxy) cluster(name []byte) *cluster {
+// cluster returns that of a gateway's model, or else the one with a name, which need not exist.
+func (p *Proxy) cluster(name []byte, model *catalog.Model) (c *cluster) {
 	p.mu.RLock()
-	c := p.clusters[string(name)]
+	if model != nil {
+		c = p.clusters[model.Key]
+	} else {
+		c = p.clusters[string(name)]
+	}
 	p.mu.RUnlock()
 	if c != nil {
 		return c
 	}
-	s := string(name)
-	typ := p.opt.Service.Type
-	return &cluster{p: p, name: s, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s)}
+	typ, s := p.typ, string(name)
+	key := s
+	if model != nil {
+		typ, s, key = model.Service.Type, model.Name, model.Key
+	}
+	return &cluster{p: p, name: s, key: key, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s)}
 }
 
 // keep lets further calls use the same cluster.
 func (c *cluster) keep() {
 	c.p.mu.Lock()
 	defer c.p.mu.Unlock()
-	if len(c.p.clusters) < maxClusters && c.p.clusters[c.name] == nil {
-		c.p.clusters[c.name] = c
+	if len(c.p.clusters) < maxClusters && c.p.clusters[c.key] == nil {
+		c.p.clusters[c.key] = c
 	}
 }
 

@@ -7,7 +7,8 @@
 // all of them, and a hashed method to those that the hash ring assigns to the
 // call's key. Params are forwarded as the bytes received, and so are results that
 // do not have to be combined. The package handles all methods alike, except the
-// proxy's own get_proxy_status.
+// proxy's own get_proxy_status. A gateway is a proxy for all types: it finds the type of
+// a call by the cluster's name, or by a name of the form TYPE/NAME.
 //
 // # Servers that fail
 //

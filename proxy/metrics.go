@@ -54,5 +54,5 @@ func (p *Proxy) processes(ctx context.Context) ([]activity.Process, error) {
 	if c := p.opt.Coordinator; c != nil {
 		return coord.Processes(ctx, c)
 	}
-	return []activity.Process{{Addr: p.id.Load().Addr(), Kind: activity.Proxy, Cluster: activity.Cluster{Type: p.opt.Service.Type}}}, nil
+	return []activity.Process{{Addr: p.id.Load().Addr(), Kind: activity.Proxy, Cluster: activity.Cluster{Type: p.typ}}}, nil
 }

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -14,13 +15,18 @@ func (p *Proxy) newOverview() *overview.Node {
 		Settings: p.opt.Overview,
 		Kind:     activity.Proxy,
 		Addr:     func() string { return p.id.Load().Addr() },
-		Cluster:  activity.Cluster{Type: p.opt.Service.Type},
-		Counted:  func(method string) bool { return method == "get_proxy_status" || p.opt.Service.Public(method) },
-		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = true },
+		Cluster:  activity.Cluster{Type: p.typ},
+		Counted: func(method string) bool {
+			return method == "get_proxy_status" || slices.ContainsFunc(p.methods, func(m served) bool { return m.Name == method })
+		},
+		Figures: func(_ context.Context, f *activity.Figures) { f.Active = true },
 	}
 	if view, ok := p.opt.View.(*coord.View); ok {
 		o.Members = view.Members
-		o.Clusters = func(ctx context.Context) ([]activity.Cluster, error) { return view.Clusters(ctx, p.opt.Service.Type) }
+		o.Clusters = func(ctx context.Context) ([]activity.Cluster, error) { return view.Clusters(ctx, p.typ) }
+	}
+	if p.models != nil {
+		o.Clusters = func(context.Context) ([]activity.Cluster, error) { return p.models.List() }
 	}
 	return overview.New(p.server, o)
 }

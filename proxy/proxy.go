@@ -15,6 +15,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/catalog"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -24,7 +26,7 @@ import (
 
 // Options configure a Proxy.
 type Options struct {
-	Service *service.Service
+	Service *service.Service // nil for a gateway, which serves all types and needs Coordinator
 	View    View
 
 	Program string // the name of the program, for get_proxy_status
@@ -64,9 +66,13 @@ type Options struct {
 	Log *slog.Logger // nil discards the log
 }
 
-// Proxy is a proxy for one type of service. It cannot be reused.
+// Proxy is a proxy for one type of service, or a gateway for all. It cannot be reused.
 type Proxy struct {
 	opt      Options
+	typ      string // under which it registers
+	methods  []served
+	models   *catalog.Catalog // nil unless this is a gateway
+	leaving  atomic.Bool      // it still answers, but is not ready
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
@@ -101,7 +107,12 @@ func New(opt Options) *Proxy {
 		opt.Log = slog.New(slog.DiscardHandler)
 	}
 	opt.Log = opt.Overview.Logger(opt.Log)
-	p := &Proxy{opt: opt, log: opt.Log, clusters: make(map[string]*cluster)}
+	p := &Proxy{opt: opt, log: opt.Log, clusters: make(map[string]*cluster), methods: methodsOf(opt.Service)}
+	if opt.Service != nil {
+		p.typ = opt.Service.Type
+	} else {
+		p.typ, p.models = activity.Gateway, &catalog.Catalog{}
+	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.calls.New = func() any { return &call{p: p} }
 	p.id.Store(&coord.Identity{Host: opt.Addr, Port: opt.Port})
@@ -115,8 +126,7 @@ func New(opt Options) *Proxy {
 	probe := client
 	probe.Timeout = silence
 	p.probes = rpc.NewPool(rpc.PoolOptions{Client: probe})
-	methods := slices.Concat(service.Common(), opt.Service.Methods)
-	p.backends = newBackends(len(methods), ping(p.probes), p.logCondition)
+	p.backends = newBackends(len(p.methods), ping(p.probes), p.logCondition)
 	client.RawSyscalls, client.Relay = true, true
 	client.Memory = opt.Limits.Memory
 	p.pool = rpc.NewPool(rpc.PoolOptions{
@@ -128,27 +138,41 @@ func New(opt Options) *Proxy {
 	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: opt.PoolExpire, Conns: sharedCommits})
 	p.server = rpc.NewServer(rpc.Options{
 		RawSyscalls: true,
-		Access:      &access.Policy{Settings: opt.Access, Role: opt.Service.RoleOf, Log: p.log},
+		Access:      &access.Policy{Settings: opt.Access, Role: p.roleOf, Log: p.log},
 		IdleTimeout: opt.Timeout,
 		Limits:      opt.Limits,
 		Logger:      p.log,
 		Failed:      p.failed,
 		Stopping:    errStopping,
 	})
-	for i, m := range methods {
-		if m.Routing != service.Internal {
-			p.server.HandleAsync(m.Name, p.handler(&m, i))
+	if p.models != nil {
+		p.handleByName()
+		p.watching.Go(p.followModels)
+	} else {
+		for _, m := range p.methods {
+			p.server.HandleAsync(m.Name, func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) { p.forward(ctx, req, reply, m, nil) })
 		}
 	}
 	p.server.HandleUnbounded("get_proxy_status", p.status)
 	p.overview = p.newOverview()
 	web.Attach(p.server, web.Options{
-		Settings: opt.HTTP, Service: opt.Service, Proxy: true, Overview: p.overview,
+		Settings: opt.HTTP, Service: opt.Service, Proxy: true, Models: p.models, Overview: p.overview, Ready: p.ready,
 		Program: opt.Program, Version: version.Program, Addr: opt.Addr, Log: opt.Log,
 		Collectors: append(slices.Clone(opt.Collectors), p.metrics()), Processes: p.processes,
 	})
 	p.watching.Go(p.watch)
 	return p
+}
+
+// ready returns why load balancers should send calls elsewhere, or nil.
+func (p *Proxy) ready() (err error) {
+	if p.leaving.Load() {
+		return errStopping
+	}
+	if p.models != nil {
+		_, err = p.models.List()
+	}
+	return err
 }
 
 // Serve answers calls on a listener until Shutdown or Close, and then returns

@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net"
 	"sync"
@@ -58,7 +59,11 @@ func (p *Proxy) Run(ctx context.Context) error {
 	for {
 		select {
 		case <-ctx.Done():
+			p.leaving.Store(true)
 			leave() // first, so that others know that it has not failed
+			if !errors.Is(context.Cause(ctx), daemon.ErrPause) {
+				p.drain()
+			}
 			stop()
 			return nil
 		case path := <-deleted:
@@ -72,11 +77,23 @@ func (p *Proxy) Run(ctx context.Context) error {
 	}
 }
 
+// drainStep is how long a proxy that is not ready waits for a pause in its calls, up to drainSteps times.
+const drainStep, drainSteps = time.Second, 3
+
+// drain continues to answer while load balancers notice that the proxy is not ready.
+func (p *Proxy) drain() {
+	for range drainSteps {
+		before := p.requests.Load()
+		if time.Sleep(drainStep); p.requests.Load() == before {
+			return
+		}
+	}
+}
+
 // register adds the proxy to the tree.
 func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
-	typ := p.opt.Service.Type
-	path := coord.ProxyPath(typ, *p.id.Load())
-	err := coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(typ))
+	path := coord.ProxyPath(p.typ, *p.id.Load())
+	err := coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ))
 	if err == nil {
 		err = presence.Add(ctx, path, []byte(manifest.ProxyEntry))
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -274,6 +273,9 @@ func (a *Agent) releaseWaiters() {
 func (a *Agent) spawn(c *child) error {
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
 	if a.serves(c.Cluster) { // otherwise, it was adopted while it ran, and stays in its own cluster
+		if c.Options.BindInterface == "" {
+			c.Host = a.Host // the machine may have a new address
+		}
 		c.Cluster, c.Args = locate(a.Where), a.command(&c.server)
 	}
 	a.save() // in case the agent is killed before the process id is recorded
@@ -482,7 +484,7 @@ func (a *Agent) valid(c *child) bool {
 
 // usable reports whether no process listens on a port.
 func usable(bind string, port int) bool {
-	l, err := net.Listen("tcp4", net.JoinHostPort(bind, fmt.Sprint(port)))
+	l, err := daemon.Listen(bind, port)
 	if err != nil {
 		return false
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -160,7 +161,18 @@ func (a *Agent) start(target string, number uint32, o *StartOptions) error {
 	if a.closing {
 		return errEnding
 	}
-	host, bind := a.Host, "0.0.0.0" // the server's public address and the one to listen on
+	if a.Wanted.Has(typ, name) {
+		return errWanted(name)
+	}
+	return a.startServers(server{Program: program, Type: typ, Name: name}, int(number), o)
+}
+
+// startServers starts servers like one that has no address yet, until there are n.
+func (a *Agent) startServers(like server, n int, o *StartOptions) error {
+	if a.Programs[like.Program] != like.Type || checkName(like.Name) != nil {
+		return refusedf("%s is no server that this agent can start", activity.Visible(like.label(), maxQuoted))
+	}
+	host, bind := a.Host, daemon.AllIPv4 // the server's public address and the one to listen on
 	switch {
 	case o.BindInterface != "":
 		addr, err := a.Address(o.BindInterface)
@@ -171,14 +183,13 @@ func (a *Agent) start(target string, number uint32, o *StartOptions) error {
 	case a.DefaultBind != "":
 		bind = a.DefaultBind
 	}
-	a.Log.Info(fmt.Sprintf("starting %d processes on %s", number, target))
-	actions, err := a.plan.start(program, name, int(number),
+	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, like.Program, like.Name))
+	like.Host, like.Cluster, like.Options = host, locate(a.Where), o.own()
+	actions, err := a.plan.start(like.Program, like.Name, n,
 		func(port int) bool { return usable(bind, port) },
 		func(port int) server {
-			return server{
-				Program: program, Type: typ, Name: name, Host: host, Port: port,
-				Cluster: locate(a.Where), Options: o.own(),
-			}
+			like.Port = port
+			return like
 		})
 	if err != nil {
 		return err
@@ -203,6 +214,10 @@ func (a *Agent) callStop(ctx context.Context, args *mpack.Reader, n int) (int, e
 	}
 	program, name, ok := parseTarget(target)
 	of := func(c *child) bool { return c.Program == program && c.Name == name }
+	if a.Wanted.Has(a.Programs[program], name) {
+		a.logRejected(errWanted(name))
+		return -1, nil
+	}
 	failures := 0
 	var ends []chan struct{}
 	if !a.do(ctx, func() {
@@ -304,10 +319,13 @@ func (a *Agent) join(ctx context.Context) error {
 	}
 	a.coordinator.Store(&c)
 	a.view.Store(coord.NewView(c, a.Log))
+	var beside sync.WaitGroup
+	defer beside.Wait()
 	if a.Connected != nil {
-		var beside sync.WaitGroup
-		defer beside.Wait()
 		beside.Go(func() { a.Connected(ctx, c) })
+	}
+	if a.Wanted != nil {
+		beside.Go(func() { a.Wanted.Run(ctx, c, a.view.Load(), directed{a}) })
 	}
 	path := coord.SupervisorPath(a.identity())
 	presence := coord.NewPresence(c, a.Log)

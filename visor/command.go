@@ -50,6 +50,12 @@ func (o *Options) command(s *server) []string {
 	if s.Options.BindInterface == "" && o.DefaultBind != "" {
 		more = []string{"-b", o.DefaultBind}
 	}
+	if s.Options.BindInterface == "" && o.Advertise {
+		more = append(more, "--advertise", o.Host)
+	}
+	if s.Wanted && o.Wanted != nil {
+		more = append(more, o.Wanted.Options...)
+	}
 	if o.FileMode != files.Private {
 		more = append(more, "--file_mode", fmt.Sprintf("%04o", o.FileMode))
 	}

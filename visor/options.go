@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/web"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -24,7 +25,9 @@ const DefaultGrace = 30 * time.Second
 type Options struct {
 	Host string // the agent's own address, without the port
 	Bind string // the address it listens on
-	Port int    // children use the following ports
+	// Advertise is set if Host is not the address of an interface, so that servers must be told it.
+	Advertise bool
+	Port      int // children use the following ports
 
 	// Programs maps the programs that the agent may start to the types of
 	// servers.
@@ -53,6 +56,9 @@ type Options struct {
 	StateDir string        // for the list of children
 	Grace    time.Duration // 0 means DefaultGrace
 	Resume   bool          // whether the next agent starts the children again, also after a reboot
+
+	// Wanted, if not nil, starts and stops the servers of the models that "jubatus model" has created.
+	Wanted *wanted.Keeper
 
 	// Open connects to the coordination service.
 	Open func(ctx context.Context) (coord.Coordinator, error)

@@ -5,11 +5,13 @@ import (
 	"slices"
 	"strings"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 const (
 	// maxChildren is the maximum number of processes of an agent.
-	maxChildren = 16
+	maxChildren = wanted.MaxServers
 	// sparePorts is the number of ports after the first sixteen, in case other
 	// processes use some of those.
 	sparePorts = 48
@@ -34,6 +36,7 @@ type server struct {
 	Name    string `json:"name"`
 	Host    string `json:"host"` // of its identity
 	Port    int    `json:"port"`
+	Wanted  bool   `json:"wanted,omitempty"` // it belongs to a model of Options.Wanted
 
 	Cluster location      `json:"cluster"`
 	Options serverOptions `json:"options"`

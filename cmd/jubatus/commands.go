@@ -15,9 +15,11 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/completion"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/demo"
+	"github.com/jubatus/jubatus-go/cmd/internal/health"
 	"github.com/jubatus/jubatus-go/cmd/internal/journal"
 	"github.com/jubatus/jubatus-go/cmd/internal/jubactl"
 	"github.com/jubatus/jubatus-go/cmd/internal/learn"
+	"github.com/jubatus/jubatus-go/cmd/internal/model"
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/cmd/internal/top"
@@ -64,6 +66,8 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 		return jubaconv(args, stdout, stderr)
 	})
 	r.add(clusters, up.Command())
+	r.add(clusters, model.Command())
+	r.add(clusters, up.ClientCommand())
 	r.add(clusters, up.CertificateCommand())
 	r.add(clusters, up.TokenCommand())
 	r.add(clusters, cluster.Command(func(args []string) int {
@@ -72,6 +76,7 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	r.add(tools, starter.Command())
 	r.add(tools, call.Command())
 	r.add(clusters, top.Command())
+	r.add(tools, health.Command())
 	r.add(tools, bench.Command())
 	r.add(tools, journal.Command())
 	r.add(tools, journal.CheckpointCommand())

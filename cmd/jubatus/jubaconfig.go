@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -82,6 +83,11 @@ func (r *configTool) incomplete() string {
 
 // execute executes the command.
 func (r *configTool) execute(ctx context.Context, c coord.Coordinator) error {
+	if *r.command == "write" || *r.command == "delete" {
+		if err := wanted.Refuse(ctx, c, *r.typ, *r.name); err != nil {
+			return err
+		}
+	}
 	switch *r.command {
 	case "write":
 		return r.write(ctx, c)

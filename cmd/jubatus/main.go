@@ -85,6 +85,9 @@ Start a server on port 9199, with that model or an empty one:
    jubatus serve MODEL
    jubatus serve classifier
 
+Run a cluster that serves many models on port 9197:
+   jubatus up
+
 List all commands:
    jubatus --help
 `

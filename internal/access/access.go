@@ -67,7 +67,8 @@ func (s *Settings) plain(from, to netip.Addr) role.Role {
 		best.Role = role.Admin
 	}
 	for _, n := range s.Plain {
-		if n.Contains(from) && n.Bits() >= best.Bits() {
+		// A rule for IPv4's loopback also applies to that of IPv6, which is the same machine.
+		if (n.Contains(from) || from == netip.IPv6Loopback() && n.Contains(netip.AddrFrom4([4]byte{127, 0, 0, 1}))) && n.Bits() >= best.Bits() {
 			best = n
 		}
 	}

@@ -119,3 +119,11 @@ func TestAuditLine(t *testing.T) {
 		t.Errorf("%d bytes: %q", len(text), text)
 	}
 }
+
+// Whoever has taken the rights of 127.0.0.1 away must not find them at ::1.
+func TestRulesForLoopbackApplyToIPv6(t *testing.T) {
+	plain, err := ParseNetworks("127.0.0.0/8=read")
+	if got := (&Settings{Plain: plain}).plain(netip.IPv6Loopback(), netip.IPv6Loopback()); err != nil || got != role.Read {
+		t.Errorf("::1 has the role %v, %v", got, err)
+	}
+}

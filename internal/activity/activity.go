@@ -17,6 +17,9 @@ const (
 	Agent  = "agent"
 )
 
+// Gateway is the type of a proxy that serves all types.
+const Gateway = "gateway"
+
 // Process is a registered process. Agents have no type, and only servers have the
 // name of a cluster.
 type Process struct {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"os"
 	"slices"
 	"strings"
 
@@ -49,6 +50,29 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 		}
 	}
 	return nil
+}
+
+// Export writes the whole model of a cluster to a file, for a standalone server. It reports to w like Save.
+func (s *Servers) Export(ctx context.Context, c Cluster, name string, w io.Writer) error {
+	parts := fmt.Sprintf("%s.%d.tar", name, os.Getpid())
+	defer os.Remove(parts) //nolint:errcheck // it may not exist
+	noDatabase := func(path string) error { return os.WriteFile(path, nil, 0o600) }
+	err := Save(parts, noDatabase, func(to *Writer) error {
+		saved, err := s.save(ctx, c, to)
+		if err == nil {
+			_, err = io.WriteString(w, activity.VisibleLines(saved.report(), 1000))
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	a, err := Open(parts)
+	if err != nil {
+		return err
+	}
+	defer a.Close()
+	return a.Extract(c, name)
 }
 
 // rest says how to back up the clusters other than one.

@@ -114,6 +114,8 @@ type Subject struct {
 	// and etcdctl. The cluster's own processes do not.
 	Addrs []net.IP
 	Hosts []string // host names, likewise
+
+	Address string // the one of these at which other nodes reach it; not part of the certificate
 }
 
 // Issue issues a certificate for the key in a request that NewRequest has made, and

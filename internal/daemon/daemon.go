@@ -40,14 +40,21 @@ func Fatal(log *slog.Logger, message string, err error) *ExitError {
 	return &ExitError{Code: 1, Message: message, Err: err}
 }
 
+// Addresses to listen on: all of IPv4, and all of both versions.
+const AllIPv4, All = "0.0.0.0", "::"
+
 // Listen opens a port. The text of its error is for the log, where scripts look
 // for it.
 func Listen(bind string, port int) (net.Listener, error) {
-	addr, err := net.ResolveTCPAddr("tcp4", net.JoinHostPort(bind, fmt.Sprint(port)))
+	network := "tcp" // with which a host name gets an IPv4 address if it has one
+	if bind == "" || bind == AllIPv4 {
+		network = "tcp4"
+	}
+	addr, err := net.ResolveTCPAddr(network, net.JoinHostPort(bind, fmt.Sprint(port)))
 	if err != nil {
 		return nil, &listenError{"failed to resolve host name", err}
 	}
-	l, err := net.ListenTCP("tcp4", addr)
+	l, err := net.ListenTCP(network, addr)
 	if err != nil {
 		reason := "bind failed: " + errno.Text(err)
 		if errors.Is(err, syscall.EADDRINUSE) {

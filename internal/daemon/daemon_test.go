@@ -22,7 +22,7 @@ func TestListen(t *testing.T) {
 	}{
 		{"127.0.0.1", fmt.Sprintf("server failed to start: bind failed: Address already in use (any process using port %d?)", port), syscall.EADDRINUSE},
 		{"203.0.113.1", "server failed to start: bind failed: Cannot assign requested address", syscall.EADDRNOTAVAIL},
-		{"::1", "server failed to start: failed to resolve host name", nil},
+		{"no name", "server failed to start: failed to resolve host name", nil},
 	}
 	for _, test := range tests {
 		if _, err := Listen(test.bind, port); err == nil || err.Error() != test.want || test.cause != nil && !errors.Is(err, test.cause) {

@@ -26,6 +26,11 @@ func caller(r *http.Request) cert.Caller { return r.Context().Value(callerKey{})
 func (s *site) identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := s.server.Caller(r.Context(), secret(r))
+		if err == nil && c.Name == "" && s.forwarded(r) {
+			if c = s.forwardedCaller(secret(r)); c.Name == "" && !unguarded[r.URL.Path] {
+				err = unauthorized(w, errForwarded)
+			}
+		}
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
 		if err == nil && !unguarded[r.URL.Path] {
 			err = s.permit(w, r, r.URL.Path, role.Read)

@@ -75,11 +75,15 @@ func (s *site) target(r *http.Request) (target, error) {
 			}
 		}
 	}
-	m, ok := s.Service.Method(name)
+	table, cluster, err := s.service(r.PathValue("type"), cluster)
+	if err != nil {
+		return target{}, err
+	}
+	m, ok := table.Method(name)
 	switch {
 	case !ok || m.Role == service.Node:
 		return target{}, &callError{status: http.StatusNotFound, Code: "unknown_method",
-			Message: fmt.Sprintf("there is no method %q; did you mean %q?", name, s.Service.Closest(name))}
+			Message: fmt.Sprintf("there is no method %q; did you mean %q?", name, table.Closest(name))}
 	case s.Proxy && cluster == "":
 		return target{}, &callError{status: http.StatusNotFound, Code: "no_cluster",
 			Message: "a proxy needs the name of a cluster: " + s.path(name)}

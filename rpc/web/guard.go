@@ -17,12 +17,13 @@ type guard struct {
 	hosts   []string
 	origins []string
 	cross   *http.CrossOriginProtection
+	exposed func(*http.Request) bool // whether the host name of a request matters
 }
 
 // newGuard returns a guard. Invalid origins match no request.
-func newGuard(s Settings, addr string) *guard {
+func newGuard(s Settings, addr string, exposed func(*http.Request) bool) *guard {
 	cross, _ := trust(s.Origins)
-	g := &guard{origins: s.Origins, cross: cross}
+	g := &guard{origins: s.Origins, cross: cross, exposed: exposed}
 	names := append([]string{"localhost", addr}, s.Hosts...)
 	if own, err := os.Hostname(); err == nil {
 		short, _, _ := strings.Cut(own, ".")
@@ -47,15 +48,15 @@ func trust(origins []string) (*http.CrossOriginProtection, error) {
 	return p, errors.Join(failures...)
 }
 
-// openPath is answered under any host name: it has only totals, and Prometheus often
-// uses names that this machine does not know, such as those of containers.
-const openPath = "/metrics"
+// anyHost has the paths that are answered under any host name. They show only totals, and monitors
+// often use names that this machine does not know, such as those of containers and services.
+var anyHost = map[string]bool{"/metrics": true, "/healthz": true, "/readyz": true}
 
 // protect only passes on requests that pages of other sites cannot make.
 func (g *guard) protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("X-Content-Type-Options", "nosniff")
-		if host := hostName(r.Host); !g.known(host) && r.URL.Path != openPath {
+		if host := hostName(r.Host); !g.known(host) && !anyHost[r.URL.Path] && g.exposed(r) {
 			fail(w, &callError{status: http.StatusForbidden, Code: "forbidden",
 				Message: fmt.Sprintf("%q is not known as a name of this machine; option --http_hosts can list it", host)})
 			return

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/web/page"
@@ -17,7 +18,7 @@ import (
 type overview struct {
 	Program     string       `json:"program"`
 	Version     string       `json:"version"`
-	Kind        string       `json:"kind"` // server, proxy or agent
+	Kind        string       `json:"kind"` // server, proxy, agent, or gateway if no model is chosen
 	Service     string       `json:"service,omitempty"`
 	Description string       `json:"description,omitempty"`
 	Cluster     string       `json:"cluster,omitempty"`
@@ -32,6 +33,8 @@ type overview struct {
 	// Structs has the members of the structs in arguments and results.
 	Structs map[string][]fieldInfo `json:"structs"`
 	See     []string               `json:"see"`
+
+	Models []activity.Cluster `json:"models,omitzero"` // of a gateway
 }
 
 type methodInfo struct {
@@ -52,7 +55,8 @@ type fieldInfo struct {
 
 func info(f service.Field) fieldInfo { return fieldInfo{f.Name, f.Type.String(), f.Doc} }
 
-func (s *site) overview() *overview {
+// overview describes the process with a service, which may be nil.
+func (s *site) overview(table *service.Service) *overview {
 	stats := s.server.Stats()
 	o := &overview{
 		Program: s.Program, Version: s.Version, Kind: "server", Cluster: s.Name,
@@ -66,13 +70,19 @@ func (s *site) overview() *overview {
 	if err := s.ready(); err != nil {
 		o.Ready, o.Reason = false, err.Error()
 	}
-	if s.Service == nil {
-		o.Kind = "agent"
+	if s.Models != nil {
+		all, _ := s.Models.List() // Reason has the error
+		o.Models = append([]activity.Cluster{}, all...)
+	}
+	if table == nil {
+		if o.Kind = "agent"; s.Models != nil {
+			o.Kind = activity.Gateway
+		}
 		return o
 	}
-	o.Service, o.Description = s.Service.Type, s.Service.Doc
+	o.Service, o.Description = table.Type, table.Doc
 	o.See = append(o.See, "/openapi.json", "/client/python")
-	for _, m := range slices.Concat(s.Service.Methods, service.Common()) {
+	for _, m := range slices.Concat(table.Methods, service.Common()) {
 		if m.Role == service.Node {
 			continue
 		}
@@ -111,11 +121,15 @@ func (s *site) home(w http.ResponseWriter, r *http.Request) {
 		page.Serve(w, r, "index.html")
 		return
 	}
+	table := s.Service
+	if name := r.FormValue("name"); name != "" {
+		table, _, _ = s.service(r.FormValue("type"), name) // a gateway without this model lists the others
+	}
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", " ")
-	enc.Encode(s.overview()) //nolint:errcheck // it has only strings and numbers
+	enc.Encode(s.overview(table)) //nolint:errcheck // it has only strings and numbers
 	w.Header().Set("Vary", "Accept")
 	reply(w, http.StatusOK, bytes.TrimSpace(b.Bytes()))
 }

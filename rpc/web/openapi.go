@@ -14,8 +14,14 @@ import (
 type object map[string]any
 
 // openAPI describes the methods that this process answers.
-func (s *site) openAPI(w http.ResponseWriter, _ *http.Request) {
-	text, err := json.MarshalIndent(s.document(), "", " ")
+func (s *site) openAPI(w http.ResponseWriter, r *http.Request) {
+	table, _, unknown := s.service(r.FormValue("type"), r.FormValue("name"))
+	if unknown != nil {
+		unknown.Message += ". The path is /openapi.json?name=NAME"
+		fail(w, unknown)
+		return
+	}
+	text, err := json.MarshalIndent(s.document(table), "", " ")
 	if err != nil {
 		fail(w, &callError{status: http.StatusInternalServerError, Code: "internal", Message: err.Error()})
 		return
@@ -23,7 +29,7 @@ func (s *site) openAPI(w http.ResponseWriter, _ *http.Request) {
 	reply(w, http.StatusOK, text)
 }
 
-func (s *site) document() object {
+func (s *site) document(table *service.Service) object {
 	paths, schemas := object{}, object{
 		"datum": object{
 			"type": "object", "additionalProperties": true,
@@ -35,9 +41,9 @@ func (s *site) document() object {
 	if s.Proxy {
 		prefix = "/v1/{name}/"
 	}
-	for _, m := range slices.Concat(s.Service.Methods, service.Common()) {
+	for _, m := range slices.Concat(table.Methods, service.Common()) {
 		if m.Role != service.Node {
-			paths[prefix+m.Name] = s.pathItem(&m)
+			paths[prefix+m.Name] = s.pathItem(table.Type, &m)
 			addStructs(schemas, m.Result.Type)
 			for _, a := range m.Args {
 				addStructs(schemas, a.Type)
@@ -46,7 +52,7 @@ func (s *site) document() object {
 	}
 	return object{
 		"openapi":    "3.1.0",
-		"info":       object{"title": s.Program, "version": s.Version, "description": s.Service.Doc},
+		"info":       object{"title": s.Program, "version": s.Version, "description": table.Doc},
 		"paths":      paths,
 		"components": object{"schemas": schemas},
 	}
@@ -67,8 +73,8 @@ var errorSchema = object{
 
 // pathItem describes the ways to call a method. GET is left out where an
 // argument would be JSON in a URL.
-func (s *site) pathItem(m *service.Method) object {
-	item := object{"post": s.operation(m, m.Name)}
+func (s *site) pathItem(typ string, m *service.Method) object {
+	item := object{"post": operation(typ, m, m.Name)}
 	if s.Proxy {
 		item["parameters"] = []object{{
 			"name": "name", "in": "path", "required": true, "description": "The name of the cluster.",
@@ -92,17 +98,17 @@ func (s *site) pathItem(m *service.Method) object {
 			"name": a.Name, "in": "query", "required": true, "description": a.Doc, "schema": schema(a.Type),
 		})
 	}
-	get := s.operation(m, m.Name+"_by_get")
+	get := operation(typ, m, m.Name+"_by_get")
 	get["parameters"] = parameters
 	item["get"] = get
 	return item
 }
 
-func (s *site) operation(m *service.Method, id string) object {
+func operation(typ string, m *service.Method, id string) object {
 	return object{
 		"operationId": id,
 		"summary":     m.Doc,
-		"tags":        []string{s.Service.Type},
+		"tags":        []string{typ},
 		"responses": object{
 			"200": object{"description": m.Result.Doc, "content": object{
 				"application/json": object{"schema": schema(m.Result.Type)},

@@ -35,7 +35,7 @@ func TestOpenAPI(t *testing.T) {
 	for _, svc := range service.Services() {
 		for _, proxy := range []bool{false, true} {
 			s := &site{Options: Options{Service: svc, Proxy: proxy, Program: "juba" + svc.Type, Version: "1.1.1"}}
-			text, err := json.Marshal(s.document())
+			text, err := json.Marshal(s.document(s.Service))
 			if err != nil {
 				t.Fatal(err)
 			}

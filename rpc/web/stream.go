@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"sync/atomic"
@@ -25,6 +26,11 @@ const (
 	maxAnswers = 64 << 10
 	// pause is how long a client may leave results unread.
 	pause = 5 * time.Minute
+
+	// halfDuplexHeader asks for the results to be held until the request has ended. nginx stops sending
+	// a request when the response begins. maxHeld is how many bytes are held.
+	halfDuplexHeader = "X-Jubatus-Half-Duplex"
+	maxHeld          = 64 << 20
 )
 
 // stream makes a call for each line of the request's body and writes a line with
@@ -33,8 +39,9 @@ const (
 type stream struct {
 	target
 	*input
-	pool *rpc.Pool
-	sent chan sentLine
+	pool       *rpc.Pool
+	sent       chan sentLine
+	halfDuplex bool
 
 	lines   *budget.Account // has the memory for lines
 	reading atomic.Bool     // one
@@ -51,7 +58,7 @@ func (s *site) stream(w http.ResponseWriter, r *http.Request, t target, compress
 	st := &stream{
 		target: t, input: newInput(w, r), sent: make(chan sentLine, window),
 		pool:    rpc.NewPool(rpc.PoolOptions{Client: s.client(r), Expire: 24 * time.Hour}),
-		results: s.server.Memory(),
+		results: s.server.Memory(), halfDuplex: r.Header.Get(halfDuplexHeader) != "",
 	}
 	st.lines = st.results.Account(st.reading.Load, st.interrupt)
 	defer st.pool.Close()
@@ -176,18 +183,31 @@ func (s *stream) receive(ctx context.Context) bool {
 		}
 		out = append(append(out, answer...), '\n')
 		hold(cap(out))
-		if len(s.sent) > 0 && len(out) < maxAnswers {
+		if s.halfDuplex && len(out) > min(maxHeld, s.results.MaxReply()) {
+			s.write(append(append(out, errHeld.encode()...), '\n'))
+			return false
+		}
+		if s.halfDuplex || len(s.sent) > 0 && len(out) < maxAnswers {
 			continue
 		}
-		s.ctrl.SetWriteDeadline(time.Now().Add(pause)) //nolint:errcheck // EnableFullDuplex worked as well
-		if _, err := s.w.Write(out); err != nil || s.ctrl.Flush() != nil {
+		if !s.write(out) {
 			return false
 		}
 		if out = out[:0]; cap(out) > 4*maxAnswers {
 			out = nil
 		}
 	}
-	return true
+	return len(out) == 0 || s.write(out)
+}
+
+var errHeld = &callError{Code: "too_large", Message: fmt.Sprintf("the results are too large to be held for a reverse proxy: send fewer lines at once. "+
+	"Up to %d further lines may have been executed", window+2)}
+
+// write sends results, and reports whether the client has taken them.
+func (s *stream) write(results []byte) bool {
+	s.ctrl.SetWriteDeadline(time.Now().Add(pause)) //nolint:errcheck // EnableFullDuplex worked as well
+	_, err := s.w.Write(results)
+	return err == nil && s.ctrl.Flush() == nil
 }
 
 func (s *stream) answer(ctx context.Context, l sentLine) ([]byte, error) {

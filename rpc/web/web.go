@@ -6,6 +6,7 @@
 // applies to them: threads, locks, draining, logging and, in a proxy, routing.
 //
 //	POST /v1/METHOD, /v1/NAME/METHOD    a call; with a proxy the latter
+//	POST /v1/TYPE/NAME/METHOD           a call through a gateway, if several types have the name
 //	GET  /v1/METHOD?ARGUMENT=VALUE      likewise, if the method only reads
 //	GET  /                              what this process is and can do; for browsers, the page
 //	GET  /page/FILE                     the page's files, package page
@@ -22,6 +23,7 @@ package web
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -31,6 +33,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/catalog"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -54,6 +57,7 @@ type Options struct {
 	Settings
 	Service *service.Service // nil: no methods can be called
 	Proxy   bool             // calls have to name a cluster
+	Models  *catalog.Catalog // of a gateway, which is a proxy without a Service
 	Name    string           // of the server's own cluster; may be empty
 
 	Program string
@@ -91,7 +95,7 @@ func Attach(s *rpc.Server, o Options) {
 	w := &site{Options: o, server: s, started: time.Now(), closing: closing}
 	w.evaluations.all = make(map[activity.Cluster]*cached)
 	h := &http.Server{
-		Handler:           newGuard(o.Settings, o.Addr).protect(w.identify(w.routes())),
+		Handler:           newGuard(o.Settings, o.Addr, w.trustedByAddress).protect(w.identify(w.routes())),
 		ReadHeaderTimeout: headerTime,
 		ReadTimeout:       headerTime + rpc.Allowance(0), // calls set their own deadlines
 		WriteTimeout:      rpc.Allowance(0),              // likewise
@@ -115,7 +119,10 @@ type site struct {
 
 func (s *site) routes() http.Handler {
 	mux := http.NewServeMux()
-	if s.Service != nil {
+	if s.Models != nil {
+		mux.HandleFunc("/v1/{type}/{name}/{method}", s.call)
+	}
+	if s.Service != nil || s.Models != nil {
 		mux.HandleFunc("/v1/{method}", s.call)
 		mux.HandleFunc("/v1/{name}/{method}", s.call)
 		mux.HandleFunc("GET /openapi.json", s.openAPI)
@@ -139,10 +146,29 @@ func (s *site) routes() http.Handler {
 
 func (s *site) notFound(w http.ResponseWriter, r *http.Request) {
 	hint := ""
-	if s.Service != nil {
+	if s.Service != nil || s.Models != nil {
 		hint = "; calls are POST " + s.path("METHOD")
 	}
 	fail(w, &callError{status: http.StatusNotFound, Code: "not_found", Message: "there is no page " + r.URL.Path + hint})
+}
+
+// service returns the service of this process, or that of a gateway's model. typ may be empty. cluster is
+// the name to call.
+func (s *site) service(typ, name string) (_ *service.Service, cluster string, _ *callError) {
+	if s.Models == nil {
+		return s.Service, name, nil
+	}
+	if typ != "" {
+		name = typ + "/" + name
+	}
+	switch m, err := s.Models.Find([]byte(name)); {
+	case errors.Is(err, catalog.ErrUnknown):
+		return nil, "", &callError{status: http.StatusServiceUnavailable, Code: "unavailable", Message: err.Error()}
+	case err != nil:
+		return nil, "", &callError{status: http.StatusNotFound, Code: "no_cluster", Message: err.Error()}
+	default:
+		return m.Service, m.Key, nil
+	}
 }
 
 // path returns the path of a method.

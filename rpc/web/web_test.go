@@ -165,7 +165,7 @@ func TestRequests(t *testing.T) {
 			t.Errorf("%s answers %s, %s", test.request, header.Get("Content-Type"), body)
 		}
 	}
-	if _, header, body := ask(t, server, "Accept: text/html,*/*\nGET /"); !strings.Contains(body, `<script type="module" src="/page/main.js">`) ||
+	if _, header, body := ask(t, server, "Accept: text/html,*/*\nGET /"); !strings.Contains(body, `<script type="module" src="page/main.js">`) ||
 		!strings.HasPrefix(header.Get("Content-Type"), "text/html") {
 		t.Errorf("browsers get %s", body)
 	}

@@ -35,9 +35,7 @@ var errUsed = errors.New("this name was used before: choose another one")
 // renewed.
 func record(ctx context.Context, c coord.Coordinator, s cert.Subject, lifetime time.Duration) error {
 	entry := Certificate{Role: s.Role, Expires: time.Now().Add(lifetime).UTC().Truncate(time.Second)}
-	if len(s.Addrs) > 0 {
-		entry.Address = s.Addrs[0].String()
-	}
+	entry.Address = s.Address
 	text, err := json.Marshal(entry)
 	if err != nil {
 		return err
@@ -54,6 +52,16 @@ func record(ctx context.Context, c coord.Coordinator, s cert.Subject, lifetime t
 		_, err = c.Set(ctx, path, text)
 	}
 	return err
+}
+
+// recordedAddress returns the address of the node with a name, or "". Its connections come from another one
+// if it is a host name or is translated.
+func recordedAddress(ctx context.Context, c coord.Coordinator, name string) string {
+	var entry Certificate
+	if node, err := c.Get(ctx, certificatesPath+"/"+name); err != nil || json.Unmarshal(node.Data, &entry) != nil {
+		return ""
+	}
+	return entry.Address
 }
 
 // Certificates returns all certificates that have not expired, by name.

@@ -17,6 +17,7 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
+	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -43,6 +44,11 @@ type Options struct {
 	Certs *cert.Folder // of this machine
 	Self  coord.Identity
 
+	// Hosts are further names or addresses for the machine's certificate.
+	Hosts []string
+	// Secret lets any number of machines join that know it, see SharedInvitation. It may be empty.
+	Secret string
+
 	// Slot is this machine's address in the cluster's ensemble, host:port. While it
 	// is one of the members', the machine keeps the authority's key.
 	Slot string
@@ -57,6 +63,19 @@ type Options struct {
 	Lifetime time.Duration
 
 	Log *slog.Logger
+}
+
+// addresses returns what the machine's certificate is for.
+func (o *Options) addresses() []string { return append([]string{o.Self.Host}, o.Hosts...) }
+
+// source returns the machine's address, or nil if that is a name or belongs to none of its interfaces.
+func (o *Options) source() net.IP {
+	ip := net.ParseIP(o.Self.Host)
+	all, _ := net.InterfaceAddrs() // without them, the system chooses the address
+	if ip.IsLoopback() || slices.ContainsFunc(all, func(a net.Addr) bool { own, ok := a.(*net.IPNet); return ok && own.IP.Equal(ip) }) {
+		return ip
+	}
+	return nil
 }
 
 // connect connects to another agent of the cluster, from one of this machine's addresses

@@ -35,6 +35,7 @@ type Invitation struct {
 	Addr      string // host:port
 	secret    [partSize]byte
 	authority [partSize]byte // the beginning of the hash of its certificate
+	shared    string         // replaces both parts, see SharedInvitation
 }
 
 // NewInvitation returns an invitation to the cluster with this authority. It is valid

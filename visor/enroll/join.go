@@ -1,7 +1,9 @@
 package enroll
 
 import (
+	"bytes"
 	"context"
+	"crypto/hmac"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/pem"
@@ -100,7 +102,11 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	}
 	client := rpc.NewClient(i.Addr, rpc.ClientOptions{Dial: func(context.Context, string) (net.Conn, error) { return c, nil }})
 	defer client.Close()
-	result, err := client.CallArgs(ctx, MethodEnroll, i.secret[:], request, hostName(), address)
+	method, secret := MethodEnroll, i.secret[:]
+	if i.shared != "" {
+		method, secret = methodShared, joinProof(i.shared, authority, request, address)
+	}
+	result, err := client.CallArgs(ctx, method, secret, request, hostName(), address)
 	if err != nil {
 		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 	}
@@ -108,7 +114,11 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	answer := mpack.Decode(&r)
 	var certificate []byte
 	var members string
-	answer.Tuple(&certificate, &members)
+	if i.shared == "" {
+		answer.Tuple(&certificate, &members)
+	} else if answer.Tuple(&certificate, &members, &secret); !hmac.Equal(secret, admissionProof(i.shared, certificate, members)) {
+		answer.Fail(errors.New("the answer is not from a machine that knows the secret"))
+	}
 	if err := answer.Err(); err != nil {
 		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 	}
@@ -119,7 +129,7 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	if err := record(Membership{Address: address, Members: strings.Split(members, ",")}); err != nil {
 		return err
 	}
-	if old, err := cert.Read(filepath.Join(dir, cert.AuthorityFile)); err != nil || !i.To(old.Raw) {
+	if old, err := cert.Read(filepath.Join(dir, cert.AuthorityFile)); err != nil || !bytes.Equal(old.Raw, authority) {
 		if err := forgetLists(dir); err != nil {
 			return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 		}
@@ -135,7 +145,7 @@ func (i Invitation) config(authority *[]byte) *tls.Config {
 		InsecureSkipVerify: true, // because the authority is not known yet: VerifyConnection does it
 		VerifyConnection: func(s tls.ConnectionState) error {
 			for _, c := range s.PeerCertificates[1:] {
-				if !i.To(c.Raw) {
+				if i.shared == "" && !i.To(c.Raw) {
 					continue
 				}
 				*authority = c.Raw

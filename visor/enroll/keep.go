@@ -147,7 +147,7 @@ func (s *Service) keepKey(ctx context.Context, c coord.Coordinator, members memb
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(agents, func(id coord.Identity) bool { return id != s.Self && members.host(id.Host) }) {
+		if !slices.ContainsFunc(agents, func(id coord.Identity) bool { return id != s.Self && members.host(id.Host) && s.issues(ctx, id) }) {
 			presence.Keep(own, nil)
 			return errors.New("no member has it yet, so this machine keeps it")
 		}
@@ -162,9 +162,30 @@ func (s *Service) keepKey(ctx context.Context, c coord.Coordinator, members memb
 	return nil
 }
 
+// issues reports whether another agent shows that it has the authority's key. Its registration does not:
+// after all machines have got new addresses, those of their earlier sessions remain for a while.
+func (s *Service) issues(ctx context.Context, id coord.Identity) bool {
+	params, err := s.renewal()
+	if err == nil {
+		client := connect(s.Certs, s.source(), id.Addr())
+		defer client.Close()
+		_, err = client.Call(ctx, MethodIssue, params)
+	}
+	return err == nil
+}
+
+// renewal returns the params of the call for a new certificate of this machine.
+func (s *Service) renewal() ([]byte, error) {
+	request, err := requestAgain(s.Certs.Dir())
+	if err != nil {
+		return nil, err
+	}
+	return rpc.AppendArgs(nil, request, cert.Node, "", strings.Join(s.addresses(), ","), 0)
+}
+
 // getKey gets the authority's key from another machine.
 func (s *Service) getKey(ctx context.Context, c coord.Coordinator, path string) error {
-	result, err := callAuthority(ctx, c, s.Certs, net.ParseIP(s.Self.Host), MethodKey, []byte{0x90})
+	result, err := callAuthority(ctx, c, s.Certs, s.source(), MethodKey, []byte{0x90})
 	if err != nil {
 		return err
 	}
@@ -196,8 +217,9 @@ func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 		case <-time.After(wait):
 		}
 		leaf := s.Certs.Certificate()
+		lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
 		wait = time.Until(leaf.NotAfter) - s.Lifetime/3 - early
-		if wait > 0 && cert.CheckTime(leaf, time.Now()) == nil && leaf.VerifyHostname(s.Self.Host) == nil {
+		if wait > 0 && cert.CheckTime(leaf, time.Now()) == nil && !slices.ContainsFunc(s.addresses(), lacks) {
 			wait = min(wait, maxWait)
 			continue
 		}
@@ -221,19 +243,15 @@ func (s *Service) renew(ctx context.Context, c coord.Coordinator) error {
 			return fmt.Errorf("it %w. If the clocks are right, run here what \"jubatus cert token\" prints on another machine", invalid)
 		}
 		s.Log.Warn("replacing this machine's certificate, which " + invalid.Error())
-		return Reissue(s.Certs.Dir(), s.Self.Host, s.Lifetime)
+		return Reissue(s.Certs.Dir(), strings.Join(s.addresses(), ","), s.Lifetime)
 	}
 	ctx, cancel := context.WithTimeout(ctx, maxWait) // it may expire meanwhile
 	defer cancel()
-	request, err := requestAgain(s.Certs.Dir())
+	params, err := s.renewal()
 	if err != nil {
 		return err
 	}
-	params, err := rpc.AppendArgs(nil, request, cert.Node, "", s.Self.Host, 0)
-	if err != nil {
-		return err
-	}
-	result, err := callAuthority(ctx, c, s.Certs, net.ParseIP(s.Self.Host), MethodIssue, params)
+	result, err := callAuthority(ctx, c, s.Certs, s.source(), MethodIssue, params)
 	if err != nil {
 		return err
 	}

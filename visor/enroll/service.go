@@ -22,10 +22,11 @@ import (
 // The methods of an agent that has a Service.
 //
 //	enroll(secret, request, host, address) -> [certificate, members]
+//	enroll_shared(proof, request, host, address) -> [certificate, members, proof]
 //	issue_certificate(request, role, name, address, seconds) -> certificate
 //	authority_key() -> key
 //
-// Certificates, requests and keys are PEM files.
+// Certificates, requests and keys are PEM files. An address can be a list of names and addresses.
 const (
 	MethodEnroll = "enroll"
 	MethodIssue  = "issue_certificate"
@@ -33,12 +34,13 @@ const (
 )
 
 // Roles has the role that each method requires. An invitation is enough to enroll.
-var Roles = map[string]role.Role{MethodEnroll: role.None, MethodIssue: role.Node, MethodKey: role.Node}
+var Roles = map[string]role.Role{MethodEnroll: role.None, methodShared: role.None, MethodIssue: role.Node, MethodKey: role.Node}
 
 // Bounds for arguments.
 const (
 	maxRequest = 4096
 	maxHost    = 64
+	maxAddress = 2048
 )
 
 // Service is the part of an agent that manages the certificates of its machine, and
@@ -60,6 +62,7 @@ func New(o Options) *Service {
 // Handle adds the methods to the agent's server.
 func (s *Service) Handle(server *rpc.Server) {
 	server.Handle(MethodEnroll, s.enroll)
+	server.Handle(methodShared, s.enroll)
 	server.Handle(MethodIssue, s.issue)
 	server.Handle(MethodKey, s.key)
 }
@@ -86,7 +89,7 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 	if err := d.Err(); err != nil {
 		return out, err
 	}
-	if len(secret) != partSize || len(request) > maxRequest || len(host) > maxHost || len(address) > maxHost {
+	if len(secret) != partSize || len(request) > maxRequest || len(host) > maxHost || len(address) > maxAddress {
 		return out, rpc.ErrArgument
 	}
 	c, err := s.connected()
@@ -103,7 +106,7 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 	authority, err := cert.OpenAuthority(s.Certs.Dir())
 	switch {
 	case errors.Is(err, fs.ErrNotExist) && !forwarded:
-		result, err := callAuthority(ctx, c, s.Certs, net.ParseIP(s.Self.Host), MethodEnroll, req.Params)
+		result, err := callAuthority(ctx, c, s.Certs, s.source(), string(req.Method), req.Params)
 		if err != nil {
 			s.attempts.failed(peer, time.Now())
 		}
@@ -111,7 +114,13 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 	case err != nil:
 		return out, err
 	}
-	if err := use(ctx, c, secret, request); err != nil {
+	shared := string(req.Method) == methodShared
+	if shared {
+		err = s.checkProof(secret, request, address)
+	} else {
+		err = use(ctx, c, secret, request)
+	}
+	if err != nil {
 		s.attempts.failed(peer, time.Now())
 		return out, err
 	}
@@ -125,8 +134,11 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 		return out, err
 	}
 	s.Log.Info("a machine joins the cluster", "node", node.Name, "address", address)
-	out = mpack.AppendArrayHeader(out, 2)
-	return mpack.AppendRaw(mpack.AppendRaw(out, certificate), strings.Join(members, ",")), nil
+	list := strings.Join(members, ",")
+	if shared {
+		return rpc.AppendArgs(out, certificate, list, admissionProof(s.Secret, certificate, list))
+	}
+	return rpc.AppendArgs(out, certificate, list)
 }
 
 // issueAndRecord issues a certificate and lists it in the tree.
@@ -156,8 +168,13 @@ func nodeName(host string) string {
 
 func subject(name, role, address string) cert.Subject {
 	s := cert.Subject{Caller: cert.Caller{Name: name, Role: role}}
-	if ip := net.ParseIP(address); ip != nil {
-		s.Addrs = []net.IP{ip}
+	s.Address, _, _ = strings.Cut(address, ",")
+	for host := range strings.SplitSeq(address, ",") {
+		if ip := net.ParseIP(host); ip != nil {
+			s.Addrs = append(s.Addrs, ip)
+		} else if host != "" {
+			s.Hosts = append(s.Hosts, host)
+		}
 	}
 	return s
 }
@@ -173,7 +190,7 @@ func (s *Service) issue(ctx context.Context, req *rpc.Request, out []byte) ([]by
 	if err := d.Err(); err != nil {
 		return out, err
 	}
-	if len(request) > maxRequest || as != cert.Node && !validName(name) {
+	if len(request) > maxRequest || len(address) > maxAddress || as != cert.Node && !validName(name) {
 		return out, rpc.ErrArgument
 	}
 	c, err := s.connected()
@@ -212,7 +229,7 @@ func (s *Service) key(ctx context.Context, req *rpc.Request, out []byte) ([]byte
 	if err != nil {
 		return out, err
 	}
-	if peer := hostOf(req.Remote); !members.host(peer) {
+	if peer := hostOf(req.Remote); !members.host(peer) && !members.host(recordedAddress(ctx, c, req.Caller.Name)) {
 		return out, fmt.Errorf("%s is no member of the ensemble, so it does not need the authority's key", peer)
 	}
 	authority, err := cert.OpenAuthority(s.Certs.Dir())

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -218,8 +219,9 @@ func TestKeyIsNeverLost(t *testing.T) {
 	}{
 		{"10.0.0.1:2379", "", true},
 		{"10.0.0.2:2379", "", true},
-		{"10.0.0.2:2379", "10.0.0.3_9198", true}, // which is no member either
-		{"10.0.0.2:2379", "10.0.0.2_9198", false},
+		{"10.0.0.2:2379", "10.0.0.3_9198", true},                                 // which is no member either
+		{"127.0.0.1:2379", strings.Replace(porttest.Addr(t), ":", "_", 1), true}, // of a session that has not expired yet
+		{"127.0.0.1:2379", strings.Replace(o.listen(o.Handle), ":", "_", 1), false},
 	} {
 		if _, err := o.c.Set(t.Context(), membersPath, []byte(test.members)); err != nil {
 			t.Fatal(err)

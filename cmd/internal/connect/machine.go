@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
@@ -23,6 +24,9 @@ func ownCertificates(ctx context.Context, addr string) string {
 	if m == nil || err != nil {
 		return ""
 	}
+	if host == m.Address && port == strconv.Itoa(m.Gateway()) { // which needs no coordination service
+		return m.TLS()
+	}
 	ctx, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
 	ips, err := net.DefaultResolver.LookupHost(ctx, host)
@@ -40,7 +44,7 @@ func ownCertificates(ctx context.Context, addr string) string {
 	defer c.Close() //nolint:errcheck // the session expires
 	processes, err := coord.Processes(ctx, c)
 	if err != nil || !slices.ContainsFunc(processes, func(p activity.Process) bool {
-		return slices.ContainsFunc(ips, func(ip string) bool { return p.Addr == net.JoinHostPort(ip, port) })
+		return p.Addr == addr || slices.ContainsFunc(ips, func(ip string) bool { return p.Addr == net.JoinHostPort(ip, port) })
 	}) {
 		return ""
 	}

@@ -3,6 +3,7 @@ package coordination
 import (
 	"cmp"
 	"os"
+	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -25,6 +26,9 @@ func DeclareTLS(o *option.Set) *string {
 func (l Location) WithTLS(dir string) (Location, error) {
 	dir = cmp.Or(dir, os.Getenv(TLSVariable))
 	m := ThisMachine()
+	if other, _ := ReadMachine(filepath.Dir(dir)); dir != "" && other != nil && other.Owns(dir) {
+		m = other // which need not be in the default directory
+	}
 	if m != nil && l.Cluster != "" && (dir == "" || m.Owns(dir)) && m.in(l.Cluster) {
 		dir, l.Cluster, l.hosted = m.TLS(), m.Cluster(), true
 	}

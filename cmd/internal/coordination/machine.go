@@ -1,6 +1,7 @@
 package coordination
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -25,6 +26,24 @@ type Machine struct {
 	Port      int      `json:"port"`       // of the agent
 	CoordPort int      `json:"coord_port"` // of the member of the cluster's ensemble
 	Members   []string `json:"members"`    // slots of the ensemble's members on other machines
+
+	Advertised  bool `json:"advertised,omitempty"`   // Address is a name, or is translated by the network
+	GatewayPort int  `json:"gateway_port,omitempty"` // 0 for the default, negative for none
+}
+
+// DefaultGatewayPort is the port on which a machine serves all models.
+const DefaultGatewayPort = 9197
+
+// Gateway returns the port of the machine's gateway, or 0 if it has none.
+func (m *Machine) Gateway() int { return max(0, cmp.Or(m.GatewayPort, DefaultGatewayPort)) }
+
+// LocalGateway returns the address at which programs on the machine reach its gateway without certificates.
+func (m *Machine) LocalGateway() string {
+	host := "localhost"
+	if net.ParseIP(m.Address).IsLoopback() {
+		host = m.Address
+	}
+	return net.JoinHostPort(host, strconv.Itoa(m.Gateway()))
 }
 
 const machineFile = "machine.json"
@@ -32,20 +51,18 @@ const machineFile = "machine.json"
 // systemDir is where programs look if this user runs no cluster.
 const systemDir = "/var/lib/jubatus/up"
 
-// MachineDir returns the default directory. It may be a link.
-func MachineDir() (string, error) {
-	state, err := files.StateDir()
-	return filepath.Join(state, "up"), err
+// MachineDir returns the default directory, which is the system's for a user without a home. It may be a link.
+func MachineDir() string {
+	if state, err := files.StateDir(); err == nil {
+		return filepath.Join(state, "up")
+	}
+	return systemDir
 }
 
 // ThisMachine returns the description in the default directory or in
 // /var/lib/jubatus/up. It returns nil if there is none, or if this user cannot read it.
 func ThisMachine() *Machine {
-	dirs := []string{systemDir}
-	if dir, err := MachineDir(); err == nil {
-		dirs = []string{dir, systemDir}
-	}
-	for _, dir := range dirs {
+	for _, dir := range []string{MachineDir(), systemDir} {
 		if m, err := ReadMachine(dir); m != nil && err == nil {
 			return m
 		}
@@ -66,9 +83,9 @@ func OfThisMachine(otherwise Location) Location {
 // directory, by a link in the default one, and reports whether they do. They do not if
 // there is another cluster.
 func (m *Machine) Publish() bool {
-	link, err := MachineDir()
-	if err != nil || link == m.Dir || m.Dir == systemDir {
-		return err == nil || m.Dir == systemDir
+	link := MachineDir()
+	if link == m.Dir || m.Dir == systemDir || link == systemDir {
+		return link == m.Dir || m.Dir == systemDir
 	}
 	if _, err := os.Stat(link); errors.Is(err, fs.ErrNotExist) {
 		_ = os.Remove(link) // a link to a directory that was deleted

@@ -26,7 +26,7 @@ func TestMachine(t *testing.T) {
 	if got == nil {
 		t.Fatal("no machine is found")
 	}
-	dir, _ := MachineDir()
+	dir := MachineDir()
 	want := *first
 	want.Dir = dir
 	if diff := cmp.Diff(&want, got); diff != "" {

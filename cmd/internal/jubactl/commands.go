@@ -7,6 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/visor"
 	"github.com/jubatus/jubatus-go/visor/control"
 )
@@ -53,6 +54,9 @@ func (r *run) execute(ctx context.Context, cmd command) error {
 }
 
 func start(ctx context.Context, r *run, c *control.Control) error {
+	if err := wanted.Refuse(ctx, c.Coordinator, c.Type, c.Name); err != nil {
+		return err
+	}
 	o := visor.DefaultStartOptions()
 	o.BindInterface = *r.listenIf
 	o.Timeout = *r.timeout
@@ -70,6 +74,9 @@ func start(ctx context.Context, r *run, c *control.Control) error {
 
 func stop(ctx context.Context, r *run, c *control.Control) error {
 	if *r.serverID == "" {
+		if err := wanted.Refuse(ctx, c.Coordinator, c.Type, c.Name); err != nil {
+			return err
+		}
 		return c.Stop(ctx, *r.num)
 	}
 	id, err := coord.ParseIdentity(*r.serverID)

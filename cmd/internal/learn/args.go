@@ -16,63 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 )
 
-var errHelp = errors.New("help requested")
-
-// interleaved returns the arguments that are not options. The cli package reads
-// options only up to the first of them; this reads those that follow.
-func interleaved(c *cli.Context) (files []string, err error) {
-	args := c.Args().Slice()
-	for len(args) > 0 {
-		arg := args[0]
-		args = args[1:]
-		if len(arg) < 2 || arg[0] != '-' {
-			files = append(files, arg)
-			continue
-		}
-		if arg == "--" {
-			return append(files, args...), nil
-		}
-		name, value, inline := strings.Cut(strings.TrimLeft(arg, "-"), "=")
-		if name == "help" || name == "h" {
-			return nil, errHelp
-		}
-		i := slices.IndexFunc(c.Command.Flags, func(f cli.Flag) bool { return slices.Contains(f.Names(), name) })
-		if i < 0 {
-			return nil, fmt.Errorf("there is no option %s; see jubatus %s --help", arg, c.Command.Name)
-		}
-		f := c.Command.Flags[i]
-		if doc, ok := f.(cli.DocGenerationFlag); !inline && ok && !doc.TakesValue() {
-			value = "true"
-		} else if !inline {
-			if len(args) == 0 {
-				return nil, fmt.Errorf("the option %s needs a value", arg)
-			}
-			value, args = args[0], args[1:]
-		}
-		if err := c.Set(f.Names()[0], value); err != nil {
-			return nil, fmt.Errorf("%s: %w", arg, err)
-		}
-	}
-	return files, nil
-}
-
-// command returns the action of a command whose options may follow its other arguments.
-func command(run func(c *cli.Context, args []string) error) cli.ActionFunc {
-	return func(c *cli.Context) error {
-		args, err := interleaved(c)
-		if errors.Is(err, errHelp) {
-			return cli.ShowSubcommandHelp(c)
-		}
-		if err == nil {
-			err = run(c, args)
-		}
-		if err != nil {
-			return cli.Exit(fmt.Sprintf("jubatus %s: %v", c.Command.Name, err), 1)
-		}
-		return nil
-	}
-}
-
 var errInterrupted = errors.New("interrupted")
 
 // interruptible returns a context that the first SIGINT or SIGTERM ends with errInterrupted. A second

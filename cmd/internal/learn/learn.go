@@ -21,6 +21,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/files"
 )
@@ -58,7 +59,7 @@ Ctrl-C ends the input, and keeps what was learned.`,
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
 		}, inputFlags(), connect.Flags()),
-		Action: command(func(c *cli.Context, args []string) error { return action(c, args, called) }),
+		Action: option.Action(func(c *cli.Context, args []string) error { return action(c, args, called) }),
 	}
 }
 

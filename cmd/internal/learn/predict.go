@@ -16,6 +16,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 )
 
@@ -37,7 +38,7 @@ label, standard error shows how good the answers were.`,
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
 		}, inputFlags(), connect.Flags()),
-		Action: command(predict),
+		Action: option.Action(predict),
 	}
 }
 

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/daemon"
 )
 
 // declareAccess declares the options for who may call what.
@@ -25,6 +26,9 @@ func (p *process) settleAccess() error {
 	p.access = access.Settings{Certs: p.certs, Plain: plain}
 	if p.certs != nil {
 		*p.coordination.TLS = p.certs.Dir() // for a daemon, which has another working directory
+		if !p.restricted() {                // an open process might be exposed by a firewall without rules for IPv6
+			p.bind = daemon.All
+		}
 	}
 	if *p.audit == "" {
 		return nil

@@ -5,78 +5,76 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
-// Address returns the IPv4 address of this machine that text names: an address or a
-// network interface, or if it is empty, the one that processes use by default.
+// Address returns the address of this machine that text names: an address, a network interface or
+// a host name, or if it is empty, the one that processes use by default. A host name stays as it is.
 func Address(text string) (string, error) {
 	if text == "" {
 		return defaultAddr()
 	}
-	if net.ParseIP(text) != nil {
-		return text, nil
+	if ip, err := netip.ParseAddr(text); err == nil {
+		return ip.String(), nil
 	}
-	addr, err := interfaceAddr(text)
-	if err != nil {
-		return "", fmt.Errorf("%q is neither an address nor a network interface with one", text)
+	if addr, err := interfaceAddr(text); err == nil {
+		return addr, nil
 	}
-	return addr, nil
+	if _, err := net.LookupHost(text); err != nil {
+		return "", fmt.Errorf("%q is neither an address nor a network interface with one, nor a host name: %w", text, err)
+	}
+	return strings.ToLower(text), nil
 }
 
-// interfaceAddr returns the IPv4 address of a network interface.
+// interfaceAddr returns the address of a network interface, one of IPv4 if it has one.
 func interfaceAddr(name string) (string, error) {
 	failed := config.RuntimeError("Failed to get IP address from interface")
 	ifi, err := net.InterfaceByName(name)
 	if err != nil {
 		return "", failed
 	}
-	addrs, err := ipv4s(*ifi)
-	if err != nil || len(addrs) == 0 {
-		return "", failed
+	addrs, err := ifi.Addrs()
+	if addr, ok := best(addrs); err == nil && ok {
+		return addr, nil
 	}
-	return addrs[0].String(), nil
+	return "", failed
 }
 
-// defaultAddr returns the first IPv4 address of this machine other than
-// 127.0.0.1, or 127.0.0.1 if there is no other.
+// defaultAddr returns the best address of this machine.
 func defaultAddr() (string, error) {
-	interfaces, err := net.Interfaces()
+	addrs, err := net.InterfaceAddrs()
 	if err != nil {
 		return "", fmt.Errorf("list network interfaces: %w", err)
 	}
-	loopback := netip.AddrFrom4([4]byte{127, 0, 0, 1})
-	var last netip.Addr
-	for _, ifi := range interfaces {
-		addrs, err := ipv4s(ifi)
-		if err != nil {
-			return "", err
-		}
-		for _, a := range addrs {
-			if a != loopback {
-				return a.String(), nil
-			}
-			last = a
-		}
+	if addr, ok := best(addrs); ok {
+		return addr, nil
 	}
-	if !last.IsValid() {
-		return "", errors.New("this machine has no IPv4 address")
-	}
-	return last.String(), nil
+	return "", errors.New("this machine has no IP address")
 }
 
-func ipv4s(ifi net.Interface) ([]netip.Addr, error) {
-	addrs, err := ifi.Addrs()
-	if err != nil {
-		return nil, fmt.Errorf("list addresses of %s: %w", ifi.Name, err)
-	}
-	var found []netip.Addr
-	for _, a := range addrs {
-		prefix, err := netip.ParsePrefix(a.String())
-		if err == nil && prefix.Addr().Unmap().Is4() {
-			found = append(found, prefix.Addr().Unmap())
+// best returns the first IPv4 address other than 127.0.0.1, or else the first global one of IPv6, or
+// else a loopback address.
+func best(addrs []net.Addr) (string, bool) {
+	var found netip.Addr
+	top := 0
+	for _, text := range addrs {
+		prefix, _ := netip.ParsePrefix(text.String()) // the address is invalid then
+		a, rank := prefix.Addr().Unmap(), 0
+		switch {
+		case a.Is4() && a != netip.AddrFrom4([4]byte{127, 0, 0, 1}):
+			rank = 4
+		case a.IsGlobalUnicast():
+			rank = 3
+		case a.Is4():
+			rank = 2
+		case a.IsLoopback():
+			rank = 1
+		}
+		if rank > top {
+			found, top = a, rank
 		}
 	}
-	return found, nil
+	return found.String(), top > 0
 }

@@ -3,6 +3,7 @@ package serve
 import (
 	"errors"
 	"fmt"
+	"net/netip"
 	"os"
 	"path/filepath"
 	"syscall"
@@ -54,9 +55,20 @@ func (p *process) identify() error {
 		if p.addr, err = defaultAddr(); err != nil {
 			return p.unlogged(err)
 		}
-		p.bind = "0.0.0.0"
+		p.bind = daemon.AllIPv4
+	}
+	if *p.advertise != "" {
+		p.addr = *p.advertise
+	}
+	if ip, err := netip.ParseAddr(p.addr); !p.restricted() && (err != nil || ip.Is6()) {
+		p.bind = daemon.All
 	}
 	return nil
+}
+
+// restricted reports whether the options say where to listen.
+func (p *process) restricted() bool {
+	return *p.listenAddr != "" || *p.listenIf != ""
 }
 
 // resolve makes a path absolute and resolves symbolic links. An empty path

@@ -17,6 +17,7 @@ import (
 type flags struct {
 	port                 *int
 	listenAddr, listenIf *string
+	advertise            *string
 	threads, timeout     *int // not of an agent
 	logDir, logConfig    *string
 	logFormat, logFile   *string
@@ -67,6 +68,11 @@ func (f *flags) declareLast(o *option.Set) {
 	f.declareAccess(o)
 	f.declareLogOutput(o)
 	f.declareMemory(o)
+	f.declareAdvertise(o)
+}
+
+func (f *flags) declareAdvertise(o *option.Set) {
+	f.advertise = o.String("advertise", 0, "name or address at which others reach this process, if it does not listen there, as behind published ports", "")
 }
 
 func (f *flags) declareHTTP(o *option.Set) {

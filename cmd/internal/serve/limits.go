@@ -76,6 +76,20 @@ func defaultMaxModel(limit, available int64, cluster bool) int64 {
 	return size
 }
 
+// machineOverhead is the memory that the agent of "jubatus up", its gateway and its member need.
+const machineOverhead = 80 << 20
+
+// serverLimits returns the options that make a server leave the memory for these. available is as in
+// defaultMaxModel. There are none if the user has set a limit.
+func serverLimits(available int64, set bool) []string {
+	rest := available - machineOverhead
+	if set || available == 0 {
+		return nil
+	}
+	limit := max(rest/10*9, minSize)
+	return []string{"--memory", strconv.FormatInt(limit, 10), "--max_model", strconv.FormatInt(max(defaultMaxModel(limit, rest, true), minSize), 10)}
+}
+
 // setMemory sets the limit that the Go runtime tries to keep, and returns it in bytes.
 // It returns 0 if there is none.
 func (f *flags) setMemory() (int64, error) {

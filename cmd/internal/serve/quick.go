@@ -17,12 +17,12 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
+	configs "github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // Command returns "jubatus serve", which starts a standalone server without any preparation.
@@ -37,7 +37,7 @@ with what it has learned when it is started again:
    jubatus serve classifier
    jubatus serve iris.jubatus
 
-TYPE is one of ` + typeNames() + `.
+TYPE is one of ` + configs.Types() + `.
 
 It also takes the options of the original's servers: see jubatus jubaclassifier --help.`,
 		Flags: []cli.Flag{ // for the help text
@@ -62,14 +62,6 @@ It also takes the options of the original's servers: see jubatus jubaclassifier 
 	}
 }
 
-func typeNames() string {
-	var all []string
-	for _, s := range service.Services() {
-		all = append(all, s.Type)
-	}
-	return strings.Join(all, ", ")
-}
-
 // subject is what "jubatus serve" starts.
 type subject struct {
 	typ   string
@@ -84,7 +76,7 @@ func subjectOf(arg string) (subject, error) {
 		return subject{typ: arg, name: arg}, nil
 	}
 	if _, err := os.Stat(arg); errors.Is(err, fs.ErrNotExist) {
-		return subject{}, fmt.Errorf("%q is neither a file nor one of the types %s", arg, typeNames())
+		return subject{}, fmt.Errorf("%q is neither a file nor one of the types %s", arg, configs.Types())
 	}
 	sum := sha256.New()
 	system, err := modelfile.Copy(sum, arg)
@@ -102,7 +94,7 @@ func quickly(args []string, stdout, stderr io.Writer) (int, error) {
 	fresh := slices.Contains(args, "--fresh")
 	args = slices.DeleteFunc(slices.Clone(args), func(arg string) bool { return arg == "--fresh" })
 	if len(args) == 0 || strings.HasPrefix(args[0], "-") {
-		return 0, errors.New("the first argument is a TYPE or a MODEL, for example: jubatus serve classifier. The types are " + typeNames())
+		return 0, errors.New("the first argument is a TYPE or a MODEL, for example: jubatus serve classifier. The types are " + configs.Types())
 	}
 	what, err := subjectOf(args[0])
 	if err != nil {

@@ -54,12 +54,14 @@ options:
       --file_mode               permissions of new models and logs, in octal (string [=0600])
       --memory                  memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's (string [=])
       --max_connections         maximum number of connections; one address may have half of them (int [=10000])
+      --advertise               name or address at which others reach this process, if it does not listen there, as behind published ports (string [=])
       --call_timeout            time out of a call that converts data or searches (sec); 0: none (int [=60])
       --max_model               size of the model in memory above which it learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster (string [=])
       --max_models              maximum number of saved models; 0: no limit (int [=1000])
       --state                   directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default (string [=])
       --sync                    what answered calls survive with a state directory: process (kill -9), second or always (power failures) (string [=process])
       --accept_loss             let the cluster continue with the newest model that is left, although its servers had more on disk before
+      --replace_config          if the cluster has another configuration than configpath, wait until no server uses it, and replace it
   -?, --help                    print this message
 `
 
@@ -234,6 +236,7 @@ options:
       --file_mode               permissions of new models and logs, in octal (string [=0600])
       --memory                  memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's (string [=])
       --max_connections         maximum number of connections; one address may have half of them (int [=10000])
+      --advertise               name or address at which others reach this process, if it does not listen there, as behind published ports (string [=])
   -?, --help                    print this message
 `
 

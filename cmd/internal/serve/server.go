@@ -8,7 +8,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/journal"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -47,7 +46,7 @@ type server struct {
 	maxModel                   *string
 	modelSize                  int64 // the maximum
 	state, sync                *string
-	acceptLoss                 *bool
+	acceptLoss, replaceConfig  *bool
 	stateDir                   string // the state directory that is used; empty if there is none
 	defaultDir                 bool   // whether that is the default
 }
@@ -79,6 +78,7 @@ func (s Server) declare() *server {
 	r.declareLast(o)
 	r.declareModelLimits(o)
 	r.declareState(o)
+	r.replaceConfig = o.Bool("replace_config", 0, "if the cluster has another configuration than configpath, wait until no server uses it, and replace it")
 	return r
 }
 
@@ -176,7 +176,7 @@ func (r *server) node() (*learner.Node, error) {
 	}
 	if !r.location.IsZero() {
 		// A test reads from the cluster but does not join it.
-		o.Connect = func(ctx context.Context) (coord.Coordinator, error) { return r.open(ctx, !*r.configTest) }
+		o.Connect = r.connect
 	}
 	return learner.New(o, r.factory)
 }
@@ -206,6 +206,9 @@ func (r *server) check() error {
 	standalone := r.location.IsZero()
 	if !standalone && *r.name == "" {
 		return r.usageError("can't start multinode mode without name specified")
+	}
+	if *r.replaceConfig && (standalone || *r.configPath == "") {
+		return r.usageError("replace_config needs a cluster and configpath")
 	}
 	if standalone && !ownModel {
 		return r.usageError("config path or model file must be specified for standalone mode")

@@ -75,7 +75,12 @@ func (r *server) defaultState() (string, error) {
 		}
 	}
 	self := coord.Identity{Host: r.addr, Port: *r.port}
-	return filepath.Join(base, "servers", clusterFolder(r.typ, *r.name), self.String()), nil
+	return filepath.Join(stateFolder(base, r.typ, *r.name), self.String()), nil
+}
+
+// stateFolder returns the folder with the default directories of a cluster's servers.
+func stateFolder(base, typ, name string) string {
+	return filepath.Join(base, "servers", clusterFolder(typ, name))
 }
 
 // longestFolder is the length up to which the name of a folder has that of the cluster.

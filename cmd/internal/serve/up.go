@@ -4,13 +4,17 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"os"
 	"os/signal"
 	"strings"
+	"sync"
 	"syscall"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/visor"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -21,22 +25,29 @@ type Up struct {
 	ReplaceAfter time.Duration // as in coordination.Options
 	Lifetime     time.Duration // as in enroll.Options
 
+	Secret  string    // as in enroll.Options
+	Gateway int       // its port; 0 for none
+	Joined  time.Time // when the machine became a part of the cluster
+	Models  string    // the directory in which the servers of wanted models save files
+
 	// Members is called when the members of the ensemble may have changed.
 	Members func(slots []string) error
 
 	// Guide returns what the user should know when the agent is connected to its
 	// cluster.
-	Guide func(ctx context.Context, c coord.Coordinator) string
+	// gateway is the reason why that does not run, or nil.
+	Guide func(ctx context.Context, c coord.Coordinator, gateway error) string
 
 	waiting string // the last reason that was printed
 }
 
-// extend adds the management of certificates to the agent.
+// extend adds the management of certificates, the wanted models and the gateway to the agent.
 func (r *agent) extend(o *visor.Options) {
 	service := enroll.New(enroll.Options{
 		Certs: r.certs,
 		Self:  coord.Identity{Host: r.addr, Port: *r.port},
-		Slot:  *r.coordination.Slot, Keys: []string{etcd.MembersKey, etcd.LearnerKey},
+		Hosts: r.http().Hosts, Secret: r.up.Secret,
+		Slot: *r.coordination.Slot, Keys: []string{etcd.MembersKey, etcd.LearnerKey},
 		Members:  r.up.Members,
 		Lifetime: r.up.Lifetime,
 		Log:      r.logger,
@@ -44,8 +55,20 @@ func (r *agent) extend(o *visor.Options) {
 	o.Handle, o.Roles = service.Handle, enroll.Roles
 	o.Connected = func(ctx context.Context, c coord.Coordinator) {
 		service.Connect(c) // before the user can use the guide
-		r.report(serving, r.up.Guide(ctx, c))
-		service.Run(ctx, c)
+		var parts sync.WaitGroup
+		defer parts.Wait()
+		started := make(chan error, 1)
+		parts.Go(func() { r.runGateway(ctx, c, started) })
+		parts.Go(func() { service.Run(ctx, c) })
+		if err := <-started; ctx.Err() == nil {
+			r.report(serving, r.up.Guide(ctx, c, err))
+		}
+	}
+	o.Wanted = &wanted.Keeper{
+		Machine:   wanted.Machine{Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(), Joined: r.up.Joined},
+		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
+		Erase:   func(typ, name string) error { return os.RemoveAll(stateFolder(*r.coordination.Dir, typ, name)) },
+		DataDir: r.up.Models, Options: serverLimits(int64(procinfo.MemoryLimit()), os.Getenv("GOMEMLIMIT") != ""),
 	}
 	o.Registered = nil
 	o.Resume = true

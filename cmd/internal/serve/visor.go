@@ -78,6 +78,7 @@ func (v Visor) declare() *agent {
 	r.declareAccess(o)
 	r.declareLogOutput(o)
 	r.declareMemory(o)
+	r.declareAdvertise(o)
 	seconds := 10
 	r.zookeeperTimeout, r.interconnectTimeout = &seconds, &seconds
 	return r
@@ -203,11 +204,11 @@ func (r *agent) serve(ctx context.Context, executable string) error {
 		programs["juba"+s.Type] = s.Type
 	}
 	handDown := ""
-	if r.bind != "0.0.0.0" {
+	if r.restricted() {
 		handDown = r.bind
 	}
 	o := visor.Options{
-		Host: r.addr, Bind: r.bind, Port: *r.port,
+		Host: r.addr, Bind: r.bind, Port: *r.port, Advertise: *r.advertise != "",
 
 		Programs:    programs,
 		Executable:  executable,

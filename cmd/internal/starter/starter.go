@@ -21,15 +21,15 @@ func Command() *cli.Command {
 		Description: "Prints the configuration of the recommended method, for --configpath:\n\n" +
 			"   jubatus config classifier > classifier.json\n" +
 			"   jubaclassifier --configpath classifier.json\n\n" +
-			"TYPE is " + strings.Join(types(), ", ") + ".",
+			"TYPE is " + Types() + ".",
 		Action: func(c *cli.Context) error {
 			if c.NArg() != 1 {
-				return cli.Exit("jubatus config: expected one argument, the TYPE: "+strings.Join(types(), ", "), 1)
+				return cli.Exit("jubatus config: expected one argument, the TYPE: "+Types(), 1)
 			}
 			text, ok := docs.Starter(c.Args().First())
 			if !ok {
 				return cli.Exit(fmt.Sprintf("jubatus config: unknown type %q. The types are %s", c.Args().First(),
-					strings.Join(types(), ", ")), 1)
+					Types()), 1)
 			}
 			_, err := c.App.Writer.Write(text)
 			return err
@@ -37,9 +37,11 @@ func Command() *cli.Command {
 	}
 }
 
-func types() (names []string) {
+// Types returns the types of models as a list for people.
+func Types() string {
+	var names []string
 	for _, s := range service.Services() {
 		names = append(names, s.Type)
 	}
-	return names
+	return strings.Join(names, ", ")
 }

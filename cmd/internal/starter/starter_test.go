@@ -3,6 +3,7 @@ package starter
 import (
 	"bytes"
 	"io"
+	"strings"
 	"testing"
 
 	"github.com/urfave/cli/v2"
@@ -21,7 +22,7 @@ func run(args ...string) (string, error) {
 
 // There is a valid configuration for every type.
 func TestConfig(t *testing.T) {
-	for _, typ := range types() {
+	for _, typ := range strings.Split(Types(), ", ") {
 		text, err := run(typ)
 		if err != nil {
 			t.Errorf("%s: %v", typ, err)

@@ -15,7 +15,7 @@ import (
 )
 
 // guide returns what the user can do next.
-func (r *run) guide(ctx context.Context, c coord.Coordinator) string {
+func (r *run) guide(ctx context.Context, c coord.Coordinator, gateway error) string {
 	m := r.machine
 	var b strings.Builder
 	fmt.Fprintf(&b, "This machine, %s, is in a cluster%s.\n", m.Address, r.others(ctx, c))
@@ -25,22 +25,28 @@ Other programs on this machine use another cluster, unless you set
    export JUBATUS_CLUSTER=%s JUBATUS_TLS=%s
 `, m.Cluster(), shell.Quote(m.TLS()))
 	}
-	command, err := invite(ctx, c, m)
-	if err != nil {
-		command = "jubatus cert token    (prints the command. It failed now: " + err.Error() + ")"
+	if r.secret == "" { // which replaces tokens, so that none is written to a container's log
+		command, err := invite(ctx, c, m)
+		if err != nil {
+			command = "jubatus cert token    (prints the command. It failed now: " + err.Error() + ")"
+		}
+		fmt.Fprintf(&b, "\nAdd a machine, by running this there within an hour:\n   %s\n", command)
 	}
-	fmt.Fprintf(&b, `
-Add a machine, by running this there within an hour:
-   %s
+	b.WriteString(`
+Create a model, and print what a client on another machine needs:
+   jubatus model create first --type classifier
+   jubatus client first
 
-Start a first server:
-   jubatus config classifier > classifier.json
-   jubatus jubaconfig -c write -t classifier -n first -f classifier.json
-   jubatus jubactl -c start -s jubaclassifier -t classifier -n first -N 1
-
-Web page: http://localhost:%d/
-Log: %s
-`, command, m.Port, r.logFile())
+`)
+	switch local := "http://" + m.LocalGateway(); {
+	case gateway != nil:
+		fmt.Fprintf(&b, "There is no gateway yet: %v. --gateway_port chooses another port.\n", gateway)
+	case m.Gateway() > 0:
+		fmt.Fprintf(&b, "Calls: %s/v1/NAME/METHOD\nWeb page: %s/\n", local, local)
+	}
+	if log := r.logFile(); log != "" {
+		fmt.Fprintf(&b, "Log: %s\n", log)
+	}
 	return b.String()
 }
 

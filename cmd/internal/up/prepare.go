@@ -10,10 +10,12 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -28,6 +30,7 @@ const (
 	resume step = "resume" // nothing
 	create step = "create" // a cluster
 	join   step = "join"   // a cluster, with an invitation
+	gather step = "gather" // with the listed machines, which know the same secret
 	renew  step = "renew"  // its certificate, which has expired, with its own authority's key
 )
 
@@ -94,6 +97,7 @@ func (r *run) prepare(ctx context.Context) error {
 	}
 	r.machine.Port = cmp.Or(r.port, r.machine.Port)
 	r.machine.CoordPort = cmp.Or(r.coord, r.machine.CoordPort)
+	r.machine.GatewayPort = cmp.Or(r.gateway, r.machine.GatewayPort)
 	var invitation *enroll.Invitation
 	if r.join != "" {
 		i, err := enroll.ParseInvitation(r.join)
@@ -107,7 +111,12 @@ func (r *run) prepare(ctx context.Context) error {
 		return fmt.Errorf("read the certificates of this machine: %w", err)
 	}
 	next, err := s.next(invitation, time.Now())
-	if err != nil {
+	switch shared := r.secret != "" && len(r.list) > 0 && invitation == nil; {
+	case shared && (next == create || err != nil):
+		next = gather
+	case next == create && r.cluster != "":
+		return errors.New("this machine is in no cluster yet: --cluster needs --secret_file, or use --join")
+	case err != nil:
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -115,14 +124,16 @@ func (r *run) prepare(ctx context.Context) error {
 	}
 	switch next {
 	case create:
-		if err := r.settle(""); err != nil {
-			return err
-		}
-		return enroll.Found(r.machine.TLS(), r.machine.Address, r.lifetime)
+		return r.found()
 	case join:
 		return r.joinCluster(ctx, *invitation)
+	case gather:
+		return r.gather(ctx, s.authority == nil)
 	}
 	if err := r.settle(r.machine.Address); err != nil {
+		return err
+	}
+	if err := r.useList(ctx); err != nil {
 		return err
 	}
 	if next == renew {
@@ -136,23 +147,25 @@ func (r *run) directory() (string, error) {
 	if r.dir != "" {
 		return filepath.Abs(r.dir)
 	}
-	dir, err := coordination.MachineDir()
-	if err != nil {
-		return "", err
-	}
+	dir := coordination.MachineDir()
 	if target, err := filepath.EvalSymlinks(dir); err == nil {
 		return target, nil
 	}
 	return dir, nil
 }
 
+// found creates a cluster.
+func (r *run) found() error {
+	if err := r.settle(""); err != nil {
+		return err
+	}
+	return enroll.Found(r.machine.TLS(), r.machine.Address, r.lifetime)
+}
+
 func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
-	address := ""
-	if r.address != "" {
-		var err error
-		if address, err = serve.Address(r.address); err != nil {
-			return err
-		}
+	address, err := r.givenAddress()
+	if err != nil {
+		return err
 	}
 	return enroll.Join(ctx, i, r.machine.TLS(), address, func(m enroll.Membership) error {
 		if err := r.settle(m.Address); err != nil {
@@ -162,17 +175,41 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 	})
 }
 
+// givenAddress returns the address in the options, or "".
+func (r *run) givenAddress() (address string, err error) {
+	if address = strings.ToLower(r.advertise); r.address != "" {
+		address, err = serve.Address(r.address)
+	}
+	if strings.ContainsAny(address, "_,/ []") {
+		return "", fmt.Errorf("%q cannot be the address of a machine: it is an IP address, or a host name without underscores", address)
+	}
+	return address, err
+}
+
 // settle records at which address others reach this machine: the one in the options, the
 // one before if the machine still has it, or the default.
 func (r *run) settle(before string) error {
-	address := before
-	if r.address != "" || !has(before) {
-		var err error
-		if address, err = serve.Address(r.address); err != nil {
-			return err
-		}
-	}
 	m := r.machine
+	address, err := r.givenAddress()
+	switch {
+	case address != "":
+		m.Advertised = r.advertise != "" || net.ParseIP(address) == nil
+	case err == nil && (has(before) || m.Advertised && before == m.Address):
+		address = before
+	case err == nil:
+		address, err = serve.Address("")
+		m.Advertised = false
+	}
+	if err != nil {
+		return err
+	}
+	// The agent's list of servers is named after its address.
+	file := func(host string) string {
+		return filepath.Join(m.Dir, "agent", coord.Identity{Host: host, Port: m.Port}.String()+".json")
+	}
+	if err := os.Rename(file(m.Address), file(address)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	m.Address = address
 	return m.Write()
 }

@@ -32,44 +32,53 @@ func TokenCommand() *cli.Command {
 			"The tokens are those of the cluster that \"jubatus up\" runs. If you manage the certificates\n" +
 			"yourself, --tls DIR changes the file with the tokens in this directory.",
 		Subcommands: []*cli.Command{
-			command("add", "create a token and print it. It cannot be shown again", "", []cli.Flag{
-				&cli.StringFlag{Name: "role", Usage: "what clients with the token may do: read, write or admin", Value: "read"},
-				&cli.StringFlag{Name: "name", Usage: "`NAME` for the list and the log; default: the role and a number"},
-				&cli.DurationFlag{Name: "expires", Usage: "how long the token is valid, as in 720h; default: until it is removed"},
-			}, (*tool).addToken),
+			command("add", "create a token and print it. It cannot be shown again", "", tokenFlags("read"), (*tool).addToken),
 			command("list", "list the tokens, without their secrets", "", nil, (*tool).listTokens),
 			command("remove", "remove a token", "NAME", nil, (*tool).removeToken),
 		},
 	}
 }
 
+// tokenFlags returns the options for a new token, with a default role.
+func tokenFlags(role string) []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "role", Usage: "what clients with the token may do: read, write or admin", Value: role},
+		&cli.StringFlag{Name: "name", Usage: "`NAME` for the list and the log; default: the role and a number"},
+		&cli.DurationFlag{Name: "expires", Usage: "how long the token is valid, as in 720h; default: until it is removed"},
+	}
+}
+
 func (t *tool) addToken() error {
+	_, secret, err := t.newToken()
+	if err == nil {
+		_, err = fmt.Fprintln(t.Stdout, secret)
+	}
+	return err
+}
+
+// newToken adds the token that the options describe.
+func (t *tool) newToken() (name, secret string, err error) {
 	add := token.Token{Name: t.cli.String("name"), Role: role.Parse(t.cli.String("role"))}
 	if lifetime := t.cli.Duration("expires"); lifetime < 0 {
-		return errors.New("--expires is a time in the past")
+		return "", "", errors.New("--expires is a time in the past")
 	} else if lifetime > 0 {
 		add.Expires = time.Now().Add(lifetime)
 	}
 	if add.Name == "" {
 		all, err := t.tokens()
 		if err != nil {
-			return err
+			return "", "", err
 		}
 		add.Name = unusedName(add.Role.String(), all)
 	}
-	var secret string
-	err := t.changeTokens(func(file []byte) (changed []byte, err error) {
+	err = t.changeTokens(func(file []byte) (changed []byte, err error) {
 		changed, secret, err = token.Add(file, add)
 		return changed, err
 	}, func(ctx context.Context, c coord.Coordinator) (err error) {
 		secret, err = enroll.AddToken(ctx, c, add)
 		return err
 	})
-	if err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(t.Stdout, secret)
-	return err
+	return add.Name, secret, err
 }
 
 func (t *tool) removeToken() error {

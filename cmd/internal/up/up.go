@@ -6,9 +6,11 @@
 package up
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"os"
 	"path/filepath"
 	"strconv"
 	"time"
@@ -17,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
+	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -31,6 +34,12 @@ type settings struct {
 	voters  int
 	plain   string
 	daemon  bool
+
+	advertise, hosts string
+	gateway          int
+	cluster          string // the list of machines
+	secretFile       string
+	log, logFormat   string
 
 	// For tests.
 	lifetime     time.Duration
@@ -52,12 +61,19 @@ The first three machines coordinate the cluster. If one of them is away for ten
 minutes, another machine replaces it.`,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "join", Usage: "join the cluster of another machine, which has printed `ADDRESS/TOKEN`", Destination: &s.join},
-			&cli.StringFlag{Name: "address", Usage: "`IP` address or network interface at which other machines reach this one", Destination: &s.address},
+			&cli.StringFlag{Name: "address", Usage: "`ADDRESS`, host name or network interface at which other machines reach this one", Destination: &s.address},
+			&cli.StringFlag{Name: "advertise", Usage: "like --address, for an `ADDRESS` that this machine does not have, as behind published ports", Destination: &s.advertise},
+			&cli.StringFlag{Name: "http_hosts", Usage: "further `NAME,...` by which clients reach this machine, also for its certificate", Destination: &s.hosts},
+			&cli.StringFlag{Name: "cluster", Usage: "`HOST,...` of the cluster's machines: to join with a secret, or after all have got new addresses; default: " + coordination.ClusterVariable, Destination: &s.cluster},
+			&cli.StringFlag{Name: "secret_file", Usage: "`FILE` with a secret that lets any number of machines join; default: the value of " + secretVariable, Destination: &s.secretFile},
+			&cli.IntFlag{Name: "gateway_port", Usage: "`PORT` on which this machine serves all models; 0 for none", DefaultText: strconv.Itoa(coordination.DefaultGatewayPort), Destination: &s.gateway},
 			&cli.IntFlag{Name: "port", Usage: "`PORT` of the agent; servers get the next ones", DefaultText: strconv.Itoa(enroll.DefaultPort), Destination: &s.port},
 			&cli.IntFlag{Name: "coord_port", Usage: "`PORT` of the coordination service, which also uses the next one", DefaultText: strconv.Itoa(coordPort), Destination: &s.coord},
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` for certificates and data; default: ~/.local/state/jubatus/up", Destination: &s.dir},
 			&cli.IntFlag{Name: "voters", Usage: "how many machines coordinate a new cluster: 3, 5 or 7", Value: 3, Destination: &s.voters},
 			&cli.StringFlag{Name: "plain", Usage: "`NETWORK=ROLE,...` of clients that may call without TLS, as in 10.0.0.0/8=write", Destination: &s.plain},
+			&cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log},
+			&cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.logFormat},
 			&cli.BoolFlag{Name: "daemon", Aliases: []string{"d"}, Usage: "continue in the background", Destination: &s.daemon},
 			&cli.DurationFlag{Name: "certificate_lifetime", Value: cert.Lifetime, Hidden: true, Destination: &s.lifetime},
 			&cli.DurationFlag{Name: "replace_after", Hidden: true, Destination: &s.replaceAfter},
@@ -65,6 +81,9 @@ minutes, another machine replaces it.`,
 		Action: func(c *cli.Context) error {
 			if c.NArg() > 0 {
 				return cli.Exit("jubatus up: unexpected argument "+strconv.Quote(c.Args().First())+"; see jubatus up --help", 1)
+			}
+			if c.IsSet("gateway_port") && s.gateway == 0 {
+				s.gateway = -1
 			}
 			r := &run{settings: s, stdout: c.App.Writer, stderr: c.App.ErrWriter}
 			code, err := r.main(c.Context)
@@ -89,12 +108,14 @@ type run struct {
 	stdout, stderr io.Writer
 
 	machine *coordination.Machine
+	secret  string        // may be empty
+	list    []member.Slot // of --cluster
 }
 
 // main returns the exit code of the agent, or why it was not started.
 func (r *run) main(ctx context.Context) (int, error) {
-	if r.voters%2 == 0 || r.voters < 3 || r.voters > 7 {
-		return 0, errors.New("--voters must be 3, 5 or 7")
+	if err := r.check(); err != nil {
+		return 0, err
 	}
 	if err := r.prepare(ctx); err != nil {
 		return 0, err
@@ -106,17 +127,54 @@ func (r *run) main(ctx context.Context) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	agent := serve.Visor{
-		Called: "jubatus up", Stdout: r.stdout, Stderr: r.stderr,
-		Up: &serve.Up{Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.guide},
+	up := &serve.Up{
+		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.guide,
+		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"),
 	}
-	return agent.Run(args), nil
+	if key, err := os.Stat(filepath.Join(r.machine.TLS(), cert.KeyFile)); err == nil { // renewals keep the key
+		up.Joined = key.ModTime()
+	}
+	if err := os.MkdirAll(up.Models, 0o700); err != nil {
+		return 0, err
+	}
+	return serve.Visor{Called: "jubatus up", Stdout: r.stdout, Stderr: r.stderr, Up: up}.Run(args), nil
+}
+
+// check returns an error for invalid options. It reads the secret and the list, and makes paths absolute.
+func (r *run) check() (err error) {
+	switch {
+	case r.voters%2 == 0 || r.voters < 3 || r.voters > 7:
+		return errors.New("--voters must be 3, 5 or 7")
+	case r.gateway < -1 || r.gateway > 65535:
+		return errors.New("--gateway_port must be from 0 to 65535")
+	case r.address != "" && r.advertise != "":
+		return errors.New("--advertise replaces --address: use one of them")
+	case r.logFormat != "text" && r.logFormat != "json":
+		return errors.New("--log_format is text or json")
+	case r.log == "-" && r.daemon:
+		return errors.New("--daemon has no standard output to log to")
+	}
+	for _, path := range []*string{&r.secretFile, &r.log} {
+		if *path != "" && *path != "-" {
+			if *path, err = filepath.Abs(*path); err != nil {
+				return err
+			}
+		}
+	}
+	if r.secret, err = readSecret(r.secretFile); err != nil {
+		return err
+	}
+	if list := cmp.Or(r.cluster, os.Getenv(coordination.ClusterVariable)); list != "" {
+		r.list, err = member.ParseSlots(list)
+	}
+	return err
 }
 
 // again returns the command line for continuing in the background.
 func (r *run) again() []string {
 	return []string{
 		"up", "--dir", r.machine.Dir, "--voters", strconv.Itoa(r.voters), "--plain", r.plain,
+		"--http_hosts", r.hosts, "--secret_file", r.secretFile, "--log_file", r.log, "--log_format", r.logFormat,
 		"--certificate_lifetime", r.lifetime.String(), "--replace_after", r.replaceAfter.String(),
 	}
 }
@@ -131,8 +189,13 @@ func (r *run) arguments() ([]string, error) {
 		"--coord_dir", m.Data(),
 		"--state_dir", filepath.Join(m.Dir, "agent"),
 		"--log_file", r.logFile(),
+		"--log_format", r.logFormat,
+		"--http_hosts", r.hosts,
 		"--tls", m.TLS(),
 		"--plain", r.plain,
+	}
+	if m.Advertised {
+		return append(args, "--advertise", m.Address), nil
 	}
 	if usual, err := serve.Address(""); err != nil {
 		return nil, err
@@ -142,4 +205,10 @@ func (r *run) arguments() ([]string, error) {
 	return args, nil
 }
 
-func (r *run) logFile() string { return filepath.Join(r.machine.Dir, "log") }
+// logFile returns the path of the log, or "" for standard output.
+func (r *run) logFile() string {
+	if r.log == "-" {
+		return ""
+	}
+	return cmp.Or(r.log, filepath.Join(r.machine.Dir, "log"))
+}

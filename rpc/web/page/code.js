@@ -29,7 +29,7 @@ export function code(language, name, args, start) {
   const m = method(name), host = location.host, cluster = clusterName();
   if (language === 'curl') {
     const data = args.length ? ` -d ${quote(json(body(name, args)))}` : m.role === 'read' ? '' : ' -X POST';
-    return `curl ${host}${path(name)}${data}`;
+    return `curl ${location.href.replace(/^http:\/\/|\/([?#].*)?$/g, '')}${path(name)}${data}`;
   }
   if (language === 'Python') {
     const named = server.about.kind === 'proxy' ? `, name=${json(cluster)}` : '';

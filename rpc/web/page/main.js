@@ -5,16 +5,18 @@ import {clock} from './words.js';
 import {health} from './health.js';
 import * as tryIt from './try.js';
 import * as model from './model.js';
+import * as models from './models.js';
 import * as cluster from './cluster.js';
 
-const views = {try: ['Try', tryIt], model: ['Model', model], cluster: ['Cluster', cluster]};
+const views = {models: ['Models', models], try: ['Try', tryIt], model: ['Model', model], cluster: ['Cluster', cluster]};
 const frame = document.getElementById('frame'), view = document.getElementById('view');
 let slow = false, shown = '';
 
 // offered are the views that this process has data for.
 function offered() {
+  if (server.about?.kind === 'gateway') return ['models', 'cluster'];
   const none = server.about?.kind === 'proxy' && !clusterName(); // a proxy without servers
-  return Object.keys(views).filter(name => name === 'cluster' || !server.about || !none && (name === 'try' ? server.about.service : model.offered()));
+  return ['try', 'model', 'cluster'].filter(name => name === 'cluster' || !server.about || !none && (name === 'try' ? server.about.service : model.offered()));
 }
 
 // ready reports whether calls are possible: those of a proxy name the cluster.
@@ -29,6 +31,7 @@ const logo = h('svg', {viewBox: '0 0 20 20', 'aria-hidden': 'true'},
 
 // clusterChoice shows the name of the cluster; proxies and agents see several.
 function clusterChoice() {
+  if (server.about?.kind === 'gateway' && current() === 'models') return null;
   const all = server.cluster?.clusters || [], {type, name} = server.cluster || {};
   const mine = name || server.about?.cluster || server.about?.service || '';
   if (all.length < 2) return mine && h('span', {key: 'name'}, mine);
@@ -40,7 +43,7 @@ function clusterChoice() {
 // status is the line at the right: whether all is well.
 function status() {
   if (server.lost) return [true, `No answer since ${clock(server.lost)}, trying again`];
-  if (!server.cluster) return [false, ''];
+  if (!server.cluster || current() === 'models') return [false, ''];
   const {bad, status} = health(server.cluster);
   return [bad, status];
 }
@@ -50,7 +53,7 @@ function paint() {
   document.title = `${server.cluster?.name || server.about?.cluster || server.about?.service || location.host} · Jubatus`;
   document.body.classList.toggle('lost', server.lost > 0);
   draw(frame, [
-    h('div', {class: 'brand'}, h('a', {href: `#${offered()[0]}`}, logo, 'Jubatus'), clusterChoice()),
+    h('div', {class: 'brand'}, h('a', {href: server.about?.models ? './' : `#${offered()[0]}`}, logo, 'Jubatus'), clusterChoice()),
     h('nav', {class: 'tabs', 'aria-label': 'Views'}, offered().map(one =>
       h('a', {href: `#${one}`, 'aria-current': one === name && 'page'}, views[one][0]))),
     h('a', {class: 'health', href: '#cluster', hidden: !text}, h('i', {class: bad ? 'dot bad' : 'dot'}), h('span', {role: 'status'}, text)),

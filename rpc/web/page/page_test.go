@@ -29,7 +29,7 @@ func TestSizeAndSources(t *testing.T) {
 
 // Every module that a file imports or refers to is there.
 func TestReferences(t *testing.T) {
-	reference := regexp.MustCompile(`(?:from '\./|import\('\./|(?:src|href)="/page/)([a-z.]+)`)
+	reference := regexp.MustCompile(`(?:from '\./|import\('\./|(?:src|href)="page/)([a-z.]+)`)
 	for name, f := range load() {
 		for _, found := range reference.FindAllStringSubmatch(string(f.text), -1) {
 			if _, ok := load()[found[1]]; !ok {

@@ -16,12 +16,15 @@ export const method = name => server.about?.methods.find(m => m.name === name);
 // clusterName is the name that calls have to give.
 export const clusterName = () => server.cluster?.name || server.about?.cluster || '';
 
-export const path = name => method(name).path.replace('NAME', encodeURIComponent(clusterName()));
+export const path = name => method(name).path.replace('NAME', (shared() ? `${server.about.service}/` : '') + encodeURIComponent(clusterName()));
+
+// shared reports whether a gateway has several models with this one's name.
+const shared = () => server.about.models?.filter(m => m.name === clusterName()).length > 1;
 
 // call calls a method with its JSON body and returns the text of the result. The
 // server's own text is the message of the error.
 export async function call(name, body, signal) {
-  const answer = await fetch(path(name), {method: 'POST', body: body === undefined ? undefined : JSON.stringify(body), signal});
+  const answer = await fetch(`.${path(name)}`, {method: 'POST', body: body === undefined ? undefined : JSON.stringify(body), signal});
   const text = await answer.text();
   if (!answer.ok) {
     let message = text;
@@ -38,7 +41,7 @@ let tag = '';
 // evaluation returns the answer of GET /evaluation, or undefined if it has not
 // changed since the last time.
 export async function evaluation(again) {
-  const answer = await fetch(`/evaluation${location.search}`, {headers: tag && !again ? {'If-None-Match': tag} : {}});
+  const answer = await fetch(`evaluation${location.search}`, {headers: tag && !again ? {'If-None-Match': tag} : {}});
   if (answer.status === 304) return undefined;
   if (!answer.ok) throw new Error((await answer.json()).error.message);
   tag = answer.headers.get('ETag') || '';
@@ -46,7 +49,7 @@ export async function evaluation(again) {
 }
 
 async function describe() {
-  const answer = await fetch('/', {headers: {Accept: 'application/json'}});
+  const answer = await fetch(`./${location.search}`, {headers: {Accept: 'application/json'}});
   server.about = await answer.json();
 }
 
@@ -59,7 +62,7 @@ export async function start() {
   const close = () => { clearTimeout(again); source?.close(); source = null; };
   const open = () => {
     close();
-    source = new EventSource(`/cluster${location.search}`);
+    source = new EventSource(`cluster${location.search}`);
     source.onopen = () => { fresh = true; };
     source.onmessage = e => {
       heard = now();

@@ -1,0 +1,152 @@
+// Package model implements "jubatus model", which says which models a cluster of "jubatus up" is to
+// serve. The commands change the record of package wanted, and wait until the agents have followed it.
+package model
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/starter"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+)
+
+// Command returns the command.
+func Command() *cli.Command {
+	wait := &cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait for the change. It continues after that"}
+	yes := &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask before a model is lost"}
+	return &cli.Command{
+		Name: "model", Usage: "create, list, scale, update, export and delete the models of a cluster",
+		Description: "The machines of \"jubatus up\" start the servers of a model, and keep them running. Each machine\n" +
+			"serves all models, at http://localhost:9197/v1/NAME/METHOD.",
+		Subcommands: []*cli.Command{
+			command("create", "create a model, and wait until it answers", "NAME", (*run).create, wait,
+				&cli.StringFlag{Name: "type", Usage: "one of " + starter.Types()},
+				&cli.IntFlag{Name: "servers", Usage: "how many servers it has", DefaultText: "one for each machine, at most 3"},
+				&cli.StringFlag{Name: "config", Usage: "`FILE` with its configuration; default: that of jubatus config TYPE"},
+				&cli.StringFlag{Name: "from", Usage: "a model `FILE` to begin with, as from jubatus learn"}),
+			command("list", "list the models with their servers", "", (*run).list,
+				&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json"}),
+			command("scale", "change the number of a model's servers", "NAME N", (*run).scale, wait),
+			command("update", "change a model's configuration, which restarts its servers", "NAME", (*run).update, wait, yes,
+				&cli.StringFlag{Name: "config", Usage: "`FILE` with the new configuration"},
+				&cli.BoolFlag{Name: "dry_run", Usage: "only say whether the model would be kept"}),
+			command("export", "write a model to a file, by default NAME.jubatus", "NAME [FILE]", (*run).export),
+			command("delete", "delete a model and its data", "NAME", (*run).delete, wait, yes),
+		},
+	}
+}
+
+// run is one execution of a command.
+type run struct {
+	ctx      context.Context
+	cli      *cli.Context
+	args     []string
+	location coordination.Location
+	c        coord.Coordinator
+}
+
+// command returns a command with arguments of these names, of which those in brackets are optional.
+func command(name, usage, arguments string, do func(*run) error, flags ...cli.Flag) *cli.Command {
+	return &cli.Command{
+		Name: name, Usage: usage, ArgsUsage: arguments, HideHelpCommand: true,
+		Flags: append(slices.Clone(flags),
+			&cli.StringFlag{Name: "cluster", Usage: "`HOST:PORT,...` of the members; default: " + coordination.ClusterVariable + ", or the cluster of this machine"},
+			&cli.StringFlag{Name: "tls", Usage: "`DIR` with certificates; default: " + coordination.TLSVariable + ", or those of \"jubatus up\""}),
+		Action: option.Action(func(c *cli.Context, args []string) (err error) {
+			if most := len(strings.Fields(arguments)); len(args) > most || len(args) < most-strings.Count(arguments, "[") {
+				return errors.New(strings.TrimSpace("usage: jubatus model " + name + " [OPTION...] " + arguments))
+			}
+			ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
+			defer stop()
+			r, tool := &run{ctx: ctx, cli: c, args: args}, coordination.Tool{Stderr: c.App.ErrWriter}
+			if c.String("cluster") == "" && os.Getenv(coordination.ClusterVariable) == "" && coordination.ThisMachine() == nil {
+				return errors.New("this machine is in no cluster: start \"jubatus up\", or use --cluster and --tls. Run it as the same user")
+			}
+			if r.location, err = tool.Locate("", c.String("cluster"), c.String("tls")); err != nil {
+				return err
+			}
+			return tool.With(ctx, r.location, func(c coord.Coordinator) error {
+				r.c = c
+				return do(r)
+			})
+		}),
+	}
+}
+
+func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.cli.App.Writer, format, args...) }
+
+// find returns the wanted model with the name in the first argument.
+func (r *run) find() (wanted.Model, error) {
+	name := r.args[0]
+	record, err := wanted.Read(r.ctx, r.c)
+	if m, ok := record.Models[name]; err != nil || ok && !m.Deleted {
+		return m, err
+	}
+	if typ, err := r.configuredAs(name); err != nil || typ == "" || record.Has(typ, name) {
+		return wanted.Model{}, errors.Join(err, fmt.Errorf("there is no model %q; jubatus model list shows their names", name))
+	}
+	return wanted.Model{}, fmt.Errorf("%s was not created with jubatus model: use jubaconfig and jubactl, or export it and create another one --from the file", name)
+}
+
+// configuredAs returns a type that has a configuration with a name, or "".
+func (r *run) configuredAs(name string) (string, error) {
+	all, err := coord.ListConfigs(r.ctx, r.c)
+	if i := slices.IndexFunc(all, func(c coord.StoredConfig) bool { return c.Name == name }); i >= 0 {
+		return all[i].Type, nil
+	}
+	return "", err
+}
+
+// change changes a model that find has returned.
+func (r *run) change(m wanted.Model, change func(*wanted.Model)) error {
+	return wanted.Update(r.ctx, r.c, func(record *wanted.Record) error {
+		now := record.Models[r.args[0]]
+		if now.ID != m.ID {
+			return errDeleted
+		}
+		change(&now)
+		record.Models[r.args[0]] = now
+		return nil
+	})
+}
+
+var errDeleted = errors.New("the model has been deleted meanwhile")
+
+// confirm returns an error unless the user agrees to a loss.
+func (r *run) confirm(question string) error {
+	if r.cli.Bool("yes") {
+		return nil
+	}
+	fmt.Fprintf(r.cli.App.ErrWriter, "%s [y/N] ", question)
+	answers := make(chan string, 1)
+	go func() { // which ends with the process if a signal comes first
+		line, _ := bufio.NewReader(r.cli.App.Reader).ReadString('\n') // no answer means no
+		answers <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	answer := ""
+	select {
+	case answer = <-answers:
+	case <-r.ctx.Done():
+	}
+	if f, ok := r.cli.App.Reader.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
+		fmt.Fprintln(r.cli.App.ErrWriter)
+	}
+	if answer != "y" && answer != "yes" {
+		return errors.New("nothing was changed; --yes answers the question")
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package serve
+
+import (
+	"context"
+	"net"
+	"runtime"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/proxy"
+)
+
+const (
+	// gatewayPause is the time between two attempts to start the gateway.
+	gatewayPause = 5 * time.Second
+	// gatewayIdle is how long the gateway keeps a connection without calls.
+	gatewayIdle = 5 * time.Minute
+)
+
+// runGateway serves all models until ctx is done. It sends the result of its first attempt to started.
+// The agent continues without a gateway while another program has the port.
+func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started chan<- error) {
+	var first sync.Once
+	report := func(err error) {
+		first.Do(func() {
+			if started <- err; err != nil {
+				r.logger.Error("there is no gateway yet: " + err.Error())
+			}
+		})
+	}
+	defer report(nil)
+	if r.up.Gateway == 0 {
+		return
+	}
+	bind := daemon.All // clients need not be in the network of the machines
+	if net.ParseIP(r.bind).IsLoopback() {
+		bind = r.bind
+	}
+	view := coord.NewView(c, r.logger)
+	defer view.Close()
+	for ctx.Err() == nil {
+		l, err := daemon.Listen(bind, r.up.Gateway)
+		if err == nil {
+			l.Close()
+			err = r.gateway(c, view, bind, func() { report(nil) }).Run(ctx)
+		}
+		report(err)
+		select {
+		case <-ctx.Done():
+		case <-time.After(gatewayPause):
+		}
+	}
+}
+
+func (r *agent) gateway(c coord.Coordinator, view *coord.View, bind string, serving func()) *proxy.Proxy {
+	overview := r.overview()
+	overview.Log = nil // the agent shows the lines of the process
+	return proxy.New(proxy.Options{
+		View: view, Coordinator: c, Program: "gateway", Version: version.Protocol,
+		Addr: r.addr, Bind: bind, Port: r.up.Gateway,
+		Threads: runtime.GOMAXPROCS(0), Timeout: gatewayIdle, PoolExpire: time.Minute,
+		InterconnectTimeout: time.Duration(*r.interconnectTimeout) * time.Second,
+		ZooKeeper:           r.location.String(), ZooKeeperTimeout: *r.zookeeperTimeout,
+		Limits: r.limits, Access: r.access, HTTP: r.http(), Overview: overview,
+		Serving: serving, Log: r.logger,
+	})
+}

@@ -1,0 +1,70 @@
+// Package catalog finds the models that a gateway serves by their names.
+package catalog
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// Model is a cluster of servers that has a configuration.
+type Model struct {
+	Service *service.Service
+	Name    string
+	Key     string // TYPE/NAME, which no other model has
+}
+
+// Catalog has the models of all types. The zero value does not know them yet. Its methods may be
+// called concurrently.
+type Catalog struct{ state atomic.Pointer[state] }
+
+type state struct {
+	all    []activity.Cluster
+	byName map[string][]*Model // also by key
+}
+
+// ErrUnknown is the error of a catalog that has not been set.
+var ErrUnknown = errors.New(service.NotReady + ": the gateway does not know the models yet")
+
+// Set replaces the models. It leaves out those of unknown types.
+func (c *Catalog) Set(all []activity.Cluster) {
+	s := &state{all: []activity.Cluster{}, byName: map[string][]*Model{}}
+	for _, one := range all {
+		if table, ok := service.Lookup(one.Type); ok {
+			m := &Model{table, one.Name, one.Type + "/" + one.Name}
+			s.all, s.byName[m.Name], s.byName[m.Key] = append(s.all, one), append(s.byName[m.Name], m), []*Model{m}
+		}
+	}
+	slices.SortStableFunc(s.all, func(a, b activity.Cluster) int { return strings.Compare(a.Name, b.Name) })
+	c.state.Store(s)
+}
+
+// List returns the models, sorted by name. The caller must not change the result.
+func (c *Catalog) List() ([]activity.Cluster, error) {
+	if s := c.state.Load(); s != nil {
+		return s.all, nil
+	}
+	return nil, ErrUnknown
+}
+
+// Find returns the model with a name, or with a key.
+func (c *Catalog) Find(name []byte) (*Model, error) {
+	s := c.state.Load()
+	if s == nil {
+		return nil, ErrUnknown
+	}
+	switch found := s.byName[string(name)]; {
+	case len(found) == 1:
+		return found[0], nil
+	case len(found) > 1:
+		return nil, fmt.Errorf("several models have the name %q: use the name %q or %q instead", name, found[0].Key, found[1].Key)
+	case len(name) == 0:
+		return nil, errors.New("a call to a gateway needs the name of a model; jubatus model list shows them")
+	}
+	return nil, fmt.Errorf("there is no model %.200q; jubatus model list shows their names", name)
+}

@@ -1,0 +1,167 @@
+package wanted
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+)
+
+// Agent runs the servers of a machine.
+type Agent interface {
+	// Servers returns them in the order of their start. It leaves Active unset.
+	Servers(ctx context.Context) ([]Server, error)
+	// Do executes a step other than Erase, and does not wait for processes.
+	Do(ctx context.Context, s Step) error
+}
+
+// Keeper is the part of a machine that keeps wanted servers running.
+type Keeper struct {
+	Machine      Machine
+	Authority    string                       // as in Record
+	Removed      func(machine string) bool    // reports whether a machine was removed from the cluster
+	Erase        func(typ, name string) error // deletes the state directories of a model's servers
+	ReplaceAfter time.Duration                // how long a machine is absent before others take over; ten minutes if zero
+	Log          *slog.Logger
+
+	// DataDir and Options are for the command lines of the servers.
+	DataDir string
+	Options []string
+
+	record atomic.Pointer[Record] // the last one that was read
+}
+
+// Has reports whether a cluster is a wanted model, as far as known. Any goroutine may call it.
+func (k *Keeper) Has(typ, name string) bool {
+	if k == nil {
+		return false
+	}
+	r := k.record.Load()
+	return r != nil && r.Has(typ, name)
+}
+
+const (
+	// period is the time between two comparisons of what is wanted with what runs. They use cached
+	// state, and make no request while both agree.
+	period = 500 * time.Millisecond
+	// roundLimit is how long the requests of one comparison may take.
+	roundLimit = 10 * time.Second
+)
+
+// Run registers the machine and directs its agent until ctx is done.
+func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View, agent Agent) {
+	presence := coord.NewPresence(c, k.Log)
+	defer func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
+		defer cancel()
+		presence.Close(ctx)
+	}()
+	entry, _ := json.Marshal(k.Machine) // it has only a string and a time
+	presence.Keep(machinesPath+"/"+k.Machine.Name, entry)
+
+	r := &round{Keeper: k, c: c, view: view, agent: agent, planner: newPlanner(k, c, view)}
+	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
+	tick := time.NewTicker(period)
+	defer tick.Stop()
+	for logged := ""; ; {
+		select {
+		case <-ctx.Done():
+			return
+		case <-models:
+			r.current = false
+		case <-machines:
+			r.current = false
+		case <-presence.Deleted():
+			presence.Keep(machinesPath+"/"+k.Machine.Name, entry)
+		case <-tick.C:
+		}
+		switch err := r.run(ctx); {
+		case err == nil:
+			logged = ""
+		case ctx.Err() == nil && err.Error() != logged:
+			logged = err.Error()
+			k.Log.Warn("cannot run the wanted servers yet: " + logged)
+		}
+	}
+}
+
+// round compares what is wanted with what runs.
+type round struct {
+	*Keeper
+	c       coord.Coordinator
+	view    *coord.View
+	agent   Agent
+	planner *planner
+
+	current  bool // whether the record and the machines have been read since they have changed
+	machines []Machine
+}
+
+func (r *round) run(ctx context.Context) error {
+	if !r.c.Session().Valid { // the others may only be absent for this machine
+		r.current = false
+		r.planner.restart()
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, roundLimit)
+	defer cancel()
+	if !r.current {
+		record, err := Read(ctx, r.c)
+		if err == nil {
+			r.machines, err = Machines(ctx, r.c)
+		}
+		if err != nil {
+			return err
+		}
+		r.current = true
+		r.record.Store(&record)
+	}
+	record := *r.record.Load()
+	return errors.Join(r.direct(ctx, record), r.planner.plan(ctx, record, r.machines, time.Now()))
+}
+
+// direct starts and stops this machine's servers.
+func (r *round) direct(ctx context.Context, record Record) error {
+	own, err := r.agent.Servers(ctx)
+	if err != nil {
+		return err
+	}
+	for i, s := range own {
+		actives, err := r.view.Nodes(ctx, coord.ActivesPath(s.Type, s.Name))
+		if err != nil {
+			return err
+		}
+		own[i].Active = slices.ContainsFunc(actives, func(id coord.Identity) bool { return id.String() == s.ID })
+	}
+	for _, step := range steps(record, r.Machine.Name, own) {
+		var failed error
+		if step.Verb == Erase {
+			failed = r.erase(ctx, step)
+		} else {
+			failed = r.agent.Do(ctx, step)
+		}
+		if failed != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", step.Name, failed))
+		}
+	}
+	return err
+}
+
+// erase deletes a model's data on this machine, and records that.
+func (r *round) erase(ctx context.Context, s Step) error {
+	if err := r.Erase(s.Type, s.Name); err != nil {
+		return err
+	}
+	return Update(ctx, r.c, func(record *Record) error {
+		if m := record.Models[s.Name]; m.Deleted {
+			delete(m.Machines, r.Machine.Name)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,141 @@
+package wanted
+
+import (
+	"maps"
+	"reflect"
+	"testing"
+	"time"
+)
+
+type counts = map[string]int
+
+func TestPlace(t *testing.T) {
+	three := counts{"a": 1, "b": 1, "c": 1}
+	away := map[string]time.Duration{"id": 0}
+	for _, test := range []struct {
+		name    string
+		model   Model
+		load    counts
+		absent  time.Duration // of the machine c, if it has no load
+		novice  string
+		servers census
+		want    counts
+	}{
+		{name: "spread", model: Model{Servers: 4}, load: counts{"a": 5, "b": 0, "c": 1}, want: counts{"a": 1, "b": 2, "c": 1}},
+		{name: "emptiest machine", model: Model{Servers: 1}, load: counts{"a": 2, "b": 1}, want: counts{"b": 1}},
+		{name: "full machines", model: Model{Servers: 3}, load: counts{"a": MaxServers, "b": MaxServers - 1}, want: counts{"b": 1}},
+		{name: "no machine", model: Model{Servers: 1}, want: counts{}},
+		{name: "shrinks by one", model: Model{Servers: 1, Machines: three}, load: counts{"a": 1, "b": 3, "c": 1}, servers: census{3, 3, nil},
+			want: counts{"a": 1, "c": 1}},
+		{name: "not while one joins", model: Model{Servers: 1, Machines: three}, load: three, servers: census{3, 2, nil}, want: three},
+		{name: "not while one leaves", model: Model{Servers: 1, Machines: three}, load: three, servers: census{4, 3, nil}, want: three},
+		{name: "not while one is away", model: Model{Servers: 1, Machines: three}, load: three, servers: census{3, 3, away}, want: three},
+		{name: "moves by adding first", model: Model{Servers: 2, Machines: counts{"a": 2}}, load: counts{"a": 2, "b": 0}, servers: census{2, 2, nil},
+			want: counts{"a": 2, "b": 1}},
+		{name: "stat does not move", model: Model{Type: "stat", Servers: 2, Machines: counts{"a": 2}}, load: counts{"a": 2, "b": 0},
+			servers: census{2, 2, nil}, want: counts{"a": 2}},
+		{name: "waits for a restart", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1, "d": 0}, absent: time.Minute,
+			servers: census{2, 2, away}, want: three},
+		{name: "a new machine replaces", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1, "d": 0}, absent: time.Minute, novice: "d",
+			servers: census{2, 2, away}, want: counts{"a": 1, "b": 1, "c": 1, "d": 1}},
+		{name: "not without a model to copy", model: Model{Servers: 1, Machines: counts{"c": 1}}, load: counts{"d": 0}, absent: time.Minute, novice: "d",
+			servers: census{0, 0, away}, want: counts{"c": 1}},
+		{name: "gone for good", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1}, absent: time.Hour,
+			servers: census{2, 2, away}, want: counts{"a": 2, "b": 1, "c": 1}},
+		{name: "kept while it has the only copy", model: Model{Servers: 1, Machines: counts{"a": 1, "c": 1}}, load: counts{"a": 1}, absent: time.Hour,
+			servers: census{1, 0, away}, want: counts{"a": 1, "c": 1}},
+		{name: "dropped when forgotten", model: Model{Servers: 1, Machines: counts{"a": 1, "c": 1}}, load: counts{"a": 1}, absent: time.Hour,
+			servers: census{1, 1, nil}, want: counts{"a": 1}},
+		{name: "stat waits for its machine", model: Model{Type: "stat", Servers: 1, Machines: counts{"c": 1}}, load: counts{"a": 0}, absent: time.Hour,
+			servers: census{0, 0, away}, want: counts{"c": 1}},
+	} {
+		f := fleet{load: test.load, replaceAfter: defaultReplaceAfter}
+		if test.absent > 0 {
+			f.absent = map[string]time.Duration{"c": test.absent}
+		}
+		if test.novice != "" {
+			f.novices = map[string]bool{test.novice: true}
+		}
+		before := maps.Clone(test.model.Machines)
+		if got := place(test.model, f, test.servers); !maps.Equal(got, test.want) || !maps.Equal(before, test.model.Machines) {
+			t.Errorf("%s: got %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+// From every placement, a model reaches an even one, and never has fewer servers than it had or wants.
+func TestPlacementsConverge(t *testing.T) {
+	total := func(c counts) int { return c["a"] + c["b"] + c["c"] }
+	for n := range 4 * 4 * 4 * 7 {
+		m := Model{Servers: 1 + n/64, Machines: counts{"a": n % 4, "b": n / 4 % 4, "c": n / 16 % 4}}
+		least := min(total(m.Machines), m.Servers)
+		for range 30 {
+			running := total(m.Machines)
+			load := counts{"a": m.Machines["a"] + 5, "b": m.Machines["b"], "c": m.Machines["c"] + 1}
+			if m.Machines = place(m, fleet{load: load}, census{running, running, nil}); total(m.Machines) < max(least, running-1) {
+				t.Fatalf("case %d: %d servers become %v", n, running, m.Machines)
+			}
+		}
+		a, b, c := m.Machines["a"], m.Machines["b"], m.Machines["c"]
+		if a+b+c != m.Servers || max(a, b, c)-min(a, b, c) > 1 {
+			t.Errorf("case %d: %d servers end as %v", n, m.Servers, m.Machines)
+		}
+	}
+}
+
+func TestForgettable(t *testing.T) {
+	one, two := map[string]time.Duration{"x": time.Hour}, map[string]time.Duration{"x": time.Hour, "y": time.Second}
+	for name, test := range map[string]struct {
+		typ     string
+		active  int
+		away    map[string]time.Duration
+		divided bool
+		want    []string
+	}{
+		"replaced":              {"classifier", 2, two, false, []string{"x"}},
+		"not replaced yet":      {"classifier", 1, one, false, nil},
+		"one of two owners":     {"recommender", 2, one, true, []string{"x"}},
+		"perhaps both owners":   {"recommender", 2, two, true, nil},
+		"the only owner (stat)": {"stat", 2, one, true, nil},
+	} {
+		got := forgettable(Model{Type: test.typ, Servers: 2}, census{test.active, test.active, test.away}, test.divided, time.Minute)
+		if !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+func TestSteps(t *testing.T) {
+	server := func(id string, change func(*Server)) Server {
+		s := Server{Type: "stat", Name: "m", ID: id, Wanted: true, Active: true}
+		if change != nil {
+			change(&s)
+		}
+		return s
+	}
+	one, two := server("1", nil), server("2", nil)
+	model := func(n int) Model { return Model{Type: "stat", Machines: counts{"here": n, "other": 5}} }
+	step := func(v Verb, count int, id string) []Step { return []Step{{v, "stat", "m", count, id}} }
+	for name, test := range map[string]struct {
+		model Model
+		own   []Server
+		want  []Step
+	}{
+		"steady":               {model(1), []Server{one}, nil},
+		"missing":              {model(2), []Server{one}, step(Start, 2, "")},
+		"surplus":              {model(1), []Server{one, two}, step(Retire, 0, "2")},
+		"one after the other":  {model(0), []Server{one, server("2", func(s *Server) { s.Stopping = true })}, nil},
+		"shares first":         {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
+		"failed just now":      {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
+		"failed a while ago":   {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, patience })}, step(Start, 1, "")},
+		"new configuration":    {Model{Type: "stat", NextConfig: "{}", Machines: counts{"here": 2}}, []Server{one}, step(Pause, 0, "1")},
+		"deleted":              {Model{Type: "stat", Deleted: true}, []Server{one}, step(Pause, 0, "1")},
+		"deleted and stopped":  {Model{Type: "stat", Deleted: true}, nil, step(Erase, 0, "")},
+		"deleted while absent": {Model{Type: "graph"}, []Server{one}, step(Pause, 0, "1")},
+		"of jubactl":           {Model{Type: "graph"}, []Server{server("1", func(s *Server) { s.Wanted = false })}, nil},
+	} {
+		if got := steps(Record{Models: map[string]Model{"m": test.model}}, "here", test.own); !reflect.DeepEqual(got, test.want) {
+			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}

@@ -1,0 +1,45 @@
+package wanted
+
+import (
+	"errors"
+	"fmt"
+	"sync"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+)
+
+func TestConcurrentUpdates(t *testing.T) {
+	service := coordtest.NewFake()
+	var writers sync.WaitGroup
+	for i := range 10 {
+		writers.Go(func() {
+			err := Update(t.Context(), service.Open(), func(r *Record) error {
+				r.Models[fmt.Sprint(i)] = Model{Type: "stat"}
+				return nil
+			})
+			if err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	writers.Wait()
+	c := service.Open()
+	if r, err := Read(t.Context(), c); err != nil || len(r.Models) != 10 {
+		t.Errorf("the record is %v, %v", r, err)
+	}
+	if Refuse(t.Context(), c, "stat", "3") == nil || Refuse(t.Context(), c, "graph", "3") != nil {
+		t.Error("other tools are not refused exactly the wanted models")
+	}
+}
+
+// A record that cannot be read must not pass for an empty one, which would stop all servers.
+func TestUnreadableRecords(t *testing.T) {
+	if _, err := parse([]byte(`{"version": 2, "models": []}`)); !errors.As(err, new(*format.LaterError)) {
+		t.Errorf("a later version: %v", err)
+	}
+	if _, err := parse([]byte(`{"version": 1, "mod`)); err == nil {
+		t.Error("a damaged record is accepted")
+	}
+}

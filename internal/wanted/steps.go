@@ -1,0 +1,76 @@
+package wanted
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// This file decides which servers a machine starts and stops.
+
+// Server is a server of this machine's agent.
+type Server struct {
+	Type, Name string
+	ID         string // ip_port
+	Wanted     bool   // it was started for a wanted model
+
+	Stopping, Failed bool
+	Age              time.Duration // since its last start
+	Active           bool
+}
+
+// Verb is what an agent is to do.
+type Verb uint8
+
+// The verbs.
+const (
+	Start  Verb = iota // start servers of a model until there are Count, and replace failed ones
+	Pause              // stop a server, which stays in the roster
+	Retire             // make a server leave its cluster
+	Erase              // delete the state directories of a model, which has no servers here
+)
+
+// Step is something that an agent is to do.
+type Step struct {
+	Verb       Verb
+	Type, Name string
+	Count      int    // of Start
+	ID         string // of the server to pause or retire
+}
+
+// patience is how long a server has to become active before it is retired anyway, and the time
+// after which a failed one is started again.
+const patience = time.Minute
+
+// steps returns what a machine with some servers does next.
+func steps(r Record, machine string, own []Server) (all []Step) {
+	for _, s := range own {
+		wanted := r.Has(s.Type, s.Name)
+		if !s.Stopping && (wanted && r.Models[s.Name].Paused() || !wanted && s.Wanted) {
+			all = append(all, Step{Verb: Pause, Type: s.Type, Name: s.Name, ID: s.ID})
+		}
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
+		m := r.Models[name]
+		servers := slices.DeleteFunc(slices.Clone(own), func(s Server) bool { return s.Type != m.Type || s.Name != name })
+		step := Step{Type: m.Type, Name: name}
+		switch want := m.Machines[machine]; {
+		case m.Deleted && len(servers) == 0:
+			step.Verb = Erase
+		case m.Paused() || slices.ContainsFunc(servers, func(s Server) bool { return s.Stopping }):
+			continue
+		case len(servers) > want:
+			last := servers[len(servers)-1]
+			if !last.Active && !last.Failed && last.Age < patience {
+				continue // it may have updates to share
+			}
+			step.Verb, step.ID = Retire, last.ID
+		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= patience }):
+			step.Verb, step.Count = Start, want
+		default:
+			continue
+		}
+		all = append(all, step)
+	}
+	return all
+}

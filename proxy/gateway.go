@@ -1,0 +1,145 @@
+package proxy
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file has what only a gateway does: a proxy that serves all types, and finds the type of a
+// call by the name of its cluster.
+
+// served is a method that a proxy forwards, with its number among all of these.
+type served struct {
+	*service.Method
+	of     *service.Service
+	number int
+}
+
+// methodsOf returns the methods of a service, or of all if it is nil.
+func methodsOf(only *service.Service) (all []served) {
+	services := service.Services()
+	if only != nil {
+		services = []*service.Service{only}
+	}
+	for _, s := range services {
+		for _, m := range slices.Concat(service.Common(), s.Methods) {
+			if m.Routing != service.Internal {
+				all = append(all, served{&m, s, len(all)})
+			}
+		}
+	}
+	return all
+}
+
+// roleOf returns the role that a method requires. All services agree on that.
+func (p *Proxy) roleOf(method string) service.Role {
+	if i := slices.IndexFunc(p.methods, func(m served) bool { return m.Name == method }); i >= 0 {
+		return p.methods[i].Role
+	}
+	return p.methods[0].of.RoleOf(method)
+}
+
+// handleByName registers the methods of a gateway.
+func (p *Proxy) handleByName() {
+	byName := map[string]map[*service.Service]served{}
+	for _, m := range p.methods {
+		if byName[m.Name] == nil {
+			byName[m.Name] = map[*service.Service]served{}
+			p.server.HandleAsync(m.Name, p.choosing(byName[m.Name]))
+		}
+		byName[m.Name][m.of] = m
+	}
+}
+
+// choosing returns the handler of the methods that have one name in several services.
+func (p *Proxy) choosing(methods map[*service.Service]served) rpc.AsyncHandler {
+	return func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) {
+		r := mpack.NewReader(req.Params)
+		d := mpack.Decode(&r)
+		n, name := d.Array(), d.Raw()
+		if n < 1 || d.Err() != nil {
+			reply.Fail(req.Batch, rpc.ErrArgument)
+			return
+		}
+		model, err := p.models.Find(name)
+		if err != nil {
+			reply.Fail(req.Batch, err)
+			return
+		}
+		m, ok := methods[model.Service]
+		if !ok {
+			reply.Fail(req.Batch, fmt.Errorf("the model %q has the type %s, which has no method %s", model.Name, model.Service.Type, req.Method))
+			return
+		}
+		p.forward(ctx, req, reply, m, model)
+	}
+}
+
+// relistPause is the time after which a gateway tries again to list the models.
+const relistPause = time.Second
+
+// followModels keeps the catalog equal to the stored configurations, until the proxy is closed.
+func (p *Proxy) followModels() {
+	changed := make(chan struct{}, 1)
+	var watches sync.WaitGroup
+	defer watches.Wait()
+	for _, s := range service.Services() {
+		changes := p.opt.Coordinator.Watch(p.ctx, coord.ConfigTypePath(s.Type))
+		watches.Go(func() {
+			for p.ctx.Err() == nil {
+				select {
+				case <-changes:
+				case <-p.ctx.Done():
+				}
+				select {
+				case changed <- struct{}{}:
+				default:
+				}
+			}
+		})
+	}
+	var again <-chan time.Time
+	for {
+		select {
+		case <-p.ctx.Done():
+			return
+		case <-changed:
+		case <-again:
+		}
+		if again = nil; p.listModels() != nil {
+			again = time.After(relistPause)
+		}
+	}
+}
+
+// listModels sets the catalog, and drops what is cached about deleted models.
+func (p *Proxy) listModels() error {
+	var all []activity.Cluster
+	for _, s := range service.Services() {
+		names, err := p.opt.Coordinator.Children(p.ctx, coord.ConfigTypePath(s.Type))
+		if err != nil {
+			return err
+		}
+		for _, name := range names {
+			all = append(all, activity.Cluster{Type: s.Type, Name: name})
+		}
+	}
+	p.models.Set(all)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	for key := range p.clusters {
+		if _, err := p.models.Find([]byte(key)); err != nil {
+			delete(p.clusters, key)
+		}
+	}
+	return nil
+}

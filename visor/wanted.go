@@ -1,0 +1,58 @@
+package visor
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wanted"
+)
+
+// directed is an agent as its Keeper uses it. Any goroutine may call its methods.
+type directed struct{ *Agent }
+
+// Servers implements wanted.Agent.
+func (a directed) Servers(ctx context.Context) (all []wanted.Server, err error) {
+	if !a.do(ctx, func() {
+		for _, c := range a.plan.children {
+			all = append(all, wanted.Server{
+				Type: c.Type, Name: c.Name, ID: c.id(), Wanted: c.Wanted,
+				Stopping: c.State == Stopping, Failed: c.State == Failed, Age: time.Since(c.Started),
+			})
+		}
+	}) {
+		return nil, errEnding
+	}
+	return all, nil
+}
+
+// Do implements wanted.Agent.
+func (a directed) Do(ctx context.Context, s wanted.Step) error {
+	err := errEnding
+	a.do(ctx, func() {
+		c := a.plan.find(s.ID)
+		switch {
+		case a.closing:
+			return
+		case s.Verb == wanted.Start:
+			o := DefaultStartOptions()
+			o.DataDir = a.Wanted.DataDir
+			err = a.startServers(server{Program: "juba" + s.Type, Type: s.Type, Name: s.Name, Wanted: true}, s.Count, &o)
+			return
+		case c == nil: // it has just ended
+		case s.Verb == wanted.Retire:
+			a.Log.Info(c.label() + " is no longer needed, and leaves its cluster")
+			a.act(a.plan.remove(c, time.Now()))
+		default:
+			a.Log.Info(c.label() + " is stopped, because its model is changed or deleted")
+			a.act(a.plan.stop(func(other *child) bool { return other == c }, time.Now()))
+		}
+		err = nil
+	})
+	return err
+}
+
+// errWanted returns the error for a controller that starts or stops the servers of a wanted model.
+func errWanted(name string) error {
+	return fmt.Errorf("the servers of %s are started and stopped by \"jubatus model\"", name)
+}
