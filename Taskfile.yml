@@ -56,6 +56,16 @@ tasks:
     cmds:
       - .ci/run {{.CLI_ARGS}}
 
+  release:
+    desc: Build archives, deb and rpm packages and the Python wheel in dist/
+    cmds:
+      - .ci/release {{.CLI_ARGS}}
+
+  chart:
+    desc: Check the Helm chart against a kube-apiserver, and the Compose file
+    cmds:
+      - .ci/chart
+
   demo:
     desc: Start a cluster, train it and query it
     cmds:
