@@ -58,7 +58,7 @@ func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now ti
 			// The loads in f are outdated now. The change of the record begins another round.
 			return errors.Join(err, p.replace(ctx, name, m, next, r.Authority))
 		}
-		if failed != nil {
+		if failed != nil && failed != errOutdated { // which begins another round, too
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 	}
