@@ -7,9 +7,9 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"regexp"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
@@ -24,15 +24,19 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// validName matches the names that need no quoting in paths and commands.
-var validName = regexp.MustCompile(`^[\pL\pN][\pL\pN_.-]{0,62}$`)
+// validName reports whether a name needs no quoting in paths and commands.
+func validName(name string) bool {
+	plain := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	special := func(r rune) bool { return !plain(r) && !strings.ContainsRune("_.-", r) }
+	return strings.IndexFunc(name, plain) == 0 && !strings.ContainsFunc(name, special) && len(name) <= 63
+}
 
 // usualServers is the largest number of servers that a model gets by default.
 const usualServers = 3
 
 func (r *run) create() error {
 	name := r.args[0]
-	if !validName.MatchString(name) {
+	if !validName(name) {
 		return fmt.Errorf("%q cannot be a name: it has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit", name)
 	}
 	m, err := r.newModel()
