@@ -174,7 +174,8 @@ func TestGateway(t *testing.T) {
 	s.answers(t, "/v1/load/get_labels", "", 404, "unknown_method")
 	s.answers(t, "/openapi.json?name=load", "", 200, "/v1/{name}/stddev")
 
-	says(t, 0, "", "jubaconfig", "-c", "write", "-t", "stat", "-n", "mail", "-f", writeFile(t, "stat.json", `{"window_size": 8}`))
+	window := writeFile(t, "stat.json", `{"window_size": 8}`)
+	says(t, 0, "", "jubaconfig", "-c", "write", "-t", "stat", "-n", "mail", "-f", window)
 	says(t, 0, "ok", "jubactl", "-c", "start", "-s", "jubastat", "-t", "stat", "-n", "mail")
 	poll.Until(t, "the cluster of jubactl answers", func() bool { status, _ := s.request("/v1/stat/mail/push", `["a", 1]`); return status == 200 })
 	s.answers(t, "/v1/mail/get_labels", "", 404, `\"classifier/mail\" or \"stat/mail\"`)
@@ -186,12 +187,14 @@ func TestGateway(t *testing.T) {
 	s.answers(t, "/v1/load/get_config", "", 403, "--http_hosts", "Host", "rebound.example")
 	s.answers(t, "/v1/load/get_config", "", 401, "needs a token", "X-Forwarded-For", "192.0.2.1")
 
-	p := open(t, browse(t), "http://"+s.gateway+"/", "light", 1280, 900)
-	p.says(t, "h1", "3 models")
-	if link := evaluate[string](t, p, "document.querySelectorAll('main a')[1].search"); link != "?type=classifier&name=mail" {
-		t.Errorf("the link is %s", link)
-	}
-	s.behindNginx(t)
+	t.Run("BehindNginx", s.behindNginx)
+
+	// A new model does not continue the cluster of jubactl that had its name.
+	says(t, 0, "deleted", "model", "delete", "mail", "--yes")
+	says(t, 0, "ok", "jubactl", "-c", "stop", "-s", "jubastat", "-t", "stat", "-n", "mail")
+	says(t, 0, "", "jubaconfig", "-c", "delete", "-t", "stat", "-n", "mail")
+	says(t, 0, "mail answers", "model", "create", "mail", "--type", "stat", "--config", window)
+	s.answers(t, "/v1/mail/sum", `"a"`, 409, "not found")
 }
 
 // behindNginx uses the gateway through the configuration in docs/deploy.
@@ -227,7 +230,12 @@ func (s *single) behindNginx(t *testing.T) {
 
 	p := open(t, browse(t), "about:blank", "light", 1280, 900)
 	_, err := chromedp.Call(p.ctx, cdp.SetExtraHTTPHeaders, cdp.SetExtraHTTPHeadersParams{Headers: cdp.Headers{as[0]: as[1]}})
-	if err = cmp.Or(err, chromedp.Do(p.ctx, chromedp.Navigate("http://"+front.gateway+"/jubatus/?type=classifier&name=mail"))); err != nil {
+	if err = cmp.Or(err, chromedp.Do(p.ctx, chromedp.Navigate("http://"+front.gateway+"/jubatus/"))); err != nil {
+		t.Fatal(err)
+	}
+	p.says(t, "h1", "3 models")
+	link := evaluate[string](t, p, "document.querySelectorAll('main a')[1].href")
+	if err := chromedp.Do(p.ctx, chromedp.Navigate(link)); err != nil {
 		t.Fatal(err)
 	}
 	p.says(t, "pre", "curl "+front.gateway+"/jubatus/v1/classifier/mail/")

@@ -120,7 +120,7 @@ func TestAuditLine(t *testing.T) {
 	}
 }
 
-// Whoever has taken the rights of 127.0.0.1 away must not find them at ::1.
+// A rule that restricts 127.0.0.1 also restricts ::1.
 func TestRulesForLoopbackApplyToIPv6(t *testing.T) {
 	plain, err := ParseNetworks("127.0.0.0/8=read")
 	if got := (&Settings{Plain: plain}).plain(netip.IPv6Loopback(), netip.IPv6Loopback()); err != nil || got != role.Read {

@@ -49,6 +49,8 @@ func Listen(bind string, port int) (net.Listener, error) {
 	network := "tcp" // with which a host name gets an IPv4 address if it has one
 	if bind == "" || bind == AllIPv4 {
 		network = "tcp4"
+	} else if bind == All {
+		bind = "" // which also works if the system has no IPv6
 	}
 	addr, err := net.ResolveTCPAddr(network, net.JoinHostPort(bind, fmt.Sprint(port)))
 	if err != nil {

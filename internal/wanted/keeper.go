@@ -15,7 +15,7 @@ import (
 
 // Agent runs the servers of a machine.
 type Agent interface {
-	// Servers returns them in the order of their start. It leaves Active unset.
+	// Servers returns them in the order of their start. It leaves Active and Others unset.
 	Servers(ctx context.Context) ([]Server, error)
 	// Do executes a step other than Erase, and does not wait for processes.
 	Do(ctx context.Context, s Step) error
@@ -138,6 +138,9 @@ func (r *round) direct(ctx context.Context, record Record) error {
 			return err
 		}
 		own[i].Active = slices.ContainsFunc(actives, func(id coord.Identity) bool { return id.String() == s.ID })
+		if own[i].Others = len(actives); own[i].Active {
+			own[i].Others--
+		}
 	}
 	for _, step := range steps(record, r.Machine.Name, own) {
 		var failed error

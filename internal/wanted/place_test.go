@@ -125,6 +125,7 @@ func TestSteps(t *testing.T) {
 		"missing":              {model(2), []Server{one}, step(Start, 2, "")},
 		"surplus":              {model(1), []Server{one, two}, step(Retire, 0, "2")},
 		"one after the other":  {model(0), []Server{one, server("2", func(s *Server) { s.Stopping = true })}, nil},
+		"not replaced yet":     {Model{Type: "stat", Servers: 1}, []Server{one}, nil},
 		"shares first":         {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
 		"failed just now":      {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
 		"failed a while ago":   {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, patience })}, step(Start, 1, "")},

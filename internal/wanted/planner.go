@@ -104,12 +104,7 @@ func (p *planner) next(ctx context.Context, name string, m Model, f fleet, now t
 		delete(p.rosters, m.ID)
 		return nil, p.ifUnchanged(ctx, name, m, func() error { return deleteCluster(ctx, p.c, m.Type, name) })
 	case m.NextConfig != "":
-		err := p.ifUnchanged(ctx, name, m, func() error {
-			if err := coord.Prepare(ctx, p.c, m.Type, name); err != nil {
-				return err
-			}
-			return coord.WriteConfig(ctx, p.c, m.Type, name, []byte(m.NextConfig))
-		})
+		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, p.c, m.Type, name, m.NextConfig) })
 		m.NextConfig = ""
 		return &m, err
 	}
@@ -200,6 +195,22 @@ func (p *planner) replace(ctx context.Context, name string, before Model, next *
 		}
 		return nil
 	})
+}
+
+// configure stores a configuration. If there is none yet, the model is new, and must not continue one that
+// had its name.
+func configure(ctx context.Context, c coord.Coordinator, typ, name, text string) error {
+	_, err := coord.ReadConfig(ctx, c, typ, name)
+	if errors.Is(err, coord.ErrNoNode) {
+		err = deleteCluster(ctx, c, typ, name)
+	}
+	if err == nil {
+		err = coord.Prepare(ctx, c, typ, name)
+	}
+	if err == nil {
+		err = coord.WriteConfig(ctx, c, typ, name, []byte(text))
+	}
+	return err
 }
 
 // deleteCluster deletes all nodes of a cluster. Its id goes with them, so that a later cluster with the

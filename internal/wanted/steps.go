@@ -17,6 +17,7 @@ type Server struct {
 	Stopping, Failed bool
 	Age              time.Duration // since its last start
 	Active           bool
+	Others           int // active servers of its cluster on any machine
 }
 
 // Verb is what an agent is to do.
@@ -61,8 +62,8 @@ func steps(r Record, machine string, own []Server) (all []Step) {
 			continue
 		case len(servers) > want:
 			last := servers[len(servers)-1]
-			if !last.Active && !last.Failed && last.Age < patience {
-				continue // it may have updates to share
+			if last.Others < m.Servers || !last.Active && !last.Failed && last.Age < patience {
+				continue // it may have the only copy of the model, or updates to share
 			}
 			step.Verb, step.ID = Retire, last.ID
 		case len(servers) < want || slices.ContainsFunc(servers, func(s Server) bool { return s.Failed && s.Age >= patience }):

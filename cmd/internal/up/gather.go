@@ -30,7 +30,7 @@ import (
 // secretVariable is the environment variable that replaces --secret_file.
 const secretVariable = "JUBATUS_JOIN_SECRET"
 
-// minSecret is the least length of a secret. Whoever poses as a machine can try guesses without limit.
+// minSecret is the least length of a secret. A host that poses as a machine can test guesses offline.
 const minSecret = 20
 
 // readSecret returns the secret in a file or in the environment, or "".
