@@ -17,6 +17,16 @@ func DeclareTLS(o *option.Set) *string {
 	return o.String("tls", 0, "directory with ca.crt, tls.crt and tls.key, for encrypted connections only", "")
 }
 
+// MachineWith returns the machine whose certificates are in a directory, given with --tls or by the
+// environment, or else ThisMachine. The first need not be in the default directory.
+func MachineWith(dir string) *Machine {
+	dir = cmp.Or(dir, os.Getenv(TLSVariable))
+	if m, _ := ReadMachine(filepath.Dir(filepath.Clean(dir))); dir != "" && m != nil && m.Owns(dir) {
+		return m
+	}
+	return ThisMachine()
+}
+
 // WithTLS returns the location with the certificates of this process: those in the
 // directory given with --tls, or else by the environment, or else those of "jubatus up"
 // if this is its cluster. Without any, TLS is nil.
@@ -25,10 +35,7 @@ func DeclareTLS(o *option.Set) *string {
 // location's.
 func (l Location) WithTLS(dir string) (Location, error) {
 	dir = cmp.Or(dir, os.Getenv(TLSVariable))
-	m := ThisMachine()
-	if other, _ := ReadMachine(filepath.Dir(dir)); dir != "" && other != nil && other.Owns(dir) {
-		m = other // which need not be in the default directory
-	}
+	m := MachineWith(dir)
 	if m != nil && l.Cluster != "" && (dir == "" || m.Owns(dir)) && m.in(l.Cluster) {
 		dir, l.Cluster, l.hosted = m.TLS(), m.Cluster(), true
 	}

@@ -1,6 +1,7 @@
 package coordination
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -53,5 +54,18 @@ func TestMachine(t *testing.T) {
 	}
 	if target, err := os.Readlink(filepath.Clean(dir)); err != nil || target != second.Dir {
 		t.Errorf("link to %s, %v", target, err)
+	}
+}
+
+// A machine in another directory is found by its certificates, also by a user without a home.
+func TestMachineWithCertificates(t *testing.T) {
+	t.Setenv("HOME", "")
+	t.Setenv("XDG_STATE_HOME", "")
+	m := &Machine{Dir: t.TempDir(), Address: "node1", Advertised: true}
+	if err := errors.Join(m.Write(), os.Mkdir(m.TLS(), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	if got := MachineWith(m.TLS() + "/"); got == nil || got.Address != m.Address || got.Gateway() != DefaultGatewayPort {
+		t.Errorf("the machine is %+v", got)
 	}
 }

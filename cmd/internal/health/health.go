@@ -35,7 +35,7 @@ func Command() *cli.Command {
 			if c.Bool("live") {
 				path, state = "/healthz", "alive"
 			}
-			addr := append(args, usual(coordination.ThisMachine(), c.Bool("live")))[0]
+			addr := append(args, usual(coordination.MachineWith(""), c.Bool("live")))[0]
 			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 			defer cancel()
 			if err := probe(ctx, "http://"+addr+path); err != nil {

@@ -83,7 +83,7 @@ func (r *run) create() error {
 		return err
 	}
 	r.printf("%s answers, with %s\n", name, backup.Count(m.Servers))
-	if own := coordination.ThisMachine(); own != nil && own.Gateway() > 0 {
+	if own := coordination.MachineWith(r.cli.String("tls")); own != nil && own.Gateway() > 0 {
 		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
 	}
 	return nil

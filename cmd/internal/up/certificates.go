@@ -49,7 +49,7 @@ func CertificateCommand() *cli.Command {
 }
 
 func (t *tool) invite() error {
-	m := coordination.ThisMachine()
+	m := coordination.MachineWith(t.cli.String("tls"))
 	if m == nil {
 		return errors.New("run this on a machine on which \"jubatus up\" runs")
 	}
@@ -142,7 +142,7 @@ func (t *tool) show() error {
 		endpoints[i] = "https://" + addr
 	}
 	agent := "https://HOST:PORT"
-	if m := coordination.ThisMachine(); m != nil {
+	if m := coordination.MachineWith(t.cli.String("tls")); m != nil {
 		agent = "https://" + coord.Identity{Host: m.Address, Port: m.Port}.Addr()
 	}
 	return show(t.Stdout, shown{

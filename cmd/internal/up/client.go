@@ -44,7 +44,7 @@ func ClientCommand() *cli.Command {
 // client prints the script for a model, or for the first one if the name is empty.
 func (t *tool) client(name string) error {
 	s := script{addr: t.cli.String("address"), name: name}
-	if m := coordination.ThisMachine(); s.addr == "" && m != nil && m.Gateway() > 0 {
+	if m := coordination.MachineWith(t.cli.String("tls")); s.addr == "" && m != nil && m.Gateway() > 0 {
 		s.addr = coord.Identity{Host: m.Address, Port: m.Gateway()}.Addr()
 	}
 	err := t.with(func(ctx context.Context, c coord.Coordinator) error {

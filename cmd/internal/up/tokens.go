@@ -124,7 +124,7 @@ func (t *tool) listTokens() error {
 // empty if "jubatus up" does: agents write the file then.
 func (t *tool) file() string {
 	dir := cmp.Or(t.cli.String("tls"), os.Getenv(coordination.TLSVariable))
-	if m := coordination.ThisMachine(); dir == "" || m != nil && m.Owns(dir) {
+	if m := coordination.MachineWith(dir); dir == "" || m != nil && m.Owns(dir) {
 		return ""
 	}
 	return filepath.Join(dir, cert.TokensFile)
