@@ -124,6 +124,7 @@ func configError(err error, typ, name string) error {
 func withConfigLock(ctx context.Context, c Coordinator, typ, name string, f func() error) (err error) {
 	dir := ConfigLockPath(typ, name)
 	lock := NewLock(c, dir)
+	lock.AwaitSession = true
 	locked, err := lock.Lock(ctx, ConfigLockLimit)
 	switch {
 	case errors.Is(err, ErrNoNode):

@@ -39,6 +39,9 @@ type Lock struct {
 	// Waiting, if not nil, is called when Lock or RLock begins to wait for
 	// other processes. It must be set before the lock is used.
 	Waiting func()
+	// AwaitSession makes Lock and RLock wait for a valid session until their context ends, and begin again
+	// in a new one, instead of returning ErrNoSession. It must be set before the lock is used.
+	AwaitSession bool
 
 	c   Coordinator
 	dir string
@@ -144,11 +147,21 @@ func (l *Lock) lock(ctx context.Context, prefix string, limit time.Duration) (bo
 		return false, err
 	}
 	defer l.leave()
-	got, err := l.acquire(ctx, prefix, limit)
-	if err != nil {
+	for {
+		got, err := l.acquire(ctx, prefix, limit)
+		if err == nil {
+			return got, nil
+		}
+		if l.AwaitSession && limit > 0 && errors.Is(err, ErrNoSession) {
+			select {
+			case <-time.After(retryPause):
+				continue
+			case <-ctx.Done():
+				err = fmt.Errorf("%w: %w", err, ctx.Err())
+			}
+		}
 		return false, fmt.Errorf("locking %s: %w", l.dir, err)
 	}
-	return got, nil
 }
 
 func (l *Lock) acquire(ctx context.Context, prefix string, limit time.Duration) (bool, error) {

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
@@ -221,4 +223,30 @@ func TestLockInNewSession(t *testing.T) {
 	if names, err := c.Children(t.Context(), dir); len(names) > 0 || err != nil {
 		t.Errorf("nodes %q are left, error %v", names, err)
 	}
+}
+
+func TestLockAwaitsSession(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := coordtest.NewFake().Open()
+		defer c.Close()
+		if err := coord.CreateDirs(t.Context(), c, "/lock"); err != nil {
+			t.Fatal(err)
+		}
+		lock := coord.NewLock(c, "/lock")
+		lock.AwaitSession = true
+		c.Cut()
+		c.Expire()
+		if _, err := lock.TryRLock(t.Context()); !errors.Is(err, coord.ErrNoSession) {
+			t.Errorf("TryRLock: %v", err)
+		}
+		ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+		defer cancel()
+		if _, err := lock.Lock(ctx, time.Second); !errors.Is(err, coord.ErrNoSession) || !errors.Is(err, context.DeadlineExceeded) {
+			t.Errorf("Lock until the context ends: %v", err)
+		}
+		time.AfterFunc(time.Minute, c.Heal)
+		if got, err := lock.Lock(t.Context(), time.Second); !got || err != nil || !lock.Held() {
+			t.Errorf("Lock in the next session: %v, %v", got, err)
+		}
+	})
 }

@@ -116,6 +116,7 @@ var errNoConfig = errors.New("config does not exist")
 func (c *cluster) config(ctx context.Context, own string) (text, path string, err error) {
 	path = coord.ConfigPath(c.Type, c.Name)
 	lock := coord.NewLock(c.coordinator, coord.ConfigLockPath(c.Type, c.Name))
+	lock.AwaitSession = true
 	locked, err := lock.RLock(ctx, coord.ConfigLockLimit)
 	if err != nil {
 		return "", path, err

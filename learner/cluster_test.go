@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -68,6 +69,31 @@ func TestTree(t *testing.T) {
 	a.log.inOrder(t, "mode                 : multinode mode", "joining to the cluster test", "load config from zookeeper: fake", "get config from zookeeper: "+configPath,
 		"config loaded: ", "start listening", "actor created: "+nodesDir, "watch start: ", "registered group membership",
 		"RPC server startup", "active created: "+activesDir, "stopping mixer thread", "leaving from the cluster test", "stopping RPC server")
+}
+
+// unconfirmed is a client whose session is invalid the first times that a lock is wanted.
+type unconfirmed struct {
+	coord.Coordinator
+	refusals atomic.Int32
+}
+
+func (c *unconfirmed) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
+	if kind == coord.Sequential && c.refusals.Add(1) <= 2 {
+		return "", coord.ErrNoSession
+	}
+	return c.Coordinator.Create(ctx, path, data, kind)
+}
+
+func TestStartWaitsForSession(t *testing.T) {
+	service := newService(t, perceptron)
+	a := startMember(t, service, func(o *Options) {
+		o.Connect = func(context.Context) (coord.Coordinator, error) {
+			return &unconfirmed{Coordinator: service.Open()}, nil
+		}
+	})
+	if got := children(t, service, activesDir); got != "["+a.opts.id()+"]" {
+		t.Errorf("active servers: %s", got)
+	}
 }
 
 // Nodes of services with a ring are registered there, and nodes that need ids

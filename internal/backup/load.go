@@ -90,6 +90,7 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	}
 	// While this process has the lock, no MIX combines old and new models.
 	lock := coord.NewLock(s.coordinator, coord.MasterLockPath(c.Type, c.Name))
+	lock.AwaitSession = true
 	if _, err := lock.Lock(ctx, coord.NoLimit); errors.Is(err, coord.ErrNoNode) {
 		return 0, ErrNoServers
 	} else if err != nil {
