@@ -65,8 +65,8 @@ func New(typ string, seed uint64) *Source {
 	x := &Source{random: rand.New(rand.NewPCG(seed, 1)), service: s}
 	for i := range s.Methods {
 		switch m := &s.Methods[i]; {
-		case m.Name == "get_evaluation" || m.Name == "predict" || m.Name == "label" || m.Role == service.Node:
-			// Evaluations are not part of the model, and neither are predictions.
+		case m.Name == "get_evaluation" || m.Name == "get_anomalies" || m.Name == "predict" || m.Name == "label" || m.Role == service.Node:
+			// Evaluations, the latest anomalies and predictions are not part of the model.
 		case m.Role == service.Read:
 			x.reads = append(x.reads, m)
 		default:
