@@ -16,8 +16,10 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -243,6 +245,23 @@ func newsAlone(t testing.TB, files map[string][]byte, config string) float64 {
 	return newsAccuracy(t, s.dial(t), files, "")
 }
 
+// startQuietGroup starts three servers that mix only on request, and waits for the MIXes that
+// belong to their start, such as the first commit.
+func startQuietGroup(t testing.TB, config string) *group {
+	t.Helper()
+	service := embedded(t)
+	g := startGroup(t, service.location, config, 3, "-s", "0", "-i", "0")
+	store := manifest.Store{Coordinator: service.tree(t), Type: "classifier", Name: g.name}
+	poll.Until(t, "all servers are in a committed manifest", func() bool {
+		r, err := store.Read(t.Context())
+		return err == nil && len(r.Roster) == len(g.servers) && !r.Uncommitted
+	})
+	for _, s := range g.servers {
+		s.mix(t) // after any MIX that this server has begun
+	}
+	return g
+}
+
 // learnInTurns gives the first n documents to the servers in turns, with a MIX after each
 // period of documents and at the end. The model does not depend on the machine's speed.
 func (g *group) learnInTurns(t testing.TB, files map[string][]byte, n, period int) {
@@ -271,7 +290,7 @@ func TestTwentyNewsgroupsShared(t *testing.T) {
 	for method, one := range map[string]float64{"PA": 0.709, "AROW": 0.751, "adaptive": 0.861} {
 		t.Run(method, func(t *testing.T) {
 			config := newsMethods(t)[method]
-			g := startGroup(t, embedded(t).location, config, 3, "-s", "0", "-i", "0")
+			g := startQuietGroup(t, config)
 			g.learnInTurns(t, files, newsTrained, 3*512)
 			three := newsAccuracy(t, g.proxy.dial(t), files, g.name)
 			t.Logf("one server: %.4f right, three: %.4f", one, three)
@@ -312,7 +331,7 @@ func TestTwentyNewsgroupsCluster(t *testing.T) {
 	need.NoRace(t, accuracy)
 	t.Parallel()
 	files := newsFiles(t)
-	g := startGroup(t, embedded(t).location, tutorial, 3, "-s", "0", "-i", "0")
+	g := startQuietGroup(t, tutorial)
 	g.learnInTurns(t, files, clusterTrained, clusterTrained)
 	g.same(t)
 	clients := []*rpc.Client{g.proxy.dial(t)}
