@@ -1,5 +1,7 @@
 package service
 
+import "slices"
+
 // StructType is a struct that methods take or return.
 type StructType struct {
 	Name   string
@@ -15,7 +17,10 @@ func structOf(name, doc string, members ...entry) StructType {
 	return StructType{Name: name, Doc: doc, Fields: fields(members)}
 }
 
-var structs = []StructType{
+var structs = slices.Concat(learningStructs, banditStructs, anomalyStructs, burstStructs, clusteringStructs, graphStructs)
+
+// learningStructs are the structs of classifiers and regressions, and those that several services have.
+var learningStructs = []StructType{
 	structOf("id_with_score", "A row's id and its score.",
 		entry{"id", "string", "The row's id."},
 		entry{"score", "double", "The row's score, similarity or distance."}),
@@ -133,77 +138,4 @@ var structs = []StructType{
 		entry{"curve", "[regression_point]", "The whole time in up to 240 points."},
 		entry{"drifts", "uint64", "How often the predictions suddenly became worse."},
 		entry{"mistakes", "[regression_mistake]", "The latest large errors, the newest first."}),
-
-	structOf("bandit_window", "The latest rewards.",
-		entry{"rewards", "uint64", "How many rewards there are."},
-		entry{"mean_reward", "double", "Their mean."}),
-	structOf("bandit_point", "Successive rewards.",
-		entry{"until", "double", "The time of the last one, in Unix seconds."},
-		entry{"rewards", "uint64", "How many rewards there are."},
-		entry{"mean_reward", "double", "Their mean."},
-		entry{"drifts", "uint64", "How often the rewards suddenly became lower."}),
-	structOf("bandit_evaluation", "The rewards since the server started.",
-		entry{"rewards", "uint64", "How many rewards there are."},
-		entry{"mean_reward", "double", "Their mean."},
-		entry{"last_500", "bandit_window", "The same for the last 500 rewards."},
-		entry{"last_5000", "bandit_window", "The same for the last 5,000 rewards."},
-		entry{"curve", "[bandit_point]", "The whole time in up to 240 points."},
-		entry{"drifts", "uint64", "How often the rewards suddenly became lower."}),
-
-	structOf("arm_info", "What is known about an arm.",
-		entry{"trial_count", "int32", "How often the arm was tried."},
-		entry{"weight", "double", "The sum of its rewards, or its weight with the method exp3."}),
-	structOf("arm_total", "What all players together know about an arm.",
-		entry{"trials", "uint64", "How often the arm was tried."},
-		entry{"weight", "double", "The sum of its rewards, or of its weights with the method exp3."}),
-
-	structOf("outlier", "A row that was unlike the others.",
-		entry{"at", "double", "When it was learned, in Unix seconds."},
-		entry{"score", "double", "Its outlier score at that time."},
-		entry{"data", "datum", "The datum, without the end of long texts."}),
-
-	structOf("keyword_with_params", "A keyword to watch, and when it counts as bursting.",
-		entry{"keyword", "string", "The keyword."},
-		entry{"scaling_param", "double", "How many times more frequent the keyword is in a burst, above 1."},
-		entry{"gamma", "double", "The cost of entering a burst, above 0: the larger, the fewer bursts."}),
-	structOf("batch", "The documents of one interval.",
-		entry{"all_data_count", "int32", "How many documents there are."},
-		entry{"relevant_data_count", "int32", "How many of them contain the keyword."},
-		entry{"burst_weight", "double", "How strong the burst is; 0 if there is none."}),
-	structOf("window", "Successive batches of documents.",
-		entry{"start_pos", "double", "The position where the first batch begins, or -1 if there is no window."},
-		entry{"batches", "[batch]", "The batches in order."}),
-	structOf("document", "A text at a position in the stream.",
-		entry{"pos", "double", "The document's position, such as its time."},
-		entry{"text", "string", "The document's text."}),
-
-	structOf("indexed_point", "A datum to cluster, and its id.",
-		entry{"id", "string", "The point's id."},
-		entry{"point", "datum", "The datum."}),
-	structOf("weighted_datum", "A member of a cluster.",
-		entry{"weight", "double", "How many points this one represents."},
-		entry{"point", "datum", "The datum."}),
-	structOf("weighted_index", "The id of a member of a cluster.",
-		entry{"weight", "double", "How many points this one represents."},
-		entry{"id", "string", "The point's id."}),
-
-	structOf("node", "A node of a graph.",
-		entry{"property", "{string: string}", "The node's properties."},
-		entry{"in_edges", "[uint64]", "The ids of the edges that end here."},
-		entry{"out_edges", "[uint64]", "The ids of the edges that begin here."}),
-	structOf("edge", "A directed edge of a graph.",
-		entry{"property", "{string: string}", "The edge's properties."},
-		entry{"source", "string", "The id of the node where the edge begins."},
-		entry{"target", "string", "The id of the node where the edge ends."}),
-	structOf("query", "A property that nodes or edges must have.",
-		entry{"from_id", "string", "The property's key."},
-		entry{"to_id", "string", "The property's value."}),
-	structOf("preset_query", "The part of a graph that an analysis covers; without conditions, all of it.",
-		entry{"edge_query", "[query]", "The properties that edges must have."},
-		entry{"node_query", "[query]", "The properties that nodes must have."}),
-	structOf("shortest_path_query", "The two ends of a path to find.",
-		entry{"source", "string", "The id of the node where the path begins."},
-		entry{"target", "string", "The id of the node where the path ends."},
-		entry{"max_hop", "uint32", "The largest number of nodes on the path."},
-		entry{"query", "preset_query", "The part of the graph to search; it must have been added before."}),
 }

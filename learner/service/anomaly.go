@@ -1,0 +1,38 @@
+package service
+
+var outlier = result{"score", "double", "The row's outlier score: about 1 if it is like the others, larger if not."}
+
+var anomalyService = &Service{
+	Type: "anomaly", Ring: true, IDs: true, Divided: true,
+	Doc:   "Detects outliers: data that are unlike all others.",
+	Usage: "detect outliers",
+	Methods: []Method{
+		clearRow,
+		// The id is generated without the lock, and in a cluster the row
+		// goes to other servers.
+		unlocked(learn("add", "Adds a row under a new id and returns its outlier score.", args{rowData},
+			result{"row", "id_with_score", "The new id and the row's outlier score."})),
+		unlocked(learn("add_bulk", "Adds rows under new ids, without returning their scores.",
+			args{{"data", "[datum]", "The rows' data."}},
+			result{"ids", "[string]", "The new ids, in order; a row that could not be added has none."})),
+		keyedLearn("update", 2, "Replaces the given values of a row and returns its outlier score.",
+			args{rowID, rowData}, outlier, Pass),
+		keyedLearn("overwrite", 2, "Replaces a whole row and returns its outlier score.",
+			args{rowID, rowData}, outlier, Pass),
+		clearMethod("Deletes all rows."),
+		query("calc_score", "Returns the outlier score of a datum without adding it.",
+			args{{"row", "datum", "The datum."}}, outlier),
+		collected("get_anomalies", "Returns the latest rows that had the score of an anomaly when they were learned.",
+			nil, result{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
+		allRows,
+		getColumns,
+		listRows, getRows, putRows,
+	},
+}
+
+var anomalyStructs = []StructType{
+	structOf("outlier", "A row that was unlike the others.",
+		entry{"at", "double", "When it was learned, in Unix seconds."},
+		entry{"score", "double", "Its outlier score at that time."},
+		entry{"data", "datum", "The datum, without the end of long texts."}),
+}

@@ -1,0 +1,56 @@
+package service
+
+var (
+	playerID = entry{"player_id", "string", "The player: whatever has its own best arm, such as a site or a country."}
+	armID    = entry{"arm_id", "string", "The arm's name."}
+)
+
+var banditService = &Service{
+	Type: "bandit", Ring: true,
+	Doc:   "Chooses among alternatives and converges on the one with the best rewards.",
+	Usage: "choose among alternatives and converge on the best",
+	Methods: []Method{
+		committed("register_arm", "Adds an arm, an alternative to choose from.", args{armID},
+			result{"added", "bool", "Whether the arm is new."}, AllAnd),
+		deleting(committed("delete_arm", "Deletes an arm and what is known about it.", args{armID},
+			result{"deleted", "bool", "Whether there was such an arm."}, AllAnd)),
+		keyedLearn("select_arm", 1, "Chooses an arm for a player.", args{playerID},
+			result{"arm_id", "string", "The arm chosen."}, Pass),
+		keyedLearn("register_reward", 1, "Reports the reward that an arm brought for a player.",
+			args{playerID, armID, {"reward", "double", "The reward."}},
+			result{"registered", "bool", "Whether the reward was counted."}, AllAnd),
+		keyed("get_arm_info", 1, "Returns what is known about each arm for a player.", args{playerID},
+			result{"arms", "{string: arm_info}", "The trials and the weight of each arm."}),
+		query("get_arms", "Returns all arms, with the results of all players.", nil,
+			result{"arms", "{string: arm_total}", "The trials and the weight of each arm."}),
+		deleting(committed("reset", "Deletes what is known about the arms for a player.", args{playerID},
+			result{"deleted", "bool", "Whether anything was known."}, AllOr)),
+		evaluated("Returns the rewards of all players, in total and over time.", "bandit_evaluation"),
+		clearMethod("Deletes all arms and players."),
+	},
+}
+
+var banditStructs = []StructType{
+	structOf("bandit_window", "The latest rewards.",
+		entry{"rewards", "uint64", "How many rewards there are."},
+		entry{"mean_reward", "double", "Their mean."}),
+	structOf("bandit_point", "Successive rewards.",
+		entry{"until", "double", "The time of the last one, in Unix seconds."},
+		entry{"rewards", "uint64", "How many rewards there are."},
+		entry{"mean_reward", "double", "Their mean."},
+		entry{"drifts", "uint64", "How often the rewards suddenly became lower."}),
+	structOf("bandit_evaluation", "The rewards since the server started.",
+		entry{"rewards", "uint64", "How many rewards there are."},
+		entry{"mean_reward", "double", "Their mean."},
+		entry{"last_500", "bandit_window", "The same for the last 500 rewards."},
+		entry{"last_5000", "bandit_window", "The same for the last 5,000 rewards."},
+		entry{"curve", "[bandit_point]", "The whole time in up to 240 points."},
+		entry{"drifts", "uint64", "How often the rewards suddenly became lower."}),
+
+	structOf("arm_info", "What is known about an arm.",
+		entry{"trial_count", "int32", "How often the arm was tried."},
+		entry{"weight", "double", "The sum of its rewards, or its weight with the method exp3."}),
+	structOf("arm_total", "What all players together know about an arm.",
+		entry{"trials", "uint64", "How often the arm was tried."},
+		entry{"weight", "double", "The sum of its rewards, or of its weights with the method exp3."}),
+}

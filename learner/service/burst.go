@@ -1,0 +1,52 @@
+package service
+
+var (
+	keyword = entry{"keyword", "string", "The keyword."}
+	pos     = entry{"pos", "double", "A position that the window covers."}
+	burst   = result{"window", "window", "The window; its start is -1 if there is none."}
+	bursts  = result{"windows", "{string: window}", "The window of each bursting keyword."}
+)
+
+var burstService = &Service{
+	Type: "burst", Ring: true,
+	Doc:   "Watches a stream of documents for keywords that suddenly become frequent.",
+	Usage: "detect keywords that suddenly become frequent",
+	Methods: []Method{
+		everywhere("add_documents", "Adds documents to the stream.",
+			args{{"data", "[document]", "The documents."}},
+			result{"added", "int32", "How many documents were counted."}, Pass),
+		keyed("get_result", 2, "Returns the newest window of a keyword.", args{keyword}, burst),
+		keyed("get_result_at", 2, "Returns the newest window of a keyword that covers a position.",
+			args{keyword, pos}, burst),
+		collected("get_all_bursted_results", "Returns the newest windows of all keywords that are bursting now.",
+			nil, bursts),
+		collected("get_all_bursted_results_at", "Returns the windows of all keywords that were bursting at a position.",
+			args{pos}, bursts),
+		query("get_all_keywords", "Returns all keywords and their parameters.", nil,
+			result{"keywords", "[keyword_with_params]", "The keywords."}),
+		committed("add_keyword", "Adds a keyword to watch.",
+			args{{"keyword", "keyword_with_params", "The keyword and its parameters."}},
+			result{"added", "bool", "Whether the keyword is new; a known one keeps its parameters."}, AllAnd),
+		deleting(committed("remove_keyword", "Stops watching a keyword and deletes its windows.", args{keyword},
+			result{"removed", "bool", "Whether the keyword was watched."}, AllAnd)),
+		deleting(committed("remove_all_keywords", "Stops watching all keywords and deletes their windows.", nil, done, AllAnd)),
+		clearMethod("Deletes all keywords and windows."),
+	},
+}
+
+var burstStructs = []StructType{
+	structOf("keyword_with_params", "A keyword to watch, and when it counts as bursting.",
+		entry{"keyword", "string", "The keyword."},
+		entry{"scaling_param", "double", "How many times more frequent the keyword is in a burst, above 1."},
+		entry{"gamma", "double", "The cost of entering a burst, above 0: the larger, the fewer bursts."}),
+	structOf("batch", "The documents of one interval.",
+		entry{"all_data_count", "int32", "How many documents there are."},
+		entry{"relevant_data_count", "int32", "How many of them contain the keyword."},
+		entry{"burst_weight", "double", "How strong the burst is; 0 if there is none."}),
+	structOf("window", "Successive batches of documents.",
+		entry{"start_pos", "double", "The position where the first batch begins, or -1 if there is no window."},
+		entry{"batches", "[batch]", "The batches in order."}),
+	structOf("document", "A text at a position in the stream.",
+		entry{"pos", "double", "The document's position, such as its time."},
+		entry{"text", "string", "The document's text."}),
+}

@@ -1,0 +1,41 @@
+package service
+
+var point = entry{"point", "datum", "The datum."}
+
+var clusteringService = &Service{
+	Type: "clustering", Divided: true,
+	Doc:   "Finds groups of similar data.",
+	Usage: "find groups of similar data",
+	Methods: []Method{
+		learn("push", "Adds points; when enough have arrived, all are clustered again.",
+			args{{"points", "[indexed_point]", "The points."}}, done),
+		query("get_revision", "Returns how many times the points have been clustered.", nil,
+			result{"revision", "uint32", "The number of times."}),
+		query("get_core_members", "Returns the members of each cluster with their data.", nil,
+			result{"clusters", "[[weighted_datum]]", "For each cluster, its members."}),
+		query("get_core_members_light", "Returns the members of each cluster by their ids.", nil,
+			result{"clusters", "[[weighted_index]]", "For each cluster, its members."}),
+		query("get_k_center", "Returns the center of each cluster.", nil,
+			result{"centers", "[datum]", "The centers, in the order of the clusters."}),
+		query("get_nearest_center", "Returns the cluster center nearest to a datum.", args{point},
+			result{"center", "datum", "The center."}),
+		query("get_nearest_members", "Returns the members of the cluster nearest to a datum, with their data.",
+			args{point}, result{"members", "[weighted_datum]", "The members."}),
+		query("get_nearest_members_light", "Returns the members of the cluster nearest to a datum, by their ids.",
+			args{point}, result{"members", "[weighted_index]", "The members."}),
+		getColumns,
+		clearMethod("Deletes all points and clusters."),
+	},
+}
+
+var clusteringStructs = []StructType{
+	structOf("indexed_point", "A datum to cluster, and its id.",
+		entry{"id", "string", "The point's id."},
+		entry{"point", "datum", "The datum."}),
+	structOf("weighted_datum", "A member of a cluster.",
+		entry{"weight", "double", "How many points this one represents."},
+		entry{"point", "datum", "The datum."}),
+	structOf("weighted_index", "The id of a member of a cluster.",
+		entry{"weight", "double", "How many points this one represents."},
+		entry{"id", "string", "The point's id."}),
+}

@@ -1,0 +1,28 @@
+package service
+
+var regressionService = &Service{
+	Type:  "regression",
+	Doc:   "Predicts numbers from data, having learned from examples.",
+	Usage: "predict a number from data, learned from examples",
+	Methods: []Method{
+		learn("train", "Learns from data whose values are known.",
+			args{{"train_data", "[scored_datum]", "The examples."}},
+			result{"trained", "int32", "How many examples were learned."}),
+		query("estimate", "Predicts the value of each datum.",
+			args{{"estimate_data", "[datum]", "The data."}},
+			result{"values", "[double]", "The predicted values, in order."}),
+		query("predict", "Predicts a value that will be known later, and keeps the datum for the method label.",
+			args{{"data", "datum", "The datum."}},
+			result{"prediction", "value_prediction", "The predicted value and its id."}),
+		issued("label", "Sets the right value of a datum given to predict: scores the prediction, then learns.",
+			args{predictionID, {"label", "double", "The right value."}},
+			result{"difference", "double", "The right value minus the predicted one."}),
+		query("explain", "Returns what a predicted value consists of.",
+			args{{"data", "datum", "The datum."}},
+			result{"explanation", "value_explanation", "The value and its parts."}),
+		evaluated("Returns how good the predictions were: every example is predicted before it is learned.",
+			"regression_evaluation"),
+		getColumns,
+		clearMethod("Deletes everything learned."),
+	},
+}

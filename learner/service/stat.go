@@ -1,0 +1,24 @@
+package service
+
+var key = entry{"key", "string", "The key."}
+
+var statService = &Service{
+	Type: "stat", Ring: true, Divided: true,
+	Doc:   "Keeps the latest values of many keys and computes statistics of them.",
+	Usage: "compute statistics of the latest values of keys",
+	Methods: []Method{
+		keyedLearn("push", 1, "Adds a value to a key.", args{key, {"value", "double", "The value."}}, done, AllAnd),
+		keyed("sum", 1, "Returns the sum of a key's values.", args{key}, result{"sum", "double", "The sum."}),
+		keyed("stddev", 1, "Returns the standard deviation of a key's values.", args{key},
+			result{"stddev", "double", "The standard deviation of the whole population."}),
+		keyed("max", 1, "Returns the largest of a key's values.", args{key}, result{"max", "double", "The largest value."}),
+		keyed("min", 1, "Returns the smallest of a key's values.", args{key}, result{"min", "double", "The smallest value."}),
+		keyed("entropy", 1, "Returns how evenly the values are distributed over all keys.",
+			args{{"key", "string", "Any key: it makes no difference."}},
+			result{"entropy", "double", "The entropy, 0 if there is only one key."}),
+		keyed("moment", 1, "Returns a moment of a key's values about a center.",
+			args{key, {"degree", "int32", "The moment's degree, such as 2 for squares."}, {"center", "double", "The center."}},
+			result{"moment", "double", "The mean of (value - center) to the power of the degree."}),
+		clearMethod("Deletes all keys and values."),
+	},
+}
