@@ -22,14 +22,14 @@ var Iris []byte
 var starters = map[string]string{
 	"anomaly":          "tails",
 	"bandit":           "ts",
-	"burst":            "burst",
+	"burst":            "baseline",
 	"classifier":       "adaptive",
-	"clustering":       "kmeans",
-	"graph":            "graph_wo_index",
+	"clustering":       "adaptive",
+	"graph":            "exact",
 	"nearest_neighbor": "euclid",
 	"recommender":      "cosine",
 	"regression":       "adaptive",
-	"stat":             "stat",
+	"stat":             "keys",
 	"weight":           "tfidf",
 }
 

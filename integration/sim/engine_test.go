@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -16,6 +17,8 @@ import (
 // engine is a type of server whose model shows how often it has learned each update.
 type engine struct {
 	typ string
+	// variant distinguishes further engines of a type, such as "starter" for the configuration of "jubatus config".
+	variant string
 	// configs are three configurations. The first two keep each other's model.
 	configs  [3]string
 	updates  []kind // the first one also makes models to be loaded
@@ -227,8 +230,16 @@ var engines = []engine{
 
 var train = by(mixed, "train", func(id string) []any { return []any{[]any{withDatum(id)}} })
 
-func engineOf(typ string) engine {
-	return engines[slices.IndexFunc(engines, func(e engine) bool { return e.typ == typ })]
+// engineOf returns the engine with a name: its type, and for a variant a slash and that.
+func engineOf(name string) engine {
+	typ, variant, _ := strings.Cut(name, "/")
+	return engines[slices.IndexFunc(engines, func(e engine) bool { return e.typ == typ && e.variant == variant })]
+}
+
+// starters returns the configuration that "jubatus config" prints for a type twice, and another one.
+func starters(typ, other string) [3]string {
+	text, _ := docs.Starter(typ)
+	return [3]string{string(text), " " + string(text), other}
 }
 
 func engineFor(seed uint64) engine {

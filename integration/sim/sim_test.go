@@ -24,7 +24,7 @@ import (
 )
 
 var (
-	only  = flag.String("engine", "", "the type of server for all schedules; by default, the seed decides")
+	only  = flag.String("engine", "", "the type of server for all schedules, such as stat or stat/starter; by default, the seed decides")
 	first = flag.Uint64("first", 0, "the first seed")
 	count = flag.Uint64("schedules", 0, "how many schedules to run; the default is 200, and 20,000 in task torture")
 )
