@@ -1,11 +1,14 @@
 // Package graph stores a graph of nodes and directed edges, both with
-// properties. It computes the centrality of nodes (PageRank) and short paths
-// between nodes (through landmarks). Both are available for preset queries,
-// which select a part of the graph, and are updated by index runs.
+// properties. It computes the centrality of nodes (PageRank) and paths between
+// nodes, in the part of the graph that a query selects. In a cluster, the hash
+// ring assigns each node to two servers by its id, and an edge is stored on the
+// servers of its source.
 //
-// In a cluster, the hash ring assigns each node to two servers by its id, and
-// an edge is stored on the servers of its source. MIX shares the scores and
-// the trees of paths.
+// In edition 2, whose files begin with "exact", ids of nodes are any names, and
+// answers are computed from the present graph.
+//
+// In edition 1, ids are numbers. Index runs approximate the scores, and short
+// paths through landmarks, for preset queries. MIX shares the results.
 package graph
 
 import (
@@ -18,7 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 )
 
-// Graph is the engine of the graph service.
+// Graph is the engine of the graph service in edition 1.
 type Graph struct {
 	damping   float64
 	landmarks int          // of a forest, at most
@@ -43,7 +46,7 @@ type Graph struct {
 // New builds a graph from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
-	_, cfg, err := edition.Read(cfg)
+	ed, cfg, err := edition.Read(cfg)
 	if err != nil {
 		return nil, err
 	}
@@ -56,6 +59,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		err := config.RuntimeError("unknown method name: " + name)
 		err.Supported = []string{"graph_wo_index"}
 		return nil, err
+	}
+	if ed >= edition.Second {
+		return newExact(parameter, env)
 	}
 	p := config.Read(parameter, ".parameter")
 	damping, landmarks := p.Float("damping_factor"), p.Int("landmark_num")

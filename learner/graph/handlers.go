@@ -38,6 +38,8 @@ func (g *Graph) Handlers() map[string]engine.Handler {
 		"list_removed_here":  engine.Append1(g.listRemoved),
 		"get_nodes_here":     g.getNodes,
 		"put_nodes_here":     engine.Do(readParcel, g.putNodes),
+		getRecords:           notComparable,
+		putRecords:           notComparable,
 	}
 }
 

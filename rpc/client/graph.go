@@ -27,7 +27,7 @@ func (s Graph) RemoveNode(ctx context.Context, nodeID string) error {
 	return s.do(ctx, "remove_node", ifNotSent, e)
 }
 
-// UpdateNode replaces the properties of a node.
+// UpdateNode replaces the properties of a node; in edition 2, it also creates the node.
 //
 //   - nodeID: the node's id
 //   - properties: the new properties
@@ -38,7 +38,7 @@ func (s Graph) UpdateNode(ctx context.Context, nodeID string, properties map[str
 	return s.do(ctx, "update_node", ifNotSent, e)
 }
 
-// CreateEdge adds an edge between two nodes.
+// CreateEdge adds an edge between two nodes; in edition 2, it also creates them.
 //
 //   - nodeID: the id of the node where the edge begins
 //   - edge: the edge
@@ -88,7 +88,7 @@ func (s Graph) GetCentrality(ctx context.Context, nodeID string, centralityType 
 	return call(ctx, s.Common, "get_centrality", always, e, (*decoder).Float64)
 }
 
-// AddCentralityQuery adds a part of the graph in which GetCentrality can rank nodes.
+// AddCentralityQuery adds a part of the graph in which GetCentrality can rank nodes; only edition 1 needs that.
 //
 //   - query: the part of the graph to analyze
 func (s Graph) AddCentralityQuery(ctx context.Context, query GraphQuery) error {
@@ -97,7 +97,7 @@ func (s Graph) AddCentralityQuery(ctx context.Context, query GraphQuery) error {
 	return s.do(ctx, "add_centrality_query", ifNotSent, e)
 }
 
-// AddShortestPathQuery adds a part of the graph in which GetShortestPath can find paths.
+// AddShortestPathQuery adds a part of the graph in which GetShortestPath can find paths; only edition 1 needs that.
 //
 //   - query: the part of the graph to analyze
 func (s Graph) AddShortestPathQuery(ctx context.Context, query GraphQuery) error {
@@ -124,7 +124,7 @@ func (s Graph) RemoveShortestPathQuery(ctx context.Context, query GraphQuery) er
 	return s.do(ctx, "remove_shortest_path_query", ifNotSent, e)
 }
 
-// GetShortestPath returns a short path from one node to another.
+// GetShortestPath returns a shortest path from one node to another; in edition 1, only a short one.
 //
 //   - query: the path to find
 //   - path: the ids of the nodes on the path, empty if there is none
@@ -134,7 +134,7 @@ func (s Graph) GetShortestPath(ctx context.Context, query PathQuery) (path []str
 	return call(ctx, s.Common, "get_shortest_path", always, e, func(d *decoder) []string { return decodeList(d, (*decoder).String) })
 }
 
-// UpdateIndex updates centralities and paths after the graph has changed.
+// UpdateIndex updates centralities and paths after the graph has changed; only edition 1 needs that.
 func (s Graph) UpdateIndex(ctx context.Context) error {
 	return s.do(ctx, "update_index", ifNotSent, s.encoder(0))
 }

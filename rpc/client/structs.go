@@ -635,8 +635,8 @@ func (e *encoder) graphQuery(v GraphQuery) {
 type PathQuery struct {
 	Source string     // the id of the node where the path begins
 	Target string     // the id of the node where the path ends
-	MaxHop int        // the largest number of nodes on the path
-	Query  GraphQuery // the part of the graph to search; it must have been added before
+	MaxHop int        // the largest number of edges on the path, or 0 for any; in edition 1, the largest number of nodes
+	Query  GraphQuery // the part of the graph to search; in edition 1, it must have been added before
 }
 
 func (e *encoder) pathQuery(v PathQuery) {

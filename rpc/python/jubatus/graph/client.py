@@ -37,7 +37,7 @@ class Graph(jubatus.common.ClientBase):
             "remove_node", [node_id], TBool(), [TString()])
 
     def update_node(self, node_id: str, property: Mapping[str, str]) -> bool:
-        """Replaces the properties of a node.
+        """Replaces the properties of a node; in edition 2, it also creates the node.
 
         Args:
             node_id: The node's id.
@@ -50,7 +50,7 @@ class Graph(jubatus.common.ClientBase):
             "update_node", [node_id, property], TBool(), [TString(), TMap(TString(), TString())])
 
     def create_edge(self, node_id: str, e: EdgeLike) -> int:
-        """Adds an edge between two nodes.
+        """Adds an edge between two nodes; in edition 2, it also creates them.
 
         Args:
             node_id: The id of the node where the edge begins.
@@ -104,7 +104,7 @@ class Graph(jubatus.common.ClientBase):
             "get_centrality", [node_id, centrality_type, query], TFloat(), [TString(), TInt(True, 4), TUserDef(PresetQuery)])
 
     def add_centrality_query(self, query: PresetQueryLike) -> bool:
-        """Adds a part of the graph in which get_centrality can rank nodes.
+        """Adds a part of the graph in which get_centrality can rank nodes; only edition 1 needs that.
 
         Args:
             query: The part of the graph to analyze.
@@ -116,7 +116,7 @@ class Graph(jubatus.common.ClientBase):
             "add_centrality_query", [query], TBool(), [TUserDef(PresetQuery)])
 
     def add_shortest_path_query(self, query: PresetQueryLike) -> bool:
-        """Adds a part of the graph in which get_shortest_path can find paths.
+        """Adds a part of the graph in which get_shortest_path can find paths; only edition 1 needs that.
 
         Args:
             query: The part of the graph to analyze.
@@ -152,7 +152,7 @@ class Graph(jubatus.common.ClientBase):
             "remove_shortest_path_query", [query], TBool(), [TUserDef(PresetQuery)])
 
     def get_shortest_path(self, query: ShortestPathQueryLike) -> List[str]:
-        """Returns a short path from one node to another.
+        """Returns a shortest path from one node to another; in edition 1, only a short one.
 
         Args:
             query: The path to find.
@@ -164,7 +164,7 @@ class Graph(jubatus.common.ClientBase):
             "get_shortest_path", [query], TList(TString()), [TUserDef(ShortestPathQuery)])
 
     def update_index(self) -> bool:
-        """Updates centralities and paths after the graph has changed.
+        """Updates centralities and paths after the graph has changed; only edition 1 needs that.
 
         Returns:
             True.

@@ -98,8 +98,8 @@ class ShortestPathQuery(Struct):
     Attributes:
         source: The id of the node where the path begins.
         target: The id of the node where the path ends.
-        max_hop: The largest number of nodes on the path.
-        query: The part of the graph to search; it must have been added before.
+        max_hop: The largest number of edges on the path, or 0 for any; in edition 1, the largest number of nodes.
+        query: The part of the graph to search; in edition 1, it must have been added before.
     """
 
     NAME = "shortest_path_query"

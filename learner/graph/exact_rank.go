@@ -1,0 +1,112 @@
+package graph
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"sync"
+)
+
+// rankCache has the scores for the latest queries, until the graph changes. Scores depend only on
+// the graph, never on earlier scores, so the cache has no effect on answers.
+type rankCache struct {
+	mu     sync.Mutex // among readers of the graph
+	recent []cachedRanks
+}
+
+type cachedRanks struct {
+	query  string
+	scores func() map[*vertex]float64
+}
+
+// cachedQueries is the size of a rankCache.
+const cachedQueries = 8
+
+// reset empties the cache. The graph has no readers.
+func (c *rankCache) reset() { c.recent = nil }
+
+// ranks returns the PageRank of the nodes that an encoded query selects.
+func (g *network) ranks(key string, damping float64) map[*vertex]float64 {
+	c := &g.rankings
+	c.mu.Lock()
+	var entry cachedRanks
+	if i := slices.IndexFunc(c.recent, func(e cachedRanks) bool { return e.query == key }); i >= 0 {
+		entry = c.recent[i]
+		c.recent = slices.Delete(c.recent, i, i+1)
+	} else {
+		entry = cachedRanks{key, sync.OnceValue(func() map[*vertex]float64 { return g.rank(parseQuery(key), damping) })}
+		c.recent = slices.Delete(c.recent, 0, len(c.recent)/cachedQueries)
+	}
+	c.recent = append(c.recent, entry)
+	c.mu.Unlock()
+	return entry.scores()
+}
+
+// rank computes what ranks returns. It numbers the nodes by their names, so that sums are rounded
+// in the same way whatever the history of the graph.
+func (g *network) rank(q query, damping float64) map[*vertex]float64 {
+	var nodes []*vertex
+	for _, v := range g.nodes {
+		if v.exists() && v.properties.match(q.nodes) {
+			nodes = append(nodes, v)
+		}
+	}
+	slices.SortFunc(nodes, func(a, b *vertex) int { return cmp.Compare(a.name, b.name) })
+	numbers := make(map[*vertex]uint32, len(nodes))
+	for i, v := range nodes {
+		numbers[v] = uint32(i)
+	}
+	starts, targets := make([]int, 1, len(nodes)+1), []uint32(nil)
+	for _, v := range nodes {
+		for _, e := range v.out {
+			if to, ok := numbers[e.to]; ok && e.properties.match(q.edges) {
+				targets = append(targets, to)
+			}
+		}
+		starts = append(starts, len(targets))
+	}
+	scores := make(map[*vertex]float64, len(nodes))
+	for i, score := range pageRank(starts, targets, damping) {
+		scores[nodes[i]] = score
+	}
+	return scores
+}
+
+const (
+	// settled is the relative change of all scores at which the iteration ends.
+	settled = 1e-10
+	// maxIterations ends it if rounding errors are larger. By then, maxDamping has reduced any other error by 1e-21.
+	maxIterations = 5000
+)
+
+// pageRank returns the PageRank (Page, Brin, Motwani and Winograd, 1998) with an average of 1, by
+// power iteration. The edges of node i lead to targets[starts[i]:starts[i+1]]. A node without edges
+// passes its score to all nodes.
+func pageRank(starts []int, targets []uint32, damping float64) []float64 {
+	n := len(starts) - 1
+	scores, received := slices.Repeat([]float64{1}, n), make([]float64, n)
+	for range maxIterations {
+		clear(received)
+		dangling := 0.0
+		for i, score := range scores {
+			out := targets[starts[i]:starts[i+1]]
+			if len(out) == 0 {
+				dangling += score
+				continue
+			}
+			share := score / float64(len(out))
+			for _, to := range out {
+				received[to] += share
+			}
+		}
+		spread, moving := dangling/float64(n), false
+		for i, old := range scores {
+			scores[i] = 1 + float64(damping*(received[i]+spread-1)) // the conversion prevents a fused operation
+			moving = moving || math.Abs(scores[i]-old) > settled*old
+		}
+		if !moving {
+			break
+		}
+	}
+	return scores
+}

@@ -1,0 +1,27 @@
+package owning
+
+import "github.com/jubatus/jubatus-go/learner/engine"
+
+// Roster is an optional interface of engine.Peers, for engines that count the copies of their data.
+type Roster interface {
+	// Members returns the number of servers in the manifest's roster, including those that are
+	// away, or 0 if the ring is not recorded.
+	Members() int
+	// Direct reports whether a call with a cluster's name is known to come from a client that
+	// calls only this server.
+	Direct(name []byte) bool
+}
+
+// Members is like Roster.Members for any peers.
+func Members(peers engine.Peers) int {
+	if r, ok := peers.(Roster); ok {
+		return r.Members()
+	}
+	return 0
+}
+
+// Direct is like Roster.Direct for any peers.
+func Direct(peers engine.Peers, c *engine.Call) bool {
+	r, ok := peers.(Roster)
+	return ok && r.Direct(c.Name)
+}
