@@ -13,13 +13,28 @@ type counter struct {
 	mu            sync.Mutex
 	updates       uint64
 	covered, sent uint64
-	examples      struct{ all, covered, sent uint64 } // of the updates
-	last          time.Time                           // of the last MIX
+	examples      examples
+	last          time.Time // of the last MIX
 	trigger       trigger
 	prompt        bool // pace decides instead of trigger
 	pace          pace
 	began         time.Time     // the present round, with this node's diff
 	full          chan struct{} // receives a value when the mixer may have something to do
+}
+
+// examples counts the examples of a node's updates.
+type examples struct {
+	all, covered, sent uint64
+	before             uint64 // the present model began
+}
+
+// young reports whether the examples that no MIX covers are a large share of all that the node has
+// added to the model. Nodes differ most then, and gain most from a MIX. This holds for a number of
+// rounds that grows with the logarithm of the rate of examples.
+func (e examples) young() bool {
+	const few, share = 64, 4
+	unshared := e.all - e.covered
+	return unshared >= few && unshared >= (e.covered-e.before)/share
 }
 
 func newCounter(t trigger) *counter {
@@ -30,10 +45,11 @@ func newCounter(t trigger) *counter {
 func (c *counter) updated(examples uint64) {
 	c.mu.Lock()
 	c.updates++
+	wasYoung := c.examples.young()
 	c.examples.all += examples
 	full := c.trigger.full(c.updates - c.covered)
 	if c.prompt {
-		full = c.updates-c.covered == 1 // wakes the mixer for the first update
+		full = c.updates-c.covered == 1 || !wasYoung && c.examples.young() // the mixer has to look again
 	}
 	c.mu.Unlock()
 	if full {
@@ -80,7 +96,8 @@ func (c *counter) reset() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.covered, c.sent, c.last = c.updates, c.updates, time.Now()
-	c.examples.covered, c.examples.sent = c.examples.all, c.examples.all
+	all := c.examples.all
+	c.examples = examples{all, all, all, all}
 }
 
 // unshared returns the number of examples that no MIX covers yet.
@@ -115,7 +132,7 @@ func (c *counter) wait() time.Duration {
 	if !c.prompt || c.updates == c.covered {
 		return period
 	}
-	return min(period, c.pace.wait(time.Now()))
+	return min(period, c.pace.wait(time.Now(), c.examples.young()))
 }
 
 // trigger contains the conditions for a MIX: a number of updates and a time.
@@ -137,7 +154,7 @@ func (t trigger) due(updates uint64, since time.Duration) bool {
 
 // Limits of a node that shares updates at once.
 const (
-	// roundGap is the minimum time between the starts of two rounds.
+	// roundGap is the minimum time between the starts of two rounds, unless the model is young.
 	roundGap = time.Second
 
 	// roundShare limits the time spent on rounds to 1/roundShare.
@@ -158,11 +175,14 @@ type pace struct {
 
 // wait returns how long a node with updates has to wait. It is 0 or less if it
 // may start a round.
-func (p pace) wait(now time.Time) time.Duration {
+func (p pace) wait(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0
 	}
-	gap := max(roundGap, roundShare*p.took)
+	gap := roundShare * p.took
+	if !young {
+		gap = max(gap, roundGap)
+	}
 	if !p.led {
 		gap += headStart
 	}

@@ -2,6 +2,7 @@ package mix
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -49,7 +50,7 @@ func TestPace(t *testing.T) {
 		{"a fifth of the time", pace{ago(5 * time.Second), 2 * time.Second, true}, 5 * time.Second},
 		{"overdue", pace{ago(time.Minute), 2 * time.Second, true}, -50 * time.Second},
 	} {
-		if got := test.pace.wait(now); got != test.want {
+		if got := test.pace.wait(now, false); got != test.want {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
 		}
 	}
@@ -73,6 +74,32 @@ func TestPromptCounter(t *testing.T) {
 	if len(c.full) != 1 || c.due() || c.wait() <= 0 {
 		t.Error("due right after a MIX, or the mixer is not to look again")
 	}
+}
+
+// While a model is young, only the time that rounds take limits their rate.
+func TestYoungModelsMixSooner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c := newCounter(trigger{})
+		c.prompt = true
+		// rounds counts those in ten seconds with 1,000 examples each. A round takes 10 ms.
+		rounds := func() (n int) {
+			for range 1000 {
+				c.updated(10)
+				began, due := time.Now(), c.due()
+				if time.Sleep(10 * time.Millisecond); due {
+					c.send(began)
+					c.mixed(true)
+					c.led(began)
+					n++
+				}
+			}
+			return n
+		}
+		young, old := rounds(), rounds()
+		if c.reset(); young < 20 || young > 30 || old != 10 || rounds() < 20 {
+			t.Errorf("%d rounds at first and %d later, or a new model is not young", young, old)
+		}
+	})
 }
 
 // Updates between get_diff and put_diff are mixed later.
