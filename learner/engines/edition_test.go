@@ -180,13 +180,17 @@ func TestUnknownKeysChangeNothing(t *testing.T) {
 func TestStatusHasColumns(t *testing.T) {
 	types := []string{"anomaly", "classifier", "clustering", "nearest_neighbor", "recommender", "regression", "weight"}
 	inEdition2(t, types, func(t *testing.T, typ, config string, _ *rand.Rand) {
+		want := "0"
+		if strings.Contains(config, `"items"`) { // a method without a converter
+			want = ""
+		}
 		c, err := embedded.Open(embedded.Config{Type: typ, Text: config})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer c.Close()
 		status, err := c.Classifier("").GetStatus(t.Context()) // which all types have
-		if all := slices.Collect(maps.Values(status)); err != nil || all[0]["num_columns"] != "0" {
+		if all := slices.Collect(maps.Values(status)); err != nil || all[0]["num_columns"] != want {
 			t.Errorf("status %v, %v", status, err)
 		}
 	})

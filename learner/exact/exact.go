@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/points"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/rowtable"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
@@ -106,3 +107,6 @@ func (x *Index) NearestTo(row, limit int, dst []topk.Match) []topk.Match {
 
 // Coordinates returns a vector in the units in which it is compared with rows.
 func (x *Index) Coordinates(v *fv.Vector) *fv.Vector { return x.vectors().Coordinates(v) }
+
+// Points returns the vectors of an index of edition 2, until it is cleared or loaded.
+func (x *Index) Points() *points.Column { return x.table.Points(0) }

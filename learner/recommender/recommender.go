@@ -1,5 +1,5 @@
-// Package recommender stores rows of data by id, finds similar rows, and fills
-// in missing values from them.
+// Package recommender stores rows of data by id and finds similar rows. From these, it recommends
+// items and fills in missing values.
 package recommender
 
 import (
@@ -21,6 +21,7 @@ import (
 type Recommender struct {
 	*vectors.Engine[*model]
 	*similar.Homes
+	converter converter // the engine's, or items
 }
 
 // model consists of the rows and the number of changes by clients since the
@@ -33,6 +34,23 @@ type model struct {
 // New builds a recommender from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	var r Recommender
+	var err error
+	if method, ok := cfg.Member("method"); ok && method.Str == itemsMethod {
+		r.Engine, err = newItems(cfg, env)
+		r.converter = items{}
+	} else if r.Engine, err = newRows(cfg, env); err == nil {
+		r.converter = r.Converter
+	}
+	if err != nil {
+		return nil, err
+	}
+	r.Homes = similar.NewHomes(r.Model.Index, r.Model.Update, r.Model.Remove)
+	return r, nil
+}
+
+// newRows builds a method whose converter is configured.
+func newRows(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error) {
 	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {
 		return nil, err
@@ -41,14 +59,10 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if method, ok := cfg.Member("method"); ok && exact.IsMethod(method.Str) {
 		options.Numbers = fv.Rescaled
 	}
-	e, err := vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
+	return vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
 		rows, err := similar.NewEdition(options.Edition, method, parameter, ".parameter", env)
 		return &model{Index: rows}, err
 	}, "euclid", "cosine")
-	if err != nil {
-		return nil, err
-	}
-	return Recommender{e, similar.NewHomes(e.Model.Index, e.Model.Update, e.Model.Remove)}, nil
 }
 
 // call contains the arguments of a call and reusable memory.
@@ -59,6 +73,7 @@ type call struct {
 	vector, other fv.Vector
 	cut           cut
 	search        similar.Search
+	taste         taste
 }
 
 // Handlers implements engine.Engine.
@@ -70,13 +85,15 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 		"decode_row":                       engine.Handle(r.decode, readID),
 		"complete_row_from_id":             engine.Handle(r.completeRow, readID),
 		"complete_row_from_datum":          engine.Handle(r.complete, r.readDatum),
+		"recommend_from_id":                engine.Handle(r.recommendToRow, readID, readSize),
+		"recommend_from_datum":             engine.Handle(r.recommend, r.readDatum, readSize),
 		"similar_row_from_id":              engine.Handle(r.similarToRow, readID, readSize),
 		"similar_row_from_id_and_score":    engine.Handle(r.similarToRow, readID, readScore),
 		"similar_row_from_id_and_rate":     engine.Handle(r.similarToRow, readID, readRate),
 		"similar_row_from_datum":           engine.Handle(r.similar, r.readDatum, readSize),
 		"similar_row_from_datum_and_score": engine.Handle(r.similar, r.readDatum, readScore),
 		"similar_row_from_datum_and_rate":  engine.Handle(r.similar, r.readDatum, readRate),
-		"get_columns":                      engine.Append0(r.Converter.AppendColumns),
+		"get_columns":                      engine.Append0(r.getColumns),
 		"get_all_rows":                     engine.Append0(r.ids),
 		"calc_similarity":                  engine.Handle(r.calcSimilarity, r.readDatum, r.readOther),
 		"calc_l2norm":                      engine.Handle(r.calcNorm, r.readDatum),
@@ -93,7 +110,7 @@ func (r Recommender) readUpdate(args *mpack.Reader, c *call) error {
 		return err
 	}
 	c.vector.Call = c.Call
-	return r.Converter.ConvertUpdate(&c.datum, &c.vector)
+	return r.converter.ConvertUpdate(&c.datum, &c.vector)
 }
 
 func (r Recommender) readDatum(args *mpack.Reader, c *call) error {
@@ -109,7 +126,7 @@ func (r Recommender) convert(args *mpack.Reader, c *call, v *fv.Vector) error {
 		return err
 	}
 	v.Call = c.Call
-	return r.Converter.Convert(&c.datum, v)
+	return r.converter.Convert(&c.datum, v)
 }
 
 func (r Recommender) update(out []byte, c *call) ([]byte, error) {
@@ -138,17 +155,23 @@ func (r Recommender) decode(out []byte, c *call) ([]byte, error) {
 }
 
 func (r Recommender) revert(out []byte, v *fv.Vector, c *call) []byte {
-	r.Converter.Revert(v, &c.datum)
+	r.converter.Revert(v, &c.datum)
 	return c.datum.Append(out)
 }
 
-// complete returns the mean of the rows most similar to a datum.
+// complete returns expected ratings, or else the mean of the rows most similar to a datum.
 func (r Recommender) complete(out []byte, c *call) ([]byte, error) {
+	if r.hasItems() {
+		return r.revert(out, r.completeRatings(c, -1), c), nil
+	}
 	r.Model.Complete(&c.vector, &c.search, &c.other)
 	return r.revert(out, &c.other, c), nil
 }
 
 func (r Recommender) completeRow(out []byte, c *call) ([]byte, error) {
+	if r.hasItems() {
+		return r.revert(out, r.completeRatings(c, r.readUser(c)), c), nil
+	}
 	c.vector.Call = c.Call
 	r.Model.Original(c.id, &c.vector)
 	return r.complete(out, c)

@@ -1,13 +1,22 @@
 package service
 
+var (
+	itemCount   = entry{"size", "uint32", "The largest number of items to return."}
+	recommended = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only frequent."}
+)
+
 var recommenderService = &Service{
 	Type: "recommender", Ring: true, Divided: true,
-	Doc:   "Finds similar rows and fills in the values that a row lacks.",
-	Usage: "find similar rows and fill in missing values",
+	Doc:   "Recommends items to users, finds similar rows and fills in the values that a row lacks.",
+	Usage: "recommend items, find similar rows and fill in missing values",
 	Methods: []Method{
 		clearRow,
 		keyedLearn("update_row", 2, "Adds a row, or replaces the given values of one.", args{rowID, rowData}, done, AllAnd),
 		clearMethod("Deletes all rows."),
+		keyed("recommend_from_id", 2, "Returns the best items that a user does not have; needs the method items.",
+			args{{"id", "string", "The id of the user's row; an unknown user gets the most frequent items."}, itemCount}, recommended),
+		query("recommend_from_datum", "Returns the best further items for a user with some items; needs the method items.",
+			args{{"row", "datum", "The user's items."}, itemCount}, recommended),
 		keyed("complete_row_from_id", 2, "Returns a row with the values it lacks filled in from similar rows.",
 			args{rowID}, result{"row", "datum", "The completed data."}),
 		query("complete_row_from_datum", "Returns a datum with the values it lacks filled in from similar rows.",

@@ -4,7 +4,7 @@ package client
 
 import "context"
 
-// Recommender finds similar rows and fills in the values that a row lacks.
+// Recommender recommends items to users, finds similar rows and fills in the values that a row lacks.
 type Recommender struct{ Common }
 
 // Recommender returns the methods of recommender servers. The name is that of their cluster;
@@ -36,6 +36,30 @@ func (s Recommender) UpdateRow(ctx context.Context, id string, row Datum) error 
 // Clear deletes all rows.
 func (s Recommender) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))
+}
+
+// RecommendFromID returns the best items that a user does not have; needs the method items.
+//
+//   - id: the id of the user's row; an unknown user gets the most frequent items
+//   - size: the largest number of items to return
+//   - items: the items and their scores, the best first; 0 for those that are only frequent
+func (s Recommender) RecommendFromID(ctx context.Context, id string, size int) (items []RowScore, err error) {
+	e := s.encoder(2)
+	e.string(id)
+	e.integer(size)
+	return call(ctx, s.Common, "recommend_from_id", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
+}
+
+// RecommendFromDatum returns the best further items for a user with some items; needs the method items.
+//
+//   - row: the user's items
+//   - size: the largest number of items to return
+//   - items: the items and their scores, the best first; 0 for those that are only frequent
+func (s Recommender) RecommendFromDatum(ctx context.Context, row Datum, size int) (items []RowScore, err error) {
+	e := s.encoder(2)
+	e.datum(row)
+	e.integer(size)
+	return call(ctx, s.Common, "recommend_from_datum", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
 }
 
 // CompleteRowFromID returns a row with the values it lacks filled in from similar rows.

@@ -1,2 +1,2 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
-"""Finds similar rows and fills in the values that a row lacks."""
+"""Recommends items to users, finds similar rows and fills in the values that a row lacks."""

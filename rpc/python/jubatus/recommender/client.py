@@ -11,7 +11,7 @@ from .types import *
 
 
 class Recommender(jubatus.common.ClientBase):
-    """Finds similar rows and fills in the values that a row lacks."""
+    """Recommends items to users, finds similar rows and fills in the values that a row lacks."""
 
     SERVICE = "recommender"
 
@@ -48,6 +48,32 @@ class Recommender(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
+
+    def recommend_from_id(self, id: str, size: int) -> List[IdWithScore]:
+        """Returns the best items that a user does not have; needs the method items.
+
+        Args:
+            id: The id of the user's row; an unknown user gets the most frequent items.
+            size: The largest number of items to return.
+
+        Returns:
+            The items and their scores, the best first; 0 for those that are only frequent.
+        """
+        return self.jubatus_client.call(
+            "recommend_from_id", [id, size], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
+
+    def recommend_from_datum(self, row: DatumLike, size: int) -> List[IdWithScore]:
+        """Returns the best further items for a user with some items; needs the method items.
+
+        Args:
+            row: The user's items.
+            size: The largest number of items to return.
+
+        Returns:
+            The items and their scores, the best first; 0 for those that are only frequent.
+        """
+        return self.jubatus_client.call(
+            "recommend_from_datum", [row, size], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4)])
 
     def complete_row_from_id(self, id: str) -> Datum:
         """Returns a row with the values it lacks filled in from similar rows.

@@ -1,0 +1,108 @@
+package recommender
+
+import (
+	"errors"
+
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/exact"
+	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/similar"
+	"github.com/jubatus/jubatus-go/learner/vectors"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// itemsMethod is the name of the method whose rows are users with their items.
+const itemsMethod = "items"
+
+// newItems builds the method "items": the index of "cosine" with a converter of its own.
+func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error) {
+	e, cfg, err := edition.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
+	if e < edition.Second {
+		return nil, config.Invalid(`the method "items" needs "edition": 2`)
+	}
+	o := config.Read(cfg, "")
+	o.String("method")
+	parameter := o.OptAny("parameter")
+	if o.OptAny("converter") != nil || o.OptAny("columns") != nil {
+		return nil, config.Invalid(`the method "items" has no converter and no columns: every value of a datum is an item`)
+	}
+	if err := o.Err(); err != nil {
+		return nil, err
+	}
+	return vectors.WithConverter(&config.Value{Kind: config.Object}, env, func() (*model, error) {
+		rows, err := similar.NewEdition(e, "cosine", parameter, ".parameter", env)
+		return &model{Index: rows}, err
+	})
+}
+
+var (
+	errNoItems   = errors.New(`only the method "items" recommends items: "jubatus config recommender" prints its configuration`)
+	errNoColumns = errors.New(`the method "items" has no columns`)
+)
+
+func (r Recommender) hasItems() bool { return r.converter == items{} }
+
+// users returns the index of the method "items".
+func (r Recommender) users() *points.Column { return r.Model.Rows.(*exact.Index).Points() }
+
+// readUser sets the vector of a call to the items of the user with its id, and returns the user's
+// row, or -1 if there is none.
+func (r Recommender) readUser(c *call) int {
+	c.vector.Call = c.Call
+	row, ok := r.Model.Rows.Find(c.id)
+	if r.Model.Original(c.id, &c.vector); !ok {
+		return -1
+	}
+	if !r.Model.HasOriginal(c.id) { // another server owns the row
+		for item, x := range r.users().Values(row) {
+			c.vector.AppendString(r.users().Name(item), x)
+		}
+	}
+	return row
+}
+
+func (r Recommender) recommendToRow(out []byte, c *call) ([]byte, error) {
+	if !r.hasItems() {
+		return nil, errNoItems
+	}
+	return r.appendRecommendations(out, c, r.readUser(c)), nil
+}
+
+func (r Recommender) recommend(out []byte, c *call) ([]byte, error) {
+	if !r.hasItems() {
+		return nil, errNoItems
+	}
+	return r.appendRecommendations(out, c, -1), nil
+}
+
+// appendRecommendations appends [[item, score]…] for the vector of a call.
+func (r Recommender) appendRecommendations(out []byte, c *call, self int) []byte {
+	c.taste.consult(r.users(), &c.vector, self)
+	list := c.taste.recommend(c.cut.size)
+	out = mpack.AppendArrayHeader(out, len(list))
+	for _, x := range list {
+		out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), itemName(r.users().Name(x.item)))
+		out = mpack.AppendFloat64(out, x.score)
+	}
+	return out
+}
+
+// completeRatings returns the vector of a call with the expected ratings of further items.
+func (r Recommender) completeRatings(c *call, self int) *fv.Vector {
+	c.taste.consult(r.users(), &c.vector, self)
+	c.taste.complete(&c.vector)
+	return &c.vector
+}
+
+func (r Recommender) getColumns(out []byte) ([]byte, error) {
+	if r.hasItems() {
+		return nil, errNoColumns
+	}
+	return r.Converter.AppendColumns(out)
+}
