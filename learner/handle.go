@@ -202,7 +202,7 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 			if m.Role != service.Read && !grows {
 				n.growth.shrunk.Store(true)
 			}
-			if m.Counts && !mpack.IsCast(err) {
+			if (m.Counts || c.Learned > 0) && !mpack.IsCast(err) {
 				n.updated(max(c.Learned, 1))
 				if n.cluster != nil && m.Role == service.Admin {
 					n.cluster.mixer.Replaced()

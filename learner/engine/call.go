@@ -22,7 +22,7 @@ type Call struct {
 	Args    mpack.Reader // the arguments after the name
 	N       int          // the number of arguments in Args
 	Out     []byte       // the result is appended here
-	Learned int          // the number of data learned, if the method takes several
+	Learned int          // the number of data learned, if the method takes several or is not counted as an update
 	Limiter Limiter      // nil: the call may take as long as it needs
 	MaxOut  int          // the largest result of a list of data, in bytes; 0: no limit
 

@@ -225,6 +225,9 @@ func (c *Converter) addStandardized(cells []columns.Cell, v *Vector, s *scratch)
 	if factors <= fewNumbers {
 		v.addProducts(s.standard, productWeight)
 	}
+	if !c.options.Predicts {
+		return
+	}
 	// Standardized numbers need a constant that learns as fast as they do. Beside words, its noise
 	// would drown them, so a small one learns how frequent the labels are.
 	ramp := min(s.row.Data/rampData, 1)

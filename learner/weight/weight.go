@@ -6,6 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -15,6 +16,7 @@ import (
 type Weight struct {
 	converter *fv.Converter
 	mixables  []engine.Mixable
+	counts    bool // whether documents count as updates, which start a MIX; not in edition 1
 }
 
 // New builds a weight engine from its configuration. Its method and parameter,
@@ -36,13 +38,20 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	c.Weights().CountOccurrences(env.Foreign)
-	return &Weight{converter: c, mixables: []engine.Mixable{c.State()}}, nil
+	return &Weight{converter: c, mixables: []engine.Mixable{c.State()}, counts: options.Edition > edition.First}, nil
 }
 
 // Handlers implements engine.Engine.
 func (w *Weight) Handlers() map[string]engine.Handler {
+	update := vectors.AskOne(w.converter.ConvertUpdateSorted, appendFeatures)
 	return map[string]engine.Handler{
-		"update":      vectors.AskOne(w.converter.ConvertUpdateSorted, appendFeatures),
+		"update": func(c *engine.Call) error {
+			err := update(c)
+			if err == nil && w.counts {
+				c.Learned = 1
+			}
+			return err
+		},
 		"calc_weight": vectors.AskOne(w.converter.ConvertSorted, appendFeatures),
 		"get_columns": engine.Append0(w.converter.AppendColumns),
 		"clear":       engine.Do0(w.clear),
