@@ -21,16 +21,16 @@ var Iris []byte
 // starters are the methods to start with, by type.
 var starters = map[string]string{
 	"anomaly":          "tails",
-	"bandit":           "ts",
+	"bandit":           "adaptive",
 	"burst":            "baseline",
 	"classifier":       "adaptive",
 	"clustering":       "adaptive",
 	"graph":            "exact",
 	"nearest_neighbor": "euclid",
-	"recommender":      "cosine",
+	"recommender":      "items",
 	"regression":       "adaptive",
 	"stat":             "keys",
-	"weight":           "tfidf",
+	"weight":           "auto",
 }
 
 // Starter returns the configuration to start with for a type of server, or false

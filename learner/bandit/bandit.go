@@ -1,7 +1,7 @@
 // Package bandit solves multi-armed bandit problems: it chooses among several
 // arms, learns from their rewards, and balances using the best arm against
 // trying the others. Many players share the arms, but each has its own
-// statistics.
+// statistics. The method adaptive also chooses by a context.
 package bandit
 
 import (
@@ -35,6 +35,9 @@ type Bandit struct {
 // New builds a bandit from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
+	if method, ok := cfg.Member("method"); ok && method.Str == adaptiveMethod {
+		return newAdaptive(cfg, env)
+	}
 	_, cfg, err := edition.Read(cfg)
 	if err != nil {
 		return nil, err
@@ -59,6 +62,10 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 // Handlers implements engine.Engine.
 func (b *Bandit) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
+		"choose":          needsAdaptive,
+		"reward":          needsAdaptive,
+		"train":           needsAdaptive,
+		"get_columns":     needsAdaptive,
 		"register_arm":    engine.Do1(b.registerArm),
 		"delete_arm":      engine.Do1(b.deleteArm),
 		"select_arm":      b.selectArm,
@@ -69,6 +76,10 @@ func (b *Bandit) Handlers() map[string]engine.Handler {
 		"get_evaluation":  engine.Append0(b.getEvaluation),
 		"clear":           engine.Do0(b.clear),
 	}
+}
+
+func needsAdaptive(*engine.Call) error {
+	return errors.New(`only the method "adaptive" knows contexts: "jubatus config bandit" prints its configuration`)
 }
 
 func (b *Bandit) registerArm(name []byte) (bool, error) { return b.arms.register(name), nil }
@@ -133,16 +144,9 @@ var errReward = errors.New("reward is not in {0,1}")
 
 // registerReward reads [player, arm, reward].
 func (b *Bandit) registerReward(c *engine.Call) error {
-	var name []byte
-	var reward float64
-	player, err := c.Args.Raw()
-	if err == nil {
-		name, err = c.Args.Raw()
-	}
-	if err == nil {
-		reward, err = c.Args.Float64()
-	}
-	if err != nil {
+	d := mpack.Decode(&c.Args)
+	player, name, reward := d.Raw(), d.Raw(), d.Float64()
+	if err := d.Err(); err != nil {
 		return err
 	}
 	c.Acquire()

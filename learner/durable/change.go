@@ -13,7 +13,7 @@ import (
 // adjustable lists, by type of server, the parameters that only affect what follows: what the
 // server learns from now on, or how it answers. A model stays valid when they change.
 var adjustable = map[string][]string{
-	"bandit":     {"epsilon", "decreasing_rate", "tau", "gamma", "seed"},
+	"bandit":     {"epsilon", "decreasing_rate", "tau", "gamma", "seed", "memory", "reward_timeout"},
 	"classifier": {"regularization_weight", "nearest_neighbor_num", "local_sensitivity"},
 	"regression": {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
@@ -24,6 +24,9 @@ func keeps(typ string, before, after *config.Value) bool {
 		parameter, _ = c.Member("parameter")
 		for _, name := range adjustable[typ] {
 			parameter = parameter.Without(name)
+		}
+		if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
+			parameter = nil // so that a configuration without parameters can get some
 		}
 		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate")
 	}

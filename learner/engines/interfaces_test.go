@@ -70,6 +70,7 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"anomaly/lof.* standalone", "Stateful [Requeuer] [Requeuer] [Requeuer]"},
 		{"anomaly/lof.* cluster", "Home Returner Stateful [Requeuer] [Requeuer] [Requeuer]"},
 		{"anomaly/tails", "Stateful [Requeuer] [Requeuer] [Requeuer] [] [Requeuer]"},
+		{"bandit/adaptive", "Evaluated Stateful [Requeuer] [Requeuer] [Requeuer] [Requeuer]"},
 		{"bandit/", "Evaluated Stateful [Requeuer]"},
 		{"burst/", "[Requeuer]"},
 		{"classifier/(adaptive|cosine|euclidean)", "Evaluated Stateful [Requeuer] [Requeuer] [Requeuer]"},

@@ -28,6 +28,8 @@ var ErrUnknown = errors.New("there is no prediction with this id: it is more tha
 type Store struct {
 	server string
 	now    func() time.Time
+	wait   time.Duration
+	keeps  bool // whether expired entries stay until Expired returns them
 
 	mu      sync.Mutex
 	entries map[string]*list.Element
@@ -49,7 +51,15 @@ func (e *entry) size() int { return len(e.Data) + len(e.Answer) + overhead }
 // New returns an empty store. Its ids begin with the name of the server, such as
 // 10.0.0.1_9199.
 func New(server string, now func() time.Time) *Store {
-	return &Store{server: server, now: now, entries: map[string]*list.Element{}}
+	return &Store{server: server, now: now, wait: Time, entries: map[string]*list.Element{}}
+}
+
+// NewExpiring is like New for entries that expire after another time. The store does not drop
+// them: the caller must call Expired after each Add.
+func NewExpiring(server string, now func() time.Time, wait time.Duration) *Store {
+	s := New(server, now)
+	s.wait, s.keeps = wait, true
+	return s
 }
 
 // Issuer returns the name of the server that issued an id.
@@ -70,7 +80,7 @@ func (s *Store) Add(data, answer []byte) (id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	now := s.now()
-	e.until = now.Add(Time)
+	e.until = now.Add(s.wait)
 	s.entries[id] = s.byAge.PushBack(e)
 	s.bytes += e.size()
 	s.drop(now)
@@ -81,12 +91,23 @@ func (s *Store) Add(data, answer []byte) (id string) {
 func (s *Store) Take(id string) (Entry, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.drop(s.now())
+	now := s.now()
+	s.drop(now)
 	found, ok := s.entries[id]
-	if !ok {
+	if !ok || !now.Before(found.Value.(*entry).until) {
 		return Entry{}, ErrUnknown
 	}
 	return s.remove(found).Entry, nil
+}
+
+// Peek returns the entry with an id, which must not be changed, or false if there is none.
+func (s *Store) Peek(id string) (Entry, bool) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if found, ok := s.entries[id]; ok {
+		return found.Value.(*entry).Entry, true
+	}
+	return Entry{}, false
 }
 
 // Clear removes all entries.
@@ -98,14 +119,29 @@ func (s *Store) Clear() {
 	s.bytes = 0
 }
 
+// Expired removes and returns all entries beyond the limits, and up to n that are too old.
+func (s *Store) Expired(n int) (expired []Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for now := s.now(); s.full() || len(expired) < n && s.overdue(now); {
+		expired = append(expired, s.remove(s.byAge.Front()).Entry)
+	}
+	return expired
+}
+
 // drop removes what is too old or too much.
 func (s *Store) drop(now time.Time) {
-	for first := s.byAge.Front(); first != nil; first = s.byAge.Front() {
-		if e := first.Value.(*entry); s.bytes <= maxBytes && s.byAge.Len() <= maxCount && now.Before(e.until) {
-			return
-		}
-		s.remove(first)
+	for !s.keeps && (s.full() || s.overdue(now)) {
+		s.remove(s.byAge.Front())
 	}
+}
+
+func (s *Store) full() bool { return s.bytes > maxBytes || s.byAge.Len() > maxCount }
+
+// overdue reports whether the oldest entry is too old.
+func (s *Store) overdue(now time.Time) bool {
+	first := s.byAge.Front()
+	return first != nil && !now.Before(first.Value.(*entry).until)
 }
 
 func (s *Store) remove(at *list.Element) *entry {

@@ -31,6 +31,38 @@ func (s Bandit) DeleteArm(ctx context.Context, armID string) (deleted bool, err 
 	return call(ctx, s.Common, "delete_arm", ifNotSent, e, (*decoder).Bool)
 }
 
+// Choose chooses an arm for a context, and keeps both for the method reward; needs the method adaptive.
+//
+//   - data: the context: what is known about the situation, such as the visitor
+//   - choice: the arm and the id for the method reward
+func (s Bandit) Choose(ctx context.Context, data Datum) (choice Choice, err error) {
+	e := s.encoder(1)
+	e.datum(data)
+	return call(ctx, s.Common, "choose", ifNotSent, e, (*decoder).choice)
+}
+
+// Reward reports the reward of a choice, and learns from it.
+//
+//   - id: the id that choose returned, which is valid once, by default for ten minutes
+//   - reward: the reward
+//   - learned: false if the arm has been deleted since
+func (s Bandit) Reward(ctx context.Context, id string, reward float64) (learned bool, err error) {
+	e := s.encoder(2)
+	e.string(id)
+	e.double(reward)
+	return call(ctx, s.Common, "reward", ifNotSent, e, (*decoder).Bool)
+}
+
+// Train learns from choices whose rewards are known; needs the method adaptive.
+//
+//   - data: the choices
+//   - trained: how many were learned
+func (s Bandit) Train(ctx context.Context, data ...RewardedDatum) (trained int, err error) {
+	e := s.encoder(1)
+	encodeList(e, data, (*encoder).rewardedDatum)
+	return call(ctx, s.Common, "train", ifNotSent, e, (*decoder).integer)
+}
+
 // SelectArm chooses an arm for a player.
 //
 //   - playerID: the player: whatever has its own best arm, such as a site or a country
@@ -65,7 +97,7 @@ func (s Bandit) GetArmInfo(ctx context.Context, playerID string) (arms map[strin
 	return call(ctx, s.Common, "get_arm_info", always, e, func(d *decoder) map[string]ArmInfo { return decodeMap(d, (*decoder).armInfo) })
 }
 
-// GetArms returns all arms, with the results of all players.
+// GetArms returns all arms, with the results of all players and contexts.
 //
 //   - arms: the trials and the weight of each arm
 func (s Bandit) GetArms(ctx context.Context) (arms map[string]ArmTotal, err error) {
@@ -87,6 +119,13 @@ func (s Bandit) Reset(ctx context.Context, playerID string) (deleted bool, err e
 //   - evaluation: how good the answers were
 func (s Bandit) GetEvaluation(ctx context.Context) (evaluation BanditEvaluation, err error) {
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).banditEvaluation)
+}
+
+// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+//
+//   - columns: the columns in the order of their keys
+func (s Bandit) GetColumns(ctx context.Context) (columns []Column, err error) {
+	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
 }
 
 // Clear deletes all arms and players.

@@ -371,6 +371,35 @@ func (d *decoder) regressionEvaluation() (v RegressionEvaluation) {
 	return v
 }
 
+// Choice is an arm that was chosen for a context.
+type Choice struct {
+	ID          string  // the id for the method reward
+	ArmID       string  // the arm
+	Probability float64 // the probability with which it was chosen
+}
+
+func (d *decoder) choice() (v Choice) {
+	d.ArrayOf(3)
+	v.ID = d.String()
+	v.ArmID = d.String()
+	v.Probability = d.Float64()
+	return v
+}
+
+// RewardedDatum is a choice and its reward.
+type RewardedDatum struct {
+	ArmID   string  // the arm
+	Reward  float64 // the reward
+	Context Datum   // the context
+}
+
+func (e *encoder) rewardedDatum(v RewardedDatum) {
+	e.array(3)
+	e.string(v.ArmID)
+	e.double(v.Reward)
+	e.datum(v.Context)
+}
+
 // BanditWindow is the latest rewards.
 type BanditWindow struct {
 	Rewards    uint64  // how many rewards there are

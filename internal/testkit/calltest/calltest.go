@@ -65,8 +65,9 @@ func New(typ string, seed uint64) *Source {
 	x := &Source{random: rand.New(rand.NewPCG(seed, 1)), service: s}
 	for i := range s.Methods {
 		switch m := &s.Methods[i]; {
-		case m.Name == "get_evaluation" || m.Name == "get_anomalies" || m.Name == "predict" || m.Name == "label" || m.Role == service.Node:
-			// Evaluations, the latest anomalies and predictions are not part of the model.
+		case m.Name == "get_evaluation" || m.Name == "get_anomalies" || m.Name == "predict" || m.Name == "choose" ||
+			m.Routing == service.Issuer || m.Role == service.Node:
+			// Evaluations, the latest anomalies, predictions and open choices are not part of the model.
 		case m.Role == service.Read:
 			x.reads = append(x.reads, m)
 		default:

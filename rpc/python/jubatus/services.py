@@ -63,7 +63,7 @@ class Services:
 
     @cached_property
     def recommender(self) -> Recommender:
-        """Finds similar rows and fills in the values that a row lacks."""
+        """Recommends items to users, finds similar rows and fills in the values that a row lacks."""
         return self._service(Recommender)
 
     @cached_property

@@ -39,6 +39,43 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "delete_arm", [arm_id], TBool(), [TString()])
 
+    def choose(self, data: DatumLike) -> Choice:
+        """Chooses an arm for a context, and keeps both for the method reward; needs the method adaptive.
+
+        Args:
+            data: The context: what is known about the situation, such as the visitor.
+
+        Returns:
+            The arm and the id for the method reward.
+        """
+        return self.jubatus_client.call(
+            "choose", [data], TUserDef(Choice), [TDatum()])
+
+    def reward(self, id: str, reward: float) -> bool:
+        """Reports the reward of a choice, and learns from it.
+
+        Args:
+            id: The id that choose returned, which is valid once, by default for ten minutes.
+            reward: The reward.
+
+        Returns:
+            False if the arm has been deleted since.
+        """
+        return self.jubatus_client.call(
+            "reward", [id, reward], TBool(), [TString(), TFloat()])
+
+    def train(self, data: Many[RewardedDatumLike]) -> int:
+        """Learns from choices whose rewards are known; needs the method adaptive.
+
+        Args:
+            data: The choices.
+
+        Returns:
+            How many were learned.
+        """
+        return self.jubatus_client.call(
+            "train", [data], TInt(True, 4), [TList(TUserDef(RewardedDatum))])
+
     def select_arm(self, player_id: str) -> str:
         """Chooses an arm for a player.
 
@@ -78,7 +115,7 @@ class Bandit(jubatus.common.ClientBase):
             "get_arm_info", [player_id], TMap(TString(), TUserDef(ArmInfo)), [TString()])
 
     def get_arms(self) -> Dict[str, ArmTotal]:
-        """Returns all arms, with the results of all players.
+        """Returns all arms, with the results of all players and contexts.
 
         Returns:
             The trials and the weight of each arm.
@@ -106,6 +143,15 @@ class Bandit(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "get_evaluation", [], TUserDef(BanditEvaluation), [])
+
+    def get_columns(self) -> List[Column]:
+        """Returns what the keys of the data mean to the model; needs edition 2.
+
+        Returns:
+            The columns in the order of their keys.
+        """
+        return self.jubatus_client.call(
+            "get_columns", [], TList(TUserDef(Column)), [])
 
     def clear(self) -> bool:
         """Deletes all arms and players.

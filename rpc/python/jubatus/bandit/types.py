@@ -8,6 +8,102 @@ from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
 
+class ValueCount(Struct):
+    """A frequent value of a column.
+
+    Attributes:
+        value: The value.
+        count: How often it was learned; too low if the column has more than 32 different values.
+    """
+
+    NAME = "value_count"
+    FIELDS = ("value", "count")
+    TYPE = TTuple(TString(), TInt(False, 8))
+
+    def __init__(self, value: str, count: int) -> None:
+        self.value = value
+        self.count = count
+
+
+ValueCountLike = Union[ValueCount, Tuple[str, int], Mapping[str, Any]]
+
+
+class Column(Struct):
+    """A key of the data, and what the model has learned about its values.
+
+    Attributes:
+        key: The key; for an array, without indexes.
+        kind: The kind: number, category, text, time, set, vector, binary or ignored.
+        declared: Whether the configuration states the kind; otherwise it is that of most values.
+        count: How many of the learned data had a value.
+        min: The smallest number, or the earliest time in Unix seconds.
+        max: The largest number, or the latest time in Unix seconds.
+        length: The number of elements of the longest vector.
+        values: The most frequent categories or elements of sets, the most frequent one first.
+    """
+
+    NAME = "column"
+    FIELDS = ("key", "kind", "declared", "count", "min", "max", "length", "values")
+    TYPE = TTuple(TString(), TString(), TBool(), TInt(False, 8), TFloat(), TFloat(), TInt(False, 4), TList(TUserDef(ValueCount)))
+
+    def __init__(self, key: str, kind: str, declared: bool, count: int, min: float, max: float, length: int, values: List[ValueCount]) -> None:
+        self.key = key
+        self.kind = kind
+        self.declared = declared
+        self.count = count
+        self.min = min
+        self.max = max
+        self.length = length
+        self.values = values
+
+
+ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+
+
+class Choice(Struct):
+    """An arm that was chosen for a context.
+
+    Attributes:
+        id: The id for the method reward.
+        arm_id: The arm.
+        probability: The probability with which it was chosen.
+    """
+
+    NAME = "choice"
+    FIELDS = ("id", "arm_id", "probability")
+    TYPE = TTuple(TString(), TString(), TFloat())
+
+    def __init__(self, id: str, arm_id: str, probability: float) -> None:
+        self.id = id
+        self.arm_id = arm_id
+        self.probability = probability
+
+
+ChoiceLike = Union[Choice, Tuple[str, str, float], Mapping[str, Any]]
+
+
+class RewardedDatum(Struct):
+    """A choice and its reward.
+
+    Attributes:
+        arm_id: The arm.
+        reward: The reward.
+        context: The context.
+    """
+
+    NAME = "rewarded_datum"
+    FIELDS = ("arm_id", "reward", "context")
+    TYPE = TTuple(TString(), TFloat(), TDatum())
+
+    def __init__(self, arm_id: str, reward: float, context: Datum) -> None:
+        self.arm_id = arm_id
+        self.reward = reward
+        self.context = context
+
+
+RewardedDatumLike = Union[RewardedDatum, Tuple[str, float, DatumLike], Mapping[str, Any]]
+
+
 class BanditWindow(Struct):
     """The latest rewards.
 

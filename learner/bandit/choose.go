@@ -1,0 +1,207 @@
+package bandit
+
+import (
+	"sync"
+
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// The handlers for contexts. The journal has all that they learn, so a replay needs no open choices.
+
+// scratch is the memory of a call, which later calls reuse.
+type scratch struct {
+	datum         datum.Datum
+	vector, trial *fv.Vector
+	encoded       []byte
+
+	byArm, sums         []sums
+	expected, estimates []estimate // by the numbers of arms, and by their places
+	open, probabilities []float64
+}
+
+func withScratch(handle func(c *engine.Call, s *scratch) error) engine.Handler {
+	const large = 1 << 18 // bytes of arguments, after which the memory is not kept
+	pool := sync.Pool{New: func() any { return &scratch{vector: &fv.Vector{}, trial: fv.NewTrial()} }}
+	return func(c *engine.Call) error {
+		s, size := pool.Get().(*scratch), c.Args.Len()
+		err := handle(c, s)
+		if size+cap(s.encoded) < large {
+			pool.Put(s)
+		}
+		return err
+	}
+}
+
+// outcome is a choice with its reward.
+type outcome struct {
+	arm      []byte
+	reward   float64
+	context  []byte // encoded
+	presumed bool   // whether it has been learned with the reward 0
+}
+
+func readOutcome(r *mpack.Reader) (o outcome, err error) {
+	d := mpack.Decode(r)
+	d.ArrayOf(3)
+	o.arm, o.reward, o.context = d.Raw(), d.Float64(), mpack.Read(d, (*mpack.Reader).Object)
+	d.Fail(finite.Check("the reward", o.reward))
+	return o, d.Err()
+}
+
+func (o outcome) append(b []byte) []byte {
+	return append(mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendArrayHeader(b, 3), o.arm), o.reward), o.context...)
+}
+
+// convert sets v to the features of an encoded context. The converter learns from it unless v is s.trial.
+func (a *adaptive) convert(context []byte, v *fv.Vector, s *scratch) error {
+	r := mpack.NewReader(context)
+	if err := s.datum.Decode(&r); err != nil {
+		return err
+	}
+	return a.Converter.ConvertUpdateSorted(&s.datum, v)
+}
+
+func (a *adaptive) choose(c *engine.Call, s *scratch) error {
+	context, err := c.Args.Object()
+	if err != nil {
+		return err
+	}
+	a.learnZeros(c, s)
+	// A trial refuses the contexts that could not be learned later.
+	s.trial.Call = c
+	if err := a.convert(context, s.trial, s); err != nil {
+		return err
+	}
+	c.RLock()
+	m := a.Model
+	if len(m.arms.order) == 0 {
+		return errNoArms
+	}
+	s.byArm, s.expected = zeros(s.byArm, m.arms), zeros(s.expected, m.arms)
+	m.contexts.rewards.addTo(s.byArm, rewardsID)
+	s.sums = registered(s.sums[:0], m.arms, s.byArm)
+	m.contexts.estimate(s.trial, s.expected, s.byArm)
+	s.estimates, s.open = registered(s.estimates[:0], m.arms, s.expected), a.choices.count(s.open[:0], m.arms)
+	s.probabilities = probabilities(s.probabilities[:0], s.estimates, s.sums, s.open)
+
+	id, place := a.choices.draw(s.probabilities, m.arms, context)
+	c.Out = mpack.AppendRaw(mpack.AppendArrayHeader(c.Out, 3), id)
+	c.Out = mpack.AppendFloat64(mpack.AppendRaw(c.Out, m.arms.list[m.arms.order[place]].name), s.probabilities[place])
+	return nil
+}
+
+func (a *adaptive) reward(c *engine.Call, s *scratch) error {
+	d := mpack.Decode(&c.Args)
+	id, reward := d.String(), d.Float64()
+	if d.Fail(finite.Check("the reward", reward)); d.Err() != nil {
+		return d.Err()
+	}
+	o := outcome{presumed: true} // only corrections are replayed as this method
+	if !c.Repeated() {
+		var err error
+		if o, err = a.choices.take(id); err != nil {
+			return err
+		}
+		a.learnZeros(c, s)
+	}
+	o.reward = reward
+	learned, err := a.conclude(c, o, s)
+	c.Out = mpack.AppendBool(c.Out, learned)
+	return err
+}
+
+// learnZeros learns the reward 0 for choices that have got none in time.
+func (a *adaptive) learnZeros(c *engine.Call, s *scratch) {
+	for _, o := range a.choices.zeros() {
+		a.conclude(c, o, s) //nolint:errcheck // a context that no longer fits the columns is not the caller's fault
+	}
+}
+
+// conclude learns the outcome of a choice, even if the client has disconnected. It is journaled as
+// a call of train, or if it corrects a presumed 0, as this call together with the choice.
+func (a *adaptive) conclude(c *engine.Call, o outcome, s *scratch) (learned bool, err error) {
+	v := s.vector
+	if o.presumed {
+		v = s.trial // the converter has learned the context
+		if o.arm, err = c.Bytes(func() ([]byte, error) { return o.arm, nil }); err == nil {
+			o.context, err = c.Bytes(func() ([]byte, error) { return o.context, nil })
+		}
+	}
+	if v.Call = nil; err == nil {
+		err = a.convert(o.context, v, s)
+	}
+	if err != nil {
+		return false, err
+	}
+	if !o.presumed {
+		s.encoded = o.append(mpack.AppendArrayHeader(s.encoded[:0], 1))
+		c.Instead("train", s.encoded)
+	}
+	return a.learn(c, o, v, s), nil
+}
+
+// learn learns an outcome whose context has the features v. It reports whether the arm exists.
+func (a *adaptive) learn(c *engine.Call, o outcome, v *fv.Vector, s *scratch) bool {
+	c.Lock()
+	defer c.Unlock()
+	arm, place := a.Model.arms.find(o.arm)
+	switch {
+	case place < 0:
+		return false
+	case o.presumed:
+		a.quality.Credit(o.reward)
+	default:
+		a.quality.Add(o.reward)
+	}
+	s.sums = a.Model.contexts.learn(v, arm, o.reward, o.presumed, s.sums)
+	c.Learned++
+	return true
+}
+
+// train learns a list of outcomes, or nothing if one of them is not valid.
+func (a *adaptive) train(c *engine.Call, s *scratch) error {
+	n, err := c.Args.ArrayHeader()
+	if err != nil {
+		return err
+	}
+	for r, i := c.Args, 0; i < n && !c.Repeated(); i++ {
+		if err := a.check(c, &r, s); err != nil {
+			return err
+		}
+	}
+	s.vector.Call = c
+	for range n {
+		list := c.Args.Rest()
+		o, err := readOutcome(&c.Args)
+		if err == nil {
+			err = a.convert(o.context, s.vector, s)
+		}
+		if err != nil {
+			return err
+		}
+		c.Part(list[:len(list)-c.Args.Len()], 1, n)
+		a.learn(c, o, s.vector, s)
+	}
+	c.Out = mpack.AppendUint(c.Out, uint64(c.Learned))
+	return nil
+}
+
+// check reads an outcome, and returns why it cannot be learned.
+func (a *adaptive) check(c *engine.Call, r *mpack.Reader, s *scratch) error {
+	o, err := readOutcome(r)
+	if err != nil {
+		return err
+	}
+	c.RLock()
+	_, place := a.Model.arms.find(o.arm)
+	c.Unlock()
+	if place < 0 {
+		return errUnknownArm(o.arm)
+	}
+	s.trial.Call = c
+	return a.convert(o.context, s.trial, s)
+}
