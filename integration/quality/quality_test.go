@@ -39,9 +39,15 @@ type dataSet struct {
 	estimate bool
 }
 
-// The tables in docs/quality.md are what the example configurations reach, and
-// Vowpal Wabbit if it is installed. Run this with "task quality".
-func TestQuality(t *testing.T) {
+// tables are the lines of docs/quality.md.
+type tables struct {
+	t     *testing.T
+	lines []string
+}
+
+// qualityPage skips a test unless it is run by "task quality".
+func qualityPage(t *testing.T) tables {
+	t.Helper()
 	if os.Getenv("JUBATUS_QUALITY") == "" {
 		t.Skip("set JUBATUS_QUALITY to measure the accuracy of all recommended methods")
 	}
@@ -49,7 +55,28 @@ func TestQuality(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	page := strings.Split(string(text), "\n")
+	return tables{t, strings.Split(string(text), "\n")}
+}
+
+// expect logs the figures, and checks that a row with a name ends with them.
+func (p tables) expect(name string, figures ...float64) {
+	p.t.Helper()
+	end := ""
+	for _, x := range figures {
+		end += fmt.Sprintf(" %.3f |", x)
+	}
+	p.t.Logf("%s:%s", name, end)
+	if !slices.ContainsFunc(p.lines, func(line string) bool {
+		return strings.HasPrefix(line, "| "+name+" |") && strings.HasSuffix(line, end)
+	}) {
+		p.t.Errorf("docs/quality.md does not have the figures for %s:%s", name, end)
+	}
+}
+
+// The tables in docs/quality.md are what the example configurations reach, and
+// Vowpal Wabbit if it is installed.
+func TestQuality(t *testing.T) {
+	page := qualityPage(t)
 	files := archived(t, "20news-bydate.tar.gz")
 	news := append(documents(t, files, "train.dat"), documents(t, files, "test.dat")...)
 	streams := archived(t, "streams.tar.gz")
@@ -67,9 +94,9 @@ func TestQuality(t *testing.T) {
 		{"white wine, rating", wine, 3429, 3, true},
 		{"fried", columns(t, streams["fried.csv"], ','), 28538, 1, true},
 	} {
-		var figures []string
+		var figures []float64
 		measure := func(figure func(rows []observation) float64) {
-			figures = append(figures, fmt.Sprintf("%.3f", average(&set, figure)))
+			figures = append(figures, average(&set, figure))
 		}
 		if python != "" {
 			measure(func(rows []observation) float64 { return vowpalWabbit(t, python, &set, rows) })
@@ -77,13 +104,7 @@ func TestQuality(t *testing.T) {
 		for _, method := range []string{"pa", "arow", "arow_standard", "adaptive"} {
 			measure(func(rows []observation) float64 { return score(t, method, &set, rows) })
 		}
-		end := " " + strings.Join(figures, " | ") + " |"
-		t.Logf("%s:%s", set.name, end)
-		if !slices.ContainsFunc(page, func(line string) bool {
-			return strings.HasPrefix(line, "| "+set.name+" |") && strings.HasSuffix(line, end)
-		}) {
-			t.Errorf("docs/quality.md does not have the figures for %s:%s", set.name, end)
-		}
+		page.expect(set.name, figures...)
 	}
 }
 
@@ -172,7 +193,12 @@ func inProcess(t *testing.T, typ, method string) *client.Client {
 	if err != nil {
 		t.Fatal(err)
 	}
-	c, err := embedded.Open(embedded.Config{Type: typ, Text: string(text)})
+	return configured(t, typ, string(text))
+}
+
+func configured(t *testing.T, typ, text string) *client.Client {
+	t.Helper()
+	c, err := embedded.Open(embedded.Config{Type: typ, Text: text})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -27,12 +27,7 @@ func python() string {
 // estimates, with its default settings except for the loss function.
 func vowpalWabbit(t *testing.T, python string, set *dataSet, rows []observation) float64 {
 	t.Helper()
-	var labels []string
-	for _, row := range rows {
-		labels = append(labels, row.label)
-	}
-	slices.Sort(labels)
-	labels = slices.Compact(labels)
+	labels := labelsOf(rows)
 	options := "--oaa " + strconv.Itoa(len(labels)) + " --loss_function logistic"
 	switch _, text := rows[0].data["message"]; {
 	case set.estimate:
