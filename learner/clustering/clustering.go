@@ -1,6 +1,6 @@
-// Package clustering finds groups of similar data: by k-means, by a mixture of
-// normal distributions, or by density (DBSCAN). It stores all data, or a
-// smaller weighted set that represents them.
+// Package clustering finds groups of similar data. The method adaptive is k-means on a
+// bounded sample. The original's methods are k-means, a mixture of normal distributions,
+// and density (DBSCAN); they store all data, or a smaller weighted set that represents them.
 package clustering
 
 import (
@@ -14,11 +14,12 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Clustering is the engine of the clustering service.
+// Clustering is the engine of the clustering service with the original's methods.
 type Clustering struct{ *vectors.Engine[*model] }
 
 // KeepsOwn implements engine.Keeper.
@@ -31,6 +32,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	if method, ok := cfg.Member("method"); ok && method.Str == "adaptive" {
+		return newAdaptive(cfg, options, env)
+	}
 	options.Numbers = fv.Raw
 	o := config.Read(cfg, "")
 	name, parameter := o.String("method"), o.OptAny("parameter")
@@ -40,7 +44,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		distance = "euclidean"
 	}
 	converter := o.Any("converter")
-	if err := o.Err(); err != nil {
+	if err := o.Err(); err != nil && options.Edition >= edition.Second {
+		return nil, config.OrUnsupported(err, name, func() (method, error) { return newMethod(name, parameter, distance, false) })
+	} else if err != nil {
 		return nil, err
 	}
 	e, err := vectors.WithOptions(converter, options, func() (*model, error) {
@@ -52,7 +58,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		if err != nil {
 			return nil, err
 		}
-		return newModel(env, s, x), nil
+		m := newModel(env, s, x)
+		m.plainErrors = options.Edition >= edition.Second
+		return m, nil
 	})
 	if err != nil {
 		return nil, err
@@ -64,26 +72,31 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 // Handlers implements engine.Engine.
 func (c Clustering) Handlers() map[string]engine.Handler {
 	ask := c.Converter.ConvertSorted
-	learn := func(d *datum.Datum, v *fv.Vector) error {
+	return map[string]engine.Handler{
+		"push":                      vectors.LearnAll((*mpack.Reader).Raw, convertPoint(c.Converter), (*batch).add, c.push),
+		"get_columns":               engine.Append0(c.Converter.AppendColumns),
+		"get_revision":              engine.Do0(c.revision),
+		"get_core_members":          engine.Append0(c.coreMembers(appendDatum)),
+		"get_core_members_light":    engine.Append0(c.coreMembers(appendID)),
+		"get_k_center":              engine.Append0(c.centers),
+		"get_nearest_cluster":       vectors.AskOne(ask, c.nearestCluster),
+		"get_nearest_center":        vectors.AskOne(ask, c.nearestCenter),
+		"get_nearest_members":       vectors.AskOne(ask, c.nearestMembers(appendDatum)),
+		"get_nearest_members_light": vectors.AskOne(ask, c.nearestMembers(appendID)),
+		"clear":                     c.Clear,
+	}
+}
+
+// convertPoint returns the function that converts the data of push.
+func convertPoint(c *fv.Converter) func(d *datum.Datum, v *fv.Vector) error {
+	return func(d *datum.Datum, v *fv.Vector) error {
 		// All numbers are stored, including those that have no rule.
 		for _, n := range d.Nums {
 			if n.Value-n.Value != 0 {
 				return finite.Check("the number "+strconv.Quote(string(n.Key)), n.Value)
 			}
 		}
-		return c.Converter.ConvertUpdateSorted(d, v)
-	}
-	return map[string]engine.Handler{
-		"push":                      vectors.LearnAll((*mpack.Reader).Raw, learn, (*batch).add, c.push),
-		"get_columns":               engine.Append0(c.Converter.AppendColumns),
-		"get_revision":              engine.Do0(c.revision),
-		"get_core_members":          engine.Append0(c.coreMembers(appendDatum)),
-		"get_core_members_light":    engine.Append0(c.coreMembers(appendID)),
-		"get_k_center":              engine.Append0(c.centers),
-		"get_nearest_center":        vectors.AskOne(ask, c.nearestCenter),
-		"get_nearest_members":       vectors.AskOne(ask, c.nearestMembers(appendDatum)),
-		"get_nearest_members_light": vectors.AskOne(ask, c.nearestMembers(appendID)),
-		"clear":                     c.Clear,
+		return c.ConvertUpdateSorted(d, v)
 	}
 }
 
@@ -143,7 +156,7 @@ func (c Clustering) coreMembers(member appendMember) func(out []byte) ([]byte, e
 	return func(out []byte) ([]byte, error) {
 		clusters, err := c.Model.method.members(c.Model)
 		if err != nil {
-			return nil, err
+			return nil, c.Model.failure(err)
 		}
 		out = mpack.AppendArrayHeader(out, len(clusters))
 		for _, points := range clusters {
@@ -157,7 +170,7 @@ func (c Clustering) nearestMembers(member appendMember) func([]byte, *fv.Vector,
 	return func(out []byte, v *fv.Vector, _ *struct{}) ([]byte, error) {
 		centers, err := c.Model.method.centers("get_nearest_center_index")
 		if err != nil {
-			return nil, err
+			return nil, c.Model.failure(err)
 		}
 		clusters, err := c.Model.method.members(c.Model)
 		if err != nil {
@@ -176,7 +189,7 @@ type reverted struct {
 func (c Clustering) centers(out []byte) ([]byte, error) {
 	centers, err := c.Model.method.centers("get_k_center")
 	if err != nil {
-		return nil, err
+		return nil, c.Model.failure(err)
 	}
 	out = mpack.AppendArrayHeader(out, centers.Len())
 	var r reverted
@@ -189,9 +202,44 @@ func (c Clustering) centers(out []byte) ([]byte, error) {
 func (c Clustering) nearestCenter(out []byte, v *fv.Vector, r *reverted) ([]byte, error) {
 	centers, err := c.Model.method.centers("get_nearest_center")
 	if err != nil {
-		return nil, err
+		return nil, c.Model.failure(err)
 	}
 	return c.appendCenter(out, centers.Center(centers.Nearest(v)), r), nil
+}
+
+func (c Clustering) nearestCluster(out []byte, v *fv.Vector, _ *struct{}) ([]byte, error) {
+	centers, err := c.Model.method.centers("get_nearest_cluster")
+	if err != nil {
+		return nil, c.Model.explain(err)
+	}
+	i := centers.Nearest(v)
+	return appendCluster(out, i, distance(v, centers.Center(i), c.Model.keys, c.Model.method.(centered).metric)), nil
+}
+
+// distance returns that between a vector and a center, whose features may be in any order.
+func distance(v *fv.Vector, center sparse.Vector, k *sparse.Keys, metric sparse.Metric) float64 {
+	places := make(map[string]int, len(center.Keys))
+	for i, key := range center.Keys {
+		places[k.Name(key)] = i
+	}
+	a, b := sparse.Row{Values: make([]float64, len(center.Keys))}, sparse.Row{Values: slices.Clone(center.Values)}
+	for i := range v.Len() {
+		if at, ok := places[string(v.Key(i))]; ok {
+			a.Values[at] = v.Value(i)
+		} else {
+			a.Values, b.Values = append(a.Values, v.Value(i)), append(b.Values, 0)
+		}
+	}
+	for i := range a.Values {
+		a.Places = append(a.Places, uint32(i))
+	}
+	b.Places = a.Places
+	return metric.Distance(metric.Normed(a), metric.Normed(b))
+}
+
+// appendCluster appends the result of get_nearest_cluster.
+func appendCluster(b []byte, cluster int, distance float64) []byte {
+	return mpack.AppendFloat64(mpack.AppendUint(mpack.AppendArrayHeader(b, 2), uint64(cluster)), distance)
 }
 
 // appendCenter appends a center as a datum with those features that can be

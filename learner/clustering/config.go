@@ -40,7 +40,7 @@ func newMethod(name string, parameter *config.Value, distance string, foreign bo
 	case "dbscan":
 		return newDensity(parameter, distance)
 	default:
-		return nil, config.Unsupported(name, "kmeans", "gmm", "dbscan")
+		return nil, config.Unsupported(name, "adaptive", "kmeans", "gmm", "dbscan")
 	}
 }
 

@@ -16,6 +16,8 @@ type model struct {
 	storage *storage
 	method  method
 
+	plainErrors bool // whether errors say what is missing, instead of what the original says
+
 	keys     *sparse.Keys
 	others   servers // the points of the other servers
 	loaded   names   // of the own points, as in the last file

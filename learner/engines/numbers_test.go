@@ -276,7 +276,7 @@ func TestNumbersDoNoHarm(t *testing.T) {
 					converter = standardNumbers
 				}
 				cfg := configuration(t, path, converter)
-				if typ == "clustering" && converter == standardNumbers { // which edition 2 refuses
+				if typ == "clustering" && converter == standardNumbers && !strings.Contains(path, "adaptive") { // which edition 2 refuses
 					cfg = strings.Replace(cfg, `"edition":2`, `"edition":1`, 1)
 				}
 				any := rapid.OneOf(rapid.SampledFrom(extremes), rapid.Float64())

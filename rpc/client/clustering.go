@@ -11,7 +11,7 @@ type Clustering struct{ Common }
 // a server outside of a cluster accepts any.
 func (c *Client) Clustering(name string) Clustering { return Clustering{Common{c, "clustering", name}} }
 
-// Push adds points; when enough have arrived, all are clustered again.
+// Push adds points to the clusters.
 //
 //   - points: the points
 func (s Clustering) Push(ctx context.Context, points ...Point) error {
@@ -50,6 +50,16 @@ func (s Clustering) GetCoreMembersLight(ctx context.Context) (clusters [][]Weigh
 //   - centers: the centers, in the order of the clusters
 func (s Clustering) GetKCenter(ctx context.Context) (centers []Datum, err error) {
 	return call(ctx, s.Common, "get_k_center", always, s.encoder(0), func(d *decoder) []Datum { return decodeList(d, (*decoder).datum) })
+}
+
+// GetNearestCluster returns the number of the cluster nearest to a datum, and its distance.
+//
+//   - point: the datum
+//   - nearest: the cluster and the distance
+func (s Clustering) GetNearestCluster(ctx context.Context, point Datum) (nearest ClusterDistance, err error) {
+	e := s.encoder(1)
+	e.datum(point)
+	return call(ctx, s.Common, "get_nearest_cluster", always, e, (*decoder).clusterDistance)
 }
 
 // GetNearestCenter returns the cluster center nearest to a datum.

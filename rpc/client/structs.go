@@ -568,6 +568,19 @@ func (e *encoder) point(v Point) {
 	e.datum(v.Data)
 }
 
+// ClusterDistance is the cluster of a datum.
+type ClusterDistance struct {
+	Cluster  int     // the cluster's number, from 0: its index in the list of centers
+	Distance float64 // the distance of the datum from the cluster's center
+}
+
+func (d *decoder) clusterDistance() (v ClusterDistance) {
+	d.ArrayOf(2)
+	v.Cluster = d.integer()
+	v.Distance = d.Float64()
+	return v
+}
+
 // WeightedPoint is a member of a cluster.
 // The protocol calls it weighted_datum.
 type WeightedPoint struct {

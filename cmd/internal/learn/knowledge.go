@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"slices"
 	"strings"
 
@@ -215,6 +216,8 @@ func (k *knowledge) answerNames(typ string) []string {
 // answerValues returns the values of these columns.
 func (k *knowledge) answerValues(typ string, a answer) []any {
 	switch {
+	case typ == "clustering" && math.IsNaN(a.value):
+		return []any{""}
 	case typ != "classifier":
 		return []any{a.value}
 	case k.logOdds:

@@ -273,7 +273,7 @@ func (p *report) next(w io.Writer, r *run, request string) {
 		fmt.Fprintf(w, "The server's page shows what it does: http://%s/\n", addr)
 	}
 	if request != "" {
-		method := map[string]string{"classifier": "classify", "regression": "estimate", "anomaly": "calc_score", "clustering": "get_nearest_center"}[p.Type]
+		method := map[string]string{"classifier": "classify", "regression": "estimate", "anomaly": "calc_score", "clustering": "get_nearest_cluster"}[p.Type]
 		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", quote(addr+path+method), quote(request))
 	}
 }

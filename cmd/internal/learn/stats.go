@@ -64,10 +64,9 @@ func gather(t *table, label int, decimal string) []stats {
 
 // span is the range of some numbers.
 type span struct {
-	n           int
-	low, high   float64
-	mean, moved float64 // moved is the sum of the squared distances from the mean
-	fraction    bool    // whether one is not an integer
+	n         int
+	low, high float64
+	fraction  bool // whether one is not an integer
 }
 
 func (s *span) add(x float64) {
@@ -76,12 +75,7 @@ func (s *span) add(x float64) {
 	}
 	s.low, s.high = min(s.low, x), max(s.high, x)
 	s.fraction = s.fraction || x != math.Trunc(x)
-	distance := x - s.mean
-	s.mean += distance / float64(s.n)
-	s.moved += distance * (x - s.mean)
 }
-
-func (s span) deviation() float64 { return math.Sqrt(s.moved / float64(max(s.n, 1))) }
 
 func (s span) String() string { return format(round(s.low)) + " to " + format(round(s.high)) }
 

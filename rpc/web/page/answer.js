@@ -81,13 +81,12 @@ const views = {
   '[feature]': list => [title('', plural(list.length, 'feature'), list.length ? 'This is what engines see of the data, and how much each part counts.'
     : 'Parts that all documents have count for nothing. Count different ones.'),
     bars(list.slice(0, 12).map(f => ({name: f.key, value: f.value})), {})],
-  datum: value => [title('', 'The nearest center', Object.keys(value).length ? 'The middle of the group that this belongs to.' : 'It has no numbers to show.'),
-    h('ul', {class: 'known next'}, Object.entries(value).map(([k, v]) => h('li', null, h('span', null, k), h('span', null, typeof v === 'number' ? short(v) : String(v)))))],
+  cluster_distance: ({cluster, distance}) => title('Belongs to', `cluster ${cluster}`, `Its distance from the center is ${number(distance)}.`),
 };
 
 export function answer(type, result, options) {
   if (result === null) return title('', 'Too little to compare with', 'Keep more, and the server finds groups.');
-  const compares = ['double', '[id_with_score]', 'datum'].includes(type);
+  const compares = ['double', '[id_with_score]', 'cluster_distance'].includes(type);
   return options.unknown && compares ? title('', 'Can’t tell', options.unknown) : views[type](result, options);
 }
 

@@ -24,7 +24,9 @@ export async function load() {
   const step = Math.ceil(sum(clusters, c => c.length) / most), sample = clusters.map(c => c.filter((_, i) => i % step === 0));
   const keys = [...new Set(sample.flat().flatMap(m => Object.keys(m.point)))].slice(0, 200);
   const axes = keys.map(key => axis(sample, key)).filter(a => a.high > a.low).sort((a, b) => b.share - a.share).slice(0, 2);
-  return {axes, clusters: clusters.map((c, i) => ({weight: sum(c, m => m.weight), means: axes.map(a => mean(c, a.key)), sample: sample[i]}))};
+  const centers = clusters.length && !axes.length ? await ask('get_k_center').catch(() => []) : []; // dbscan has none
+  const words = i => Object.values(centers[i] || {}).filter(value => typeof value === 'string').join(', ');
+  return {axes, clusters: clusters.map((c, i) => ({words: words(i), weight: sum(c, m => m.weight), means: axes.map(a => mean(c, a.key)), sample: sample[i]}))};
 }
 
 const colour = i => ({'--hue': String(225 + 137 * i)});
@@ -38,7 +40,7 @@ function picture({axes, clusters}) {
   return h('div', {class: 'plot dots', role: 'img', 'aria-label': `The clusters by ${axes.map(a => a.key).join(' and ')}`},
     h('svg', {viewBox: '0 0 100 100', preserveAspectRatio: 'none'}, h('path', {class: 'grid', d: 'M0 0V100H100'}),
       clusters.map((c, i) => h('path', {class: 'points', style: colour(i), d: dots(c, i).join('')}))),
-    clusters.map((c, i) => c.means.every(Number.isFinite) && h('b', {style: {left: `${place(c.means, i)[0]}%`, top: `${place(c.means, i)[1]}%`}}, i + 1)),
+    clusters.map((c, i) => c.means.every(Number.isFinite) && h('b', {style: {left: `${place(c.means, i)[0]}%`, top: `${place(c.means, i)[1]}%`}}, String(i))),
     y && h('span', {style: {top: '-24px'}}, `↑ ${range(y)}`), h('span', {style: {right: 0, top: 'calc(100% + 8px)'}}, `${range(x)} →`));
 }
 
@@ -47,7 +49,7 @@ export function view(found) {
   if (!total) return [h('h1', null, 'No clusters yet'), h('p', {class: 'sub'}, 'The server finds them when it has enough points.')];
   return [h('h1', null, plural(clusters.length, 'cluster')),
     h('p', {class: 'sub'}, axes.length ? 'By the numbers that separate them best.' : 'Their points have no numbers to draw.'), axes.length > 0 && picture(found),
-    h('ul', {class: 'rows next'}, clusters.map((c, i) => h('li', null, h('b', null, h('i', {class: 'dot', style: colour(i)}), i + 1),
-      h('span', null, axes.flatMap((a, j) => (Number.isFinite(c.means[j]) ? `${first(a.key, 40)}: ${short(c.means[j])}` : [])).join(', ')),
+    h('ul', {class: 'rows next'}, clusters.map((c, i) => h('li', null, h('b', null, h('i', {class: 'dot', style: colour(i)}), String(i)),
+      h('span', null, axes.flatMap((a, j) => (Number.isFinite(c.means[j]) ? `${first(a.key, 40)}: ${short(c.means[j])}` : [])).join(', ') || first(c.words, 100)),
       h('span', {class: 'dim r'}, `${percent(c.weight / total)} of the points`))))];
 }

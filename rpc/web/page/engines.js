@@ -10,7 +10,7 @@ const engines = {
   regression: {ask: 'estimate', teach: 'train', say: 'It was', hint: 'a number, such as 9.5'},
   recommender: {ask: 'similar_row_from_datum', teach: 'update_row', ...id},
   nearest_neighbor: {ask: 'similar_row_from_datum', teach: 'set_row', ...id},
-  clustering: {ask: 'get_nearest_center', teach: 'push', after: 'get_revision', ...id},
+  clustering: {ask: 'get_nearest_cluster', teach: 'push', after: 'get_revision', ...id},
   anomaly: {ask: 'calc_score', teach: 'add', note: 'Add it to the others'},
   weight: {ask: 'calc_weight', teach: 'update', note: 'Count it as a document'},
 };

@@ -16,7 +16,7 @@ class Clustering(jubatus.common.ClientBase):
     SERVICE = "clustering"
 
     def push(self, points: Many[IndexedPointLike]) -> bool:
-        """Adds points; when enough have arrived, all are clustered again.
+        """Adds points to the clusters.
 
         Args:
             points: The points.
@@ -62,6 +62,18 @@ class Clustering(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "get_k_center", [], TList(TDatum()), [])
+
+    def get_nearest_cluster(self, point: DatumLike) -> ClusterDistance:
+        """Returns the number of the cluster nearest to a datum, and its distance.
+
+        Args:
+            point: The datum.
+
+        Returns:
+            The cluster and the distance.
+        """
+        return self.jubatus_client.call(
+            "get_nearest_cluster", [point], TUserDef(ClusterDistance), [TDatum()])
 
     def get_nearest_center(self, point: DatumLike) -> Datum:
         """Returns the cluster center nearest to a datum.

@@ -80,6 +80,26 @@ class IndexedPoint(Struct):
 IndexedPointLike = Union[IndexedPoint, Tuple[str, DatumLike], Mapping[str, Any]]
 
 
+class ClusterDistance(Struct):
+    """The cluster of a datum.
+
+    Attributes:
+        cluster: The cluster's number, from 0: its index in the list of centers.
+        distance: The distance of the datum from the cluster's center.
+    """
+
+    NAME = "cluster_distance"
+    FIELDS = ("cluster", "distance")
+    TYPE = TTuple(TInt(False, 4), TFloat())
+
+    def __init__(self, cluster: int, distance: float) -> None:
+        self.cluster = cluster
+        self.distance = distance
+
+
+ClusterDistanceLike = Union[ClusterDistance, Tuple[int, float], Mapping[str, Any]]
+
+
 class WeightedDatum(Struct):
     """A member of a cluster.
 

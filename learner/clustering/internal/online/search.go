@@ -1,0 +1,224 @@
+package online
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+)
+
+// problem is k-means with a limit on the cost of a row, so that outliers neither move a center nor
+// get one of their own.
+type problem struct {
+	space *space
+	rows  []row
+	k     int
+	limit float64 // of a row's squared distance
+	total float64 // the cost with one center
+}
+
+// solution assigns each row to a group, or to none.
+type solution struct {
+	labels []int
+	groups groups
+	costs  []float64 // of the rows
+	cost   float64   // their sum
+}
+
+// newProblem sets the limit a little above the largest distance from the origin, outliers aside, and
+// high enough for two typical rows on opposite sides.
+func newProblem(s *space, rows []row, k int) *problem {
+	origin := newGroups(s, 1)[0]
+	origin.n = 1
+	distances := make([]float64, len(rows))
+	bounded := row{holes: true}
+	for i, r := range rows {
+		// A number beyond its range must not raise the limit, even if many rows have it, as with -999.
+		bounded.dense, bounded.length2 = append(bounded.dense[:0], r.dense...), r.length2
+		for j, x := range r.dense {
+			if math.IsNaN(s.blank[j]) && math.Abs(x) > 1 {
+				bounded.dense[j] = 0
+			}
+		}
+		distances[i] = math.Sqrt(origin.distance2(&bounded))
+	}
+	sorted := slices.Sorted(slices.Values(distances))
+	median := sorted[len(sorted)/2]
+	_, radius := extent(slices.Compact(sorted))
+	p := &problem{space: s, rows: rows, k: k, limit: max(square(1.1*radius), square(2*median), math.SmallestNonzeroFloat64)}
+	labels := make([]int, len(rows))
+	for i := range rows {
+		if origin.distance2(&rows[i]) > p.limit {
+			labels[i] = none
+		}
+	}
+	p.total = p.evaluate(labels).cost
+	return p
+}
+
+// evaluate returns the solution with these labels, which it keeps.
+func (p *problem) evaluate(labels []int) *solution {
+	s := &solution{labels: labels, groups: grouped(p.space, p.k, p.rows, labels), costs: make([]float64, len(labels))}
+	for i, label := range labels {
+		if s.costs[i] = p.limit; label != none {
+			s.costs[i] = min(s.groups[label].distance2(&p.rows[i]), p.limit)
+		}
+		s.cost += s.costs[i]
+	}
+	return s
+}
+
+// significance returns the measure for changes of a cost: what the centers explain, or what they do
+// not if that is less. With texts, even good centers explain little.
+func (p *problem) significance(cost float64) float64 { return max(min(cost, p.total-cost), 0) }
+
+// solve improves earlier labels, and tries others. These only win if they are clearly better, so that
+// clusters do not alternate between equally good solutions.
+func (p *problem) solve(earlier []int, random *rand.Rand) []int {
+	const margin, maxSwaps = 0.005, 8
+	best := p.improve(earlier)
+	challenge := func(labels []int) bool {
+		s := p.improve(labels)
+		wins := s.cost < best.cost-float64(margin*p.significance(best.cost))
+		if wins {
+			best = s
+		}
+		return wins
+	}
+	if p.k == 1 || best.cost == 0 {
+		return best.labels
+	}
+	for range p.starts() {
+		challenge(p.seed(random))
+	}
+	for range maxSwaps {
+		if !challenge(p.swap(best, random)) {
+			break
+		}
+	}
+	return best.labels
+}
+
+// starts returns how often to start from new centers: more often if that is cheap.
+func (p *problem) starts() int {
+	const budget, most = 1 << 18, 4
+	work := 1
+	for i := range p.rows {
+		work += p.k * (4 + len(p.rows[i].dense) + len(p.rows[i].sparse))
+	}
+	return min(1+budget/work, most)
+}
+
+// improve moves single rows to the group where they cost least, as by Hartigan (Clustering Algorithms,
+// 1975). Unlike Lloyd's method, this allows for a row's pull on its own center, which would keep
+// a text in any group.
+func (p *problem) improve(labels []int) *solution {
+	const maxPasses, tolerance = 30, 0.001
+	s := p.evaluate(labels)
+	for range maxPasses {
+		gain := 0.0
+		for i := range p.rows {
+			gain += p.move(s, i)
+		}
+		if s.cost -= gain; gain <= tolerance*p.significance(s.cost) {
+			break
+		}
+	}
+	return p.evaluate(labels)
+}
+
+// move moves a row if that lowers the cost, and returns by how much.
+func (p *problem) move(s *solution, i int) (gain float64) {
+	r, from, present := &p.rows[i], s.labels[i], p.limit
+	if from != none {
+		g := &s.groups[from]
+		if g.n == 1 {
+			return 0
+		}
+		present = g.distance2(r) * g.n / (g.n - 1)
+	}
+	to, least := none, p.limit
+	for j := range s.groups {
+		if j == from {
+			continue
+		}
+		g, cost := &s.groups[j], 0.0
+		if g.n > 0 {
+			cost = g.distance2(r) * g.n / (g.n + 1)
+		}
+		if cost < least {
+			to, least = j, cost
+		}
+	}
+	if least >= present {
+		return 0
+	}
+	if from != none {
+		s.groups[from].add(r, -1)
+	}
+	if s.labels[i] = to; to != none {
+		s.groups[to].add(r, 1)
+	}
+	return present - least
+}
+
+// seed returns the labels for k new centers.
+func (p *problem) seed(random *rand.Rand) []int {
+	labels, costs := slices.Repeat([]int{none}, len(p.rows)), slices.Repeat([]float64{p.limit}, len(p.rows))
+	for label := range p.k {
+		p.open(label, labels, costs, random)
+	}
+	return labels
+}
+
+// swap returns the labels after the least useful center of a solution has been replaced by a new one.
+func (p *problem) swap(s *solution, random *rand.Rand) []int {
+	others, otherCosts, losses := make([]int, len(p.rows)), make([]float64, len(p.rows)), make([]float64, p.k)
+	for i, label := range s.labels {
+		if others[i], otherCosts[i] = s.groups.nearest(&p.rows[i], label); otherCosts[i] >= p.limit {
+			others[i], otherCosts[i] = none, p.limit
+		}
+		if label != none {
+			losses[label] += otherCosts[i] - s.costs[i]
+		}
+	}
+	closed := slices.Index(losses, slices.Min(losses))
+	labels, costs := slices.Clone(s.labels), slices.Clone(s.costs)
+	for i, label := range labels {
+		if label == closed {
+			labels[i], costs[i] = others[i], otherCosts[i]
+		}
+	}
+	p.open(closed, labels, costs, random)
+	return labels
+}
+
+// open chooses a row as a further center, and gives its label to the rows for which that lowers the
+// cost. This is a step of greedy k-means++ (Arthur and Vassilvitskii, SODA 2007): it draws some
+// candidates in proportion to their costs, and takes the best one.
+func (p *problem) open(label int, labels []int, costs []float64, random *rand.Rand) {
+	sums, total := make([]float64, len(costs)), 0.0
+	for i, cost := range costs {
+		total += cost
+		sums[i] = total
+	}
+	center := &newGroups(p.space, 1)[0]
+	best, tried, most := make([]float64, len(costs)), make([]float64, len(costs)), 0.0
+	for range 2 + int(math.Log(float64(p.k))) {
+		at, _ := slices.BinarySearch(sums, (1-random.Float64())*total)
+		center.add(&p.rows[at], 1)
+		gain := 0.0
+		for i := range p.rows {
+			tried[i] = center.distance2(&p.rows[i])
+			gain += max(costs[i]-tried[i], 0)
+		}
+		center.add(&p.rows[at], -1)
+		if gain > most {
+			best, tried, most = tried, best, gain
+		}
+	}
+	for i := range costs {
+		if most > 0 && best[i] < costs[i] {
+			labels[i], costs[i] = label, best[i]
+		}
+	}
+}

@@ -1,0 +1,7 @@
+package points
+
+// WordKey returns the key of a feature that is a word of the converter auto.
+func WordKey(feature []byte) (key []byte, ok bool) {
+	k, key := kindOf(feature)
+	return key, k == word
+}
