@@ -161,7 +161,7 @@ func TestAdaptiveCenters(t *testing.T) {
 	s := alone(t, `"k":3`)
 	s.feed(t, 0, 300, func(i int) *datum.Datum {
 		d := topics(i)
-		d.AddString("color", []string{"Red", "green", "blue"}[i%3])
+		d.AddString("color", []string{"Red", "green", "light-blue"}[i%3])
 		d.Nums = blobs(i).Nums
 		if i == 100 {
 			d.Nums[0].Value = 1e9
@@ -173,7 +173,7 @@ func TestAdaptiveCenters(t *testing.T) {
 		if x, y := value(t, &c, "x"), value(t, &c, "y"); math.Abs(x-middles[which][0]) > 0.4 || math.Abs(y-middles[which][1]) > 400 {
 			t.Errorf("blob %d has its center at %v, %v", which, x, y)
 		}
-		if len(c.Strings) != 2 || string(c.Strings[0].Value) != []string{"red", "green", "blue"}[which] ||
+		if len(c.Strings) != 2 || string(c.Strings[0].Value) != []string{"red", "green", "light-blue"}[which] ||
 			strings.Count(string(c.Strings[1].Value), fmt.Sprintf("topic%c", 'a'+which)) != 10 {
 			t.Errorf("blob %d has the words %s", which, c.Strings)
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"unicode"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/fv"
@@ -41,14 +42,29 @@ func (s *Stream) Center(cluster int, v *fv.Vector) (texts []datum.Pair) {
 		slices.SortFunc(list, func(a, b scored) int { return cmp.Or(cmp.Compare(b.score, a.score), cmp.Compare(a.name, b.name)) })
 		key := space.keys.Name(uint32(number))
 		var text []string
-		for _, w := range list[:min(len(list), int(math.Round(space.words[number])), maxWords)] {
+		for i, w := range list[:min(len(list), maxWords)] {
+			// Words with the same score probably belong together, as in "new york".
+			if i >= int(math.Round(space.words[number])) && w.score < list[i-1].score {
+				break
+			}
 			text = append(text, w.name[len(key)+1:])
 		}
 		if len(text) > 0 {
-			texts = append(texts, datum.Pair{Key: []byte(key), Value: []byte(strings.Join(text, " "))})
+			texts = append(texts, datum.Pair{Key: []byte(key), Value: []byte(strings.Join(withoutParts(text), " "))})
 		}
 	}
 	return texts
+}
+
+// withoutParts returns words without those that are parts of others, as "york" is of "new-york".
+func withoutParts(words []string) []string {
+	var parts []string
+	for _, w := range words {
+		if split := strings.FieldsFunc(w, func(r rune) bool { return unicode.IsPunct(r) || unicode.IsSymbol(r) }); len(split) > 1 {
+			parts = append(parts, split...)
+		}
+	}
+	return slices.DeleteFunc(words, func(w string) bool { return slices.Contains(parts, w) })
 }
 
 // coordinate returns a coordinate of the mean, and whether any row has the feature.
