@@ -29,9 +29,9 @@ func errNoServer(name []byte) error {
 func errNoIssuer(name, id []byte) error {
 	server, ok := pending.Issuer(string(id[:min(len(id), 256)]))
 	if !ok {
-		return fmt.Errorf("%q is not an id of predict", id[:min(len(id), 64)])
+		return fmt.Errorf("%q is not an id of predict or choose", id[:min(len(id), 64)])
 	}
-	return fmt.Errorf("the server that made this prediction, %s, is not active in the cluster %s", server, name)
+	return fmt.Errorf("the server that made this prediction or choice, %s, is not active in the cluster %s", server, name)
 }
 
 func errNoRing(key []byte) error {

@@ -106,9 +106,9 @@ func TestIssuer(t *testing.T) {
 		}
 	}
 	for id, want := range map[string]string{
-		"127.0.0.1_1-7f": "the server that made this prediction, 127.0.0.1_1, is not active in the cluster c",
-		"":               `"" is not an id of predict`,
-		"7f":             `"7f" is not an id of predict`,
+		"127.0.0.1_1-7f": "the server that made this prediction or choice, 127.0.0.1_1, is not active in the cluster c",
+		"":               `"" is not an id of predict or choose`,
+		"7f":             `"7f" is not an id of predict or choose`,
 	} {
 		if got, err := c.CallArgs(t.Context(), "label", "c", id, "spam"); err == nil || err.Error() != want {
 			t.Errorf("%q: % x, %v", id, got, err)
