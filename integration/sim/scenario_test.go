@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 )
 
@@ -105,6 +106,32 @@ func TestKeysOfAnAbsentOwnerGetTwoCopiesAgain(t *testing.T) {
 		time.Sleep(time.Second)
 		s.kill(s.machines[1])
 		s.wantAll()
+	})
+}
+
+// The server that stands in for an absent owner has only the latest items of a user.
+func TestStandInsDoNotTruncateRows(t *testing.T) {
+	scenario(t, "recommender/starter", 3, func(s *schedule) {
+		s.kill(s.machines[0])
+		time.Sleep(2 * coordtest.FakeTimeout)
+		for _, u := range s.oracle.updates {
+			s.must(proxyAddr, "update_row", u.id, numbers("y"))
+			s.must(proxyAddr, "update_row", "new "+u.id, numbers("x"))
+			s.must(proxyAddr, "update_row", "new "+u.id, numbers("y"))
+		}
+		time.Sleep(5 * time.Second)
+		for _, m := range s.machines[1:3] {
+			both := []any{[]any{}, []any{[]any{"x", 1.0}, []any{"y", 1.0}}}
+			rows, err := s.at(m.addr()).get("similar_row_from_datum_and_score", both, 0.99)
+			if check(s.t, err); len(rows.(goldentest.List)) != 2*len(s.oracle.updates) {
+				s.t.Errorf("%d of %d rows are complete on %d", len(rows.(goldentest.List)), 2*len(s.oracle.updates), m.port)
+			}
+			for _, u := range s.oracle.updates {
+				if items, err := s.at(m.addr()).get("recommend_from_id", u.id, 1); err != nil || len(items.(goldentest.List)) > 0 {
+					s.t.Errorf("%s has all items, but %d recommends %v, %v", u.id, m.port, items, err)
+				}
+			}
+		}
 	})
 }
 

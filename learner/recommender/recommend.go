@@ -59,7 +59,8 @@ func (r Recommender) readUser(c *call) int {
 	if r.Model.Original(c.id, &c.vector); !ok {
 		return -1
 	}
-	if !r.Model.HasOriginal(c.id) { // another server owns the row
+	if !r.Model.HasOriginal(c.id) || r.Model.StandsIn(c.id) { // another server owns the row
+		c.vector.Reset()
 		for item, x := range r.users().Values(row) {
 			c.vector.AppendString(r.users().Name(item), x)
 		}

@@ -108,6 +108,9 @@ func readExact(e edition.Edition, name string) reader {
 				}
 			})
 			x.Rows, x.nearestTo = rows, rows.NearestTo
+			if e > edition.First {
+				x.values = rows.Points
+			}
 			return nil
 		}
 	}

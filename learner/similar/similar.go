@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/points"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/sparse"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
@@ -88,6 +89,8 @@ type Index struct {
 	// nearestTo ranks rows by the stored data of a row. If it is nil, the
 	// original features of the row are used.
 	nearestTo func(row, limit int, dst []topk.Match) []topk.Match
+	// values, if set, returns the rows with their original values, as all nodes have them.
+	values func() *points.Column
 	// optional, if set, reports whether a row without a feature has a missing value, not 0.
 	optional   func(feature string) bool
 	merges     bool // whether Rows.Set keeps other features of a row
@@ -198,12 +201,16 @@ func (x *Index) Update(id []byte, v *fv.Vector) error {
 	case !x.touchFirst && !u.CanTouch(id):
 		return unlearner.Full("row", id)
 	}
-	if x.originals.Merge(id, v); owning.Recorded(x.env.Peers) != nil && !x.env.Owns(id, copies) {
+	standsIn := x.StandsIn(id)
+	if x.originals.Merge(id, v); standsIn {
 		x.originals.MarkRemoved(id, stoodIn)
 	}
 	if !x.merges {
 		v = &x.vector
 		x.originals.Vector(id, v)
+	}
+	if standsIn && x.values != nil {
+		x.addShared(id, v)
 	}
 	x.Rows.Hash(v, &x.query)
 	if err := x.Rows.Set(id, &x.query); err != nil {
@@ -213,6 +220,31 @@ func (x *Index) Update(id []byte, v *fv.Vector) error {
 		x.unlearner.Touch(id)
 	}
 	return nil
+}
+
+// StandsIn reports whether a recorded ring assigns a row to other nodes. What this node has of its
+// original features may then be incomplete.
+func (x *Index) StandsIn(id []byte) bool {
+	return owning.Recorded(x.env.Peers) != nil && !x.env.Owns(id, copies)
+}
+
+// addShared appends the features of a row in the index that a vector lacks. A stand-in has only the
+// latest features, but MIX may prefer its row to that of the owner.
+func (x *Index) addShared(id []byte, v *fv.Vector) {
+	row, ok := x.Rows.Find(id)
+	if !ok {
+		return
+	}
+	has := make(map[string]bool, v.Len())
+	for i := range v.Len() {
+		has[string(v.Key(i))] = true
+	}
+	rows := x.values()
+	for feature, value := range rows.Values(row) {
+		if name := rows.Name(feature); !has[name] {
+			v.AppendString(name, value)
+		}
+	}
 }
 
 // Remove removes a row, if there is one.
