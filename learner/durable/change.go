@@ -18,7 +18,8 @@ var adjustable = map[string][]string{
 	"regression": {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
 
-// keeps reports whether the model of a server stays valid when its configuration changes.
+// keeps reports whether the model of a server stays valid when its configuration changes. Beside
+// the adjustable parameters, "evaluate" and the "max_keys" of stat may change.
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -28,7 +29,7 @@ func keeps(typ string, before, after *config.Value) bool {
 		if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
 			parameter = nil // so that a configuration without parameters can get some
 		}
-		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate")
+		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("max_keys")
 	}
 	p, before := fixed(before)
 	q, after := fixed(after)

@@ -20,5 +20,13 @@ var statService = &Service{
 			args{key, {"degree", "int32", "The moment's degree, such as 2 for squares."}, {"center", "double", "The center."}},
 			result{"moment", "double", "The mean of (value - center) to the power of the degree."}),
 		clearMethod("Deletes all keys and values."),
+		keyed("count", 1, "Returns how many values a key has in the window.", args{key},
+			result{"count", "uint64", "The number of values, 0 for an unknown key."}),
+		keyed("mean", 1, "Returns the mean of a key's values.", args{key}, result{"mean", "double", "The arithmetic mean."}),
+		keyed("quantile", 1, "Returns a quantile of a key's values.",
+			args{key, {"probability", "double", "From 0 to 1, such as 0.5 for the median and 0.95 for the 95th percentile."}},
+			result{"quantile", "double", "The quantile, interpolated linearly between the values."}),
+		deleting(keyedLearn("remove_key", 1, "Deletes a key with its values.", args{key},
+			result{"removed", "bool", "Whether the key had values."}, AllAnd)),
 	},
 }

@@ -1,22 +1,21 @@
-// Package stat keeps the latest values of all keys in one window and computes
-// statistics for each key: sum, standard deviation, minimum, maximum and
-// moments. Nodes share the entropy, which shows how evenly the values are
-// distributed over the keys.
+// Package stat keeps the latest values of keys and computes statistics for each
+// key, such as the mean, quantiles and moments. In edition 2, each key has its
+// own window; in edition 1, all share one. Nodes share the entropy, which shows
+// how evenly the values are distributed over the keys.
 package stat
 
 import (
 	"fmt"
 	"math"
-	"strconv"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Stat is the engine of the stat service.
+// Stat is the engine of the stat service in edition 1.
 type Stat struct {
 	env      engine.Env
 	window   *window
@@ -27,9 +26,12 @@ type Stat struct {
 // New builds a stat engine from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
-	_, cfg, err := edition.Read(cfg)
+	ed, cfg, err := edition.Read(cfg)
 	if err != nil {
 		return nil, err
+	}
+	if ed >= edition.Second {
+		return newPerKey(cfg, env)
 	}
 	o := config.Read(cfg, "")
 	size := o.Int("window_size")
@@ -40,13 +42,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, config.InvalidParameter("1 <= window_size")
 	}
 	s := &Stat{env: env, window: newWindow(uint64(size))}
-	s.mixables = []engine.Mixable{engine.Whole[spread]{
-		Get:    func() spread { return s.window.spread() },
-		Set:    func(all spread) { s.shared = all },
-		Add:    func(sum, next spread) spread { return spread{sum.e + next.e, sum.n + next.n} },
-		Append: appendSpread,
-		Read:   readSpread,
-	}}
+	s.mixables = sharing(func() spread { return s.window.spread() }, &s.shared)
 	return s, nil
 }
 
@@ -61,20 +57,18 @@ func (s *Stat) Handlers() map[string]engine.Handler {
 		"entropy": engine.Do1(s.entropy),
 		"moment":  engine.Do3(s.moment),
 		"clear":   engine.Do0(s.clear),
+
+		"count":      engine.Do1(s.count),
+		"mean":       sampler(s.sample).statistic(sample.mean),
+		"quantile":   sampler(s.sample).quantile,
+		"remove_key": engine.Do1(s.removeKey),
 	}
 }
 
 func (s *Stat) push(c *engine.Call) error {
-	key, err := c.Args.Raw()
+	key, value, err := readPush(&c.Args)
 	if err != nil {
 		return err
-	}
-	value, err := c.Args.Float64()
-	if err != nil {
-		return err
-	}
-	if !finite.Ok(value) {
-		return finite.Check("the value of "+strconv.Quote(string(key)), value)
 	}
 	c.Acquire()
 	s.window.push(key, value, uint64(c.Time(s.env.Now).Unix()))
@@ -97,12 +91,42 @@ func notFound(method string, key []byte) error {
 	return fmt.Errorf("%s: key %s not found", method, key)
 }
 
+func (s *Stat) sample(key []byte) (sample, error) {
+	if k := s.window.find(key); k != nil {
+		return slices.Collect(s.window.values(k)), nil
+	}
+	return nil, errNoValues(key)
+}
+
+func (s *Stat) count(key []byte) (uint64, error) {
+	if k := s.window.find(key); k != nil {
+		return k.n, nil
+	}
+	return 0, nil
+}
+
+// removeKey builds the window again without a key.
+func (s *Stat) removeKey(key []byte) (bool, error) {
+	old := s.window
+	removed := old.find(key)
+	if removed == nil {
+		return false, nil
+	}
+	s.window = newWindow(old.size)
+	for i := old.first; i < old.next; i++ {
+		if e := old.at(i); &old.list[e.key] != removed {
+			s.window.append([]byte(old.list[e.key].name), e.value, e.when)
+		}
+	}
+	return true, nil
+}
+
 // entropy returns the entropy of all keys. It ignores its argument.
 func (s *Stat) entropy([]byte) (float64, error) {
 	if s.shared.n == 0 {
 		return s.window.entropy(), nil
 	}
-	return math.Log(s.shared.n) - s.shared.e/s.shared.n, nil
+	return s.shared.entropy(), nil
 }
 
 // moment returns the mean of (value - center)^degree, or -1 if the degree is
@@ -134,6 +158,19 @@ func (s *Stat) Mixables() []engine.Mixable { return s.mixables }
 type spread struct {
 	e float64 // the sum of n_k ln n_k over the keys
 	n float64 // the number of values
+}
+
+func (s spread) entropy() float64 { return math.Log(s.n) - s.e/s.n }
+
+// sharing returns the mixables that add up the own spreads of all nodes.
+func sharing(own func() spread, all *spread) []engine.Mixable {
+	return []engine.Mixable{engine.Whole[spread]{
+		Get:    own,
+		Set:    func(sum spread) { *all = sum },
+		Add:    func(sum, next spread) spread { return spread{sum.e + next.e, sum.n + next.n} },
+		Append: appendSpread,
+		Read:   readSpread,
+	}}
 }
 
 // appendSpread appends what MIX exchanges.

@@ -90,3 +90,45 @@ func (s Stat) Moment(ctx context.Context, key string, degree int, center float64
 func (s Stat) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))
 }
+
+// Count returns how many values a key has in the window.
+//
+//   - key: the key
+//   - count: the number of values, 0 for an unknown key
+func (s Stat) Count(ctx context.Context, key string) (count uint64, err error) {
+	e := s.encoder(1)
+	e.string(key)
+	return call(ctx, s.Common, "count", always, e, (*decoder).Uint64)
+}
+
+// Mean returns the mean of a key's values.
+//
+//   - key: the key
+//   - mean: the arithmetic mean
+func (s Stat) Mean(ctx context.Context, key string) (mean float64, err error) {
+	e := s.encoder(1)
+	e.string(key)
+	return call(ctx, s.Common, "mean", always, e, (*decoder).Float64)
+}
+
+// Quantile returns a quantile of a key's values.
+//
+//   - key: the key
+//   - probability: from 0 to 1, such as 0.5 for the median and 0.95 for the 95th percentile
+//   - quantile: the quantile, interpolated linearly between the values
+func (s Stat) Quantile(ctx context.Context, key string, probability float64) (quantile float64, err error) {
+	e := s.encoder(2)
+	e.string(key)
+	e.double(probability)
+	return call(ctx, s.Common, "quantile", always, e, (*decoder).Float64)
+}
+
+// RemoveKey deletes a key with its values.
+//
+//   - key: the key
+//   - removed: whether the key had values
+func (s Stat) RemoveKey(ctx context.Context, key string) (removed bool, err error) {
+	e := s.encoder(1)
+	e.string(key)
+	return call(ctx, s.Common, "remove_key", ifNotSent, e, (*decoder).Bool)
+}

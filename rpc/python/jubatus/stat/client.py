@@ -110,3 +110,52 @@ class Stat(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
+
+    def count(self, key: str) -> int:
+        """Returns how many values a key has in the window.
+
+        Args:
+            key: The key.
+
+        Returns:
+            The number of values, 0 for an unknown key.
+        """
+        return self.jubatus_client.call(
+            "count", [key], TInt(False, 8), [TString()])
+
+    def mean(self, key: str) -> float:
+        """Returns the mean of a key's values.
+
+        Args:
+            key: The key.
+
+        Returns:
+            The arithmetic mean.
+        """
+        return self.jubatus_client.call(
+            "mean", [key], TFloat(), [TString()])
+
+    def quantile(self, key: str, probability: float) -> float:
+        """Returns a quantile of a key's values.
+
+        Args:
+            key: The key.
+            probability: From 0 to 1, such as 0.5 for the median and 0.95 for the 95th percentile.
+
+        Returns:
+            The quantile, interpolated linearly between the values.
+        """
+        return self.jubatus_client.call(
+            "quantile", [key, probability], TFloat(), [TString(), TFloat()])
+
+    def remove_key(self, key: str) -> bool:
+        """Deletes a key with its values.
+
+        Args:
+            key: The key.
+
+        Returns:
+            Whether the key had values.
+        """
+        return self.jubatus_client.call(
+            "remove_key", [key], TBool(), [TString()])
