@@ -109,6 +109,8 @@ func TestClusterRefusesPartialAnswers(t *testing.T) {
 	if _, failure := x.servers[0].try("create_edge", "ann", list{goldentest.Map{}, "ann", "cy"}); !strings.HasPrefix(failure, errUnconfirmed.Error()) {
 		t.Errorf("an update fails with %q", failure)
 	}
+	x.down = nil
+	x.servers[1].want(list{goldentest.Map{}, list{}, list{int64(1)}}, "get_node", "ann")
 }
 
 func TestEnoughAnswers(t *testing.T) {

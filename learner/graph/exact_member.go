@@ -155,14 +155,24 @@ func (m *member) createNode(c *engine.Call) (name string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return name, m.replicate(c, m.stamp(c, record{name: name, live: true}))
+	return name, m.create(c, m.stamp(c, record{name: name, live: true}))
 }
 
 func (m *member) createEdge(c *engine.Call, e record) (id uint64, err error) {
 	if e.id, err = m.newID(c); err != nil {
 		return 0, err
 	}
-	return e.id, m.replicate(c, m.stamp(c, e.withEnds()...))
+	return e.id, m.create(c, m.stamp(c, e.withEnds()...))
+}
+
+// create replicates records, of which the last has a new id. If that fails, it removes the last one
+// again, because a call that is repeated gets another id.
+func (m *member) create(c *engine.Call, list []record) error {
+	err := m.replicate(c, list)
+	if err != nil {
+		m.put(c, m.stamp(c, list[len(list)-1].removal()), nil)
+	}
+	return err
 }
 
 func (m *member) newID(c *engine.Call) (uint64, error) {

@@ -94,9 +94,12 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 	}
 	running, members := 1+len(others), owning.Members(m.env.Peers)
 	answered := []string{self.ID}
+	enough := func() bool {
+		return enoughAnswers(len(answered), running, members) && (len(answered) >= members || owning.Collected(m.env.Peers, answered[1:]))
+	}
 	var failure error
 	for _, p := range others {
-		if m.peers.stalled(p) && enoughAnswers(len(answered), running, members) {
+		if m.peers.stalled(p) && enough() {
 			continue
 		}
 		switch err := m.fetch(c, p); {
@@ -108,7 +111,7 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 			failure = err
 		}
 	}
-	if !enoughAnswers(len(answered), running, members) {
+	if !enough() {
 		return fmt.Errorf("only %d of %d servers answer: %w", len(answered), max(members, running),
 			cmp.Or(failure, errors.New("jubatus cluster check lists those that are away")))
 	}
