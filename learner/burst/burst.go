@@ -1,11 +1,13 @@
 // Package burst detects when keywords suddenly become frequent in a stream of
 // documents. Each document has a position, such as a time. Documents are
 // counted in batches of positions, and a window is a fixed number of
-// consecutive batches. For each keyword, an automaton determines the batches
-// of a window in which the keyword is in a burst, and how strong the burst is.
+// consecutive batches. The method baseline compares each batch with the normal
+// rate of a keyword.
 //
-// In a cluster, all servers have all keywords, and the hash ring assigns each
-// keyword to two servers that process it.
+// With the original's method, an automaton determines the batches of a window in
+// which a keyword is in a burst, and how strong the burst is. In a cluster, all
+// servers have all keywords, and the hash ring assigns each keyword to two
+// servers that process it.
 package burst
 
 import (
@@ -20,7 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Burst is the engine of the burst service.
+// Burst is the engine of the burst service with the original's method.
 type Burst struct {
 	options options
 	peers   engine.Peers // nil if there are none; then every keyword is processed
@@ -43,9 +45,12 @@ type Burst struct {
 // New builds the engine from its configuration. Errors are those of package
 // config.
 func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
-	_, cfg, err := edition.Read(cfg)
+	e, cfg, err := edition.Read(cfg)
 	if err != nil {
 		return nil, err
+	}
+	if method, ok := cfg.Member("method"); ok && method.Str == "baseline" && e >= edition.Second {
+		return newBaseline(cfg)
 	}
 	o, err := readOptions(cfg)
 	if err != nil {
@@ -96,10 +101,12 @@ func (b *Burst) addKeyword(c *engine.Call) error {
 	return nil
 }
 
-// allKeywords appends [[keyword, scaling, gamma]…].
-func (b *Burst) allKeywords(out []byte) []byte {
-	out = mpack.AppendArrayHeader(out, len(b.keywords))
-	for _, k := range b.keywords {
+func (b *Burst) allKeywords(out []byte) []byte { return appendKeywords(out, b.keywords) }
+
+// appendKeywords appends [[keyword, scaling, gamma]…].
+func appendKeywords(out []byte, keywords []*keyword) []byte {
+	out = mpack.AppendArrayHeader(out, len(keywords))
+	for _, k := range keywords {
 		out = mpack.AppendArrayHeader(out, 3)
 		out = mpack.AppendRaw(out, k.name)
 		out = mpack.AppendFloat64(out, k.scaling)

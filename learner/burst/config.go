@@ -7,7 +7,7 @@ import (
 )
 
 // readOptions reads and checks the configuration. The name of the method is
-// ignored: there is only one.
+// ignored, as in the original.
 func readOptions(cfg *config.Value) (options, error) {
 	top := config.Read(cfg, "")
 	top.String("method")

@@ -1,6 +1,7 @@
 package jsonwire
 
 import (
+	"cmp"
 	"fmt"
 	"net/url"
 	"slices"
@@ -144,6 +145,9 @@ func exampleMembers(fields []service.Field) string {
 	return "{" + strings.Join(members, ", ") + "}"
 }
 
+// usualNumbers are the examples for fields in which 0.5 is refused or unusual.
+var usualNumbers = map[string]string{"scaling_param": "2", "gamma": "1"}
+
 func example(name string, t *service.Type) string {
 	switch t.Kind {
 	case service.String:
@@ -153,7 +157,7 @@ func example(name string, t *service.Type) string {
 	case service.Int32, service.Uint32, service.Uint64:
 		return "1"
 	case service.Float, service.Double:
-		return "0.5"
+		return cmp.Or(usualNumbers[name], "0.5")
 	case service.Datum:
 		return `{"text": "cheap pills", "price": 9.5}`
 	case service.List:
