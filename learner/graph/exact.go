@@ -164,9 +164,9 @@ func (x *exact) getNode(c *engine.Call) error {
 		return err
 	}
 	return x.read(c, func(g *network) error {
-		v, err := g.node(name)
+		slot, err := g.node(name)
 		if err == nil {
-			c.Out = v.appendValue(c.Out)
+			c.Out = g.appendNode(c.Out, &g.nodes.rows[slot])
 		}
 		return err
 	})
@@ -233,12 +233,12 @@ func (x *exact) getCentrality(c *engine.Call) error {
 		return fmt.Errorf("there is no centrality of type %d: the only type is 0, PageRank", kind)
 	}
 	return x.read(c, func(g *network) error {
-		v, err := g.node(name)
+		slot, err := g.node(name)
 		if err != nil {
 			return err
 		}
-		score, ok := g.ranks(string(key), x.damping)[v]
-		if !ok {
+		score := g.ranks(string(key), x.damping)[slot]
+		if score == 0 {
 			return fmt.Errorf("the node %.100q lacks a property that the query demands of nodes", name)
 		}
 		c.Out = mpack.AppendFloat64(c.Out, score)
@@ -261,10 +261,10 @@ func (x *exact) getShortestPath(c *engine.Call) error {
 		if err != nil {
 			return err
 		}
-		path := shortestPath(source, target, q.longest, &selected)
+		path := g.shortestPath(source, target, q.longest, &selected)
 		c.Out = mpack.AppendArrayHeader(c.Out, len(path))
-		for _, v := range path {
-			c.Out = mpack.AppendRaw(c.Out, v.name)
+		for _, slot := range path {
+			c.Out = mpack.AppendRaw(c.Out, g.nodes.rows[slot].name)
 		}
 		return nil
 	})

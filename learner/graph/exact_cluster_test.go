@@ -201,8 +201,8 @@ func TestClusterStaysSmall(t *testing.T) {
 		x.do("remove_edge", "ann", x.do("create_edge", "ann", list{goldentest.Map{}, "ann", "bob"}))
 	}
 	x.servers[0].want(list{}, "get_shortest_path", between("ann", "bob", 0))
-	if m := x.member(0); len(m.own.log) > 20 || len(m.mirror.graph.edges) > 16 || len(goldentest.Diff(m)) > 2 {
-		t.Errorf("%d changes, %d mirrored edges, a diff of %d bytes", len(m.own.log), len(m.mirror.graph.edges), len(goldentest.Diff(m)))
+	if m := x.member(0); len(m.own.log) > 20 || len(m.mirror.graph.removed) > 16 || len(goldentest.Diff(m)) > 2 {
+		t.Errorf("%d changes, %d mirrored edges, a diff of %d bytes", len(m.own.log), len(m.mirror.graph.removed), len(goldentest.Diff(m)))
 	}
 }
 

@@ -147,7 +147,7 @@ func (m *member) createNode(c *engine.Call) (name string, err error) {
 	}
 	name = strconv.FormatUint(id, 10)
 	err = m.read(c, func(g *network) error {
-		for g.nodes[name] != nil { // a client has chosen this name
+		for g.nodes.get(name) != nil { // a client has chosen this name
 			name += "_"
 		}
 		return nil

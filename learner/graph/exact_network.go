@@ -2,48 +2,56 @@ package graph
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// network is a whole graph of edition 2, with adjacency lists. Their order depends on the history,
-// so no answer may depend on it.
+// network is a whole graph of edition 2, with adjacency lists. Nodes and edges refer to each other
+// by their slots, which the garbage collector need not follow. Slots and the order of lists depend on
+// the history, so no answer may depend on them.
 type network struct {
-	nodes      map[string]*vertex
-	edges      map[uint64]*link
-	tombstones bool // whether it keeps them, because outdated records may still arrive
-	rankings   rankCache
+	nodes table[string, vertex]
+	edges table[uint64, link]
+	// removed has the tombstones of edges. It is nil if no outdated records can arrive, and nodes then have none either.
+	removed  map[uint64]record
+	rankings rankCache
 }
 
-// vertex is a node with its edges.
+// vertex is a node with the slots of its edges.
 type vertex struct {
 	record
-	in, out []*link
+	in, out []uint32
 }
 
-// link is an edge. Unless it is live, it is in no list.
+// link is an edge that exists.
 type link struct {
-	record
-	from, to    *vertex
-	outAt, inAt int // its indexes in from.out and to.in
+	id, changed uint64
+	properties  properties
+	from, to    uint32 // the slots of its ends
+	outAt, inAt uint32 // its indexes in their lists
 }
 
 func newNetwork(tombstones bool) *network {
-	return &network{nodes: map[string]*vertex{}, edges: map[uint64]*link{}, tombstones: tombstones}
+	g := new(network)
+	if tombstones {
+		g.removed = map[uint64]record{}
+	}
+	return g
 }
 
 // exists reports whether the node is part of the graph. An edge keeps its ends there, even if
 // another server has removed them while it was created.
 func (v *vertex) exists() bool { return v.present() || len(v.in)+len(v.out) > 0 }
 
-// appendValue appends the result of get_node.
-func (v *vertex) appendValue(b []byte) []byte {
+// appendNode appends the result of get_node.
+func (g *network) appendNode(b []byte, v *vertex) []byte {
 	b = v.properties.append(mpack.AppendArrayHeader(b, 3))
-	for _, list := range [...][]*link{v.in, v.out} {
-		ids := make([]uint64, len(list))
-		for i, e := range list {
-			ids[i] = e.id
+	for _, slots := range [...][]uint32{v.in, v.out} {
+		ids := make([]uint64, len(slots))
+		for i, slot := range slots {
+			ids[i] = g.edges.rows[slot].id
 		}
 		slices.Sort(ids)
 		b = appendNumbers(b, ids...)
@@ -51,43 +59,51 @@ func (v *vertex) appendValue(b []byte) []byte {
 	return b
 }
 
-// node returns a node that exists.
-func (g *network) node(name string) (*vertex, error) {
-	if v := g.nodes[name]; v != nil && v.exists() {
-		return v, nil
+// node returns the slot of a node that exists.
+func (g *network) node(name string) (uint32, error) {
+	if slot, ok := g.nodes.find(name); ok && g.nodes.rows[slot].exists() {
+		return slot, nil
 	}
-	return nil, fmt.Errorf("there is no node %.100q", name)
+	return 0, fmt.Errorf("there is no node %.100q", name)
 }
 
-// edge returns an edge that exists.
-func (g *network) edge(id uint64) (*link, error) {
-	if e := g.edges[id]; e != nil && e.live {
-		return e, nil
+// edge returns the record of an edge. If it does not exist, that is its tombstone or the zero record.
+func (g *network) edge(id uint64) (record, error) {
+	r := g.stored(recordKey{id: id})
+	if !r.live {
+		return r, fmt.Errorf("there is no edge %d", id)
 	}
-	return nil, fmt.Errorf("there is no edge %d", id)
+	return r, nil
 }
 
 // stored returns the record with a key, or the zero record.
-func (g *network) stored(k recordKey) *record {
-	if k.name == "" {
-		if e := g.edges[k.id]; e != nil {
-			return &e.record
+func (g *network) stored(k recordKey) record {
+	if k.name != "" {
+		if v := g.nodes.get(k.name); v != nil {
+			return v.record
 		}
-	} else if v := g.nodes[k.name]; v != nil {
-		return &v.record
+		return record{}
 	}
-	return new(record)
+	e := g.edges.get(k.id)
+	if e == nil {
+		return g.removed[k.id]
+	}
+	return record{
+		name: g.nodes.rows[e.from].name, target: g.nodes.rows[e.to].name,
+		id: e.id, changed: e.changed, live: true, properties: e.properties,
+	}
 }
 
 // nodeRemoval is the decision of remove_node; see backend.change.
 func (g *network) nodeRemoval(name string) (record, error) {
-	v, err := g.node(name)
+	slot, err := g.node(name)
 	if err != nil {
-		if removed := g.nodes[name]; removed != nil {
+		if removed := g.nodes.get(name); removed != nil {
 			return removed.record, err
 		}
 		return record{}, err
 	}
+	v := &g.nodes.rows[slot]
 	if len(v.in)+len(v.out) > 0 {
 		return record{}, fmt.Errorf("the node %.100q still has edges (%d in, %d out): remove them first; get_node lists them",
 			name, len(v.in), len(v.out))
@@ -98,10 +114,7 @@ func (g *network) nodeRemoval(name string) (record, error) {
 // edgeRemoval is the decision of remove_edge.
 func (g *network) edgeRemoval(id uint64) (record, error) {
 	e, err := g.edge(id)
-	if err != nil {
-		return *g.stored(recordKey{id: id}), err
-	}
-	return e.removal(), nil
+	return e.removal(), err
 }
 
 // edgeUpdate is the decision of update_edge.
@@ -114,88 +127,84 @@ func (g *network) edgeUpdate(id uint64, v edgeValue) (record, error) {
 		return record{}, fmt.Errorf("the edge %d leads from %.100q to %.100q, and its ends cannot change: remove it and create another one",
 			id, e.name, e.target)
 	}
-	r := e.record
-	r.properties = v.properties
-	return r, nil
+	e.properties = v.properties
+	return e, nil
 }
 
 // merge joins a record with what the graph has.
 func (g *network) merge(r *record) {
 	if !r.isEdge() {
-		v := g.vertex(r.name)
-		if v.join(r) {
+		slot := g.vertex(r.name)
+		if g.nodes.rows[slot].join(r) {
 			g.rankings.reset()
 		}
-		g.prune(v)
+		g.prune(slot)
 		return
 	}
-	e := g.edges[r.id]
-	if e == nil {
-		e = new(link)
-		g.edges[r.id] = e
-	}
+	e := g.stored(r.key())
+	existed := e.live
 	if !e.join(r) {
 		return
 	}
 	g.rankings.reset()
-	from, to := e.from, e.to
-	if from != nil {
-		e.detach()
+	if existed {
+		g.detach(e.id)
 	}
 	if e.live {
-		e.attach(g.vertex(e.name), g.vertex(e.target))
-	} else if !g.tombstones {
-		delete(g.edges, e.id)
-	}
-	if from != nil {
-		g.prune(from)
-		g.prune(to)
+		g.attach(&e)
+	} else if g.removed != nil {
+		g.removed[e.id] = e
 	}
 }
 
-// vertex returns the entry for a name, and adds it if necessary.
-func (g *network) vertex(name string) *vertex {
-	v := g.nodes[name]
-	if v == nil {
-		v = &vertex{record: record{name: name}}
-		g.nodes[name] = v
+// vertex returns the slot for a name, and adds it if necessary.
+func (g *network) vertex(name string) uint32 {
+	if slot, ok := g.nodes.find(name); ok {
+		return slot
 	}
-	return v
+	return g.nodes.add(name, vertex{record: record{name: name}})
 }
 
-// prune deletes the entry of a node that does not exist, unless it is needed as a tombstone.
-func (g *network) prune(v *vertex) {
-	if !v.exists() && !(g.tombstones && v.tombstone()) {
-		delete(g.nodes, v.name)
+// prune frees the slot of a node that does not exist, unless it is needed as a tombstone.
+func (g *network) prune(slot uint32) {
+	if v := &g.nodes.rows[slot]; !v.exists() && (g.removed == nil || !v.tombstone()) {
+		g.nodes.remove(v.name)
 	}
 }
 
-func (e *link) attach(from, to *vertex) {
-	e.name, e.target = from.name, to.name // equal strings, whose memory all edges then share
-	e.from, e.to, e.outAt, e.inAt = from, to, len(from.out), len(to.in)
-	from.out, to.in = append(from.out, e), append(to.in, e)
+// attach adds an edge.
+func (g *network) attach(r *record) {
+	e := link{id: r.id, changed: r.changed, properties: r.properties, from: g.vertex(r.name), to: g.vertex(r.target)}
+	from, to := &g.nodes.rows[e.from], &g.nodes.rows[e.to]
+	e.outAt, e.inAt = uint32(len(from.out)), uint32(len(to.in))
+	slot := g.edges.add(e.id, e)
+	from.out, to.in = append(from.out, slot), append(to.in, slot)
 }
 
-// detach removes an edge from the lists of its ends in constant time: the last edge takes its place.
-func (e *link) detach() {
-	out, in := e.from.out, e.to.in
-	lastOut, lastIn := out[len(out)-1], in[len(in)-1]
-	out[e.outAt], lastOut.outAt = lastOut, e.outAt
-	in[e.inAt], lastIn.inAt = lastIn, e.inAt
-	e.from.out, e.to.in = slices.Delete(out, len(out)-1, len(out)), slices.Delete(in, len(in)-1, len(in))
-	e.from, e.to = nil, nil
+// detach deletes an edge in constant time: in the lists of its ends, the last edge takes its place.
+func (g *network) detach(id uint64) {
+	e := *g.edges.get(id)
+	from, to := &g.nodes.rows[e.from], &g.nodes.rows[e.to]
+	lastOut, lastIn := from.out[len(from.out)-1], to.in[len(to.in)-1]
+	from.out[e.outAt], g.edges.rows[lastOut].outAt = lastOut, e.outAt
+	to.in[e.inAt], g.edges.rows[lastIn].inAt = lastIn, e.inAt
+	from.out, to.in = from.out[:len(from.out)-1], to.in[:len(to.in)-1]
+	g.edges.remove(id)
+	if g.prune(e.from); e.to != e.from {
+		g.prune(e.to)
+	}
 }
 
 // records returns those of all nodes and edges, in any order.
 func (g *network) records() []record {
-	list := make([]record, 0, len(g.nodes)+len(g.edges))
-	for _, v := range g.nodes {
-		if v.changed > 0 || v.linked > 0 {
+	list := make([]record, 0, g.nodes.len()+g.edges.len())
+	for i := range g.nodes.rows {
+		if v := &g.nodes.rows[i]; v.changed > 0 || v.linked > 0 {
 			list = append(list, v.record)
 		}
 	}
-	for _, e := range g.edges {
-		list = append(list, e.record)
+	for id := range g.edges.slots {
+		list = append(list, g.stored(recordKey{id: id}))
 	}
-	return list
+	return slices.AppendSeq(list, maps.Values(g.removed))
 }

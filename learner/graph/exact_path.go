@@ -4,32 +4,33 @@ import "slices"
 
 // search is one half of a bidirectional breadth-first search.
 type search struct {
+	*network
 	backward bool
-	frontier []*vertex
+	frontier []uint32
 	depth    uint32
-	reached  map[*vertex]step
+	reached  map[uint32]step
 }
 
 // step is how a search has reached a node.
 type step struct {
-	from  *vertex // nil at the start
+	from  uint32 // the slot of the node before, unless depth is 0
 	depth uint32
 }
 
-func newSearch(start *vertex, backward bool) *search {
-	return &search{backward: backward, frontier: []*vertex{start}, reached: map[*vertex]step{start: {}}}
+func (g *network) newSearch(start uint32, backward bool) *search {
+	return &search{network: g, backward: backward, frontier: []uint32{start}, reached: map[uint32]step{start: {}}}
 }
 
-// shortestPath returns the nodes of a shortest path in the part of the graph that a query selects,
+// shortestPath returns the slots of the nodes of a shortest path in the part of the graph that a query selects,
 // or nil if none has at most maxHops edges. 0 means no limit. Names break ties, so the result does
 // not depend on the order of edges.
-func shortestPath(source, target *vertex, maxHops uint32, q *query) []*vertex {
-	if !source.properties.match(q.nodes) || !target.properties.match(q.nodes) {
+func (g *network) shortestPath(source, target uint32, maxHops uint32, q *query) []uint32 {
+	if !g.nodes.rows[source].properties.match(q.nodes) || !g.nodes.rows[target].properties.match(q.nodes) {
 		return nil
 	}
-	ahead, back := newSearch(source, false), newSearch(target, true)
-	middle := ahead.meets(back)
-	for middle == nil {
+	ahead, back := g.newSearch(source, false), g.newSearch(target, true)
+	middle, met := ahead.meets(back)
+	for !met {
 		if len(ahead.frontier) == 0 || len(back.frontier) == 0 || maxHops > 0 && ahead.depth+back.depth == maxHops {
 			return nil
 		}
@@ -38,7 +39,7 @@ func shortestPath(source, target *vertex, maxHops uint32, q *query) []*vertex {
 			smaller, other = back, ahead
 		}
 		smaller.expand(q)
-		middle = smaller.meets(other)
+		middle, met = smaller.meets(other)
 	}
 	path := ahead.trace(nil, middle)
 	slices.Reverse(path)
@@ -48,25 +49,26 @@ func shortestPath(source, target *vertex, maxHops uint32, q *query) []*vertex {
 // expand advances the frontier by one edge.
 func (s *search) expand(q *query) {
 	s.depth++
-	var next []*vertex
+	var next []uint32
 	for _, v := range s.frontier {
-		edges := v.out
+		edges := s.nodes.rows[v].out
 		if s.backward {
-			edges = v.in
+			edges = s.nodes.rows[v].in
 		}
-		for _, e := range edges {
+		for _, slot := range edges {
+			e := &s.edges.rows[slot]
 			far := e.to
 			if s.backward {
 				far = e.from
 			}
-			if !e.properties.match(q.edges) || !far.properties.match(q.nodes) {
+			if !e.properties.match(q.edges) || len(q.nodes) > 0 && !s.nodes.rows[far].properties.match(q.nodes) {
 				continue
 			}
 			before, known := s.reached[far]
 			if !known {
 				next = append(next, far)
 			}
-			if !known || before.depth == s.depth && v.name < before.from.name {
+			if !known || before.depth == s.depth && s.precedes(v, before.from) {
 				s.reached[far] = step{v, s.depth}
 			}
 		}
@@ -74,20 +76,23 @@ func (s *search) expand(q *query) {
 	s.frontier = next
 }
 
-// meets returns the node with the smallest name in the frontier that the other search has reached, or nil.
-func (s *search) meets(other *search) (middle *vertex) {
+// meets returns the node with the smallest name in the frontier that the other search has reached, if any.
+func (s *search) meets(other *search) (middle uint32, met bool) {
 	for _, v := range s.frontier {
-		if _, ok := other.reached[v]; ok && (middle == nil || v.name < middle.name) {
-			middle = v
+		if _, ok := other.reached[v]; ok && (!met || s.precedes(v, middle)) {
+			middle, met = v, true
 		}
 	}
-	return middle
+	return middle, met
 }
 
+// precedes reports whether the node in slot a has a smaller name than that in b.
+func (g *network) precedes(a, b uint32) bool { return g.nodes.rows[a].name < g.nodes.rows[b].name }
+
 // trace appends the nodes from one that was reached back to the start.
-func (s *search) trace(path []*vertex, v *vertex) []*vertex {
-	for ; v != nil; v = s.reached[v].from {
+func (s *search) trace(path []uint32, v uint32) []uint32 {
+	for ; s.reached[v].depth > 0; v = s.reached[v].from {
 		path = append(path, v)
 	}
-	return path
+	return append(path, v)
 }

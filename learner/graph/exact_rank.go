@@ -16,7 +16,7 @@ type rankCache struct {
 
 type cachedRanks struct {
 	query  string
-	scores func() map[*vertex]float64
+	scores func() []float64
 }
 
 // cachedQueries is the size of a rankCache.
@@ -25,8 +25,8 @@ const cachedQueries = 8
 // reset empties the cache. The graph has no readers.
 func (c *rankCache) reset() { c.recent = nil }
 
-// ranks returns the PageRank of the nodes that an encoded query selects.
-func (g *network) ranks(key string, damping float64) map[*vertex]float64 {
+// ranks returns the PageRank of the nodes that an encoded query selects, by slot. It is 0 for the others.
+func (g *network) ranks(key string, damping float64) []float64 {
 	c := &g.rankings
 	c.mu.Lock()
 	var entry cachedRanks
@@ -34,7 +34,7 @@ func (g *network) ranks(key string, damping float64) map[*vertex]float64 {
 		entry = c.recent[i]
 		c.recent = slices.Delete(c.recent, i, i+1)
 	} else {
-		entry = cachedRanks{key, sync.OnceValue(func() map[*vertex]float64 { return g.rank(parseQuery(key), damping) })}
+		entry = cachedRanks{key, sync.OnceValue(func() []float64 { return g.rank(parseQuery(key), damping) })}
 		c.recent = slices.Delete(c.recent, 0, len(c.recent)/cachedQueries)
 	}
 	c.recent = append(c.recent, entry)
@@ -44,30 +44,31 @@ func (g *network) ranks(key string, damping float64) map[*vertex]float64 {
 
 // rank computes what ranks returns. It numbers the nodes by their names, so that sums are rounded
 // in the same way whatever the history of the graph.
-func (g *network) rank(q query, damping float64) map[*vertex]float64 {
-	var nodes []*vertex
-	for _, v := range g.nodes {
-		if v.exists() && v.properties.match(q.nodes) {
-			nodes = append(nodes, v)
+func (g *network) rank(q query, damping float64) []float64 {
+	rows := g.nodes.rows
+	var selected []uint32
+	for slot := range rows {
+		if v := &rows[slot]; v.exists() && v.properties.match(q.nodes) {
+			selected = append(selected, uint32(slot))
 		}
 	}
-	slices.SortFunc(nodes, func(a, b *vertex) int { return cmp.Compare(a.name, b.name) })
-	numbers := make(map[*vertex]uint32, len(nodes))
-	for i, v := range nodes {
-		numbers[v] = uint32(i)
+	slices.SortFunc(selected, func(a, b uint32) int { return cmp.Compare(rows[a].name, rows[b].name) })
+	numbers := make([]uint32, len(rows)) // by slot, from 1
+	for i, slot := range selected {
+		numbers[slot] = uint32(i + 1)
 	}
-	starts, targets := make([]int, 1, len(nodes)+1), []uint32(nil)
-	for _, v := range nodes {
-		for _, e := range v.out {
-			if to, ok := numbers[e.to]; ok && e.properties.match(q.edges) {
-				targets = append(targets, to)
+	starts, targets := make([]int, 1, len(selected)+1), []uint32(nil)
+	for _, slot := range selected {
+		for _, out := range rows[slot].out {
+			if e := &g.edges.rows[out]; numbers[e.to] > 0 && e.properties.match(q.edges) {
+				targets = append(targets, numbers[e.to]-1)
 			}
 		}
 		starts = append(starts, len(targets))
 	}
-	scores := make(map[*vertex]float64, len(nodes))
+	scores := make([]float64, len(rows))
 	for i, score := range pageRank(starts, targets, damping) {
-		scores[nodes[i]] = score
+		scores[selected[i]] = score
 	}
 	return scores
 }

@@ -36,7 +36,7 @@ func (s *single) change(c *engine.Call, decide func(g *network) (record, error))
 
 func (s *single) createNode(c *engine.Call) (name string, err error) {
 	c.Lock()
-	for name == "" || s.graph.nodes[name] != nil {
+	for name == "" || s.graph.nodes.get(name) != nil {
 		name = strconv.FormatUint(s.next, 10)
 		s.next++
 	}
@@ -55,7 +55,8 @@ func (s *single) createEdge(c *engine.Call, e record) (id uint64, err error) {
 }
 
 func (s *single) store(r record) {
-	r = r.after(s.graph.stored(r.key()), 0)
+	old := s.graph.stored(r.key())
+	r = r.after(&old, 0)
 	s.graph.merge(&r)
 }
 
@@ -79,7 +80,7 @@ func (s *single) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err er
 
 // Status implements engine.Engine.
 func (s *single) Status(set func(key, value string)) {
-	set("local_node_num", strconv.Itoa(len(s.graph.nodes)))
-	set("global_node_num", strconv.Itoa(len(s.graph.nodes)))
-	set("local_edge_num", strconv.Itoa(len(s.graph.edges)))
+	set("local_node_num", strconv.Itoa(s.graph.nodes.len()))
+	set("global_node_num", strconv.Itoa(s.graph.nodes.len()))
+	set("local_edge_num", strconv.Itoa(s.graph.edges.len()))
 }

@@ -254,7 +254,7 @@ func FuzzExactModel(f *testing.F) {
 				t.Error("what was packed is unpacked as something else")
 			}
 		}
-		for name := range alone.(*single).graph.nodes {
+		for name := range alone.(*single).graph.nodes.slots {
 			if score := c.do("get_centrality", name, int64(0), all).(float64); !(score > 0) {
 				t.Errorf("%q has the score %v", name, score)
 			}

@@ -185,7 +185,7 @@ func (g *Graph) State(s *engine.State) {
 
 // passChanged passes the times of the last changes of rows in the order of their
 // ids.
-func passChanged[T any](s *engine.State, t *table[T], changed func(row *T) *uint64) {
+func passChanged[T any](s *engine.State, t *table[uint64, T], changed func(row *T) *uint64) {
 	for _, id := range slices.Sorted(maps.Keys(t.slots)) {
 		s.Uint64(changed(t.get(id)))
 	}

@@ -31,8 +31,8 @@ var (
 // store contains the nodes and edges of this server, and the ids of all known
 // nodes of the cluster.
 type store struct {
-	nodes   table[node]
-	edges   table[edge]
+	nodes   table[uint64, node]
+	edges   table[uint64, edge]
 	global  map[uint64]struct{}
 	changes uint64 // the number of changes, to detect that derived data are outdated
 	next    uint64 // larger than all ids that nodes and edges have had

@@ -1,22 +1,22 @@
 package graph
 
-// table stores rows by 64-bit id. Each row has a slot, a small dense number
+// table stores rows by id. Each row has a slot, a small dense number
 // that does not change until the row is removed; then it is reused.
-type table[T any] struct {
-	slots map[uint64]uint32
+type table[K comparable, T any] struct {
+	slots map[K]uint32
 	rows  []T
 	free  []uint32
 }
 
 // find returns the slot of an id.
-func (t *table[T]) find(id uint64) (slot uint32, ok bool) {
+func (t *table[K, T]) find(id K) (slot uint32, ok bool) {
 	slot, ok = t.slots[id]
 	return slot, ok
 }
 
 // get returns the row of an id, or nil if there is none. It is valid until the
 // next add.
-func (t *table[T]) get(id uint64) *T {
+func (t *table[K, T]) get(id K) *T {
 	slot, ok := t.slots[id]
 	if !ok {
 		return nil
@@ -25,9 +25,9 @@ func (t *table[T]) get(id uint64) *T {
 }
 
 // add adds a row for a new id.
-func (t *table[T]) add(id uint64, row T) uint32 {
+func (t *table[K, T]) add(id K, row T) uint32 {
 	if t.slots == nil {
-		t.slots = map[uint64]uint32{}
+		t.slots = map[K]uint32{}
 	}
 	var slot uint32
 	if n := len(t.free); n > 0 {
@@ -43,7 +43,7 @@ func (t *table[T]) add(id uint64, row T) uint32 {
 }
 
 // remove removes the row of an id.
-func (t *table[T]) remove(id uint64) {
+func (t *table[K, T]) remove(id K) {
 	slot, ok := t.slots[id]
 	if !ok {
 		return
@@ -55,4 +55,4 @@ func (t *table[T]) remove(id uint64) {
 }
 
 // len returns the number of rows.
-func (t *table[T]) len() int { return len(t.slots) }
+func (t *table[K, T]) len() int { return len(t.slots) }
