@@ -124,6 +124,9 @@ type Options struct {
 
 	// Now returns the current time. If it is nil, time.Now is used.
 	Now func() time.Time
+
+	// Predicted is as in engine.Env.
+	Predicted func(label string, value float64)
 }
 
 // id returns the node's identity.

@@ -16,7 +16,7 @@ var typography = strings.NewReplacer("\u2212", "-", "\u2013", "-", "\u00a0", " "
 // have points and commas, and its unit or currency, which may be empty. Brackets are a minus sign, and
 // that may also be at the end.
 func Amount(text string) (number, unit string, ok bool) {
-	if len(text) > maxNumber || !strings.ContainsAny(text, "0123456789") {
+	if len(text) > maxNumber || !HasDigit(text) || 'a' <= text[0] && text[0] <= 'z' {
 		return "", "", false
 	}
 	text = typography.Replace(text)
@@ -89,6 +89,9 @@ func (s *Spelling) IsMissingNumber(x float64) bool {
 // Placeholder reports whether a text stands for a missing value if it is among numbers or times.
 // In other columns, it can be a category.
 func Placeholder(text string) bool {
+	if text == "" || isDigit(text[len(text)-1]) {
+		return false
+	}
 	switch strings.ToLower(text) {
 	case "-", "--", "---", "\u2013", "\u2014", ".", "..", "none", "nil", `\n`, "n.a.", "<na>", "nat", "missing",
 		"#div/0!", "#value!", "#ref!", "#num!", "#null!", "#name?":

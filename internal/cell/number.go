@@ -62,11 +62,12 @@ func (n Notation) Read(text []byte) (float64, bool) {
 	if c := text[0]; !isDigit(c) && c != '-' && c != '+' && c != '.' && c != ',' {
 		return Bool(text)
 	}
-	s := string(text)
-	if x, ok := n.Parse(s); ok || n == Point {
-		return x, ok
+	if n != Point {
+		if x, ok := n.Parse(string(text)); ok {
+			return x, true
+		}
 	}
-	return decimal(s)
+	return decimal(string(text))
 }
 
 func decimal(text string) (float64, bool) {
@@ -80,6 +81,16 @@ func decimal(text string) (float64, bool) {
 }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
+
+// HasDigit reports whether a text contains one of 0 to 9.
+func HasDigit(text string) bool {
+	for i := range len(text) {
+		if isDigit(text[i]) {
+			return true
+		}
+	}
+	return false
+}
 
 // ungroup removes the separators from the groups of thousands.
 func ungroup(whole, separator string) (string, bool) {

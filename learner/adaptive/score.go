@@ -17,6 +17,9 @@ type Scores struct {
 	prints []keyindex.Print
 	lines  prefetch.Lines
 
+	missed       [batch]int // features of a batch that are looked up
+	missedPrints [batch]keyindex.Print
+
 	probabilities []float64 // by label
 	steps         []float32 // by label: 0 except while learning
 	active        []Label   // labels with a step
@@ -37,7 +40,8 @@ func (s *Scores) Of(l Label) float64 {
 func (t *Table) Score(v *fv.Vector, s *Scores) {
 	s.sums = slices.Grow(s.sums[:0], len(t.labels.names))[:len(t.labels.names)]
 	clear(s.sums)
-	s.rows, s.prints = s.rows[:0], s.prints[:0]
+	// The rows of the previous vector stay as guesses.
+	s.rows, s.prints = slices.Grow(s.rows[:0], v.Len())[:v.Len()], slices.Grow(s.prints[:0], v.Len())[:v.Len()]
 	for start := 0; start < v.Len(); start += batch {
 		end := min(start+batch, v.Len())
 		t.locate(v, s, start, end)
@@ -53,22 +57,28 @@ func (t *Table) Score(v *fv.Vector, s *Scores) {
 // batch is how many features are looked up together.
 const batch = prefetch.Most / 2
 
-// locate appends the rows of the features from start to end and loads them into
-// the cache: in a large table, each step of a lookup may have to wait for main
-// memory, so it takes one step for all features, then the next.
+// locate sets the rows of the features from start to end, and the fingerprints of unknown ones.
+// The rows of a table mostly have the features of the previous one, which need no lookup.
 func (t *Table) locate(v *fv.Vector, s *Scores, start, end int) {
-	for i := start; i < end; i++ {
-		s.prints = append(s.prints, t.index.Print(v.Key(i)))
+	missed, prints, n := &s.missed, &s.missedPrints, 0
+	for i, guesses := start, v.Dense(); i < end; i++ {
+		if row := s.rows[i]; guesses && row != unknown && int(row) < t.rows && t.at(row).key == string(v.Key(i)) {
+			continue
+		}
+		s.prints[i] = t.index.Print(v.Key(i))
+		missed[n], prints[n] = i, s.prints[i]
+		n++
 	}
-	t.index.Prefetch(&s.lines, s.prints[start:end])
-	for _, print := range s.prints[start:end] {
-		n, _ := t.index.Lookup(print)
-		s.rows = append(s.rows, n)
-		s.lines.Add(unsafe.Pointer(t.at(n)))
+	// In a large table, each step of a lookup may have to wait for main memory, so it takes one step
+	// for all features, then the next.
+	t.index.Prefetch(&s.lines, prints[:n])
+	for _, i := range missed[:n] {
+		s.rows[i], _ = t.index.Lookup(s.prints[i])
+		s.lines.Add(unsafe.Pointer(t.at(s.rows[i])))
 	}
 	s.lines.Load()
-	for _, n := range s.rows[start:end] {
-		if cells := t.at(n).cells; len(cells) > 0 {
+	for _, i := range missed[:n] {
+		if cells := t.at(s.rows[i]).cells; len(cells) > 0 {
 			s.lines.Add(unsafe.Pointer(&cells[0]))
 		}
 	}

@@ -37,6 +37,10 @@ type Config struct {
 	// Now returns the time at which data arrive, to learn from old ones as if they
 	// were new. If it is nil, time.Now is used.
 	Now func() time.Time
+
+	// Predicted, if set, receives each answer that a classifier or regression evaluates before it learns
+	// the example: the label, or the value. Slow methods evaluate only some. It must not call the model.
+	Predicted func(label string, value float64)
 }
 
 // Open creates an engine and returns a client for it, which is safe for
@@ -52,7 +56,7 @@ func Open(c Config) (*client.Client, error) {
 	n, err := learner.New(learner.Options{
 		Type: c.Type, Program: os.Args[0], Version: "embedded",
 		Addr:    "127.0.0.1", // the start of the names of model files, as for servers
-		DataDir: c.Dir, ModelPath: c.Model, Log: c.Log, Now: c.Now,
+		DataDir: c.Dir, ModelPath: c.Model, Log: c.Log, Now: c.Now, Predicted: c.Predicted,
 	}, factory)
 	if err == nil {
 		err = n.Open(c.Text)

@@ -25,6 +25,10 @@ type Env struct {
 	Now     func() time.Time
 	Log     *slog.Logger
 
+	// Predicted, if set, receives each answer that a classifier or regression evaluates before it learns
+	// the example: the label, or the value. Slow methods evaluate only some. The model is locked.
+	Predicted func(label string, value float64)
+
 	// Clears returns how often the cluster's model was cleared or replaced (shared lock). It may be nil.
 	Clears func() uint64
 

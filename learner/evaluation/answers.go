@@ -70,6 +70,11 @@ func (a *Answers) Clear() {
 // Add records the answer to an example. It returns whether to call Explain,
 // because it is a mistake that will be kept.
 func (a *Answers) Add(label []byte, x Answer) (explain bool) {
+	if a.predicted != nil && x.Right {
+		a.predicted(string(label), 0)
+	} else if a.predicted != nil {
+		a.predicted(x.Label, 0)
+	}
 	v := verdict{numberOf(a, label), noLabel, x.Right, x.Loss}
 	one := sums{examples: 1, second: x.Loss}
 	badness := 1.0

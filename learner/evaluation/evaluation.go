@@ -69,17 +69,20 @@ func (s sums) mean(sum float64) float64 {
 
 // progress is what all kinds of evaluations have in common.
 type progress struct {
-	now      func() time.Time
-	log      *slog.Logger
-	total    sums
-	curve    curve
-	detector detector
-	drifts   uint64
-	warned   time.Time
-	mistakes mistakes
+	now       func() time.Time
+	log       *slog.Logger
+	predicted func(label string, value float64) // may be nil
+	total     sums
+	curve     curve
+	detector  detector
+	drifts    uint64
+	warned    time.Time
+	mistakes  mistakes
 }
 
-func newProgress(env engine.Env) progress { return progress{now: env.Now, log: env.Log} }
+func newProgress(env engine.Env) progress {
+	return progress{now: env.Now, log: env.Log, predicted: env.Predicted}
+}
 
 // add records an example.
 func (p *progress) add(one sums) {
@@ -112,7 +115,7 @@ func (p *progress) warn(format string, figures ...any) {
 }
 
 // clear forgets everything.
-func (p *progress) clear() { *p = progress{now: p.now, log: p.log} }
+func (p *progress) clear() { *p = progress{now: p.now, log: p.log, predicted: p.predicted} }
 
 // quality returns the figures that all engines have.
 func (p *progress) quality() []engine.Figure {

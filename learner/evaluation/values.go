@@ -32,6 +32,9 @@ func (v *Values) Clear() {
 // Examples whose error is not a number, or is too large to be squared, do not
 // count.
 func (v *Values) Add(target, estimate float64) (explain bool) {
+	if v.predicted != nil {
+		v.predicted("", estimate)
+	}
 	off := target - estimate
 	one := errorSums(off)
 	if !(one.second <= largest) {

@@ -65,6 +65,9 @@ func Dial(addr string, options ...Option) *Client { return New(newNetwork(addr, 
 // New returns a Client that makes its calls through t.
 func New(t Transport) *Client { return &Client{transport: t} }
 
+// Transport returns the transport, for calls whose arguments are already encoded.
+func (c *Client) Transport() Transport { return c.transport }
+
 // Close closes the connections. Calls fail from then on.
 func (c *Client) Close() { c.transport.Close() }
 

@@ -38,7 +38,7 @@ func (r *records) read() (record, error) {
 		if strings.TrimSpace(line) == "" {
 			continue
 		}
-		if strings.Count(line, string(r.separator)) >= maxColumns && r.separator != ' ' {
+		if len(line) >= maxColumns && strings.Count(line, string(r.separator)) >= maxColumns && r.separator != ' ' {
 			return record{}, atLine(r.number, errColumns)
 		}
 		x := record{line: r.number, text: line}

@@ -73,7 +73,7 @@ func (t *table) begin(l layout) error {
 // filled returns the next record that has more than separators.
 func (r *records) filled() (record, error) {
 	for {
-		if x, err := r.read(); err != nil || x.broken != nil || filled(x.fields) > 0 {
+		if x, err := r.read(); err != nil || x.broken != nil || slices.ContainsFunc(x.fields, isFilled) {
 			return x, err
 		}
 	}
@@ -82,12 +82,14 @@ func (r *records) filled() (record, error) {
 // filled returns the number of fields that are not blank.
 func filled(fields []string) (n int) {
 	for _, field := range fields {
-		if strings.TrimSpace(field) != "" {
+		if isFilled(field) {
 			n++
 		}
 	}
 	return n
 }
+
+func isFilled(field string) bool { return strings.TrimSpace(field) != "" }
 
 // sample returns the first records of a text.
 func (r records) sample(start []byte) (all []record) {

@@ -82,23 +82,35 @@ func (c *converter) convert(row dataset.Row, bad *problems) example {
 			x.data[name] = 0.0
 		}
 	}
-	for i := range row.Values {
-		v, readable := &row.Values[i], true
+	c.read(&x, bad, func(name string, v dataset.Value) {
+		if v.Kind == dataset.Number {
+			x.data[name] = v.Number
+		} else {
+			x.data[name] = v.Text
+		}
+	})
+	return x
+}
+
+// read sets the label and the size of an example from its row, and passes the values of its datum to a function.
+func (c *converter) read(x *example, bad *problems, add func(name string, v dataset.Value)) {
+	for i := range x.row.Values {
+		v, readable := &x.row.Values[i], true
 		x.size += len(v.Text) + 16
 		use := c.column(v.Column)
 		if c.index(v.Column) == c.label {
 			x.label, x.value, x.labeled = c.answer(v)
 			readable = x.labeled
-		} else if value, ok := use.value(v); value != nil {
-			x.data[use.Name] = value
-		} else {
-			readable = ok
+		} else if use.Use != leftOut {
+			var value dataset.Value
+			if value, readable = use.value(v); readable {
+				add(use.Name, value)
+			}
 		}
 		if !readable && !cell.Placeholder(v.Text) {
-			bad.add(use, row.Line, v.Text)
+			bad.add(use, x.row.Line, v.Text)
 		}
 	}
-	return x
 }
 
 // batches calls process with the examples of all rows, with or without a label. A batch ends early if
@@ -142,25 +154,21 @@ func (c *converter) answer(v *dataset.Value) (label string, value float64, ok bo
 	return format(value), value, ok // 1.0 and +1 are the same label
 }
 
-// value returns a value of a datum, or nil. ok is false if it does not fit the column.
-func (c *column) value(v *dataset.Value) (value any, ok bool) {
+// value returns a value as a number or a text of a datum. ok is false if it does not fit the column.
+func (c *column) value(v *dataset.Value) (value dataset.Value, ok bool) {
 	switch {
-	case c.Use == leftOut:
-		return nil, true
 	case v.Kind == dataset.Number && !(c.forced && c.Use == asText):
-		return v.Number, true
+		return *v, true
 	case c.Use == asNumber && (v.Kind == dataset.Unknown || c.forced):
-		if x, ok := c.spelling.Number([]byte(v.Text)); ok {
-			return x, true
-		}
-		return nil, false
+		x, ok := c.spelling.Number([]byte(v.Text))
+		return dataset.Value{Kind: dataset.Number, Number: x}, ok
 	case c.Use == asTime:
 		_, time := cell.ParseTime([]byte(v.Text))
 		if _, number := cell.Point.Parse(v.Text); !time && !number {
-			return nil, false
+			return value, false
 		}
 	}
-	return text(v), true
+	return dataset.Value{Kind: dataset.Text, Text: text(v)}, true
 }
 
 // maxRequest is the length of the longest request that is shown.

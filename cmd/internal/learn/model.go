@@ -30,12 +30,23 @@ type model struct {
 	typ    string
 	remote bool   // whether it is on a server
 	name   string // of the cluster
+
+	// predicted receives what the model answers to each example before it learns it. It is nil unless
+	// the model is in this process and has the recommended method in edition 2, which evaluates all
+	// examples and ignores the order of keys.
+	predicted func(answer)
 }
 
 // openModel creates a model in this process. Its files are saved in a folder.
 func openModel(typ, config, dir string) (*model, error) {
-	c, err := embedded.Open(embedded.Config{Type: typ, Text: config, Dir: dir})
-	return &model{Client: c, typ: typ}, err
+	m, options := &model{typ: typ}, embedded.Config{Type: typ, Text: config, Dir: dir}
+	if supervised(typ) && recommended([]byte(config)) && hasColumns([]byte(config)) {
+		m.predicted = func(answer) {}
+		options.Predicted = func(label string, value float64) { m.predicted(answer{label: label, value: value}) }
+	}
+	var err error
+	m.Client, err = embedded.Open(options)
+	return m, err
 }
 
 // openFile opens a saved model in this process.

@@ -101,9 +101,8 @@ func (s *stats) add(v *dataset.Value, label bool) {
 		s.seen = make(map[string]int)
 	}
 	s.words = s.words || strings.ContainsFunc(v.Text, separates)
-	key := text(v)
-	if n := s.seen[key]; n > 0 || len(s.seen) < maxSeen {
-		s.seen[key] = n + 1
+	if key := text(v); len(s.seen) < maxSeen || s.seen[key] > 0 {
+		s.seen[key]++
 	}
 }
 
@@ -114,7 +113,7 @@ func separates(r rune) bool { return r == ' ' || r >= 0x0e00 }
 // addNumber counts a value if it is a number in the column's spelling. Codes and booleans are none.
 func (s *stats) addNumber(v *dataset.Value) {
 	x, ok := v.Number, v.Kind == dataset.Number
-	if v.Kind == dataset.Unknown && !isCode(v.Text) && strings.ContainsAny(v.Text, "0123456789") {
+	if v.Kind == dataset.Unknown && !isCode(v.Text) && cell.HasDigit(v.Text) {
 		x, ok = s.spelling.Number([]byte(v.Text))
 	}
 	if !ok {

@@ -18,7 +18,7 @@ var errSlow = errors.New("took too long")
 
 // pass is one pass over the rows of a table.
 //
-// To learn, a model in this process predicts and learns one row after the other.
+// To learn, a model in this process predicts and learns one row after the other, unless it can stream.
 // Waiting for a server would take longer than that, so it gets many rows together. It
 // predicts each before it learns it, too, and keeps the sums.
 type pass struct {
@@ -37,6 +37,9 @@ type pass struct {
 
 // run predicts the label of every row, and learns it after that.
 func (p *pass) run(ctx context.Context) error {
+	if p.learn && p.model.predicted != nil && p.rows.Separator() != 0 && p.limit == 0 {
+		return p.stream(ctx)
+	}
 	most, begin := maxBatch, time.Now()
 	if p.learn && !p.model.remote {
 		most = 1
