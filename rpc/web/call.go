@@ -6,6 +6,7 @@ import (
 	"mime"
 	"net"
 	"net/http"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -118,25 +119,34 @@ func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body)
 	if err != nil {
 		return nil, err
 	}
-	c := rpc.NewClient("", s.client(r))
-	defer c.Close()
-	call, err := c.Send(t.Name, params)
-	b.hold(0) // the client has a copy
-	if err != nil {
-		return nil, err
-	}
-	result, err := call.Wait(r.Context())
+	result, err := s.execute(r, t.Name, params, b)
 	if err != nil {
 		return nil, err
 	}
 	b.hold(len(result))
-	text, err := jsonwire.AppendResult(nil, t.Result.Type, result)
+	text, err := jsonwire.AppendResult(make([]byte, 0, min(3*len(result), 64<<10)), t.Result.Type, result)
 	b.hold(0)
 	if err == nil {
 		err = s.server.Memory().Reply(len(text))
 	}
 	b.hold(len(text))
 	return text, err
+}
+
+// execute makes a call whose params b holds, without a connection if the server can do that.
+func (s *site) execute(r *http.Request, method string, params []byte, b *body) ([]byte, error) {
+	if s.server.Executes(method, len(params)) {
+		defer b.hold(0)
+		return s.server.Execute(r.Context(), peer(r.RemoteAddr), caller(r), method, params)
+	}
+	c := rpc.NewClient("", s.client(r))
+	defer c.Close()
+	call, err := c.Send(method, params)
+	b.hold(0) // the client has a copy
+	if err != nil {
+		return nil, err
+	}
+	return call.Wait(r.Context())
 }
 
 // arguments returns the params of a call, which b holds.
@@ -147,7 +157,8 @@ func arguments(r *http.Request, t target, b *body) ([]byte, error) {
 	if err := b.read(); err != nil {
 		return nil, err
 	}
-	params, err := jsonwire.AppendArgsWithin(t.params(), t.Method, b.text, b.reserve)
+	// Most params are about as long as their text. Those beyond the first buffer are counted as they grow.
+	params, err := jsonwire.AppendArgsWithin(slices.Grow(t.params(), min(len(b.text), 64<<10)), t.Method, b.text, b.reserve)
 	b.text = nil
 	b.hold(len(params))
 	return params, err
@@ -162,6 +173,9 @@ func (s *site) client(r *http.Request) rpc.ClientOptions {
 
 // isLines reports whether a content type means one JSON value per line.
 func isLines(contentType string) bool {
+	if contentType == "" || contentType == "application/json" {
+		return false
+	}
 	media, _, err := mime.ParseMediaType(contentType)
 	return err == nil && (media == "application/x-ndjson" || media == "application/ndjson" || media == "application/jsonl")
 }

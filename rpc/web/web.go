@@ -2,7 +2,7 @@
 //
 // Routes, conversions and documentation are all derived from the service tables,
 // package learner/service; there is no code for single engines. Calls go through
-// the RPC server over a connection in memory, so that all that applies to calls
+// the RPC server, directly or over a connection in memory, so that all that applies to calls
 // applies to them: threads, locks, draining, logging and, in a proxy, routing.
 //
 //	POST /v1/METHOD, /v1/NAME/METHOD    a call; with a proxy the latter

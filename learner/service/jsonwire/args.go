@@ -35,6 +35,7 @@ func AppendArgsWithin(out []byte, m *service.Method, body []byte, reserve func(n
 	if err != nil {
 		return out, withArgs(err, m)
 	}
+	defer c.release()
 	c.reserve = reserve
 	switch b := c.next(); {
 	case len(m.Args) == 0:
@@ -63,6 +64,7 @@ func AppendArg(out []byte, f *service.Field, text []byte) ([]byte, error) {
 func appendArg(out []byte, f *service.Field, text []byte, reserve func(n int) error) ([]byte, error) {
 	c, err := newCursor(out, text)
 	if err == nil {
+		defer c.release()
 		c.reserve = reserve
 		err = c.value(f.Type)
 	}

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"errors"
+	"sync"
 	"unicode/utf8"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -45,13 +46,26 @@ func (c *cursor) account() error {
 // newCursor returns a cursor at the start of a JSON value, which may only be
 // followed by white space.
 func newCursor(out, text []byte) (*cursor, error) {
-	if !json.Valid(text) {
+	if !plainlyValid(text) && !json.Valid(text) {
 		return nil, &Error{Reason: "not JSON: " + reason(text), Offset: offset(text), text: text}
 	}
 	if !utf8.Valid(text) {
 		return nil, &Error{Reason: `the text is not UTF-8; write bytes as {"$base64": "…"}`, text: text}
 	}
-	return &cursor{text: text, out: out}, nil
+	c := cursors.Get().(*cursor)
+	*c = cursor{text: text, out: out, values: c.values, key: c.key}
+	c.values.Reset()
+	return c, nil
+}
+
+var cursors = sync.Pool{New: func() any { return new(cursor) }}
+
+// release keeps the memory of a cursor for another one, unless that may be much.
+func (c *cursor) release() {
+	if len(c.out) <= reserveStep<<2 && c.values.Len() == 0 {
+		c.text, c.out, c.reserve = nil, nil, nil
+		cursors.Put(c)
+	}
 }
 
 // reason returns the reason and the offset of a syntax error.
@@ -105,31 +119,32 @@ func (c *cursor) more() bool {
 }
 
 // token returns a number or a literal.
-func (c *cursor) token() string {
+func (c *cursor) token() string { return string(c.tokenBytes()) }
+
+func (c *cursor) tokenBytes() []byte {
 	c.next()
-	start := c.pos
-	for ; c.pos < len(c.text); c.pos++ {
-		switch c.text[c.pos] {
-		case ' ', '\t', '\n', '\r', ',', ']', '}':
-			return string(c.text[start:c.pos])
+	rest := c.text[c.pos:]
+	for i, b := range rest {
+		if b <= ' ' || b == ',' || b == ']' || b == '}' {
+			rest = rest[:i]
+			break
 		}
 	}
-	return string(c.text[start:])
+	c.pos += len(rest)
+	return rest
 }
 
 // string returns the text of a string.
 func (c *cursor) string() []byte {
 	c.next()
-	start := c.pos
-	escaped := false
-	for c.pos++; c.text[c.pos] != '"'; c.pos++ {
-		if c.text[c.pos] == '\\' {
+	text, start, end, escaped := c.text, c.pos, c.pos+1, false
+	for ; text[end] != '"'; end++ {
+		if text[end] == '\\' {
 			escaped = true
-			c.pos++
+			end++
 		}
 	}
-	c.pos++
-	if !escaped {
+	if c.pos = end + 1; !escaped {
 		return c.text[start+1 : c.pos-1]
 	}
 	var s string

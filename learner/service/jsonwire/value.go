@@ -122,11 +122,11 @@ var unusual = map[string]float64{"NaN": math.NaN(), "Infinity": math.Inf(1), "-I
 // float returns the number at the cursor.
 func (c *cursor) float() (float64, error) {
 	start := c.pos
-	text := c.token()
-	x, err := strconv.ParseFloat(text, 64)
+	text := c.tokenBytes()
+	x, err := strconv.ParseFloat(string(text), 64)
 	if err != nil {
 		c.pos = start
-		return 0, c.fail(text + " is out of range")
+		return 0, c.fail(string(text) + " is out of range")
 	}
 	return x, nil
 }

@@ -1,0 +1,92 @@
+package rpc
+
+import (
+	"context"
+	"io"
+	"net"
+	"os"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/rpc/internal/sock"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// maxDirect is the size of the largest params for Execute. With larger ones, a connection does not
+// matter, and applies the limits on requests.
+const maxDirect = largeBuffer
+
+// Executes reports whether Execute can make a call with params of a size. Otherwise it needs Dial.
+func (s *Server) Executes(method string, size int) bool {
+	m := (*s.methods.Load())[method]
+	return m != nil && m.sync != nil && uint64(size) <= min(maxDirect, s.maxFrame()/2)
+}
+
+// Execute makes a call for an HTTP handler in its goroutine, and returns what a Client on a connection
+// from Dial would. The same roles, threads, limits, logs and counts apply. When ctx ends, the client
+// counts as disconnected.
+func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, method string, params []byte) ([]byte, error) {
+	s.mu.Lock()
+	if s.ctx.Err() != nil {
+		s.mu.Unlock()
+		return nil, ErrServerClosed
+	}
+	s.serial++
+	serial := s.serial
+	s.wg.Add(1)
+	s.mu.Unlock()
+	defer s.wg.Done()
+
+	nc := &directConn{ctx: ctx, from: from}
+	c := &conn{s: s, nc: nc, local: true, outSize: minBuffer, flushAt: busyBuffer, w: sock.NewWriter(nc, false), in: &input{}, clock: s.now()}
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, turnKey{}, c))
+	defer c.cancel()
+	c.memory = s.opt.Memory.Account(func() bool { return false }, func() {})
+	defer c.memory.Close()
+	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
+	c.identify(&as)
+	c.dispatch()
+	c.batch.Flush()
+	c.flush()
+
+	r := mpack.NewReader(nc.reply)
+	d := mpack.Decode(&r)
+	d.ArrayOf(4)
+	d.Uint32() // the type of the message
+	d.Uint32() // its id
+	failure := mpack.Read(d, (*mpack.Reader).Object)
+	switch {
+	case d.Err() != nil: // the server was closed before the call began
+		return nil, ErrClosed
+	case failure[0] != nilObject[0]:
+		return nil, &RemoteError{Object: failure, Result: r.Rest()}
+	}
+	return r.Rest(), nil
+}
+
+// directConn is the connection of a call by Execute. It collects the reply.
+type directConn struct {
+	ctx   context.Context
+	from  net.Addr
+	reply []byte
+}
+
+// Read only reports whether the client has disconnected.
+func (c *directConn) Read([]byte) (int, error) {
+	if c.ctx.Err() != nil {
+		return 0, io.EOF
+	}
+	return 0, os.ErrDeadlineExceeded
+}
+
+func (c *directConn) Write(b []byte) (int, error) {
+	c.reply = append(c.reply, b...)
+	return len(b), nil
+}
+
+func (c *directConn) Close() error                     { return nil }
+func (c *directConn) LocalAddr() net.Addr              { return c.from }
+func (c *directConn) RemoteAddr() net.Addr             { return c.from }
+func (c *directConn) SetDeadline(time.Time) error      { return nil }
+func (c *directConn) SetReadDeadline(time.Time) error  { return nil }
+func (c *directConn) SetWriteDeadline(time.Time) error { return nil }
