@@ -76,6 +76,7 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"classifier/(adaptive|cosine|euclidean)", "Evaluated Stateful [Requeuer] [Requeuer] [Requeuer]"},
 		{"classifier/nn_", "Evaluated Stateful [Pusher Requeuer] [Requeuer]"},
 		{"classifier/", "Evaluated Stateful [Compact Requeuer] [Requeuer] [Requeuer]"},
+		{"clustering/adaptive", "Stateful [Requeuer] [Requeuer]"},
 		{"clustering/", "Keeper Stateful [] [Requeuer]"},
 		{"graph/", "Keeper Returner Stateful [Requeuer]"},
 		{"nearest_neighbor/(cosine|euclid) ", "Stateful [Requeuer] [Requeuer]"},
