@@ -78,6 +78,8 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"classifier/", "Evaluated Stateful [Compact Requeuer] [Requeuer] [Requeuer]"},
 		{"clustering/adaptive", "Stateful [Requeuer] [Requeuer]"},
 		{"clustering/", "Keeper Stateful [] [Requeuer]"},
+		{"graph/exact standalone", "Keeper []"},
+		{"graph/exact cluster", "Keeper Returner []"},
 		{"graph/", "Keeper Returner Stateful [Requeuer]"},
 		{"nearest_neighbor/(cosine|euclid) ", "Stateful [Requeuer] [Requeuer]"},
 		{"nearest_neighbor/", "Stateful [Pusher Requeuer] [Requeuer]"},

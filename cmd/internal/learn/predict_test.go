@@ -3,7 +3,9 @@ package learn
 import (
 	"encoding/csv"
 	"fmt"
+	"math"
 	"math/rand/v2"
+	"reflect"
 	"os"
 	"strings"
 	"testing"
@@ -34,6 +36,24 @@ func orders(seed uint64, rows int) string {
 		label := []string{"=low", "NA"}[min((price/2000+hour/12+len(region)+r.IntN(2))/4, 1)]
 		return fmt.Sprintf("k%d-%d;%s;%s;2024-05-01 %02d:00;%t;%s", seed, i, text, region, hour, r.IntN(2) == 0, label)
 	})
+}
+
+// The recommended method streams a table, and is otherwise asked and trained row by row. Both give the same model.
+func TestStreamLearnsLikeSingleRows(t *testing.T) {
+	table := strings.Replace(orders(1, 1500), ";=low\n", ";\n", 7)
+	folder(t, map[string]string{"a.csv": table, "rows.json": `{"edition": 2, "method": "adaptive", "evaluate": true}`})
+	for _, label := range []string{"label", "price"} {
+		streamed := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "a")
+		single := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "b", "--config", "rows.json")
+		a, b := streamed.Results[0].Learned, single.Results[0].Learned
+		if streamed.Skipped != single.Skipped || a.Examples != b.Examples || math.Abs(a.Accuracy-b.Accuracy) > 0.01 || math.Abs(a.Rmse-b.Rmse) > b.Rmse/100 {
+			t.Errorf("%s: streamed %+v, single %+v", label, streamed, single)
+		}
+		first, _ := predicted(t, "", "a.jubatus", "a.csv")
+		if second, _ := predicted(t, "", "b.jubatus", "a.csv"); !reflect.DeepEqual(first, second) {
+			t.Errorf("%s: the models answer differently", label)
+		}
+	}
 }
 
 // predict has the accuracy of learn --test, and keeps its input as text.
