@@ -95,6 +95,9 @@ func (r request) signatures() []*service.Method {
 			found = append(found, m)
 		}
 	}
+	if r.method == "train" { // the bandit's is the first in the tables, but the least likely
+		found = append(found[1:], found[0])
+	}
 	return found
 }
 
