@@ -67,8 +67,7 @@ func TestPageShowsTheModel(t *testing.T) {
 		"anomalies": {taughtServer(t, "anomaly", []any{"add_bulk", readings}, []any{"add", map[string]any{"cpu": 95, "host": "<i>web1</i>"}}),
 			[]string{"Latest anomalies", "Scores from 3 are anomalies", "host: <i>web1</i>, cpu: 95", "id 300"}},
 		"arms": {taughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"register_arm", "<i>blue</i>"}, []any{"register_arm", "green"},
-			[]any{"register_reward", []any{"jp", "red", 0}}, []any{"register_reward", []any{"jp", "<i>blue</i>", 1}},
-			[]any{"register_reward", []any{"de", "<i>blue</i>", 0}}),
+			[]any{"train", [][]any{{"red", 0, map[string]any{}}, {"<i>blue</i>", 1, map[string]any{}}, {"<i>blue</i>", 0, map[string]any{}}}}),
 			[]string{"3 arms, led by <i>blue</i>", "0.500", "2 trials"}},
 	} {
 		p := open(t, browser, "http://"+test.server.addr+"/#model", "light", 1280, 900)

@@ -27,7 +27,7 @@ func readOptions(cfg *config.Value, now func() time.Time) (options, error) {
 	}
 	m, ok := methods[name]
 	if !ok {
-		return options{}, config.Unsupported("bandit("+name+")", slices.Sorted(maps.Keys(methods))...)
+		return options{}, config.Unsupported("bandit("+name+")", append([]string{adaptiveMethod}, slices.Sorted(maps.Keys(methods))...)...)
 	}
 	if parameter == nil {
 		return options{}, config.MissingParameter()

@@ -3,6 +3,7 @@
 package recommender
 
 import (
+	"errors"
 	"slices"
 	"strconv"
 
@@ -61,6 +62,9 @@ func newRows(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error)
 	}
 	return vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
 		rows, err := similar.NewEdition(options.Edition, method, parameter, ".parameter", env)
+		if e := new(config.Error); errors.As(err, &e) && e.What == config.Unsupported(method).What {
+			e.Supported = append([]string{itemsMethod}, e.Supported...)
+		}
 		return &model{Index: rows}, err
 	}, "euclid", "cosine")
 }

@@ -67,8 +67,9 @@ function outlier(value, {method}) {
 // similar shows rows. Their scores are similarities, or negative distances, of which 0 is the best.
 function similar(list, {method}) {
   if (!list.length) return title('', 'Nothing like it yet', 'Keep it under an id, and write something similar.');
+  if (method === 'items' && !known(list)) return title('', 'Can’t tell', 'No user has these items and others. The most frequent one is ' + list[0].id + '.');
   if (!known(list) && ['cosine', 'inverted_index', 'minhash'].includes(method)) return title('', 'Can’t tell', 'No row has anything in common with it.');
-  return [title('Most like', list[0].id), bars(list.map((r, i) => ({name: r.id, value: r.score, first: i === 0})))];
+  return [title(method === 'items' ? 'Recommended' : 'Most like', list[0].id), bars(list.map((r, i) => ({name: r.id, value: r.score, first: i === 0})))];
 }
 
 // views shows results by their type.

@@ -16,6 +16,6 @@ export function view(arms, {method}) {
   const leads = rows[0]?.trials > 0 && rows[0].value !== rows[1]?.value;
   return h('section', {class: 'arms next'},
     h('div', {class: 'head'}, h('h2', null, plural(rows.length, 'arm'), leads && `, led by ${rows[0].name}`),
-      h('span', {class: 'dim'}, `${summed ? 'mean reward' : 'weight'} of all players`)),
+      h('span', {class: 'dim'}, `${summed ? 'mean reward' : 'weight'} so far`)),
     bars(rows.slice(0, most).map((row, i) => ({...row, first: leads && i === 0})), {digits: 3}));
 }

@@ -3,15 +3,17 @@ import {ask, method} from './server.js';
 
 const most = 40; // fields
 
-// model has the learned columns, of which there are none in edition 1, and the method's name.
-export const model = {columns: [], method: ''};
+// model has the learned columns, of which there are none in edition 1, and the method's name. The
+// method items has no columns, but a most frequent item.
+export const model = {columns: [], method: '', items: []};
 
 // describe asks the server for these. The page also works without them.
 export async function describe() {
   try {
     const config = JSON.parse(await ask('get_config'));
     model.method = config.method ?? '';
-    if (config.edition >= 2 && method('get_columns')) model.columns = (await ask('get_columns')).filter(c => c.count > 0);
+    if (model.method === 'items') model.items = await ask('recommend_from_datum', {row: {}, size: 1});
+    else if (config.edition >= 2 && method('get_columns')) model.columns = (await ask('get_columns')).filter(c => c.count > 0);
   } catch {
     model.columns = [];
   }
@@ -28,6 +30,7 @@ function example({kind, min, max, values}) {
 // fields returns one for each of the most frequent columns, with an example. A single
 // text stays empty, because the server answers while it is written.
 export function fields() {
+  if (model.items.length) return model.items.map(item => ({name: item.id, value: '1', type: 'number'}));
   const all = model.columns.filter(c => c.kind !== 'vector' && c.kind !== 'binary').sort((a, b) => b.count - a.count).slice(0, most);
   const long = all.find(c => c.kind === 'text' || c.key === 'text' && c.kind === 'category');
   return all.map(c => ({name: c.key, value: c === long ? '' : example(c), type: c.kind === 'number' ? 'number' : 'text', long: c === long}));

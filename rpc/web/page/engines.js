@@ -1,6 +1,7 @@
 // What the box does for each engine. Everything else follows from the types in
 // the service table. A method in after returns 0 as long as there is nothing to
 // ask. Engines that are not here get a form for each method.
+import {model} from './columns.js';
 import {server, method} from './server.js';
 
 const id = {say: 'Keep as', hint: 'an id of your own, such as row 1'};
@@ -15,8 +16,10 @@ const engines = {
   weight: {ask: 'calc_weight', teach: 'update', note: 'Count it as a document'},
 };
 
+const items = {...engines.recommender, ask: 'recommend_from_datum', hint: 'the name of a user'};
+
 // engine returns the entry of this process, if it has one.
-export const engine = () => engines[server.about.service];
+export const engine = () => (model.method === 'items' ? items : engines[server.about.service]);
 
 const rows = 10; // to ask for
 
