@@ -1,8 +1,6 @@
 package classifier
 
 import (
-	"slices"
-
 	"github.com/jubatus/jubatus-go/learner/adaptive"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -10,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -18,9 +17,10 @@ import (
 // adaptiveMethod is the recommended method. It needs no parameters: package
 // adaptive chooses the learning rates.
 type adaptiveMethod struct {
-	engine.Parts  // the model: [table, counts], preceded by the unlearner if there is one
+	engine.Parts  // the model: [table, counts] and the network, preceded by the unlearner if there is one
 	table         *adaptive.Table
 	counts        *shared.Counts
+	network       *network.Network    // nil for none
 	unlearner     unlearner.Unlearner // nil for none
 	probabilities bool                // whether scores are probabilities
 	quality       *quality            // nil if evaluation is off
@@ -29,7 +29,7 @@ type adaptiveMethod struct {
 	learn func(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adaptive.Label)
 }
 
-func readAdaptive(parameter *config.Value, e edition.Edition, env engine.Env) (method, error) {
+func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, env engine.Env) (method, error) {
 	a := &adaptiveMethod{table: adaptive.New(env.Cluster), counts: shared.NewCounts(), learn: learnByDensity}
 	if e >= edition.Second {
 		a.learn = (*adaptive.Table).LearnOdds
@@ -37,6 +37,9 @@ func readAdaptive(parameter *config.Value, e edition.Edition, env engine.Env) (m
 	if parameter != nil {
 		o := config.Read(parameter, ".parameter")
 		a.probabilities, _ = o.OptBool("probabilities")
+		if e >= edition.Second {
+			o.OptBool("linear")
+		}
 		settings := unlearner.Read(o)
 		if err := o.Err(); err != nil {
 			return nil, err
@@ -52,11 +55,18 @@ func readAdaptive(parameter *config.Value, e edition.Edition, env engine.Env) (m
 		}
 	}
 	a.Parts = unlearner.Parts(a.unlearner, a.table, a.counts)
+	if nonlinear {
+		a.network = network.New(true, env.Cluster)
+		a.Parts = append(a.Parts, a.network)
+	}
 	return a, nil
 }
 
 // forget removes a label and reports whether it existed.
 func (a *adaptiveMethod) forget(label []byte) bool {
+	if a.network != nil {
+		a.network.Delete(string(label))
+	}
 	ok := a.table.Delete(label)
 	return a.counts.Delete(label) && ok
 }
@@ -68,8 +78,8 @@ func (a *adaptiveMethod) train(label []byte, d *datum.Datum, v *fv.Vector, m *sc
 	if a.unlearner != nil {
 		a.unlearner.Touch(label)
 	}
-	s := &m.adaptive
-	a.table.Score(v, s)
+	s, handled := &m.adaptive, a.handles(v)
+	a.score(v, m, true)
 	if a.quality != nil && !m.evaluated {
 		a.evaluate(label, d, v, m)
 	}
@@ -77,7 +87,11 @@ func (a *adaptiveMethod) train(label []byte, d *datum.Datum, v *fv.Vector, m *sc
 	if y := a.table.Find(label); y != adaptive.NoLabel {
 		a.table.Calibrate(s, y)
 	}
-	a.learn(a.table, v, s, a.table.Register(label))
+	y := a.table.Register(label)
+	a.learn(a.table, v, s, y)
+	if handled {
+		a.network.LearnLabel(v.Inputs, &m.blend, a.table.Name(y))
+	}
 	return nil
 }
 
@@ -93,17 +107,19 @@ func learnByDensity(t *adaptive.Table, v *fv.Vector, s *adaptive.Scores, y adapt
 // evaluate records how well the scores, which are in m, predict the label.
 func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m *scratch) {
 	listing, factor := a.table.Listing(), a.table.Factor()
-	scores := slices.Grow(m.sums[:0], len(listing))[:len(listing)] // their softmax is the probabilities
-	best, top := adaptive.NoLabel, 0.0
+	scores := m.sums // their softmax becomes the probabilities
+	y := a.table.Find(label)
+	best, top, right := adaptive.NoLabel, 0.0, 0.0
 	for i, l := range listing {
-		if scores[i] = factor * m.adaptive.Of(l); scores[i] > top || i == 0 {
+		if scores[i] *= factor; scores[i] > top || i == 0 {
 			best, top = l, scores[i]
 		}
+		if l == y {
+			right = scores[i]
+		}
 	}
-	m.sums = scores
-	y := a.table.Find(label)
 	x := evaluation.Answer{None: best == adaptive.NoLabel, Right: best == y && y != adaptive.NoLabel}
-	x.Loss = evaluation.Loss(scores, top, factor*m.adaptive.Of(y), y != adaptive.NoLabel)
+	x.Loss = evaluation.Loss(scores, top, right, y != adaptive.NoLabel)
 	if !x.None && !x.Right {
 		x.Label = a.table.Name(best)
 	}
@@ -113,43 +129,21 @@ func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m 
 func (a *adaptiveMethod) evaluateWith(q *quality) { a.quality = q }
 
 func (a *adaptiveMethod) classify(b []byte, v *fv.Vector, m *scratch) []byte {
-	s := &m.adaptive
-	a.table.Score(v, s)
-	answer := s.Of
-	if a.probabilities {
-		p := a.table.Probabilities(s)
-		answer = func(l adaptive.Label) float64 { return p[l] }
+	values, listing := a.score(v, m, false), a.table.Listing()
+	if a.probabilities && m.blend.Share > 0 {
+		values = m.blend.Values
+	} else if a.probabilities {
+		byLabel := a.table.Probabilities(&m.adaptive)
+		for i, l := range listing {
+			values[i] = byLabel[l]
+		}
 	}
-	listing := a.table.Listing()
 	b = mpack.AppendArrayHeader(b, len(listing))
-	for _, l := range listing {
+	for i, l := range listing {
 		b = mpack.AppendRaw(mpack.AppendArrayHeader(b, 2), a.table.Name(l))
-		b = mpack.AppendFloat64(b, answer(l))
+		b = mpack.AppendFloat64(b, values[i])
 	}
 	return b
-}
-
-func (a *adaptiveMethod) explain(v *fv.Vector, m *scratch) []explanation {
-	v.SortMerge()
-	s := &m.adaptive
-	a.table.Score(v, s)
-	var list []explanation
-	for _, l := range a.table.Listing() {
-		list = append(list, explanation{label: a.table.Name(l), score: s.Of(l),
-			features: evaluation.Largest(v, evaluation.MaxFeatures, func(i int) float64 {
-				return v.Value(i) * a.table.Weight(s, i, l)
-			})})
-	}
-	return list
-}
-
-func (a *adaptiveMethod) blame(label, answer string, v *fv.Vector, m *scratch) []evaluation.Feature {
-	s := &m.adaptive
-	a.table.Score(v, s)
-	y, r := a.table.Find([]byte(label)), a.table.Find([]byte(answer))
-	return evaluation.Largest(v, evaluation.MaxFeatures, func(i int) float64 {
-		return v.Value(i) * (a.table.Weight(s, i, r) - a.table.Weight(s, i, y))
-	})
 }
 
 func (a *adaptiveMethod) labels(out []byte) []byte { return a.counts.AppendAll(out) }
@@ -178,6 +172,9 @@ func (a *adaptiveMethod) deleteLabel(label []byte) (existed bool, err error) {
 func (a *adaptiveMethod) Clear() {
 	a.table.Clear()
 	a.counts.Clear()
+	if a.network != nil {
+		a.network.Clear()
+	}
 	if a.unlearner != nil {
 		a.unlearner.Clear()
 	}
@@ -186,10 +183,18 @@ func (a *adaptiveMethod) Clear() {
 // Status implements vectors.Model.
 func (a *adaptiveMethod) Status(set func(key, value string)) {
 	a.table.Status(set)
+	if a.network != nil {
+		a.network.Status(set)
+	}
 	if a.unlearner != nil {
 		a.unlearner.Status(set)
 	}
 }
 
 // Mixables implements vectors.Model.
-func (a *adaptiveMethod) Mixables() []engine.Mixable { return []engine.Mixable{a.table, a.counts} }
+func (a *adaptiveMethod) Mixables() []engine.Mixable {
+	if a.network != nil {
+		return []engine.Mixable{a.table, a.counts, a.network}
+	}
+	return []engine.Mixable{a.table, a.counts}
+}

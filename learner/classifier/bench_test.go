@@ -238,17 +238,36 @@ func BenchmarkGoalEditionsOfTexts(b *testing.B) {
 	compareEditions(b, "PA, 20 Newsgroups", newsConfig, train, 50, len(train)/50)
 }
 
-// compareEditions trains a model of each edition in some steps of some calls.
-func compareEditions(b *testing.B, what, cfg string, train [][]byte, calls, steps int) {
-	trainer := func(cfg string) func(int) {
-		c := newBare(build(b, cfg, false))
-		return func(step int) {
-			for i := range calls {
-				if err := c.do(c.handlers["train"], service.Update, train[(step*calls+i)%len(train)], 1); err != nil {
-					b.Fatal(err)
-				}
+const withoutNetwork = `{"edition":2,"method":"adaptive","parameter":{"linear":true}}`
+
+// trainer returns a function that trains a new model with some calls in each step.
+func trainer(b *testing.B, cfg string, train [][]byte, calls int) func(step int) {
+	c := newBare(build(b, cfg, false))
+	return func(step int) {
+		for i := range calls {
+			if err := c.do(c.handlers["train"], service.Update, train[(step*calls+i)%len(train)], 1); err != nil {
+				b.Fatal(err)
 			}
 		}
 	}
-	goal.Ratio(b, "edition 2 to 1: classifier "+what, steps, trainer(cfg), trainer(strings.Replace(cfg, "{", `{"edition":2,`, 1)), 1.2)
+}
+
+// compareEditions trains a model of each edition, without a network, in some steps of some calls.
+func compareEditions(b *testing.B, what, cfg string, train [][]byte, calls, steps int) {
+	second := strings.Replace(cfg, "{", `{"edition":2,`, 1)
+	if cfg == `{"method":"adaptive"}` {
+		second = withoutNetwork
+	}
+	goal.Ratio(b, "edition 2 to 1: classifier "+what, steps, trainer(b, cfg, train, calls), trainer(b, second, train, calls), 1.2)
+}
+
+// With its network, the recommended method takes at most ten times as long. No row repeats, because
+// the network would ignore it.
+func BenchmarkGoalNetwork(b *testing.B) {
+	const calls, steps = 200, 200
+	for _, shape := range [][2]int{{30, 0}, {0, 8}, {0, 64}, {8, 6}} {
+		train, _ := words(calls*steps, shape[0], shape[1], 10)
+		what := fmt.Sprintf("with the network to without: %d strings and %d numbers", shape[0], shape[1])
+		goal.Ratio(b, what, steps, trainer(b, withoutNetwork, train, calls), trainer(b, `{"edition":2,"method":"adaptive"}`, train, calls), 10)
+	}
 }

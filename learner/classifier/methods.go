@@ -10,15 +10,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/instances"
+	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 )
 
 // scratch is memory that training and classifying reuse.
 type scratch struct {
-	scores   storage.Scores   // of linear methods
-	sums     []float64        // scores in the order of the labels
-	adaptive adaptive.Scores  // of the method adaptive
+	scores   storage.Scores  // of linear methods
+	sums     []float64       // scores in the order of the labels
+	adaptive adaptive.Scores // of the method adaptive, like the next
+	blend    network.Answer
 	search   instances.Search // of neighbors, like the next
 	prefix   []byte
 

@@ -44,6 +44,9 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 	if c.options.Numbers == Standardized {
 		c.weighColumns(v, words, s, update)
 		c.addStandardized(cells, v, s)
+		if c.options.Inputs {
+			v.addInputs(cells, s)
+		}
 	} else {
 		s.normalizeColumns(v)
 		v.addRaw(cells, c.options.Numbers == Rescaled)

@@ -38,6 +38,8 @@ type Options struct {
 	// Predicts reports whether the engine predicts from what it has learned. Convert then leaves
 	// out the keys that it has never learned.
 	Predicts bool
+	// Inputs reports whether the converter "auto" also sets Vector.Inputs.
+	Inputs bool
 }
 
 // ReadOptions returns the edition and the columns of an engine's configuration, and the rest of

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/network"
 )
 
 // Vector is a sparse feature vector: a list of keys and values in the order in
@@ -31,6 +32,10 @@ type Vector struct {
 	// buffer.
 	order  []uint64
 	sorted []feature
+
+	// Inputs are the numbers and categories of the datum for a network, if Options.Inputs is set.
+	Inputs    []network.Input
+	inputKeys []byte
 
 	// Call is the call for which the vector is. Converters and searches end if it
 	// should. It may be nil.
@@ -68,12 +73,12 @@ func NewTrial() *Vector { return &Vector{trial: true} }
 
 // Reset empties the vector and keeps its memory, unless that is unusually large.
 func (v *Vector) Reset() {
-	if cap(v.keys) > keptKeyBytes || cap(v.features) > keptFeatures {
+	if max(cap(v.keys), cap(v.inputKeys)) > keptKeyBytes || cap(v.features) > keptFeatures {
 		*v = Vector{Call: v.Call, trial: v.trial, reserved: v.reserved, reservedBytes: v.reservedBytes}
 		return
 	}
 	v.keys, v.features, v.full, v.merged, v.dense, v.zero = v.keys[:0], v.features[:0], false, false, false, false
-	v.unknown = false
+	v.unknown, v.Inputs, v.inputKeys = false, v.Inputs[:0], v.inputKeys[:0]
 }
 
 // CurrentCall implements plugin.Sink.

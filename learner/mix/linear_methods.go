@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -113,7 +114,7 @@ var errRepeated = errors.New("the model has this diff already")
 func (m *linear) put(diff, message []byte, parts [][]byte, from origin, working func()) (before, after syncState, listed <-chan struct{}, vs []uint64, err error) {
 	m.exchange.Lock()
 	defer m.exchange.Unlock()
-	var accepted, touched bool
+	var accepted, touched, again bool
 	var verdict changes.Verdict
 	m.change(func() {
 		working()
@@ -135,7 +136,7 @@ func (m *linear) put(diff, message []byte, parts [][]byte, from origin, working 
 				m.broadcasts.executed(m.replica.Version().Name, outcomes)
 			}
 		}
-		vs = modelVersions(m.mixables)
+		vs, again = modelVersions(m.mixables), accepted && slices.ContainsFunc(m.mixables, unsettled)
 	})
 	if err != nil && !touched {
 		return before, after, nil, nil, err
@@ -153,7 +154,16 @@ func (m *linear) put(diff, message []byte, parts [][]byte, from origin, working 
 		}
 		return s.put(accepted)
 	})
+	if again && !m.state().draining {
+		m.counter.updated(0)
+	}
 	return before, after, listed, vs, err
+}
+
+// unsettled reports whether a mixable would gain from another MIX without further updates.
+func unsettled(m engine.Mixable) bool {
+	s, ok := m.(interface{ Unsettled() bool })
+	return ok && s.Unsettled()
 }
 
 // judge decides what to do with a mixed diff. The model is locked.

@@ -102,7 +102,7 @@ func BenchmarkLinear(b *testing.B) {
 	}
 }
 
-// Training takes at most 1.2 times as long in edition 2 as in edition 1.
+// Training takes at most 1.2 times as long in edition 2 as in edition 1, without the network.
 func BenchmarkGoalEditions(b *testing.B) {
 	train, _ := numbers(1000, 1, 64)
 	trainer := func(cfg string) func(int) {
@@ -115,6 +115,9 @@ func BenchmarkGoalEditions(b *testing.B) {
 	}
 	for _, x := range [][2]string{{"adaptive", `{"method":"adaptive"}`}, {"PA", paConfig}, {"AROW", arowConfig}} {
 		second := strings.Replace(x[1], "{", `{"edition":2,`, 1)
+		if x[0] == "adaptive" {
+			second = `{"edition":2,"method":"adaptive","parameter":{"linear":true}}`
+		}
 		goal.Ratio(b, "edition 2 to 1: regression "+x[0]+", 64 numbers", 500, trainer(x[1]), trainer(second), 1.2)
 	}
 }

@@ -12,14 +12,16 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/instances"
+	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 )
 
 // scratch is memory that training and estimating reuse.
 type scratch struct {
-	scores   storage.Scores   // of linear methods
-	adaptive adaptive.Scores  // of the method adaptive
+	scores   storage.Scores  // of linear methods
+	adaptive adaptive.Scores // of the method adaptive, like the next
+	blend    network.Answer
 	search   instances.Search // the rest is of neighbors
 	near     []near
 
@@ -28,7 +30,7 @@ type scratch struct {
 
 // copied returns a copy of a vector, which can be sorted.
 func copied(v *fv.Vector) *fv.Vector {
-	c := &fv.Vector{}
+	c := &fv.Vector{Inputs: v.Inputs}
 	for i := range v.Len() {
 		c.Append(v.Key(i), v.Value(i))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -52,12 +53,13 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	options.Inputs = network.Wanted(options.Edition, cfg)
 	if options.Predicts = true; storesRows(cfg) {
 		options.Numbers = fv.Raw
 	}
 	e, err := vectors.Build(cfg, options, env, func(name string, parameter *config.Value, env engine.Env) (method, error) {
 		if name == "adaptive" {
-			return readAdaptive(parameter, options.Edition, env)
+			return readAdaptive(parameter, options.Edition, options.Inputs, env)
 		}
 		return newMethod(name, parameter, env)
 	}, "adaptive")

@@ -52,6 +52,7 @@ Ctrl-C ends the input, and keeps what was learned.`,
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
 			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with after it has learned, or a share such as 20%, for the last rows"},
 			&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
+			&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use"},
 			&cli.StringFlag{Name: "server", Usage: "train the server or proxy at `ADDR` instead"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is a proxy"},
@@ -70,6 +71,7 @@ type settings struct {
 	addr, name         string // of a server or a cluster
 	out                string
 	compare, force     bool
+	linear             bool
 	clusters           int
 	input              dataset.Options
 	called             func(name string) string
@@ -84,7 +86,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		choices: choices{label: c.String("label"), typ: c.String("type"), text: c.StringSlice("text"),
 			numbers: c.StringSlice("number"), ignore: c.StringSlice("ignore"), missing: input.Missing, decimal: decimal},
 		test: c.String("test"), config: c.String("config"), addr: withPort(c.String("server")), name: c.String("name"),
-		out: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"),
+		out: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"), linear: c.Bool("linear"),
 		clusters: c.Int("clusters"), input: input, called: called,
 	}
 	format := c.String("format")
@@ -103,6 +105,8 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return errors.New("--server cannot be combined with --config or --compare: the server has its own configuration")
 	case s.addr == "" && s.name != "":
 		return errors.New("--name needs --server")
+	case s.linear && (s.config != "" || s.addr != "" || s.compare || !supervised(s.typ)):
+		return errors.New(`--linear is for the recommended classifier or regression; a configuration can have "parameter": {"linear": true}`)
 	case s.compare && s.config != "":
 		return errors.New("--compare cannot be combined with --config")
 	}
@@ -320,6 +324,8 @@ func (r *run) choose(ctx context.Context, p *report) (*trial, error) {
 	config, _ := docs.Starter(r.schema.typ)
 	if r.config != "" {
 		config = r.given
+	} else if r.linear {
+		config = []byte(linearConfig)
 	}
 	one, err := r.try(ctx, "", config, 0)
 	if err != nil {

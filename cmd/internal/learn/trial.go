@@ -43,11 +43,22 @@ func (t *trial) score() *score {
 // hundred are too few for it to learn them just once.
 func passes(rows int) int { return min(max(1, 1000/rows), 10) }
 
+// linearConfig is the configuration for --linear.
+const linearConfig = `{
+  "edition": 2,
+  "method": "adaptive",
+  "parameter": {"linear": true}
+}
+`
+
 // recommended reports whether a configuration has nothing but the recommended method, in any
-// edition and with any columns.
+// edition, with any columns, and with or without its network.
 func recommended(text []byte) bool {
 	v, _ := config.Parse(text)
 	method, ok := v.Member("method")
+	if parameter, ok := v.Member("parameter"); ok && len(parameter.Without("linear").Members) == 0 {
+		v = v.Without("parameter")
+	}
 	return ok && method.Str == "adaptive" && len(v.Without("edition").Without("columns").Members) == 1
 }
 
