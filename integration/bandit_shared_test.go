@@ -5,26 +5,14 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 
 // One client plays each table once, with the labels as arms: on one server, and through a proxy on three.
 func BenchmarkGoalBanditShared(b *testing.B) {
-	config, _ := docs.Starter("bandit")
-	alone := serve(b, "jubabandit", string(config))
-	g := &group{name: "test", location: embedded(b).location}
-	for range 3 {
-		g.servers = append(g.servers, g.start(b, "jubabandit", porttest.Addr(b),
-			"-n", g.name, "-d", b.TempDir(), "-f", writeFile(b, "config.json", string(config))))
-	}
-	for _, s := range g.servers {
-		s.active(b)
-	}
-	g.proxy = g.start(b, "jubabandit_proxy", porttest.Addr(b))
+	alone, g := startStarters(b, "bandit")
 	lost := 0.0
 	for _, name := range tabletest.BanditTables {
 		rows := tabletest.Labeled(b, name)

@@ -61,9 +61,18 @@ func qualityPage(t *testing.T) tables {
 // expect logs the figures, and checks that a row with a name ends with them.
 func (p tables) expect(name string, figures ...float64) {
 	p.t.Helper()
+	p.expectAs("%.3f", name, figures...)
+}
+
+// expectAs is like expect with a format. NaN is an empty cell.
+func (p tables) expectAs(format, name string, figures ...float64) {
+	p.t.Helper()
 	end := ""
 	for _, x := range figures {
-		end += fmt.Sprintf(" %.3f |", x)
+		if !math.IsNaN(x) {
+			end += " " + fmt.Sprintf(format, x)
+		}
+		end += " |"
 	}
 	p.t.Logf("%s:%s", name, end)
 	if !slices.ContainsFunc(p.lines, func(line string) bool {
@@ -161,8 +170,7 @@ func answers(t *testing.T, method string, rows []observation, learned int) float
 	return float64(right) / float64(len(rows)-learned)
 }
 
-// estimates returns the root of the mean squared error for the rows after the
-// first ones.
+// estimates returns the root of the mean squared error for the rows that answers would test.
 func estimates(t *testing.T, method string, rows []observation, learned int) float64 {
 	t.Helper()
 	c := inProcess(t, "regression", method).Regression("")
@@ -172,23 +180,28 @@ func estimates(t *testing.T, method string, rows []observation, learned int) flo
 		if err != nil {
 			t.Fatal(err)
 		}
-		if i < learned {
+		if i >= learned {
+			values, err := c.Estimate(context.Background(), row.data)
+			if err != nil {
+				t.Fatal(err)
+			}
+			squares += (values[0] - target) * (values[0] - target)
+		}
+		if i < learned || learned == 0 {
 			if _, err := c.Train(context.Background(), client.Observation{Value: target, Data: row.data}); err != nil {
 				t.Fatal(err)
 			}
-			continue
 		}
-		values, err := c.Estimate(context.Background(), row.data)
-		if err != nil {
-			t.Fatal(err)
-		}
-		squares += (values[0] - target) * (values[0] - target)
 	}
 	return math.Sqrt(squares / float64(len(rows)-learned))
 }
 
+// inProcess returns a model with an example configuration, or for "linear" the recommended method without its network.
 func inProcess(t *testing.T, typ, method string) *client.Client {
 	t.Helper()
+	if method == "linear" {
+		return configured(t, typ, `{"edition": 2, "method": "adaptive", "parameter": {"linear": true}}`)
+	}
 	text, err := os.ReadFile(path.Join("../../docs/examples", typ, method+".json"))
 	if err != nil {
 		t.Fatal(err)

@@ -11,7 +11,11 @@ func init() {
 	recommender.variant, recommender.configs = "starter", starters("recommender", recommender.configs[0])
 	weight.variant, weight.configs = "starter", starters("weight", `{"edition":2,`+counting+`}`)
 	weight.unmixed, weight.read = false, countColumns
-	engines = append(engines, recommender, weight, engine{
+	classifier, regression := engineOf("classifier"), engineOf("regression")
+	classifier.variant, classifier.configs = "starter", starters("classifier", classifier.configs[0])
+	regression.variant, regression.read = "starter", countColumns
+	regression.configs = starters("regression", `{"edition":2,"method":"adaptive","parameter":{"linear":true}}`)
+	engines = append(engines, classifier, regression, recommender, weight, engine{
 		typ: "bandit", variant: "starter", configs: starters("bandit", `{"edition":2,"method":"adaptive",`+converter+`}`),
 		updates: []kind{
 			tryArm("train", func(id string) []any { return []any{[]any{[]any{id, 1.0, numbers("x")}}} }),

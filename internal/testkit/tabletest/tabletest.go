@@ -1,4 +1,4 @@
-// Package tabletest reads the tables in the folder "engines" of the data sets.
+// Package tabletest reads the tables in the folders "engines" and "tables" of the data sets.
 package tabletest
 
 import (
@@ -14,10 +14,51 @@ import (
 // BanditTables are the tables on which the contextual bandit is measured.
 var BanditTables = []string{"mushroom", "nursery", "pendigits", "optdigits", "segment"}
 
-// Records returns the records of a table, which has no header.
+// Records returns the records of a table in "engines", which has no header.
 func Records(t testing.TB, name string) [][]string {
 	t.Helper()
-	f, err := os.Open(need.Data(t, "engines/"+name+".csv.gz"))
+	return read(t, "engines/"+name)
+}
+
+// Table is one in the folder "tables". Its label is the last column.
+type Table struct {
+	Name               string
+	Regression, Stream bool
+}
+
+// Tables are those on which the recommended classifier and regression are measured.
+var Tables = []Table{
+	{Name: "adult"}, {Name: "car"}, {Name: "credit"}, {Name: "nursery"}, {Name: "optdigits"}, {Name: "pendigits"}, {Name: "phishing"},
+	{Name: "phoneme"}, {Name: "pima"}, {Name: "segment"}, {Name: "vehicle"}, {Name: "wine"},
+	{"electricity", false, true}, {"outdoor", false, true}, {"weather", false, true},
+	{"abalone", true, false}, {"california", true, false}, {"cpu", true, false}, {"elevators", true, false}, {"fried", true, false},
+	{"kin8nm", true, false}, {"beijing", true, true}, {"bikes", true, true},
+}
+
+// Rows returns all rows, and how many of them are learned before the test: 70 %, or none of a stream.
+func (x Table) Rows(t testing.TB) (rows []Row, learned int) {
+	t.Helper()
+	records := read(t, "tables/"+x.Name)
+	for _, r := range records[1:] {
+		row := Row{r[len(r)-1], map[string]any{}}
+		for i, text := range r[:len(r)-1] {
+			if number, err := strconv.ParseFloat(text, 64); err == nil {
+				row.Data[records[0][i]] = number
+			} else if text != "" {
+				row.Data[records[0][i]] = text
+			}
+		}
+		rows = append(rows, row)
+	}
+	if x.Stream {
+		return rows, 0
+	}
+	return rows, len(rows) - int(0.3*float64(len(rows))+0.5)
+}
+
+func read(t testing.TB, name string) [][]string {
+	t.Helper()
+	f, err := os.Open(need.Data(t, name+".csv.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
