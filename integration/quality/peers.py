@@ -26,7 +26,8 @@ def online():
     model = vowpalwabbit.Workspace("--quiet" if regression else f"--quiet --oaa {truth.max()} --loss_function logistic")
     answers = []
     for i, row in enumerate(data.itertuples(index=False)):
-        line = "| " + " ".join(f"{k}{'=' if isinstance(v, str) else ':'}{v}" for k, v in zip(data.columns, row) if v == v)
+        values = [(k, v) for k, v in zip(data.columns, row) if not pandas.isna(v)]
+        line = "| " + " ".join(f"{k}{'=' if isinstance(v, str) else ':'}{v}" for k, v in values)
         if i >= learned:
             answers.append(model.predict(line))
         if i < learned or not learned:
