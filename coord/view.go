@@ -291,12 +291,12 @@ func (s *snapshot) merge(old *snapshot) *snapshot {
 
 // grace returns the rest of the period in which nodes that are missing in the
 // tree are kept. It begins when the session of this process is lost or not
-// valid: the service was then probably unavailable to all processes, and they
-// register again.
+// valid, and again when it recovers: the service was then probably unavailable to
+// all processes, and they register again.
 func (v *View) grace(now Session) time.Duration {
 	v.sessionMu.Lock()
 	defer v.sessionMu.Unlock()
-	if now.ID != v.session.ID && v.session.ID != "" || !now.Valid {
+	if v.session.ID != "" && (now.ID != v.session.ID || !v.session.Valid) || !now.Valid {
 		v.graceUntil = time.Now().Add(cmp.Or(now.Timeout, defaultSessionTimeout))
 	}
 	v.session = now

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -215,6 +216,48 @@ func TestViewForgetsServersThatDoNotReturn(t *testing.T) {
 		time.Sleep(time.Minute)
 		if got, _ := view.Nodes(t.Context(), actives); !cmp.Equal(got, peers[:2]) {
 			t.Errorf("a minute later: %v", got)
+		}
+	})
+}
+
+// steady is a client whose session survives while the test says that it is not valid, as with ZooKeeper.
+type steady struct {
+	coord.Coordinator
+	valid   atomic.Bool
+	changes chan struct{}
+}
+
+func (s *steady) Session() coord.Session {
+	return coord.Session{ID: "1", Valid: s.valid.Load(), Timeout: 10 * time.Second}
+}
+
+func (s *steady) SessionChanges(context.Context) <-chan struct{} { return s.changes }
+
+// However long an outage was, the others get the time of a session after it to register again.
+func TestViewWaitsAfterItsSessionHasRecovered(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, _ := cluster(t)
+		actives, other := coord.ActivesPath("classifier", "c"), open(t, f)
+		register(t, other, peers[0])
+		c := &steady{Coordinator: open(t, f), changes: make(chan struct{})}
+		c.valid.Store(true)
+		view := coord.NewView(c, quiet)
+		defer view.Close()
+		if _, err := view.Nodes(t.Context(), actives); err != nil {
+			t.Fatal(err)
+		}
+		for _, valid := range []bool{false, true} {
+			time.Sleep(time.Minute)
+			c.valid.Store(valid)
+			c.changes <- struct{}{}
+		}
+		other.Cut()
+		other.Expire()
+		for _, want := range []int{1, 0} {
+			time.Sleep(9 * time.Second)
+			if got, _ := view.Nodes(t.Context(), actives); len(got) != want {
+				t.Errorf("the servers are %v, want %d", got, want)
+			}
 		}
 	})
 }
