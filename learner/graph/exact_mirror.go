@@ -26,7 +26,7 @@ type mirror struct {
 
 func (x *mirror) reset() { x.graph, x.cursors = newNetwork(true), map[string]cursor{} }
 
-// enoughCopies reports whether an update is on so many of the running servers that every read
+// enoughCopies reports whether an update is on enough of the running servers that every read
 // which enoughAnswers accepts finds it.
 func enoughCopies(copies, running int) bool {
 	return copies >= replicas || copies == 1 && running <= replicas

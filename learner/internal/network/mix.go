@@ -52,7 +52,7 @@ func (n *Network) Diff(b []byte) []byte {
 // they have added much to the model, the nodes catch up in some more rounds, each with replays of their rings.
 const (
 	settlingRounds = 3
-	settlingShare  = 16  // one in so many rows is much
+	settlingShare  = 16  // much is at least this fraction of all rows: 1/16
 	settlingLeast  = 256 // rows
 )
 
