@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// renumber changes the numbers of k clusters so that many points keep their earlier ones: the pairs of
+// renumber changes the numbers of k clusters so that most points keep their earlier ones: the pairs of
 // an earlier and a present cluster with the greatest weight of common points are matched first. The
 // remaining clusters get the lowest free numbers, in the order of their first points.
 func renumber(labels, earlier []int, k int, weight func(point int) int) {
