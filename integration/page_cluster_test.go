@@ -54,6 +54,9 @@ func pageOfCluster(t testing.TB) {
 	proxys.says(t, ".health", "3 servers, all well")
 	evaluate[bool](t, proxys, "(location.hash = 'model', true)")
 	proxys.says(t, "h1", "% right")
+	// The number of features is from get_status, which needs all servers. The browser
+	// would print that call's failure if it overlapped with the kill.
+	proxys.says(t, ".facts", "Features")
 	kill(t, killed.process)
 	took := poll.Until(t, "the page names the server that was killed", func() bool {
 		return strings.Contains(p.text(t, "h1"), killed.addr+" does not answer")

@@ -43,8 +43,10 @@ async function refresh() {
 
 // describe gets what does not change, or not often.
 async function describe() {
-  const config = JSON.parse(await ask('get_config')), status = Object.values(await ask('get_status'));
-  facts = {method: config.method, file: measured(status[0]), features: Math.max(...status.map(s => Number(s.num_features ?? NaN)))};
+  facts = {...facts, method: JSON.parse(await ask('get_config')).method};
+  changed();
+  const status = Object.values(await ask('get_status')); // fails through a proxy while a server is away
+  facts = {...facts, file: measured(status[0]), features: Math.max(...status.map(s => Number(s.num_features ?? NaN)))};
   changed();
 }
 
