@@ -71,7 +71,7 @@ func (t *Table) Version() uint64 { return t.version }
 // ResetVersion sets the version to 0, as for a new epoch.
 func (t *Table) ResetVersion() { t.version = 0 }
 
-// Diff implements engine.Mixable. The format is that of appendDiff.
+// Diff implements engine.Mixable. The format is that of diff.append.
 func (t *Table) Diff(b []byte) []byte {
 	t.waiting = true
 	d := diff{version: t.version, scale: t.scale, weight: t.scale.seen, features: make([]feature, 0, len(t.changed))}

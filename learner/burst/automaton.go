@@ -5,6 +5,12 @@ import "math"
 // automaton finds bursts in a window. It is Kleinberg's two-state automaton
 // ("Bursty and Hierarchical Structure in Streams", KDD 2002) for batched
 // arrivals. It reuses its memory and is not safe for concurrent use.
+//
+// If a window of n batches has D documents, R of them with the keyword, the rate p is R/D in the quiet
+// state and scaling·R/D in the bursty one. A batch of d documents, r of them with the keyword, costs
+// −ln(C(d,r) pʳ (1−p)ᵈ⁻ʳ). Entering a burst costs gamma·ln n, and leaving it nothing. A batch ends a
+// burst if it is empty, or costs more than costcut_threshold·ln n more in the bursty state. The
+// sequence of states with the lowest cost determines the bursts.
 type automaton struct {
 	cut       float64   // a burst is cut off if it costs more than the quiet state by this
 	logN      float64   // ln n

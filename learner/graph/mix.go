@@ -8,7 +8,10 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Mixables implements engine.Engine.
+// Mixables implements engine.Engine. A diff has all scores, which are not scaled yet, and all trees:
+//
+//	[{query: {node: [score, out-degree]}},
+//	 {query: [[landmark, {node: [distance, previous]}, {node: [distance, next]}]…]}]
 func (g *Graph) Mixables() []engine.Mixable { return g.mixables }
 
 // shared is the mixable for scores and trees. Each server always sends those of

@@ -16,7 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// getDiff handles the method get_diff.
+// getDiff handles the method get_diff, which ignores its argument and returns the diff in a raw.
 func (m *linear) getDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := integer(req); err != nil {
 		return nil, err
@@ -195,7 +195,8 @@ func (m *linear) change(f func()) {
 	complete = true
 }
 
-// getModel handles the method get_model.
+// getModel handles the method get_model, which ignores its argument and returns [1, model in a raw].
+// 1 is the version of the protocol.
 func (m *linear) getModel(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 	if err := integer(req); err != nil {
 		return nil, err

@@ -12,6 +12,32 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
+// A message has at most 1 GiB and must arrive within --interconnect_timeout, but diffs and models
+// may be larger and take longer. Nodes of this implementation therefore call the methods for MIX
+// through two others:
+//
+//	put_part(call, method, size, offset, part)  returns nil or [size, part]
+//	get_part(call, maximum)                     returns nil or [size, part]
+//
+// The caller chooses a random number for call, and sends the parts of the argument in order. The
+// method starts after the last one, whose answer has the size of the result and its first part.
+// get_part returns the others. Both return nil while the method is working, and the caller then
+// continues with get_part. Payloads are not wrapped in a raw, unlike those of the original's methods:
+//
+//	method             argument                                     result
+//	get_diff           "compact"                                    nil, changes.Diff, diff
+//	put_diff           diff, [included node…], changes.Result       nothing
+//	get_model          "compact"                                    nil, changes.Model, model
+//	load_model         changes.Model, model file                    changes.Model
+//	get_pull_argument  nothing                                      argument of pull
+//	pull               argument of pull                             rows
+//	push               rows                                         nothing
+//
+// "compact" is these seven bytes, not a MessagePack object; see compress.go. Without it, results have
+// only their last element. The calls of a commit follow the changes.Result, as
+// [[method, number of arguments, raw arguments, raw]…]. A node without put_part gets the original's
+// methods, whose payloads cannot exceed 4 GiB.
+
 const (
 	// partSize is the size of the parts in which payloads are sent. A message with one is
 	// smaller than 1 MiB, because connections reuse buffers of that size. That is twice as

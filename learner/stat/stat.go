@@ -150,7 +150,8 @@ func (s *Stat) clear() (bool, error) {
 // Status implements engine.Engine.
 func (s *Stat) Status(set func(key, value string)) { set("storage", "stat") }
 
-// Mixables implements engine.Engine.
+// Mixables implements engine.Engine. A diff has the node's complete sums [Σ n ln n, Σ n], where n is the
+// number of a key's values. MIX adds them up, and the entropy is ln Σn − (Σ n ln n) / Σn.
 func (s *Stat) Mixables() []engine.Mixable { return s.mixables }
 
 // spread describes how values are distributed over keys. The entropy is -sum p

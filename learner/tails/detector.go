@@ -133,6 +133,9 @@ func (m *Detector) Status(set func(key, value string)) {
 }
 
 // Mixables returns what nodes share: series, keys, values, the sample and the columns.
+// Each diff has what a node has learned since the last MIX, in the layout of its part of the model
+// (docs/internals/formats.md). MIX adds them up. Of the levels of a series, it keeps those with more
+// points, and of the samples, the rows with the smallest priorities.
 func (m *Detector) Mixables() []engine.Mixable {
 	return []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable(), m.columns}
 }

@@ -7,6 +7,12 @@
 // but receives rankings of them, the nearest first. The ranking of a stored
 // row includes the row itself, at distance 0, so k neighbors are k-1 other
 // rows.
+//
+// A row's density is the number of its neighbors divided by the sum of their
+// reachability distances: the distance to a neighbor or that neighbor's
+// k-distance, whichever is larger. Adding a row updates both statistics for it
+// and for the rows nearest to it, all k-distances before the densities. Other
+// rows keep theirs.
 package lof
 
 import (

@@ -35,7 +35,9 @@ func (n *Network) Version() uint64 { return n.version }
 // ResetVersion sets the version to 0, as for a new epoch.
 func (n *Network) ResetVersion() { n.version = 0 }
 
-// Diff implements engine.Mixable.
+// Diff implements engine.Mixable. A diff has the layout of a model (docs/internals/formats.md), without
+// weights if the node has trained no row. MIX weights the nodes' weights by the rows that they have
+// trained, and their shares by the rows that they have seen.
 func (n *Network) Diff(b []byte) []byte {
 	n.waiting, n.sent, n.sentRows = true, n.own, n.trained
 	diff := n.model
