@@ -73,7 +73,7 @@ func TestUnitLength(t *testing.T) {
 	}
 }
 
-// The layout of models and diffs is documented in docs/protocol.md.
+// The layout of models is documented in docs/internals/formats.md.
 func TestStandardLayout(t *testing.T) {
 	c := mustNew(t, `{"num_rules": [{"key": "*", "type": "standard"}]}`)
 	learn(t, c, numbers("a", 2))
