@@ -8,6 +8,8 @@ import (
 	"strings"
 )
 
+//go:generate go run ./internal/generate
+
 //go:embed examples/*/*.json
 var files embed.FS
 
