@@ -62,6 +62,9 @@ func AppendArg(out []byte, f *service.Field, text []byte) ([]byte, error) {
 }
 
 func appendArg(out []byte, f *service.Field, text []byte, reserve func(n int) error) ([]byte, error) {
+	if flat, ok := appendFlat(out, f.Type, text); ok {
+		return flat, nil
+	}
 	c, err := newCursor(out, text)
 	if err == nil {
 		defer c.release()

@@ -22,6 +22,9 @@ type cursor struct {
 	values datum.Encoder // of the datum at pos
 	key    []byte        // of the value at pos in it
 
+	strs, nums []byte // the encoded pairs of a flat datum
+	general    bool   // whether flat data are converted like all others, for tests
+
 	reserve  func(n int) error // nil if memory is not limited
 	reserved int               // the size of out and values for which it has been called
 }
@@ -52,10 +55,15 @@ func newCursor(out, text []byte) (*cursor, error) {
 	if !utf8.Valid(text) {
 		return nil, &Error{Reason: `the text is not UTF-8; write bytes as {"$base64": "…"}`, text: text}
 	}
+	return uncheckedCursor(out, text), nil
+}
+
+// uncheckedCursor returns a cursor at the start of a text that may not be JSON.
+func uncheckedCursor(out, text []byte) *cursor {
 	c := cursors.Get().(*cursor)
-	*c = cursor{text: text, out: out, values: c.values, key: c.key}
+	*c = cursor{text: text, out: out, values: c.values, key: c.key, strs: c.strs, nums: c.nums}
 	c.values.Reset()
-	return c, nil
+	return c
 }
 
 var cursors = sync.Pool{New: func() any { return new(cursor) }}

@@ -25,6 +25,12 @@ func (c *cursor) datum(t *service.Type) error {
 		return c.mismatch(t)
 	}
 	c.values.Reset()
+	if c.depth < mpack.MaxDepth && !c.general {
+		if end := c.flatDatum(c.pos); end >= 0 {
+			c.pos = end
+			return nil
+		}
+	}
 	c.key = c.key[:0]
 	if err := c.flatten(true); err != nil {
 		return err

@@ -11,7 +11,7 @@ func plainlyValid(text []byte) bool {
 }
 
 func skipBlanks(text []byte, i int) int {
-	for i < len(text) && (text[i] == ' ' || text[i] == '\n' || text[i] == '\t' || text[i] == '\r') {
+	for uint(i) < uint(len(text)) && text[i] <= ' ' && (text[i] == ' ' || text[i] == '\n' || text[i] == '\t' || text[i] == '\r') {
 		i++
 	}
 	return i
@@ -19,7 +19,7 @@ func skipBlanks(text []byte, i int) int {
 
 // at returns the byte at a position, or 0 at the end.
 func at(text []byte, i int) byte {
-	if i < len(text) {
+	if uint(i) < uint(len(text)) {
 		return text[i]
 	}
 	return 0
