@@ -2,7 +2,6 @@ package learn
 
 import (
 	"strconv"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -17,7 +16,10 @@ func parse(n cell.Notation, text string) (float64, bool) {
 
 // isCode reports whether a text begins with a zero and another digit.
 func isCode(text string) bool {
-	digits := strings.TrimLeft(text, "+-")
+	digits := text
+	for digits != "" && (digits[0] == '+' || digits[0] == '-') {
+		digits = digits[1:]
+	}
 	return len(digits) > 1 && digits[0] == '0' && '0' <= digits[1] && digits[1] <= '9'
 }
 

@@ -17,9 +17,10 @@ type evidence struct {
 }
 
 // evidenceOf examines the values of a column, with their counts. It finds none in a column of texts.
-func evidenceOf(seen map[string]int) (e evidence) {
+func evidenceOf(seen map[string]*tally) (e evidence) {
 	units, numbers, all := map[string]int{}, 0, 0
-	for value, n := range seen {
+	for value, t := range seen {
+		n := t.n
 		if !cell.Placeholder(value) {
 			all += n
 		}

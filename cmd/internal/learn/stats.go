@@ -14,7 +14,7 @@ type stats struct {
 	placeholders  int // values such as "-", which are missing among numbers and times
 	times         int
 	words         bool // whether texts can have several words
-	seen          map[string]int
+	seen          map[string]*tally
 	example       string
 	id            bool // whether its name says that its values are ids
 
@@ -25,6 +25,12 @@ type stats struct {
 	zeros     bool // whether the rows that omit it count as 0
 	last      float64
 	steps     int // how often a number is one more than that before
+}
+
+// tally is what is known about one of the different values of a column.
+type tally struct {
+	n                 int // how often it occurs
+	time, placeholder bool
 }
 
 // dense is the share of the rows in a sparse format that must have a number for the others to get
@@ -45,9 +51,15 @@ func gather(t *table, label int, decimal string) []stats {
 		}
 	}
 	spell(all, t.Separator(), decimal)
+	parsed := make([]bool, len(all))
+	for i := range all {
+		parsed[i] = all[i].mayHaveNumbers()
+	}
 	for _, row := range t.ahead {
 		for i := range row.Values {
-			all[row.Values[i].Column].addNumber(&row.Values[i])
+			if v := &row.Values[i]; parsed[v.Column] || v.Kind == dataset.Number {
+				all[v.Column].addNumber(v)
+			}
 		}
 	}
 	for i := range all {
@@ -92,29 +104,61 @@ func (s *stats) add(v *dataset.Value, label bool) {
 	if v.Kind == dataset.Number && !label && !s.id {
 		return
 	}
-	if _, ok := cell.ParseTime([]byte(v.Text)); ok {
+	key := text(v)
+	t := s.seen[key]
+	if t == nil {
+		first := s.examine(key, v.Text)
+		t = &first
+	}
+	if t.n++; t.time {
 		s.times++
-	} else if cell.Placeholder(v.Text) {
+	} else if t.placeholder {
 		s.placeholders++
 	}
+}
+
+// examine returns the tally of a value that has not been seen, and keeps it if there is room, already counted.
+func (s *stats) examine(key, text string) tally {
+	s.words = s.words || strings.ContainsFunc(text, separates)
+	_, time := cell.ParseTime([]byte(text))
+	placeholder := cell.Placeholder(text)
 	if s.seen == nil {
-		s.seen = make(map[string]int)
+		s.seen = make(map[string]*tally)
 	}
-	s.words = s.words || strings.ContainsFunc(v.Text, separates)
-	if key := text(v); len(s.seen) < maxSeen || s.seen[key] > 0 {
-		s.seen[key]++
+	if len(s.seen) < maxSeen {
+		// Copies are close together in memory, which makes lookups much faster.
+		s.seen[strings.Clone(key)] = &tally{1, time, placeholder}
 	}
+	return tally{0, time, placeholder}
+}
+
+// mayHaveNumbers reports whether a value that the file does not declare as a number may be one.
+func (s *stats) mayHaveNumbers() bool {
+	for value := range s.seen {
+		if _, ok := s.number(value); ok {
+			return true
+		}
+	}
+	return len(s.seen) == maxSeen
+}
+
+// number returns the number that a text is in the column's spelling. Codes and booleans are none.
+func (s *stats) number(text string) (float64, bool) {
+	if isCode(text) || !cell.HasDigit(text) {
+		return 0, false
+	}
+	return s.spelling.Number([]byte(text))
 }
 
 // separates reports whether a text with a character can have several words: because
 // it is a space, or of a script without spaces, such as Japanese.
 func separates(r rune) bool { return r == ' ' || r >= 0x0e00 }
 
-// addNumber counts a value if it is a number in the column's spelling. Codes and booleans are none.
+// addNumber counts a value if it is a number.
 func (s *stats) addNumber(v *dataset.Value) {
 	x, ok := v.Number, v.Kind == dataset.Number
-	if v.Kind == dataset.Unknown && !isCode(v.Text) && cell.HasDigit(v.Text) {
-		x, ok = s.spelling.Number([]byte(v.Text))
+	if v.Kind == dataset.Unknown {
+		x, ok = s.number(v.Text)
 	}
 	if !ok {
 		return
