@@ -30,7 +30,8 @@ type body struct {
 	ctx     context.Context
 	reading atomic.Bool
 	text    []byte
-	refused bool // before it had arrived completely
+	buffer  buffer // of text, and later of what is made of it
+	refused bool   // before it had arrived completely
 
 	memory *budget.Account // has text, and later what is made of it
 	held   int             // of memory
@@ -93,8 +94,16 @@ func (b *body) grow() error {
 		}
 		b.held += more
 	}
-	b.text = append(make([]byte, 0, size), b.text...)
+	larger, text := newBuffer(size)
+	b.text = append(text, b.text...)
+	b.replace(larger)
 	return nil
+}
+
+// replace releases the buffer, whose bytes are no longer needed, and keeps another one.
+func (b *body) replace(by buffer) {
+	b.buffer.release()
+	b.buffer = by
 }
 
 // reserve acquires n more bytes for what is made of the text.
@@ -116,6 +125,7 @@ func (b *body) hold(n int) {
 // skip releases the memory of a request that was refused, and discards the rest of it.
 func (b *body) skip(closing context.Context) {
 	b.text = nil
+	b.buffer.release()
 	b.hold(0)
 	b.discard(closing)
 }

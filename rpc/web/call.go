@@ -6,7 +6,6 @@ import (
 	"mime"
 	"net"
 	"net/http"
-	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -21,12 +20,12 @@ type target struct {
 	named   bool // the cluster's name is the first argument
 }
 
-// params returns the beginning of a call's params; the arguments follow.
-func (t target) params() []byte {
+// appendHead appends the beginning of a call's params; the arguments follow.
+func (t target) appendHead(b []byte) []byte {
 	if !t.named {
-		return mpack.AppendArrayHeader(nil, len(t.Args))
+		return mpack.AppendArrayHeader(b, len(t.Args))
 	}
-	return mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1+len(t.Args)), t.cluster)
+	return mpack.AppendRaw(mpack.AppendArrayHeader(b, 1+len(t.Args)), t.cluster)
 }
 
 // call answers a request for a call.
@@ -51,13 +50,15 @@ func (s *site) call(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	b := s.newBody(w, r, compressed)
+	defer b.buffer.release()
 	defer b.memory.Close()
 	defer b.finish()
 	result, err := s.answer(w, r, t, b)
 	b.closeIfFailed()
 	switch {
 	case err == nil:
-		reply(w, http.StatusOK, result)
+		replyHeader(w, http.StatusOK, len(result))
+		w.Write(append(result, '\n')) //nolint:errcheck // the client has disconnected
 	case b.refused && b.ctrl.EnableFullDuplex() == nil:
 		fail(w, explain(err, t.Name))
 		b.skip(s.closing)
@@ -124,7 +125,9 @@ func (s *site) answer(w http.ResponseWriter, r *http.Request, t target, b *body)
 		return nil, err
 	}
 	b.hold(len(result))
-	text, err := jsonwire.AppendResult(make([]byte, 0, min(3*len(result), 64<<10)), t.Result.Type, result)
+	next, text := newBuffer(min(4*len(result), maxPooled))
+	text, err = jsonwire.AppendResult(text, t.Result.Type, result)
+	b.replace(next)
 	b.hold(0)
 	if err == nil {
 		err = s.server.Memory().Reply(len(text))
@@ -142,7 +145,8 @@ func (s *site) execute(r *http.Request, method string, params []byte, b *body) (
 	c := rpc.NewClient("", s.client(r))
 	defer c.Close()
 	call, err := c.Send(method, params)
-	b.hold(0) // the client has a copy
+	b.buffer.release() // the client has a copy
+	b.hold(0)
 	if err != nil {
 		return nil, err
 	}
@@ -152,14 +156,17 @@ func (s *site) execute(r *http.Request, method string, params []byte, b *body) (
 // arguments returns the params of a call, which b holds.
 func arguments(r *http.Request, t target, b *body) ([]byte, error) {
 	if isQuery(r) {
-		return jsonwire.AppendQuery(t.params(), t.Method, r.URL.Query())
+		return jsonwire.AppendQuery(t.appendHead(nil), t.Method, r.URL.Query())
 	}
 	if err := b.read(); err != nil {
 		return nil, err
 	}
 	// Most params are about as long as their text. Those beyond the first buffer are counted as they grow.
-	params, err := jsonwire.AppendArgsWithin(slices.Grow(t.params(), min(len(b.text), 64<<10)), t.Method, b.text, b.reserve)
-	b.text = nil
+	next, params := newBuffer(min(len(b.text)+len(t.cluster)+16, maxPooled))
+	params, err := jsonwire.AppendArgsWithin(t.appendHead(params), t.Method, b.text, b.reserve)
+	if b.text = nil; err == nil { // an error refers to the text
+		b.replace(next)
+	}
 	b.hold(len(params))
 	return params, err
 }

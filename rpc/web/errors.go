@@ -44,15 +44,26 @@ func fail(w http.ResponseWriter, e *callError) {
 
 // reply sends JSON.
 func reply(w http.ResponseWriter, status int, text []byte) {
-	limitWriting(w, len(text))
-	h := w.Header()
-	h.Set("Content-Type", "application/json")
-	h.Set("Cache-Control", "no-store")
-	h.Set("Content-Length", strconv.Itoa(len(text)+1))
-	w.WriteHeader(status)
+	replyHeader(w, status, len(text))
 	w.Write(text)           //nolint:errcheck // the client has disconnected
 	io.WriteString(w, "\n") //nolint:errcheck // likewise
 }
+
+// replyHeader begins a response that has n bytes of JSON and a newline.
+func replyHeader(w http.ResponseWriter, status, n int) {
+	limitWriting(w, n)
+	h := w.Header()
+	h["Content-Type"], h["Cache-Control"] = jsonType, noStore
+	h["Content-Length"] = []string{strconv.Itoa(n + 1)}
+	w.WriteHeader(status)
+}
+
+// These values of header fields are shared by all responses.
+var (
+	jsonType = []string{"application/json"}
+	noStore  = []string{"no-store"}
+	noSniff  = []string{"nosniff"}
+)
 
 // texts are prefixes of errors that the request did not cause. The protocol has
 // no codes for them.

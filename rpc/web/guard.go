@@ -55,7 +55,7 @@ var anyHost = map[string]bool{"/metrics": true, "/healthz": true, "/readyz": tru
 // protect only passes on requests that pages of other sites cannot make.
 func (g *guard) protect(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("X-Content-Type-Options", "nosniff")
+		w.Header()["X-Content-Type-Options"] = noSniff
 		if host := hostName(r.Host); !g.known(host) && !anyHost[r.URL.Path] && g.exposed(r) {
 			fail(w, &callError{status: http.StatusForbidden, Code: "forbidden",
 				Message: fmt.Sprintf("%q is not known as a name of this machine; option --http_hosts can list it", host)})

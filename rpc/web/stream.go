@@ -141,7 +141,7 @@ func (s *stream) start(ctx context.Context, line []byte) sentLine {
 			s.lines.Add(-reserved) // the client has a copy
 		}
 	}()
-	params, err := jsonwire.AppendArgsWithin(s.params(), s.Method, line, func(n int) error {
+	params, err := jsonwire.AppendArgsWithin(s.appendHead(nil), s.Method, line, func(n int) error {
 		err := s.lines.Acquire(ctx, n)
 		if err == nil {
 			reserved += n
