@@ -37,12 +37,10 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	s.mu.Unlock()
 	defer s.wg.Done()
 
-	nc := &directConn{ctx: ctx, from: from}
-	c := &conn{s: s, nc: nc, local: true, outSize: minBuffer, flushAt: busyBuffer, w: sock.NewWriter(nc, false), in: &input{}, clock: s.now()}
-	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, turnKey{}, c))
-	defer c.cancel()
-	c.memory = s.opt.Memory.Account(func() bool { return false }, func() {})
-	defer c.memory.Close()
+	web := httpConnOf(ctx)
+	nc := s.direct(web)
+	defer nc.release(web)
+	c := nc.begin(ctx, from)
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identify(&as)
 	c.dispatch()
@@ -69,6 +67,45 @@ type directConn struct {
 	ctx   context.Context
 	from  net.Addr
 	reply []byte
+	conn  conn
+}
+
+// direct returns the directConn of an HTTP connection's previous call, or a new one. web may be nil.
+func (s *Server) direct(web *httpConn) *directConn {
+	if web != nil {
+		if d := web.direct.Swap(nil); d != nil {
+			return d
+		}
+	}
+	d := &directConn{}
+	c := &d.conn
+	c.s, c.w, c.in = s, sock.NewWriter(d, false), &input{}
+	c.ctx, c.cancel = context.WithCancel(context.WithValue(s.ctx, turnKey{}, c))
+	c.memory = s.opt.Memory.Account(func() bool { return false }, func() {})
+	return d
+}
+
+// begin returns the connection for a call. It has only the memory of earlier calls, not their state.
+func (c *directConn) begin(ctx context.Context, from net.Addr) *conn {
+	c.ctx, c.from = ctx, from
+	old := &c.conn
+	c.conn = conn{
+		s: old.s, nc: c, w: old.w, in: old.in, ctx: old.ctx, cancel: old.cancel, memory: old.memory, out: old.out[:0],
+		local: true, outSize: minBuffer, flushAt: busyBuffer, clock: old.s.now(),
+	}
+	return &c.conn
+}
+
+// release keeps c for the next call of an HTTP connection, which may be nil, or else ends it.
+func (c *directConn) release(web *httpConn) {
+	c.conn.memory.Close()
+	c.ctx, c.reply, c.conn.req = nil, nil, Request{}
+	if cap(c.conn.out) > minBuffer {
+		c.conn.out = nil
+	}
+	if web == nil || c.conn.ctx.Err() != nil || !web.direct.CompareAndSwap(nil, c) {
+		c.conn.cancel()
+	}
 }
 
 // Read only reports whether the client has disconnected.

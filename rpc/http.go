@@ -87,6 +87,16 @@ type httpConn struct {
 	first []byte       // bytes read already
 	state atomic.Int32 // an http.ConnState
 	ended chan struct{}
+
+	direct atomic.Pointer[directConn] // kept between calls by Execute
+}
+
+// httpConnOf returns the connection of the HTTP request with a context, or nil for other contexts.
+func httpConnOf(ctx context.Context) *httpConn {
+	if c, ok := ctx.Value(connKey{}).(*conn); ok {
+		return c.http // set before the HTTP server gets the connection
+	}
+	return nil
 }
 
 // Read implements net.Conn.
@@ -148,6 +158,9 @@ func (c *conn) serveHTTP() {
 	select {
 	case port.conns <- hc:
 		<-hc.ended
+		if d := hc.direct.Swap(nil); d != nil {
+			d.release(nil)
+		}
 	case <-port.closed:
 		c.nc.Close()
 	}
