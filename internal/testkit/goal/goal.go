@@ -47,8 +47,13 @@ func Ratio(t testing.TB, what string, steps int, base, other func(step int), lim
 		}
 		ratios[step] = took[1] / took[0]
 	}
-	slices.Sort(ratios)
-	got := ratios[steps/2]
+	Median(t, what, ratios, limit)
+}
+
+// Median reports the median of some ratios, which should be at most limit.
+func Median(t testing.TB, what string, ratios []float64, limit float64) {
+	t.Helper()
+	got := slices.Sorted(slices.Values(ratios))[len(ratios)/2]
 	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint(limit), got <= limit)
 }
 

@@ -40,6 +40,17 @@ func Tools(t testing.TB, names ...string) {
 	}
 }
 
+// VowpalWabbit requires a Python interpreter that has the module vowpalwabbit, and returns it:
+// JUBATUS_VW_PYTHON, or by default python3.
+func VowpalWabbit(t testing.TB) string {
+	t.Helper()
+	python := cmp.Or(os.Getenv("JUBATUS_VW_PYTHON"), "python3")
+	if exec.Command(python, "-c", "import vowpalwabbit").Run() != nil {
+		Missing(t, "install the Python module vowpalwabbit, or set JUBATUS_VW_PYTHON to an interpreter that has it")
+	}
+	return python
+}
+
 // Data requires a public data set, and returns its path. Data sets are in the folder
 // JUBATUS_TEST_DATA, by default in shared/data beside the repository.
 func Data(t testing.TB, name string) string {

@@ -1,0 +1,241 @@
+package integration
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"math/rand/v2"
+	"net"
+	"net/http"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file measures the CPU time of the recommended classifier on a table like a click log.
+
+const clickRows = 300_000
+
+// learn --linear takes no more CPU time than Vowpal Wabbit for the same rows.
+func BenchmarkGoalClicksLearn(b *testing.B) {
+	python := need.VowpalWabbit(b)
+	table, examples := clickFiles(b)
+	const load = "import sys, vowpalwabbit"
+	const train = load + "; vowpalwabbit.Workspace(arg_list=sys.argv[1:]).finish()"
+	var ratios []float64
+	for range 3 {
+		own, _ := learnClicks(b, table)
+		peer := cpuOf(b, python, "-c", train, "--data", examples, "--bit_precision", "22", "--loss_function", "logistic", "--quiet")
+		ratios = append(ratios, float64(own)/float64(peer-cpuOf(b, python, "-c", load)))
+	}
+	goal.Median(b, "CPU time of learn --linear / Vowpal Wabbit", ratios, 1)
+}
+
+// A call by HTTP costs a server little more than one by RPC.
+func BenchmarkGoalClicksHTTP(b *testing.B) {
+	table, _ := clickFiles(b)
+	_, model := learnClicks(b, table)
+	s := &server{addr: porttest.Addr(b)}
+	_, port, _ := strings.Cut(s.addr, ":")
+	s.process = launch(b, "jubaclassifier", "-m", model, "-b", "127.0.0.1", "-p", port)
+	s.await(b)
+	defer s.stop(b)
+	random := rand.New(rand.NewPCG(3, 4))
+	for _, test := range []struct {
+		what  string
+		data  int
+		limit float64
+	}{{"one datum", 1, 1.6}, {"100 data", 100, 1.3}} {
+		data, encoded := make([]map[string]any, test.data), make([][]byte, test.data)
+		for i := range data {
+			c := newClick(random)
+			data[i], encoded[i] = maps.Collect(c.columns), c.encode()
+		}
+		body, err := json.Marshal(data)
+		if err != nil {
+			b.Fatal(err)
+		}
+		byHTTP, byRPC := httpExchange(s.addr, body), rpcExchange(request("classify", listOf(encoded...)))
+		var ratios []float64
+		for range 7 {
+			ratios = append(ratios, costOfCall(b, s, byHTTP)/costOfCall(b, s, byRPC))
+		}
+		goal.Median(b, "CPU time of classify by HTTP / by RPC, "+test.what, ratios, test.limit)
+	}
+}
+
+// click is a row with numbers, and categories of which few are frequent and many are rare.
+type click struct {
+	numbers    [13]float64
+	categories [26]int
+	clicked    bool
+}
+
+func newClick(random *rand.Rand) (c click) {
+	for i := range c.numbers {
+		c.numbers[i] = math.Round(1000*random.NormFloat64()) / 1000
+	}
+	for i := range c.categories {
+		c.categories[i] = int(math.Mod(math.Pow(1-random.Float64(), -2), 10000))
+	}
+	score := c.numbers[0] + random.NormFloat64()
+	c.clicked = score > 1 || score > 0 && c.categories[0] == 1
+	return c
+}
+
+// columns yields the names and values of the row, without its label.
+func (c click) columns(yield func(string, any) bool) {
+	for i, x := range c.numbers {
+		if !yield(fmt.Sprint("n", i), x) {
+			return
+		}
+	}
+	for i, n := range c.categories {
+		if !yield(fmt.Sprint("c", i), fmt.Sprint("v", n)) {
+			return
+		}
+	}
+}
+
+// encode returns the row as a datum in MessagePack.
+func (c click) encode() []byte {
+	var e datum.Encoder
+	for name, value := range c.columns {
+		if x, ok := value.(float64); ok {
+			e.AddNum([]byte(name), x)
+		} else {
+			datum.AddString(&e, []byte(name), value.(string))
+		}
+	}
+	return e.Append(nil)
+}
+
+// clickFiles writes the same rows as CSV and in the format of Vowpal Wabbit, and returns the paths.
+func clickFiles(b *testing.B) (table, examples string) {
+	var csv, vw strings.Builder
+	for name := range (click{}).columns {
+		csv.WriteString(name + ",")
+	}
+	csv.WriteString("clicked\n")
+	random := rand.New(rand.NewPCG(1, 2))
+	for range clickRows {
+		c, label, sign := newClick(random), "no", "-1"
+		if c.clicked {
+			label, sign = "yes", "1"
+		}
+		vw.WriteString(sign + " |")
+		for name, value := range c.columns {
+			fmt.Fprint(&csv, value, ",")
+			if x, ok := value.(float64); ok {
+				fmt.Fprintf(&vw, " %s:%v", name, x)
+			} else {
+				fmt.Fprintf(&vw, " %s=%v", name, value)
+			}
+		}
+		csv.WriteString(label + "\n")
+		vw.WriteString("\n")
+	}
+	return writeFile(b, "clicks.csv", csv.String()), writeFile(b, "clicks.vw", vw.String())
+}
+
+// learnClicks learns a linear model from a table. It returns the CPU time and the model's path.
+func learnClicks(b *testing.B, table string) (took time.Duration, model string) {
+	out := filepath.Join(b.TempDir(), "clicks")
+	return cpuOf(b, binary(b), "learn", table, "--label", "clicked", "--linear", "--out", out), out + ".jubatus"
+}
+
+// cpuOf runs a program and returns its CPU time.
+func cpuOf(b *testing.B, program string, args ...string) time.Duration {
+	command := exec.Command(program, args...)
+	if out, err := command.CombinedOutput(); err != nil {
+		b.Fatalf("%s %q: %v\n%s", program, args, err, out)
+	}
+	return command.ProcessState.UserTime() + command.ProcessState.SystemTime()
+}
+
+// exchange makes a call on a connection, which r reads, and waits for its result.
+type exchange func(conn net.Conn, r *bufio.Reader) error
+
+// costOfCall returns the server's CPU seconds for a call while four clients call it for a second.
+func costOfCall(b *testing.B, s *server, call exchange) float64 {
+	var calls atomic.Int64
+	var clients sync.WaitGroup
+	before, end := cpu(b, s.Process.Pid), time.Now().Add(time.Second)
+	for range 4 {
+		clients.Go(func() {
+			conn, err := net.Dial("tcp", s.addr)
+			if err != nil {
+				b.Error(err)
+				return
+			}
+			defer conn.Close()
+			conn.SetDeadline(end.Add(timeout))
+			for r := bufio.NewReaderSize(conn, 64<<10); time.Now().Before(end); calls.Add(1) {
+				if err := call(conn, r); err != nil {
+					b.Error(err)
+					return
+				}
+			}
+		})
+	}
+	clients.Wait()
+	return cpu(b, s.Process.Pid).since(before).total().Seconds() / float64(calls.Load())
+}
+
+// httpExchange returns an exchange that calls classify by HTTP.
+func httpExchange(addr string, body []byte) exchange {
+	message := fmt.Appendf(nil, "POST /v1/classify HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s", addr, len(body), body)
+	return func(conn net.Conn, r *bufio.Reader) error {
+		if _, err := conn.Write(message); err != nil {
+			return err
+		}
+		answer, err := http.ReadResponse(r, nil)
+		if err != nil {
+			return err
+		}
+		defer answer.Body.Close()
+		if answer.StatusCode != http.StatusOK {
+			return errors.New(answer.Status)
+		}
+		_, err = io.Copy(io.Discard, answer.Body)
+		return err
+	}
+}
+
+// rpcExchange returns an exchange that sends an RPC request.
+func rpcExchange(message []byte) exchange {
+	return func(conn net.Conn, r *bufio.Reader) error {
+		if _, err := conn.Write(message); err != nil {
+			return err
+		}
+		for size := 1; ; size = r.Buffered() + 1 {
+			if _, err := r.Peek(size); err != nil {
+				return err
+			}
+			reply, _ := r.Peek(r.Buffered())
+			if whole := mpack.NewReader(reply); whole.Skip() != nil {
+				continue
+			}
+			if !bytes.HasPrefix(reply[3:], []byte{0xc0}) { // after the header, the type and a short id
+				return fmt.Errorf("the call has failed: %q", reply)
+			}
+			_, err := r.Discard(len(reply))
+			return err
+		}
+	}
+}
