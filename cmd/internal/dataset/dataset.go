@@ -65,6 +65,7 @@ type Options struct {
 	Skip         int    // lines before the table
 	NoQuotes     bool   // quotation marks are ordinary characters
 	SkipBadLines bool   // instead of failing at a line that is malformed
+	NoFields     bool   // rows need no Fields, which saves time
 }
 
 // Kind is what a file says about the type of a value.

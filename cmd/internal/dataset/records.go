@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io"
 	"strings"
+	"unicode/utf8"
 )
 
 // records divides lines into fields, as RFC 4180 says. Package encoding/csv either refuses a stray
@@ -13,6 +14,8 @@ type records struct {
 	separator byte
 	quotes    bool
 	width     int // the number of columns; 0 if it is not known
+
+	spare []string // memory for the fields of the next record; may be nil
 }
 
 // record is a line, or several that quotes join.
@@ -55,7 +58,17 @@ func (r *records) plain(line string) []string {
 	if r.separator == ' ' {
 		return strings.Fields(line)
 	}
-	return strings.Split(line, string(r.separator))
+	if r.spare == nil || r.separator >= utf8.RuneSelf {
+		return strings.Split(line, string(r.separator))
+	}
+	fields, start := r.spare[:0], 0
+	r.spare = nil
+	for i := range len(line) {
+		if line[i] == r.separator {
+			fields, start = append(fields, line[start:i]), i+1
+		}
+	}
+	return append(fields, line[start:])
 }
 
 // unquote sets the fields of a record with quotation marks.

@@ -13,11 +13,12 @@ type table struct {
 	header  []string // nil if there is none
 	started bool
 	lenient bool // malformed lines are skipped
+	bare    bool // rows have no Fields
 }
 
 // openTable reads up to the first row.
 func (d *Reader) openTable(start []byte, o Options) error {
-	t := &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes}, lenient: o.SkipBadLines}
+	t := &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes}, lenient: o.SkipBadLines, bare: o.NoFields}
 	sampled := t.records
 	sampled.lines = d.lines.of(start)
 	if line, _ := sampled.lines.read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
@@ -168,6 +169,9 @@ func (t *table) row(x record) Row {
 		if field = strings.TrimSpace(field); !t.spelling.IsMissing(field) {
 			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}
+	}
+	if t.bare {
+		row.Fields, t.spare = nil, x.fields
 	}
 	return row
 }

@@ -54,6 +54,7 @@ func open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, 
 			t.size = info.Size()
 		}
 	}
+	o.NoFields = !first.fields
 	var err error
 	if t.Reader, err = dataset.Open(ctx, input, o); err == nil {
 		bar := progress.New(diag, "reading rows", 0)
@@ -80,9 +81,6 @@ func (t *table) load(first ahead, step func(rows int)) error {
 		}
 		if t.whole = err != nil; t.whole {
 			break
-		}
-		if !first.fields {
-			row.Fields = nil
 		}
 		if t.ahead = append(t.ahead, row); len(t.ahead) == 1 {
 			end = time.Now().Add(first.pause)
