@@ -30,7 +30,7 @@ const (
 func TestFixturesAreUnchanged(t *testing.T) {
 	t.Parallel()
 	var got []string
-	for _, path := range glob(t, "testdata", "format*", "*"+extension) {
+	for _, path := range glob(t, "testdata", "*", "*"+extension) {
 		got = append(got, checksumLine(t, path))
 	}
 	want := listtest.Read(t, checksums)
@@ -45,12 +45,12 @@ func checksumLine(t testing.TB, path string) string {
 	return fmt.Sprintf("%x  %s", sha256.Sum256(readFile(t, path)), strings.TrimPrefix(path, "testdata/"))
 }
 
-// eachFormat runs a parallel subtest for each format that has the named fixture, with a
+// eachFormat runs a parallel subtest for each format or edition that has the named fixture, with a
 // directory that holds a copy of its files.
 func eachFormat(t *testing.T, fixture string, test func(t *testing.T, dir string)) {
 	need.NoRace(t, "it compares answers, with one call at a time")
 	t.Parallel()
-	for _, path := range glob(t, "testdata", "format*", fixture+extension) {
+	for _, path := range glob(t, "testdata", "*", fixture+extension) {
 		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {
 			t.Parallel()
 			r, err := zstd.NewReader(bytes.NewReader(readFile(t, path)))

@@ -113,19 +113,28 @@ func (p pair) learn(n int) { sendAll(p.t, p.proxy, p.updates(clusterName, n)) }
 func (p pair) handOver() []exchange {
 	t, from, to := p.t, dial(p.t, p.servers[0].addr), dial(p.t, p.servers[1].addr)
 	none := []any{}
-	switch p.engine {
-	case "graph":
+	switch p.handOverMethod() {
+	case "put_nodes_here":
 		call[bool](t, from, "create_node_here", clusterName, "900")
 		call[bool](t, from, "update_node", clusterName, "900", map[string]string{"handed": "over"})
 		call[bool](t, to, "put_nodes_here", clusterName, call[any](t, from, "get_nodes_here", clusterName, []int{900}), none, none)
 		return []exchange{newExchange(t, "get_node", "", "900")}
-	case "recommender":
+	case "put_rows_here":
 		call[bool](t, to, "update_row", clusterName, "900", []any{none, [][]any{{"n1", 2.5}}, none}) // it ignores unknown rows
 		call[bool](t, from, "update_row", clusterName, "900", []any{none, [][]any{{"n0", 1.5}}, none})
 		call[bool](t, to, "put_rows_here", clusterName, 0, call[any](t, from, "get_rows_here", clusterName, []string{"900"}))
 		return []exchange{newExchange(t, "decode_row", "", "900")}
 	}
 	return nil
+}
+
+// handOverMethod returns the method with which handOver copies data, if any. Its calls
+// are those of edition 1.
+func (p pair) handOverMethod() string {
+	if *writeEdition > 0 {
+		return ""
+	}
+	return map[string]string{"graph": "put_nodes_here", "recommender": "put_rows_here"}[p.engine]
 }
 
 func (p pair) kill() {
@@ -139,7 +148,14 @@ func (p pair) kill() {
 
 // members writes the state directories of servers in clusters.
 func (w writer) members(t *testing.T, dir string) {
-	for _, path := range inClusters {
+	paths := inClusters
+	if *writeEdition > 0 {
+		paths = nil
+		for _, s := range w.samples {
+			paths = append(paths, s.engine+"/"+s.name)
+		}
+	}
+	for _, path := range paths {
 		t.Run(path, func(t *testing.T) {
 			s, e := w.sample(t, path), w.found(t, t.TempDir())
 			p := e.startPair(t, s, storedServer, t.TempDir())
@@ -156,8 +172,7 @@ func (w writer) members(t *testing.T, dir string) {
 				records += string(readFile(t, segments[len(segments)-1])) // since the last checkpoint
 				w.recordModel(t, s.engine, w.replay(t, dir), dir, reads)
 			}
-			here := map[string]string{"graph": "put_nodes_here", "recommender": "put_rows_here"}[s.engine]
-			for _, method := range []string{"get_diff", "put_diff", here} {
+			for _, method := range []string{"get_diff", "put_diff", p.handOverMethod()} {
 				if !strings.Contains(records, method) {
 					t.Errorf("no journal has a record of %s", method)
 				}

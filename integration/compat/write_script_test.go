@@ -2,6 +2,8 @@ package compat
 
 import (
 	"encoding/json"
+	"fmt"
+	"math"
 	"slices"
 	"strconv"
 	"strings"
@@ -34,7 +36,35 @@ func (s script) updates(cluster string, n int) (calls []exchange) {
 		return s.graphUpdates(cluster, n)
 	case "bandit", "burst": // many of their random calls change nothing
 		n *= 3
+	case "classifier", "regression":
+		if *writeEdition > 0 {
+			return append(s.table(cluster, 20*n), s.randomUpdates(cluster, n)...)
+		}
 	}
+	return s.randomUpdates(cluster, n)
+}
+
+// tableRow returns a row of a table with a number that depends on it nonlinearly.
+func tableRow(i int) (row []any, y float64) {
+	a, b := float64(i*37%101)/50-1, float64(i*53%89)/44-1
+	texts := [][]string{{"color", []string{"red", "green", "blue"}[i%3]}, {"day", fmt.Sprintf("2026-03-%02d", 1+i%28)}}
+	return []any{texts, [][]any{{"a", a + 1e-3}, {"b", b + 1e-3}}, []any{}}, math.Sin(4*a)*b + float64(i%3)*a + 1e-3
+}
+
+// table returns a call that trains a classifier or regression with enough rows for its network.
+func (s script) table(cluster string, rows int) []exchange {
+	var examples [][]any
+	for i := range rows {
+		row, y := tableRow(i)
+		examples = append(examples, []any{y, row})
+		if s.engine == "classifier" {
+			examples[i][0] = strconv.FormatBool(y > 0)
+		}
+	}
+	return []exchange{newExchange(s.t, "train", cluster, examples)}
+}
+
+func (s script) randomUpdates(cluster string, n int) (calls []exchange) {
 	for len(calls) < n {
 		if c := s.source.Update(); c.Method.Name != "clear" && len(c.Params) < 1500 {
 			calls = append(calls, s.exchange(c, cluster))
@@ -47,6 +77,12 @@ func (s script) updates(cluster string, n int) (calls []exchange) {
 func (s script) reads(cluster string) (calls []exchange) {
 	if s.engine == "graph" {
 		return s.graphReads(cluster)
+	}
+	if method := map[string]string{"classifier": "classify", "regression": "estimate"}[s.engine]; method != "" && *writeEdition > 0 {
+		for i := range 8 {
+			row, _ := tableRow(1000 + i)
+			calls = append(calls, newExchange(s.t, method, cluster, []any{row}))
+		}
 	}
 	rounds := map[string]int{"stat": 6, "bandit": 4, "burst": 4, "classifier": 3, "regression": 3, "anomaly": 3}[s.engine]
 	for range max(rounds, 2) {

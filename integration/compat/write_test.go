@@ -17,22 +17,29 @@ import (
 )
 
 var (
-	writeCommit = flag.String("release", "", "commit whose program writes new fixtures")
-	writeFormat = flag.Int("format", 0, "number of the directory for new fixtures")
+	writeCommit  = flag.String("release", "", "commit whose program writes new fixtures")
+	writeFormat  = flag.Int("format", 0, "number of the directory for new fixtures")
+	writeEdition = flag.Int("edition", 0, "edition to freeze, instead of a format")
 )
 
-// TestWriteFixtures writes the fixtures of a new release, as testdata/README.md describes.
+// TestWriteFixtures writes the fixtures of a new release or edition, as testdata/README.md describes.
 func TestWriteFixtures(t *testing.T) {
-	if *writeCommit == "" || *writeFormat == 0 {
-		t.Skip("writes new fixtures, with -release COMMIT -format NUMBER")
+	if *writeCommit == "" || (*writeFormat == 0) == (*writeEdition == 0) {
+		t.Skip("writes new fixtures, with -release COMMIT and either -format NUMBER or -edition NUMBER")
 	}
 	w := writer{released(t, *writeCommit), samples(t, checkout(t, *writeCommit))}
-	for name, write := range map[string]func(t *testing.T, dir string){
+	folder, fixtures := fmt.Sprint("format", *writeFormat), map[string]func(t *testing.T, dir string){
 		"models": w.models, "numbers": w.numbers, "states": w.states, "coordination": w.coordination,
 		"members": w.members, "cluster": w.cluster, "backup": w.backup, "up": w.up,
-	} {
+	}
+	if *writeEdition > 0 {
+		w.samples = slices.DeleteFunc(w.samples, func(s sample) bool { return !strings.Contains(s.config, fmt.Sprint(`"edition": `, *writeEdition)) })
+		folder = fmt.Sprint("edition", *writeEdition)
+		fixtures = map[string]func(t *testing.T, dir string){"models": w.models, "states": w.states, "members": w.members}
+	}
+	for name, write := range fixtures {
 		t.Run(name, func(t *testing.T) {
-			path := fmt.Sprintf("testdata/format%d/%s%s", *writeFormat, name, extension)
+			path := "testdata/" + folder + "/" + name + extension
 			_, err := os.Stat(path)
 			if err == nil || strings.Contains(string(readFile(t, checksums)), strings.TrimPrefix(path, "testdata/")) {
 				t.Fatalf("%s has been written before, and must never be replaced", path)
