@@ -1,6 +1,6 @@
 package service
 
-var outlier = result{"score", "double", "The row's outlier score: about 1 if it is like the others, larger if not."}
+var outlier = result{"score", "double", "The row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and light_lof, usual rows have about 1."}
 
 var anomalyService = &Service{
 	Type: "anomaly", Ring: true, IDs: true, Divided: true,
