@@ -2,6 +2,8 @@ package integration
 
 import (
 	"os/exec"
+	"path"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -39,6 +41,59 @@ func TestArchitecture(t *testing.T) {
 		}
 	}
 }
+
+// The packages in learner import each other only as the table of groups in
+// docs/architecture.md allows, and the package comment of learner names the public ones.
+func TestGroupsOfLearner(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	groups, allowed := map[string]string{}, map[string][]string{} // by folder, and by group
+	for _, row := range groupRows.FindAllStringSubmatch(read(t, "docs/architecture.md"), -1) {
+		allowed[row[1]] = append(strings.Split(strings.TrimSpace(row[3]), ", "), row[1])
+		for _, span := range codeSpans.FindAllStringSubmatch(row[2], -1) {
+			groups[path.Join("learner", strings.TrimPrefix(span[1], "learner/"))] = row[1]
+		}
+	}
+	group := func(name string) string {
+		for folder := name; ; folder = path.Dir(folder) {
+			if groups[folder] != "" || path.Dir(folder) == "learner" || folder == "learner" {
+				return groups[folder]
+			}
+		}
+	}
+	exceptions := map[string]string{"learner/fv": "learner/internal/network", "learner": "learner/internal/unusable"}
+	imports := ownPackages(t, "Imports")
+	for name, others := range imports {
+		if !within(name, "learner") {
+			continue
+		}
+		own := group(name)
+		if own == "" {
+			t.Errorf("%s is in no group", name)
+			continue
+		}
+		for _, other := range others {
+			networked := within(other, "coord", "rpc") && other != "rpc/mpack"
+			if networked && own != "node" && own != "assembly" ||
+				within(other, "learner") && !slices.Contains(allowed[own], group(other)) && exceptions[name] != other {
+				t.Errorf("%s, of the group %s, must not import %s", name, own, other)
+			}
+		}
+	}
+	_, comment, _ := strings.Cut(read(t, "learner/options.go"), "# Packages")
+	comment, _, _ = strings.Cut(comment, "# Locks")
+	for folder := range groups {
+		if _, ok := imports[folder]; !ok {
+			t.Errorf("there is no package %s", folder)
+		}
+		if path.Dir(folder) == "learner" && !strings.Contains(comment, " "+path.Base(folder)) {
+			t.Errorf("the package comment of learner does not name %s", folder)
+		}
+	}
+}
+
+// groupRows matches a group's name, its packages, and the groups that it may import.
+var groupRows = regexp.MustCompile("(?m)^\\| (\\w+) \\|[^|\n]+\\| (`[^|\n]+)\\|([^|\n]*)\\|$")
 
 // ownPackages returns the packages of the project, each with those of the project
 // in a field of go list.

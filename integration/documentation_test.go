@@ -13,30 +13,21 @@ import (
 )
 
 var (
-	linkTargets = regexp.MustCompile(`\]\(([^)\s]+)\)`)
-	codeSpans   = regexp.MustCompile("`([^`\n]+)`")
-	headings    = regexp.MustCompile(`(?m)^#+ (.*)$`)
-	codeBlocks  = regexp.MustCompile("(?ms)^```.*?^```$")
-	sourcePaths = regexp.MustCompile(`^[\w./-]+$`)
+	linkTargets    = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	pictureTargets = regexp.MustCompile(`src(?:set)?="([^"]+)"`)
+	codeSpans      = regexp.MustCompile("`([^`\n]+)`")
+	headings       = regexp.MustCompile(`(?m)^#+ (.*)$`)
+	codeBlocks     = regexp.MustCompile("(?ms)^```.*?^```$")
+	sourcePaths    = regexp.MustCompile(`^[\w./-]+$`)
 )
 
 // Every relative link in the documentation leads to a file and, if it names one,
 // to a heading. So does every path of a source file or package.
 func TestDocumentationLinks(t *testing.T) {
 	t.Parallel()
-	pages := []string{"README.md", "CONTRIBUTING.md"}
-	err := fs.WalkDir(os.DirFS(".."), "docs", func(name string, _ fs.DirEntry, err error) error {
-		if path.Ext(name) == ".md" {
-			pages = append(pages, name)
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
-	}
-	for _, page := range pages {
+	for _, page := range allPages(t) {
 		text := codeBlocks.ReplaceAllString(read(t, page), "")
-		links := linkTargets.FindAllStringSubmatch(text, -1)
+		links := append(linkTargets.FindAllStringSubmatch(text, -1), pictureTargets.FindAllStringSubmatch(text, -1)...)
 		for _, link := range links {
 			if strings.Contains(link[1], "://") {
 				continue
@@ -58,6 +49,39 @@ func TestDocumentationLinks(t *testing.T) {
 			}
 		}
 	}
+}
+
+// The documentation stays short. Words are counted as by wc, and generated pages are exempt.
+func TestDocumentationIsShort(t *testing.T) {
+	t.Parallel()
+	total := 0
+	for _, page := range allPages(t) {
+		if text := read(t, page); !strings.HasPrefix(text, "<!-- Generated") {
+			total += len(strings.Fields(text))
+		}
+	}
+	if total > 45_000 {
+		t.Errorf("the documentation has %d words, want at most 45,000", total)
+	}
+	if n := len(strings.Fields(read(t, "README.md"))); n > 700 {
+		t.Errorf("the README has %d words, want at most 700", n)
+	}
+}
+
+// allPages returns the paths of all pages.
+func allPages(t *testing.T) []string {
+	t.Helper()
+	pages := []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "integration/compat/testdata/README.md"}
+	err := fs.WalkDir(os.DirFS(".."), "docs", func(name string, _ fs.DirEntry, err error) error {
+		if path.Ext(name) == ".md" {
+			pages = append(pages, name)
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return pages
 }
 
 func read(t testing.TB, name string) string {

@@ -21,19 +21,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
-// The session on the page works as shown.
-func TestLearnPage(t *testing.T) {
-	need.Tools(t, "bash", "curl")
-	need.NoRace(t, longScenario)
-	t.Parallel()
-	text := read(t, "docs/learn.md")
-	s := session{bin: linked(t), dir: t.TempDir()}
-	if err := os.WriteFile(filepath.Join(s.dir, "iris.csv"), docs.Iris, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	s.play(t, text)
-}
-
 // learned is a part of what "jubatus learn" says as JSON.
 type learned struct {
 	Type    string

@@ -127,14 +127,14 @@ func TestMonitoring(t *testing.T) {
 			names[name] = true
 		}
 	}
-	page := read(t, "docs/monitoring/README.md")
+	page := read(t, "docs/monitoring/metrics.md")
 	for name := range names {
 		name = regexp.MustCompile("_(bucket|sum|count)$").ReplaceAllString(name, "")
 		if strings.HasPrefix(name, "jubatus_") && !strings.Contains(page, "`"+name+"`") {
-			t.Errorf("docs/monitoring/README.md does not explain %s", name)
+			t.Errorf("docs/monitoring/metrics.md does not explain %s", name)
 		}
 	}
-	for _, file := range []string{"README.md", "alerts.yml", "alerts_test.yml", "dashboard.json"} {
+	for _, file := range []string{"metrics.md", "alerts.yml", "alerts_test.yml", "dashboard.json"} {
 		for _, name := range metricNames.FindAllString(read(t, "docs/monitoring/"+file), -1) {
 			if !names[name] && !names[name+"_bucket"] {
 				t.Errorf("%s mentions %s, which no process has", file, name)
@@ -247,13 +247,14 @@ func TestAlerts(t *testing.T) {
 	promtool(t, "", "check", "config", "prometheus.yml")
 	promtool(t, "", "check", "rules", "alerts.yml")
 	promtool(t, "", "test", "rules", "alerts_test.yml")
-	tests, page := read(t, "docs/monitoring/alerts_test.yml"), read(t, "docs/monitoring/README.md")
-	for _, alert := range alertNames.FindAllStringSubmatch(read(t, "docs/monitoring/alerts.yml"), -1) {
+	tests, rules := read(t, "docs/monitoring/alerts_test.yml"), read(t, "docs/monitoring/alerts.yml")
+	for _, alert := range alertNames.FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, `alertname="`+alert[1]+`"`) {
 			t.Errorf("no test makes %s fire", alert[1])
 		}
-		if !strings.Contains(page, "| "+alert[1]+" |") {
-			t.Errorf("docs/monitoring/README.md does not say what to do about %s", alert[1])
+		_, rule, _ := strings.Cut(rules, alert[0])
+		if rule, _, _ = strings.Cut(rule, "- alert: "); !strings.Contains(rule, " action: ") {
+			t.Errorf("%s does not say what to do", alert[1])
 		}
 	}
 }

@@ -1,7 +1,6 @@
 package integration
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"os/exec"
@@ -69,16 +68,12 @@ func linked(t *testing.T) string {
 // session is the shell in which the commands of a page are typed.
 type session struct {
 	bin    string // the folder of the programs
-	dir    string // the current one; empty for that of the project
 	server *server
 }
 
 var (
 	consoles = regexp.MustCompile("(?s)```console\n(.*?)```")
 	starting = regexp.MustCompile(`^(juba\w+) (.*?) --listen_addr 127\.0\.0\.1 --daemon$`)
-	serving  = regexp.MustCompile(`^jubatus serve (\S+) --daemon$`)
-	// stateFolder matches the folder of jubatus serve, whose name depends on the time of a model file.
-	stateFolder = regexp.MustCompile(`\S+/jubatus/serve/\S+`)
 )
 
 // play runs every command on a page and compares its output.
@@ -95,7 +90,7 @@ func (s *session) play(t *testing.T, page string) {
 				command = strings.TrimSuffix(command, "\\") + more
 			}
 			typed++
-			if got := s.enter(t, command); stateFolder.ReplaceAllString(got, "") != stateFolder.ReplaceAllString(want, "") {
+			if got := s.enter(t, command); got != want {
 				t.Errorf("%s\nsays\n%s\nwant\n%s", command, got, want)
 			}
 		}
@@ -112,14 +107,9 @@ func (s *session) enter(t *testing.T, command string) string {
 		s.server = &server{addr: porttest.Addr(t), dir: t.TempDir()}
 		_, port, _ := strings.Cut(s.server.addr, ":")
 		args := append(strings.Fields(m[2]), "--listen_addr", "127.0.0.1", "--rpc-port", port, "--datadir", s.server.dir)
-		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), m[1], args...)
+		s.server.process = launchIn(t, "..", m[1], args...)
 		s.server.await(t)
 		return ""
-	}
-	if m := serving.FindStringSubmatch(command); m != nil {
-		s.server = quickServer(t, filepath.Join(s.dir, m[1]))
-		out := strings.ReplaceAll(s.server.out.String(), s.server.addr, "127.0.0.1:9199")
-		return strings.TrimSuffix(out[strings.Index(out, "\nThe "):], "\n")
 	}
 	if s.server != nil {
 		command = strings.ReplaceAll(command, "localhost:9199", s.server.addr)
@@ -127,7 +117,7 @@ func (s *session) enter(t *testing.T, command string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", command)
-	shell.Dir = cmp.Or(s.dir, "..")
+	shell.Dir = ".."
 	shell.Env = append(os.Environ(), "PATH="+s.bin+":"+os.Getenv("PATH"), "CURL_HOME="+s.bin)
 	out, err := shell.CombinedOutput()
 	if err != nil {

@@ -3,6 +3,7 @@ package integration
 import (
 	"os"
 	"os/exec"
+	"path/filepath"
 	"regexp"
 	"strconv"
 	"strings"
@@ -21,44 +22,36 @@ func TestReadme(t *testing.T) {
 	if !ownNetwork(t) { // its ports are free there
 		return
 	}
-	text, err := os.ReadFile("../README.md")
+	text := read(t, "README.md")
+	user := newReader(t, t.TempDir()) // without the program, which the README installs
+	docs, err := filepath.Abs("../docs")
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	own := namespace(os.Getpid())
-	t.Cleanup(func() { // before dir is removed, in which the servers write
-		poll.Until(t, "the servers have ended", func() bool {
-			left := 0
-			for _, pid := range allProcesses(t) {
-				if pid != os.Getpid() && namespace(pid) == own {
-					_ = syscall.Kill(pid, syscall.SIGKILL)
-					left++
-				}
-			}
-			return left == 0
-		})
-	})
+	if err := os.Symlink(docs, filepath.Join(user.dir, "docs")); err != nil {
+		t.Fatal(err)
+	}
 	var outputs strings.Builder
-	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
-		script := regexp.MustCompile(`(?m)^go test .*`).ReplaceAllString(block[1], "") // which is running
-		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
-		cmd.Dir = ".."
-		cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+dir, networkVariable+"=")
-		out, err := cmd.CombinedOutput()
-		if err != nil {
-			t.Fatalf("%s%v\n%s", block[1], err, out)
+	for _, block := range regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(text, -1) {
+		for command := range strings.Lines(block[1]) {
+			switch {
+			case strings.HasPrefix(command, "go test "): // which is running
+			case strings.HasPrefix(command, "go "):
+				cmd := exec.CommandContext(t.Context(), "bash", "-c", command)
+				cmd.Dir, cmd.Env = "..", append(os.Environ(), "GOBIN="+user.bin, "XDG_STATE_HOME="+user.dir)
+				if out, err := cmd.CombinedOutput(); err != nil {
+					t.Fatalf("%s%v\n%s", command, err, out)
+				}
+			default:
+				outputs.WriteString(user.enter(t, command))
+			}
 		}
-		outputs.Write(out)
 	}
-	answers := regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(string(text))
-	for _, want := range append(strings.Split(strings.TrimSpace(answers[1]), "\n"), "ham ") {
+	answer := regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(text)[1]
+	for _, want := range []string{answer, "iris answers, with 3 servers", "https://"} {
 		if !strings.Contains(outputs.String(), want) {
-			t.Errorf("the commands do not answer %q", want)
+			t.Errorf("the commands do not answer %q:\n%s", want, outputs.String())
 		}
-	}
-	if t.Failed() {
-		t.Logf("their output:\n%s", outputs.String())
 	}
 }
 

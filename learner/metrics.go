@@ -25,13 +25,13 @@ var (
 		"Time when the model was last saved.")
 
 	mixRounds = metrics.Counter("jubatus_mix_rounds_total",
-		"MIX rounds whose result the server has received.")
+		"MIX rounds whose result the server has received: usually one a second while it learns, or with ZooKeeper every 16 seconds.")
 	mixDuration = metrics.Counter("jubatus_mix_duration_seconds_total",
-		"Time that these rounds took, each from when the server sent what it had learned until it had the result.")
+		"Time that MIX rounds took, each from when the server sent what it had learned until it had the result.")
 	mixBytes = metrics.Counter("jubatus_mix_received_bytes_total",
-		"Size of the results of these rounds.")
+		"Size of the results of MIX rounds.")
 	mixLast = metrics.Gauge("jubatus_mix_last_timestamp_seconds",
-		"Time of the last of these rounds.")
+		"Time of the last MIX round.")
 	mixLed = metrics.Counter("jubatus_mix_led_total",
 		"MIX rounds that the server has led, by result: ok or failed.", "code")
 	mixLeftOut = metrics.Counter("jubatus_mix_left_out_total",
@@ -59,7 +59,7 @@ var modelSizes = []struct {
 
 var (
 	modelLabels   = metrics.Gauge("jubatus_model_labels", "Labels in the model.")
-	modelFeatures = metrics.Gauge("jubatus_model_features", "Features for which the model has weights.")
+	modelFeatures = metrics.Gauge("jubatus_model_features", "Features for which the model has weights. If this never levels off, a key may contain an id.")
 	modelRows     = metrics.Gauge("jubatus_model_rows", "Rows in the model.")
 	modelNodes    = metrics.Gauge("jubatus_model_nodes", "Nodes of the graph on this server.")
 	modelEdges    = metrics.Gauge("jubatus_model_edges", "Edges of the graph on this server.")

@@ -15,6 +15,22 @@
 // configuration from there, and shares what it learns through package mix. One lifecycle state
 // decides whether it is ready, and which calls it executes.
 //
+// # Packages
+//
+// The packages below this one form groups. The assembly imports the node and the engines, and the
+// node only the base. Each other group imports those after it. docs/architecture.md has the exact rules.
+//
+//   - Assembly: engines lists all engines, and embedded runs one without a port.
+//   - Node and replication: this package, mix, changes, durable, journal, checkpoint, modelfile,
+//     packed and saves.
+//   - Engines: anomaly, bandit, burst, classifier, clustering, graph, nearestneighbor, recommender,
+//     regression, stat and weight. None imports another.
+//   - Methods that engines share: adaptive, tails, exact, knn, similar, instances, vectors,
+//     evaluation and pending.
+//   - Storage of weights and rows: storage and unlearner.
+//   - Features: fv, the converter, and moments.
+//   - Base: engine, service, config, datum, shared, finite, ids, confidence and mt19937.
+//
 // # Locks
 //
 // One read-write lock protects the model. Handlers lock it in the mode that the

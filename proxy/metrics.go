@@ -12,11 +12,11 @@ import (
 
 var (
 	forwardedCalls = metrics.Counter("jubatus_proxy_forwarded_total",
-		"Calls that the proxy has made to servers, including repeated ones.")
+		"Calls that the proxy has made to servers, including retries.")
 	hedgedCalls = metrics.Counter("jubatus_proxy_hedged_total",
-		"Calls that the proxy has made to another server because the first one took unusually long.")
+		"Calls that the proxy has made to another server because the first one took unusually long; at most 5 % of the calls that it gets.")
 	retriedCalls = metrics.Counter("jubatus_proxy_retries_total",
-		"Calls that the proxy has repeated because a server did not execute or answer them.")
+		"Calls that the proxy has retried because a server did not execute or answer them.")
 	servers = metrics.Gauge("jubatus_proxy_backends",
 		"Servers that the proxy uses, by condition: healthy, suspect (it did not answer a call) or unreachable.", "condition")
 )

@@ -4,6 +4,8 @@
 // the first argument selects the program.
 package main
 
+//go:generate go test -run TestReferenceIsCurrent -update
+
 import (
 	"errors"
 	"fmt"

@@ -1,4 +1,4 @@
-# README.md says what to do when an alert fires. Adapt the limits to your service.
+# The annotation "action" says what to do when an alert fires. Adapt the limits to your service.
 # promtool test rules alerts_test.yml tests the rules.
 
 groups:
@@ -10,6 +10,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} does not answer"
+          action: >-
+            Look at the process's log and machine. An agent restarts servers that have crashed, but not those that
+            hang.
 
       # A process that has ended also disappears from /targets, so there is no "up" of it.
       - alert: JubatusGone
@@ -18,6 +21,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has left its cluster"
+          action: >-
+            Nothing, if you have stopped the process. Otherwise start it again; the log shows why it ended. The alert
+            ends after ten minutes.
 
       - alert: JubatusNotReady
         expr: jubatus_ready == 0
@@ -25,12 +31,18 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} runs, but gets no calls from proxies"
+          action: >-
+            A server is copying the model of another one, or has missed a MIX. The log says what it waits for. An
+            agent or a server may also have no coordination service.
 
       - alert: JubatusGivenUp
         expr: jubatus_agent_children{state="failed"} > 0
         labels: {severity: critical}
         annotations:
           summary: "The agent {{ $labels.instance }} does not restart {{ $value }} servers that crashed too often"
+          action: >-
+            jubactl -c status shows the last lines of the servers. When the cause is removed, start them again with
+            jubactl -c start.
 
       - alert: JubatusMemory
         expr: |
@@ -41,6 +53,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Jubatus uses {{ $value | humanizePercentage }} of the memory of {{ $labels.machine }}"
+          action: >-
+            The model grows. Limit it with an unlearner, or use a machine with more memory, before the system kills
+            the server.
 
   - name: calls
     rules:
@@ -53,12 +68,16 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $value | humanizePercentage }} of the calls of {{ $labels.instance }} fail"
+          action: >-
+            The log has the errors. jubatus_rpc_calls_total shows which methods fail.
 
       - alert: JubatusFault
         expr: increase(jubatus_rpc_panics_total[1h]) > 0
         labels: {severity: warning}
         annotations:
           summary: "A call has met a fault in {{ $labels.instance }}"
+          action: >-
+            The log describes the fault with the word panic. The server continues, but please report it.
 
       # Methods that are slow with large models, or that wait for processes, do not count.
       - alert: JubatusSlow
@@ -70,6 +89,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "1 % of the calls of {{ $labels.method }} at {{ $labels.instance }} take {{ $value | humanizeDuration }} or more"
+          action: >-
+            If all methods are slow, the machine is busy: add servers. If one is, look at the size of the model and of
+            the calls.
 
       - alert: JubatusNotLearning
         expr: jubatus_journal_failing > 0
@@ -77,6 +99,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} learns nothing, because it cannot write to its disk"
+          action: >-
+            The server's disk is full or broken: the log and state_error in get_status have the error. Queries work,
+            and learning continues when there is space.
 
       - alert: JubatusUnreachable
         expr: sum by (instance, type) (jubatus_proxy_backends{condition!="healthy"}) > 0
@@ -84,6 +109,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The proxy {{ $labels.instance }} cannot call {{ $value }} servers"
+          action: >-
+            Servers have stopped without leaving the cluster, or the network between the proxy and them is
+            interrupted.
 
   - name: sharing
     rules:
@@ -93,6 +121,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} learns, but has not shared anything for more than five minutes"
+          action: >-
+            Look for mix in the logs. Without a coordination service there is no MIX. With a long --interval_sec,
+            raise the limits of the rule.
 
       - alert: JubatusLeftOut
         expr: sum by (type, cluster) (increase(jubatus_mix_left_out_total[10m])) > 2
@@ -100,6 +131,9 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Servers of {{ $labels.type }}/{{ $labels.cluster }} are missing in MIX rounds"
+          action: >-
+            The logs say which servers do not answer, or have sent something that is not valid. What they learn is
+            shared later.
 
       - alert: JubatusSessionLost
         expr: jubatus_session_valid == 0 or increase(jubatus_sessions_lost_total[1h]) > 2
@@ -107,6 +141,8 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} loses its connection to the coordination service"
+          action: >-
+            Run jubatus cluster check. A machine that is overloaded or cut off loses its session, too.
 
       # One more failure stops the coordination service: only a majority of the members is left.
       - alert: JubatusNoMargin
@@ -117,6 +153,8 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Only {{ $value }} members of the coordination service run; none of them may fail"
+          action: >-
+            Run jubatus cluster check, and bring the missing machine back or replace it.
 
       - alert: JubatusCertificate
         expr: jubatus_certificate_expiry_timestamp_seconds - time() < 7 * 24 * 3600
@@ -124,6 +162,9 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}, and was not renewed"
+          action: >-
+            See in the log of jubatus up on that machine why the certificate was not renewed, and run jubatus cluster
+            check.
 
   - name: quality
     rules:
@@ -135,9 +176,15 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The accuracy of {{ $labels.type }}/{{ $labels.cluster }} has fallen to {{ $value | humanizePercentage }}"
+          action: >-
+            Look at what has changed in the data, and at the latest mistakes in get_evaluation. A client may send
+            wrong labels.
 
       - alert: JubatusDrift
         expr: sum by (type, cluster) (increase(jubatus_quality_drifts_total[1h])) > 0
         labels: {severity: info}
         annotations:
           summary: "The data of {{ $labels.type }}/{{ $labels.cluster }} have changed"
+          action: >-
+            Look at what has changed in the data, and at the latest mistakes in get_evaluation. A server usually
+            learns new data by itself; its accuracy shows whether it does.

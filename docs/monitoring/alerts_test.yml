@@ -1,4 +1,4 @@
-# Each test has figures, one value a minute, and the alerts that fire because of them.
+# Each test has metrics, one value a minute, and the alerts that fire because of them.
 # "1+2x30" is 1, 3, 5, … and "_x30" is no value for 30 minutes.
 
 rule_files:

@@ -100,7 +100,7 @@ func (s *Store) Take(ctx context.Context, replace func()) (repeated int, err err
 	s.replica.Adopt(replace)
 	s.sent.Store(false)
 	if repeated, err = s.complete(context.WithoutCancel(ctx), clears); err != nil {
-		return repeated, fmt.Errorf("repeat what the model lacks: %w", err)
+		return repeated, fmt.Errorf("replay what the model lacks: %w", err)
 	}
 	s.incomplete = false
 	write = s.copyTaken() // now, because no clients call this server yet

@@ -63,7 +63,7 @@ func (s *Store) restore(ctx context.Context) (next uint64, err error) {
 			return err
 		}
 		if err := s.repeat(ctx, number, content, calls); err != nil {
-			return fmt.Errorf("repeat record %d of the journal: %w", number, err)
+			return fmt.Errorf("replay record %d of the journal: %w", number, err)
 		}
 		return nil
 	})

@@ -11,7 +11,7 @@ import (
 
 var (
 	restoredRatio = metrics.Gauge("jubatus_restored_ratio",
-		"How much of the journal the server has repeated to restore its model, from 0 to 1.")
+		"How much of the journal the server has replayed to restore its model, from 0 to 1.")
 	checkpointTime = metrics.Gauge("jubatus_checkpoint_timestamp_seconds",
 		"Time when the last checkpoint was written.")
 	checkpointSize = metrics.Gauge("jubatus_checkpoint_bytes",
@@ -19,13 +19,13 @@ var (
 	checkpointDuration = metrics.Gauge("jubatus_checkpoint_duration_seconds",
 		"Time that it took to write the last checkpoint; 0 if the server has not written any.")
 	checkpointPause = metrics.Gauge("jubatus_checkpoint_pause_seconds",
-		"Time for which calls that change the model waited for the last checkpoint.")
+		"Time for which calls that change the model waited for the last checkpoint, usually below 0.02.")
 	journalSize = metrics.Gauge("jubatus_journal_bytes",
-		"Size of the journal since the last checkpoint, which is repeated after a restart.")
+		"Size of the journal since the last checkpoint, which is replayed after a restart. Usually below 300 MB.")
 	journalSyncs = metrics.Counter("jubatus_journal_syncs_total",
 		"Times that the journal was synced to the disk.")
 	journalSyncDuration = metrics.Counter("jubatus_journal_sync_duration_seconds_total",
-		"Time that these took.")
+		"Time that syncs of the journal took, usually a few milliseconds each.")
 	replayFailures = metrics.Counter("jubatus_replay_failures_total",
 		"Calls that succeeded when they were made, but failed when the journal was replayed, so that the model lacks them.")
 	journalFailing = metrics.Gauge("jubatus_journal_failing",

@@ -37,58 +37,34 @@ func (c *cluster) sending(texts float64) float64 {
 	return max(8*bytes/(1e9*c.gbits), (connectTime+sendTime*bytes)/processors)
 }
 
-// cluster is a simulated cluster whose servers learn texts all the time. It is a tree: each
-// server folds its own diff and those of the branches below it. The first one is the master.
+// cluster is a simulated cluster whose servers learn texts all the time.
 type cluster struct {
-	servers  int
-	branches int     // of each server, at most
-	rate     float64 // texts that each server learns per second
-	gbits    float64 // per second that each server can send, and receive
+	servers int
+	rate    float64 // texts that each server learns per second
+	gbits   float64 // per second that each server can send, and receive
 }
 
-// below returns the servers that are the branches of another one.
-func (c *cluster) below(server int) (list []int) {
-	for i := server*c.branches + 1; i <= min((server+1)*c.branches, c.servers-1); i++ {
-		list = append(list, i)
+// round returns how long a MIX takes if each server has learned a number of texts. The master
+// folds the diffs one after another as they arrive, and sends the result to one server after another.
+func (c *cluster) round(texts float64) float64 {
+	all, others := texts*float64(c.servers), float64(c.servers-1)
+	received := work(makeTime, texts)
+	ready := received
+	if c.servers > 1 {
+		ready += work(foldTime, texts)
+		for range c.servers - 1 {
+			received += c.sending(texts)
+			ready = max(ready, received) + work(foldTime, texts)
+		}
+		ready += work(encodeTime, all)
 	}
-	return list
-}
-
-// collect returns when a server has folded all diffs from its part of the tree, and the number
-// of texts that they are about, if each server has learned the given number.
-func (c *cluster) collect(server int, texts float64) (ready, all float64) {
-	ready, all = work(makeTime, texts), texts
-	branches := c.below(server)
-	if len(branches) == 0 {
-		return ready, all
-	}
-	ready += work(foldTime, texts)
-	received := 0.0
-	for _, b := range branches {
-		sent, n := c.collect(b, texts)
-		received = max(received, sent) + c.sending(n)
-		ready = max(ready, received) + work(foldTime, n)
-		all += n
-	}
-	return ready + work(encodeTime, all), all
-}
-
-// distribute returns when all servers in a part of the tree have applied the result, if the
-// first of them has received it at the given time.
-func (c *cluster) distribute(server int, received, texts float64) (end float64) {
-	end = received + work(applyTime, texts)
-	for _, b := range c.below(server) {
-		received += c.sending(texts)
-		end = max(end, c.distribute(b, received, texts))
-	}
-	return end
+	return ready + others*c.sending(all) + work(applyTime, all)
 }
 
 // delay returns how long it takes on average until all servers have what one has learned.
 func (c *cluster) delay() float64 {
 	for interval := roundGap.Seconds(); ; {
-		ready, texts := c.collect(0, c.rate*interval)
-		round := c.distribute(0, ready, texts)
+		round := c.round(c.rate * interval)
 		if roundShare*round < 1.01*interval {
 			return interval/2 + round
 		}
@@ -117,16 +93,14 @@ func largestClusters(gbits float64) string {
 	for _, rate := range []float64{0.1, 1, 10, 100} {
 		fmt.Fprintf(&table, "| %v | %v |", gbits, rate)
 		for _, limit := range []float64{1, 60} {
-			for _, branches := range []int{1000, 8} {
-				most := 0
-				for _, n := range []int{1, 2, 3, 5, 7, 10, 15, 20, 30, 50, 70, 100, 150, 200, 300, 500, 700, 1000} {
-					if c := (cluster{n, branches, rate, gbits}); c.delay() > limit {
-						break
-					}
-					most = n
+			most := 0
+			for _, n := range []int{1, 2, 3, 5, 7, 10, 15, 20, 30, 50, 70, 100, 150, 200, 300, 500, 700, 1000} {
+				if c := (cluster{n, rate, gbits}); c.delay() > limit {
+					break
 				}
-				fmt.Fprintf(&table, " %d |", most)
+				most = n
 			}
+			fmt.Fprintf(&table, " %d |", most)
 		}
 		table.WriteByte('\n')
 	}

@@ -151,7 +151,7 @@ func (m *linear) take(ctx context.Context, described *changes.Model, commit func
 	m.setSync(func(syncState) syncState { return syncState{} })
 	replayed, err := m.journal.Take(ctx, replace)
 	if replayed > 0 {
-		m.Log.Info(fmt.Sprintf("repeated %d changes that the model of the other server lacks", replayed))
+		m.Log.Info(fmt.Sprintf("replayed %d changes that the model of the other server lacks", replayed))
 		m.counter.updated(uint64(replayed))
 	}
 	if err != nil && replaced { // the model lacks changes, so it must not take part in a MIX

@@ -16,8 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// This file reports the figures that all processes have. docs/monitoring/README.md
-// explains every figure.
+// This file reports the metrics that all processes have.
 
 var (
 	buildInfo = metrics.Gauge("jubatus_build_info",
@@ -32,11 +31,11 @@ var (
 	callDuration = prometheus.NewDesc("jubatus_rpc_call_duration_seconds",
 		"Time from when a call was read until its answer was ready, by method.", []string{"method"}, nil)
 	callsInFlight = metrics.Gauge("jubatus_rpc_calls_in_flight",
-		"Calls that have been received and not answered yet.")
+		"Calls that have been received and not answered yet. Above --thread, calls wait for each other.")
 	connectionsOpen = metrics.Gauge("jubatus_rpc_connections_open",
 		"Connections of clients that are open, including those that speak HTTP.")
 	connectionsAccepted = metrics.Counter("jubatus_rpc_connections_accepted_total",
-		"Connections that clients have opened.")
+		"Connections that clients have opened. A high rate means that a client opens one for each call, which is slow.")
 	connectionsLimit = metrics.Gauge("jubatus_rpc_connections_limit",
 		"Maximum number of connections (--max_connections).")
 	requestMemory = metrics.Gauge("jubatus_rpc_memory_bytes",
@@ -46,11 +45,11 @@ var (
 	overLimit = metrics.Counter("jubatus_rpc_over_limit_total",
 		"Requests and connections that were refused or ended because of a limit: connections, memory, size or time.", "limit")
 	abandoned = metrics.Counter("jubatus_rpc_abandoned_total",
-		"Calls that ended early because their clients had disconnected.")
+		"Calls that ended early because their clients had disconnected, often because a client's timeout is too short.")
 	callsWaiting = metrics.Gauge("jubatus_rpc_calls_waiting",
 		"Calls that wait because --thread others are executing.")
 	connectionsRejected = metrics.Counter("jubatus_rpc_connections_rejected_total",
-		"Connections that were closed because of invalid messages.")
+		"Connections that were closed because of invalid messages, usually from something that is not a client.")
 	refused = metrics.Counter("jubatus_rpc_refused_total",
 		"Calls, pages and connections that were refused because of the caller's role.")
 	panics = metrics.Counter("jubatus_rpc_panics_total",

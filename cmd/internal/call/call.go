@@ -43,7 +43,7 @@ If the only argument is -, each line of standard input is one call: a JSON array
 of its arguments, or the body of an HTTP request. Blank lines are skipped. Calls
 are sent without waiting for responses and executed in order. One line is printed
 for each: its result, or {"error": {"code": ..., "line": ..., "message": ...}}.
-Calls that were not executed are repeated, for example while the server restarts.
+Calls that were not executed are retried, for example while the server restarts.
 The code no_response means that a call may have been executed. After SIGTERM or
 SIGINT, the lines that were read are completed.
 
@@ -51,7 +51,7 @@ Exit codes: 0 success, 1 invalid usage or JSON, 2 error returned by the server,
 3 no response.`,
 		Flags: append([]cli.Flag{
 			&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "time limit for connecting and for each call; 0 for no limit"},
-			&cli.DurationFlag{Name: "retry", Value: 5 * time.Minute, Usage: "with -, how long to repeat a call that was not executed"},
+			&cli.DurationFlag{Name: "retry", Value: 5 * time.Minute, Usage: "with -, how long to retry a call that was not executed"},
 			&cli.BoolFlag{Name: "no-name", Usage: "omit NAME, for internal methods such as do_mix and get_diff"},
 		}, connect.Flags()...),
 		Action: action,

@@ -175,7 +175,7 @@ var (
 	ringCollecting = metrics.Gauge("jubatus_ring_collecting",
 		"1 while the server compares its data with those of other servers.")
 	ringReceived = metrics.Counter("jubatus_ring_received_bytes_total",
-		"Digests and data that the server has received in these comparisons.")
+		"Digests and data that the server has received while comparing its data with those of other servers.")
 )
 
 // Metrics reports the progress. h may be nil.

@@ -9,11 +9,11 @@ type View struct {
 	// Self is the address of the process that has answered.
 	Self string `json:"self"`
 	activity.Cluster
-	Clusters  []activity.Cluster `json:"clusters"`
-	Processes []Process          `json:"processes"`
-	Rounds    []Round            `json:"rounds"`
-	Ensemble  *activity.Ensemble `json:"ensemble"`
-	Log       []Line             `json:"log"`
+	Clusters  []activity.Cluster `json:"clusters"`  // that can be selected; the default is the first
+	Processes []Process          `json:"processes"` // without those that were stopped cleanly
+	Rounds    []Round            `json:"rounds"`    // the last 64
+	Ensemble  *activity.Ensemble `json:"ensemble"`  // nil for a standalone server; of ZooKeeper, only addresses
+	Log       []Line             `json:"log"`       // the last 200 lines of all processes
 }
 
 // The states of a process.
@@ -22,17 +22,17 @@ const (
 	Away = "away" // it does not answer
 )
 
-// Process is a process of the cluster. If it is away, its figures are the last
-// known ones.
+// Process is a process of the cluster. If it is away, its metrics are the last
+// known ones. Rates and latencies are those of the last ten seconds.
 type Process struct {
 	Addr  string       `json:"addr"`
 	Kind  string       `json:"kind"`
 	State string       `json:"state"`
 	Since float64      `json:"since"` // when it started or, if it is away, has answered last
 	Error string       `json:"error"` // why it is away
-	Away  [][2]float64 `json:"away"`  // past periods without an answer
+	Away  [][2]float64 `json:"away"`  // periods without an answer in the last ten minutes
 	activity.Figures
-	Samples []activity.Sample `json:"samples"`
+	Samples []activity.Sample `json:"samples"` // one for each second of the last three minutes
 }
 
 // Round is a MIX.
