@@ -1,6 +1,6 @@
 package service
 
-var outlier = result{"score", "double", "The row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and light_lof, usual rows have about 1."}
+var outlier = result{"score", "double", "The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1."}
 
 var anomalyService = &Service{
 	Type: "anomaly", Ring: true, IDs: true, Divided: true,

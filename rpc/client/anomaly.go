@@ -44,7 +44,7 @@ func (s Anomaly) AddBulk(ctx context.Context, data ...Datum) (ids []string, err 
 //
 //   - id: the row's id
 //   - row: the row's data
-//   - score: the row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and LightLof, usual rows have about 1
+//   - score: the row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and LightLof have about 1
 func (s Anomaly) Update(ctx context.Context, id string, row Datum) (score float64, err error) {
 	e := s.encoder(2)
 	e.string(id)
@@ -56,7 +56,7 @@ func (s Anomaly) Update(ctx context.Context, id string, row Datum) (score float6
 //
 //   - id: the row's id
 //   - row: the row's data
-//   - score: the row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and LightLof, usual rows have about 1
+//   - score: the row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and LightLof have about 1
 func (s Anomaly) Overwrite(ctx context.Context, id string, row Datum) (score float64, err error) {
 	e := s.encoder(2)
 	e.string(id)
@@ -72,7 +72,7 @@ func (s Anomaly) Clear(ctx context.Context) error {
 // CalcScore returns the outlier score of a datum without adding it.
 //
 //   - row: the datum
-//   - score: the row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and LightLof, usual rows have about 1
+//   - score: the row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and LightLof have about 1
 func (s Anomaly) CalcScore(ctx context.Context, row Datum) (score float64, err error) {
 	e := s.encoder(1)
 	e.datum(row)

@@ -59,7 +59,7 @@ class Anomaly(jubatus.common.ClientBase):
             row: The row's data.
 
         Returns:
-            The row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and light_lof, usual rows have about 1.
+            The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1.
         """
         return self.jubatus_client.call(
             "update", [id, row], TFloat(), [TString(), TDatum()])
@@ -72,7 +72,7 @@ class Anomaly(jubatus.common.ClientBase):
             row: The row's data.
 
         Returns:
-            The row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and light_lof, usual rows have about 1.
+            The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1.
         """
         return self.jubatus_client.call(
             "overwrite", [id, row], TFloat(), [TString(), TDatum()])
@@ -93,7 +93,7 @@ class Anomaly(jubatus.common.ClientBase):
             row: The datum.
 
         Returns:
-            The row's outlier score: the larger, the more unusual. With tails, anomalies begin at 3; with lof and light_lof, usual rows have about 1.
+            The row's outlier score: the larger, the more unusual; anomalies of tails begin at 3, and usual rows of lof and light_lof have about 1.
         """
         return self.jubatus_client.call(
             "calc_score", [row], TFloat(), [TDatum()])
