@@ -16,7 +16,7 @@ import (
 )
 
 var (
-	// manualBlocks matches a block's language and text, and the name under which the reader is told to save it, if any.
+	// manualBlocks matches a block's language and text, and the file name that the manual gives it, if any.
 	manualBlocks = regexp.MustCompile("(?ms)(?:as `([\\w.]+)`:\n\n)?^```(\\w*)\n(.*?)^```$")
 	// otherMachines matches the comment that marks a block whose commands need more than this machine.
 	otherMachines = regexp.MustCompile(`^# on .*machine`)
