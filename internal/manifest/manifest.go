@@ -42,6 +42,9 @@ type Manifest struct {
 
 	// Restored is the revision of the cached manifest from which this one was last rebuilt; see Recover.
 	Restored uint64 `json:"restored,omitempty"`
+	// Restores counts the steps back of the coordination service. Only a copy from before the last
+	// one has a revision that can be compared with Restored.
+	Restores uint64 `json:"restores,omitempty"`
 }
 
 // Epoch is the time between two replacements of a cluster's model.
@@ -171,7 +174,7 @@ func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
 		return m, false
 	case m.Legacy, order > 0:
 		return m.rebuilt(cached), true
-	case cached.Revision > m.Revision, cached.Restored < m.Restored && cached.Revision > m.Restored:
+	case cached.Revision > m.Revision, cached.Restores < m.Restores && cached.Revision > m.Restored:
 		next = m.rebuilt(cached)
 		if cached.Volatile {
 			next.Floor, next.Volatile = m.Floor, m.Volatile
@@ -188,6 +191,7 @@ func (m Manifest) Recover(cached Manifest) (next Manifest, changed bool) {
 // rebuilt returns a cached manifest as the successor of m.
 func (m Manifest) rebuilt(cached Manifest) Manifest {
 	cached.Restored, cached.Revision = max(cached.Revision, m.Restored), max(cached.Revision, m.Revision)
+	cached.Restores = max(cached.Restores+1, m.Restores)
 	if cached.Ring.Copies > 0 {
 		cached.Ring.Version = max(cached.Ring.Version, m.Ring.Version) + 1
 	}

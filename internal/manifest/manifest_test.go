@@ -1,6 +1,7 @@
 package manifest
 
 import (
+	"math/rand/v2"
 	"slices"
 	"testing"
 	"time"
@@ -177,7 +178,7 @@ func TestRecover(t *testing.T) {
 	legacy, volatile := at(0, 9, 0, nil), at(11, 5, 2, changes.Set{1: 4})
 	legacy.Legacy, volatile.Volatile = true, true
 	from := func(revision uint64, m Manifest) Manifest {
-		m.Restored = revision
+		m.Restored, m.Restores = revision, 1
 		return m
 	}
 	grown := at(8, 5, 2, changes.Set{1: 3})
@@ -187,6 +188,7 @@ func TestRecover(t *testing.T) {
 	for name, test := range map[string]struct{ stored, cached, want Manifest }{
 		"a stale server was first": {from(6, stored), grown, regrown},
 		"a later one was first":    {from(9, stored), grown, from(9, stored)},
+		"its copy is outdated":     {regrown, from(6, at(9, 5, 2, nil)), regrown},
 		"equal":                    {stored, stored, stored},
 		"legacy copy":              {stored, legacy, stored},
 		"earlier epoch":            {stored, at(99, 4, 9, changes.Set{1: 9}), stored},
@@ -204,6 +206,29 @@ func TestRecover(t *testing.T) {
 		}
 		if _, again := got.Recover(test.cached); again {
 			t.Errorf("%s: the same copy changes the result again", name)
+		}
+	}
+}
+
+// After each restore, servers return in any order and change the manifest. None rebuilds it twice.
+func TestRecoverSettles(t *testing.T) {
+	for seed := range uint64(200) {
+		random := rand.New(rand.NewPCG(seed, 0))
+		var stored Manifest
+		var copies [4]Manifest
+		for range 3 {
+			backup, rebuilt := stored, map[int]bool{}
+			for range 30 {
+				i := random.IntN(len(copies))
+				next, changed := stored.Recover(copies[i])
+				if changed && rebuilt[i] {
+					t.Fatalf("seed %d: server %d rebuilds the manifest again", seed, i)
+				}
+				rebuilt[i] = rebuilt[i] || changed
+				next.Revision += 1 + random.Uint64N(3)
+				stored, copies[i] = next, next
+			}
+			stored = backup
 		}
 	}
 }
