@@ -191,7 +191,10 @@ func (g *Graph) adoptEdge(c *engine.Call, q request) {
 	c.Lock()
 	defer c.Unlock()
 	c.Instead("create_edge_here", mpack.AppendUint(nil, q.id), answer)
-	if err := g.newEdge(e); err != nil && err != errEdgeExists {
-		g.log.Debug("cannot take over an edge", "edge", q.id, "error", err)
+	if err := g.newEdge(e); err != nil {
+		c.Instead("put_nodes_here", noNumbers, noNumbers, noNumbers) // a replay would report the error as a loss
+		if err != errEdgeExists {
+			g.log.Debug("cannot take over an edge", "edge", q.id, "error", err)
+		}
 	}
 }

@@ -265,9 +265,11 @@ func (g *Graph) handleRemoveNode(c *engine.Call) error {
 	}
 	err = g.removeGlobal(q.id)
 	c.Unlock()
-	if g.peers != nil && !c.Repeated() {
+	switch {
+	case c.Repeated(): // in a cluster, the call has succeeded although the list lacked the node
+	case g.peers != nil:
 		g.removeFromOthers(c, q)
-	} else if err != nil {
+	case err != nil:
 		return err
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
