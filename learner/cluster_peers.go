@@ -41,8 +41,8 @@ func (c *cluster) owners(ctx context.Context, key []byte, n int) ([]engine.Peer,
 	if err != nil {
 		return nil, err
 	}
-	if p := c.handover.Placement(); p != nil { // a server removes its ring nodes as soon as it begins to stop
-		return c.handover.Owners(ctx, p, ring.Successors(nil, key, ring.Len()), key, n), nil
+	if p := c.handover.Placement(); p != nil {
+		return c.handover.Owners(ctx, p, ring, key, n), nil
 	}
 	ids := ring.Successors(nil, key, n)
 	owners := make([]engine.Peer, len(ids))

@@ -4,6 +4,7 @@ import (
 	"context"
 	"math/rand/v2"
 	"net"
+	"strings"
 	"sync"
 	"syscall"
 	"time"
@@ -137,12 +138,20 @@ func (d distant) Replace(ctx context.Context, path string, data []byte, version 
 	return d.FakeClient.Replace(ctx, path, data, version)
 }
 
-// watchLatency is the longest delay of a notification.
-const watchLatency = 200 * time.Millisecond
+// watchLatency returns the longest delay of a notification.
+func watchLatency(path string) time.Duration {
+	switch {
+	case coord.IsFloor(path):
+		return 200 * time.Millisecond
+	case strings.HasSuffix(path, "/cht"): // longer than a server takes to return
+		return 2 * time.Second
+	}
+	return 0 // locks would be slow
+}
 
 func (d distant) Watch(ctx context.Context, path string) <-chan struct{} {
 	from, to := d.FakeClient.Watch(ctx, path), make(chan struct{}, 1)
-	if !coord.IsFloor(path) { // locks would be slow
+	if watchLatency(path) == 0 {
 		return from
 	}
 	go func() {
@@ -153,7 +162,7 @@ func (d distant) Watch(ctx context.Context, path string) <-chan struct{} {
 				return
 			}
 			select {
-			case <-time.After(rand.N(watchLatency)):
+			case <-time.After(rand.N(watchLatency(path))):
 			case <-ctx.Done():
 			}
 			select {

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"iter"
 	"maps"
 	"runtime"
 	"runtime/debug"
@@ -39,20 +40,26 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-func TestSchedules(t *testing.T) {
-	n := *count
+// seeds returns those of a test that usually runs n times.
+func seeds(n uint64) iter.Seq[uint64] {
 	switch {
-	case n > 0:
+	case *count > 0:
+		n = *count
 	case need.Torturing():
-		n = 20000
+		n *= 100
 	case testing.Short():
-		n = 10
+		n /= 20
 	case race.Enabled: // which makes each ten times as slow
-		n = 30
-	default:
-		n = 200
+		n = n * 3 / 20
 	}
-	for seed := *first; seed < *first+n; seed++ {
+	return func(yield func(uint64) bool) {
+		for seed := *first; seed < *first+n && yield(seed); seed++ {
+		}
+	}
+}
+
+func TestSchedules(t *testing.T) {
+	for seed := range seeds(200) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			nettest.Simulate(t, func(t *testing.T) { run(t, seed) })
@@ -145,7 +152,7 @@ func (s *schedule) agreement() (agreed map[string]int64, servers int) {
 			return agreed, servers
 		}
 	}
-	s.note("no agreement: %v", last)
+	s.note("no agreement: %v\n%s", last, s.manifest().Text())
 	return nil, 0
 }
 

@@ -52,7 +52,7 @@ type world struct {
 	issued   sync.Map // the ids that servers have given to what updates have created
 
 	background sync.WaitGroup // everything that ends by itself
-	closers    []func()
+	killProxy  func()         // ends the proxy that was started last
 }
 
 // machine has one port and one folder of state directories.
@@ -160,7 +160,13 @@ func (w *world) startProxy() {
 	x := proxy.New(proxy.Options{Service: s, View: view, Addr: "127.0.0.1", Port: proxyPort, Threads: 1, Dial: p.dial, Log: log})
 	l := listener{nettest.Listen(w.t, proxyPort), p}
 	w.background.Go(func() { x.Serve(l) }) //nolint:errcheck // it ends with Close
-	w.closers = append(w.closers, func() { x.Close(); view.Close(); p.session.Close() })
+	w.killProxy = sync.OnceFunc(func() {
+		p.disconnect() // before it can finish anything
+		l.Close()
+		x.Close()
+		view.Close()
+		p.session.Close()
+	})
 }
 
 // start starts a server of the cluster in a coordination service.
@@ -254,9 +260,7 @@ func (w *world) close() {
 			m.server.stop(nil)
 		}
 	}
-	for _, c := range w.closers {
-		c()
-	}
+	w.killProxy()
 	w.client.disconnect()
 	stuck := time.AfterFunc(time.Hour, func() { panic(w.t.Name() + ": a process does not end") })
 	w.background.Wait()

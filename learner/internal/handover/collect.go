@@ -84,7 +84,7 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	if err != nil {
 		return err
 	}
-	if d.attempted != version && !d.Releases && len(x.members) > 1 {
+	if d.attempted != version && len(x.members) > 1 {
 		d.repeats = nil
 		for _, pause := range repeatPauses {
 			d.repeats = append(d.repeats, time.Now().Add(pause))
@@ -101,8 +101,9 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	})
 }
 
-// repeatPauses is when an owner compares rows again. MIX carries their index, and can overrule a
-// comparison with an earlier change that a server shares late. Graphs are compared again to release them.
+// repeatPauses is when an owner compares again. MIX carries the index of rows, and can overrule a
+// comparison with an earlier change that a server shares late. And a process that has bypassed the owner
+// just after its return may have ended before it could report that.
 var repeatPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
 // moved reports whether keys may have other owners or other data than before.

@@ -47,8 +47,9 @@ type Server struct {
 // Handover is one server's part in moving data. Its methods may be called concurrently.
 type Handover struct {
 	Server
-	fence fence
-	wake  chan struct{}
+	fence   fence
+	running running
+	wake    chan struct{}
 
 	missed   atomic.Uint64 // how often proxies have reported that updates went past this server
 	caughtUp atomic.Uint64 // the absences that have been made up for

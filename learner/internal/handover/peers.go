@@ -19,14 +19,15 @@ import (
 //
 // For a client's call, the next owners stand in for those that are not running. A comparison gets
 // the true owners, and those that take no part in it have no address.
-func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, running []coord.Identity, key []byte, n int) (owners []engine.Peer) {
+func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, view *coord.Ring, key []byte, n int) (owners []engine.Peer) {
 	x := passOf(ctx)
-	if x != nil {
-		p = x.Placement
-	}
+	var running []coord.Identity
 	wanted := p.Len()
 	if x != nil {
-		wanted = min(n, wanted)
+		p = x.Placement
+		wanted = min(n, p.Len())
+	} else {
+		running = h.running.list(ctx, h.Member.Store, p, view)
 	}
 	ids := p.Successors(nil, key, wanted)
 	if n > h.Copies {
