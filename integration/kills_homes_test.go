@@ -109,7 +109,8 @@ func (k *killed) logCalls(t *testing.T, key string) {
 	}
 }
 
-// storingClient makes one call after another, with keys that no other client uses.
+// storingClient makes one call after another, with keys that no other client uses. It abandons a key
+// after a call without an answer: a server can execute that after later ones, if the proxy was killed.
 type storingClient struct {
 	ctx    context.Context
 	k      *killed
@@ -142,11 +143,17 @@ func (w *storingClient) stored(key, name, value string, answered bool) {
 	switch values := w.possible[key]; {
 	case answered:
 		values[name] = []string{value}
+		return
 	case values[name] == nil:
 		values[name] = []string{"", value}
 	default:
 		values[name] = append(values[name], value)
 	}
+	w.abandon(key)
+}
+
+func (w *storingClient) abandon(key string) {
+	w.keys = slices.DeleteFunc(w.keys, func(k string) bool { return k == key })
 }
 
 func changeRow(w *storingClient, n int) {
@@ -189,8 +196,7 @@ func changeGraph(w *storingClient, n int) {
 		}
 		return
 	}
-	at := 1 + w.random.IntN(len(w.keys)-1)
-	id := w.keys[at]
+	id := w.keys[1+w.random.IntN(len(w.keys)-1)]
 	edges := slices.DeleteFunc(slices.Sorted(maps.Keys(w.possible[id])), func(name string) bool {
 		return !slices.Contains(w.possible[id][name], "once")
 	})
@@ -202,8 +208,8 @@ func changeGraph(w *storingClient, n int) {
 	case choice < 8:
 		if edge, ok := w.call("create_edge", id, goldentest.List{goldentest.Map{}, id, w.keys[0]}); ok {
 			w.stored(id, fmt.Sprint("edge ", edge), "once", true)
-		} else { // it may have an edge with an unknown id, so that it cannot be removed
-			w.keys = slices.Delete(w.keys, at, at+1)
+		} else {
+			w.abandon(id)
 		}
 	case len(edges) > 0:
 		var edge int64
@@ -213,7 +219,7 @@ func changeGraph(w *storingClient, n int) {
 	default:
 		_, ok := w.call("remove_node", id)
 		w.stored(id, "node", "", ok)
-		w.keys = slices.Delete(w.keys, at, at+1)
+		w.abandon(id)
 	}
 }
 
