@@ -48,7 +48,7 @@ func seeds(n uint64) iter.Seq[uint64] {
 	case need.Torturing():
 		n *= 100
 	case testing.Short():
-		n /= 20
+		n = (n + 39) / 40
 	case race.Enabled: // which makes each ten times as slow
 		n = n * 3 / 20
 	}
