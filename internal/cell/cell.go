@@ -81,9 +81,9 @@ func IsName(text []byte) bool {
 	return !boolean && !Missing(text)
 }
 
-// is reports whether a text is a word in any case.
+// is reports whether a text is a word in any case. The word begins with a small letter.
 func is[T string | []byte](text T, word string) bool {
-	return len(text) == len(word) && bytes.EqualFold([]byte(text), []byte(word))
+	return len(text) == len(word) && text[0]|0x20 == word[0] && bytes.EqualFold([]byte(text), []byte(word))
 }
 
 // Base returns the length of a key without the indexes at its end, as in "v[1][2]".

@@ -70,7 +70,11 @@ func (n Notation) Read(text []byte) (float64, bool) {
 	return decimal(string(text))
 }
 
+// decimal reads a finite number with a decimal point.
 func decimal(text string) (float64, bool) {
+	if x, ok := shortDecimal(text); ok {
+		return x, true
+	}
 	for i := range len(text) {
 		if c := text[i]; !isDigit(c) && c != '.' && c != '-' && c != '+' && c != 'e' && c != 'E' {
 			return 0, false
@@ -78,6 +82,32 @@ func decimal(text string) (float64, bool) {
 	}
 	x, err := strconv.ParseFloat(text, 64)
 	return x, err == nil
+}
+
+var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14}
+
+// shortDecimal is a shortcut for most numbers in tables: those of up to 15 characters without an
+// exponent. Their digits and their power of ten are exact as floats, so one division rounds correctly.
+func shortDecimal(text string) (float64, bool) {
+	if len(text) == 0 || len(text) > len(powersOfTen) || !isDigit(text[len(text)-1]) {
+		return 0, false
+	}
+	start, sign := 0, 1.0
+	if text[0] == '-' {
+		start, sign = 1, -1
+	}
+	digits, decimals := int64(0), 0
+	for i := start; i < len(text); i++ {
+		switch c := text[i]; {
+		case isDigit(c):
+			digits = 10*digits + int64(c-'0')
+		case c == '.' && decimals == 0:
+			decimals = len(text) - 1 - i
+		default:
+			return 0, false
+		}
+	}
+	return sign * float64(digits) / powersOfTen[decimals], true
 }
 
 func isDigit(b byte) bool { return '0' <= b && b <= '9' }
