@@ -59,7 +59,7 @@ func (c *Converter) fillAuto(d *datum.Datum, v *Vector, s *scratch, update bool)
 		for i := range v.Len() {
 			s.standard[i] = int32(i)
 		}
-		v.addProducts(s.standard[:v.Len()], productWeight)
+		s.products.add(v, s.standard[:v.Len()])
 	}
 	v.add(1, nil, nil, constant)
 	return nil
@@ -144,17 +144,4 @@ func (w *WeightManager) frequencies(v *Vector, l *lookups, update bool) (data fl
 		}
 	}
 	return data
-}
-
-// addProducts adds the products of all pairs of some features, including the squares.
-func (v *Vector) addProducts(factors []int32, weight float64) {
-	for n, i := range factors {
-		for _, j := range factors[:n+1] {
-			x := v.features[i].value * v.features[j].value
-			if i == j {
-				x-- // the mean of the squares of standardized numbers is 1
-			}
-			v.addPair(weight*min(max(x, -furthest), furthest), int(j), int(i), "")
-		}
-	}
 }

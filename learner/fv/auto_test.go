@@ -2,10 +2,13 @@ package fv_test
 
 import (
 	"bytes"
+	"fmt"
 	"image"
 	"image/color"
 	"image/png"
 	"math"
+	"math/rand/v2"
+	"strings"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -116,4 +119,36 @@ func pixel(t *testing.T) *datum.Datum {
 	var d datum.Datum
 	d.AddBinary("image", b.Bytes())
 	return &d
+}
+
+// The keys of products are kept from one datum to the next. They must follow the factors, also if
+// only the boundaries between the keys of these change.
+func TestProductsOfChangingFactors(t *testing.T) {
+	keys := []string{"a", "b", "a@numb", "b@numa", "long name", strings.Repeat("k", 20000)}
+	pair := func(x float64) *datum.Datum {
+		d := &datum.Datum{}
+		for _, key := range keys {
+			d.AddNum(key, x)
+		}
+		return d
+	}
+	c, r := fv.Auto(), rand.New(rand.NewPCG(1, 2))
+	learn(t, c, pair(-1), pair(1)) // so that standardizing changes no number
+	n := 2
+	for i := range 300 {
+		if r.IntN(3) == 0 {
+			r.Shuffle(len(keys), func(i, j int) { keys[i], keys[j] = keys[j], keys[i] })
+			n = 1 + r.IntN(3)
+		}
+		d, want := &datum.Datum{}, map[string]float64{"constant": 1}
+		for j, key := range keys[:n] {
+			x := float64(2 + r.IntN(2))
+			d.AddNum(key, x)
+			want[key+"@num"], want[key+"@num&"+key+"@num"] = x, min(x*x-1, 5)/5
+			for _, other := range d.Nums[:j] {
+				want[string(other.Key)+"@num&"+key+"@num"] = min(x*other.Value, 5) / 5
+			}
+		}
+		sameFeatures(t, fmt.Sprint("datum ", i), features(t, c, d), want)
+	}
 }

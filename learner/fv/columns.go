@@ -226,7 +226,7 @@ func (c *Converter) addStandardized(cells []columns.Cell, v *Vector, s *scratch)
 		}
 	}
 	if factors <= fewNumbers {
-		v.addProducts(s.standard, productWeight)
+		s.products.add(v, s.standard)
 	}
 	if !c.options.Predicts {
 		return
@@ -252,7 +252,7 @@ func standardScore(column *columns.Cell, x float64) (float64, columns.Place) {
 	case place == columns.Sentinel || column.Unit == 0:
 		return 0, place
 	}
-	return min(max((x-column.Center)/column.Unit, -furthest), furthest), place
+	return clamp((x - column.Center) / column.Unit), place
 }
 
 // addMarks adds what a standardized number does not show: that it is present although some data

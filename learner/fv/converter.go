@@ -285,6 +285,7 @@ type scratch struct {
 
 	unordered bool    // the features are going to be sorted
 	standard  []int32 // features to standardize
+	products  products
 
 	// Edition 2.
 	row           columns.Row
