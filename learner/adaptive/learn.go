@@ -228,57 +228,91 @@ func (t *Table) see(v *fv.Vector, s *Scores, gradient float64) (total float64, o
 		t.skipped++
 		return 0, false
 	}
-	for i := range v.Len() {
-		x2 := v.Value(i) * v.Value(i)
-		if x2*gradient < smallest {
+	for i, row := range s.rows {
+		if row != unknown && !t.shared {
 			continue
 		}
-		if s.rows[i] == unknown {
-			s.rows[i] = t.intern(s.prints[i], v.Key(i))
+		if square := v.Value(i) * v.Value(i) * gradient; square >= smallest {
+			if row == unknown {
+				s.rows[i] = t.intern(s.prints[i], v.Key(i))
+			}
+			if t.shared {
+				t.track(s.rows[i]).learned += square
+			}
 		}
-		r := t.at(s.rows[i])
-		if t.shared {
-			t.track(s.rows[i]).learned += x2 * gradient
-		}
-		r.seen = min(r.seen+float32(x2*gradient), mostSeen)
-		total += x2 / math.Sqrt(float64(r.seen))
+	}
+	s.seen = slices.Grow(s.seen[:0], len(s.rows))[:len(s.rows)]
+	t.accumulate(v, s.rows, gradient, s.seen)
+	for i, seen := range s.seen {
+		total += v.Value(i) * v.Value(i) / math.Sqrt(float64(seen))
 	}
 	return total, total > 0
+}
+
+// accumulate adds to the sums of the features in some rows, and copies each result to seen, or
+// infinity if the feature is too small to count. On amd64, a square root in this loop would make
+// each feature wait for the previous one.
+func (t *Table) accumulate(v *fv.Vector, rows []uint32, gradient float64, seen []float32) {
+	for i, row := range rows {
+		sum := float32(math.Inf(1))
+		if square := v.Value(i) * v.Value(i) * gradient; square >= smallest {
+			r := t.at(row)
+			if sum = r.seen + float32(square); sum > mostSeen {
+				sum = mostSeen
+			}
+			r.seen = sum
+		}
+		seen[i] = sum
+	}
 }
 
 // move changes the weights of all active labels by their steps. It adds missing
 // weights only for the labels in create.
 func (t *Table) move(v *fv.Vector, s *Scores, create []Label) {
-	for i := range v.Len() {
-		if s.rows[i] == unknown {
+	for i := 0; i < len(s.rows); i++ {
+		var x float32
+		if i, x = t.moveComplete(v, s.rows, s.steps, i); i < len(s.rows) {
+			s.create(&t.at(s.rows[i]).weights, create, x)
+		}
+	}
+}
+
+// moveComplete changes the existing weights of the features from i on, and stops after the first one
+// that lacks a weight for some label. It returns that feature, or their number, and the factor of
+// its steps. Its loops call nothing, so that their variables stay in registers.
+func (t *Table) moveComplete(v *fv.Vector, rows []uint32, steps []float32, i int) (_ int, x float32) {
+	for labels := len(t.labels.byName); i < len(rows); i++ {
+		r := t.at(rows[i])
+		if r.seen == 0 { // as in the row of unknown features
 			continue
 		}
-		r := t.at(s.rows[i])
-		if r.seen == 0 {
-			continue
-		}
-		x := float32(v.Value(i) / math.Sqrt(float64(r.seen)))
-		cells, steps := r.cells, s.steps
+		x = float32(v.Value(i) / math.Sqrt(float64(r.seen)))
+		cells := r.cells
 		for j := range cells {
 			cells[j].weight += steps[cells[j].label] * x
 		}
-		if len(r.cells) == len(t.labels.byName) {
-			continue
+		if len(cells) != labels {
+			break
 		}
-		if len(create) <= fewLabels {
-			for _, l := range create {
-				if s.steps[l] != 0 && r.find(l) < 0 {
-					r.cells = append(r.cells, cell{l, s.steps[l] * x})
-				}
-			}
-			continue
-		}
-		s.index.reset(&r.weights)
-		for _, l := range create {
-			if s.steps[l] != 0 && s.index.find(l) == nil {
-				s.index.add(l, s.steps[l]*x)
-			}
-		}
-		s.index.of = nil
 	}
+	return i, x
+}
+
+// create adds the missing weights of a feature for some labels: their steps times x.
+func (s *Scores) create(w *weights, labels []Label, x float32) {
+	if len(labels) <= fewLabels {
+		for _, l := range labels {
+			if s.steps[l] != 0 && w.find(l) < 0 {
+				w.cells = append(w.cells, cell{l, s.steps[l] * x})
+			}
+		}
+		return
+	}
+	s.index.reset(w)
+	for _, l := range labels {
+		if s.steps[l] != 0 && s.index.find(l) == nil {
+			s.index.add(l, s.steps[l]*x)
+		}
+	}
+	s.index.of = nil
 }

@@ -21,6 +21,7 @@ type Scores struct {
 	missedPrints [batch]keyindex.Print
 
 	probabilities []float64 // by label
+	seen          []float32 // by feature: its sum of squared gradients
 	steps         []float32 // by label: 0 except while learning
 	active        []Label   // labels with a step
 	likely        []Label   // those of them that get new weights
@@ -45,11 +46,16 @@ func (t *Table) Score(v *fv.Vector, s *Scores) {
 	for start := 0; start < v.Len(); start += batch {
 		end := min(start+batch, v.Len())
 		t.locate(v, s, start, end)
-		for i := start; i < end; i++ {
-			x, sums := v.Value(i), s.sums
-			for _, c := range t.at(s.rows[i]).cells {
-				sums[c.label] += x * float64(c.weight)
-			}
+		t.multiply(v, s.rows[:end], start, s.sums)
+	}
+}
+
+// multiply adds the products of the features from start on with the weights in their rows to sums.
+func (t *Table) multiply(v *fv.Vector, rows []uint32, start int, sums []float64) {
+	for i := start; i < len(rows); i++ {
+		x := v.Value(i)
+		for _, c := range t.at(rows[i]).cells {
+			sums[c.label] += x * float64(c.weight)
 		}
 	}
 }
