@@ -35,6 +35,14 @@ const unknown = -2
 
 // index returns the index of a table's column in the schema.
 func (c *converter) index(id int32) int {
+	if int(id) >= len(c.columns) {
+		c.match(id)
+	}
+	return c.columns[id]
+}
+
+// match finds the table's columns in the schema, up to one.
+func (c *converter) match(id int32) {
 	for names := c.Names(); int(id) >= len(c.columns); {
 		i := len(c.columns)
 		index, ok := c.byName[names[i]]
@@ -51,7 +59,6 @@ func (c *converter) index(id int32) int {
 		}
 		c.columns = append(c.columns, index)
 	}
-	return c.columns[id]
 }
 
 // names returns those of the schema's columns.
