@@ -14,6 +14,7 @@ import (
 	"net/http"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -29,12 +30,12 @@ import (
 
 // This file measures the CPU time of the recommended classifier on a table like a click log.
 
-const clickRows = 300_000
+const clickRows, clickColumns = 300_000, len(click{}.numbers) + len(click{}.categories)
 
 // learn --linear takes no more CPU time than Vowpal Wabbit for the same rows.
 func BenchmarkGoalClicksLearn(b *testing.B) {
 	python := need.VowpalWabbit(b)
-	table, examples := clickFiles(b)
+	table, examples := clickFiles(b, clickRows, clickColumns)
 	const load = "import sys, vowpalwabbit"
 	const train = load + "; vowpalwabbit.Workspace(arg_list=sys.argv[1:]).finish()"
 	var ratios []float64
@@ -46,9 +47,40 @@ func BenchmarkGoalClicksLearn(b *testing.B) {
 	goal.Median(b, "CPU time of learn --linear / Vowpal Wabbit", ratios, 1)
 }
 
+// learn with the network takes no more CPU time for 100,000 rows than LightGBM's training, which does
+// not include reading them.
+func BenchmarkGoalClicksTrees(b *testing.B) {
+	python := need.VowpalWabbit(b)
+	if exec.Command(python, "-c", "import lightgbm, pandas").Run() != nil {
+		b.Skip("install the Python modules lightgbm and pandas")
+	}
+	const train = `
+import sys, time, lightgbm, pandas
+table = pandas.read_csv(sys.argv[1])
+labels = table.pop("clicked") == "yes"
+table = table.astype({name: "category" for name in table if name.startswith("c")})
+began = time.process_time()
+lightgbm.train({"objective": "binary", "num_threads": 1, "verbose": -1}, lightgbm.Dataset(table, labels))
+print(time.process_time() - began)`
+	for _, columns := range []int{len(click{}.numbers), clickColumns} {
+		table, _ := clickFiles(b, 100_000, columns)
+		var ratios []float64
+		for range 3 {
+			own := cpuOf(b, binary(b), "learn", table, "--label", "clicked", "--out", filepath.Join(b.TempDir(), "clicks"))
+			out, err := exec.Command(python, "-c", train, table).Output()
+			peer, invalid := strconv.ParseFloat(strings.TrimSpace(string(out)), 64)
+			if err := errors.Join(err, invalid); err != nil {
+				b.Fatalf("LightGBM: %v", err)
+			}
+			ratios = append(ratios, own.Seconds()/peer)
+		}
+		goal.Median(b, fmt.Sprintf("CPU time of learn / LightGBM's training, %d columns", columns), ratios, 1)
+	}
+}
+
 // A call by HTTP costs a server little more than one by RPC.
 func BenchmarkGoalClicksHTTP(b *testing.B) {
-	table, _ := clickFiles(b)
+	table, _ := clickFiles(b, clickRows, clickColumns)
 	_, model := learnClicks(b, table)
 	s := &server{addr: porttest.Addr(b)}
 	_, port, _ := strings.Cut(s.addr, ":")
@@ -126,20 +158,28 @@ func (c click) encode() []byte {
 }
 
 // clickFiles writes the same rows as CSV and in the format of Vowpal Wabbit, and returns the paths.
-func clickFiles(b *testing.B) (table, examples string) {
+// They have the first columns, which are the numbers and then the categories.
+func clickFiles(b *testing.B, rows, columns int) (table, examples string) {
 	var csv, vw strings.Builder
+	used := map[string]bool{}
 	for name := range (click{}).columns {
-		csv.WriteString(name + ",")
+		if len(used) < columns {
+			used[name] = true
+			csv.WriteString(name + ",")
+		}
 	}
 	csv.WriteString("clicked\n")
 	random := rand.New(rand.NewPCG(1, 2))
-	for range clickRows {
+	for range rows {
 		c, label, sign := newClick(random), "no", "-1"
 		if c.clicked {
 			label, sign = "yes", "1"
 		}
 		vw.WriteString(sign + " |")
 		for name, value := range c.columns {
+			if !used[name] {
+				break
+			}
 			fmt.Fprint(&csv, value, ",")
 			if x, ok := value.(float64); ok {
 				fmt.Fprintf(&vw, " %s:%v", name, x)
