@@ -179,7 +179,7 @@ func TestOddFlowersCluster(t *testing.T) {
 				server.active(t)
 			}
 			ring := coordtest.Ring(t, s.tree(t), coord.RingPath("anomaly", g.name))
-			proxy := g.start(t, "jubaanomaly_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
+			proxy := g.start(t, "jubaanomaly_proxy", porttest.Addr(t))
 			through := proxy.client(t, g.name)
 
 			var ids []string
@@ -257,13 +257,13 @@ func seriesInCluster(t *testing.T, text string) {
 	g := &group{name: "series", location: s.location}
 	config := writeFile(t, "config.json", text)
 	for range 3 {
-		server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-Z", seconds(sessionTimeout))
+		server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config)
 		g.servers = append(g.servers, server)
 	}
 	for _, server := range g.servers {
 		server.active(t)
 	}
-	through := g.start(t, "jubaanomaly_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout)).client(t, g.name)
+	through := g.start(t, "jubaanomaly_proxy", porttest.Addr(t)).client(t, g.name)
 	one := serve(t, "jubaanomaly", text).client(t, "")
 	rng := rand.New(rand.NewPCG(1, 2))
 	for i := range 1000 {

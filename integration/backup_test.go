@@ -210,7 +210,7 @@ func TestBackup(t *testing.T) {
 			e.learn(c, 0)
 			g.servers[0].mix(t)
 			// Some data belong to another server now, and their former servers keep outdated copies.
-			third := g.start(t, "juba"+e.typ, porttest.Addr(t), "-n", g.name, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+			third := g.start(t, "juba"+e.typ, porttest.Addr(t), "-n", g.name, "-s", "0", "-i", "0")
 			third.active(t)
 			poll.Until(t, "the proxy calls it", func() bool { return len(c.do("get_status").(goldentest.Map)) == 3 })
 			e.learn(c, 1)

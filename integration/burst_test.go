@@ -222,7 +222,7 @@ func startStream(t *testing.T, location []string, n int) (g *group, join func() 
 	for range n {
 		join()
 	}
-	g.proxy = g.start(t, "jubaburst_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "jubaburst_proxy", porttest.Addr(t))
 	for _, s := range g.servers {
 		s.active(t)
 	}

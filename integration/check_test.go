@@ -63,7 +63,7 @@ func TestAcceptLossWithoutRestart(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	s := embedded(t)
-	g := startEngines(t, s, "classifier", savedClassifier.config, 1, false, "--state", "state")
+	g := startEngines(t, s, "classifier", savedClassifier.config, 1, false, append([]string{"--state", "state"}, expiring...)...)
 	cluster, lost := "classifier/"+g.name, g.servers[0]
 	savedClassifier.learn(lost.client(t, g.name), 0)
 	kill(t, lost.process)

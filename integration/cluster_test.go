@@ -8,6 +8,7 @@ import (
 	"log/slog"
 	"net"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -24,8 +25,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// sessionTimeout is for tests in which sessions expire.
+// sessionTimeout is only for processes whose sessions are to expire. It also limits how long they
+// wait for the coordination service when they start, which a busy machine can exceed.
 const sessionTimeout = 2 * time.Second
+
+// expiring are the options of such a process.
+var expiring = []string{"-Z", seconds(sessionTimeout)}
 
 // service is a coordination service that a test can stop.
 type service struct {
@@ -63,7 +68,7 @@ func embeddedAfter(t testing.TB, prepare func(location []string)) *service {
 	}
 	s.stop = func() { kill(t, host) }
 	s.open = func(ctx context.Context) (coord.Coordinator, error) {
-		return etcd.Open(ctx, etcd.Config{Endpoints: []string{ensemble}, SessionTimeout: sessionTimeout, Logger: silence()})
+		return etcd.Open(ctx, etcd.Config{Endpoints: []string{ensemble}, Logger: silence()})
 	}
 	s.start()
 	return s
@@ -78,7 +83,7 @@ func external(t testing.TB) *service {
 		stop:     func() { z.Kill(t) },
 		start:    func() { z.Restart(t) },
 		open: func(ctx context.Context) (coord.Coordinator, error) {
-			return zookeeper.Open(ctx, zookeeper.Config{Hosts: z.Addr(), SessionTimeout: sessionTimeout, Logger: silence()})
+			return zookeeper.Open(ctx, zookeeper.Config{Hosts: z.Addr(), Logger: silence()})
 		},
 	}
 }
@@ -124,7 +129,7 @@ func startGroup(t testing.TB, location []string, config string, n int, options .
 	for range n {
 		g.servers = append(g.servers, g.server(t, porttest.Addr(t), append([]string{"-f", path}, options...)...))
 	}
-	g.proxy = g.start(t, "jubaclassifier_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "jubaclassifier_proxy", porttest.Addr(t))
 	for _, s := range g.servers {
 		s.active(t)
 	}
@@ -135,7 +140,7 @@ func startGroup(t testing.TB, location []string, config string, n int, options .
 func (g *group) server(t testing.TB, addr string, options ...string) *server {
 	t.Helper()
 	dir := t.TempDir()
-	s := g.start(t, "jubaclassifier", addr, append([]string{"-n", g.name, "-d", dir, "-Z", seconds(sessionTimeout)}, options...)...)
+	s := g.start(t, "jubaclassifier", addr, append([]string{"-n", g.name, "-d", dir}, options...)...)
 	s.dir = dir
 	return s
 }
@@ -238,7 +243,7 @@ func BenchmarkGoalKilledServers(b *testing.B) { killedServers(b) }
 func killedServers(t testing.TB) {
 	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	location := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}
-	g := startGroup(t, location, clusterConfig, 3)
+	g := startGroup(t, location, clusterConfig, 3, expiring...)
 	if !strings.Contains(g.servers[0].out.String(), "hosting a slot") {
 		t.Fatal("the first server does not host the slot")
 	}
@@ -297,7 +302,7 @@ func TestOutage(t *testing.T) {
 	for name, begin := range services {
 		t.Run(name, func(t *testing.T) {
 			s := begin(t)
-			g := startGroup(t, s.location, clusterConfig, 3)
+			g := startGroup(t, slices.Concat(s.location, expiring), clusterConfig, 3)
 			c := s.tree(t)
 			g.complete(t, c)
 			x := startTraffic(t, g.proxy.addr, g.name, 4)

@@ -57,7 +57,7 @@ func startEngines(t *testing.T, s *service, typ, config string, n int, ring bool
 	path := writeFile(t, "config.json", config)
 	for range n {
 		g.servers = append(g.servers, g.start(t, "juba"+typ, porttest.Addr(t), append([]string{"-n", g.name, "-d", t.TempDir(),
-			"-f", path, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout)}, options...)...))
+			"-f", path, "-s", "0", "-i", "0"}, options...)...))
 	}
 	for _, s := range g.servers {
 		s.active(t)
@@ -75,6 +75,6 @@ func startEngines(t *testing.T, s *service, typ, config string, n int, ring bool
 		on, err := tree.Children(t.Context(), coord.RingPath(typ, g.name))
 		return err == nil && len(on) == points*n
 	})
-	g.proxy = g.start(t, "juba"+typ+"_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "juba"+typ+"_proxy", porttest.Addr(t))
 	return g
 }

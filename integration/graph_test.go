@@ -249,7 +249,7 @@ func startSociety(t *testing.T, location []string, n int) (g *group, join func()
 	for range n {
 		join()
 	}
-	g.proxy = g.start(t, "jubagraph_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
+	g.proxy = g.start(t, "jubagraph_proxy", porttest.Addr(t))
 	for _, s := range g.servers {
 		s.active(t)
 	}

@@ -42,7 +42,9 @@ func startMonitored(t *testing.T) *monitored {
 	_, port, _ := strings.Cut(m.agent.addr, ":")
 	m.agent.process = launch(t, "jubavisor", "--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"),
 		"--state_dir", dir, "-b", "127.0.0.1", "-p", port)
-	m.agent.await(t)
+	poll.Until(t, "the agent has founded the coordination service", func() bool {
+		return strings.Contains(m.agent.out.String(), "supervisor created: ")
+	})
 	m.cluster = startGroup(t, []string{"--cluster", ensemble, "--coord_slot", "none"}, clusterConfig, 3)
 	for range 10 {
 		m.cluster.proxy.post(t, "/v1/test/train", `[["a", {"x": 1}], ["b", {"x": -1}]]`)

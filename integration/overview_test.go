@@ -115,7 +115,7 @@ func TestOverview(t *testing.T) {
 	for kind, start := range services {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			g := startGroup(t, start(t).location, linear, 3)
+			g := startGroup(t, start(t).location, linear, 3, expiring...)
 			agent := g.start(t, "jubavisor", porttest.Addr(t), "--state_dir", filepath.Join(t.TempDir(), "visor"))
 			all := append([]*server{g.proxy, agent}, g.servers...)
 			poll.Until(t, "all processes show each other", func() bool {
@@ -170,7 +170,7 @@ func TestLostServer(t *testing.T) {
 	for kind, start := range services {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			g := startGroup(t, start(t).location, linear, 3)
+			g := startGroup(t, start(t).location, linear, 3, expiring...)
 			g.servers[2].stop(t)
 			kill(t, g.servers[1].process)
 			time.Sleep(2 * sessionTimeout)

@@ -169,7 +169,7 @@ func TestRecommendPlayersCluster(t *testing.T) {
 			for _, server := range g.servers {
 				server.active(t)
 			}
-			proxy := g.start(t, "jubarecommender_proxy", porttest.Addr(t), "-Z", seconds(sessionTimeout))
+			proxy := g.start(t, "jubarecommender_proxy", porttest.Addr(t))
 			through := &rowsClient{t: t, c: proxy.dial(t), name: g.name}
 			through.recommend(list)
 			check := func(clients []*rowsClient) {
