@@ -23,7 +23,8 @@ func TestSameAnswerByEveryWay(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	ctx, r := t.Context(), rand.New(rand.NewPCG(1, 2))
-	g := startGroup(t, embedded(t).location, `{"edition": 2, "method": "adaptive", "columns": {"shop": "category", "id": "ignored"}}`, 1)
+	// A MIX that overlaps with training could change the network after the model was saved.
+	g := startQuietGroup(t, `{"edition": 2, "method": "adaptive", "columns": {"shop": "category", "id": "ignored"}}`, 1)
 	server, proxy := typed.Dial(g.servers[0].addr), typed.Dial(g.proxy.addr)
 	defer server.Close()
 	defer proxy.Close()

@@ -245,12 +245,12 @@ func newsAlone(t testing.TB, files map[string][]byte, config string) float64 {
 	return newsAccuracy(t, s.dial(t), files, "")
 }
 
-// startQuietGroup starts three servers that mix only on request, and waits for the MIXes that
+// startQuietGroup starts n servers that mix only on request, and waits for the MIXes that
 // belong to their start, such as the first commit.
-func startQuietGroup(t testing.TB, config string) *group {
+func startQuietGroup(t testing.TB, config string, n int) *group {
 	t.Helper()
 	service := embedded(t)
-	g := startGroup(t, service.location, config, 3, "-s", "0", "-i", "0")
+	g := startGroup(t, service.location, config, n, "-s", "0", "-i", "0")
 	store := manifest.Store{Coordinator: service.tree(t), Type: "classifier", Name: g.name}
 	poll.Until(t, "all servers are in a committed manifest", func() bool {
 		r, err := store.Read(t.Context())
@@ -290,7 +290,7 @@ func TestTwentyNewsgroupsShared(t *testing.T) {
 	for method, one := range map[string]float64{"PA": 0.709, "AROW": 0.751, "adaptive": 0.861} {
 		t.Run(method, func(t *testing.T) {
 			config := newsMethods(t)[method]
-			g := startQuietGroup(t, config)
+			g := startQuietGroup(t, config, 3)
 			g.learnInTurns(t, files, newsTrained, 3*512)
 			three := newsAccuracy(t, g.proxy.dial(t), files, g.name)
 			t.Logf("one server: %.4f right, three: %.4f", one, three)
@@ -331,7 +331,7 @@ func TestTwentyNewsgroupsCluster(t *testing.T) {
 	need.NoRace(t, accuracy)
 	t.Parallel()
 	files := newsFiles(t)
-	g := startQuietGroup(t, tutorial)
+	g := startQuietGroup(t, tutorial, 3)
 	g.learnInTurns(t, files, clusterTrained, clusterTrained)
 	g.same(t)
 	clients := []*rpc.Client{g.proxy.dial(t)}
