@@ -14,6 +14,7 @@ type products struct {
 // keptProductKeys is the total length of the keys of products up to which they are kept.
 const keptProductKeys = 1 << 16
 
+// add adds the products of the features of v at the indexes in factors.
 func (p *products) add(v *Vector, factors []int32) {
 	count, start := len(factors)*(len(factors)+1)/2, len(v.keys)
 	if !p.has(v, factors) || v.exceeds(len(p.keys)) || v.Len()+count+v.reserved > maxFeatures {

@@ -41,7 +41,7 @@ func (c *converter) index(id int32) int {
 	return c.columns[id]
 }
 
-// match finds the table's columns in the schema, up to one.
+// match finds the indexes in the schema of the table's columns up to and including id.
 func (c *converter) match(id int32) {
 	for names := c.Names(); int(id) >= len(c.columns); {
 		i := len(c.columns)
