@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -73,6 +74,25 @@ func TestServeKeepsItsState(t *testing.T) {
 	if s = quickServer(t, "classifier", "--fresh"); labelsOf(t, s) != "{}" {
 		t.Errorf("with --fresh, the labels are %s", labelsOf(t, s))
 	}
+}
+
+func TestServeSaysHowToStopItsDaemon(t *testing.T) {
+	t.Parallel()
+	addr := porttest.Addr(t)
+	_, port, _ := strings.Cut(addr, ":")
+	code, stdout, stderr := result(t, "", "jubatus", "serve", "stat", "--port", port, "--daemon")
+	m := regexp.MustCompile(`Stop it with: kill (\d+)\n$`).FindStringSubmatch(stdout)
+	if code != 0 || m == nil {
+		t.Fatalf("code %d\n%s%s", code, stdout, stderr)
+	}
+	pid, _ := strconv.Atoi(m[1])
+	if _, status, _ := result(t, "", "jubatus", "call", addr, "", "get_status"); !regexp.MustCompile(`"pid": ?"` + m[1] + `"`).MatchString(status) {
+		t.Fatalf("%d is not the server's process id: %s", pid, status)
+	}
+	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
+		t.Fatal(err)
+	}
+	poll.Until(t, "the daemon ends", func() bool { return syscall.Kill(pid, 0) != nil || zombie(pid) })
 }
 
 // A served model file answers as the file does, and goes on learning until the file is learned again.

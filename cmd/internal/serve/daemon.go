@@ -29,6 +29,13 @@ const (
 type report struct {
 	Outcome outcome `json:"outcome"`
 	Reason  string  `json:"reason,omitempty"`
+
+	pid int // of a daemon that continues
+}
+
+// stopHint tells the user how to stop a daemon.
+func stopHint(pid int) string {
+	return fmt.Sprintf("It runs in the background. Stop it with: kill %d\n", pid)
 }
 
 type outcome string
@@ -73,6 +80,7 @@ func detach(ctx context.Context, program string, args []string, env []string) (r
 	var r report
 	missing := json.NewDecoder(in).Decode(&r)
 	if missing == nil && r.Outcome != failed {
+		r.pid = daemon.Process.Pid
 		if err := daemon.Process.Release(); err != nil {
 			return report{}, fmt.Errorf("leave the background process: %w", err)
 		}
@@ -80,7 +88,7 @@ func detach(ctx context.Context, program string, args []string, env []string) (r
 	}
 	_ = daemon.Wait() // the exit code is in ProcessState
 	if missing != nil {
-		r = report{failed, "the process ended during start-up: " + daemon.ProcessState.String()}
+		r = report{Outcome: failed, Reason: "the process ended during start-up: " + daemon.ProcessState.String()}
 	}
 	return r, nil
 }
@@ -105,7 +113,7 @@ func (s *starter) report(o outcome, reason string) {
 	if s == nil || s.pipe == nil {
 		return
 	}
-	_ = json.NewEncoder(s.pipe).Encode(report{o, reason}) // fails if that process has ended
+	_ = json.NewEncoder(s.pipe).Encode(report{Outcome: o, Reason: reason}) // fails if that process has ended
 	s.pipe.Close()
 	s.pipe = nil
 }
@@ -118,7 +126,7 @@ func (p *process) background() error {
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	r, err := detach(ctx, p.program, p.options.Args("daemon"), []string{pidVariable + "=" + pid()})
-	switch {
+	switch p.daemonPID = r.pid; {
 	case err != nil:
 		return p.fatal(err)
 	case r.Outcome == failed:

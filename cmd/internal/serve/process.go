@@ -45,6 +45,7 @@ type process struct {
 	recent         *activity.Log // what logger has written
 	files          os.FileMode   // permissions of new models and logs
 	starter        *starter      // nil unless this is a daemon
+	daemonPID      int           // of the daemon that this process has started, or 0
 	up             *Up           // nil unless this is "jubatus up"
 	access         access.Settings
 	limit          int64 // of the process's memory in bytes; 0 if it is not known

@@ -241,6 +241,9 @@ func (r *server) welcome(s subject, h home) {
 	default:
 		fmt.Fprintf(r.stdout, "It keeps what it learns in %s.\n", r.stateDir)
 	}
+	if r.daemonPID != 0 {
+		fmt.Fprint(r.stdout, stopHint(r.daemonPID))
+	}
 }
 
 // hasColumns reports whether the configuration of a model file declares columns.

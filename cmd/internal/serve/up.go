@@ -108,5 +108,6 @@ func Background(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	default:
 		fmt.Fprint(stdout, r.Reason)
 	}
+	fmt.Fprint(stdout, stopHint(r.pid))
 	return nil
 }
