@@ -165,7 +165,7 @@ func (d *Reader) openText(o Options) error {
 	return err
 }
 
-// Read returns the next row, which the caller owns, or io.EOF.
+// Read returns the next row, or io.EOF. The slice of its Values is valid until the next call.
 func (d *Reader) Read() (Row, error) { return d.next() }
 
 // Await waits at most for a time until another line has arrived or the input has ended, and

@@ -14,6 +14,8 @@ type table struct {
 	started bool
 	lenient bool // malformed lines are skipped
 	bare    bool // rows have no Fields
+
+	values []Value // of the last row
 }
 
 // openTable reads up to the first row.
@@ -164,13 +166,13 @@ func (t *table) row(x record) Row {
 		t.notes.add(rowsInQuotes, x.line, x.text)
 	}
 	row := Row{Line: x.line, Fields: x.fields[:min(len(x.fields), t.width)]}
-	row.Values = make([]Value, 0, len(row.Fields))
+	row.Values = slices.Grow(t.values[:0], len(row.Fields))
 	for i, field := range row.Fields {
 		if field = strings.TrimSpace(field); !t.spelling.IsMissing(field) {
 			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}
 	}
-	if t.bare {
+	if t.values = row.Values; t.bare {
 		row.Fields, t.spare = nil, x.fields
 	}
 	return row

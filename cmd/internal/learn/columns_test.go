@@ -140,7 +140,7 @@ func TestConvert(t *testing.T) {
 	}
 	c := &converter{schema: s, table: table}
 	var got []string
-	for _, row := range table.ahead[:4] {
+	for _, row := range table.ahead[:4].all {
 		x := c.convert(row, nil)
 		got = append(got, fmt.Sprint(x.label, x.labeled, x.data))
 	}
@@ -148,7 +148,7 @@ func TestConvert(t *testing.T) {
 	if diff := cmp.Diff(want, got); diff != "" {
 		t.Error(diff)
 	}
-	if got, want := c.request(table.ahead[0]), `{"a": 1, "b": "x", "c": "5"}`; got != want {
+	if got, want := c.request(table.ahead.at(0)), `{"a": 1, "b": "x", "c": "5"}`; got != want {
 		t.Errorf("%s, want %s", got, want)
 	}
 
@@ -158,7 +158,7 @@ func TestConvert(t *testing.T) {
 		"1,x,5,2\n2,x,5,1\n": "2 map[a:1 b:x c:5]",
 	} {
 		other := read(t, text)
-		x := (&converter{schema: s, table: other}).convert(other.ahead[0], nil)
+		x := (&converter{schema: s, table: other}).convert(other.ahead.at(0), nil)
 		if got := fmt.Sprint(x.label, " ", x.data); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
@@ -83,6 +84,7 @@ func (c *converter) column(id int32) *column {
 // convert returns the example in a row. It adds the values that it cannot read to bad,
 // which may be nil.
 func (c *converter) convert(row dataset.Row, bad *problems) example {
+	row.Values = slices.Clone(row.Values) // the next row reuses them
 	x := example{data: make(client.Datum, len(row.Values)), row: row}
 	if c.Format().Sparse() {
 		for _, name := range c.zeros {

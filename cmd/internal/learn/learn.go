@@ -201,13 +201,13 @@ func (r *run) learn(ctx context.Context, server *model) (*report, error) {
 	}
 	r.train = &converter{schema: r.schema, table: t}
 	p := &report{File: r.file, Type: r.schema.typ, Columns: r.schema.columns, diag: r.diag}
-	request := r.train.request(t.ahead[0])
+	request := r.train.request(t.ahead.at(0))
 	isSorted := false
 	if supervised(p.Type) {
 		p.Label, isSorted = p.Columns[r.schema.label].Name, r.train.sorted()
 	}
 	if p.Shuffled = isSorted && t.whole; p.Shuffled {
-		t.shuffle()
+		t.ahead.shuffle()
 	}
 	if r.test != "" && t.stopped == nil {
 		if err := r.openTests(); err != nil {

@@ -224,7 +224,7 @@ func similar(name string, names []string) (int, bool) {
 // names, this is what the name of a label must mean.
 func onlyText(t *table) (index int, ok bool) {
 	texts := make([]int, len(t.Names())) // texts more than numbers
-	for _, row := range t.ahead {
+	for _, row := range t.ahead.all {
 		for _, v := range row.Values {
 			if _, number := parse(cell.Point, v.Text); number || v.Kind == dataset.Number {
 				texts[v.Column]--
@@ -252,7 +252,7 @@ func list(t *table) string {
 		name = cut(name, 40)
 		if !t.Named() {
 			name = fmt.Sprint(i + 1)
-			for _, v := range t.ahead[0].Values {
+			for _, v := range t.ahead.at(0).Values {
 				if int(v.Column) == i {
 					name += " (" + cut(text(&v), 20) + ")"
 				}

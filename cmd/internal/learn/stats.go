@@ -44,7 +44,7 @@ func gather(t *table, label int, decimal string) []stats {
 		// pandas and R leave the name of their index empty.
 		all[i].id = isID(name) || i == 0 && t.Named() && name == "column1"
 	}
-	for _, row := range t.ahead {
+	for _, row := range t.ahead.all {
 		for i := range row.Values {
 			v := &row.Values[i]
 			all[v.Column].add(v, int(v.Column) == label)
@@ -55,7 +55,7 @@ func gather(t *table, label int, decimal string) []stats {
 	for i := range all {
 		parsed[i] = all[i].mayHaveNumbers()
 	}
-	for _, row := range t.ahead {
+	for _, row := range t.ahead.all {
 		for i := range row.Values {
 			if v := &row.Values[i]; parsed[v.Column] || v.Kind == dataset.Number {
 				all[v.Column].addNumber(v)

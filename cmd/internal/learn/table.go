@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"strings"
 	"time"
@@ -20,7 +19,7 @@ type table struct {
 	ctx    context.Context // ends the rows
 	file   io.Closer
 	size   int64 // of the file in bytes; 0 if it is not known
-	ahead  []dataset.Row
+	ahead  packedRows
 	whole  bool // whether ahead has all rows
 	paused bool // whether ahead may be short, because a pipe has not delivered more
 	left   int  // rows of ahead that rows has not yielded yet
@@ -30,7 +29,8 @@ type table struct {
 	stopped error
 }
 
-// memory is how many bytes the rows that learn reads ahead may take, except for single large ones.
+// memory is how many bytes the rows that learn reads ahead may have before they are packed, except for
+// single large ones.
 const memory = 256 << 20
 
 // ahead limits the rows that are read at first.
@@ -72,6 +72,7 @@ var errNoRows = errors.New("the file has no rows")
 
 func (t *table) load(first ahead, step func(rows int)) error {
 	var end time.Time
+	var p packer
 	for used := 0; used < first.bytes && !t.paused; {
 		row, err := t.Read()
 		if errors.Is(err, errInterrupted) && len(t.ahead) > 0 {
@@ -82,12 +83,12 @@ func (t *table) load(first ahead, step func(rows int)) error {
 		if t.whole = err != nil; t.whole {
 			break
 		}
-		if t.ahead = append(t.ahead, row); len(t.ahead) == 1 {
+		if t.ahead = append(t.ahead, p.pack(row)); len(t.ahead) == 1 {
 			end = time.Now().Add(first.pause)
 		} else if len(t.ahead)%1000 == 0 {
 			step(len(t.ahead))
 		}
-		used += 56 + 32*cap(row.Values) + 16*cap(row.Fields)
+		used += 56 + 32*len(row.Values) + 16*cap(row.Fields)
 		for _, v := range row.Values {
 			used += len(v.Text)
 		}
@@ -108,15 +109,15 @@ func (t *table) notes() error {
 }
 
 // rows yields all rows, once if not all of them are in memory. After an interruption of load, they
-// are those that it has read.
+// are those that it has read. The Values of a row are valid until the next one.
 func (t *table) rows(yield func(dataset.Row, error) bool) {
-	for i, row := range t.ahead {
+	for i, row := range t.ahead.all {
 		if t.stopped == nil && t.ctx.Err() != nil {
 			t.stopped = context.Cause(t.ctx)
 			return
 		}
 		if !t.whole {
-			t.ahead[i] = dataset.Row{}
+			t.ahead[i] = packedRow{}
 		}
 		if t.left = len(t.ahead) - 1 - i; !yield(row, nil) {
 			return
@@ -147,11 +148,6 @@ func (t *table) estimate() int {
 	default:
 		return int(float64(len(t.ahead)) * float64(t.size) / float64(t.Offset()))
 	}
-}
-
-// shuffle puts the rows in memory in a random order, always the same.
-func (t *table) shuffle() {
-	rand.New(rand.NewPCG(1, 2)).Shuffle(len(t.ahead), func(i, j int) { t.ahead[i], t.ahead[j] = t.ahead[j], t.ahead[i] })
 }
 
 // split removes a share of the rows at the end, of which there must be two, and

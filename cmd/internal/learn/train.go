@@ -62,7 +62,7 @@ func (p *pass) run(ctx context.Context) error {
 // again learns all rows in memory once more.
 func (p *pass) again(ctx context.Context) error {
 	var all []example
-	for _, row := range p.rows.ahead {
+	for _, row := range p.rows.ahead.all {
 		if x := p.rows.convert(row, nil); x.labeled {
 			all = append(all, x)
 		}
@@ -122,7 +122,7 @@ func (p *pass) teach(ctx context.Context, batch []example) error {
 func (c *converter) sorted() bool {
 	var labels []string
 	var values []float64
-	for _, row := range c.ahead {
+	for _, row := range c.ahead.all {
 		for _, v := range row.Values {
 			if c.index(v.Column) != c.label {
 				continue
