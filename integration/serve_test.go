@@ -170,3 +170,35 @@ func TestEndlessPipes(t *testing.T) {
 	}
 	interrupt(p)
 }
+
+// Training a server to predict another column would spoil its model.
+func TestServerRefusesAnotherLabel(t *testing.T) {
+	t.Parallel()
+	table := writeFile(t, "iris.csv", string(docs.Iris))
+	prefix := filepath.Join(t.TempDir(), "widths")
+	if code, _, stderr := result(t, "", "jubatus", "learn", table, "--label", "petal_width", "--out", prefix); code != 0 {
+		t.Fatal(stderr)
+	}
+	s := quickServer(t, prefix+".jubatus")
+	code, _, stderr := result(t, "", "jubatus", "learn", table, "--label", "sepal_length", "--server", s.addr)
+	if code != 1 || !strings.Contains(stderr, `predicts "petal_width", not "sepal_length"`) {
+		t.Errorf("code %d, %s", code, stderr)
+	}
+	renamed := strings.Replace(string(docs.Iris), "petal_width", "y", 1)
+	if code, _, stderr := result(t, renamed, "jubatus", "learn", "-", "--label", "y", "--server", s.addr); code != 0 {
+		t.Errorf("with another name for the same label: code %d, %s", code, stderr)
+	}
+}
+
+// The rows of a pipe cannot be read again, so those before a malformed line are used.
+func TestMalformedLineInPipe(t *testing.T) {
+	t.Parallel()
+	prefix, rows := filepath.Join(t.TempDir(), "iris"), string(docs.Iris)+"1,2,3,4,5,6,7\n"
+	if code, _, stderr := result(t, rows, "jubatus", "learn", "-", "--label", "species", "--out", prefix); code != 1 || !strings.Contains(stderr, "line 152") {
+		t.Errorf("learn: code %d, %s", code, stderr)
+	}
+	code, stdout, stderr := result(t, rows, "jubatus", "predict", prefix+".jubatus", "-")
+	if code != 1 || strings.Count(stdout, "\n") != 151 || !strings.Contains(stderr, "line 152") {
+		t.Errorf("predict: code %d, %s\n%.200s", code, stderr, stdout)
+	}
+}

@@ -29,6 +29,7 @@ type converter struct {
 	*schema
 	*table
 	columns []int // indexes in the schema by column, or unknown
+	known   knownLabels
 }
 
 // unknown is the index of a column that the schema lacks.
@@ -86,16 +87,17 @@ func (c *converter) column(id int32) *column {
 func (c *converter) convert(row dataset.Row, bad *problems) example {
 	row.Values = slices.Clone(row.Values) // the next row reuses them
 	x := example{data: make(client.Datum, len(row.Values)), row: row}
-	if c.Format().Sparse() {
+	sparse := c.Format().Sparse()
+	if sparse {
 		for _, name := range c.zeros {
 			x.data[name] = 0.0
 		}
 	}
 	c.read(&x, bad, func(name string, v dataset.Value) {
-		if v.Kind == dataset.Number {
-			x.data[name] = v.Number
-		} else {
+		if v.Kind != dataset.Number {
 			x.data[name] = v.Text
+		} else if v.Number != 0 || !sparse { // a written 0 is like an omitted one
+			x.data[name] = v.Number
 		}
 	})
 	return x
@@ -150,17 +152,14 @@ func (c *converter) batches(most int, bad *problems, process func([]example) err
 
 // answer returns the label in a value.
 func (c *converter) answer(v *dataset.Value) (label string, value float64, ok bool) {
-	switch spelling := &c.schema.columns[c.label].spelling; {
+	switch {
+	case c.typ == "classifier":
+		return c.labelOf(v), 0, true
 	case v.Kind == dataset.Number:
-		value, ok = v.Number, true
-	case c.typ != "classifier":
-		value, ok = spelling.Number([]byte(v.Text))
-	default:
-		if value, ok = parse(spelling.Notation, v.Text); !ok {
-			return v.Text, 0, true
-		}
+		return "", v.Number, true
 	}
-	return format(value), value, ok // 1.0 and +1 are the same label
+	value, ok = c.schema.columns[c.label].spelling.Number([]byte(v.Text))
+	return "", value, ok
 }
 
 // value returns a value as a number or a text of a datum. ok is false if it does not fit the column.

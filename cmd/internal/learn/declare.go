@@ -3,6 +3,7 @@ package learn
 import (
 	"bytes"
 	"cmp"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/declared"
@@ -96,6 +97,9 @@ func (s *schema) listKinds(all []stats) {
 		}
 		if d.Kind != cell.Ignored || d.Target {
 			d.Missing = s.missing
+		}
+		if d.Kind == cell.Number && all[i].rare && len(s.columns) <= maxRare && !omitsZeros(d) {
+			d.Missing = append(slices.Clone(s.missing), zeroMark)
 		}
 		if !listed[d.Key] && c.Use != asItComes {
 			listed[d.Key] = true

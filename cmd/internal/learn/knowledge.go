@@ -2,7 +2,6 @@ package learn
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -47,9 +46,6 @@ func (m *model) knowledge(ctx context.Context) (k *knowledge, err error) {
 	if k.labels, err = m.labels(ctx); err != nil {
 		return nil, err
 	}
-	if m.typ == "classifier" && len(k.labels) == 0 || k.kinds && k.examples() == 0 {
-		return nil, errors.New("the model has not learned anything yet")
-	}
 	if method, ok := cfg.Member("method"); ok && method.Str == "adaptive" {
 		parameter, _ := cfg.Member("parameter")
 		probabilities, ok := parameter.Member("probabilities")
@@ -80,9 +76,23 @@ func (k *knowledge) target() int {
 	return slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Target })
 }
 
+// checkLabel returns an error if training with a schema would teach the model to predict something else.
+func (k *knowledge) checkLabel(s *schema) error {
+	if s.label == noLabel || k.target() < 0 {
+		return nil
+	}
+	label, target := s.columns[s.label].Name, k.declared[k.target()].Key
+	_, hasTarget := s.byName[target]
+	isInput := slices.ContainsFunc(k.columns, func(c client.Column) bool { return c.Key == label && c.Count > 0 })
+	if label != target && (hasTarget || isInput) {
+		return fmt.Errorf("the server's model predicts %q, not %q. Use --label %s, or another server", target, label, quote(target))
+	}
+	return nil
+}
+
 // missing returns the marks for missing values that learn has declared, or nil.
 func (k *knowledge) missing() []string {
-	if i := slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Missing != nil }); i >= 0 {
+	if i := slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Missing != nil && !omitsZeros(d) }); i >= 0 {
 		return k.declared[i].Missing
 	}
 	return nil
@@ -141,13 +151,13 @@ func (k *knowledge) schema(t *table, want choices) (s *schema, warnings []string
 		s.columns[0].Use = leftOut
 	}
 	if k.kinds {
-		warnings, err = k.apply(s, t.Format().Sparse())
+		warnings, err = k.apply(s, t.Format().Sparse(), t.Separator())
 	}
 	return s, warnings, err
 }
 
 // apply makes a schema read the columns as the model has learned them.
-func (k *knowledge) apply(s *schema, sparse bool) ([]string, error) {
+func (k *knowledge) apply(s *schema, sparse bool, separator byte) ([]string, error) {
 	learned, spellings, present := map[string]client.Column{}, map[string]cell.Spelling{}, map[string]bool{}
 	for _, c := range k.columns {
 		learned[c.Key] = c
@@ -155,7 +165,8 @@ func (k *knowledge) apply(s *schema, sparse bool) ([]string, error) {
 	for _, d := range k.declared {
 		spellings[d.Key] = d.Spelling
 	}
-	var extra, lacking []string
+	var extra, lacking, zeros []string
+	most := k.examples()
 	for i := range s.columns {
 		c := &s.columns[i]
 		own, ok := learned[c.Name]
@@ -171,25 +182,32 @@ func (k *knowledge) apply(s *schema, sparse bool) ([]string, error) {
 		}
 		c.Use, c.forced = useOf(own.Kind), own.Kind != cell.Time.String()
 		if present[own.Key] = c.Use != leftOut; own.Declared {
-			c.spelling, s.stats[i].ambiguous = s.stats[i].reading(spellings[own.Key]), ""
+			c.spelling = s.stats[i].reread(spellings[own.Key], separator)
+		}
+		if hasUnlearnedZeros(&s.stats[i], own, spellings[own.Key], most) {
+			zeros = append(zeros, c.Name)
 		}
 	}
-	most, used := k.examples(), false
+	used := false
 	for _, c := range k.columns {
 		if used = used || present[c.Key]; c.Count > 0 && !present[c.Key] {
 			lacking = append(lacking, c.Key)
 		}
-		if c.Kind == cell.Number.String() && 2*c.Count > most {
-			s.zeros = append(s.zeros, c.Key)
-		}
 	}
-	switch {
+	switch s.zeros = k.zeros(); {
+	case sparse && !used && len(extra) > 0:
+		return []string{"no feature of the first rows occurred in training, so the answers mean little: " + some(extra)}, nil
 	case sparse:
 		return nil, nil
 	case !used:
 		return nil, fmt.Errorf("the file has none of the model's columns, which are %s. It has %s", some(lacking), some(s.names()))
 	}
-	return columnWarnings(lacking, extra), nil
+	warnings := columnWarnings(lacking, extra)
+	if len(zeros) > 0 {
+		warnings = append(warnings, "the model has learned these columns rarely, and never as 0: "+some(zeros)+
+			". If it was trained with LIBSVM or Vowpal Wabbit text, predict in that format, too")
+	}
+	return warnings, nil
 }
 
 // useOf returns how to use the column of a file for a model's column of a kind.

@@ -200,6 +200,11 @@ func (r *run) learn(ctx context.Context, server *model) (*report, error) {
 		return nil, fmt.Errorf("%s: %w", r.file, errors.Join(err, t.notes()))
 	}
 	r.train = &converter{schema: r.schema, table: t}
+	if server != nil {
+		if err := r.continueWith(ctx, server); err != nil {
+			return nil, err
+		}
+	}
 	p := &report{File: r.file, Type: r.schema.typ, Columns: r.schema.columns, diag: r.diag}
 	request := r.train.request(t.ahead.at(0))
 	isSorted := false
@@ -235,6 +240,19 @@ func (r *run) learn(ctx context.Context, server *model) (*report, error) {
 	}
 	p.next(r.out, r, request)
 	return p, nil
+}
+
+// continueWith makes the rows agree with what a server has learned before.
+func (r *run) continueWith(ctx context.Context, server *model) error {
+	known, err := server.knowledge(ctx)
+	if err != nil {
+		return err
+	}
+	if known.examples() > 0 {
+		r.schema.zeros = known.zeros()
+	}
+	r.train.known = newKnownLabels(known.labels)
+	return known.checkLabel(r.schema)
 }
 
 // stopped returns why the rows have ended before their file, or nil.

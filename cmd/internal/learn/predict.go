@@ -64,6 +64,9 @@ func predict(c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
+	if m.typ == "classifier" && len(known.labels) == 0 || known.kinds && known.examples() == 0 {
+		return errors.New("the model has not learned anything yet")
+	}
 	if input.Names = append(known.names(), c.String("label")); input.Missing == nil {
 		input.Missing = known.missing()
 	}
@@ -78,7 +81,7 @@ func predict(c *cli.Context, args []string) error {
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[1], errors.Join(err, t.notes()))
 	}
-	p := &prediction{model: m, known: known, rows: &converter{schema: s, table: t}, score: newScore(m.typ), diag: c.App.ErrWriter, file: args[1]}
+	p := &prediction{model: m, known: known, rows: &converter{schema: s, table: t, known: newKnownLabels(known.labels)}, score: newScore(m.typ), diag: c.App.ErrWriter, file: args[1]}
 	p.out = newOutput(c.App.Writer, c.String("format"), p.rows, known.answerNames(m.typ))
 	p.warn(append(s.guesses(), warnings...))
 	if err := p.run(c.Context, progressOf(c)); err != nil {

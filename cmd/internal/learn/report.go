@@ -139,14 +139,14 @@ func (p *report) warnOfInput(r *run, values *problems) {
 func (p *report) conclude(r *run, best *trial, labels []string) {
 	w := r.out
 	p.warnOfInput(r, &best.learning)
-	p.warn(r.file, spellings(best.learned.labels)...)
+	p.warn(r.file, append(spellings(best.learned.labels), r.schema.mergedLabels()...)...)
 	var mismatches []string
 	if best.tested != nil {
 		mismatches = append(r.tests.mismatches(), unlearned(best.tested.labels, labels)...)
 		if r.tests.Reader == r.train.Reader {
 			p.warn(r.file, append(best.testing.warnings(), mismatches...)...)
 		} else {
-			p.warn(r.test, slices.Concat(r.tests.Notes(), best.testing.warnings(), mismatches)...)
+			p.warn(r.test, slices.Concat(r.tests.Notes(), r.tests.guessedMarks(), best.testing.warnings(), mismatches)...)
 		}
 	}
 	if p.Skipped > 0 {

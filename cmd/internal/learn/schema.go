@@ -70,10 +70,8 @@ func newSchema(t *table, want choices) (*schema, error) {
 	for i, name := range names {
 		// What has been constant so far may change later, and that is what anomalies are.
 		s.columns = append(s.columns, newColumn(name, uses[i], &s.stats[i], t.paused || typ == "anomaly"))
-		if s.stats[i].zeros && s.columns[i].Use == asNumber {
-			s.zeros = append(s.zeros, name)
-		}
 	}
+	s.listZeros(t.Format().Sparse())
 	if want.kinds {
 		s.useKinds(s.stats)
 	}
@@ -121,7 +119,7 @@ func (s *schema) chosenUses(t *table, want choices) ([]string, error) {
 			if err != nil {
 				return nil, err
 			}
-			if i == s.label || uses[i] != "" {
+			if i == s.label && use != asText || uses[i] != "" {
 				return nil, fmt.Errorf("the column %q cannot be used in two ways", name)
 			}
 			uses[i] = use
@@ -139,6 +137,11 @@ func (s *schema) decide(label *stats, want choices, t *table) error {
 	c.Use, c.Why = asLabel, ""
 	if label.present == 0 {
 		return fmt.Errorf("the column %q is empty", c.Name)
+	}
+	if c.forced && cmp.Or(want.typ, want.server) == "regression" {
+		return fmt.Errorf("the column %q cannot be text, because a regression needs numbers", c.Name)
+	} else if c.forced {
+		want.typ = "classifier"
 	}
 	if s.typ, s.why, s.other = chooseType(label); want.typ != "" {
 		s.typ, s.why = want.typ, ""

@@ -76,6 +76,7 @@ func spell(all []stats, separator byte, decimal string) {
 	}
 	for i, e := range columns {
 		decimalComma := false
+		all[i].either = e.ambiguous
 		all[i].decided = e.marks && (decimal != "" || e.comma != e.point || point != comma)
 		switch {
 		case decimal != "":
@@ -99,10 +100,17 @@ func spell(all []stats, separator byte, decimal string) {
 	}
 }
 
-// reading returns how to read a learned column in another file, which may have another decimal mark.
-func (s *stats) reading(learned cell.Spelling) cell.Spelling {
-	if s.decided {
-		learned.Notation = s.spelling.Notation
+// reread returns how to read a learned column in another file, which may have another decimal mark. If that
+// file does not show its mark, it has the learned one, unless that does not suit its separator or its
+// numbers. Then the guess is recorded for a warning.
+func (s *stats) reread(learned cell.Spelling, separator byte) cell.Spelling {
+	own := s.spelling.Notation
+	_, readable := learned.Notation.Parse(s.either)
+	s.ambiguous = ""
+	if !s.decided && s.either != "" && (!readable || separator == ',' && learned.Notation == cell.Comma) {
+		learned.Notation, s.ambiguous = own, s.either
+	} else if s.decided {
+		learned.Notation = own
 	}
 	return learned
 }
@@ -110,11 +118,12 @@ func (s *stats) reading(learned cell.Spelling) cell.Spelling {
 // forTable returns a converter for a table that the schema is not from.
 func (s *schema) forTable(t *table, decimal string) *converter {
 	own := *s
-	own.columns = slices.Clone(s.columns)
+	own.columns, own.stats = slices.Clone(s.columns), make([]stats, len(s.columns))
 	c := &converter{schema: &own, table: t}
 	for id, stats := range gather(t, noLabel, decimal) {
 		if i := c.index(int32(id)); i != unknown {
-			own.columns[i].spelling = stats.reading(own.columns[i].spelling)
+			own.columns[i].spelling = stats.reread(own.columns[i].spelling, t.Separator())
+			own.stats[i] = stats
 		}
 	}
 	return c

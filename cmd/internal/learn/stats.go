@@ -21,8 +21,9 @@ type stats struct {
 	spelling  cell.Spelling
 	decided   bool   // whether the file or the user says which decimal mark it has
 	ambiguous string // a number whose value depends on a decimal mark that had to be guessed
+	either    string // a number that is valid with either decimal mark
 	numbers   span
-	zeros     bool // whether the rows that omit it count as 0
+	rare      bool // whether it is from a sparse format, and gets no zeros
 	last      float64
 	steps     int // how often a number is one more than that before
 }
@@ -32,10 +33,6 @@ type tally struct {
 	n                 int // how often it occurs
 	time, placeholder bool
 }
-
-// dense is the share of the rows in a sparse format that must have a number for the others to get
-// a 0. Without that, a model learns the absence as a feature of its own, which takes less time.
-const dense = 0.25
 
 // gather returns the stats of a table's columns. decimal is the decimal mark, or empty.
 func gather(t *table, label int, decimal string) []stats {
@@ -63,13 +60,10 @@ func gather(t *table, label int, decimal string) []stats {
 		}
 	}
 	for i := range all {
-		s := &all[i]
-		s.rows = len(t.ahead)
-		s.zeros = t.Format().Sparse() && i > 0 && float64(s.numbers.n) >= dense*float64(s.rows)
-		if s.zeros && s.present < s.rows {
-			s.numbers.add(0)
-			s.present++
-		}
+		all[i].rows = len(t.ahead)
+	}
+	if t.Format().Sparse() {
+		addZeros(all)
 	}
 	return all
 }

@@ -75,8 +75,8 @@ func (t *table) load(first ahead, step func(rows int)) error {
 	var p packer
 	for used := 0; used < first.bytes && !t.paused; {
 		row, err := t.Read()
-		if errors.Is(err, errInterrupted) && len(t.ahead) > 0 {
-			t.stopped = errInterrupted
+		if t.endsEarly(err) && len(t.ahead) > 0 {
+			t.stopped = err
 		} else if err != nil && !errors.Is(err, io.EOF) {
 			return err
 		}
@@ -100,12 +100,18 @@ func (t *table) load(first ahead, step func(rows int)) error {
 	return nil
 }
 
-// notes returns the notes of the reader as an error, which explain another one, or nil.
+// endsEarly reports whether the rows before an error of Read are to be used all the same.
+func (t *table) endsEarly(err error) bool {
+	return err != nil && !errors.Is(err, io.EOF) && (t.Pipe() || errors.Is(err, errInterrupted))
+}
+
+// notes returns what can explain another error: the notes of the reader, and why the rows have ended
+// early. It may be nil.
 func (t *table) notes() error {
 	if notes := t.Notes(); len(notes) > 0 {
-		return errors.New(strings.Join(notes, "\n"))
+		return errors.Join(errors.New(strings.Join(notes, "\n")), t.stopped)
 	}
-	return nil
+	return t.stopped
 }
 
 // rows yields all rows, once if not all of them are in memory. After an interruption of load, they
@@ -125,7 +131,7 @@ func (t *table) rows(yield func(dataset.Row, error) bool) {
 	}
 	for !t.whole {
 		row, err := t.Read()
-		if err != nil && !errors.Is(err, io.EOF) && (t.Pipe() || errors.Is(err, errInterrupted)) {
+		if t.endsEarly(err) {
 			t.stopped = err
 			return
 		}

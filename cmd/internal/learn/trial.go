@@ -82,6 +82,7 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 		bar.Clear()
 		bar = progress.New(r.diag, strings.TrimSpace("testing "+method), r.tests.estimate())
 		t.tested = newScore(m.typ)
+		r.tests.known = newKnownLabels(slices.AppendSeq(slices.Collect(maps.Keys(r.train.known.all)), maps.Keys(t.learned.labels)))
 		test := pass{model: m, rows: r.tests, score: t.tested, step: bar.Set, limit: limit, problems: &t.testing}
 		if err = test.run(ctx); err == nil && t.tested.rows == 0 {
 			err = errors.New("no row of the test has a label")

@@ -67,12 +67,20 @@ func likewise(more int) string {
 var otherDate = regexp.MustCompile(`^(\d\d?[-./]\d\d?[-./]\d\d(\d\d)?|\d{4}[./]\d\d?[./]\d\d?|(\d\d?[-. ]+\pL{3,9}|\pL{3,9}\.? \d\d?)[-., ]+\d{4})($|[ ,T])`)
 
 // guesses returns warnings about the decimal marks that had to be guessed, and about dates that are taken for texts.
-func (s *schema) guesses() (all []string) {
+func (s *schema) guesses() []string {
+	all := s.guessedMarks()
 	for i, stats := range s.stats {
 		if c := &s.columns[i]; !c.forced && i != s.label && otherDate.MatchString(stats.example) && len(all) < maxWarnings {
 			all = append(all, fmt.Sprintf("dates such as %q in the column %q are taken for texts. Write them as 2024-05-31 for the model to learn from their times, or confirm it with --text",
 				cut(stats.example, 40), cut(c.Name, 40)))
 		}
+	}
+	return all
+}
+
+// guessedMarks returns warnings about the decimal marks that had to be guessed.
+func (s *schema) guessedMarks() (all []string) {
+	for i, stats := range s.stats {
 		if column := &s.columns[i]; stats.ambiguous != "" && stats.isNumber() && column.Use != leftOut && column.Use != asText && len(all) < maxWarnings {
 			x, _ := column.spelling.Number([]byte(stats.ambiguous))
 			all = append(all, fmt.Sprintf("%s in the column %q is read as %s. --decimal point or --decimal comma decides", stats.ambiguous, cut(column.Name, 40), format(x)))

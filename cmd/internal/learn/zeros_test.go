@@ -1,0 +1,93 @@
+package learn
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// sparseTable returns the same rows in LIBSVM text, in that with all zeros written, and as CSV. The
+// first feature is always 1.
+func sparseTable(seed uint64, rows, columns int, density func(column int) float64) (omitted, written, table string) {
+	r := rand.New(rand.NewPCG(seed, 1))
+	var a, b, c strings.Builder
+	c.WriteString("label")
+	for j := range columns {
+		fmt.Fprintf(&c, ",%d", j+1)
+	}
+	for range rows {
+		values, sum := make([]float64, columns), 0.0
+		for j := 1; j < columns; j++ {
+			if r.Float64() < density(j) {
+				values[j] = float64(1+r.IntN(100)) / 100
+				sum += values[j] * float64(j%2*2-1)
+			}
+		}
+		values[0] = 1
+		label := map[bool]string{true: "1", false: "0"}[sum > 0]
+		a.WriteString("\n" + label)
+		b.WriteString("\n" + label)
+		c.WriteString("\n" + label)
+		for j, x := range values {
+			if x != 0 {
+				fmt.Fprintf(&a, " %d:%v", j+1, x)
+			}
+			fmt.Fprintf(&b, " %d:%v", j+1, x)
+			fmt.Fprintf(&c, ",%v", x)
+		}
+	}
+	return a.String(), b.String(), c.String()
+}
+
+// lastColumn returns a column of the output of predict, counted from its end.
+func lastColumn(records [][]string, n int) (all []string) {
+	for _, r := range records[1:] {
+		all = append(all, r[len(r)-n])
+	}
+	return all
+}
+
+// Whether zeros are written, and in which format, changes no answer of predict or of learn --test.
+func TestZerosInEveryFormat(t *testing.T) {
+	for name, density := range map[string]func(int) float64{
+		"rare":  func(int) float64 { return 0.1 },
+		"mixed": func(j int) float64 { return []float64{0.05, 0.2, 0.3, 0.6}[j/2%4] },
+	} {
+		train, _, trainTable := sparseTable(1, 1500, 21, density)
+		omitted, written, table := sparseTable(2, 200, 21, density)
+		folder(t, map[string]string{"a.svm": train, "a.csv": trainTable, "b.svm": omitted, "written.svm": written, "b.csv": table})
+		for _, from := range []string{"a.svm", "a.csv"} {
+			var want []string
+			for _, file := range []string{"b.svm", "written.svm", "b.csv"} {
+				accuracy := outcomes(t, "", from, "--label", "label", "--linear", "--header", "yes", "--test", file).Results[0].Test.Accuracy
+				records, stderr := predicted(t, "", "a.jubatus", file)
+				if accuracy < 0.8 || !strings.Contains(stderr, "Right: "+write("classifier", accuracy)) {
+					t.Errorf("%s, %s, %s: the test has %v, and predict\n%s", name, from, file, accuracy, stderr)
+				}
+				if got := lastColumn(records, 1); want == nil {
+					want = got
+				} else if !slices.Equal(got, want) {
+					t.Errorf("%s, %s, %s: the probabilities are %.60s, want %.60s", name, from, file, fmt.Sprint(got), fmt.Sprint(want))
+				}
+			}
+		}
+	}
+}
+
+// A model with its own declarations does not record which columns are rare, but its counts show them.
+func TestZerosWithoutDeclarations(t *testing.T) {
+	rare := func(int) float64 { return 0.1 }
+	train, _, _ := sparseTable(1, 1500, 21, rare)
+	omitted, written, table := sparseTable(2, 200, 21, rare)
+	folder(t, map[string]string{"a.svm": train, "b.svm": omitted, "written.svm": written, "b.csv": table, "other.svm": "1 100:1\n",
+		"own.json": `{"edition": 2, "method": "adaptive", "parameter": {"linear": true}, "columns": {}}`})
+	accuracy := outcomes(t, "", "a.svm", "--config", "own.json", "--test", "b.svm").Results[0].Test.Accuracy
+	right := "Right: " + write("classifier", accuracy)
+	for file, want := range map[string]string{"b.svm": right, "written.svm": right, "b.csv": "never as 0", "other.svm": "no feature"} {
+		if _, stderr := predicted(t, "", "a.jubatus", file, "--header", "yes"); accuracy < 0.8 || !strings.Contains(stderr, want) {
+			t.Errorf("%s: the test has %v, and predict\n%swant %s", file, accuracy, stderr, want)
+		}
+	}
+}
