@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // The addresses of all machines change, and with them the list, twice. The
@@ -70,10 +69,9 @@ func (x *site) restored(t testing.TB) {
 
 	began := time.Now()
 	x.machines[1].run(t, "jubatus", append([]string{"cluster", "restore", file}, x.location...)...)
-	poll.Until(t, "the configurations are there", func() bool {
-		code, list, _ := x.tool(t, "jubaconfig", "-c", "list")
-		return code == 0 && list != ""
-	})
+	if code, list, stderr := x.tool(t, "jubaconfig", "-c", "list"); code != 0 || list == "" {
+		t.Errorf("right after the restore, there are no configurations: code %d, %s", code, stderr)
+	}
 	x.resume(t, began, x.machines...)
 }
 

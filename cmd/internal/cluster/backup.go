@@ -74,11 +74,7 @@ func (r *run) restore(file string) error {
 		return err
 	}
 	defer os.Remove(database) //nolint:errcheck // the system removes it later
-	slot, err := member.Restore(r.ctx, r.config, database, r.cli.Bool("force"))
-	if err != nil {
-		return err
-	}
-	err = r.prepared(slot)
+	err = r.rebuild(func() (string, error) { return member.Restore(r.ctx, r.config, database, r.cli.Bool("force")) })
 	if err == nil && r.config.TLS != nil {
 		_, err = fmt.Fprintln(r.out, "tokens and certificates that were removed since the backup stay removed, unless all machines are new: "+
 			"check jubatus token list and jubatus cert list")

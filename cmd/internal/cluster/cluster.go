@@ -343,16 +343,7 @@ func (r *run) recover() error {
 			return err
 		}
 	}
-	slot, err := member.Recover(r.ctx, r.config, destroyed)
-	if err != nil {
-		return err
-	}
-	return r.prepared(slot)
-}
-
-func (r *run) prepared(slot string) error {
-	_, err := fmt.Fprintln(r.out, "the member at "+slot+" continues with the new data as soon as a process hosts it, and the others follow")
-	return err
+	return r.rebuild(func() (string, error) { return member.Recover(r.ctx, r.config, destroyed) })
 }
 
 func (r *run) close() error {

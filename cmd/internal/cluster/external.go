@@ -27,7 +27,7 @@ const (
 // external reports whether an etcd answers at an address of the list, but no slot.
 func (r *run) external(s *member.Survey) bool {
 	return len(s.Answers) == 0 && slices.ContainsFunc(member.Inspect(r.ctx, r.config.TLS, r.config.Slots, memberLimit),
-		func(m member.Report) bool { return m.Err == nil })
+		func(m member.Report) bool { return m.Err == nil && m.Host == member.Process{} })
 }
 
 // withEtcd calls f, also repeatedly, with a client that has the user's permissions.

@@ -1,0 +1,56 @@
+package cluster
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord/member"
+)
+
+// rebuildLimit is how long a command waits for the processes that are running to form a new ensemble.
+const rebuildLimit = 30 * time.Second
+
+// rebuild prepares the data of a new ensemble in the slot that prepare returns. If a process hosts that slot,
+// it waits for the ensemble, so that the next command sees neither the old one nor none.
+func (r *run) rebuild(prepare func() (slot string, err error)) error {
+	before := r.look()
+	slot, err := prepare()
+	if err != nil {
+		return err
+	}
+	text := "the member at " + slot + " continues with the new data as soon as a process hosts it, and the others follow"
+	for end := time.Now().Add(rebuildLimit); before.Answers[slot] != nil && time.Now().Before(end); {
+		if now := r.look(); rebuilt(before, now) {
+			text = "the cluster continues with the new data. The members are " + strings.Join(now.Ensemble.Wanted, ",")
+			break
+		}
+		select {
+		case <-r.ctx.Done():
+			return r.ctx.Err()
+		case <-time.After(pollPeriod):
+		}
+	}
+	_, err = fmt.Fprintln(r.out, text)
+	return err
+}
+
+// rebuilt reports whether an ensemble serves that no slot had before, with a voter in each of its slots
+// that had a process then.
+func rebuilt(before, now *member.Survey) bool {
+	e := now.Ensemble
+	if e == nil {
+		return false
+	}
+	for address, a := range before.Answers {
+		if a.Member != nil && a.Member.Ensemble.ID == e.ID || a.Record != nil && a.Record.Ensemble == e.ID {
+			return false
+		}
+		votes := slices.ContainsFunc(e.Members, func(m member.Member) bool { return m.Address == address && !m.Learner })
+		if slices.Contains(e.Wanted, address) && !votes {
+			return false
+		}
+	}
+	return true
+}
