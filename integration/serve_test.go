@@ -86,6 +86,11 @@ func TestServeSaysHowToStopItsDaemon(t *testing.T) {
 		t.Fatalf("code %d\n%s%s", code, stdout, stderr)
 	}
 	pid, _ := strconv.Atoi(m[1])
+	_, path, _ := strings.Cut(stdout, "Its log is ")
+	path, _, _ = strings.Cut(path, ".\n")
+	if log, err := os.ReadFile(path); !strings.Contains(string(log), port) {
+		t.Errorf("the log %q lacks the port: %v\n%s", path, err, log)
+	}
 	if _, status, _ := result(t, "", "jubatus", "call", addr, "", "get_status"); !regexp.MustCompile(`"pid": ?"` + m[1] + `"`).MatchString(status) {
 		t.Fatalf("%d is not the server's process id: %s", pid, status)
 	}

@@ -168,6 +168,9 @@ func (s subject) prepare(given *server, fresh bool) (defaults []string, h home, 
 			defaults = append(defaults, "--"+o[0], o[1])
 		}
 	}
+	if *given.daemon && !has("log_file") && !has("log_config") {
+		defaults = append(defaults, "--log_file", filepath.Join(h.path, "log"))
+	}
 	return defaults, h, nil
 }
 
@@ -240,6 +243,9 @@ func (r *server) welcome(s subject, h home) {
 		fmt.Fprintf(r.stdout, "It continues with what it has learned before, which is in %s. --fresh starts again.\n", r.stateDir)
 	default:
 		fmt.Fprintf(r.stdout, "It keeps what it learns in %s.\n", r.stateDir)
+	}
+	if *r.logFile != "" {
+		fmt.Fprintf(r.stdout, "Its log is %s.\n", *r.logFile)
 	}
 	if r.daemonPID != 0 {
 		fmt.Fprint(r.stdout, stopHint(r.daemonPID))
