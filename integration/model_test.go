@@ -30,13 +30,14 @@ type single struct {
 	options []string
 }
 
-func startSingle(t testing.TB) *single {
+func startSingle(t testing.TB, options ...string) *single {
 	t.Helper()
 	port := porttest.Reserve(t, 20)
 	s := &single{gateway: fmt.Sprint("127.0.0.1:", port), options: []string{
 		"up", "--address", "127.0.0.1", "--log_file", "-",
 		"--gateway_port", strconv.Itoa(port), "--coord_port", strconv.Itoa(port + 1), "--port", strconv.Itoa(port + 3),
 	}}
+	s.options = append(s.options, options...)
 	s.start(t)
 	return s
 }
@@ -266,4 +267,35 @@ func BenchmarkGoalIdleMachine(b *testing.B) {
 		kB, n = kB+own, n+1
 	}
 	goal.Share(b, fmt.Sprintf("the PSS of %d processes, %d MB, as a share of 400 MB", n, kB>>10), float64(kB>>10)/400, 1)
+}
+
+// The options of up reach its servers and its gateway, and a start without them says so.
+func TestUpOptions(t *testing.T) {
+	need.CI(t)
+	t.Parallel()
+	says(t, 1, "--sync is process, second or always", "up", "--sync", "often")
+	says(t, 1, "--server_memory must be a size", "up", "--server_memory", "2")
+	audit := filepath.Join(t.TempDir(), "audit")
+	more := []string{"--sync", "always", "--server_memory", "1GB", "--audit", audit, "--http_origins", "https://example.com"}
+	s := startSingle(t, more...)
+	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	s.answers(t, "/v1/mail/get_status", "", 200, `"sync":"always"`)
+	s.answers(t, "/v1/mail/get_status", "", 200, fmt.Sprintf(`"max_model":"%d"`, (1<<30-64<<20)/3))
+	s.answers(t, "/v1/mail/clear", "[]", 200, "true", "Origin", "https://example.com")
+	if text, err := os.ReadFile(audit); !strings.Contains(string(text), `"method":"clear"`) {
+		t.Errorf("the audit file has %q, %v", text, err)
+	}
+
+	s.answers(t, "/v1/mail/train", twoExamples, 200, "2")
+	config := writeFile(t, "c.json", `{"edition": 2, "method": "adaptive", "parameter": {"probabilities": true}}`)
+	says(t, 0, "keeps what it has learned", "model", "update", "mail", "--config", config)
+	s.answers(t, "/v1/mail/get_labels", "", 200, `{"ham":1,"spam":1}`)
+
+	signal(t, &server{process: s.process}, syscall.SIGINT)
+	s.exit(t)
+	s.options = s.options[:len(s.options)-len(more)]
+	s.start(t)
+	if out := s.out.String(); strings.Count(out, "warning: the previous start had --") != 4 || !strings.Contains(out, "--sync always") {
+		t.Errorf("a start without the options prints\n%.1000s", out)
+	}
 }

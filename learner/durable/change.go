@@ -14,7 +14,7 @@ import (
 // server learns from now on, or how it answers. A model stays valid when they change.
 var adjustable = map[string][]string{
 	"bandit":     {"epsilon", "decreasing_rate", "tau", "gamma", "seed", "memory", "reward_timeout"},
-	"classifier": {"regularization_weight", "nearest_neighbor_num", "local_sensitivity"},
+	"classifier": {"regularization_weight", "nearest_neighbor_num", "local_sensitivity", "probabilities"},
 	"regression": {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
 

@@ -82,12 +82,16 @@ const machineOverhead = 80 << 20
 // serverLimits returns the options that make a server leave the memory for these. available is as in
 // defaultMaxModel. There are none if the user has set a limit.
 func serverLimits(available int64, set bool) []string {
-	rest := available - machineOverhead
 	if set || available == 0 {
 		return nil
 	}
-	limit := max(rest/10*9, minSize)
-	return []string{"--memory", strconv.FormatInt(limit, 10), "--max_model", strconv.FormatInt(max(defaultMaxModel(limit, rest, true), minSize), 10)}
+	return limitsWithin(available - machineOverhead)
+}
+
+// limitsWithin returns the options with which a server of a cluster needs at most this much memory.
+func limitsWithin(size int64) []string {
+	limit := max(size/10*9, minSize)
+	return []string{"--memory", strconv.FormatInt(limit, 10), "--max_model", strconv.FormatInt(max(defaultMaxModel(limit, size, true), minSize), 10)}
 }
 
 // setMemory sets the limit that the Go runtime tries to keep, and returns it in bytes.

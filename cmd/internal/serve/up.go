@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/visor"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -30,6 +31,8 @@ type Up struct {
 	Joined  time.Time // when the machine became a part of the cluster
 	Models  string    // the directory in which the servers of wanted models save files
 
+	ServerOptions []string // of these servers
+
 	// Members is called when the members of the ensemble may have changed.
 	Members func(slots []string) error
 
@@ -39,6 +42,26 @@ type Up struct {
 	Guide func(ctx context.Context, c coord.Coordinator, gateway error) string
 
 	waiting string // the last reason that was printed
+}
+
+// ServerOptions returns the options for the servers of wanted models. policy and memory are the values of
+// --sync and --server_memory, or empty.
+func ServerOptions(policy, memory string) ([]string, error) {
+	options := serverLimits(int64(procinfo.MemoryLimit()), os.Getenv("GOMEMLIMIT") != "")
+	if memory != "" {
+		size, err := parseSize(memory)
+		if err != nil {
+			return nil, fmt.Errorf("--server_memory %w", err)
+		}
+		options = limitsWithin(size)
+	}
+	switch durable.Sync(policy) {
+	case "":
+		return options, nil
+	case durable.Process, durable.Second, durable.Always:
+		return append(options, "--sync", policy), nil
+	}
+	return nil, fmt.Errorf("--sync is process, second or always, not %q", policy)
 }
 
 // extend adds the management of certificates, the wanted models and the gateway to the agent.
@@ -68,7 +91,7 @@ func (r *agent) extend(o *visor.Options) {
 		Machine:   wanted.Machine{Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(), Joined: r.up.Joined},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
 		Erase:   func(typ, name string) error { return os.RemoveAll(stateFolder(*r.coordination.Dir, typ, name)) },
-		DataDir: r.up.Models, Options: serverLimits(int64(procinfo.MemoryLimit()), os.Getenv("GOMEMLIMIT") != ""),
+		DataDir: r.up.Models, Options: r.up.ServerOptions,
 	}
 	o.Registered = nil
 	o.Resume = true

@@ -14,6 +14,15 @@ import (
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
+// started records a start that has succeeded, and returns its guide.
+func (r *run) started(ctx context.Context, c coord.Coordinator, gateway error) string {
+	guide := r.guide(ctx, c, gateway)
+	if err := r.recordOptions(); err != nil {
+		guide += "The next start cannot warn of options that it lacks: " + err.Error() + "\n"
+	}
+	return guide
+}
+
 // guide returns what the user can do next.
 func (r *run) guide(ctx context.Context, c coord.Coordinator, gateway error) string {
 	m := r.machine

@@ -9,6 +9,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -41,6 +42,9 @@ type settings struct {
 	secretFile       string
 	log, logFormat   string
 
+	audit, origins     string
+	sync, serverMemory string // of the models' servers
+
 	// For tests.
 	lifetime     time.Duration
 	replaceAfter time.Duration
@@ -72,6 +76,10 @@ minutes, another machine replaces it.`,
 			&cli.StringFlag{Name: "dir", Usage: "`DIR` for certificates and data; default: ~/.local/state/jubatus/up", Destination: &s.dir},
 			&cli.IntFlag{Name: "voters", Usage: "how many machines coordinate a new cluster: 3, 5 or 7", Value: 3, Destination: &s.voters},
 			&cli.StringFlag{Name: "plain", Usage: "`NETWORK=ROLE,...` of clients that may call without TLS, as in 10.0.0.0/8=write", Destination: &s.plain},
+			&cli.StringFlag{Name: "http_origins", Usage: "web pages that may call the gateway: `https://HOST:PORT,...`", Destination: &s.origins},
+			&cli.StringFlag{Name: "audit", Usage: "`FILE` to record calls of administrators and refused ones in", Destination: &s.audit},
+			&cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures)", DefaultText: "process", Destination: &s.sync},
+			&cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB; its model may have about a third; default: the machine's", Destination: &s.serverMemory},
 			&cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log},
 			&cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.logFormat},
 			&cli.BoolFlag{Name: "daemon", Aliases: []string{"d"}, Usage: "continue in the background", Destination: &s.daemon},
@@ -110,6 +118,8 @@ type run struct {
 	machine *coordination.Machine
 	secret  string        // may be empty
 	list    []member.Slot // of --cluster
+
+	serverOptions []string
 }
 
 // main returns the exit code of the agent, or why it was not started.
@@ -120,6 +130,9 @@ func (r *run) main(ctx context.Context) (int, error) {
 	if err := r.prepare(ctx); err != nil {
 		return 0, err
 	}
+	for _, warning := range r.lapsed() {
+		fmt.Fprintln(r.stderr, "warning: "+warning)
+	}
 	if r.daemon {
 		return 0, serve.Background(ctx, r.again(), r.stdout, r.stderr)
 	}
@@ -128,8 +141,8 @@ func (r *run) main(ctx context.Context) (int, error) {
 		return 0, err
 	}
 	up := &serve.Up{
-		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.guide,
-		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"),
+		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
+		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
 	}
 	if key, err := os.Stat(filepath.Join(r.machine.TLS(), cert.KeyFile)); err == nil { // renewals keep the key
 		up.Joined = key.ModTime()
@@ -154,7 +167,10 @@ func (r *run) check() (err error) {
 	case r.log == "-" && r.daemon:
 		return errors.New("--daemon has no standard output to log to")
 	}
-	for _, path := range []*string{&r.secretFile, &r.log} {
+	if r.serverOptions, err = serve.ServerOptions(r.sync, r.serverMemory); err != nil {
+		return err
+	}
+	for _, path := range []*string{&r.secretFile, &r.log, &r.audit} {
 		if *path != "" && *path != "-" {
 			if *path, err = filepath.Abs(*path); err != nil {
 				return err
@@ -175,6 +191,7 @@ func (r *run) again() []string {
 	return []string{
 		"up", "--dir", r.machine.Dir, "--voters", strconv.Itoa(r.voters), "--plain", r.plain,
 		"--http_hosts", r.hosts, "--secret_file", r.secretFile, "--log_file", r.log, "--log_format", r.logFormat,
+		"--http_origins", r.origins, "--audit", r.audit, "--sync", r.sync, "--server_memory", r.serverMemory,
 		"--certificate_lifetime", r.lifetime.String(), "--replace_after", r.replaceAfter.String(),
 	}
 }
@@ -193,6 +210,8 @@ func (r *run) arguments() ([]string, error) {
 		"--http_hosts", r.hosts,
 		"--tls", m.TLS(),
 		"--plain", r.plain,
+		"--http_origins", r.origins,
+		"--audit", r.audit,
 	}
 	if m.Advertised {
 		return append(args, "--advertise", m.Address), nil
