@@ -36,19 +36,20 @@ func (r *run) rebuild(prepare func() (slot string, err error)) error {
 	return err
 }
 
-// rebuilt reports whether an ensemble serves that no slot had before, with a voter in each of its slots
-// that had a process then.
+// rebuilt reports whether an ensemble serves that no slot had before, with a member in each of its slots
+// that had a process then. Members may have to wait for an absent slot before they vote.
 func rebuilt(before, now *member.Survey) bool {
 	e := now.Ensemble
 	if e == nil {
 		return false
 	}
+	absent := slices.ContainsFunc(e.Wanted, func(address string) bool { return before.Answers[address] == nil })
 	for address, a := range before.Answers {
 		if a.Member != nil && a.Member.Ensemble.ID == e.ID || a.Record != nil && a.Record.Ensemble == e.ID {
 			return false
 		}
-		votes := slices.ContainsFunc(e.Members, func(m member.Member) bool { return m.Address == address && !m.Learner })
-		if slices.Contains(e.Wanted, address) && !votes {
+		joined := slices.ContainsFunc(e.Members, func(m member.Member) bool { return m.Address == address && (absent || !m.Learner) })
+		if slices.Contains(e.Wanted, address) && !joined {
 			return false
 		}
 	}
