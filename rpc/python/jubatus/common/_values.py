@@ -1,10 +1,11 @@
-"""Converts the values of numpy, pandas and the standard library, without importing the first two."""
+"""Converts the values of numpy, pandas, Polars, Arrow and the standard library, importing only the last."""
 
 import datetime
 import decimal
+import re
 from collections import abc
 from numbers import Integral, Real
-from typing import Any, Iterable, Mapping, Optional
+from typing import Any, Iterable, List, Mapping, Optional
 
 
 def plain(value: Any) -> Any:
@@ -28,7 +29,15 @@ def plain(value: Any) -> Any:
         return float(value)
     if isinstance(value, abc.Set):
         return sorted(value, key=str)
-    return value
+    return _range(value) or value
+
+
+def _range(value: Any) -> Optional[str]:
+    """Returns the text for an interval or a period of pandas, and otherwise None."""
+    if type(value).__name__ not in ("Interval", "Period"):
+        return None
+    # pandas turns (0, 1] into (0.0, 1.0] in a column that has a missing value.
+    return re.sub(r"\.0(?=[,)\]])", "", str(value))
 
 
 def name(value: Any) -> Optional[str]:
@@ -37,28 +46,57 @@ def name(value: Any) -> Optional[str]:
         return str(bool(value))
     if isinstance(value, str):
         return str.__str__(value)
-    if isinstance(value, Integral) or isinstance(value, float) and value.is_integer():
+    if isinstance(value, Integral):
         return str(int(value))
-    return None
+    if isinstance(value, Real) and float(value).is_integer():
+        return str(int(float(value)))
+    return _range(value)
 
 
 def row(value: Any) -> Optional[Mapping[Any, Any]]:
     """Returns the values of a row of a table by their names, or None if it is no row."""
     if isinstance(value, abc.Mapping):
         return value
-    if isinstance(value, tuple) and hasattr(value, "_asdict"):  # itertuples puts the index first
-        return {key: x for i, (key, x) in enumerate(value._asdict().items()) if i > 0 or key != "Index"}
+    if isinstance(value, tuple) and hasattr(value, "_asdict"):
+        fields = value._asdict()
+        for i, key in enumerate(fields):
+            if key == "_%d" % i:
+                raise ValueError("a column has lost its name and is called %s, as happens in itertuples to names that "
+                                 "are not identifiers; pass the DataFrame itself or its to_dict('records')" % key)
+        return {key: x for i, (key, x) in enumerate(fields.items()) if i > 0 or key != "Index"}  # of itertuples
+    if _fields(value):
+        return dict(zip(_fields(value), value)) if value.ndim == 0 else None
     if getattr(value, "ndim", 0) != 1 or len(value) > 0 and isinstance(next(iter(value)), abc.Mapping):
         return None
     return dict(value.items() if hasattr(value, "items") else enumerate(value))
 
 
+def _fields(value: Any) -> Any:
+    """Returns the names in a structured array of numpy or in one of its records, and otherwise None."""
+    return getattr(getattr(value, "dtype", None), "names", None)
+
+
+def columns(table: Any) -> Optional[List[Any]]:
+    """Returns the names of the columns of a frame or a structured array, or None for anything else."""
+    if hasattr(table, "itertuples") or hasattr(table, "iter_rows") and hasattr(table, "columns"):  # pandas, Polars
+        return list(table.columns)
+    if hasattr(table, "to_pylist") and hasattr(table, "schema"):  # Arrow
+        return list(table.schema.names)
+    return list(_fields(table)) if _fields(table) else None
+
+
 def rows(table: Any) -> Any:
-    """Returns the rows of a DataFrame, and anything else unchanged."""
-    if not hasattr(table, "itertuples"):
-        return table
-    names = list(table.columns)
-    if len(set(names)) < len(names):
+    """Returns the rows of a table with names as dictionaries, an Arrow array as a list, and anything else unchanged."""
+    names = columns(table)
+    if names is not None and len({name(each) or each for each in names}) < len(names):
         raise ValueError("the columns of a table need different names")
-    values: Iterable[Any] = table.itertuples(index=False, name=None)
+    if hasattr(table, "to_pylist"):
+        return table.to_pylist()
+    if names is None:
+        return table
+    values: Iterable[Any] = table
+    if hasattr(table, "itertuples"):
+        values = table.itertuples(index=False, name=None)
+    elif hasattr(table, "iter_rows"):
+        values = table.iter_rows()
     return (dict(zip(names, each)) for each in values)

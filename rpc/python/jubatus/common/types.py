@@ -139,6 +139,8 @@ class TDatum(_Type):
         return self.datum.of(m).to_msgpack()
 
     def single(self, m: Any) -> bool:
+        if isinstance(m, tuple) and all(isinstance(each, (self.datum, abc.Mapping)) for each in m):
+            return False  # even if it is a named tuple
         return isinstance(m, self.datum) or _values.row(m) is not None
 
 
@@ -173,9 +175,10 @@ class TList(_Type):
     def convert(self, m: Any) -> list:
         if self.type.single(m):
             return [self.type.convert(m)]
+        m = _values.rows(m)
         if isinstance(m, (str, bytes)) or not isinstance(m, abc.Iterable):
             check_type(m, list)
-        return [self.type.convert(element) for element in _values.rows(m)]
+        return [self.type.convert(element) for element in m]
 
 
 class TMap(_Type):
