@@ -1,25 +1,39 @@
 """Tests the client with pandas, numpy and scikit-learn."""
 
+import collections
+import copy
 import datetime
 import decimal
+import importlib
+import json
 import pathlib
 import pickle
 import tempfile
 import unittest
+import warnings
 
 import numpy as np
 import pandas as pd
+from scipy import sparse
 from sklearn.exceptions import NotFittedError
 from sklearn.feature_extraction.text import CountVectorizer
 from sklearn.model_selection import cross_val_score
 from sklearn.pipeline import make_pipeline
 from sklearn.preprocessing import StandardScaler
+from sklearn.utils.estimator_checks import check_estimator
 
 import jubatus
 from jubatus.estimators import JubatusClassifier, JubatusRegressor
 
 IRIS = pd.read_csv("../docs/iris.csv")
 X, y = IRIS.drop(columns="species"), IRIS["species"]
+
+
+def need(package):
+    try:
+        return importlib.import_module(package)
+    except ImportError:
+        raise unittest.SkipTest("needs %s (pip install %s)" % (package, package))
 
 
 class Values(unittest.TestCase):
@@ -51,6 +65,135 @@ class Values(unittest.TestCase):
             with jubatus.local(pathlib.Path(path)) as services:
                 self.assertEqual([dict(scores) for scores in services.classifier.classify(X)], want)
 
+    def test_ranges(self):
+        for values in [1, 2], [1, 2, np.nan]:
+            table = pd.DataFrame({"bin": pd.cut(values, [0, 1, 2]), "month": pd.Period("2024-05")})
+            self.assertEqual(dict(jubatus.Datum.of(table.iloc[0])), {"bin": "(0, 1]", "month": "2024-05"})
+            model = JubatusClassifier().fit(table[:2], ["low", "high"])
+            self.assertEqual(list(model.predict(table)[:2]), ["low", "high"])
+
+    def test_renamed_columns(self):
+        for table in X.add_suffix(" (cm)"), pd.DataFrame(X.to_numpy()):
+            for index in True, False:
+                row = next(table.itertuples(index=index))
+                self.assertRaisesRegex(ValueError, "pass the DataFrame itself", jubatus.Datum.of, row)
+
+    def test_named_tuple_of_data(self):
+        pair = collections.namedtuple("Pair", "first second")({"x": 1}, jubatus.Datum({"x": 2}))
+        with jubatus.local({"edition": 2, "method": "adaptive"}) as services:
+            self.assertEqual(len(services.regression.estimate(pair)), 2)
+
+
+class Frames(unittest.TestCase):
+    """Other tables with names give the answers of a DataFrame."""
+
+    def check(self, convert):
+        table = X.assign(**{"size (class)": np.where(X.iloc[:, 2] > 4, "large", "small")})
+        table.iloc[::7, 0] = np.nan
+        other, backwards = convert(table), convert(table[table.columns[::-1]])
+        model = JubatusClassifier().fit(other, y)
+        self.assertEqual(list(model.feature_names_in_), list(table))
+        want = JubatusClassifier().fit(table, y).predict_proba(table)
+        for each in table, other, backwards:
+            np.testing.assert_array_equal(model.predict_proba(each), want)
+        with jubatus.local({"edition": 2, "method": "adaptive"}) as services:
+            services.regression.train(zip(range(150), table.to_dict("records")))
+            self.assertEqual(services.regression.estimate(other), services.regression.estimate(table))
+
+    def test_polars(self):
+        polars = need("polars")
+        self.check(lambda table: polars.DataFrame(table.to_dict("list")))
+
+    def test_arrow(self):
+        self.check(need("pyarrow").Table.from_pandas)
+
+    def test_structured_array(self):
+        self.check(lambda table: table.to_records(index=False))
+
+
+class Columns(unittest.TestCase):
+    """The container does not change an answer, and columns that cannot be matched are reported."""
+
+    matrix, records = X.to_numpy(), X.to_dict("records")
+    numbered = pd.DataFrame(matrix)
+    unnamed = [matrix, matrix.tolist(), list(matrix), matrix.astype(object), sparse.csr_matrix(matrix),
+               sparse.csr_matrix(matrix).todense(), numbered, numbered[[3, 2, 1, 0]], numbered.to_dict("records")]
+    named = [X, X[X.columns[::-1]], records, [row for _, row in X.iterrows()], list(X.itertuples())]
+
+    def test_same_answers(self):
+        for first, later in ((X, self.unnamed + self.named), (self.records, self.named), (self.matrix, self.unnamed),
+                             (self.matrix.tolist(), self.unnamed), (self.numbered, self.unnamed)):
+            model = JubatusClassifier(passes=1).fit(first, y)
+            want = model.predict_proba(first)
+            trained = copy.deepcopy(model).partial_fit(first, y).predict_proba(first)
+            for i, each in enumerate(later):
+                with self.subTest(first=type(first), later=i), warnings.catch_warnings():
+                    warnings.simplefilter("error", UserWarning)
+                    np.testing.assert_array_equal(model.predict_proba(each), want)
+                    np.testing.assert_array_equal(copy.deepcopy(model).partial_fit(each, y).predict_proba(first),
+                                                  trained)
+
+    def test_errors(self):
+        renamed = X.rename(columns={name: name.upper() for name in X.columns[1:]})
+        for first, later, message in (
+                (X, renamed, "unseen at fit time: 'PETAL"),
+                (X, renamed.to_dict("records"), "unseen at fit time: 'PETAL"),
+                (X, X.iloc[:, 1:], "now missing: '%s'" % X.columns[0]),
+                (X, IRIS, "unseen at fit time: 'species'"),
+                (X, self.matrix[:, :2].tolist(), "2 features, but JubatusClassifier is expecting 4"),
+                (self.matrix.tolist(), sparse.csr_matrix(self.matrix[:, :2]), "2 features"),
+                (X, self.matrix.tolist()[1:] + [[1]], "differ in length"),
+                (X, list(y), "1 features"),
+                (X, self.matrix[:, 0], "Reshape your data"),
+                (X, X.to_dict("list"), "not dict"),
+                (list(y), "good", "not str"),
+                (self.matrix, self.records, "fitted without feature names"),
+                (self.records, self.matrix, "fitted on dictionaries")):
+            with self.subTest(message):
+                model = JubatusClassifier(passes=1).fit(first, y)
+                self.assertRaisesRegex(ValueError, message, model.predict, later)
+                self.assertRaisesRegex(ValueError, message, model.partial_fit, later, y)
+
+    def test_warnings(self):
+        model = JubatusClassifier().fit(self.matrix, y)
+        with self.assertWarnsRegex(UserWarning, "fitted without feature names"):
+            np.testing.assert_array_equal(model.predict_proba(X), model.predict_proba(self.matrix))
+        with self.assertWarnsRegex(UserWarning, "lacks '%s'" % X.columns[0]):
+            model.fit(self.records, y).predict(X.rename(columns={X.columns[0]: "other"}))
+
+    def test_texts_are_one_column(self):
+        texts = ["good film", "bad film", None]
+        model = JubatusClassifier().fit(pd.DataFrame({"review": texts[:2]}), [1, 0])
+        want = model.predict_proba(pd.DataFrame({"review": texts}))
+        for each in texts, pd.Series(texts):
+            np.testing.assert_array_equal(model.predict_proba(each), want)
+
+    def test_omitted_zeros(self):
+        for width in 8, 300:
+            shares = np.where(np.arange(width) < 8, 0.5, 0.02)
+            dense = (np.random.default_rng(0).random((600, width)) < shares) * 1.0
+            target = dense[:, :8] @ np.arange(1, 9)
+            columns = np.tile(np.arange(width), 600)
+            halves = sparse.csr_matrix((np.repeat(dense.ravel() / 2, 2), np.repeat(columns, 2),
+                                        np.arange(601) * 2 * width))  # with duplicates and stored zeros
+            forms = [dense, sparse.csr_matrix(dense), sparse.csc_matrix(dense > 0), halves, pd.DataFrame(dense)]
+            model = JubatusRegressor().fit(dense, target)
+            self.assertGreater(model.score(dense, target), 0.98)
+            want = model.predict(dense)
+            for each in forms + [pd.DataFrame(dense).to_dict("records")]:
+                np.testing.assert_array_equal(model.predict(each), want)
+                np.testing.assert_array_equal(JubatusRegressor().fit(each, target).predict(each), want)
+
+    def test_wide_matrix_stays_sparse(self):
+        wide = sparse.eye(200, 2 ** 30, format="csr")
+        self.assertEqual(JubatusClassifier().fit(wide, [0, 1] * 100).score(wide, [0, 1] * 100), 1)
+
+    def test_zero_is_not_missing(self):
+        for width in 1, 300:
+            table = np.full((100, width), np.nan)
+            table[:20, 0] = 0
+            self.assertEqual(JubatusClassifier().fit(table, table[:, 0] == 0).score(table, table[:, 0] == 0), 1)
+
 
 class Estimators(unittest.TestCase):
     def test_cross_validation(self):
@@ -69,7 +212,8 @@ class Estimators(unittest.TestCase):
         np.testing.assert_array_equal(model.predict_proba(X.to_numpy()), p)
         np.testing.assert_array_equal(model.predict_proba(X[X.columns[::-1]]), p)
         np.testing.assert_allclose(pickle.loads(pickle.dumps(model)).predict_proba(X), p)
-        self.assertRaisesRegex(ValueError, "3 features, but 4", model.predict, X.to_numpy()[:, :3])
+        self.assertRaisesRegex(ValueError, "3 features, but JubatusClassifier is expecting 4",
+                               model.predict, X.to_numpy()[:, :3])
         self.assertEqual(list(model.fit(X[:100], y[:100]).classes_), ["setosa", "versicolor"])
 
     def test_texts_and_partial_fit(self):
@@ -82,6 +226,26 @@ class Estimators(unittest.TestCase):
         self.assertEqual(list(model.classes_), ["ham", "other", "spam"])
         self.assertEqual(model.predict_proba(["lunch"])[0, 1], 0)
         self.assertRaisesRegex(ValueError, "label type", model.fit, texts, [0.5, np.nan])
+
+    def test_labels(self):
+        flags = (y == "setosa").to_numpy()
+        want = JubatusClassifier().partial_fit(X, flags).partial_fit(X, flags).predict_proba(X)
+        for kind in np.float32, np.int8:
+            model = JubatusClassifier().partial_fit(X, flags).partial_fit(X, flags.astype(kind))
+            np.testing.assert_array_equal(model.predict_proba(X), want)
+
+    def test_config(self):
+        config = {"edition": 2, "method": "adaptive", "parameter": {"probabilities": True}}
+        want = JubatusClassifier().fit(X, y).predict_proba(X)
+        with tempfile.TemporaryDirectory() as folder:
+            path = pathlib.Path(folder, "config.json")
+            path.write_text(json.dumps(config))
+            for each in config, json.dumps(config), str(path), path:
+                np.testing.assert_array_equal(JubatusClassifier(config=each).fit(X, y).predict_proba(X), want)
+
+    def test_checks_of_scikit_learn(self):
+        for model in JubatusClassifier(), JubatusRegressor():
+            check_estimator(model)
 
 
 if __name__ == "__main__":

@@ -2,12 +2,14 @@
 
 import importlib
 import itertools
+import json
 import os
 import random
 import tempfile
 import weakref
-from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, TypeVar
+from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, TypeVar, Union
 
+from . import _tables
 from . import program as _program
 from .common import _values
 
@@ -22,21 +24,15 @@ _Self = TypeVar("_Self", bound="_Estimator")
 _BATCH = 500  # rows in a call
 
 
-def _data(table: Any) -> List[Mapping[Any, Any]]:
-    """Returns the rows of a DataFrame, a matrix, or a sequence of dictionaries or texts."""
-    if hasattr(table, "tocsr"):
-        matrix = table.tocsr()
-        bounds = zip(matrix.indptr, matrix.indptr[1:])
-        return [dict(zip(matrix.indices[start:end], matrix.data[start:end])) for start, end in bounds]
-    data: List[Mapping[Any, Any]] = []
-    for each in _values.rows(table):
-        row = _values.row(each)
-        if row is None and isinstance(each, str):
-            row = {"text": each}
-        elif row is None and not isinstance(each, (list, tuple)):
-            raise ValueError("X must have two dimensions, or consist of dictionaries or texts")
-        data.append(dict(enumerate(each)) if row is None else row)
-    return data
+def _table(X: Any) -> _tables.Table:
+    if isinstance(X, _numpy.matrix) or hasattr(X, "__array__") and not hasattr(X, "__len__"):
+        X = _numpy.asarray(X)
+    return _tables.Table(X)
+
+
+def _label(value: Any) -> Optional[str]:
+    """Returns the text for a class. True and 1 are the same class, as in numpy."""
+    return _values.name(int(value) if isinstance(value, (bool, _numpy.bool_)) else value)
 
 
 def _batches(values: Iterable[Any]) -> Iterator[List[Any]]:
@@ -48,7 +44,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE = ""
     _CONFIG: Mapping[str, Any] = {}
 
-    def __init__(self, config: Optional[Mapping[str, Any]] = None, passes: Optional[int] = None,
+    def __init__(self, config: Union[Mapping[str, Any], str, None] = None, passes: Optional[int] = None,
                  shuffle: bool = True, program: Optional[str] = None) -> None:
         self.config = config
         self.passes = passes
@@ -71,37 +67,26 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         services = self.__dict__.get("_services")
         if services is not None:
             services.close()
-        for name in ("_services", "_saved", "classes_", "n_features_in_", "feature_names_in_", "is_fitted_"):
+        for name in ("_services", "_saved", "_columns",
+                     "classes_", "n_features_in_", "feature_names_in_", "is_fitted_"):
             self.__dict__.pop(name, None)
 
     def _examples(self, X: Any, y: Any) -> List[Any]:
-        data, targets = self._read(X), _validation.column_or_1d(y, warn=True)
-        if len(data) != len(targets) or not data:
-            raise ValueError("X has %d rows and y has %d; both need the same number, from 1" % (len(data), len(y)))
+        table, targets = _table(X), _validation.column_or_1d(y, warn=True)
+        if len(table.rows) != len(targets) or not table.rows:
+            raise ValueError("X has %d rows and y has %d; both need the same number, from 1"
+                             % (len(table.rows), len(targets)))
+        if not hasattr(self, "is_fitted_"):
+            self._columns = _tables.Columns(table, type(self).__name__)
+            if table.ordered:
+                self.n_features_in_ = table.width
+            if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
+                self.feature_names_in_ = _numpy.array(table.names, dtype=object)
+        data = self._columns.data(table, learn=True)
         return list(zip(self._targets(targets), data))
 
-    def _read(self, X: Any) -> List[Mapping[Any, Any]]:
-        """Returns the data of a table. A matrix must have the columns of the first table."""
-        shape: Any = getattr(X, "shape", ())
-        data = _data(X)
-        if len(shape) == 2 and not hasattr(self, "is_fitted_"):
-            self.n_features_in_: int = shape[1]
-            if hasattr(X, "columns") and all(isinstance(name, str) for name in X.columns):
-                self.feature_names_in_ = _numpy.array(X.columns, dtype=object)
-        if len(shape) != 2 or not hasattr(self, "n_features_in_"):
-            return data
-        names = list(getattr(self, "feature_names_in_", range(self.n_features_in_)))
-        if hasattr(X, "columns") and hasattr(self, "feature_names_in_"):
-            if not set(names) & set(X.columns):
-                raise ValueError("X has none of the columns that were learned: %s" % names)
-            return data
-        if shape[1] != len(names):
-            raise ValueError("X has %d features, but %d were learned" % (shape[1], len(names)))
-        keys = dict(zip(getattr(X, "columns", range(len(names))), names))
-        return [{keys[key]: value for key, value in row.items()} for row in data]
-
     def _targets(self, y: Any) -> List[Any]:
-        return [float(value) for value in y]
+        return list(_validation.check_array(y, ensure_2d=False, dtype=float, input_name="y"))
 
     def _train(self, examples: List[Any]) -> None:
         for batch in _batches(examples):
@@ -110,7 +95,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _ask(self, method: str, X: Any) -> List[Any]:
         _validation.check_is_fitted(self, "is_fitted_")
-        return [answer for batch in _batches(self._read(X)) for answer in getattr(self._client(), method)(batch)]
+        data = self._columns.data(_table(X), learn=False)
+        return [answer for batch in _batches(data) for answer in getattr(self._client(), method)(batch)]
 
     def _client(self) -> Any:
         """Returns the client of the program, which it starts if necessary."""
@@ -127,6 +113,15 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             weakref.finalize(self, services.close)
             self.__dict__.pop("_saved", None)
         return getattr(self._services, self._SERVICE)
+
+    def __sklearn_tags__(self) -> Any:
+        tags = super().__sklearn_tags__()
+        tags.input_tags.allow_nan = tags.input_tags.sparse = tags.input_tags.string = True
+        return tags
+
+    def _more_tags(self) -> Dict[str, Any]:
+        """Returns the tags for scikit-learn before 1.6."""
+        return {"allow_nan": True, "X_types": ["2darray", "sparse", "string"]}
 
     def __getstate__(self) -> Dict[str, Any]:
         """Returns the attributes, with a saved model instead of the program."""
@@ -145,8 +140,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc]
     """A classifier for numbers, categories, texts and times, also with missing values.
 
-    config is a configuration instead of the recommended one. passes is how often fit learns all rows, and shuffle
-    whether it changes their order. program is as for jubatus.local.
+    config is a configuration instead of the recommended one: a dictionary, JSON text or the name of a file. passes is
+    how often fit learns all rows, and shuffle whether it changes their order. program is as for jubatus.local.
     """
 
     _SERVICE = "classifier"
@@ -160,7 +155,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         return self
 
     def _targets(self, y: Any) -> List[Any]:
-        labels = [_values.name(label) for label in y]
+        labels = [_label(label) for label in y]
         if None in labels:
             raise ValueError("Unknown label type: labels are texts or integers, not %r" % y[labels.index(None)])
         known = self.__dict__.get("classes_")
@@ -170,10 +165,11 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     def predict_proba(self, X: Any) -> Any:
         """Returns the probabilities of classes_ for each row; for other methods, the softmax of the scores."""
         answers = [dict(scores) for scores in self._ask("classify", X)]
-        names = [_values.name(label) for label in self.classes_]
+        names = [_label(label) for label in self.classes_]
         scores = _numpy.array([[each.get(name, -_numpy.inf) for name in names] for each in answers])
         scores = scores.reshape(len(answers), len(names))
-        if ((self.config or self._CONFIG).get("parameter") or {}).get("probabilities"):
+        config, _ = json.JSONDecoder().raw_decode(self._client().get_config().lstrip())  # text may follow the JSON
+        if (config.get("parameter") or {}).get("probabilities"):
             return _numpy.maximum(scores, 0)
         odds = _numpy.exp(scores - scores.max(axis=1, keepdims=True))
         return odds / odds.sum(axis=1, keepdims=True)
