@@ -2,7 +2,7 @@
 
 import collections
 import warnings
-from typing import Any, Collection, Dict, Iterable, List, Mapping, Optional, Set
+from typing import Any, Collection, Dict, Iterable, List, Mapping, Optional, Set, Union
 
 from .common import _values
 
@@ -105,7 +105,7 @@ class Columns:
             data.append(dict(sorted(datum.items())))  # in edition 1, the order of keys can change answers
         return data
 
-    def _name(self, key: Any) -> str:
+    def _name(self, key: Union[str, int]) -> str:
         """Returns the name of a column, given that or its position."""
         if isinstance(key, str):
             return key
