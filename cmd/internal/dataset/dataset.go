@@ -18,6 +18,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -106,7 +107,7 @@ type Reader struct {
 	repeated    map[string]int // how often a name has occurred again
 	bytes       int            // of the names
 	notes       notes
-	sheets      []string // of a workbook that were not read
+	general     []string // notes that are not about a line
 	next        func() (Row, error)
 	buffered    func() bool // whether next has a row without reading; may be nil
 }
@@ -123,14 +124,8 @@ func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
 		d.format = Parquet
 		return d, d.openParquet(r)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
-		var text []byte
-		if text, d.sheets, err = sheetAsCSV(lines.text, o.Sheet); err != nil {
-			return nil, err
-		}
-		d.format, o.Separator, o.NoQuotes = XLSX, ',', false
-		if d.lines, err = openLines(ctx, bytes.NewReader(text)); err != nil {
-			return nil, err
-		}
+		d.format = XLSX
+		return d, d.openWorkbook(o)
 	case o.Sheet != "":
 		return nil, errors.New("--sheet is for a workbook, which this file is not")
 	}
@@ -144,14 +139,14 @@ func (d *Reader) openText(o Options) error {
 	case err != nil:
 		return err
 	case len(bytes.TrimSpace(start)) == 0:
-		return errors.New("the file is empty")
+		return errEmpty
 	case isBinary(start):
 		return errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")
 	case d.format == "":
 		d.format = guessFormat(o.Name, d.lines.of(start))
 	}
 	switch d.format {
-	case CSV, TSV, XLSX:
+	case CSV, TSV:
 		err = d.openTable(start, o)
 	case JSON:
 		d.openJSON()
@@ -195,12 +190,9 @@ func (d *Reader) Separator() byte { return d.separatedBy }
 func (d *Reader) Offset() int64 { return d.lines.input.offset }
 
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
-func (d *Reader) Notes() (all []string) {
-	if len(d.sheets) > 0 {
-		all = append(all, fmt.Sprintf("only the first sheet was read; --sheet chooses one of %q", d.sheets))
-	}
-	return append(all, d.notes.texts()...)
-}
+func (d *Reader) Notes() []string { return slices.Concat(d.general, d.notes.texts()) }
+
+var errEmpty = errors.New("the file is empty")
 
 var errColumns = fmt.Errorf("the file has more than %d columns, or their names more than %d MB", maxColumns, maxNames>>20)
 

@@ -18,6 +18,9 @@ const (
 	rowNames     remark = "has one name less than the rows have fields, so the first field is the name of the row"
 	rowsInQuotes remark = "has a value in quotes with several lines that look like rows; if they are, add --quotes no"
 	importance   remark = "has an importance weight, which is ignored"
+	totals       remark = "skipped as the totals of a table"
+	noResult     remark = "has a formula without a stored result, which counts as missing; recalculate and save the workbook in a spreadsheet program"
+	zeroResult   remark = "has a formula that seems not to be calculated, because all have the result 0; recalculate and save the workbook in a spreadsheet program"
 )
 
 // notes counts the lines with each remark.
@@ -34,8 +37,9 @@ func (n *notes) add(r remark, line int, text string) {
 	if i < 0 {
 		i, *n = len(*n), append(*n, note{remark: r, first: line, text: short(text)})
 	}
-	(*n)[i].last = line
-	(*n)[i].count++
+	if x := &(*n)[i]; x.last != line {
+		x.last, x.count = line, x.count+1
+	}
 }
 
 func (n notes) texts() (all []string) {

@@ -123,9 +123,9 @@ func (l *leaf) value(v parquet.Value) (Value, bool) {
 	case *format.DecimalType:
 		return number(unscaled(v) / math.Pow10(int(logical.Scale)))
 	case *format.DateType:
-		return text(isoTime(time.Unix(int64(v.Int32())*secondsPerDay, 0).UTC()))
+		return text(localTime(time.Unix(int64(v.Int32())*secondsPerDay, 0).UTC()))
 	case *format.TimestampType:
-		return text(isoTime(timestamp(v.Int64(), logical.Unit).UTC()))
+		return text(localTime(timestamp(v.Int64(), logical.Unit).UTC()))
 	case *format.UUIDType:
 		return text(hex.EncodeToString(v.ByteArray()))
 	case *format.IntType:
@@ -135,7 +135,7 @@ func (l *leaf) value(v parquet.Value) (Value, bool) {
 	case kind == parquet.Int96: // nanoseconds, and the Julian day
 		const unixDay = 2440588
 		x := v.Int96()
-		return text(isoTime(time.Unix((int64(x[2])-unixDay)*secondsPerDay, int64(x[1])<<32|int64(x[0])).UTC()))
+		return text(localTime(time.Unix((int64(x[2])-unixDay)*secondsPerDay, int64(x[1])<<32|int64(x[0])).UTC()))
 	case kind == parquet.ByteArray || kind == parquet.FixedLenByteArray:
 		return text(string(v.ByteArray()))
 	case kind == parquet.Boolean:
@@ -154,8 +154,6 @@ func (l *leaf) value(v parquet.Value) (Value, bool) {
 	}
 	return text(strconv.FormatInt(v.Int64(), 10)) // an id keeps all its digits
 }
-
-const secondsPerDay = 24 * 60 * 60
 
 func timestamp(n int64, unit format.TimeUnit) time.Time {
 	switch unit.Value.(type) {

@@ -20,11 +20,12 @@ type records struct {
 
 // record is a line, or several that quotes join.
 type record struct {
-	line   int
-	text   string // of the first line
-	fields []string
-	joined bool  // quotes have joined lines that look like rows
-	broken error // why it has no fields
+	line    int
+	text    string // of the first line
+	fields  []string
+	numbers []bool // which fields a sheet stores as numbers with a fraction; nil in a text
+	joined  bool   // quotes have joined lines that look like rows
+	broken  error  // why it has no fields
 }
 
 var (

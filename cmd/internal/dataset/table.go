@@ -4,12 +4,15 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// table reads the rows of a table with separators.
+// table reads the rows of a table, from a text with separators or from a sheet.
 type table struct {
 	*Reader
 	records
+	source  source
 	header  []string // nil if there is none
 	started bool
 	lenient bool // malformed lines are skipped
@@ -18,9 +21,13 @@ type table struct {
 	values []Value // of the last row
 }
 
+func (d *Reader) newTable(o Options) *table {
+	return &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes}, lenient: o.SkipBadLines, bare: o.NoFields}
+}
+
 // openTable reads up to the first row.
 func (d *Reader) openTable(start []byte, o Options) error {
-	t := &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes}, lenient: o.SkipBadLines, bare: o.NoFields}
+	t := d.newTable(o)
 	sampled := t.records
 	sampled.lines = d.lines.of(start)
 	if line, _ := sampled.lines.read(); len(line) == 5 && strings.EqualFold(line[:4], "sep=") { // as Excel names the separator
@@ -36,16 +43,15 @@ func (d *Reader) openTable(start []byte, o Options) error {
 	default:
 		t.separator = guessSeparator(t.records, start)
 	}
-	d.separatedBy, d.next = t.separator, t.next
-	t.width = usualWidth(t.records.sample(start))
+	t.source, t.width = t.records.read, usualWidth(t.records.sample(start))
 	return t.begin(guessLayout(t.records.sample(start), t.width, o))
 }
 
 // begin reads the records before the first row.
 func (t *table) begin(l layout) error {
-	t.width = l.width
+	t.width, t.separatedBy, t.Reader.next = l.width, t.separator, t.next
 	for i := range l.skipped + l.header + l.units {
-		x, err := t.filled()
+		x, err := t.source.filled()
 		switch {
 		case err != nil:
 			return err
@@ -73,10 +79,13 @@ func (t *table) begin(l layout) error {
 	return t.name(names)
 }
 
+// source returns the next record, or io.EOF.
+type source func() (record, error)
+
 // filled returns the next record that has more than separators.
-func (r *records) filled() (record, error) {
+func (next source) filled() (record, error) {
 	for {
-		if x, err := r.read(); err != nil || x.broken != nil || slices.ContainsFunc(x.fields, isFilled) {
+		if x, err := next(); err != nil || x.broken != nil || slices.ContainsFunc(x.fields, isFilled) {
 			return x, err
 		}
 	}
@@ -95,10 +104,15 @@ func filled(fields []string) (n int) {
 func isFilled(field string) bool { return strings.TrimSpace(field) != "" }
 
 // sample returns the first records of a text.
-func (r records) sample(start []byte) (all []record) {
+func (r records) sample(start []byte) []record {
 	r.lines = r.of(start)
+	return source(r.read).first()
+}
+
+// first returns the records from which the layout of a table is guessed.
+func (next source) first() (all []record) {
 	for len(all) < 100 {
-		x, err := r.filled()
+		x, err := next.filled()
 		if err != nil {
 			break // the text is read again, with errors
 		}
@@ -128,7 +142,7 @@ func (d *Reader) name(header []string) error {
 // next implements Reader.Read.
 func (t *table) next() (Row, error) {
 	for {
-		x, err := t.filled()
+		x, err := t.source.filled()
 		if err != nil {
 			return Row{}, err
 		}
@@ -168,7 +182,12 @@ func (t *table) row(x record) Row {
 	row := Row{Line: x.line, Fields: x.fields[:min(len(x.fields), t.width)]}
 	row.Values = slices.Grow(t.values[:0], len(row.Fields))
 	for i, field := range row.Fields {
-		if field = strings.TrimSpace(field); !t.spelling.IsMissing(field) {
+		switch field = strings.TrimSpace(field); {
+		case t.spelling.IsMissing(field):
+		case x.numbers != nil && x.numbers[i]:
+			number, _ := cell.Point.Parse(field)
+			row.Values = append(row.Values, Value{Number: number, Kind: Number, Column: int32(i)})
+		default:
 			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}
 	}

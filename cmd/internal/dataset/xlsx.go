@@ -2,15 +2,14 @@ package dataset
 
 import (
 	"bytes"
-	"encoding/csv"
+	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
-	"regexp"
+	"maps"
+	"path"
 	"slices"
-	"strconv"
 	"strings"
-	"time"
 
 	"github.com/xuri/excelize/v2"
 )
@@ -20,108 +19,141 @@ const maxWorkbook = 512 << 20
 
 var errWorkbook = fmt.Errorf("the workbook has more than %d MB; save it as CSV", maxWorkbook>>20)
 
-// sheetAsCSV returns a sheet of a workbook as CSV, so that it is read like any table, and the names of the
-// other sheets if none was chosen. The default is the first visible one that is not empty.
-func sheetAsCSV(r io.Reader, sheet string) (text []byte, others []string, err error) {
+// openWorkbook reads a sheet of a workbook. The default is the first visible one that is not empty.
+func (d *Reader) openWorkbook(o Options) (err error) {
 	defer recoverAs(&err)
-	content, err := io.ReadAll(io.LimitReader(r, maxWorkbook+1))
+	content, err := io.ReadAll(io.LimitReader(d.lines.text, maxWorkbook+1))
 	if err != nil {
-		return nil, nil, fmt.Errorf("read: %w", err)
+		return fmt.Errorf("read: %w", err)
 	} else if len(content) > maxWorkbook {
-		return nil, nil, errWorkbook
+		return errWorkbook
 	}
-	book, err := excelize.OpenReader(bytes.NewReader(content), excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook})
-	if err == nil && len(book.GetSheetList()) == 0 {
+	d.lines.input.pipe = nil // all rows have arrived
+	file, err := excelize.OpenReader(bytes.NewReader(content), excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook})
+	if err == nil && len(file.GetSheetList()) == 0 {
 		err = errors.New("it has no sheets")
 	}
 	if err != nil {
-		return nil, nil, fmt.Errorf("the file is no workbook of Excel (%w); extract archives first", err)
+		return fmt.Errorf("the file is no workbook of Excel (%w); extract archives first", err)
 	}
-	defer book.Close()
-	names := book.GetSheetList()
-	if sheet != "" {
-		if !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, sheet) }) {
-			return nil, nil, fmt.Errorf("there is no sheet %q; the sheets are %q", sheet, names)
-		}
-		text, err = writeSheet(book, sheet)
-		return text, nil, err
+	defer file.Close()
+	names := file.GetSheetList()
+	if o.Sheet != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, o.Sheet) }) {
+		return fmt.Errorf("there is no sheet %q; the sheets are %q", o.Sheet, names)
 	}
 	for i, name := range names {
-		if visible, _ := book.GetSheetVisible(name); !visible {
+		if visible, _ := file.GetSheetVisible(name); !strings.EqualFold(name, o.Sheet) && (o.Sheet != "" || !visible) {
 			continue
 		}
-		if text, err = writeSheet(book, name); err != nil || len(bytes.TrimSpace(text)) > 0 {
-			return text, names[i+1:], err
+		s, err := book{file}.sheet(i, &d.notes)
+		if err != nil {
+			return err
 		}
+		if len(s.rows) == 0 {
+			continue
+		}
+		if others := names[i+1:]; o.Sheet == "" && len(others) > 0 {
+			d.general = append(d.general, fmt.Sprintf("only the first sheet was read; --sheet chooses one of %q", others))
+		}
+		return d.openSheet(s, o)
 	}
-	return nil, nil, nil
+	return errEmpty
 }
 
-// writeSheet returns a sheet as CSV. Rows end with the last column that any of them has.
-func writeSheet(book *excelize.File, sheet string) ([]byte, error) {
-	stored, err := book.Rows(sheet)
-	if err != nil {
-		return nil, err
-	}
-	defer stored.Close()
-	shown, err := book.Rows(sheet)
-	if err != nil {
-		return nil, err
-	}
-	defer shown.Close()
-	properties, _ := book.GetWorkbookProps()
-	from1904 := properties.Date1904 != nil && *properties.Date1904
-	var rows [][]string
-	width, size := 0, 0
-	for stored.Next() && shown.Next() {
-		values, err := stored.Columns(excelize.Options{RawCellValue: true})
-		texts, failed := shown.Columns()
-		if err := errors.Join(err, failed); err != nil {
-			return nil, atLine(len(rows)+1, err)
-		}
-		for i := range min(len(values), len(texts)) {
-			values[i] = cellText(values[i], texts[i], from1904)
-			size += len(values[i])
-		}
-		if rows, width = append(rows, values), max(width, len(values)); size+len(rows)*width > maxWorkbook/4 {
-			return nil, errWorkbook
-		}
-	}
-	var b bytes.Buffer
-	w := csv.NewWriter(&b)
-	for _, row := range rows {
-		w.Write(append(row, make([]string, width-len(row))...)) //nolint:errcheck // into memory
-	}
-	w.Flush()
-	return b.Bytes(), errors.Join(stored.Error(), shown.Error())
+// book reads the parts of a workbook that excelize does not offer without loading all cells of a sheet.
+type book struct{ *excelize.File }
+
+// part returns the content of a file in the archive, or nil.
+func (b book) part(name string) []byte {
+	content, _ := b.Pkg.Load(name)
+	text, _ := content.([]byte)
+	return text
 }
 
-// shownDate matches the ways in which cells show dates: with two separators, or the name of a month.
-var shownDate = regexp.MustCompile(`^\d{1,4}([-/])\d{1,2}([-/]\d|$)|^\d{1,2}\.\d{1,2}\.\d\d|\d[年日]|(?i)\b(jan|feb|mar|apr|may|jun|jul|aug|sep|oct|nov|dec)[a-z]*\b`)
+// decoder returns a decoder for a file in the archive.
+func (b book) decoder(name string) *xml.Decoder {
+	d := xml.NewDecoder(bytes.NewReader(b.part(name)))
+	d.CharsetReader = b.CharsetReader
+	return d
+}
 
-// cellText returns the text for a cell with a stored value and one that is shown. Numbers keep all their
-// digits, and dates, which are stored as numbers of days, become those of ISO 8601.
-func cellText(stored, shown string, from1904 bool) string {
-	x, err := strconv.ParseFloat(stored, 64)
-	switch {
-	case err != nil || stored == shown || shown == "TRUE" || shown == "FALSE":
-		return shown
-	case shownDate.MatchString(shown):
-		if t, err := excelize.ExcelDateToTime(x, from1904); err == nil {
-			return isoTime(t.Round(time.Second))
+// related returns the names of the parts of a type that a part refers to, by the id of the reference.
+// The empty name stands for the archive.
+func (b book) related(name, typ string) map[string]string {
+	var all struct {
+		Relationship []struct {
+			ID     string `xml:"Id,attr"`
+			Type   string `xml:",attr"`
+			Target string `xml:",attr"`
 		}
-	case len(shown) > 1 && strings.TrimLeft(shown, "0") == stored: // a code such as 01234
-		return shown
 	}
-	return stored
+	dir, file := path.Split(name)
+	b.decoder(dir + "_rels/" + file + ".rels").Decode(&all) //nolint:errcheck // a part need not have any
+	names := map[string]string{}
+	for _, r := range all.Relationship {
+		target, absolute := strings.CutPrefix(strings.ReplaceAll(r.Target, `\`, "/"), "/")
+		if !absolute {
+			target = path.Join(dir, target)
+		}
+		if path.Base(r.Type) == typ {
+			names[r.ID] = target
+		}
+	}
+	return names
 }
 
-// isoTime writes a time without its zone, or only its date at midnight.
-func isoTime(t time.Time) string {
-	return strings.TrimSuffix(t.Format("2006-01-02T15:04:05.999999"), "T00:00:00")
+// sheetPart returns the name of the part with the cells of a sheet, or "" for a sheet such as a chart.
+func (b book) sheetPart(index int) string {
+	for _, workbook := range b.related("", "officeDocument") {
+		return b.related(workbook, "worksheet")[b.WorkBook.Sheets.Sheet[index].ID]
+	}
+	return ""
 }
 
-// recoverAs turns the panic of a library at a damaged file into an error.
+// totalRows returns the numbers of the rows in which the tables of a sheet have their totals.
+func (b book) totalRows(sheet string) (rows []int) {
+	for _, name := range slices.Compact(slices.Sorted(maps.Values(b.related(sheet, "table")))) {
+		var table struct {
+			Ref    string `xml:"ref,attr"`
+			Totals int    `xml:"totalsRowCount,attr"`
+		}
+		if b.decoder(name).Decode(&table) == nil && table.Totals > 0 {
+			_, last, _ := strings.Cut(table.Ref, ":")
+			if _, row, err := excelize.CellNameToCoordinates(last); err == nil {
+				rows = append(rows, row)
+			}
+		}
+	}
+	slices.Sort(rows)
+	return rows
+}
+
+// formats returns the number format of each style.
+func (b book) formats() (all []numberFormat) {
+	if b.Styles == nil || b.Styles.CellXfs == nil {
+		return nil
+	}
+	custom := map[int]numberFormat{}
+	if b.Styles.NumFmts != nil {
+		for _, f := range b.Styles.NumFmts.NumFmt {
+			custom[f.NumFmtID] = customFormat(f.FormatCode)
+		}
+	}
+	for _, style := range b.Styles.CellXfs.Xf {
+		id := 0
+		if style.NumFmtID != nil {
+			id = *style.NumFmtID
+		}
+		f, ok := custom[id]
+		if !ok {
+			f = builtinFormat(id)
+		}
+		all = append(all, f)
+	}
+	return all
+}
+
+// recoverAs turns a panic at a damaged file into an error.
 func recoverAs(err *error) {
 	if p := recover(); p != nil {
 		*err = fmt.Errorf("the file is damaged: %v", p)

@@ -1,0 +1,153 @@
+package dataset
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/xuri/excelize/v2"
+)
+
+// sheet is the cells of a sheet, up to the last row that has any.
+type sheet struct {
+	rows  [][]sheetCell
+	width int          // of the longest row
+	omit  map[int]bool // the numbers of the rows with totals
+}
+
+// maxCells limits the cells that a sheet holds in memory, including empty ones before others.
+const maxCells = maxWorkbook / 16
+
+type sheetCell struct {
+	text     string
+	fraction bool // it is a number with a decimal point
+}
+
+// sheet reads the sheet with an index.
+func (b book) sheet(index int, n *notes) (*sheet, error) {
+	s, part := &sheet{omit: map[int]bool{}}, b.sheetPart(index)
+	if part == "" {
+		return s, nil
+	}
+	if err := s.load(b, b.GetSheetName(index)); err != nil {
+		return nil, err
+	}
+	if err := s.interpret(b, part, n); err != nil {
+		return nil, fmt.Errorf("the file is damaged: %w", err)
+	}
+	for _, line := range b.totalRows(part) {
+		s.omit[line] = true
+		n.add(totals, line, "")
+	}
+	for len(s.rows) > 0 && (s.omit[len(s.rows)] || filled(s.record(len(s.rows)).fields) == 0) {
+		s.rows = s.rows[:len(s.rows)-1]
+	}
+	return s, nil
+}
+
+// load reads the stored values.
+func (s *sheet) load(b book, name string) error {
+	rows, err := b.Rows(name)
+	if err != nil {
+		return err
+	}
+	defer rows.Close()
+	for size, cells := 0, 0; rows.Next(); {
+		values, err := rows.Columns(excelize.Options{RawCellValue: true})
+		if err != nil {
+			return atLine(len(s.rows)+1, err)
+		}
+		if cells += len(values); cells > maxCells {
+			return errWorkbook
+		}
+		row := make([]sheetCell, len(values))
+		for i, value := range values {
+			row[i].text, size = value, size+len(value)
+		}
+		if s.rows, s.width = append(s.rows, row), max(s.width, len(row)); size+len(s.rows)*s.width > maxWorkbook/4 {
+			return errWorkbook
+		}
+	}
+	return rows.Error()
+}
+
+// interpret converts the stored values by the types and the formats of their cells, and adds notes
+// about formulas that were never calculated.
+func (s *sheet) interpret(b book, part string, n *notes) error {
+	formats, from1904 := b.formats(), b.WorkBook.WorkbookPr != nil && b.WorkBook.WorkbookPr.Date1904
+	calculation, _ := b.GetCalcProps()
+	// XlsxWriter stores 0 for every formula, and asks for a calculation when the workbook is opened.
+	placeholders := calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
+	var zeros notes
+	err := scanCells(b.decoder(part), func(tag cellTag) {
+		if tag.row < 1 || tag.row > len(s.rows) || tag.column > len(s.rows[tag.row-1]) {
+			return
+		}
+		c := &s.rows[tag.row-1][tag.column-1]
+		switch {
+		case !tag.formula:
+		case c.text == "" && !(tag.typ == "str" && tag.value):
+			n.add(noResult, tag.row, "")
+		case c.text == "0":
+			zeros.add(zeroResult, tag.row, "")
+		default:
+			placeholders = false
+		}
+		switch tag.typ {
+		case "b":
+			c.text = cmp.Or(booleans[c.text], c.text)
+		case "", "n":
+			var format numberFormat
+			if 0 <= tag.style && tag.style < len(formats) {
+				format = formats[tag.style]
+			}
+			c.text, c.fraction = format.text(strings.TrimSpace(c.text), from1904)
+		}
+	})
+	if placeholders {
+		*n = append(*n, zeros...)
+	}
+	return err
+}
+
+var booleans = map[string]string{"0": "FALSE", "1": "TRUE"}
+
+// record returns the row with a number, with a field for each column.
+func (s *sheet) record(line int) record {
+	x := record{line: line, fields: make([]string, s.width), numbers: make([]bool, s.width)}
+	for i, c := range s.rows[line-1] {
+		x.fields[i], x.numbers[i] = c.text, c.fraction
+	}
+	x.text = strings.Join(x.fields, ",")
+	return x
+}
+
+// records returns a function that reads the rows after a line.
+func (s *sheet) records(line int) source {
+	return func() (record, error) {
+		for line++; s.omit[line]; line++ {
+		}
+		if line > len(s.rows) {
+			return record{}, io.EOF
+		}
+		return s.record(line), nil
+	}
+}
+
+// openSheet reads a sheet like any table, up to the first row.
+func (d *Reader) openSheet(s *sheet, o Options) error {
+	if o.Skip >= len(s.rows) {
+		return fmt.Errorf("--skip: the file has only %d lines", len(s.rows))
+	}
+	in, next := d.lines.input, s.records(o.Skip)
+	size := in.offset
+	t := d.newTable(o)
+	t.separator, t.source = ',', func() (record, error) {
+		x, err := next()
+		in.offset = size*int64(x.line)/int64(len(s.rows)) + 1
+		return x, cmp.Or(context.Cause(in.ctx), err)
+	}
+	return t.begin(guessLayout(s.records(o.Skip).first(), s.width, o))
+}

@@ -1,0 +1,16 @@
+package dataset
+
+import (
+	"strings"
+	"time"
+)
+
+const secondsPerDay = 24 * 60 * 60
+
+// localTime writes a time that has no zone and is stored as if in UTC. At midnight, it writes only the date.
+func localTime(t time.Time) string {
+	return strings.TrimSuffix(t.UTC().Format("2006-01-02T15:04:05.999999"), "T00:00:00")
+}
+
+// timeOfDay writes a time that is stored as if in UTC, without its date.
+func timeOfDay(t time.Time) string { return t.UTC().Format("15:04:05.999999") }

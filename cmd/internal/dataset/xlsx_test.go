@@ -1,0 +1,156 @@
+package dataset
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/xuri/excelize/v2"
+)
+
+// sheetOf returns a workbook with some rows.
+func sheetOf(t *testing.T, rows ...[]any) *excelize.File {
+	book := excelize.NewFile()
+	for i, row := range rows {
+		if err := book.SetSheetRow("Sheet1", fmt.Sprint("A", i+1), &row); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return book
+}
+
+// saved returns the file of a workbook, with pairs of old and new texts replaced in its XML.
+func saved(t *testing.T, book *excelize.File, replace ...string) io.Reader {
+	t.Helper()
+	file, err := book.WriteToBuffer()
+	if err != nil {
+		t.Fatal(err)
+	}
+	archive, err := zip.NewReader(bytes.NewReader(file.Bytes()), int64(file.Len()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var b bytes.Buffer
+	w := zip.NewWriter(&b)
+	for _, part := range archive.File {
+		from, _ := part.Open()
+		text, _ := io.ReadAll(from)
+		to, _ := w.Create(part.Name)
+		io.WriteString(to, strings.NewReplacer(replace...).Replace(string(text)))
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return &b
+}
+
+// expect checks what render returns for a file.
+func expect(t *testing.T, file io.Reader, o Options, want string) {
+	t.Helper()
+	got, err := render(file, o)
+	if diff := cmp.Diff(want, got); diff != "" || err != nil {
+		t.Errorf("%v (-want +got)\n%s", err, diff)
+	}
+}
+
+func TestNumberFormats(t *testing.T) {
+	const noon = 45356.5
+	for _, test := range []struct {
+		value   any
+		want    string
+		formats []any // codes, or the ids of built-in formats
+	}{
+		{noon, "=2024-03-05T12:00:00", []any{
+			"yyyy.mm.dd", "yyyymmdd", "dd. mm. yyyy", "mm/yyyy", "yyyy", "mmmm", "dddd", "DD.MM.YY;@", "h:mm", "hh:mm:ss.000", `[=0]"";d/m`,
+			`[$-C0A]d "de" mmmm "de" yyyy`, `[$-F800]dddd\,\ mmmm\ dd`, `yyyy"년" m"월"`, "[$-411]ge.m.d", 14, 17, 22, 31, 57,
+		}},
+		{45356, "=2024-03-05", []any{14}},
+		{45356 + 15.6/secondsPerDay, "=2024-03-05T00:00:15.6", []any{22}},
+		{15, "=1900-01-15", []any{14}},
+		{-349, "=1899-01-15", []any{14}},
+		{1e10, "=10000000000", []any{14}},
+		{14.5 / 24, "=14:30:00", []any{"h:mm", "h:mm AM/PM", 18, 21}},
+		{0, "=00:00:00", []any{21}},
+		{1.25, "=108000", []any{"[h]:mm:ss", "[mm]:ss.0", "[Red][S]", 46}},
+		{-1.5 / secondsPerDay, ":-1.5", []any{46}},
+		{123456789, "=123456789", []any{"000-00-0000", `0"日"`, `0 "marks"`, `0\d`, `General" days"`, `0"%"`, "[Red]0_m", "0 kg", "[$-407]#,##0", ";;;", 11, 49}},
+		{0.75, ":0.75", []any{"?/?", "# ??/??", "0.0E+00", "00", 0, 12}},
+		{1.125, ":1.125", []any{0, 2}},
+		{0.64, "=64%", []any{"0%", "0.0 %;[Red]-0.0 %", 9, 10}},
+		{0.07, "=7%", []any{9}},
+		{0.01125, "=1.1250%", []any{9}},
+		{1234, "=01234", []any{"00000", "00000;@"}},
+		{int64(1234567890123456789), "=1234567890123456789", []any{0, 1}},
+		{"45356", "=45356", []any{14, 9, `"id-"@`}},
+		{"1.500", "=1.500", []any{49}},
+		{true, "=TRUE", []any{0, 14}},
+	} {
+		for _, format := range test.formats {
+			t.Run(fmt.Sprint(test.value, " as ", format), func(t *testing.T) {
+				var style excelize.Style
+				if code, ok := format.(string); ok {
+					style.CustomNumFmt = &code
+				} else {
+					style.NumFmt = format.(int)
+				}
+				book := sheetOf(t, []any{"v"}, []any{test.value})
+				id, err := book.NewStyle(&style)
+				if err := errors.Join(err, book.SetCellStyle("Sheet1", "A2", "A2", id)); err != nil {
+					t.Fatal(err)
+				}
+				expect(t, saved(t, book), Options{Header: "yes"}, "v"+test.want+"\n")
+			})
+		}
+	}
+}
+
+func TestDatesFrom1904(t *testing.T) {
+	book := sheetOf(t, []any{"v"}, []any{43894})
+	id, err := book.NewStyle(&excelize.Style{NumFmt: 14})
+	if err := errors.Join(err, book.SetCellStyle("Sheet1", "A2", "A2", id), book.SetWorkbookProps(&excelize.WorkbookPropsOptions{Date1904: new(true)})); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, saved(t, book), Options{}, "v=2024-03-05\n")
+	expect(t, saved(t, book, ` r="A1"`, "", ` r="A2"`, "", ` r="1"`, "", ` r="2"`, ""), Options{}, "v=2024-03-05\n")
+}
+
+func TestFormulaResults(t *testing.T) {
+	const first, second = `<c r="B2"><v>7</v></c>`, `<c r="B3"><v>8</v></c>`
+	const zero = `<c><f>A1</f><v>0</v></c>`
+	for _, test := range []struct {
+		first, second string
+		calculate     bool // whether the workbook asks for that
+		want          string
+	}{
+		{`<c><f>A1</f><v/></c>`, `<c t="str"><f>A1</f></c>`, false, "a=1\na=2\n! line 2: " + string(noResult) + "; also line 3\n"},
+		{`<c t="str"><f>""</f><v></v></c>`, `<c><f>A1</f><v>2.5</v></c>`, false, "a=1\na=2 b:2.5\n"},
+		{zero, zero, true, "a=1 b=0\na=2 b=0\n! line 2: " + string(zeroResult) + "; also line 3\n"},
+		{zero, zero, false, "a=1 b=0\na=2 b=0\n"},
+		{zero, `<c><f>A1</f><v>1</v></c>`, true, "a=1 b=0\na=2 b=1\n"},
+	} {
+		book := sheetOf(t, []any{"a", "b"}, []any{1, 7}, []any{2, 8})
+		if err := book.SetCalcProps(&excelize.CalcPropsOptions{FullCalcOnLoad: &test.calculate}); err != nil {
+			t.Fatal(err)
+		}
+		expect(t, saved(t, book, first, test.first, second, test.second), Options{}, test.want)
+	}
+}
+
+func TestTotalsAreLeftOut(t *testing.T) {
+	book := sheetOf(t, []any{"a", "b"}, []any{"x", 1}, []any{"y", 2}, []any{"Total", 3}, []any{"z", 4})
+	if err := book.AddTable("Sheet1", &excelize.Table{Range: "A1:B4"}); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, saved(t, book), Options{}, "a=x b=1\na=y b=2\na=Total b=3\na=z b=4\n")
+	expect(t, saved(t, book, "<table ", `<table totalsRowCount="1" `), Options{}, "a=x b=1\na=y b=2\na=z b=4\n! line 4: "+string(totals)+"\n")
+}
+
+func TestLinesOfSheetsAreRows(t *testing.T) {
+	book := sheetOf(t, []any{"two\nlines"}, []any{"a", "b"}, []any{"x\ny", 1}, []any{"a", "b"}, []any{"z", 2})
+	expect(t, saved(t, book), Options{Skip: 1}, "a=x\ny b=1\na=z b=2\n! line 4: "+string(headerAgain)+"\n")
+}
