@@ -74,8 +74,8 @@ price=-2 day=2024-05-02T10:30:00 zip=99999 paid=FALSE
 `},
 		{workbook(t), Options{Sheet: "other"}, "x=1\n"},
 		{workbook(t), Options{Sheet: "third"}, `there is no sheet "third"; the sheets are ["Sheet1" "Other"]`},
-		{columns(t), Options{}, `id=9007199254740993 size:0.1 price:-12.5 day=2024-05-01 at=2024-05-01T10:30:00 tags[0]=a tags[1]=b user/age=-31 paid=true
-id=0 price:0 day=1970-01-01 at=2024-05-01T10:30:00 paid=false
+		{columns(t), Options{}, `id=9007199254740993 size:0.1 price:-12.5 day=2024-05-01 at=2024-05-01T10:30:00Z tags[0]=a tags[1]=b user/age=-31 paid=true
+id=0 price:0 day=1970-01-01 at=2024-05-01T10:30:00Z paid=false
 `},
 		{columns(t)[:100], Options{}, "not a Parquet file"},
 		{workbook(t)[:100], Options{}, "the file is no workbook of Excel"},

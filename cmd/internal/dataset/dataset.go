@@ -122,7 +122,7 @@ func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
 	switch magic, _ := lines.text.Peek(4); {
 	case o.Format == Parquet || string(magic) == "PAR1" && lines.binary():
 		d.format = Parquet
-		return d, d.openParquet(r)
+		return d, d.openParquet(r, o)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
 		d.format = XLSX
 		return d, d.openWorkbook(o)

@@ -18,6 +18,7 @@ const (
 	rowNames     remark = "has one name less than the rows have fields, so the first field is the name of the row"
 	rowsInQuotes remark = "has a value in quotes with several lines that look like rows; if they are, add --quotes no"
 	importance   remark = "has an importance weight, which is ignored"
+	binaryValue  remark = "has bytes that are no text, which count as missing"
 	totals       remark = "skipped as the totals of a table"
 	noResult     remark = "has a formula without a stored result, which counts as missing; recalculate and save the workbook in a spreadsheet program"
 	zeroResult   remark = "has a formula that seems not to be calculated, because all have the result 0; recalculate and save the workbook in a spreadsheet program"

@@ -14,3 +14,21 @@ func localTime(t time.Time) string {
 
 // timeOfDay writes a time that is stored as if in UTC, without its date.
 func timeOfDay(t time.Time) string { return t.UTC().Format("15:04:05.999999") }
+
+// zonedTime writes a time with its offset in a zone, or as a local time if that is nil.
+func zonedTime(t time.Time, zone *time.Location) string {
+	if zone == nil {
+		return localTime(t)
+	}
+	return t.In(zone).Format("2006-01-02T15:04:05.999999Z07:00")
+}
+
+// zoneNamed returns a zone such as Asia/Tokyo or +09:00, or nil if it is not known.
+func zoneNamed(name string) *time.Location {
+	if t, err := time.Parse("Z07:00", name); err == nil {
+		_, offset := t.Zone()
+		return time.FixedZone(name, offset)
+	}
+	zone, _ := time.LoadLocation(name)
+	return zone
+}

@@ -1,0 +1,100 @@
+package dataset
+
+import (
+	"encoding/base64"
+	"encoding/binary"
+	"math"
+)
+
+// arrowType is what Parquet's own types do not say about a column. Writers that are based on Apache
+// Arrow, such as pandas and Polars, add it to the metadata.
+type arrowType struct {
+	zone      string  // of a timestamp
+	perSecond float64 // units of a duration; 0 for other types
+}
+
+// Positions of fields in tables, and values, from Message.fbs and Schema.fbs of Apache Arrow.
+const (
+	messageHeader                         = 2
+	schemaFields                          = 1
+	fieldTypeID, fieldType, fieldChildren = 2, 3, 5
+	timestampID, timestampZone            = 10, 1
+	durationID, durationUnit              = 18, 0
+)
+
+// arrowTypes returns the types of the n leaves of a schema in base64. They are all zero if it is
+// absent or damaged.
+func arrowTypes(schema string, n int) (types []arrowType) {
+	defer func() {
+		if recover() != nil || len(types) != n { // after an offset beyond the end
+			types = make([]arrowType, n)
+		}
+	}()
+	b, _ := base64.StdEncoding.DecodeString(schema)
+	if len(b) < 8 {
+		return nil
+	}
+	if binary.LittleEndian.Uint32(b) == math.MaxUint32 { // newer writers put this before the length
+		b = b[4:]
+	}
+	f := flatbuffer(b[4:])
+	left := len(f) / 4 // fields; more can only be visited if offsets are shared
+	var visit func(vector, depth int)
+	visit = func(vector, depth int) {
+		for i := 0; i < f.uint32(vector) && left > 0 && depth < math.MaxUint8; i++ {
+			left--
+			field := f.follow(vector + 4 + 4*i)
+			if children := f.child(field, fieldChildren); children != 0 && f.uint32(children) > 0 {
+				visit(children, depth+1)
+			} else {
+				types = append(types, f.arrowType(field))
+			}
+		}
+	}
+	visit(f.child(f.child(f.follow(0), messageHeader), schemaFields), 0)
+	return types
+}
+
+func (f flatbuffer) arrowType(field int) (t arrowType) {
+	switch typ := f.child(field, fieldType); f[f.member(field, fieldTypeID)] {
+	case timestampID:
+		const maxZone = 64
+		if zone := f.child(typ, timestampZone); zone != 0 {
+			t.zone = string(f[zone+4:][:min(f.uint32(zone), maxZone)])
+		}
+	case durationID:
+		t.perSecond = 1e3
+		if unit := f.member(typ, durationUnit); unit != 0 {
+			t.perSecond = []float64{1, 1e3, 1e6, 1e9}[f.uint16(unit)]
+		}
+	}
+	return t
+}
+
+// flatbuffer is data in the format of FlatBuffers. Its methods take and return positions, and panic
+// if they are out of range.
+type flatbuffer []byte
+
+func (f flatbuffer) uint16(at int) int { return int(binary.LittleEndian.Uint16(f[at:])) }
+
+func (f flatbuffer) uint32(at int) int { return int(binary.LittleEndian.Uint32(f[at:])) }
+
+// follow returns what an offset points to.
+func (f flatbuffer) follow(at int) int { return at + f.uint32(at) }
+
+// member returns the field of a table with an index, or 0 if it is absent.
+func (f flatbuffer) member(table, index int) int {
+	vtable := table - int(int32(f.uint32(table)))
+	if entry := 4 + 2*index; entry < f.uint16(vtable) && f.uint16(vtable+entry) != 0 {
+		return table + f.uint16(vtable+entry)
+	}
+	return 0
+}
+
+// child returns the table, vector or string in a field of a table, or 0 if it is absent.
+func (f flatbuffer) child(table, index int) int {
+	if at := f.member(table, index); at != 0 {
+		return f.follow(at)
+	}
+	return 0
+}

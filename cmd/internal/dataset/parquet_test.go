@@ -1,0 +1,139 @@
+package dataset
+
+import (
+	"bytes"
+	"encoding/base64"
+	"encoding/binary"
+	"io"
+	"math"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/format"
+)
+
+// stored returns a Parquet file with one column v, and a row for each value.
+func stored(t *testing.T, node parquet.Node, arrow []byte, values ...any) io.Reader {
+	t.Helper()
+	var b bytes.Buffer
+	w := parquet.NewWriter(&b, parquet.NewSchema("t", parquet.Group{"v": node}), parquet.KeyValueMetadata("ARROW:schema", base64.StdEncoding.EncodeToString(arrow)))
+	for _, v := range values {
+		if _, err := w.WriteRows([]parquet.Row{{parquet.ValueOf(v).Level(0, 0, 0)}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return bytes.NewReader(b.Bytes())
+}
+
+// flatTable encodes an offset and the table of FlatBuffers that it points to. A field is nil, an int,
+// or an offset with what it points to.
+func flatTable(fields ...any) []byte {
+	le, n := binary.LittleEndian, len(fields)
+	b := le.AppendUint16(le.AppendUint16(le.AppendUint32(nil, uint32(8+2*n)), uint16(4+2*n)), uint16(4+4*n))
+	table := append(le.AppendUint32(nil, uint32(4+2*n)), make([]byte, 4*n)...)
+	for i, field := range fields {
+		at := 4 + 4*i
+		switch field := field.(type) {
+		case int:
+			le.PutUint32(table[at:], uint32(field))
+		case []byte:
+			le.PutUint32(table[at:], uint32(len(table)-at)+le.Uint32(field))
+			table = append(table, field...)
+		default:
+			at = 0
+		}
+		b = le.AppendUint16(b, uint16(at))
+	}
+	return append(b, table...)
+}
+
+// flatVector encodes an offset and the vector of n elements that it points to.
+func flatVector(n int, elements []byte) []byte {
+	return append([]byte{4, 0, 0, 0, byte(n), 0, 0, 0}, elements...)
+}
+
+// arrowSchema returns the message for a schema with one field of a type.
+func arrowSchema(id int, typ ...any) []byte {
+	schema := flatTable(nil, flatVector(1, flatTable(nil, nil, id, flatTable(typ...))))
+	return slices.Concat([]byte{255, 255, 255, 255, 0, 0, 0, 0}, flatTable(4, 1, schema))
+}
+
+// halfType is FLOAT16, for which parquet-go has no constructor.
+type halfType struct{ parquet.Type }
+
+func (halfType) LogicalType() *format.LogicalType {
+	return &format.LogicalType{Value: &format.Float16Type{}}
+}
+
+func TestParquetTypes(t *testing.T) {
+	zone := func(name string) []byte { return arrowSchema(10, 2, flatVector(len(name), []byte(name))) }
+	at, instant := []any{time.Date(2024, 6, 24, 0, 0, 0, 0, time.UTC).UnixMicro()}, parquet.Timestamp(parquet.Microsecond)
+	id := [16]byte{8: 0x11, 0x22, 0x10, 0xf4, 0x7d, 0xe9, 0x81, 0x15}
+	for name, test := range map[string]struct {
+		node   parquet.Node
+		arrow  []byte
+		values []any
+		want   string
+	}{
+		"float16":          {parquet.Leaf(halfType{parquet.FixedLenByteArrayType(2)}), nil, []any{[2]byte{0x18, 0x39}, [2]byte{0, 0xc0}, [2]byte{1, 0}, [2]byte{}, [2]byte{0, 0x7e}}, "v:0.6367\nv:-2\nv:6e-08\nv:0\n\n"},
+		"time in ms":       {parquet.Time(parquet.Millisecond), nil, []any{int32(52200000)}, "v=14:30:00\n"},
+		"time in ns":       {parquet.Time(parquet.Nanosecond), nil, []any{int64(52200.5e9)}, "v=14:30:00.5\n"},
+		"duration in s":    {parquet.Int(64), arrowSchema(18, 0), []any{int64(108000)}, "v:108000\n"},
+		"duration in ms":   {parquet.Int(64), arrowSchema(18), []any{int64(108000e3)}, "v:108000\n"},
+		"duration in ns":   {parquet.Int(64), arrowSchema(18, 3), []any{int64(-1.5e9)}, "v:-1.5\n"},
+		"interval":         {parquet.IntervalNode(), nil, []any{[12]byte{0: 1, 4: 2, 8: 250}}, "v:2.76480025e+06\n"},
+		"local time":       {parquet.TimestampAdjusted(parquet.Microsecond, false), arrowSchema(10, 2), at, "v=2024-06-24\n"},
+		"instant":          {instant, nil, at, "v=2024-06-24T00:00:00Z\n"},
+		"offset":           {instant, zone("-03:30"), at, "v=2024-06-23T20:30:00-03:30\n"},
+		"damaged metadata": {instant, zone("-03:30")[:40], at, "v=2024-06-24T00:00:00Z\n"},
+		"unknown zone":     {instant, zone("Mars"), at, "v=2024-06-24T00:00:00Z\n! this machine does not know the time zone \"Mars\", so its times are in UTC\n"},
+		"decimal id":       {parquet.Decimal(0, 38, parquet.FixedLenByteArrayType(16)), nil, []any{id}, "v=1234567890123456789\n"},
+		"decimal":          {parquet.Decimal(3, 4, parquet.FixedLenByteArrayType(2)), nil, []any{[2]byte{0xff, 0xfb}, [2]byte{4, 0x65}}, "v:-0.005\nv:1.125\n"},
+		"uuid":             {parquet.UUID(), nil, []any{id}, "v=00000000-0000-0000-1122-10f47de98115\n"},
+		"bytes":            {parquet.Leaf(parquet.ByteArrayType), nil, []any{"abc", "\xff"}, "v=abc\n\n! line 2 (\"v\"): " + string(binaryValue) + "\n"},
+	} {
+		t.Run(name, func(t *testing.T) { expect(t, stored(t, test.node, test.arrow, test.values...), Options{}, test.want) })
+	}
+	if _, err := time.LoadLocation("Asia/Tokyo"); err == nil {
+		expect(t, stored(t, instant, zone("Asia/Tokyo"), at...), Options{}, "v=2024-06-24T09:00:00+09:00\n")
+	}
+}
+
+// Numbers of half precision stay different and in order.
+func TestFloat16(t *testing.T) {
+	for bits := range uint16(0x7bff) {
+		if x, next := float16(bits), float16(bits+1); !(x < next) || float16(bits|0x8000) != -x || math.IsInf(next, 0) {
+			t.Fatalf("%#x is %v, and the next %v", bits, x, next)
+		}
+	}
+}
+
+func TestParquetNamesAreThoseOfJSON(t *testing.T) {
+	type part struct {
+		A *string  `parquet:"a"`
+		B []string `parquet:"b,list"`
+	}
+	type row struct {
+		Map    map[string]string            `parquet:"mp"`
+		Maps   map[string]map[int32]float64 `parquet:"mm"`
+		Lists  [][]string                   `parquet:"ll,list"`
+		Parts  []part                       `parquet:"parts,list"`
+		Legacy []part                       `parquet:"list"`
+	}
+	var b bytes.Buffer
+	err := parquet.Write(&b, []row{
+		{map[string]string{"a": "x", "b": "y"}, map[string]map[int32]float64{"p": {7: 0.5}, "q": {8: 1.5}}, [][]string{{"a", "b"}, {}, {"c"}}, nil, nil},
+		{map[string]string{"b": "z"}, nil, nil, []part{{nil, []string{"u"}}, {new("v"), []string{"w", "x"}}}, []part{{A: new("y")}}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	expect(t, bytes.NewReader(b.Bytes()), Options{}, `mp/a=x mp/b=y mm/p/7:0.5 mm/q/8:1.5 ll[0][0]=a ll[0][1]=b ll[2][0]=c
+mp/b=z parts[1]/a=v parts[0]/b[0]=u parts[1]/b[0]=w parts[1]/b[1]=x list[0]/a=y
+`)
+}
