@@ -66,7 +66,7 @@ type Options struct {
 	Skip         int    // lines before the table
 	NoQuotes     bool   // quotation marks are ordinary characters
 	SkipBadLines bool   // instead of failing at a line that is malformed
-	NoFields     bool   // rows need no Fields, which saves time
+	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
 }
 
 // Kind is what a file says about the type of a value.
@@ -91,7 +91,8 @@ type Value struct {
 type Row struct {
 	Line   int     // in which it begins, from 1
 	Values []Value // without missing ones
-	// Fields are those of a table as they were written, by column; nil for other formats.
+	// Fields are the row as it was written. A table has one for each column, and Parquet one for each
+	// outside of lists and maps. JSON has a name and a literal for each value, and VW the tag, if any.
 	Fields []string
 }
 
@@ -149,11 +150,11 @@ func (d *Reader) openText(o Options) error {
 	case CSV, TSV:
 		err = d.openTable(start, o)
 	case JSON:
-		d.openJSON()
+		d.openJSON(start, o)
 	case LIBSVM:
-		d.openSparse(d.libsvm, o.SkipBadLines)
+		d.openSparse(d.libsvm, o)
 	case VW:
-		d.openSparse(d.vw, o.SkipBadLines)
+		d.openSparse(d.vw, o)
 	default:
 		err = fmt.Errorf("there is no format %q; the formats are %q", d.format, Formats())
 	}

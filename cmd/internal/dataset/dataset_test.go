@@ -124,7 +124,8 @@ func TestForms(t *testing.T) {
 		{with("   "), Options{}, nil},
 		{with(" , "), Options{}, nil},
 		{with(":"), Options{Separator: ':'}, nil},
-		{head + "  \n" + body + ",,\n,,\n", Options{}, nil},
+		{head + "  \n" + body + ",,\n,,\n", Options{NoFields: true}, nil},
+		{head + "  \n" + body + ",,\n,,\n\n", Options{}, []string{"line 6: " + string(emptyEnd)}},
 		{head + strings.ReplaceAll(body, "\n", ",\n"), Options{}, nil},
 		{"Sales report\n\n" + head + body, Options{}, []string{`line 1 ("Sales report"): skipped before the table`}},
 		{"Sales, by color\nExported:,2024-05-01\n" + head + body, Options{}, []string{`line 1 ("Sales, by color"): skipped before the table; also line 2`}},
@@ -188,7 +189,7 @@ func TestUnusualValues(t *testing.T) {
 		{`{"0": {"a": 1, "b": 2}, "1": {"a": 3, "b": 4}}`, Options{}, "a:1 b:2\na:3 b:4\n"},
 		{`{"a": [1, 3], "b": [2, 4]}`, Options{}, "a:1 b:2\na:3 b:4\n"},
 		{`{"columns": ["a", 5], "index": [0], "data": [[1, 2]]}`, Options{}, "a:1 5:2\n"},
-		{`{"count": 2, "items": [{"a": 1}, {"a": 2}]}`, Options{}, "a:1\na:2\n"},
+		{`{"count": 2, "items": [{"a": 1}, {"a": 2}]}`, Options{}, "a:1\na:2\n! the rows are the objects in \"items\"; the members beside it were skipped\n"},
 		{`{"a": [1, 3], "b": [2, 4]} {"c": 1}`, Options{}, "a[0]:1 a[1]:3 b[0]:2 b[1]:4\nc:1\n"},
 		{`{"from": {"x": 1, "y": 2}, "to": {"x": 3, "y": 4}}`, Options{}, "from/x:1 from/y:2 to/x:3 to/y:4\n"},
 

@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"slices"
 	"strconv"
+	"strings"
 )
 
 // member is a member of a JSON object, or an element of an array with its index as its name.
@@ -32,9 +33,12 @@ func membersOf(value []byte) (all []member) {
 }
 
 // tableRows returns the rows of an object that is a whole table, as pandas and web services write
-// them, or nil if it may be a row.
-func tableRows(object []byte) []json.RawMessage {
+// them, or nil if it may be a row. If the rows are an array among other members, among is its name.
+func tableRows(object []byte, known []string) (rows []json.RawMessage, among string) {
 	all := membersOf(object)
+	if hasKnownMember(all, known) {
+		return nil, ""
+	}
 	named := func(name string) []member {
 		if i := slices.IndexFunc(all, func(m member) bool { return m.name == name }); i >= 0 {
 			return membersOf(all[i].value)
@@ -42,18 +46,39 @@ func tableRows(object []byte) []json.RawMessage {
 		return nil
 	}
 	if columns, data := named("columns"), named("data"); len(columns) > 0 && len(data) > 0 && data[0].value[0] == '[' {
-		return splitRows(columns, data)
+		return splitRows(columns, data), ""
 	}
 	var lists [][]member
 	for _, m := range all {
 		if list := membersOf(m.value); m.value[0] == '[' && len(list) > 0 && list[0].value[0] == '{' {
-			lists = append(lists, list)
+			lists, among = append(lists, list), m.name
 		}
 	}
-	if len(lists) == 1 {
-		return valuesOf(lists[0])
+	switch {
+	case len(lists) != 1:
+		return nestedRows(all), ""
+	case len(all) == 1:
+		among = ""
 	}
-	return nestedRows(all)
+	return valuesOf(lists[0]), among
+}
+
+// hasKnownMember reports whether members would give a row one of some columns: as a plain value, or as
+// the start of a name such as parts[0]/price.
+func hasKnownMember(all []member, known []string) bool {
+	plain, nested := map[string]bool{}, map[string]bool{}
+	for _, name := range known {
+		name = strings.ToLower(name)
+		if plain[name] = name != ""; strings.ContainsAny(name, "[/") {
+			nested[name[:strings.IndexAny(name, "[/")]] = true
+		}
+	}
+	return slices.ContainsFunc(all, func(m member) bool {
+		if m.value[0] == '{' || m.value[0] == '[' {
+			return nested[strings.ToLower(m.name)]
+		}
+		return plain[strings.ToLower(m.name)]
+	})
 }
 
 func valuesOf(all []member) (values []json.RawMessage) {
@@ -82,20 +107,23 @@ func splitRows(columns, data []member) (rows []json.RawMessage) {
 
 // nestedRows returns the rows of an object with an array or an object for each column, or with an
 // object for each row. The names of rows must be integers, or more than a table has columns.
+// A single row or column must be an object with an integer as its name or as those of its members.
 func nestedRows(outer []member) (rows []json.RawMessage) {
 	inner := make([][]member, len(outer))
 	for i, m := range outer {
 		inner[i] = membersOf(m.value)
-		if len(inner[i]) < 2 || !slices.EqualFunc(inner[i], inner[0], func(a, b member) bool { return a.name == b.name }) {
+		if len(inner[i]) == 0 || !slices.EqualFunc(inner[i], inner[0], func(a, b member) bool { return a.name == b.name }) {
 			return nil
 		}
 	}
 	switch {
-	case len(outer) < 2:
+	case len(outer) == 0:
 		return nil
 	case !areIntegers(inner[0]) && areIntegers(outer):
 		return valuesOf(outer)
-	case !areIntegers(inner[0]) && len(inner[0]) <= max(len(outer), 10):
+	case !areIntegers(inner[0]) && (len(outer) == 1 || len(inner[0]) <= max(len(outer), 10)):
+		return nil
+	case outer[0].value[0] == '[' && min(len(outer), len(inner[0])) == 1:
 		return nil
 	}
 	for i := range inner[0] {

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"bytes"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -21,6 +22,9 @@ var object = &service.Field{Name: "row", Type: &service.Type{Kind: service.Datum
 type objects struct {
 	*Reader
 	values  splitter
+	known   []string // the names of probable columns
+	lenient bool     // malformed objects are skipped
+	bare    bool     // rows have no Fields
 	started bool
 	line    int               // in which the latest value began
 	pending []json.RawMessage // the remaining rows of a value that is a whole table
@@ -28,27 +32,51 @@ type objects struct {
 	datum   datum.Datum
 }
 
-func (d *Reader) openJSON() {
-	o := &objects{Reader: d, values: splitter{text: d.lines.text, line: d.lines.number + 1, notes: &d.notes}}
+func (d *Reader) openJSON(start []byte, options Options) {
+	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields}
+	o.values = splitter{text: d.lines.text, line: d.lines.number + 1, notes: &d.notes, byLine: o.lenient && isJSONLines(start)}
 	d.named, d.next, d.buffered = true, o.next, func() bool { return len(o.pending) > 0 }
+}
+
+// badRow is an error after which the next row can be read.
+type badRow struct {
+	error
+	text []byte
 }
 
 // next implements Reader.Read.
 func (o *objects) next() (Row, error) {
-	if len(o.pending) == 0 {
-		if err := o.read(); errors.Is(err, io.EOF) {
-			return Row{}, err
-		} else if err != nil {
+	for {
+		row, err := o.row()
+		switch bad, ok := errors.AsType[badRow](err); {
+		case err == nil || errors.Is(err, io.EOF):
+			return row, err
+		case ok && o.lenient:
+			o.notes.add(malformed, o.line, string(bytes.TrimSpace(bad.text)))
+		default:
 			return Row{}, atLine(o.line, err)
+		}
+	}
+}
+
+// row reads the next row, which may be malformed.
+func (o *objects) row() (row Row, err error) {
+	if len(o.pending) == 0 {
+		if err := o.read(); err != nil {
+			return row, err
 		}
 	}
 	one := o.pending[0]
 	o.pending = o.pending[1:]
-	values, err := o.members(one)
-	if err != nil {
-		return Row{}, atLine(o.line, err)
+	if err := o.decode(one); err != nil {
+		return row, badRow{err, one}
 	}
-	return Row{Line: o.line, Values: values}, nil
+	if !o.bare {
+		row.Fields = literals(string(one))
+	}
+	row.Line = o.line
+	row.Values, err = o.members()
+	return row, err
 }
 
 // read makes the rows of the next value pending.
@@ -59,33 +87,37 @@ func (o *objects) read() (err error) {
 	} else if err != nil {
 		return err
 	}
-	one = []byte(decode(string(one)))
+	first := !o.started && !o.values.inArray
+	one, o.started = []byte(decode(string(one))), true
 	if !json.Valid(one) {
-		return fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any)))
+		return badRow{fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any))), one}
 	}
 	o.pending = []json.RawMessage{one}
-	if !o.started && !o.values.inArray {
-		if rows := tableRows(one); len(rows) > 0 && o.values.ended() {
-			o.pending = rows
+	if first {
+		if rows, among := tableRows(one, o.known); len(rows) > 0 && o.values.ended() {
+			if o.pending = rows; among != "" {
+				o.general = append(o.general, fmt.Sprintf("the rows are the objects in %q; the members beside it were skipped", short(among)))
+			}
 		}
 	}
-	o.started = true
 	return nil
 }
 
-// members returns the values of an object. Bytes are left out.
-func (o *objects) members(text []byte) (row []Value, err error) {
+// decode sets the datum to that of an object.
+func (o *objects) decode(text []byte) (err error) {
 	if text[0] != '{' {
-		return nil, errors.New("not a JSON object")
+		return errNoObject
 	}
 	if o.encoded, err = jsonwire.AppendArg(o.encoded[:0], object, text); err != nil {
-		return nil, err
+		return err
 	}
 	r := mpack.NewReader(o.encoded)
-	if err := o.datum.Decode(&r); err != nil {
-		return nil, err
-	}
-	row = make([]Value, 0, len(o.datum.Strings)+len(o.datum.Nums))
+	return o.datum.Decode(&r)
+}
+
+// members returns the values of the datum. Bytes are left out.
+func (o *objects) members() ([]Value, error) {
+	row := make([]Value, 0, len(o.datum.Strings)+len(o.datum.Nums))
 	for _, s := range o.datum.Strings {
 		id, err := o.column(string(s.Key))
 		if err != nil {

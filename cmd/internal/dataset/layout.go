@@ -71,17 +71,34 @@ func namesGroups(first, second []string, rows []record, known []string) bool {
 }
 
 // isHeaderBelow reports whether the first record with all its fields, apart from a first one, comes
-// after the first record, and is certainly a header.
+// after the first record, and is certainly a header. It need not have those of columns that most records
+// leave empty, such as a margin or one with a remark.
 func isHeaderBelow(all []record, width int, o Options) bool {
-	i := slices.IndexFunc(all, func(x record) bool {
-		return len(x.fields) == width && filled(x.fields[1:]) == width-1 && !(isComment(x.text) && filled(x.fields) == 1)
-	})
-	if i <= 0 || o.Header == "no" {
-		return false
+	counts := make([]int, width)
+	for _, x := range all {
+		for i, field := range x.fields[:min(len(x.fields), width)] {
+			if isFilled(field) {
+				counts[i]++
+			}
+		}
 	}
-	header, rows := all[i].fields, all[i+1:]
-	return hasKnownName(header, rows, o.Names) || namesNumbers(header, rows) && namesTexts(header, rows) ||
-		filled(all[0].fields) == 1 && width > 1 && isHeader(header, rows, nil)
+	complete := func(x record, least int) bool {
+		for i := 1; i < len(x.fields); i++ {
+			if !isFilled(x.fields[i]) && counts[i] >= least {
+				return false
+			}
+		}
+		return !(isComment(x.text) && filled(x.fields) == 1)
+	}
+	return o.Header != "no" && slices.ContainsFunc([]int{0, len(all)/2 + 1}, func(least int) bool {
+		i := slices.IndexFunc(all, func(x record) bool { return len(x.fields) == width && complete(x, least) })
+		if i <= 0 {
+			return false
+		}
+		header, rows := all[i].fields, all[i+1:]
+		return hasKnownName(header, rows, o.Names) || namesNumbers(header, rows) && namesTexts(header, rows) ||
+			filled(all[0].fields) == 1 && width > 1 && isHeader(header, rows, nil)
+	})
 }
 
 // hasRowNames reports whether each row begins with a name of its own that the header lacks, as R writes it.

@@ -70,7 +70,7 @@ func (l *lines) peek(some int) ([]byte, error) {
 	var end time.Time
 	for {
 		start, _ := l.text.Peek(l.text.Buffered())
-		breaks := bytes.Count(start, []byte("\n"))
+		breaks := max(bytes.Count(start, []byte("\n")), bytes.Count(start, []byte("\r")))
 		if end.IsZero() && (breaks >= some || breaks > 0 && start[0] == '{') {
 			end = time.Now().Add(samplePause)
 		}
@@ -109,7 +109,7 @@ func (l *lines) await(limit time.Duration) bool {
 	}
 	for end := time.Now().Add(limit); ; {
 		text, _ := l.text.Peek(l.text.Buffered())
-		if len(text) == sample || bytes.IndexByte(bytes.TrimLeft(text, ", \t\r\n"), l.end) >= 0 {
+		if len(text) == sample || bytes.IndexByte(bytes.TrimLeft(text, separators+"\r\n"), l.end) >= 0 {
 			return true
 		}
 		if !l.input.ready(time.Until(end)) {

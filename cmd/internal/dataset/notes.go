@@ -19,6 +19,7 @@ const (
 	rowsInQuotes remark = "has a value in quotes with several lines that look like rows; if they are, add --quotes no"
 	importance   remark = "has an importance weight, which is ignored"
 	binaryValue  remark = "has bytes that are no text, which count as missing"
+	emptyEnd     remark = "skipped with all that follows, because there are no more values"
 	totals       remark = "skipped as the totals of a table"
 	noResult     remark = "has a formula without a stored result, which counts as missing; recalculate and save the workbook in a spreadsheet program"
 	zeroResult   remark = "has a formula that seems not to be calculated, because all have the result 0; recalculate and save the workbook in a spreadsheet program"

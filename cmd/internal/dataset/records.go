@@ -3,6 +3,7 @@ package dataset
 import (
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"unicode/utf8"
 )
@@ -32,27 +33,25 @@ var (
 	errOpenQuote = errors.New("a quotation mark begins a value, but none ends it. If these marks are ordinary characters, add --quotes no")
 )
 
-// read returns the next record that is not blank, or io.EOF.
+// read returns the next record, or io.EOF.
 func (r *records) read() (record, error) {
-	for {
-		line, err := r.lines.read()
-		if err != nil {
-			return record{}, err
-		}
-		if strings.TrimSpace(line) == "" {
-			continue
-		}
-		if len(line) >= maxColumns && strings.Count(line, string(r.separator)) >= maxColumns && r.separator != ' ' {
-			return record{}, atLine(r.number, errColumns)
-		}
-		x := record{line: r.number, text: line}
-		if !r.quotes || !strings.Contains(line, `"`) {
-			x.fields = r.plain(line)
-			return x, nil
-		}
-		return x, r.unquote(&x)
+	line, err := r.lines.read()
+	if err != nil {
+		return record{}, err
 	}
+	if len(line) >= maxColumns && strings.Count(line, string(r.separator)) >= maxColumns && r.separator != ' ' {
+		return record{}, atLine(r.number, errColumns)
+	}
+	x := record{line: r.number, text: line}
+	if !r.quotes || !strings.Contains(line, `"`) {
+		x.fields = r.plain(line)
+		return x, nil
+	}
+	return x, r.unquote(&x)
 }
+
+// isEmpty reports whether a record has only separators and blanks.
+func (x *record) isEmpty() bool { return x.broken == nil && !slices.ContainsFunc(x.fields, isFilled) }
 
 // plain divides a line without regard to quotes.
 func (r *records) plain(line string) []string {

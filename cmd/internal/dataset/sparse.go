@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// openSparse reads formats with a row in each line. lenient skips those that are malformed.
-func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, lenient bool) {
+// openSparse reads formats with a row in each line.
+func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Options) {
 	d.named, d.names = true, []string{"label"}
 	row := sparseRow{Reader: d}
 	d.next = func() (Row, error) {
@@ -19,11 +19,13 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, lenie
 			if line = strings.TrimSpace(line); line == "" || isComment(line) {
 				continue
 			}
-			row.values = nil
+			row.values, row.tag = nil, ""
 			switch err := parse(line, &row); {
+			case err == nil && row.tag != "" && !o.NoFields:
+				return Row{Line: d.lines.number, Values: row.finish(), Fields: []string{row.tag}}, nil
 			case err == nil:
 				return Row{Line: d.lines.number, Values: row.finish()}, nil
-			case lenient:
+			case o.SkipBadLines:
 				row.finish()
 				d.notes.add(malformed, d.lines.number, line)
 			default:
@@ -36,6 +38,7 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, lenie
 // sparseRow collects the values of a row in which a feature may occur several times.
 type sparseRow struct {
 	*Reader
+	tag    string
 	values []Value
 	places []int32    // by column: 1 + the index of its value, or 0
 	words  [][]string // by index of a value; nil for a number
@@ -131,7 +134,7 @@ func (d *Reader) vw(line string, row *sparseRow) error {
 		// A tag begins with an apostrophe or touches the bar. A lone number there can only be meant as a label.
 		_, text := strconv.ParseFloat(words[last], 64)
 		if words[last][0] == '\'' || strings.HasSuffix(about, words[last]) && (last > 0 || text != nil) {
-			words = words[:last]
+			words, row.tag = words[:last], strings.TrimPrefix(words[last], "'")
 		}
 	}
 	if len(words) > 0 {

@@ -13,11 +13,31 @@ type splitter struct {
 	text    *bufio.Reader
 	line    int
 	inArray bool
+	byLine  bool // an object ends with its line, so that reading can continue after a malformed one
 	notes   *notes
 	value   []byte
 }
 
-var errCutOff = errors.New("not JSON: the file ends too early")
+var (
+	errCutOff   = errors.New("not JSON: the file ends too early")
+	errNoObject = errors.New("not a JSON object")
+)
+
+// isJSONLines reports whether the start of a text has more lines with a whole object than lines that
+// look like parts of an array or of an indented object.
+func isJSONLines(start []byte) bool {
+	whole, parts := 0, 0
+	for line := range bytes.Lines(start) {
+		switch line = bytes.TrimSpace(line); {
+		case len(line) == 0:
+		case line[0] == '{' && line[len(line)-1] == '}':
+			whole++
+		case bytes.ContainsAny(line[:1], `"[]}`) || bytes.ContainsAny(line[len(line)-1:], ",[{"):
+			parts++
+		}
+	}
+	return whole > parts
+}
 
 // next returns the next object, which is valid until the next call, and the line in which it begins.
 // NaN and Infinity, which Python writes, become null.
@@ -27,13 +47,18 @@ func (s *splitter) next() (value []byte, line int, err error) {
 		return nil, s.line, errCutOff
 	case err != nil:
 		return nil, s.line, err
+	case c != '{' && s.byLine:
+		return nil, s.line, s.skipLine()
 	case c != '{':
-		return nil, s.line, errors.New("not a JSON object")
+		return nil, s.line, errNoObject
 	}
 	s.value, line = s.value[:0], s.line
 	for depth, quoted, escaped := 0, false, false; ; {
 		c, err := s.text.ReadByte()
 		switch {
+		case s.byLine && (c == '\n' || errors.Is(err, io.EOF)):
+			s.line++
+			return nil, line, badRow{errCutOff, s.value}
 		case errors.Is(err, io.EOF):
 			return nil, line, errCutOff
 		case err != nil:
@@ -60,6 +85,21 @@ func (s *splitter) next() (value []byte, line int, err error) {
 			}
 		}
 	}
+}
+
+// skipLine reads up to the end of a line that has no object, and returns the error for it.
+func (s *splitter) skipLine() error {
+	for s.value = s.value[:0]; len(s.value) <= maxRecord; {
+		switch next, err := s.text.Peek(1); {
+		case errors.Is(err, io.EOF) || err == nil && next[0] == '\n':
+			return badRow{errNoObject, s.value}
+		case err != nil:
+			return fmt.Errorf("read: %w", err)
+		}
+		c, _ := s.text.ReadByte() // which has arrived
+		s.value = append(s.value, c)
+	}
+	return errLong
 }
 
 // withoutNaN replaces a word for a number that is not finite at the end of a text.
@@ -89,7 +129,7 @@ func (s *splitter) skip() (byte, error) {
 			s.line++
 		case c == ' ' || c == '\t' || c == '\r' || c == ',' || c == '\x1e':
 		case c == 0xef || c == 0xbb || c == 0xbf: // a byte order mark where files were joined
-		case c == '[' && !s.inArray, c == ']' && s.inArray:
+		case c == '[' && !s.inArray && !s.byLine, c == ']' && s.inArray:
 			s.inArray = !s.inArray
 		case c == '#' || c == '/' || c == '`':
 			rest, err := s.text.ReadSlice('\n')

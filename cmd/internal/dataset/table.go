@@ -1,7 +1,9 @@
 package dataset
 
 import (
+	"errors"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 
@@ -18,7 +20,10 @@ type table struct {
 	lenient bool // malformed lines are skipped
 	bare    bool // rows have no Fields
 
-	values []Value // of the last row
+	values    []Value // of the last row
+	held      *record // follows empty rows that have not been returned yet
+	empty     int     // their number
+	emptyLine int     // of the first of them
 }
 
 func (d *Reader) newTable(o Options) *table {
@@ -49,7 +54,8 @@ func (d *Reader) openTable(start []byte, o Options) error {
 
 // begin reads the records before the first row.
 func (t *table) begin(l layout) error {
-	t.width, t.separatedBy, t.Reader.next = l.width, t.separator, t.next
+	t.width, t.separatedBy = l.width, t.separator
+	t.Reader.next, t.buffered = t.next, func() bool { return t.held != nil }
 	for i := range l.skipped + l.header + l.units {
 		x, err := t.source.filled()
 		switch {
@@ -85,7 +91,7 @@ type source func() (record, error)
 // filled returns the next record that has more than separators.
 func (next source) filled() (record, error) {
 	for {
-		if x, err := next(); err != nil || x.broken != nil || slices.ContainsFunc(x.fields, isFilled) {
+		if x, err := next(); err != nil || !x.isEmpty() {
 			return x, err
 		}
 	}
@@ -142,9 +148,11 @@ func (d *Reader) name(header []string) error {
 // next implements Reader.Read.
 func (t *table) next() (Row, error) {
 	for {
-		x, err := t.source.filled()
+		x, err := t.record()
 		if err != nil {
 			return Row{}, err
+		} else if x.isEmpty() {
+			return Row{Line: x.line}, nil
 		}
 		if !t.named && !t.started && len(x.fields) > t.width { // it may be longer than the sample, or than other rows
 			err, t.width = t.name(make([]string, len(x.fields)-t.width)), len(x.fields)
@@ -169,6 +177,38 @@ func (t *table) next() (Row, error) {
 			return t.row(x), nil
 		}
 	}
+}
+
+// record returns the next record. If rows have Fields, the empty ones count, too, so that an output has
+// the rows of its input. They are held back until another follows, because spreadsheets pad tables with them.
+func (t *table) record() (record, error) {
+	for t.held == nil {
+		x, err := t.source()
+		switch {
+		case errors.Is(err, io.EOF) && t.empty > 0 && t.width > 1:
+			t.notes.add(emptyEnd, t.emptyLine, "")
+			t.empty = 0
+			return x, err
+		case err != nil:
+			return x, err
+		case !x.isEmpty() || !t.bare && x.text == `""`: // as pandas writes a missing value in a single column
+			if t.empty == 0 {
+				return x, nil
+			}
+			t.held = new(x)
+		case !t.bare && (len(x.fields) > 1 || t.width == 1):
+			if t.empty++; t.empty == 1 {
+				t.emptyLine = x.line
+			}
+		}
+	}
+	if t.empty > 0 {
+		t.empty, t.emptyLine = t.empty-1, t.emptyLine+1
+		return record{line: t.emptyLine - 1}, nil
+	}
+	x := *t.held
+	t.held = nil
+	return x, nil
 }
 
 // row returns the values of a record.

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"cmp"
 	"encoding/csv"
+	"encoding/json"
 	"io"
 	"math"
 	"slices"
@@ -18,16 +19,18 @@ type output struct {
 	text    *bufio.Writer
 	csv     *csv.Writer // nil for JSON
 	rows    *converter
-	width   int      // the number of the input's columns in CSV
-	answers []string // the names of further ones
+	places  map[string]int // of the input's columns in CSV
+	answers []string       // the names of further ones
 	record  []string
 }
 
 func newOutput(w io.Writer, format string, rows *converter, answers []string) *output {
-	o := &output{text: bufio.NewWriter(w), rows: rows, answers: answers}
-	names := rows.Names()
-	if rows.Format().Sparse() { // which may have millions of columns
-		names = []string{"label", "features"}
+	o := &output{text: bufio.NewWriter(w), rows: rows, places: map[string]int{}, answers: answers}
+	var names []string
+	for _, name := range o.inputNames() {
+		if _, ok := o.places[name]; !ok {
+			o.places[name], names = len(names), append(names, name)
+		}
 	}
 	for i := range answers {
 		for slices.Contains(names, answers[i]) {
@@ -35,10 +38,28 @@ func newOutput(w io.Writer, format string, rows *converter, answers []string) *o
 		}
 	}
 	if format == "csv" {
-		o.csv, o.width = csv.NewWriter(o.text), len(names)
+		o.csv = csv.NewWriter(o.text)
 		o.writeRecord(slices.Concat(names, answers))
 	}
 	return o
+}
+
+// inputNames returns the names of the columns in the first rows, possibly several times.
+func (o *output) inputNames() (names []string) {
+	switch o.rows.Format() {
+	case dataset.LIBSVM: // which may have millions of columns
+		return []string{"label", "features"}
+	case dataset.VW:
+		return []string{"label", "tag", "features"}
+	case dataset.JSON:
+		for _, row := range o.rows.ahead.all {
+			for pair := range slices.Chunk(row.Fields, 2) {
+				names = append(names, pair[0])
+			}
+		}
+		return names
+	}
+	return o.rows.Names()
 }
 
 // write writes a row and its answers, which are strings or numbers. flush returns the error.
@@ -47,16 +68,22 @@ func (o *output) write(row dataset.Row, answers []any) {
 		o.writeObject(row, answers)
 		return
 	}
-	o.record = slices.Grow(o.record[:0], o.width)[:o.width]
-	clear(o.record)
-	switch copy(o.record, row.Fields); {
-	case row.Fields != nil:
+	o.record = slices.Grow(o.record[:0], len(o.places))[:len(o.places)]
+	switch clear(o.record); {
+	case o.rows.Format() == dataset.JSON:
+		for pair := range slices.Chunk(row.Fields, 2) {
+			if i, ok := o.places[pair[0]]; ok {
+				o.record[i] = dataset.Unquote(pair[1])
+			}
+		}
 	case o.rows.Format().Sparse():
-		o.record[0], o.record[1] = o.sparseFields(row)
+		copy(o.record[1:], row.Fields)
+		o.record[0], o.record[len(o.record)-1] = o.sparseFields(row)
 	default:
+		copy(o.record, row.Fields)
 		for _, v := range row.Values {
-			if int(v.Column) < o.width {
-				o.record[v.Column] = text(&v)
+			if i := int(v.Column); len(row.Fields) <= i && i < len(o.record) {
+				o.record[i] = text(&v)
 			}
 		}
 	}
@@ -105,26 +132,64 @@ func isFormula(field string) bool {
 
 func (o *output) writeObject(row dataset.Row, answers []any) {
 	separator := "{"
-	member := func(name string, value any) {
-		if x, ok := value.(float64); ok && (math.IsNaN(x) || math.IsInf(x, 0)) {
-			value = nil
-		}
-		o.text.WriteString(separator + encode(name) + ":" + encode(value)) //nolint:errcheck // flush returns it
+	member := func(name, literal string) {
+		o.text.WriteString(separator + encode(name) + ":" + literal) //nolint:errcheck // flush returns it
 		separator = ","
 	}
-	for _, v := range row.Values {
-		var value any = v.Text
-		if x, ok := parse(cell.Point, v.Text); v.Kind == dataset.Number {
-			value = v.Number
-		} else if c := o.rows.column(v.Column); ok && c.Use == asNumber && c.spelling.Notation == cell.Point {
-			value = x
+	switch o.rows.Format() {
+	case dataset.JSON:
+		for pair := range slices.Chunk(row.Fields, 2) {
+			member(pair[0], pair[1])
 		}
-		member(o.rows.Names()[v.Column], value)
+	case dataset.VW:
+		for _, tag := range row.Fields {
+			member("tag", encode(tag))
+		}
+		row.Fields = nil
+		fallthrough
+	default:
+		for _, v := range written(row) {
+			member(o.rows.Names()[v.Column], o.literal(v))
+		}
 	}
 	for i, a := range answers {
-		member(o.answers[i], a)
+		if x, ok := a.(float64); ok && (math.IsNaN(x) || math.IsInf(x, 0)) {
+			a = nil
+		}
+		member(o.answers[i], encode(a))
 	}
 	o.text.WriteString("}\n") //nolint:errcheck // as above
+}
+
+// written returns the values of a row with the texts of their fields, including marks for missing values.
+func written(row dataset.Row) []dataset.Value {
+	all := make([]dataset.Value, len(row.Fields))
+	for _, v := range row.Values {
+		if int(v.Column) < len(row.Fields) {
+			all[v.Column] = v
+		} else {
+			all = append(all, v)
+		}
+	}
+	for i, field := range row.Fields {
+		all[i].Column, all[i].Text = int32(i), strings.TrimSpace(field)
+	}
+	return slices.DeleteFunc(all, func(v dataset.Value) bool { return v.Text == "" && v.Kind != dataset.Number })
+}
+
+// literal returns a value in JSON. A number keeps its digits.
+func (o *output) literal(v dataset.Value) string {
+	x, number := v.Number, v.Kind == dataset.Number
+	if c := o.rows.column(v.Column); !number && c.Use == asNumber && c.spelling.Notation == cell.Point {
+		x, number = parse(cell.Point, v.Text)
+	}
+	switch {
+	case !number:
+		return encode(v.Text)
+	case json.Valid([]byte(v.Text)):
+		return v.Text
+	}
+	return encode(x)
 }
 
 func (o *output) flush() (err error) {
@@ -137,8 +202,15 @@ func (o *output) flush() (err error) {
 
 // warnings names the columns that began too late to be in the header.
 func (o *output) warnings() []string {
-	if names := o.rows.Names(); o.csv != nil && !o.rows.Format().Sparse() && len(names) > o.width {
-		return []string{"the output lacks columns that the first rows do not have; --format json keeps them: " + some(names[o.width:])}
+	if o.csv == nil || o.rows.Format().Sparse() {
+		return nil
 	}
-	return nil
+	late := slices.DeleteFunc(slices.Clone(o.rows.Names()), func(name string) bool {
+		_, ok := o.places[name]
+		return ok
+	})
+	if len(late) == 0 {
+		return nil
+	}
+	return []string{"the output lacks columns that the first rows do not have; --format json keeps them: " + some(late)}
 }

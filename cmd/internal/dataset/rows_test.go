@@ -1,0 +1,100 @@
+package dataset
+
+import (
+	"context"
+	"io"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+)
+
+func TestSingleObject(t *testing.T) {
+	const order = `{"qty": 10, "parts": [{"qty": 1}, {"qty": 2}]}`
+	for _, test := range []struct{ text, known, want string }{
+		{order, "Qty", "qty:10 parts[0]/qty:1 parts[1]/qty:2\n"},
+		{order, "parts[0]/qty", "qty:10 parts[0]/qty:1 parts[1]/qty:2\n"},
+		{`{"parts": [{"qty": 1}, {"qty": 2}]}`, "qty", "qty:1\nqty:2\n"},
+		{`{"a": [1, 3], "b": [2, 4]}`, "a[0]", "a[0]:1 a[1]:3 b[0]:2 b[1]:4\n"},
+		{`{"item": {"0": "c"}, "qty": {"0": 28}}`, "qty", "item=c qty:28\n"},
+		{`{"7": {"item": "c", "qty": 28}}`, "", "item=c qty:28\n"},
+		{`{"qty": {"0": 1, "1": 2}}`, "", "qty:1\nqty:2\n"},
+		{`{"a": [1], "b": [2]}`, "", "a[0]:1 b[0]:2\n"},
+		{`{"a": [1, 2]}`, "", "a[0]:1 a[1]:2\n"},
+		{`{"user": {"age": 1}}`, "", "user/age:1\n"},
+		{`{}`, "", "\n"},
+	} {
+		expect(t, strings.NewReader(test.text), Options{Names: []string{test.known}}, test.want)
+	}
+}
+
+func TestFieldsOfJSON(t *testing.T) {
+	d, err := Open(t.Context(), strings.NewReader(`{"n": 1.0, "\u00e9": {"t": ["a\"}", null, true], "b": {"$base64": "AA=="}}, "z": null, "s": "NA"}`), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	row, err := d.Read()
+	if want := []string{"n", "1.0", "é/t[0]", `"a\"}"`, "é/t[2]", "true", "z", "null", "s", `"NA"`}; err != nil || !slices.Equal(row.Fields, want) {
+		t.Errorf("fields %q, %v, want %q", row.Fields, err, want)
+	}
+}
+
+func TestBadLinesOfJSON(t *testing.T) {
+	const good = "{\"a\": 1}\n"
+	skip := Options{Format: JSON, SkipBadLines: true}
+	for _, bad := range []string{`{'a': 1x}`, `{"a": 1,`, `{"a":`, `{"a": "x`, `{"a": 1e999}`, `Traceback {}`, `[1, 2]`, `5`} {
+		for line, text := range map[string]string{"1": bad + "\n" + good + good, "2": good + bad + "\n" + good, "3": good + good + bad} {
+			expect(t, strings.NewReader(text), skip, "a:1\na:1\n! line "+line+" ("+strconv.Quote(bad)+"): "+string(malformed)+"\n")
+		}
+	}
+	expect(t, strings.NewReader("[\n{\"a\": 1},\n{x},\n{\"a\": 2}\n]\n"), skip, "a:1\na:2\n! line 3 (\"{x}\"): "+string(malformed)+"\n")
+	expect(t, strings.NewReader("{\n \"a\": 1\n}\n{\n \"a\": 2\n}\n"), skip, "a:1\na:2\n")
+}
+
+func TestEmptyRows(t *testing.T) {
+	for text, want := range map[string]string{
+		"a,b\n1,2\n,\n\n\"\",\"\"\n3,4\n\n\n": "a=1 b=2\n\n\na=3 b=4\n",
+		"a\tb\n\t\n1\t2\n":                    "\na=1 b=2\n",
+		"a\n1\n\n2\n\"\"\n3\n\"\"\n\n":        "a=1\n\na=2\n\na=3\n\n",
+	} {
+		expect(t, strings.NewReader(text), Options{}, want)
+		expect(t, strings.NewReader(text), Options{NoFields: true}, strings.Join(strings.FieldsFunc(want, func(r rune) bool { return r == '\n' }), "\n")+"\n")
+	}
+	expect(t, saved(t, sheetOf(t, []any{"a", "b"}, []any{1, 2}, nil, []any{3, 4}, []any{""})), Options{}, "a=1 b=2\n\na=3 b=4\n")
+}
+
+func TestTitleAboveTableWithMargins(t *testing.T) {
+	for _, text := range []string{
+		"Sales,,,,\nitem,qty,price,,\na,1,2,,\nb,3,4,,checked\na,5,6,,\n",
+		"Sales,,,,draft\nitem,qty,price,,\na,1,2,,\nb,3,4,,\na,5,6,,\n",
+		",,Sales,,\n,,item,qty,price\n,,a,1,2\n,,b,3,4\n,,a,5,6\n",
+	} {
+		for _, known := range [][]string{nil, {"price"}} {
+			got, err := render(strings.NewReader(text), Options{Names: known})
+			if err != nil || !strings.HasPrefix(got, "item=a qty=1 price=2\n") || !strings.HasSuffix(got, string(beforeTable)+"\n") {
+				t.Errorf("%q: %v\n%s", text, err, got)
+			}
+		}
+	}
+}
+
+func TestPipeWithCarriageReturns(t *testing.T) {
+	r, w, err := os.Pipe()
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Close()
+	defer w.Close()
+	io.WriteString(w, "a,b\r1,2\r")
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	d, err := Open(ctx, r, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if row, err := d.Read(); err != nil || len(row.Values) != 2 {
+		t.Errorf("%v, %v", row, err)
+	}
+}
