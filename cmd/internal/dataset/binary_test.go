@@ -67,7 +67,7 @@ func TestBinaryFormats(t *testing.T) {
 		options Options
 		want    string
 	}{
-		{workbook(t), Options{}, `price:1234.5678 day=2024-05-01 zip=01234 paid=TRUE note=a, "b"
+		{workbook(t), Options{}, `price=1234.5678 day=2024-05-01 zip=01234 paid=TRUE note=a, "b"
 price=-2 day=2024-05-02T10:30:00 zip=99999 paid=FALSE
 ! only the first sheet was read; --sheet chooses one of ["Other"]
 ! line 1 ("Sales report,,,,"): skipped before the table

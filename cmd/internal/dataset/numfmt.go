@@ -59,9 +59,9 @@ const (
 	maxDays = 2958466 // the end of the year 9999
 )
 
-// text returns the field for the stored value of a numeric cell, with all its digits. fraction reports
-// whether that is a plain number with a decimal point.
-func (f numberFormat) text(stored string, from1904 bool) (text string, fraction bool) {
+// text returns the field for the stored value of a numeric cell, with all its digits. ambiguous reports
+// whether that is a plain number such as 1.125, whose point could be taken for a separator of thousands.
+func (f numberFormat) text(stored string, from1904 bool) (text string, ambiguous bool) {
 	x, ok := cell.Point.Parse(stored)
 	switch {
 	case !ok:
@@ -76,7 +76,8 @@ func (f numberFormat) text(stored string, from1904 bool) (text string, fraction 
 		return strings.Repeat("0", max(f.digits-len(stored), 0)) + stored, false
 	}
 	text = string(cell.AppendNumber(nil, x))
-	return text, strings.Contains(text, ".")
+	other, ok := cell.Comma.Parse(text)
+	return text, ok && other != x
 }
 
 // dateText returns the date or the time of day for a number of days, to the millisecond.

@@ -24,7 +24,7 @@ type record struct {
 	line    int
 	text    string // of the first line
 	fields  []string
-	numbers []bool // which fields a sheet stores as numbers with a fraction; nil in a text
+	numbers []bool // which fields of a sheet are certainly numbers with a decimal point; nil in a text
 	joined  bool   // quotes have joined lines that look like rows
 	broken  error  // why it has no fields
 }

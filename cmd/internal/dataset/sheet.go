@@ -21,8 +21,8 @@ type sheet struct {
 const maxCells = maxWorkbook / 16
 
 type sheetCell struct {
-	text     string
-	fraction bool // it is a number with a decimal point
+	text   string
+	number bool // it is one, which its text alone would leave ambiguous
 }
 
 // sheet reads the sheet with an index.
@@ -103,7 +103,7 @@ func (s *sheet) interpret(b book, part string, n *notes) error {
 			if 0 <= tag.style && tag.style < len(formats) {
 				format = formats[tag.style]
 			}
-			c.text, c.fraction = format.text(strings.TrimSpace(c.text), from1904)
+			c.text, c.number = format.text(strings.TrimSpace(c.text), from1904)
 		}
 	})
 	if placeholders {
@@ -118,7 +118,7 @@ var booleans = map[string]string{"0": "FALSE", "1": "TRUE"}
 func (s *sheet) record(line int) record {
 	x := record{line: line, fields: make([]string, s.width), numbers: make([]bool, s.width)}
 	for i, c := range s.rows[line-1] {
-		x.fields[i], x.numbers[i] = c.text, c.fraction
+		x.fields[i], x.numbers[i] = c.text, c.number
 	}
 	x.text = strings.Join(x.fields, ",")
 	return x

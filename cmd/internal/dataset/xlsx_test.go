@@ -77,9 +77,9 @@ func TestNumberFormats(t *testing.T) {
 		{14.5 / 24, "=14:30:00", []any{"h:mm", "h:mm AM/PM", 18, 21}},
 		{0, "=00:00:00", []any{21}},
 		{1.25, "=108000", []any{"[h]:mm:ss", "[mm]:ss.0", "[Red][S]", 46}},
-		{-1.5 / secondsPerDay, ":-1.5", []any{46}},
+		{-1.5 / secondsPerDay, "=-1.5", []any{46}},
 		{123456789, "=123456789", []any{"000-00-0000", `0"日"`, `0 "marks"`, `0\d`, `General" days"`, `0"%"`, "[Red]0_m", "0 kg", "[$-407]#,##0", ";;;", 11, 49}},
-		{0.75, ":0.75", []any{"?/?", "# ??/??", "0.0E+00", "00", 0, 12}},
+		{0.75, "=0.75", []any{"?/?", "# ??/??", "0.0E+00", "00", 0, 12}},
 		{1.125, ":1.125", []any{0, 2}},
 		{0.64, "=64%", []any{"0%", "0.0 %;[Red]-0.0 %", 9, 10}},
 		{0.07, "=7%", []any{9}},
@@ -128,7 +128,7 @@ func TestFormulaResults(t *testing.T) {
 		want          string
 	}{
 		{`<c><f>A1</f><v/></c>`, `<c t="str"><f>A1</f></c>`, false, "a=1\na=2\n! line 2: " + string(noResult) + "; also line 3\n"},
-		{`<c t="str"><f>""</f><v></v></c>`, `<c><f>A1</f><v>2.5</v></c>`, false, "a=1\na=2 b:2.5\n"},
+		{`<c t="str"><f>""</f><v></v></c>`, `<c><f>A1</f><v>2.5</v></c>`, false, "a=1\na=2 b=2.5\n"},
 		{zero, zero, true, "a=1 b=0\na=2 b=0\n! line 2: " + string(zeroResult) + "; also line 3\n"},
 		{zero, zero, false, "a=1 b=0\na=2 b=0\n"},
 		{zero, `<c><f>A1</f><v>1</v></c>`, true, "a=1 b=0\na=2 b=1\n"},
