@@ -34,7 +34,7 @@ type objects struct {
 
 func (d *Reader) openJSON(start []byte, options Options) {
 	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields}
-	o.values = splitter{text: d.lines.text, line: d.lines.number + 1, notes: &d.notes, byLine: o.lenient && isJSONLines(start)}
+	o.values = splitter{text: d.lines.text, line: d.lines.number + 1, notes: &d.notes, byLine: o.lenient && d.lines.end == '\n' && isJSONLines(start)}
 	d.named, d.next, d.buffered = true, o.next, func() bool { return len(o.pending) > 0 }
 }
 
