@@ -82,7 +82,7 @@ func (s *stats) useless(use string) string {
 	switch {
 	case s.present == 0:
 		return empty
-	case s.present == rows && rows > 1 && (number && numbers.low == numbers.high || !number && len(s.seen) == 1):
+	case s.present == rows && rows > 1 && (number && numbers.low == numbers.high || numbers.n == 0 && len(s.seen) == 1):
 		return alwaysTheSame
 	case number && !numbers.fraction && s.present >= many && s.steps == s.present-1:
 		return "row number"

@@ -42,6 +42,14 @@ func TestColumns(t *testing.T) {
 			}
 			return fmt.Sprintf("%d,%d", i*i%11, i%2)
 		}), "n number 0 to 9 -1"},
+		{"a frequent word", repeat("n,y", 100, func(i int) string {
+			return fmt.Sprintf("%s,%d", []string{"unknown", fmt.Sprint(i * 37 % 101)}[min(i%5, 1)], i%2)
+		}), "n number 1 to 97 -20"},
+		{"a frequent word among codes", repeat("n,y", 100, func(i int) string {
+			return fmt.Sprintf("%s,%d", []string{"timeout", "200", "404", "500", "200"}[i%5], i%2)
+		}), "n text 4 different"},
+		{"a frequent word in JSON", `{"n": 1.5, "m": 1, "y": 0}` + "\n" + `{"n": 2, "m": 2, "y": 1}` + "\n" + `{"n": "no", "m": "no", "y": 1}`,
+			"n number 1.5 to 2 -1, m text 1 different"},
 		{"decimal commas", "n;y\n1,5;a\n2;b\n1.234,25;a\n", "n number 1.5 to 1234.25"},
 		{"thousands", "n,y\n\"1,500\",a\n2,b\n\"1,234,000.5\",a\n", "n number 2 to 1234000"},
 		{"codes", "zip,y\n01234,a\n04321,b\n99999,b\n", "zip text 3 different"},

@@ -12,6 +12,7 @@ import (
 type stats struct {
 	rows, present int
 	placeholders  int // values such as "-", which are missing among numbers and times
+	marks         int // values such as "unknown" among many different numbers
 	times         int
 	words         bool // whether texts can have several words
 	seen          map[string]*tally
@@ -60,7 +61,9 @@ func gather(t *table, label int, decimal string) []stats {
 		}
 	}
 	for i := range all {
-		all[i].rows = len(t.ahead)
+		if all[i].rows = len(t.ahead); i != label {
+			all[i].countMarks()
+		}
 	}
 	if t.Format().Sparse() {
 		addZeros(all)
@@ -181,7 +184,30 @@ func (s *stats) mostly(n int) bool {
 	return n > 0 && float64(n) >= usual*float64(s.present-s.placeholders)
 }
 
-func (s *stats) isNumber() bool { return s.mostly(s.numbers.n) }
+func (s *stats) isNumber() bool { return s.mostly(s.numbers.n + s.marks) }
+
+// maxMarks is how many different texts can be frequent in a column of numbers.
+const maxMarks = 3
+
+// countMarks counts the texts in a column that has mostly numbers, too many different ones for
+// categories, and besides them only a few different texts.
+func (s *stats) countMarks() {
+	if s.isNumber() || 2*s.numbers.n <= s.present {
+		return
+	}
+	texts, n, numbers := 0, 0, 0
+	for value, t := range s.seen {
+		if _, ok := s.number(value); ok {
+			numbers++
+		} else if !t.placeholder {
+			texts, n = texts+1, n+t.n
+		}
+	}
+	uncounted := numbers == 0 && s.numbers.fraction // the file declares them as numbers
+	if texts <= maxMarks && (numbers > fewValues || uncounted) {
+		s.marks = n
+	}
+}
 
 func (s *stats) isTime() bool { return s.mostly(s.times) }
 
