@@ -105,7 +105,7 @@ func isHeaderBelow(all []record, width int, o Options) bool {
 func hasRowNames(all []record, width int) bool {
 	seen := map[string]bool{}
 	for _, x := range all[1:] {
-		if len(x.fields) != width || seen[x.fields[0]] {
+		if len(x.fields) != width || width == 0 || seen[x.fields[0]] {
 			return false
 		}
 		seen[x.fields[0]] = true
