@@ -93,7 +93,11 @@ func (r *run) showClusters(ctx context.Context, p *report) error {
 		if column.Use == asNumber && len(lines) < maxShown {
 			line := []string{cut(column.Name, 40)}
 			for _, c := range p.Clusters {
-				line = append(line, write("regression", c.Means[column.Name]))
+				text := "-" // no row of the cluster has the number
+				if mean, ok := c.Means[column.Name]; ok {
+					text = write("regression", mean)
+				}
+				line = append(line, text)
 			}
 			lines = append(lines, line)
 		}

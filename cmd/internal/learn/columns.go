@@ -37,6 +37,8 @@ type column struct {
 
 	spelling cell.Spelling
 	forced   bool // whether the user or a model has chosen the use
+
+	keepsZeros bool // whether a 0 that is written in a sparse format is sent
 }
 
 // many is the number of values from which on it is no chance that all are different.

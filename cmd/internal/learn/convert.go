@@ -53,8 +53,9 @@ func (c *converter) match(id int32) {
 			index, ok = max(c.label, 0), true
 		case !c.Named():
 			index, ok = i, i < len(c.schema.columns)
-		case !ok && c.Separator() != 0 && len(c.schema.columns) <= manyColumns:
+		case !ok && !c.Format().Sparse() && len(c.schema.columns) <= manyColumns:
 			index, ok = similar(names[i], c.names())
+			ok = ok && !slices.Contains(names, c.schema.columns[index].Name)
 		}
 		if !ok {
 			index = unknown
@@ -87,17 +88,16 @@ func (c *converter) column(id int32) *column {
 func (c *converter) convert(row dataset.Row, bad *problems) example {
 	row.Values = slices.Clone(row.Values) // the next row reuses them
 	x := example{data: make(client.Datum, len(row.Values)), row: row}
-	sparse := c.Format().Sparse()
-	if sparse {
+	if c.Format().Sparse() {
 		for _, name := range c.zeros {
 			x.data[name] = 0.0
 		}
 	}
 	c.read(&x, bad, func(name string, v dataset.Value) {
-		if v.Kind != dataset.Number {
-			x.data[name] = v.Text
-		} else if v.Number != 0 || !sparse { // a written 0 is like an omitted one
+		if v.Kind == dataset.Number {
 			x.data[name] = v.Number
+		} else {
+			x.data[name] = v.Text
 		}
 	})
 	return x
@@ -114,7 +114,7 @@ func (c *converter) read(x *example, bad *problems, add func(name string, v data
 			readable = x.labeled
 		} else if use.Use != leftOut {
 			var value dataset.Value
-			if value, readable = use.value(v); readable {
+			if value, readable = use.value(v); readable && !c.omits(use, &value) {
 				add(use.Name, value)
 			}
 		}

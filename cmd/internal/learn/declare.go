@@ -108,6 +108,21 @@ func (s *schema) listKinds(all []stats) {
 	}
 }
 
+// options returns those with which predict reads a file like the schema, if the model has no declarations.
+func (s *schema) options() (text string) {
+	for _, c := range s.columns {
+		if c.Use == leftOut {
+			text += " --ignore " + quote(c.Name)
+		} else if c.Use == asText && c.forced {
+			text += " --text " + quote(c.Name)
+		}
+	}
+	for _, mark := range s.missing {
+		text += " --missing " + quote(mark)
+	}
+	return text
+}
+
 // manyColumns is the number of columns above which plain numbers are not declared. Models find
 // these out by themselves.
 const manyColumns = 1000
@@ -119,13 +134,8 @@ func hasColumns(text []byte) bool {
 	return ok && edition.Int >= 2
 }
 
-// declare returns a configuration with the kinds of the columns. It does not change one of
-// edition 1, or one that has columns already.
+// declare returns a configuration with the kinds of the columns.
 func (s *schema) declare(text []byte) []byte {
-	v, _ := config.Parse(text)
-	if _, ok := v.Member("columns"); ok || !hasColumns(text) {
-		return text
-	}
 	end := bytes.LastIndexByte(text, '}')
 	b := bytes.NewBuffer(bytes.Clone(bytes.TrimSpace(text[:end])))
 	b.WriteString(",\n  \"columns\": {")

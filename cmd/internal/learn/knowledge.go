@@ -2,6 +2,7 @@ package learn
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math"
 	"slices"
@@ -98,11 +99,21 @@ func (k *knowledge) missing() []string {
 	return nil
 }
 
+var errUnnamed = errors.New("the columns need names, because the features of a sparse format have no order. If the first line has them, add --header yes")
+
+// indexed reports whether the model's columns are the numbered features of LIBSVM text.
+func (k *knowledge) indexed() bool {
+	return k.target() == 0 && k.declared[0].Key == "label" && len(k.declared) > 1 &&
+		!slices.ContainsFunc(k.declared[1:], func(d declared.Column) bool { return strings.Trim(d.Key, "0123456789") != "" })
+}
+
 // keys returns the key of each column of a table. Those without names have the order of the
 // declarations, with or without the label.
 func (k *knowledge) keys(t *table) ([]string, error) {
 	keys, target := slices.Clone(t.Names()), k.target()
 	switch {
+	case !t.Named() && k.indexed():
+		return nil, errUnnamed
 	case !t.Named() && len(k.declared) > 0 && len(k.declared) == len(k.columns):
 		all := k.declared
 		if target >= 0 && len(keys) == len(all)-1 {
@@ -143,15 +154,19 @@ func (k *knowledge) schema(t *table, want choices) (s *schema, warnings []string
 	if err != nil {
 		return nil, nil, err
 	}
-	s.stats = gather(t, s.label, want.decimal)
-	for i, key := range keys {
-		s.columns = append(s.columns, newColumn(key, "", &s.stats[i], true))
+	uses, err := s.chosenUses(t, want)
+	if err != nil {
+		return nil, nil, err
 	}
-	if t.Format().Sparse() && s.label == noLabel {
-		s.columns[0].Use = leftOut
+	want.undeclared = !k.kinds
+	s.stats = gather(t, s.label, want)
+	for i, key := range keys {
+		s.columns = append(s.columns, newColumn(key, uses[i], &s.stats[i], true))
 	}
 	if k.kinds {
 		warnings, err = k.apply(s, t.Format().Sparse(), t.Separator())
+	} else {
+		s.listZeros(t.Format().Sparse())
 	}
 	return s, warnings, err
 }
@@ -173,7 +188,7 @@ func (k *knowledge) apply(s *schema, sparse bool, separator byte) ([]string, err
 		if !ok {
 			own, ok = learned[c.Name[:cell.Base(c.Name)]]
 		}
-		if i == s.label || sparse && i == 0 {
+		if i == s.label || c.forced && c.Use == leftOut || sparse && i == 0 {
 			continue
 		}
 		if !ok && len(learned) < cell.MaxColumns {
@@ -181,6 +196,7 @@ func (k *knowledge) apply(s *schema, sparse bool, separator byte) ([]string, err
 			continue
 		}
 		c.Use, c.forced = useOf(own.Kind), own.Kind != cell.Time.String()
+		c.keepsZeros = own.Declared
 		if present[own.Key] = c.Use != leftOut; own.Declared {
 			c.spelling = s.stats[i].reread(spellings[own.Key], separator)
 		}

@@ -178,6 +178,7 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	default:
 		r.choices.kinds = true
 	}
+	r.undeclared = server != nil || r.compare || r.config != "" && !r.declares(r.given)
 	if typ := cmp.Or(r.typ, r.server); !supervised(typ) && (r.test != "" || r.compare) {
 		return nil, fmt.Errorf("--test and --compare need labels, which the type %s does not have", typ)
 	}
@@ -289,6 +290,10 @@ func (r *run) openTests() error {
 	} else if err != nil {
 		return fmt.Errorf("--test: %w", err)
 	}
+	if t.Format().Sparse() && !tests.Named() {
+		tests.file.Close()
+		return fmt.Errorf("--test: %s: %w", r.test, errUnnamed)
+	}
 	r.tests = r.schema.forTable(tests, r.decimal)
 	return nil
 }
@@ -316,6 +321,9 @@ func (r *run) build(ctx context.Context, p *report) error {
 	}
 	defer best.model.Close()
 	p.conclude(r, best, slices.Collect(maps.Keys(best.learned.labels)))
+	if options := r.schema.options(); !hasColumns(best.config) && options != "" {
+		p.warn(r.file, "the model has edition 1, which does not record how columns are used. For the same answers, predict needs"+options)
+	}
 	if err := r.files.save(ctx, best.model, best.id(), best.config); err != nil {
 		return err
 	}

@@ -35,6 +35,8 @@ Each row is written with its answer as soon as it has arrived. If the file has t
 label, standard error shows how good the answers were.`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` with the right answers, if the model does not name it"},
+			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text: the label, or any for a model of edition 1; can be repeated"},
+			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`, for a model of edition 1; can be repeated"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
 		}, inputFlags(), connect.Flags()),
@@ -77,7 +79,7 @@ func predict(c *cli.Context, args []string) error {
 		return err
 	}
 	defer t.file.Close()
-	s, warnings, err := known.schema(t, choices{label: c.String("label"), decimal: decimal, typ: m.typ})
+	s, warnings, err := known.schema(t, choices{label: c.String("label"), text: c.StringSlice("text"), ignore: c.StringSlice("ignore"), decimal: decimal, typ: m.typ})
 	if err != nil {
 		return fmt.Errorf("%s: %w", args[1], errors.Join(err, t.notes()))
 	}

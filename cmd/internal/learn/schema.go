@@ -40,6 +40,7 @@ type choices struct {
 	typ                   string // of the model, or empty
 	server                string // the type of the server; empty without one
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
+	undeclared            bool   // whether its configuration cannot say which columns are rare
 }
 
 // supervised reports whether a type of model learns from labels.
@@ -66,7 +67,7 @@ func newSchema(t *table, want choices) (*schema, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.stats = gather(t, s.label, want.decimal)
+	s.stats = gather(t, s.label, want)
 	for i, name := range names {
 		// What has been constant so far may change later, and that is what anomalies are.
 		s.columns = append(s.columns, newColumn(name, uses[i], &s.stats[i], t.paused || typ == "anomaly"))

@@ -120,7 +120,7 @@ func (s *schema) forTable(t *table, decimal string) *converter {
 	own := *s
 	own.columns, own.stats = slices.Clone(s.columns), make([]stats, len(s.columns))
 	c := &converter{schema: &own, table: t}
-	for id, stats := range gather(t, noLabel, decimal) {
+	for id, stats := range gather(t, noLabel, choices{decimal: decimal}) {
 		if i := c.index(int32(id)); i != unknown {
 			own.columns[i].spelling = stats.reread(own.columns[i].spelling, t.Separator())
 			own.stats[i] = stats

@@ -35,8 +35,8 @@ type tally struct {
 	time, placeholder bool
 }
 
-// gather returns the stats of a table's columns. decimal is the decimal mark, or empty.
-func gather(t *table, label int, decimal string) []stats {
+// gather returns the stats of a table's columns.
+func gather(t *table, label int, want choices) []stats {
 	all := make([]stats, len(t.Names()))
 	for i, name := range t.Names() {
 		// pandas and R leave the name of their index empty.
@@ -48,7 +48,7 @@ func gather(t *table, label int, decimal string) []stats {
 			all[v.Column].add(v, int(v.Column) == label)
 		}
 	}
-	spell(all, t.Separator(), decimal)
+	spell(all, t.Separator(), want.decimal)
 	parsed := make([]bool, len(all))
 	for i := range all {
 		parsed[i] = all[i].mayHaveNumbers()
@@ -66,7 +66,7 @@ func gather(t *table, label int, decimal string) []stats {
 		}
 	}
 	if t.Format().Sparse() {
-		addZeros(all)
+		addZeros(all, want.undeclared && len(all) <= manyColumns)
 	}
 	return all
 }

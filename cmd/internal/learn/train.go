@@ -44,6 +44,9 @@ func (p *pass) run(ctx context.Context) error {
 	if p.learn && !p.model.remote {
 		most = 1
 	} else if p.learn {
+		if p.rows.whole { // the rows of a batch share one result, so the last third needs several
+			most = min(most, len(p.rows.ahead)/30+1)
+		}
 		var err error
 		if p.before, err = p.model.totals(ctx); err != nil {
 			return err

@@ -78,6 +78,9 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 	for pass := 1; pass < passes && err == nil; pass++ {
 		err = learn.again(ctx)
 	}
+	if err == nil && r.tests != nil {
+		err = r.tests.useZerosOf(ctx, m)
+	}
 	if err == nil && r.tests != nil && r.train.stopped == nil {
 		bar.Clear()
 		bar = progress.New(r.diag, strings.TrimSpace("testing "+method), r.tests.estimate())
@@ -114,12 +117,20 @@ func (r *run) try(ctx context.Context, method string, config []byte, limit time.
 	return t, err
 }
 
-// declaring returns a configuration with the kinds of the columns, unless that would replace the user's file.
+// declaring returns a configuration with the kinds of the columns, if it gets them.
 func (r *run) declaring(config []byte) []byte {
-	if filepath.Clean(r.config) == filepath.Clean(r.files.prefix+configFile) {
+	if !r.declares(config) {
 		return config
 	}
 	return r.schema.declare(config)
+}
+
+// declares reports whether a configuration gets the kinds of the columns: not if it has edition 1 or
+// columns of its own, or if that would replace the user's file.
+func (r *run) declares(text []byte) bool {
+	v, _ := config.Parse(text)
+	_, own := v.Member("columns")
+	return !own && hasColumns(text) && filepath.Clean(r.config) != filepath.Clean(r.files.prefix+configFile)
 }
 
 // patience is how long a method may take when several are compared.

@@ -1,8 +1,10 @@
 package learn
 
 import (
+	"context"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/declared"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -15,11 +17,12 @@ import (
 // dense is the share of the rows in a sparse format from which on a column gets its zeros.
 const dense = 0.25
 
-// addZeros chooses the dense columns of a table in a sparse format, and counts their zeros.
-func addZeros(all []stats) {
+// addZeros chooses the dense columns of a table in a sparse format, and counts their zeros. With
+// every, all columns of numbers are dense.
+func addZeros(all []stats, every bool) {
 	for i := 1; i < len(all); i++ { // after the label
 		s := &all[i]
-		s.rare = float64(s.numbers.n) < dense*float64(s.rows)
+		s.rare = float64(s.numbers.n) < dense*float64(s.rows) && (!every || s.numbers.n == 0)
 		if !s.rare && s.present < s.rows {
 			s.numbers.add(0)
 			s.present++
@@ -33,6 +36,7 @@ func addZeros(all []stats) {
 func (s *schema) listZeros(sparse bool) {
 	top := -1
 	for i, c := range s.columns {
+		s.columns[i].keepsZeros = !s.stats[i].rare
 		switch own := &s.stats[i]; {
 		case c.Use != asNumber || i == s.label:
 		case !own.rare && (sparse || 2*own.present > own.rows):
@@ -46,15 +50,33 @@ func (s *schema) listZeros(sparse bool) {
 	}
 }
 
-// zeros returns the dense columns of a model.
+// zeros returns the dense columns of a model. One that most data had is rare all the same if none had a 0.
 func (k *knowledge) zeros() (keys []string) {
 	most := k.examples()
 	for _, c := range k.columns {
-		if c.Kind == cell.Number.String() && 2*c.Count > most {
+		if c.Kind == cell.Number.String() && (c.Count == most || 2*c.Count > most && c.Min <= 0 && c.Max >= 0) {
 			keys = append(keys, c.Key)
 		}
 	}
 	return keys
+}
+
+// omits reports whether a value is a 0 that a sparse format could have omitted, in a rare column.
+func (c *converter) omits(use *column, v *dataset.Value) bool {
+	return v.Kind == dataset.Number && v.Number == 0 && !use.keepsZeros && c.Format().Sparse()
+}
+
+// useZerosOf makes the rows of a sparse format get the zeros that predict would send to a model.
+func (c *converter) useZerosOf(ctx context.Context, m *model) error {
+	if !c.Format().Sparse() {
+		return nil
+	}
+	known, err := m.knowledge(ctx)
+	if err == nil && known.kinds {
+		own := *c.schema // which other tables may share
+		own.zeros, c.schema = known.zeros(), &own
+	}
+	return err
 }
 
 // zeroMark is the mark for missing values with which a rare column is declared, so that a 0 in a

@@ -76,7 +76,7 @@ func TestZerosInEveryFormat(t *testing.T) {
 	}
 }
 
-// A model with its own declarations does not record which columns are rare, but its counts show them.
+// A model that cannot declare rare columns learns all zeros.
 func TestZerosWithoutDeclarations(t *testing.T) {
 	rare := func(int) float64 { return 0.1 }
 	train, _, _ := sparseTable(1, 1500, 21, rare)
@@ -85,9 +85,52 @@ func TestZerosWithoutDeclarations(t *testing.T) {
 		"own.json": `{"edition": 2, "method": "adaptive", "parameter": {"linear": true}, "columns": {}}`})
 	accuracy := outcomes(t, "", "a.svm", "--config", "own.json", "--test", "b.svm").Results[0].Test.Accuracy
 	right := "Right: " + write("classifier", accuracy)
-	for file, want := range map[string]string{"b.svm": right, "written.svm": right, "b.csv": "never as 0", "other.svm": "no feature"} {
-		if _, stderr := predicted(t, "", "a.jubatus", file, "--header", "yes"); accuracy < 0.8 || !strings.Contains(stderr, want) {
+	for file, want := range map[string]string{"b.svm": right, "written.svm": right, "b.csv": right, "other.svm": "no feature"} {
+		if _, stderr := predicted(t, "", "a.jubatus", file, "--header", "yes", "--label", "label"); accuracy < 0.8 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: the test has %v, and predict\n%swant %s", file, accuracy, stderr, want)
 		}
+	}
+}
+
+// predict reads a file for a model of edition 1 as learn did, given the same options.
+func TestPredictWithFirstEdition(t *testing.T) {
+	mixed := func(j int) float64 { return []float64{0.1, 0.95}[j/2%2] }
+	train, _, _ := sparseTable(1, 1000, 9, mixed)
+	omitted, _, _ := sparseTable(2, 200, 9, mixed)
+	shops := repeat("shop,y", 200, func(i int) string { return fmt.Sprintf("%d,%c", i%10, 'a'+i%2) })
+	folder(t, map[string]string{"a.svm": train, "b.svm": omitted, "a.csv": shops, "b.csv": shops,
+		"first.json": `{"method": "AROW", "parameter": {"regularization_weight": 1.0}, "converter": "auto"}`})
+	for ext, options := range map[string][]string{"svm": {"--ignore", "1"}, "csv": {"--label", "y", "--text", "shop"}} {
+		p := outcomes(t, "", append([]string{"a." + ext, "--config", "first.json", "--test", "b." + ext}, options...)...)
+		_, stderr := predicted(t, "", append([]string{"a.jubatus", "b." + ext}, options...)...)
+		warned := strings.Contains(fmt.Sprint(p.Warnings), "predict needs "+strings.Join(options[len(options)-2:], " "))
+		if accuracy := p.Results[0].Test.Accuracy; accuracy < 0.8 || !strings.Contains(stderr, "Right: "+write("classifier", accuracy)) || !warned {
+			t.Errorf("%s: %+v\n%s", ext, p, stderr)
+		}
+	}
+}
+
+func TestSparseFeaturesHaveNoOrder(t *testing.T) {
+	train, _, table := sparseTable(1, 100, 6, func(int) float64 { return 0.5 })
+	_, rows, _ := strings.Cut(table, "\n")
+	folder(t, map[string]string{"a.svm": train, "b.csv": rows})
+	outcomes(t, "", "a.svm")
+	for _, args := range []string{"predict a.jubatus b.csv", "learn a.svm --test b.csv"} {
+		if code, _, stderr := executeAny("", strings.Fields(args)...); code != 1 || !strings.Contains(stderr, "the columns need names") {
+			t.Errorf("%s: code %d, %s", args, code, stderr)
+		}
+	}
+}
+
+// The zeros of a column that only some rows had count if they are written.
+func TestWrittenZerosOfColumnWithGaps(t *testing.T) {
+	values := []string{"", "0", "", "5", ""}
+	table := repeat("a,b,label", 500, func(i int) string {
+		return fmt.Sprintf("%s,%d,%d", values[i%5], 1+i*i%7, map[bool]int{true: 1}[i%5 == 1])
+	})
+	folder(t, map[string]string{"a.csv": table, "b.vw": "1 | a:0 b:2\n0 | a:5 b:2\n"})
+	p := outcomes(t, "", "a.csv", "--label", "label", "--test", "b.vw")
+	if _, stderr := predicted(t, "", "a.jubatus", "b.vw"); p.Results[0].Test.Accuracy != 1 || !strings.Contains(stderr, "Right: 100") {
+		t.Errorf("%+v\n%s", p, stderr)
 	}
 }
