@@ -202,6 +202,7 @@ var groups atomic.Int32
 // permission for that, the limit is an option.
 func launchInGroup(t testing.TB, limit int, name string, args ...string) *process {
 	t.Helper()
+	need.Tools(t, "sh")
 	group, file := filepath.Join("/sys/fs/cgroup/memory", fmt.Sprint("jubatus-test-", os.Getpid(), "-", groups.Add(1))), "memory.limit_in_bytes"
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
 		group, file = strings.Replace(group, "/memory", "", 1), "memory.max"

@@ -109,7 +109,7 @@ func (c *containers) awaitModel(t *testing.T) {
 
 func TestContainers(t *testing.T) {
 	need.System(t)
-	need.Tools(t, "podman", "buildah", "runc", "iptables")
+	need.Tools(t, "podman", "buildah", "runc", "iptables", "mkdir", "rm")
 	if os.Geteuid() != 0 {
 		need.Missing(t, "containers with memory limits need root")
 	}

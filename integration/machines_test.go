@@ -38,7 +38,7 @@ func ownNetwork(t testing.TB) bool {
 		return true
 	}
 	need.Long(t)
-	need.Tools(t, "ip", "unshare", "nsenter")
+	need.Tools(t, "ip", "unshare", "nsenter", "sleep", "true")
 	isolate := []string{"unshare", "--net", "--mount"}
 	if os.Geteuid() != 0 {
 		isolate = append(isolate, "--user", "--map-root-user")

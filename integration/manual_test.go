@@ -25,7 +25,8 @@ var (
 // All commands of the manual work when they are typed in order, and print what it shows.
 func TestManual(t *testing.T) {
 	need.NoRace(t, longScenario)
-	need.Tools(t, "bash", "curl", "python3", "pkill", "pgrep")
+	need.Shell(t)
+	need.Tools(t, "python3", "pkill", "pgrep")
 	t.Parallel()
 	if !ownNetwork(t) { // the default ports are free there
 		return

@@ -49,7 +49,8 @@ func (m *machine) awaitModel(t testing.TB, on ...*machine) {
 // and when all get new addresses, which are those of IPv6.
 func TestModelOnMachines(t *testing.T) {
 	need.System(t)
-	need.Tools(t, "curl", "python3")
+	need.Shell(t)
+	need.Tools(t, "sh", "python3")
 	t.Parallel()
 	if !ownNetwork(t) {
 		return

@@ -17,7 +17,7 @@ import (
 func nodeClient(t *testing.T) string {
 	t.Helper()
 	need.Long(t)
-	need.Tools(t, "npm", "node")
+	need.Tools(t, "npm", "node", "sh")
 	dir, err := installClient()
 	if err != nil {
 		need.Missing(t, "npm could not install the client: "+err.Error())

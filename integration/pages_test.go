@@ -16,7 +16,7 @@ import (
 // The sessions on the engines' pages work as shown, except for another port and
 // without background processes.
 func TestEnginePages(t *testing.T) {
-	need.Tools(t, "bash")
+	need.Shell(t)
 	need.NoRace(t, longScenario)
 	t.Parallel()
 	pages, err := filepath.Glob("../docs/engines/*.md")
@@ -38,7 +38,7 @@ func TestEnginePages(t *testing.T) {
 
 // The sessions on the HTTP page work as shown, too.
 func TestHTTPPage(t *testing.T) {
-	need.Tools(t, "bash", "curl")
+	need.Shell(t)
 	t.Parallel()
 	text, err := os.ReadFile("../docs/http.md")
 	if err != nil {

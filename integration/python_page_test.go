@@ -16,7 +16,8 @@ var snippets = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 func TestPythonPage(t *testing.T) {
 	need.NoRace(t, longScenario)
 	t.Parallel()
-	need.Tools(t, "bash", "curl", "python3")
+	need.Shell(t)
+	need.Tools(t, "python3")
 	page, err := os.ReadFile("../docs/python.md")
 	if err != nil {
 		t.Fatal(err)

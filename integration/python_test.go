@@ -23,7 +23,7 @@ import (
 // python returns a command that runs python3 with the client.
 func python(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
-	need.Tools(t, "python3")
+	need.Tools(t, "python3", "sh") // the client starts servers with sh
 	client, err := filepath.Abs("../rpc/python")
 	if err != nil {
 		t.Fatal(err)

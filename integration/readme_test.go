@@ -18,6 +18,7 @@ import (
 // prints what the README shows.
 func TestReadme(t *testing.T) {
 	need.System(t)
+	need.Shell(t)
 	t.Parallel()
 	if !ownNetwork(t) { // its ports are free there
 		return

@@ -22,6 +22,7 @@ import (
 // network where the addresses are free: with the embedded coordination service,
 // and with ZooKeeper.
 func TestTutorial(t *testing.T) {
+	need.Tools(t, "bash")
 	t.Parallel()
 	const cluster, zookeeper = "--cluster=localhost:2379", "--zookeeper=localhost:2181"
 	for _, location := range []string{cluster, zookeeper} {

@@ -59,6 +59,7 @@ func (m *machine) home() string { return filepath.Join(m.dir, "jubatus", "up") }
 
 func TestUp(t *testing.T) {
 	need.System(t)
+	need.Tools(t, "sh", "curl", "etcdctl")
 	t.Parallel()
 	if !ownNetwork(t) {
 		return

@@ -47,6 +47,7 @@ var coordinations = map[string]func(t testing.TB, s *network) []string{
 // install creates machines with an agent and a proxy each, as documented.
 func install(t testing.TB, coordination func(testing.TB, *network) []string) *installation {
 	t.Helper()
+	need.Tools(t, "bash")
 	x := &installation{network: startNetwork(t, 3)}
 	x.location = coordination(t, x.network)
 	for _, m := range x.machines {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
@@ -73,6 +74,7 @@ func TestDamagedCheckpoint(t *testing.T) {
 // A journal that is damaged where it was synced stops the server, until the command in the message
 // is executed.
 func TestDamagedJournal(t *testing.T) {
+	need.Tools(t, "sh", "truncate")
 	state := filepath.Join(t.TempDir(), "state")
 	s := serve(t, "stat", statConfig, state, begin, func(o *learner.Options) { o.Sync = journal.Always })
 	s.push(t, 0, 100)

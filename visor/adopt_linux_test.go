@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -185,6 +186,7 @@ func TestOutputGoesOn(t *testing.T) {
 // TestStrangersAreNotAdopted writes a state file that a previous agent might
 // have left.
 func TestStrangersAreNotAdopted(t *testing.T) {
+	need.Tools(t, "sleep")
 	stranger := exec.Command("sleep", "60")
 	if err := stranger.Start(); err != nil {
 		t.Fatal(err)

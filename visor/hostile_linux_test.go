@@ -21,7 +21,7 @@ func TestNothingElseIsRun(t *testing.T) {
 	m := newMachine(t, settings{})
 	mark := filepath.Join(t.TempDir(), "mark")
 	program := filepath.Join(t.TempDir(), "jubastat")
-	if err := os.WriteFile(program, []byte("#!/bin/sh\ntouch "+mark+"\n"), 0o700); err != nil {
+	if err := os.WriteFile(program, []byte("#!/bin/sh\n: >"+mark+"\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	t.Chdir(filepath.Dir(program))

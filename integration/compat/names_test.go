@@ -49,9 +49,7 @@ func describeFields(fields []service.Field) string {
 
 func TestPythonNamesAreKept(t *testing.T) {
 	t.Parallel()
-	if _, err := exec.LookPath("python3"); err != nil {
-		need.Missing(t, "install python3 to check the Python client")
-	}
+	need.Tools(t, "python3")
 	cmd := exec.CommandContext(t.Context(), "python3", "-I", "-S", "-B", "testdata/python_names.py", root+"/rpc/python")
 	var stderr strings.Builder
 	cmd.Stderr = &stderr

@@ -22,9 +22,7 @@ func git(args ...string) ([]byte, error) {
 // resolve returns the full name of a commit.
 func resolve(t testing.TB, commit string) string {
 	t.Helper()
-	if _, err := exec.LookPath("git"); err != nil {
-		need.Missing(t, "install git to build the release "+commit)
-	}
+	need.Tools(t, "git")
 	name, err := git("rev-parse", "--verify", commit+"^{commit}")
 	if err != nil {
 		need.Missing(t, "git's history lacks the release "+commit+"; in a shallow clone, run: git fetch --unshallow")

@@ -19,10 +19,11 @@ import (
 // send replies. The test is skipped if that is not possible.
 func strace(t *testing.T, out string) []string {
 	t.Helper()
+	need.Tools(t, "strace", "true")
 	command := []string{"strace", "-f", "-qq", "-ttt", "-y", "-xx", "-s", "10000000", "-e", "signal=none", "--seccomp-bpf",
 		"-e", "trace=openat,write,pwrite64,fsync,renameat,unlinkat,ftruncate", "-o", out}
 	if err := exec.Command("strace", append(command[1:], "true")...).Run(); err != nil {
-		err = fmt.Errorf("simulating power failures needs strace (Debian: apt install strace): %w", err)
+		err = fmt.Errorf("simulating power failures needs the permission to trace processes: %w", err)
 		need.Missing(t, err.Error())
 	}
 	return command

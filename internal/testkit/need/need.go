@@ -4,11 +4,14 @@ package need
 import (
 	"cmp"
 	"flag"
+	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/race"
@@ -30,14 +33,41 @@ func Missing(t testing.TB, what string) {
 	t.Skip(what)
 }
 
-// Tools requires programs on the PATH.
+// Tools requires programs on the PATH. That includes those of POSIX, such as sh and sleep.
 func Tools(t testing.TB, names ...string) {
 	t.Helper()
+	var missing, packages []string
 	for _, name := range names {
 		if _, err := exec.LookPath(name); err != nil {
-			Missing(t, name+" is not installed")
+			missing, packages = append(missing, name), append(packages, debianPackage(name))
 		}
 	}
+	if len(missing) > 0 {
+		slices.Sort(packages)
+		Missing(t, fmt.Sprintf("install %s (Debian: apt install %s)", strings.Join(missing, ", "), strings.Join(slices.Compact(packages), " ")))
+	}
+}
+
+// debianPackage returns the name of the package that has a program.
+func debianPackage(program string) string {
+	switch program {
+	case "cat", "cut", "ls", "mkdir", "paste", "rm", "seq", "sleep", "tail", "tee", "true", "truncate", "uniq":
+		return "coreutils"
+	case "nsenter", "unshare":
+		return "util-linux"
+	case "pgrep", "pkill":
+		return "procps"
+	}
+	return cmp.Or(map[string]string{
+		"etcd": "etcd-server", "etcdctl": "etcd-client", "ip": "iproute2", "nginx": "nginx-light", "node": "nodejs",
+		"promtool": "prometheus", "sh": "dash",
+	}[program], program)
+}
+
+// Shell requires bash and the programs that commands in the documentation use.
+func Shell(t testing.TB) {
+	t.Helper()
+	Tools(t, "bash", "cat", "curl", "cut", "grep", "ls", "mkdir", "paste", "sed", "seq", "sleep", "tail", "tee", "uniq")
 }
 
 // VowpalWabbit requires a Python interpreter that has the module vowpalwabbit, and returns it:

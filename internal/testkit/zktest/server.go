@@ -94,7 +94,7 @@ func StartAt(t testing.TB, port int) *Server {
 // find returns the class path of an installed ZooKeeper.
 func find() (string, error) {
 	if _, err := exec.LookPath("java"); err != nil {
-		return "", fmt.Errorf("ZooKeeper tests need Java: %w", err)
+		return "", fmt.Errorf("ZooKeeper tests need Java (Debian: apt install zookeeper): %w", err)
 	}
 	if path := os.Getenv("JUBATUS_TEST_ZOOKEEPER_CLASSPATH"); path != "" {
 		return path, nil
