@@ -12,8 +12,19 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
 )
 
-// latestRelease is the commit of the latest release. .ci/api names it, too.
-const latestRelease = "e1f43a6"
+// release is one from which a running cluster can be upgraded.
+type release struct {
+	commit    string
+	config    string // of the cluster in TestRollingUpgrade
+	manifests bool   // whether it supports them
+}
+
+// releases has all of them. .ci/api names them, too.
+var releases = []release{
+	// This method learns few weights, although each update has a label of its own.
+	{"e1f43a6", `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n", false},
+	{"272f884", `{"edition": 2, "method": "adaptive"}` + "\n", true},
+}
 
 func git(args ...string) ([]byte, error) {
 	return exec.Command("git", append([]string{"-C", root}, args...)...).Output()

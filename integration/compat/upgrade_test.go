@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"fmt"
+	"maps"
 	"strings"
 	"sync"
 	"syscall"
@@ -14,18 +15,25 @@ import (
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// upgradeConfig learns few weights, although each update has a label of its own.
-const upgradeConfig = `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n"
-
-// A cluster with three slots is upgraded from the latest release as docs/operations.md
+// A cluster with three slots is upgraded from each release as docs/operations.md
 // describes: agents, proxies and servers, one process at a time, while clients train. No call fails.
 func TestRollingUpgrade(t *testing.T) {
-	need.System(t) // it builds the latest release
+	need.System(t) // it builds the releases
 	t.Parallel()
-	old, now := released(t, latestRelease), current(t)
+	for _, r := range releases {
+		t.Run(r.commit, func(t *testing.T) {
+			t.Parallel()
+			upgrade(t, r)
+		})
+	}
+}
+
+func upgrade(t *testing.T, from release) {
+	old, now := released(t, from.commit), current(t)
 	c := newSite(t)
 	var agents, proxies []*process
 	for i := range c.slots {
@@ -34,12 +42,16 @@ func TestRollingUpgrade(t *testing.T) {
 	c.awaitHealth(t, old)
 	dir := t.TempDir()
 	cluster := []string{"-t", "classifier", "-n", clusterName, c.list[0], c.list[1]}
-	old.run(t, "jubaconfig", "-c", "write", "-f", writeFile(t, []byte(upgradeConfig), dir, configFile), cluster)
+	old.run(t, "jubaconfig", "-c", "write", "-f", writeFile(t, []byte(from.config), dir, configFile), cluster)
 	old.run(t, "jubactl", "-c", "start", "-s", "jubaclassifier", "-N", 3, "--interval_sec", 1, "--timeout", 600, cluster)
 	for i := range c.proxyPorts {
 		proxies = append(proxies, c.proxy(t, old, i))
 	}
 	before := c.servers(t)
+	var first manifest.Manifest
+	if from.manifests {
+		first = c.awaitManifest(t)
+	}
 
 	load := startLoad(t, proxies[0].addr, proxies[1].addr)
 	load.awaitProgress(t)
@@ -56,11 +68,16 @@ func TestRollingUpgrade(t *testing.T) {
 		})
 		load.awaitProgress(t)
 	}
-	if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
+	if from.manifests {
+		now.run(t, "cluster", "check", c.list) // the old servers lack nothing that it looks for
+	} else if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
 		t.Errorf("check does not name the old servers: %v: %s", err, out)
 	}
 	old.run(t, "jubactl", "-c", "restart", "-s", "jubaclassifier", "--wait", deadline.Seconds(), cluster)
 	m := c.awaitManifest(t)
+	if from.manifests && (m.Cluster != first.Cluster || m.Epoch != first.Epoch || !maps.Equal(m.Roster, first.Roster)) {
+		t.Errorf("the manifest was %+v, and is %+v", first, m)
+	}
 	load.awaitProgress(t)
 	load.stop()
 
@@ -68,6 +85,9 @@ func TestRollingUpgrade(t *testing.T) {
 	for id, status := range c.servers(t) {
 		if before[id]["pid"] == "" || status["pid"] == before[id]["pid"] {
 			t.Errorf("the server %s was not replaced: its process was %q, and is %q", id, before[id]["pid"], status["pid"])
+		}
+		if got := status["program_version"]; got != version.Program {
+			t.Errorf("the server %s has the version %q, want %s", id, got, version.Program)
 		}
 		if got := m.Roster[status["server_id"]]; got != (manifest.Member{Address: strings.Replace(id, "_", ":", 1), Disk: true}) {
 			t.Errorf("the server %s has the id %q, and the roster is %v", id, status["server_id"], m.Roster)
