@@ -1,12 +1,16 @@
 package compat
 
 import (
+	"encoding/json"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -16,6 +20,8 @@ const (
 	coordDir   = "coord"   // as in --coord_dir
 	lastIDFile = "last_id" // the largest id that the graph's cluster has issued
 	backupFile = "backup.tar"
+
+	manifestFile = "manifest.json" // a copy of the record in etcd, from format 3 on
 )
 
 // resumeEnsemble starts the ensemble of a fixture at a free port. The ports in the names of
@@ -50,7 +56,7 @@ func TestCoordinationData(t *testing.T) {
 // resumeCluster starts the two servers of a fixture, and lets them mix. The first finds its
 // state directory by its name. The second has another port than before, and finds it by the
 // cluster's id.
-func (p program) resumeCluster(t testing.TB, dir string) caller {
+func (p program) resumeCluster(t testing.TB, dir string) (*ensemble, caller) {
 	t.Helper()
 	port := porttest.Reserve(t, 2)
 	e := p.resumeEnsemble(t, dir, portMap{storedServer: port})
@@ -58,14 +64,36 @@ func (p program) resumeCluster(t testing.TB, dir string) caller {
 	first := e.server(t, "classifier", clusterName, port)
 	first.await(t, "the first server has locked its directory", func() bool { return isOpen(first.addr) })
 	mix(t, first, e.server(t, "classifier", clusterName, port+1))
-	return dial(t, first.addr)
+	return e, dial(t, first.addr)
 }
 
 func TestClusterAfterCrash(t *testing.T) {
 	need.Long(t)
 	eachFormat(t, "cluster", func(t *testing.T, dir string) {
-		expectAnswers(t, current(t).resumeCluster(t, dir), dir)
+		e, c := current(t).resumeCluster(t, dir)
+		expectAnswers(t, c, dir)
+		if !strings.HasSuffix(t.Name(), "/format2") {
+			e.expectManifest(t, dir)
+		}
 	})
+}
+
+// expectManifest checks that a resumed cluster has continued its manifest, and not begun another.
+func (e *ensemble) expectManifest(t testing.TB, dir string) {
+	t.Helper()
+	var want struct { // not the program's type, which could lose a field on both sides
+		Cluster string
+		Epoch   struct{ Number uint64 }
+		Roster  map[string]any
+	}
+	check(t, json.Unmarshal(readFile(t, dir, manifestFile), &want))
+	store := manifest.Store{Coordinator: e.tree(t), Type: "classifier", Name: clusterName}
+	got, err := store.Read(t.Context())
+	check(t, err)
+	if got.Legacy || got.Cluster != want.Cluster || got.Epoch.Number != want.Epoch.Number ||
+		!slices.Equal(slices.Sorted(maps.Keys(got.Roster)), slices.Sorted(maps.Keys(want.Roster))) {
+		t.Errorf("the manifest is %+v, want %+v", got.Manifest, want)
+	}
 }
 
 // The key "floor" records what the model had, so that an empty one does not replace it.

@@ -1,8 +1,11 @@
 package compat
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
@@ -38,6 +41,15 @@ func (e *ensemble) server(t testing.TB, engine, name string, port int, args ...a
 func (e *ensemble) proxy(t testing.TB, engine string) *process {
 	t.Helper()
 	return e.listen(t, "juba"+engine+"_proxy", porttest.Reserve(t, 1), e.list, "--coord_slot", "none", "--timeout", 600)
+}
+
+// tree connects to the coordination service.
+func (e *ensemble) tree(t testing.TB) coord.Coordinator {
+	t.Helper()
+	tree, err := etcd.Open(t.Context(), etcd.Config{Endpoints: strings.Split(e.list[1], ",")})
+	check(t, err)
+	t.Cleanup(func() { tree.Close() })
+	return tree
 }
 
 // mix waits until the servers of a cluster have completed a MIX together, and are ready.

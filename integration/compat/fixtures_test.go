@@ -129,6 +129,8 @@ const (
 	storedAgent  = 6400 // its servers have the next ports
 	storedServer = 6500 // the first of those without an agent
 	storedHome   = "/tmp/jubatus-fixture"
+
+	gatewayOffset = 19 // from the agent's port
 )
 
 // portMap maps ports in a fixture to free ones.

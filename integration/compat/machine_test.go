@@ -37,7 +37,7 @@ func TestMachineAfterReboot(t *testing.T) {
 	eachFormat(t, "up", func(t *testing.T, dir string) {
 		p := current(t)
 		p.home = dir
-		server := p.resumeMachine(t, dir)
+		server, _ := p.resumeMachine(t, dir)
 		expectAnswers(t, dial(t, server), dir)
 
 		token := string(readFile(t, dir, tokenFile))
@@ -84,14 +84,17 @@ func getLabels(t testing.TB, server, dir, client, token string) (status int, err
 	return response.StatusCode, response.Body.Close()
 }
 
-// resumeMachine runs "jubatus up" on a fixture, and returns the address of its server. The
-// fixture gets free ports, its present path, another boot id, and present dates in its
-// certificates.
-func (p program) resumeMachine(t testing.TB, dir string) (server string) {
+// resumeMachine runs "jubatus up" on a fixture, and returns the addresses of its first server and
+// its gateway. The fixture gets free ports, its present path, another boot id, and present dates
+// in its certificates.
+func (p program) resumeMachine(t testing.TB, dir string) (server, gateway string) {
 	t.Helper()
 	p.home = dir
-	agent := porttest.Reserve(t, 20)
-	ports := portMap{storedSlot: porttest.Reserve(t, 2), storedAgent: agent, storedAgent + 1: agent + 1}
+	agent := porttest.Reserve(t, gatewayOffset+1)
+	ports := portMap{storedSlot: porttest.Reserve(t, 2)}
+	for i := range gatewayOffset + 1 {
+		ports[storedAgent+i] = agent + i
+	}
 	ports.rename(t, dir)
 	for _, path := range append(glob(t, dir, machineDir, "agent", "*.json"), filepath.Join(dir, machineDir, "machine.json")) {
 		text := ports.replace(bootPattern.ReplaceAllString(string(readFile(t, path)), "an earlier boot"))
@@ -100,7 +103,7 @@ func (p program) resumeMachine(t testing.TB, dir string) (server string) {
 	redate(t, dir)
 	server = address(agent + 1)
 	p.start(t, agent, "up").await(t, "the agent's server is ready", func() bool { return isReady(server) })
-	return server
+	return server, address(agent + gatewayOffset)
 }
 
 // redate signs all certificates in a fixture again with its authority's key, so that they

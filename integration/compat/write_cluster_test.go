@@ -8,16 +8,18 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/coord"
 )
 
 // clusterName is the name of the clusters in fixtures. It must be escaped in file names.
 const clusterName = "kept:1"
 
-// inClusters has the configurations of which clusters are written.
+// inClusters has the configurations of which clusters are written. Backups have the first of each engine.
 var inClusters = []string{
-	"anomaly/lof", "anomaly/tails", "bandit/ucb1", "burst/burst", "classifier/adaptive", "classifier/arow", "clustering/kmeans",
-	"graph/graph_wo_index", "nearest_neighbor/euclid", "recommender/cosine", "recommender/inverted_index", "regression/adaptive",
-	"regression/arow_standard", "stat/stat", "weight/bm25",
+	"anomaly/tails", "anomaly/lof", "bandit/adaptive", "burst/baseline", "classifier/adaptive", "classifier/arow", "clustering/adaptive",
+	"clustering/kmeans", "graph/exact", "graph/graph_wo_index", "nearest_neighbor/euclid", "recommender/items",
+	"recommender/inverted_index", "regression/adaptive_linear", "stat/keys", "weight/auto",
 }
 
 func (w writer) sample(t testing.TB, path string) sample {
@@ -84,7 +86,7 @@ type pair struct {
 // startPair starts a cluster at two ports, and lets it learn and mix.
 func (e *ensemble) startPair(t testing.TB, s sample, port int, dir string) pair {
 	e.configure(t, s, dir)
-	p := pair{script: newScript(t, s.engine)}
+	p := pair{script: newScript(t, s)}
 	for i := range 2 {
 		p.servers = append(p.servers, e.server(t, s.engine, clusterName, port+i))
 		mix(t, p.servers...)
@@ -131,7 +133,7 @@ func (p pair) handOver() []exchange {
 // handOverMethod returns the method with which handOver copies data, if any. Its calls
 // are those of edition 1.
 func (p pair) handOverMethod() string {
-	if *writeEdition > 0 {
+	if p.hasEdition() {
 		return ""
 	}
 	return map[string]string{"graph": "put_nodes_here", "recommender": "put_rows_here"}[p.engine]
@@ -187,6 +189,9 @@ func (w writer) cluster(t *testing.T, dir string) {
 	t.Run("crash", func(t *testing.T) {
 		e := w.found(t, t.TempDir())
 		p := e.startPair(t, w.sample(t, "classifier/arow"), storedServer, dir)
+		call[bool](t, p.proxy, "clear", clusterName) // which begins an epoch
+		p.learn(20)
+		mix(t, p.servers...)
 		e.restartEach(t, p)           // which writes checkpoints, so that MIX raises the floor
 		for _, s := range p.servers { // each has updates that only its journal has
 			sendAll(t, dial(t, s.addr), p.updates(clusterName, 10))
@@ -196,10 +201,16 @@ func (w writer) cluster(t *testing.T, dir string) {
 			status, _ := w.try("jubactl", "-c", "status", "-s", "jubaclassifier", "-t", "classifier", "-n", clusterName, e.list)
 			return status != "" && !strings.Contains(status, fmt.Sprint("_", storedServer)) && !strings.Contains(status, fmt.Sprint("_", storedServer+1))
 		})
+		node, err := e.tree(t).Get(t.Context(), coord.Root+"/actors/classifier/"+clusterName+"/floor")
+		check(t, err)
+		writeFile(t, node.Data, dir, manifestFile)
 		keepEnsemble(t, e.dir, filepath.Join(dir, coordDir))
 		calls = []exchange{newExchange(t, "get_labels", clusterName)}
 	})
-	record(t, dir, calls, func(t *testing.T) caller { return w.resumeCluster(t, copyDir(t, dir)) })
+	record(t, dir, calls, func(t *testing.T) caller {
+		_, c := w.resumeCluster(t, copyDir(t, dir))
+		return c
+	})
 	w.expectRefusal(t, copyDir(t, dir))
 }
 
@@ -219,14 +230,20 @@ func (w writer) backup(t *testing.T, dir string) {
 	}
 }
 
-// up writes the directory of "jubatus up", with a server, a token and two clients'
-// certificates, of which one is revoked.
-func (w writer) up(t *testing.T, dir string) {
+// foundMachine runs "jubatus up" with the directory and the ports that fixtures have.
+func (w *writer) foundMachine(t *testing.T) (agent *process) {
 	check(t, os.Mkdir(storedHome, 0o700))
 	t.Cleanup(func() { check(t, os.RemoveAll(storedHome)) })
 	w.home = storedHome
-	agent := w.start(t, storedAgent, "up", "--address", host, "--port", storedAgent, "--coord_port", storedSlot).ready(t)
-	s := w.sample(t, "classifier/adaptive")
+	return w.start(t, storedAgent, "up", "--address", host, "--port", storedAgent, "--coord_port", storedSlot,
+		"--gateway_port", storedAgent+gatewayOffset).ready(t)
+}
+
+// up writes the directory of "jubatus up", with a server, a token and two clients'
+// certificates, of which one is revoked.
+func (w writer) up(t *testing.T, dir string) {
+	agent := w.foundMachine(t)
+	s := w.sample(t, "classifier/adaptive_linear")
 	w.run(t, "jubaconfig", "-c", "write", "-t", s.engine, "-n", clusterName, "-f", writeFile(t, []byte(s.config), dir, configFile))
 	w.run(t, "jubactl", "-c", "start", "-s", "juba"+s.engine, "-t", s.engine, "-n", clusterName, "-N", 1)
 	token := tokenPattern.FindString(w.run(t, "token", "add", "--role", "write", "--name", "shop"))
@@ -242,9 +259,13 @@ func (w writer) up(t *testing.T, dir string) {
 		return strings.Contains(string(tokens), "shop") && strings.Contains(string(revoked), revokedClient)
 	})
 	agent.await(t, "the server is ready", func() bool { return isReady(address(storedAgent + 1)) })
-	calls := newScript(t, s.engine)
+	calls := newScript(t, s)
 	sendAll(t, dial(t, address(storedAgent+1)), calls.updates(clusterName, 20))
+	mix(t, &process{addr: address(storedAgent + 1)}) // which rounds weights
 	agent.stop(t, syscall.SIGTERM)
 	keepEnsemble(t, machine, filepath.Join(dir, machineDir))
-	record(t, dir, calls.reads(clusterName), func(t *testing.T) caller { return dial(t, w.resumeMachine(t, copyDir(t, dir))) })
+	record(t, dir, calls.reads(clusterName), func(t *testing.T) caller {
+		server, _ := w.resumeMachine(t, copyDir(t, dir))
+		return dial(t, server)
+	})
 }

@@ -62,7 +62,7 @@ func (w writer) numbers(t *testing.T, dir string) {
 		if withNumber(s.engine, "1.0") == nil {
 			return
 		}
-		calls := newScript(t, s.engine)
+		calls := newScript(t, s)
 		before, after, reads := calls.updates("", 12), calls.updates("", 2), calls.reads("")
 		switch s.engine {
 		case "stat":

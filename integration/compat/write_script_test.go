@@ -3,6 +3,7 @@ package compat
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"math"
 	"slices"
 	"strconv"
@@ -14,12 +15,12 @@ import (
 
 // script makes the calls for one engine, the same ones each time.
 type script struct {
+	sample
 	t      testing.TB
-	engine string
 	source *calltest.Source
 }
 
-func newScript(t testing.TB, engine string) script { return script{t, engine, calltest.New(engine, 1)} }
+func newScript(t testing.TB, s sample) script { return script{s, t, calltest.New(s.engine, 1)} }
 
 func (s script) exchange(c calltest.Call, cluster string) exchange {
 	params, err := toJSON(c.Params)
@@ -37,18 +38,57 @@ func (s script) updates(cluster string, n int) (calls []exchange) {
 	case "bandit", "burst": // many of their random calls change nothing
 		n *= 3
 	case "classifier", "regression":
-		if *writeEdition > 0 {
+		if s.hasEdition() {
 			return append(s.table(cluster, 20*n), s.randomUpdates(cluster, n)...)
 		}
 	}
 	return s.randomUpdates(cluster, n)
 }
 
-// tableRow returns a row of a table with a number that depends on it nonlinearly.
-func tableRow(i int) (row []any, y float64) {
-	a, b := float64(i*37%101)/50-1, float64(i*53%89)/44-1
-	texts := [][]string{{"color", []string{"red", "green", "blue"}[i%3]}, {"day", fmt.Sprintf("2026-03-%02d", 1+i%28)}}
-	return []any{texts, [][]any{{"a", a + 1e-3}, {"b", b + 1e-3}}, []any{}}, math.Sin(4*a)*b + float64(i%3)*a + 1e-3
+// tableRow returns a row with a column of each kind, and a number that depends on it nonlinearly.
+func tableRow(i int) (row map[string]any, y float64) {
+	a, b := float64(i*37%101-50)/50+0.001, float64(i*53%89-44)/40+0.001
+	vector := make([]float64, 32)
+	for j := range vector {
+		vector[j] = float64((i%5+1)*(j+1)%7)/8 + 0.0625
+	}
+	return map[string]any{
+		"a": a, "b": b, "vector": vector,
+		"color": []string{"red", "green", "blue"}[i%3],
+		"note":  fmt.Sprintf("The parcel of %d kg came %s in week %d.", i%19, []string{"late", "damaged", "early", "twice"}[i%4], i%11),
+		"day":   fmt.Sprintf("2026-03-%02dT%02d:30:00Z", 1+i%28, i*7%24),
+		"tags":  []string{"new", "gift", "sale", "bulk"}[i%2 : 2+i%3],
+	}, 3*math.Sin(4*a)*b + float64(i%3)*a + 0.001
+}
+
+// datum returns a row as RPC has it.
+func datum(row map[string]any) []any {
+	texts, numbers := [][]any{}, [][]any{}
+	for _, key := range slices.Sorted(maps.Keys(row)) {
+		switch value := row[key].(type) {
+		case string:
+			texts = append(texts, []any{key, value})
+		case float64:
+			numbers = append(numbers, []any{key, value})
+		case []string:
+			for i, x := range value {
+				texts = append(texts, []any{fmt.Sprintf("%s[%d]", key, i), x})
+			}
+		case []float64:
+			for i, x := range value {
+				numbers = append(numbers, []any{fmt.Sprintf("%s[%d]", key, i), x})
+			}
+		}
+	}
+	return []any{texts, numbers, []any{}}
+}
+
+// target returns what an engine should answer for a row of the table.
+func target(engine string, y float64) any {
+	if engine == "classifier" {
+		return map[bool]string{true: "high", false: "low"}[y > 0]
+	}
+	return y
 }
 
 // table returns a call that trains a classifier or regression with enough rows for its network.
@@ -56,12 +96,42 @@ func (s script) table(cluster string, rows int) []exchange {
 	var examples [][]any
 	for i := range rows {
 		row, y := tableRow(i)
-		examples = append(examples, []any{y, row})
-		if s.engine == "classifier" {
-			examples[i][0] = strconv.FormatBool(y > 0)
-		}
+		examples = append(examples, []any{target(s.engine, y), datum(row)})
 	}
 	return []exchange{newExchange(s.t, "train", cluster, examples)}
+}
+
+// tableReads returns calls that ask a classifier or regression about new rows of the table.
+func (s script) tableReads(cluster string) (calls []exchange) {
+	method := map[string]string{"classifier": "classify", "regression": "estimate"}[s.engine]
+	if method == "" || !s.hasEdition() {
+		return nil
+	}
+	for i := range 8 {
+		row, _ := tableRow(1000 + i)
+		calls = append(calls, newExchange(s.t, method, cluster, []any{datum(row)}))
+	}
+	return calls
+}
+
+// expectTable checks that a model has learned each kind of column, and that its answers depend
+// on its network, if it has one.
+func (s script) expectTable(c caller, cluster string) {
+	if s.tableReads(cluster) == nil {
+		return
+	}
+	columns := fmt.Sprint(call[any](s.t, c, "get_columns", cluster))
+	for _, want := range []string{"[a number ", "[color category ", "[note text ", "[day time ", "[tags set ", "[vector vector "} {
+		if !strings.Contains(columns, want) {
+			s.t.Errorf("the columns lack %q: %s", want, columns)
+		}
+	}
+	for _, status := range call[map[string]map[string]string](s.t, c, "get_status", cluster) {
+		share, _ := strconv.ParseFloat(status["network_share"], 64) // 0 without a network
+		if linear := strings.Contains(s.config, `"linear"`); linear != (share == 0) {
+			s.t.Errorf("the network has a share of %v with %s", share, s.config)
+		}
+	}
 }
 
 func (s script) randomUpdates(cluster string, n int) (calls []exchange) {
@@ -78,12 +148,7 @@ func (s script) reads(cluster string) (calls []exchange) {
 	if s.engine == "graph" {
 		return s.graphReads(cluster)
 	}
-	if method := map[string]string{"classifier": "classify", "regression": "estimate"}[s.engine]; method != "" && *writeEdition > 0 {
-		for i := range 8 {
-			row, _ := tableRow(1000 + i)
-			calls = append(calls, newExchange(s.t, method, cluster, []any{row}))
-		}
-	}
+	calls = s.tableReads(cluster)
 	rounds := map[string]int{"stat": 6, "bandit": 4, "burst": 4, "classifier": 3, "regression": 3, "anomaly": 3}[s.engine]
 	for range max(rounds, 2) {
 		for _, c := range s.source.Reads() {

@@ -29,8 +29,11 @@ func TestWriteFixtures(t *testing.T) {
 	}
 	w := writer{released(t, *writeCommit), samples(t, checkout(t, *writeCommit))}
 	folder, fixtures := fmt.Sprint("format", *writeFormat), map[string]func(t *testing.T, dir string){
-		"models": w.models, "numbers": w.numbers, "states": w.states, "coordination": w.coordination,
-		"members": w.members, "cluster": w.cluster, "backup": w.backup, "up": w.up,
+		"models": w.models, "learned": w.learned, "states": w.states, "serve": w.serve, "coordination": w.coordination,
+		"members": w.members, "cluster": w.cluster, "backup": w.backup, "up": w.up, "wanted": w.wanted,
+	}
+	if *writeFormat == 1 { // later releases refuse such numbers
+		fixtures["numbers"] = w.numbers
 	}
 	if *writeEdition > 0 {
 		w.samples = slices.DeleteFunc(w.samples, func(s sample) bool { return !strings.Contains(s.config, fmt.Sprint(`"edition": `, *writeEdition)) })
@@ -71,6 +74,14 @@ type writer struct {
 // sample is a configuration.
 type sample struct{ engine, name, config string }
 
+// hasEdition reports whether the configuration has a later edition than the first.
+func (s sample) hasEdition() bool { return strings.Contains(s.config, `"edition"`) }
+
+// recommended returns the configuration of "jubatus config".
+func (w writer) recommended(t testing.TB, engine string) sample {
+	return sample{engine, "recommended", w.run(t, "config", engine)}
+}
+
 // smallSizes replace parameters of the sample configurations, so that a few calls fill
 // buckets and make unlearners remove rows.
 var smallSizes = map[string]int{
@@ -78,8 +89,8 @@ var smallSizes = map[string]int{
 	"nearest_neighbor_num": 3, "reverse_nearest_neighbor_num": 6,
 }
 
-// samples returns the configurations in a release's documentation, and variants with the
-// unlearner "random", which has none.
+// samples returns the configurations in a release's documentation, and variants that it lacks:
+// with the unlearner "random", and without the network.
 func samples(t *testing.T, source string) (all []sample) {
 	sticky := regexp.MustCompile(`,\s*"sticky_pattern":\s*"[^"]*"`)
 	for _, path := range glob(t, source, "docs/examples/*/*.json") {
@@ -91,6 +102,10 @@ func samples(t *testing.T, source string) (all []sample) {
 		if strings.Contains(s.config, `"lru"`) {
 			config := strings.NewReplacer(`"lru"`, `"random"`, `"max_size"`, `"seed": 1, "max_size"`).Replace(s.config)
 			all = append(all, sample{s.engine, s.name + "_random", sticky.ReplaceAllString(config, "")})
+		}
+		if s.name == "adaptive" && s.hasEdition() && (s.engine == "classifier" || s.engine == "regression") {
+			config := strings.Replace(s.config, `"adaptive"`, `"adaptive", "parameter": {"linear": true}`, 1)
+			all = append(all, sample{s.engine, s.name + "_linear", config})
 		}
 	}
 	return all
@@ -176,14 +191,17 @@ func (w writer) recordModel(t *testing.T, engine, model, dir string, calls []exc
 
 func (w writer) models(t *testing.T, dir string) {
 	w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
-		calls := newScript(t, s.engine)
-		w.recordModel(t, s.engine, w.saveModel(t, s, calls.updates("", 30), dir), dir, calls.reads(""))
+		calls := newScript(t, s)
+		model := w.saveModel(t, s, calls.updates("", 30), dir)
+		_, c := w.standalone(t, s.engine, "-m", model)
+		calls.expectTable(c, "")
+		w.recordModel(t, s.engine, model, dir, calls.reads(""))
 	})
 }
 
 func (w writer) states(t *testing.T, dir string) {
 	w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
-		calls := newScript(t, s.engine)
+		calls := newScript(t, s)
 		config := writeFile(t, []byte(s.config), dir, configFile)
 		// SIGTERM leaves a checkpoint, and SIGKILL a journal.
 		for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
