@@ -21,15 +21,16 @@ const (
 	Vector // an array of numbers that belong together, such as an embedding
 	Binary
 	Ignored
+	Weight // how much an example counts
 )
 
-var kindNames = [...]string{"unknown", "number", "category", "text", "time", "set", "vector", "binary", "ignored"}
+var kindNames = [...]string{"unknown", "number", "category", "text", "time", "set", "vector", "binary", "ignored", "weight"}
 
 // String returns the name of a kind in configurations and answers.
 func (k Kind) String() string { return kindNames[k] }
 
 // Declarable are the kinds that a configuration can give to a column.
-var Declarable = []Kind{Number, Category, Text, Time, Set, Vector, Ignored}
+var Declarable = []Kind{Number, Category, Text, Time, Set, Vector, Ignored, Weight}
 
 // KindNamed returns the declarable kind with a name.
 func KindNamed(name string) (Kind, bool) {

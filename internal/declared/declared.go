@@ -17,6 +17,8 @@ type Column struct {
 	Kind cell.Kind
 	cell.Spelling
 	Target bool // the model predicts this column, which engines ignore
+	// Guessed marks a kind that a program has inferred from some rows. Values that do not fit it are still learned.
+	Guessed bool
 }
 
 // maxMarks is the number of marks for missing values that a column may have.
@@ -34,6 +36,7 @@ func Read(key string, v *config.Value) (Column, error) {
 		notation, noted = o.OptString("notation")
 		c.Unit, _ = o.OptString("unit")
 		c.Target, _ = o.OptBool("target")
+		c.Guessed, _ = o.OptBool("guessed")
 		if err := o.Err(); err != nil {
 			return c, err
 		}
@@ -42,14 +45,17 @@ func Read(key string, v *config.Value) (Column, error) {
 	if c.Kind, ok = cell.KindNamed(kind); !ok {
 		return invalid("the kind of the column %.100q must be one of %q", cell.Declarable)
 	}
-	if c.Notation, ok = cell.NotationNamed(notation); noted && (!ok || c.Kind != cell.Number) {
+	if c.Notation, ok = cell.NotationNamed(notation); noted && (!ok || !c.numeric()) {
 		return invalid("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q or %q", notation, cell.Point, cell.Comma, cell.Grouped)
 	}
-	if c.Unit != "" && c.Kind != cell.Number {
+	if c.Unit != "" && !c.numeric() {
 		return invalid("the column %.100q cannot have a unit: only columns of numbers have one")
 	}
 	if c.Target && c.Kind != cell.Ignored {
 		return invalid(`the column %.100q is the target, so its kind must be "ignored"`)
+	}
+	if c.Guessed && (c.Target || c.Kind == cell.Weight) {
+		return invalid(`the column %.100q cannot be "guessed": it is the target or the weight`)
 	}
 	if list, has := v.Member("missing"); has {
 		if c.Missing, ok = marks(list); !ok {
@@ -58,6 +64,8 @@ func Read(key string, v *config.Value) (Column, error) {
 	}
 	return c, nil
 }
+
+func (c Column) numeric() bool { return c.Kind == cell.Number || c.Kind == cell.Weight }
 
 func marks(list *config.Value) ([]string, bool) {
 	all := []string{}
@@ -95,6 +103,9 @@ func (c Column) String() string {
 	}
 	if c.Target {
 		more += `, "target": true`
+	}
+	if c.Guessed {
+		more += `, "guessed": true`
 	}
 	if more == "" {
 		return fmt.Sprintf("%s: %q", encode(c.Key), c.Kind)

@@ -46,6 +46,10 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 // declare reads the name of a kind, or an object with a kind and a spelling.
 func declare(key string, v *config.Value) (declaration, error) {
 	d, err := declared.Read(key, v)
+	if err == nil && (d.Guessed || d.Kind == cell.Weight) {
+		err = config.Invalid(fmt.Sprintf(`the column %.100q is "guessed" or a weight, which needs a classifier or regression `+
+			`with "edition": 3, the method "adaptive" and the converter "auto"`, key))
+	}
 	if s := d.Spelling; s.Notation != cell.Point || s.Unit != "" || s.Missing != nil {
 		return declaration{d.Kind, &s}, err
 	}

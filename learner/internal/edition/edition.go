@@ -17,6 +17,7 @@ type Edition int
 const (
 	First Edition = 1 + iota
 	Second
+	Third
 )
 
 const key = "edition"
@@ -29,11 +30,11 @@ func Read(cfg *config.Value) (Edition, *config.Value, error) {
 	case !ok:
 		return First, cfg, nil
 	case v.Kind != config.Integer:
-		return 0, nil, config.Invalid(`"edition" must be the number 1 or 2`)
-	case v.Int > int64(Second):
-		return 0, nil, config.Invalid(fmt.Sprintf("edition %d needs a later version of Jubatus; this one has the editions 1 and 2", v.Int))
+		return 0, nil, config.Invalid(`"edition" must be the number 1, 2 or 3`)
+	case v.Int > int64(Third):
+		return 0, nil, config.Invalid(fmt.Sprintf("edition %d needs a later version of Jubatus; this one has the editions 1 to 3", v.Int))
 	case v.Int < int64(First):
-		return 0, nil, config.Invalid(fmt.Sprintf("there is no edition %d; the editions are 1 and 2", v.Int))
+		return 0, nil, config.Invalid(fmt.Sprintf("there is no edition %d; the editions are 1 to 3", v.Int))
 	}
 	return Edition(v.Int), cfg.Without(key), nil
 }
