@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/words"
 )
 
 // fillColumns adds the features of the converter "auto" in edition 2. No feature of a column
@@ -22,7 +23,7 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 	if c.options.Numbers == Standardized {
 		single = categoryLength
 	}
-	words, numbers := addStrings(cells, single, v, s), 0
+	weighted, numbers := addStrings(cells, single, v, s), 0
 	for i := range cells {
 		switch x := &cells[i]; {
 		case x.Kind == cell.Binary:
@@ -42,7 +43,7 @@ func (c *Converter) fillColumns(d *datum.Datum, v *Vector, s *scratch, update bo
 		c.columns.Learn(&s.row)
 	}
 	if c.options.Numbers == Standardized {
-		c.weighColumns(v, words, s, update)
+		c.weighColumns(v, weighted, s, update)
 		c.addStandardized(cells, v, s)
 		if c.options.Inputs {
 			v.addInputs(cells, s)
@@ -63,12 +64,12 @@ type stringColumn struct{ end, prefix int } // prefix is the length of their key
 // addStrings adds the words of all strings with 1 + ln n, where n is how often a word occurs in
 // the column, and returns their number. Categories of one word follow them with the value single:
 // their columns are scaled to that length, so it does not matter how rare they are.
-func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (words int) {
+func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (n int) {
 	s.stringColumns, s.singles = s.stringColumns[:0], s.singles[:0]
 	addSingle := func(key, word []byte) {
-		n := v.Len()
+		end := v.Len()
 		v.addToken(single, key, word, "")
-		s.singles, v.features = append(s.singles, v.features[n:]...), v.features[:n]
+		s.singles, v.features = append(s.singles, v.features[end:]...), v.features[:end]
 	}
 	for i, end := 0, 0; i < len(cells) && !s.tokens.full; i = end {
 		first := &cells[i]
@@ -79,13 +80,13 @@ func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (wo
 			end++
 		}
 		category := end == i+1 && first.Kind == cell.Category
-		if category && isLowerWord(first.Text) {
+		if category && words.IsLower(first.Text) {
 			addSingle(first.Key, first.Text)
 			continue
 		}
 		s.tokens.reset()
 		for j := i; j < end; j++ {
-			s.words.add(cells[j].Text, &s.tokens)
+			s.words.Split(cells[j].Text, &s.tokens)
 		}
 		if category && len(s.tokens.tokens) == 1 {
 			addSingle(first.Key, s.tokens.tokens[0].bytes)
@@ -100,9 +101,9 @@ func addStrings(cells []columns.Cell, single float64, v *Vector, s *scratch) (wo
 		}
 		s.stringColumns = append(s.stringColumns, stringColumn{v.Len(), len(first.Key) + 1})
 	}
-	words = v.Len()
+	n = v.Len()
 	v.features = append(v.features, s.singles...)
-	return words
+	return n
 }
 
 // addBinary adds the features that the rules give a binary value, with a length of 1.
@@ -125,14 +126,14 @@ func (c *Converter) weighColumns(v *Vector, n int, s *scratch, update bool) {
 	c.weights.weighWords(v, n, &s.lookups, update)
 	start := 0
 	for _, column := range s.stringColumns {
-		words := column.end - start
+		counted := column.end - start
 		for i := start; i < column.end && !update; i++ {
-			if s.lookups.numbers[i] == 0 && isCompound(v.Key(i)[column.prefix:]) {
+			if s.lookups.numbers[i] == 0 && words.IsCompound(v.Key(i)[column.prefix:]) {
 				v.features[i].value = 0
-				words--
+				counted--
 			}
 		}
-		normalize(v.features[start:column.end], wordsLength(max(words, 1)))
+		normalize(v.features[start:column.end], wordsLength(max(counted, 1)))
 		start = column.end
 	}
 	if !update {

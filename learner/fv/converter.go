@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv/plugin"
 	"github.com/jubatus/jubatus-go/learner/fv/plugin/standard"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/words"
 )
 
 // Converter turns data into feature vectors. It is safe for concurrent use.
@@ -292,7 +293,7 @@ type scratch struct {
 	repeated      bool       // the rules get the same keys as in the last conversion
 	stringRules   []*ruleSet // of these keys
 	cells         []int      // of the features in standard
-	words         wordSplitter
+	words         words.Splitter
 	stringColumns []stringColumn
 	singles       []feature // categories of one word
 
@@ -332,7 +333,7 @@ func (s *scratch) weighUpTo(end int, global globalWeight) {
 // release drops references to the datum, and memory that is rarely needed.
 func (s *scratch) release() {
 	if cap(s.arena) > 1<<20 || cap(s.tokens.tokens) > 1<<16 || max(cap(s.lookups.hashes), cap(s.standard)) > 1<<18 ||
-		cap(s.words.folded) > 1<<20 {
+		s.words.Size() > 1<<20 {
 		*s = scratch{}
 		return
 	}

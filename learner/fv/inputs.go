@@ -6,6 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/words"
 )
 
 // addInputs sets the inputs of a network from the numbers, times and categories among the cells. The
@@ -43,11 +44,11 @@ func (v *Vector) addInputs(cells []columns.Cell, s *scratch) {
 
 // hashWords continues a hash with the words of a category, so that all its spellings get the same.
 func (s *scratch) hashWords(hash uint64, text []byte) (sum uint64) {
-	if isLowerWord(text) {
+	if words.IsLower(text) {
 		return network.Hash(hash, text)
 	}
 	s.tokens.reset()
-	s.words.add(text, &s.tokens)
+	s.words.Split(text, &s.tokens)
 	for _, t := range s.tokens.tokens {
 		sum += network.Hash(hash, t.bytes)
 	}

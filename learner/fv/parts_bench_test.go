@@ -13,7 +13,7 @@ import (
 // Each of these benchmarks compares an optimization with the straightforward
 // implementation.
 
-func words(n int) [][]byte {
+func randomWords(n int) [][]byte {
 	list := make([][]byte, n)
 	for i := range list {
 		list[i] = fmt.Appendf(nil, "word%d", i*7919%(n*2/3)) // a third occurs twice
@@ -47,7 +47,7 @@ func BenchmarkNumCache(b *testing.B) {
 func BenchmarkScratch(b *testing.B) {
 	c := mustCompile(b, `{"string_rules": [{"key": "*", "type": "space", "sample_weight": "tf", "global_weight": "bin"}]}`)
 	var d datum.Datum
-	d.AddString("text", string(slices.Concat(words(30)...)))
+	d.AddString("text", string(slices.Concat(randomWords(30)...)))
 	for _, reused := range []bool{true, false} {
 		b.Run(fmt.Sprint("reused=", reused), func(b *testing.B) {
 			var v Vector
@@ -116,7 +116,7 @@ func BenchmarkKeyTable(b *testing.B) {
 }
 
 func BenchmarkTokenCounter(b *testing.B) {
-	list := words(80)
+	list := randomWords(80)
 	b.Run("tokenCounter", func(b *testing.B) {
 		var t tokenCounter
 		for b.Loop() {

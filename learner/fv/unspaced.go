@@ -1,6 +1,10 @@
 package fv
 
-import "unicode/utf8"
+import (
+	"unicode/utf8"
+
+	"github.com/jubatus/jubatus-go/learner/internal/words"
+)
 
 // addWords counts the words of a text. In scripts that put no spaces between
 // words, such as Japanese, these are the characters and all pairs of neighbors.
@@ -29,10 +33,10 @@ func (t *tokenCounter) addParts(word []byte) {
 	for i := 0; i < len(word); {
 		r, size := utf8.DecodeRune(word[i:])
 		end := i + size
-		switch scriptOf(r) {
-		case withSpaces:
+		switch words.ScriptOf(r) {
+		case words.WithSpaces:
 			previous = -1
-		case withoutSpaces:
+		case words.WithoutSpaces:
 			if spaced < i {
 				t.add(word[spaced:i])
 			}
@@ -41,7 +45,7 @@ func (t *tokenCounter) addParts(word []byte) {
 				t.add(word[previous:end])
 			}
 			spaced, previous = end, i
-		case punctuation:
+		case words.Punctuation:
 			if spaced < i {
 				t.add(word[spaced:i])
 			}
@@ -54,26 +58,14 @@ func (t *tokenCounter) addParts(word []byte) {
 	}
 }
 
-type script uint8
-
-const (
-	withSpaces    script = iota // any script with spaces between words
-	withoutSpaces               // Chinese, Japanese, Thai, Lao, Khmer, Burmese
-	punctuation                 // of these scripts
-)
-
-// scriptOf returns the kind of script by blocks of Unicode.
-func scriptOf(r rune) script {
-	switch {
-	case r < 0x0e00:
-		return withSpaces
-	case r <= 0x0eff, 0x1000 <= r && r <= 0x109f, 0x1780 <= r && r <= 0x17ff, 0x3005 <= r && r <= 0x3007,
-		0x3041 <= r && r <= 0x30ff && r != '・', 0x31f0 <= r && r <= 0x31ff, 0x3400 <= r && r <= 0x4dbf,
-		0x4e00 <= r && r <= 0x9fff, 0xf900 <= r && r <= 0xfaff, 0xff66 <= r && r <= 0xff9f, 0x20000 <= r && r <= 0x3ffff:
-		return withoutSpaces
-	case 0x3000 <= r && r <= 0x303f, r == '・', 0xff01 <= r && r <= 0xff0f, 0xff1a <= r && r <= 0xff20, 0xff5b <= r && r <= 0xff65:
-		return punctuation
-	default:
-		return withSpaces
+// Word implements words.Sink.
+func (t *tokenCounter) Word(word []byte, inText bool) {
+	if inText {
+		t.add(word)
+	} else {
+		t.Add(word, 1)
 	}
 }
+
+// Full implements words.Sink.
+func (t *tokenCounter) Full() bool { return t.full }

@@ -1,7 +1,6 @@
 package network
 
 import (
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"math"
@@ -22,23 +21,11 @@ func (m *model) append(b []byte) []byte {
 	}
 	b = mpack.AppendMapHeader(b, len(m.used))
 	for _, slot := range slices.Sorted(slices.Values(m.used)) {
-		b = m.slots[slot].append(mpack.AppendUint(b, uint64(slot)))
+		b = m.slots[slot].Append(mpack.AppendUint(b, uint64(slot)))
 	}
 	b = mpack.AppendMapHeader(b, len(m.outputs))
 	for _, o := range m.outputs {
-		b = o.append(mpack.AppendRaw(b, o.label))
-	}
-	return b
-}
-
-const rowBytes = 2 * width * 4
-
-func (r *row) append(b []byte) []byte {
-	b = mpack.AppendRawHeader(b, rowBytes)
-	for which := range r {
-		for _, x := range &r[which] {
-			b = binary.LittleEndian.AppendUint32(b, math.Float32bits(x))
-		}
+		b = o.Append(mpack.AppendRaw(b, o.label))
 	}
 	return b
 }
@@ -64,33 +51,18 @@ func readModel(r *mpack.Reader) (m model, err error) {
 	}
 	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
 		if slot := d.Uint32(); slot < slots {
-			m.use(slot).read(d)
+			m.use(slot).Read(d)
 		} else {
 			d.Fail(errModel)
 		}
 	}
 	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
-		m.outputs[m.output(d.String())].read(d)
+		m.outputs[m.output(d.String())].Read(d)
 	}
 	if err := d.Err(); err != nil {
 		return model{}, fmt.Errorf("network: %w", err)
 	}
 	return m, nil
-}
-
-func (r *row) read(d *mpack.Decoder) {
-	const largest = 1e6 // so that no sum overflows
-	raw := d.Raw()
-	if len(raw) != rowBytes {
-		d.Fail(errModel)
-		return
-	}
-	for i := range 2 * width {
-		x := math.Float32frombits(binary.LittleEndian.Uint32(raw[4*i:]))
-		if r[i/width][i%width] = x; !(max(x, -x) <= largest) {
-			d.Fail(errModel)
-		}
-	}
 }
 
 // Pack implements engine.Part. The rows of the ring are not part of a model.

@@ -1,6 +1,10 @@
 package network
 
-import "math"
+import (
+	"math"
+
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
+)
 
 // Input is the value of a column that is a number or a category.
 type Input struct {
@@ -29,15 +33,7 @@ func Hash(h uint64, b []byte) uint64 {
 	for _, c := range b {
 		h = (h ^ uint64(c)) * prime
 	}
-	return scramble(h + uint64(len(b)))
-}
-
-// scramble is the finalizer of SplitMix64.
-func scramble(h uint64) uint64 {
-	h += 0x9e3779b97f4a7c15
-	h = (h ^ h>>30) * 0xbf58476d1ce4e5b9
-	h = (h ^ h>>27) * 0x94d049bb133111eb
-	return h ^ h>>31
+	return layers.Scramble(h + uint64(len(b)))
 }
 
 // MaxInputs is the largest number of inputs of a datum that the network handles.

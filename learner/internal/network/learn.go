@@ -3,6 +3,8 @@ package network
 import (
 	"math"
 	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
 )
 
 // LearnLabel learns that a datum has a label. a is its answer from Blend.
@@ -50,7 +52,7 @@ func (n *Network) learn(x example, a *Answer, truth func(i int) float64) {
 const (
 	maxBatch    = 256
 	period      = 32 // rows after which the weights decay
-	decayFactor = 1 - period*rate/1000
+	decayFactor = 1 - period*layers.Rate/1000
 )
 
 // batch returns how many rows the weights learn together. A MIX carries all weights if any have
@@ -74,7 +76,7 @@ func (n *Network) train(p *pass) {
 		replays *= 2
 	}
 	for i := range replays {
-		n.step(p, &n.ring.rows[scramble(n.trained<<8+uint64(i))%uint64(available)])
+		n.step(p, &n.ring.rows[layers.Scramble(n.trained<<8+uint64(i))%uint64(available)])
 	}
 	n.step(p, &n.ring.rows[available-1])
 	if n.trained%period == 0 {

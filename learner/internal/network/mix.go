@@ -2,6 +2,7 @@ package network
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -70,7 +71,7 @@ func (n *Network) settled() weights {
 	rows := n.ring.rows
 	for part := range uint64(parts) {
 		for i := range uint64(min(len(rows), most)/parts + 1) {
-			other.step(&p, &rows[scramble(n.version<<32+part<<16+i)%uint64(len(rows))])
+			other.step(&p, &rows[layers.Scramble(n.version<<32+part<<16+i)%uint64(len(rows))])
 		}
 		other.decay(decayFactor, 1.0/8)
 	}
@@ -145,11 +146,6 @@ func (f *fold) Add(diff *mpack.Reader) error {
 
 // approach moves all weights towards others by a share. Rows that one side lacks have their first weights.
 func (w *weights) approach(other *weights, share float32) {
-	move := func(r, to *row) {
-		for which := range r {
-			combine(&r[which], []term{{&r[which], 1 - share}, {&to[which], share}})
-		}
-	}
 	for _, slot := range other.used {
 		w.use(slot)
 	}
@@ -158,16 +154,16 @@ func (w *weights) approach(other *weights, share float32) {
 	}
 	for _, slot := range w.used {
 		if other.slots != nil && other.slots[slot] != nil {
-			move(w.slots[slot], other.slots[slot])
+			w.slots[slot].Approach(other.slots[slot], share)
 		} else {
-			move(w.slots[slot], initial(slot))
+			w.slots[slot].Approach(initial(slot), share)
 		}
 	}
 	for _, o := range w.outputs {
 		if i, ok := other.find(o.label); ok {
-			move(&o.row, &other.outputs[i].row)
+			o.row.Approach(&other.outputs[i].row, share)
 		} else {
-			move(&o.row, &row{})
+			o.row.Approach(&row{}, share)
 		}
 	}
 }

@@ -95,7 +95,7 @@ func (n *Network) consult(a *Answer, which int, dst []float64) ([]float64, bool)
 	}
 	a.pass.forward(&n.weights, which)
 	if !n.classifies {
-		return append(dst[:0], a.pass.answer[0]), true
+		return append(dst[:0], a.pass.Answer[0]), true
 	}
 	dst, outputs, known := dst[:0], n.outputs, false
 	for _, label := range a.Labels {
@@ -103,7 +103,7 @@ func (n *Network) consult(a *Answer, which int, dst []float64) ([]float64, bool)
 			outputs = outputs[1:]
 		}
 		if len(outputs) > 0 && outputs[0].label == label {
-			dst, known = append(dst, a.pass.answer[len(n.outputs)-len(outputs)]), true
+			dst, known = append(dst, a.pass.Answer[len(n.outputs)-len(outputs)]), true
 		} else {
 			dst = append(dst, math.Inf(-1))
 		}

@@ -3,47 +3,12 @@ package network
 import (
 	"bytes"
 	"fmt"
-	"math"
 	"math/rand/v2"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
-
-func TestKernelsRoundLikeGo(t *testing.T) {
-	r := rand.New(rand.NewPCG(1, 1))
-	random := func() (v vec) {
-		for i := range v {
-			v[i] = float32(r.NormFloat64() * math.Exp(3*r.NormFloat64()))
-		}
-		return v
-	}
-	for n := range 70 {
-		g, a := random(), float32(r.NormFloat64())
-		var terms [2][]term
-		for range n {
-			row, x := random(), float32(r.NormFloat64())
-			other := row
-			terms[0], terms[1] = append(terms[0], term{&row, x}), append(terms[1], term{&other, x})
-		}
-		sums := [2]vec{random(), random()}
-		combine(&sums[0], terms[0])
-		combineGo(&sums[1], terms[1])
-		spread(&g, a, terms[0])
-		spreadGo(&g, a, terms[1])
-		project(&g, terms[0])
-		projectGo(&g, terms[1])
-		for i := range n {
-			if *terms[0][i].row != *terms[1][i].row || terms[0][i].x != terms[1][i].x {
-				t.Fatalf("term %d of %d differs: %v and %v", i, n, terms[0][i].x, terms[1][i].x)
-			}
-		}
-		if sums[0] != sums[1] {
-			t.Fatalf("the sums of %d terms differ", n)
-		}
-	}
-}
 
 func number(key string, x float64) Input {
 	return Input{Key: []byte(key), Hash: Hash(0, []byte(key)), IsNumber: true, Number: x, Scale: Scale{0, 1}}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
 )
 
 // Limits of a ring. A value takes 16 bytes.
@@ -82,7 +83,7 @@ func (r *ring) column(hash uint64) int32 {
 func (x *example) fingerprint() uint64 {
 	h := Hash(math.Float64bits(x.target), []byte(x.label))
 	for _, v := range x.values {
-		h = scramble(h^v.bits) + uint64(v.column)
+		h = layers.Scramble(h^v.bits) + uint64(v.column)
 	}
 	return h
 }

@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
 )
 
 // Names of inputs are hashed into slots. Each slot has a row of weights, and so has each unit of the
@@ -15,14 +17,9 @@ const (
 	slots      = firstUnit + width
 )
 
-// The two copies of all weights.
-const (
-	current  = iota
-	averaged // over the latest steps, which is less noisy but follows changes later
-)
+const width, current, averaged = layers.Width, layers.Current, layers.Averaged
 
-// row has both copies of a row of weights.
-type row [2]vec
+type row = layers.Row
 
 // output is that of a label, or the only one of a regression.
 type output struct {
@@ -40,18 +37,13 @@ type weights struct {
 // initial returns the first weights of a slot. They depend only on its number, so that all servers
 // start alike.
 func initial(slot uint32) *row {
-	r, deviation := new(row), 0.0
+	r := new(row)
 	switch {
 	case slot < valueSlots:
-		deviation = 0.2
+		r.Randomize(slot, 0.2)
 	case slot >= firstUnit:
-		deviation = 1 / math.Sqrt(width)
+		r.Randomize(slot, 1/math.Sqrt(width))
 	}
-	for i := range r[current] {
-		uniform := float64(scramble(uint64(slot)*width+uint64(i))>>11)/(1<<53) - 0.5
-		r[current][i] = float32(deviation * math.Sqrt(12) * uniform)
-	}
-	r[averaged] = r[current]
 	return r
 }
 
@@ -100,20 +92,13 @@ func (w *weights) all(yield func(*row) bool) {
 // decay multiplies the current weights by a factor, and moves their average towards them by a share.
 func (w *weights) decay(factor, share float32) {
 	for r := range w.all {
-		combine(&r[current], []term{{&r[current], factor}})
-		combine(&r[averaged], []term{{&r[averaged], 1 - share}, {&r[current], share}})
+		r.Decay(factor, share)
 	}
 }
 
 // flush sets tiny weights to 0 before they become subnormal, which some processors are slow with.
 func (w *weights) flush() {
 	for r := range w.all {
-		for which := range r {
-			for i, x := range &r[which] {
-				if max(x, -x) < 1e-12 {
-					r[which][i] = 0
-				}
-			}
-		}
+		r.Flush()
 	}
 }

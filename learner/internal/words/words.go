@@ -1,4 +1,7 @@
-package fv
+// Package words finds the words of a text from edition 2 on, regardless of case, punctuation and
+// Unicode forms. Words that are joined by symbols, as in "A+", "10.0.0.1" or "<=50K", also count
+// together as a compound. Stored models depend on every detail.
+package words
 
 import (
 	"bytes"
@@ -9,12 +12,28 @@ import (
 	"golang.org/x/text/unicode/norm"
 )
 
-// wordSplitter finds the words of a text in edition 2, regardless of case, punctuation and
-// Unicode forms. Words that are joined by symbols, as in "A+", "10.0.0.1" or "<=50K", also count
-// together as a compound. It is reused from text to text.
-type wordSplitter struct {
+// Sink receives words.
+type Sink interface {
+	// Word receives the next word. If it is no part of the text, it is only valid during the call.
+	Word(word []byte, inText bool)
+	// Full reports whether the rest of the text can be left out.
+	Full() bool
+}
+
+// Splitter finds words. It is reused from text to text, and its zero value is ready to use.
+type Splitter struct {
 	folder           *cases.Caser
 	composed, folded []byte
+	sink             Sink
+	found            bool // whether the text had a word so far
+}
+
+// Size returns the bytes of memory that the splitter keeps.
+func (w *Splitter) Size() int { return cap(w.folded) }
+
+func (w *Splitter) emit(word []byte, inText bool) {
+	w.found = true
+	w.sink.Word(word, inText)
 }
 
 const (
@@ -22,20 +41,20 @@ const (
 	maxPiece    = 4096 // bytes that are normalized at once, which can make them 11 times as many
 )
 
-// add counts the words of a text. One without words, such as "?!", is a word itself.
-func (w *wordSplitter) add(text []byte, t *tokenCounter) {
-	steps := t.steps
-	for rest := text; len(rest) > 0 && !t.full; {
+// Split passes the words of a text to a sink. One without words, such as "?!", is a word itself.
+func (w *Splitter) Split(text []byte, to Sink) {
+	w.sink, w.found = to, false
+	for rest := text; len(rest) > 0 && !to.Full(); {
 		var chunk []byte
 		var has byteKinds
 		switch chunk, has, rest = nextChunk(rest); {
 		case len(chunk) == 0:
 			continue
 		case has == 0:
-			t.add(chunk)
+			w.emit(chunk, true)
 			continue
 		case has == symbol:
-			addChunk(chunk, t)
+			w.addChunk(chunk)
 			continue
 		case has&nonASCII == 0:
 			w.folded = append(w.folded[:0], chunk...)
@@ -43,25 +62,25 @@ func (w *wordSplitter) add(text []byte, t *tokenCounter) {
 				w.folded[i] = c | byte(kindsOfBytes[c]&upper)
 			}
 			if has == upper {
-				t.Add(w.folded, 1)
+				w.emit(w.folded, false)
 			} else {
-				addChunk(w.folded, t)
+				w.addChunk(w.folded)
 			}
 			continue
 		}
-		for len(chunk) > 0 && !t.full {
+		for len(chunk) > 0 && !to.Full() {
 			n := min(len(chunk), maxPiece)
 			for n < len(chunk) && n > maxPiece-utf8.UTFMax && !utf8.RuneStart(chunk[n]) {
 				n--
 			}
 			for part := range bytes.FieldsSeq(w.fold(chunk[:n])) {
-				addChunk(part, t)
+				w.addChunk(part)
 			}
 			chunk = chunk[n:]
 		}
 	}
-	if t.steps == steps && len(text) > 0 && len(text) <= maxCompound {
-		t.add(text)
+	if !w.found && len(text) > 0 && len(text) <= maxCompound {
+		w.emit(text, true)
 	}
 }
 
@@ -80,7 +99,7 @@ var kindsOfBytes = func() (kinds [256]byteKinds) {
 		switch r := rune(c); {
 		case r >= utf8.RuneSelf:
 			kinds[c] = nonASCII
-		case isBlank(byte(c)):
+		case c == ' ' || '\t' <= c && c <= '\r':
 			kinds[c] = blank
 		case unicode.IsUpper(r):
 			kinds[c] = upper
@@ -91,7 +110,7 @@ var kindsOfBytes = func() (kinds [256]byteKinds) {
 	return kinds
 }()
 
-// nextChunk is like nextWord, and also returns the kinds of the word's bytes.
+// nextChunk returns the first run of bytes without blanks, their kinds, and the text after it.
 func nextChunk(text []byte) (chunk []byte, has byteKinds, rest []byte) {
 	for len(text) > 0 && kindsOfBytes[text[0]] == blank {
 		text = text[1:]
@@ -105,14 +124,14 @@ func nextChunk(text []byte) (chunk []byte, has byteKinds, rest []byte) {
 	return text, has, nil
 }
 
-// isLowerWord reports whether a text is one word of digits and lower-case ASCII letters.
-func isLowerWord(text []byte) bool {
+// IsLower reports whether a text is one word of digits and lower-case ASCII letters.
+func IsLower(text []byte) bool {
 	word, has, _ := nextChunk(text)
 	return has == 0 && len(word) == len(text) && len(text) > 0
 }
 
 // fold returns a text in Unicode's form NFKC, without case and invisible characters.
-func (w *wordSplitter) fold(text []byte) []byte {
+func (w *Splitter) fold(text []byte) []byte {
 	if w.folder == nil {
 		folder := cases.Fold()
 		w.folder = &folder
@@ -170,7 +189,7 @@ func classOf(text []byte) (class, int) {
 		return asciiClasses[text[0]], 1
 	}
 	switch r, size := utf8.DecodeRune(text); {
-	case scriptOf(r) == withoutSpaces:
+	case ScriptOf(r) == WithoutSpaces:
 		return ideograph, size
 	case size == 1 || unicode.IsLetter(r) || unicode.IsNumber(r) || unicode.IsMark(r):
 		return letter, size
@@ -183,8 +202,8 @@ func classOf(text []byte) (class, int) {
 	}
 }
 
-// addChunk counts the words of a folded text without blanks, and their compound.
-func addChunk(chunk []byte, t *tokenCounter) {
+// addChunk emits the words of a folded text without blanks, and their compound.
+func (w *Splitter) addChunk(chunk []byte) {
 	word := 0            // where the current word starts
 	previous := -1       // where the previous character starts if it is an ideograph
 	first, last := -1, 0 // the chunk without the stops at its ends
@@ -209,14 +228,14 @@ func addChunk(chunk []byte, t *tokenCounter) {
 			continue
 		}
 		if word < i {
-			t.Add(chunk[word:i], 1)
+			w.emit(chunk[word:i], false)
 		}
 		if class == ideograph || class == emoji {
-			t.Add(chunk[i:end], 1)
+			w.emit(chunk[i:end], false)
 			alone = true
 		}
 		if class == ideograph && previous >= 0 {
-			t.Add(chunk[previous:end], 1)
+			w.emit(chunk[previous:end], false)
 		}
 		if previous = -1; class == ideograph {
 			previous = i
@@ -224,15 +243,15 @@ func addChunk(chunk []byte, t *tokenCounter) {
 		word, i = end, end
 	}
 	if word < len(chunk) {
-		t.Add(chunk[word:], 1)
+		w.emit(chunk[word:], false)
 	}
 	if size := last - first; letters > 0 && letters < size && size <= maxCompound && !alone {
-		t.Add(chunk[first:last], 1)
+		w.emit(chunk[first:last], false)
 	}
 }
 
-// isCompound reports whether a token is not a single word.
-func isCompound(token []byte) bool {
+// IsCompound reports whether a token is not a single word.
+func IsCompound(token []byte) bool {
 	for len(token) > 0 {
 		class, size := classOf(token)
 		if class >= joiner {

@@ -1,6 +1,6 @@
 #include "textflag.h"
 
-// A vec stays in Y0 to Y7. SI points to a term, of which CX are left, and AX to its row.
+// A Vec stays in Y0 to Y7. SI points to a term, of which CX are left, and AX to its row.
 
 #define EACH(OP) \
 	OP(0, Y0); OP(32, Y1); OP(64, Y2); OP(96, Y3); \
@@ -13,7 +13,7 @@
 #define SCATTER(offset, Y) VMULPS Y, Y8, Y9; VADDPS offset(AX), Y9, Y9; VMOVUPS Y9, offset(AX)
 #define PAIR(offset, A, B, SUM) VMULPS offset(AX), A, SUM; VMULPS (offset+32)(AX), B, Y12; VADDPS Y12, SUM, SUM
 
-// func combineAVX2(dst *vec, terms []term)
+// func combineAVX2(dst *Vec, terms []Term)
 TEXT ·combineAVX2(SB), NOSPLIT, $0-32
 	MOVQ dst+0(FP), DI
 	MOVQ terms_base+8(FP), SI
@@ -35,7 +35,7 @@ done:
 	VZEROUPPER
 	RET
 
-// func spreadAVX2(v *vec, a float32, terms []term)
+// func spreadAVX2(v *Vec, a float32, terms []Term)
 TEXT ·spreadAVX2(SB), NOSPLIT, $0-40
 	MOVQ         v+0(FP), DI
 	VBROADCASTSS a+8(FP), Y10
@@ -58,7 +58,7 @@ done:
 	VZEROUPPER
 	RET
 
-// func projectAVX2(v *vec, terms []term)
+// func projectAVX2(v *Vec, terms []Term)
 TEXT ·projectAVX2(SB), NOSPLIT, $0-32
 	MOVQ  v+0(FP), DI
 	MOVQ  terms_base+8(FP), SI

@@ -1,15 +1,15 @@
-package network
+package layers
 
-// width is the number of units in each hidden layer.
-const width = 64
+// Width is the number of units in each hidden layer.
+const Width = 64
 
-// vec is a row of weights, or the values of a layer.
-type vec [width]float32
+// Vec is a row of weights, or the values of a layer.
+type Vec [Width]float32
 
-// term is a row of weights with a factor.
-type term struct {
-	row *vec
-	x   float32
+// Term is a row of weights with a factor.
+type Term struct {
+	Row *Vec
+	X   float32
 }
 
 // The functions in this file are axpy and dot for many rows at once. Their versions in assembly
@@ -17,20 +17,20 @@ type term struct {
 // prevent fused operations.
 
 // combineGo sets dst to the sum of the terms. dst may be one of their rows.
-func combineGo(dst *vec, terms []term) {
-	var sum vec
+func combineGo(dst *Vec, terms []Term) {
+	var sum Vec
 	for _, t := range terms {
-		for i, w := range t.row {
-			sum[i] += float32(w * t.x)
+		for i, w := range t.Row {
+			sum[i] += float32(w * t.X)
 		}
 	}
 	*dst = sum
 }
 
 // spreadGo adds g, times a and the term's factor, to each term's row.
-func spreadGo(g *vec, a float32, terms []term) {
+func spreadGo(g *Vec, a float32, terms []Term) {
 	for _, t := range terms {
-		row, x := t.row, float32(a*t.x)
+		row, x := t.Row, float32(a*t.X)
 		for i := range row {
 			row[i] += float32(g[i] * x)
 		}
@@ -38,20 +38,20 @@ func spreadGo(g *vec, a float32, terms []term) {
 }
 
 // projectGo sets each term's factor to the inner product of its row with g.
-func projectGo(g *vec, terms []term) {
+func projectGo(g *Vec, terms []Term) {
 	for n := range terms {
 		var s [8]float32
-		for i, w := 0, terms[n].row; i < len(s); i++ {
+		for i, w := 0, terms[n].Row; i < len(s); i++ {
 			pair := func(j int) float32 { return float32(w[j]*g[j]) + float32(w[j+8]*g[j+8]) }
 			s[i] = (pair(i) + pair(i+16)) + (pair(i+32) + pair(i+48))
 		}
-		terms[n].x = ((s[0] + s[4]) + (s[2] + s[6])) + ((s[1] + s[5]) + (s[3] + s[7]))
+		terms[n].X = ((s[0] + s[4]) + (s[2] + s[6])) + ((s[1] + s[5]) + (s[3] + s[7]))
 	}
 }
 
 // length2 returns the squared length.
-func (v *vec) length2() float32 {
-	one := [1]term{{row: v}}
+func (v *Vec) length2() float32 {
+	one := [1]Term{{Row: v}}
 	project(v, one[:])
-	return one[0].x
+	return one[0].X
 }
