@@ -89,6 +89,20 @@ func All(cfg *config.Value) (all []Column, err error) {
 	return all, err
 }
 
+// Checked is like All for a configuration that no engine has accepted yet.
+func Checked(cfg *config.Value) ([]Column, error) {
+	block, ok := cfg.Member("columns")
+	switch {
+	case !ok || block.Kind == config.Null:
+		return nil, nil
+	case block.Kind != config.Object:
+		return nil, config.Invalid(`"columns" must be an object with a kind for each key, such as {"age": "number"}`)
+	case len(block.Members) > cell.MaxColumns:
+		return nil, config.Invalid(fmt.Sprintf(`"columns" has %d keys, but the limit is %d`, len(block.Members), cell.MaxColumns))
+	}
+	return All(cfg)
+}
+
 // String returns the column as a member of "columns".
 func (c Column) String() string {
 	more := ""

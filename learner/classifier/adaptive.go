@@ -149,14 +149,20 @@ func (a *adaptiveMethod) classify(b []byte, v *fv.Vector, m *scratch) []byte {
 func (a *adaptiveMethod) labels(out []byte) []byte { return a.counts.AppendAll(out) }
 
 func (a *adaptiveMethod) setLabel(label []byte) (isNew bool, err error) {
-	if a.unlearner != nil && !a.unlearner.CanTouch(label) {
+	if isNew, err = enterLabel(a.counts, a.unlearner, label); err == nil {
+		a.table.Register(label)
+	}
+	return isNew, err
+}
+
+// enterLabel adds a label without examples to the counts and to an unlearner, which may be nil.
+func enterLabel(counts *shared.Counts, u unlearner.Unlearner, label []byte) (isNew bool, err error) {
+	if u != nil && !u.CanTouch(label) {
 		return false, unlearner.Full("label", label)
 	}
-	isNew = a.counts.Enter(label)
-	if isNew && a.unlearner != nil {
-		isNew = a.unlearner.Touch(label)
+	if isNew = counts.Enter(label); isNew && u != nil {
+		isNew = u.Touch(label)
 	}
-	a.table.Register(label)
 	return isNew, nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -52,6 +53,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	evaluate, cfg, err := evaluation.Read(cfg)
 	if err != nil {
 		return nil, err
+	}
+	if stacked.Wanted(cfg) {
+		return newStacked(cfg, evaluate, env)
 	}
 	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {

@@ -63,15 +63,21 @@ func readScores(answer, label []byte) (labels [][]byte, scores []float64, at int
 	return labels, scores, at
 }
 
-// learnLater handles the method label: it evaluates an earlier answer and learns
-// the right one.
-func (c Classifier) learnLater(out, label, answer []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
+// judge compares the answer of classify with the right label.
+func judge(answer, label []byte) evaluation.Answer {
 	labels, scores, right := readScores(answer, label)
 	best, loss := evaluation.Judge(scores, right)
 	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
 	if best >= 0 {
 		x.Label = string(labels[best])
 	}
+	return x
+}
+
+// learnLater handles the method label: it evaluates an earlier answer and learns
+// the right one.
+func (c Classifier) learnLater(out, label, answer []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
+	x := judge(answer, label)
 	if c.quality != nil {
 		c.quality.record(label, x, d, v, s)
 	}
@@ -114,7 +120,11 @@ func (c Classifier) explain(out []byte, v *fv.Vector, s *scratch) ([]byte, error
 	if v.Unknown() {
 		return nil, columns.ErrUnknown
 	}
-	list := c.Model.explain(v, s)
+	return appendExplanations(out, c.Model.explain(v, s)), nil
+}
+
+// appendExplanations appends a list, the highest score first.
+func appendExplanations(out []byte, list []explanation) []byte {
 	slices.SortStableFunc(list, func(a, b explanation) int {
 		switch {
 		case a.score > b.score:
@@ -130,5 +140,5 @@ func (c Classifier) explain(out []byte, v *fv.Vector, s *scratch) ([]byte, error
 		out = mpack.AppendFloat64(out, x.score)
 		out = evaluation.AppendFeatures(evaluation.AppendFeatures(out, x.features), x.neighbors)
 	}
-	return out, nil
+	return out
 }

@@ -21,6 +21,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -53,23 +55,29 @@ func Open(c Config) (*client.Client, error) {
 	if c.Text == "" && c.Model == "" {
 		return nil, fmt.Errorf("open %s: there is neither a configuration nor a model", c.Type)
 	}
+	m := &model{}
 	n, err := learner.New(learner.Options{
 		Type: c.Type, Program: os.Args[0], Version: "embedded",
 		Addr:    "127.0.0.1", // the start of the names of model files, as for servers
 		DataDir: c.Dir, ModelPath: c.Model, Log: c.Log, Now: c.Now, Predicted: c.Predicted,
-	}, factory)
+	}, func(cfg *config.Value, env engine.Env) (_ engine.Engine, err error) {
+		m.engine, err = factory(cfg, env)
+		return m.engine, err
+	})
 	if err == nil {
 		err = n.Open(c.Text)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("open %s: %w", c.Type, err)
 	}
-	return client.New(&model{server: n.Server()}), nil
+	m.server = n.Server()
+	return client.New(m), nil
 }
 
 // model is a client.Transport that calls the engine's handlers directly.
 type model struct {
 	server *rpc.Server
+	engine engine.Engine
 	closed atomic.Bool
 }
 
@@ -79,6 +87,13 @@ func (m *model) Call(ctx context.Context, method string, params []byte, _ bool) 
 		return nil, rpc.ErrClosed
 	}
 	return m.server.Call(ctx, method, params)
+}
+
+// Settle tells an engine that can make use of it that no further examples will come. No call may be in progress.
+func (m *model) Settle() {
+	if e, ok := m.engine.(interface{ Settle() }); ok {
+		e.Settle()
+	}
 }
 
 // Close implements client.Transport.

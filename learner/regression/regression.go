@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -48,6 +49,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	evaluate, cfg, err := evaluation.Read(cfg)
 	if err != nil {
 		return nil, err
+	}
+	if stacked.Wanted(cfg) {
+		return newStacked(cfg, evaluate, env)
 	}
 	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -114,4 +115,35 @@ func readFrequent(d *mpack.Decoder) (f frequent) {
 
 func (f frequent) valid() bool {
 	return len(f.values) <= maxFrequent && !slices.ContainsFunc(f.values, func(c counted) bool { return len(c.value) > maxValue })
+}
+
+// Frequent counts the most frequent values of a column for models that record their columns themselves.
+type Frequent struct {
+	frequent
+	n uint64 // values
+}
+
+// Add counts a value.
+func (f *Frequent) Add(value []byte) {
+	f.n++
+	f.add(value, f.n)
+}
+
+// Append appends [[value, count]…], the highest count first.
+func (f Frequent) Append(b []byte) []byte { return mergeFrequent(f.frequent, frequent{}).append(b) }
+
+// Frequents merges and encodes values of type Frequent, as [values, [[value, count]…]].
+var Frequents = shared.Kind[Frequent]{
+	Merge: func(a, b Frequent) Frequent { return Frequent{mergeFrequent(a.frequent, b.frequent), a.n + b.n} },
+	Append: func(b []byte, f Frequent) []byte {
+		return f.append(mpack.AppendUint(mpack.AppendArrayHeader(b, 2), f.n))
+	},
+	Read: func(d *mpack.Decoder) (f Frequent) {
+		d.ArrayOf(2)
+		f.n = d.Uint64()
+		if f.frequent = readFrequent(d); !f.valid() {
+			d.Fail(errInvalid)
+		}
+		return f
+	},
 }

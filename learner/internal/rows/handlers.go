@@ -1,0 +1,312 @@
+package rows
+
+import (
+	"errors"
+	"math"
+	"slices"
+	"sync"
+
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/pending"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// A list is read in chunks, and the model is locked for each. That bounds the memory, and the time for
+// which other calls wait.
+const (
+	chunk     = 32
+	chunkSize = 1 << 14 // values and words
+	// largeAnswer is the size of an answer after which the model is unlocked for others.
+	largeAnswer = 1 << 16
+)
+
+// Handlers makes the handlers of a model that learns heads of type H, such as labels. The functions that
+// they call have the model locked, and get a scratch S that later calls reuse.
+type Handlers[H, S any] struct {
+	Declarations Declarations
+	Head         func(r *mpack.Reader) (H, error)
+	Pending      *pending.Store
+
+	pool sync.Pool // of *batch[H, S]
+}
+
+// batch is the memory of a call.
+type batch[H, S any] struct {
+	*Reader
+	heads   [chunk]H
+	rows    [chunk]Row
+	large   bool // whether a row has needed too much memory to keep
+	scratch S
+}
+
+func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error) engine.Handler {
+	return func(call *engine.Call) error {
+		b, ok := h.pool.Get().(*batch[H, S])
+		if !ok {
+			b = &batch[H, S]{Reader: NewReader(h.Declarations)}
+		}
+		b.large = call.Args.Len() > 1<<20 // rows keep the call's memory reachable
+		err := do(call, b)
+		if !b.large {
+			h.pool.Put(b)
+		}
+		return err
+	}
+}
+
+// read reads a datum into a row of the batch.
+func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, i int) error {
+	err := b.Read(call, from, &b.rows[i])
+	b.large = b.large || max(len(b.values), b.rows[i].Size()) > chunkSize
+	return err
+}
+
+// Train returns the handler that learns a list of [head, datum] in order, and returns its length. If the
+// list is malformed anywhere, or has a number that is not finite, nothing is learned. Otherwise it
+// stops at the first example that fails. Examples with the weight 0 are left out.
+func (h *Handlers[H, S]) Train(learn func(head H, row *Row, s *S) error) engine.Handler {
+	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		args := &call.Args
+		n, err := args.ArrayHeader()
+		if err == nil && n > 1 && !call.Repeated() {
+			err = h.check(call, b, *args, n)
+		}
+		for done := 0; done < n && err == nil; {
+			list, end, m := args.Rest(), 0, 0
+			for size := 0; m < min(chunk, n-done) && size < chunkSize && err == nil; {
+				if err = h.readExample(call, b, args, m); err == nil {
+					size, end, m = size+b.rows[m].Size(), len(list)-args.Len(), m+1
+				}
+			}
+			if m == 0 {
+				break
+			}
+			call.Part(list[:end], m, n)
+			if err := b.learn(call, m, learn); err != nil {
+				return err
+			}
+			done += m
+		}
+		if err == nil {
+			call.Out = mpack.AppendUint(call.Out, uint64(n))
+		}
+		return err
+	})
+}
+
+func (b *batch[H, S]) learn(call *engine.Call, n int, learn func(head H, row *Row, s *S) error) error {
+	call.Acquire()
+	defer call.Unlock()
+	for i := range n {
+		if b.rows[i].Weight > 0 {
+			if err := learn(b.heads[i], &b.rows[i], &b.scratch); err != nil {
+				return err
+			}
+		}
+		call.Learned++
+	}
+	return nil
+}
+
+// example reads a [head, datum], in which either may be missing.
+func (h *Handlers[H, S]) example(from *mpack.Reader, data func() error) (head H, err error) {
+	n, err := from.ArrayHeader()
+	for i := 0; i < n && err == nil; i++ {
+		switch i {
+		case 0:
+			head, err = h.Head(from)
+		case 1:
+			err = data()
+		default:
+			err = from.Skip()
+		}
+	}
+	return head, err
+}
+
+func (h *Handlers[H, S]) readExample(call *engine.Call, b *batch[H, S], from *mpack.Reader, i int) (err error) {
+	b.rows[i].reset()
+	if b.heads[i], err = h.example(from, func() error { return b.read(call, from, i) }); err != nil {
+		return err
+	}
+	return b.rows[i].badWeight
+}
+
+// check fails if any of n examples is malformed or, if none is, for the first one with a wrong number.
+func (h *Handlers[H, S]) check(call *engine.Call, b *batch[H, S], list mpack.Reader, n int) (wrong error) {
+	for range n {
+		start, ordinary := list, true
+		if _, err := h.example(&list, func() (err error) { ordinary, err = scan(&list); return err }); err != nil {
+			return err
+		}
+		if err := call.Steps(1 + (start.Len()-list.Len())/16); err != nil {
+			return err
+		}
+		if !ordinary && wrong == nil {
+			if e, ok := errors.AsType[*finite.Error](h.readExample(call, b, &start, 0)); ok {
+				wrong = e
+			}
+		}
+	}
+	return wrong
+}
+
+// scan skips a datum, and reports whether all its numbers are finite.Ok.
+func scan(from *mpack.Reader) (ordinary bool, err error) {
+	lists, err := from.ArrayHeader()
+	ordinary = true
+	for i := 0; i < lists && err == nil; i++ {
+		if i > int(binaryForm) {
+			err = from.Skip()
+			continue
+		}
+		var n int
+		for n, err = from.ArrayHeader(); n > 0 && err == nil; n-- {
+			b, x := from.Rest(), 0.0
+			if i != int(numberForm) {
+				if k, m := mpack.ShortRawPair(b); k >= 0 {
+					from.Advance(k + m + 3)
+				} else {
+					_, _, err = from.RawPair()
+				}
+			} else if k := mpack.ShortNumPair(b); k >= 0 {
+				x = mpack.Double(b, k+11)
+				from.Advance(k + 11)
+			} else {
+				_, x, err = from.NumPair()
+			}
+			ordinary = ordinary && math.Abs(x) <= finite.Limit
+		}
+	}
+	return ordinary, err
+}
+
+// Answer appends the answer to a row.
+type Answer[S any] func(out []byte, row *Row, s *S) ([]byte, error)
+
+// Ask returns the handler that takes a list of data, and returns the list of their answers.
+func (h *Handlers[H, S]) Ask(answer Answer[S]) engine.Handler {
+	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		n, err := call.Args.ArrayHeader()
+		if err != nil {
+			return err
+		}
+		out := mpack.AppendArrayHeader(call.Out, n)
+		for done := 0; done < n; {
+			m := 0
+			for size := 0; m < min(chunk, n-done) && size < chunkSize; m++ {
+				rest := call.Args
+				if err := b.read(call, &call.Args, m); err != nil {
+					return malformed(rest, n-done-m, err)
+				}
+				size += b.rows[m].Size()
+			}
+			if out, err = b.ask(call, out, m, answer); err != nil {
+				return err
+			}
+			if done += m; done == m && done < n { // the other answers will have about the same size
+				expected := (len(out) - len(call.Out)) / m * (n - done)
+				if err := call.CheckSize(expected / 2); err != nil {
+					return err
+				}
+				out = slices.Grow(out, expected)
+			}
+		}
+		call.Out = out
+		return nil
+	})
+}
+
+// malformed returns the error of a malformed list of n data, which takes precedence over another one.
+func malformed(list mpack.Reader, n int, other error) error {
+	for range n {
+		if err := datum.Check(&list); err != nil {
+			return err
+		}
+	}
+	return other
+}
+
+func (b *batch[H, S]) ask(call *engine.Call, out []byte, n int, answer Answer[S]) (_ []byte, err error) {
+	for i := 0; i < n && err == nil; {
+		call.Acquire()
+		for start := len(out); i < n && err == nil && len(out)-start < largeAnswer; i++ {
+			out, err = answer(out, &b.rows[i], &b.scratch)
+		}
+		if call.Unlock(); err == nil {
+			err = call.CheckOut(out)
+		}
+	}
+	return out, err
+}
+
+// AskOne returns the handler whose only argument is a datum.
+func (h *Handlers[H, S]) AskOne(answer Answer[S]) engine.Handler {
+	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		if err := b.read(call, &call.Args, 0); err != nil {
+			return err
+		}
+		call.Acquire()
+		out, err := answer(call.Out, &b.rows[0], &b.scratch)
+		if err == nil {
+			call.Out = out
+		}
+		return err
+	})
+}
+
+// Predict is like AskOne, and keeps the datum and its answer for Label. result appends the result of the call.
+func (h *Handlers[H, S]) Predict(answer Answer[S], result func(out []byte, id string, answer []byte) []byte) engine.Handler {
+	return h.AskOne(func(out []byte, row *Row, s *S) ([]byte, error) {
+		if row.badWeight != nil {
+			return nil, row.badWeight
+		}
+		given, err := answer(nil, row, s)
+		if err != nil {
+			return nil, err
+		}
+		return result(out, h.Pending.Add(row.Encoded, given), given), nil
+	})
+}
+
+// Label returns the handler whose arguments are the id of a prediction and the right head. learn also
+// gets the earlier answer, and appends the result of the call.
+func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row *Row, s *S) ([]byte, error)) engine.Handler {
+	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		id, err := call.Args.String()
+		if err != nil {
+			return err
+		}
+		head, err := h.Head(&call.Args)
+		if err != nil {
+			return err
+		}
+		var entry pending.Entry // the journal records it, because it is gone when the call is replayed
+		if entry.Data, err = call.Bytes(func() (_ []byte, err error) { entry, err = h.Pending.Take(id); return entry.Data, err }); err != nil {
+			return err
+		}
+		if entry.Answer, err = call.Bytes(func() ([]byte, error) { return entry.Answer, nil }); err != nil {
+			return err
+		}
+		data := mpack.NewReader(entry.Data)
+		if err := b.read(call, &data, 0); err != nil {
+			return err
+		}
+		call.Acquire()
+		out, err := learn(call.Out, head, entry.Answer, &b.rows[0], &b.scratch)
+		if err == nil {
+			call.Out = out
+		}
+		return err
+	})
+}
+
+// Datum returns the row as it was sent.
+func (r *Row) Datum() *datum.Datum {
+	var d datum.Datum
+	encoded := mpack.NewReader(r.Encoded)
+	d.Decode(&encoded) //nolint:errcheck // it has been read before, or is missing
+	return &d
+}

@@ -1,0 +1,183 @@
+// Package deep is the nonlinear part of edition 3 of the method adaptive: a small neural network for
+// numbers and categories. It learns in one pass by replaying recent rows.
+package deep
+
+import (
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
+)
+
+// Limits of what the network handles.
+const (
+	maxInputs = 512
+	MaxLabels = 512
+)
+
+// Network is that of a classifier or a regression. Methods that change it need exclusive access; the
+// others may be called concurrently.
+type Network struct {
+	shared bool
+	weights
+	rows float64  // that all nodes have given to it
+	own  progress // since the last MIX
+	local
+}
+
+// local is what stays on a node.
+type local struct {
+	ring    ring
+	trained uint64 // the rows of the ring, counted as by ring.added, that the weights have learned
+	exchange
+}
+
+// New returns an empty network. A shared one takes part in MIX.
+func New(shared bool) *Network { return &Network{shared: shared} }
+
+// Column is a column with numbers.
+type Column struct {
+	Hash uint64
+	shape.Tracker
+}
+
+// Context is what the network needs of its model.
+type Context struct {
+	Columns []Column
+	Labels  []int        // of the answers, in their order. A regression has 0 for the target, and 1 for its logarithm
+	Target  *shape.Shape // nil for a classifier
+}
+
+// Inputs are the values of a row.
+type Inputs struct {
+	Columns    []uint32 // the indexes in the context, like Numbers
+	Numbers    []float64
+	Categories []uint16
+}
+
+// Reset removes all values.
+func (in *Inputs) Reset() { *in = Inputs{in.Columns[:0], in.Numbers[:0], in.Categories[:0]} }
+
+// Slot returns the element of Inputs.Categories for the hash of a category.
+func Slot(hash uint64) uint16 { return uint16(layers.Scramble(hash) % valueSlots) }
+
+// Suits reports whether the network can add anything to a linear model of the inputs.
+func (in *Inputs) Suits() bool {
+	n := len(in.Numbers) + len(in.Categories)
+	return n <= maxInputs && (n > 1 || len(in.Numbers) == 1)
+}
+
+// Pass is reusable memory for answers and steps.
+type Pass struct {
+	layers.Pass
+	signals []signal
+	hidden  [layers.Width]*layers.Row
+}
+
+type signal struct {
+	slot uint16
+	x    float32
+}
+
+// Set sets the inputs for answers. The first signal is the constant, which is followed by three for each
+// number and one for each category.
+func (p *Pass) Set(c *Context, in *Inputs) {
+	const (
+		// A number activates the two nearest of some knots on its rank, so that the first layer learns any
+		// piecewise linear function of it.
+		knots, knotValue = 32, 0.8
+		furthest         = 5  // standard deviations
+		usualInputs      = 16 // beyond which all are scaled down
+	)
+	factor := min(1, math.Sqrt(usualInputs/float64(len(in.Numbers)+len(in.Categories))))
+	s := append(p.signals[:0], signal{0, 1})
+	for i, x := range in.Numbers {
+		column := &c.Columns[in.Columns[i]]
+		rank, _ := column.Place(x)
+		knot, h := uint64(rank*knots), column.Hash
+		upper, stride := (rank*knots-float64(knot))*knotValue*factor, h>>32|1
+		z := clip(column.Log.Score(column.Squash(x)), furthest)
+		s = append(s, signal{uint16(h % valueSlots), float32(z * factor)},
+			signal{uint16(valueSlots + (h+knot*stride)%knotSlots), float32(knotValue*factor - upper)},
+			signal{uint16(valueSlots + (h+knot*stride+stride)%knotSlots), float32(upper)})
+	}
+	for _, slot := range in.Categories {
+		s = append(s, signal{slot, float32(factor)})
+	}
+	p.signals = s
+}
+
+// Mute leaves out a number, or the category with an index after those of all numbers.
+func (p *Pass) Mute(in *Inputs, input int) {
+	n := len(in.Numbers)
+	if input >= n {
+		p.signals[1+2*n+input].x = 0
+		return
+	}
+	for i := range 3 {
+		p.signals[1+3*input+i].x = 0
+	}
+}
+
+func clip(x, limit float64) float64 {
+	if x > limit {
+		return limit
+	}
+	if x < -limit {
+		return -limit
+	}
+	return x
+}
+
+// Ready reports whether the network has learned anything.
+func (n *Network) Ready() bool { return n.places != nil }
+
+// Answer returns the logits of the context's labels for the inputs of a pass, or the standardized
+// target and its logarithm. which is layers.Current or layers.Averaged. The network must be ready.
+func (n *Network) Answer(p *Pass, c *Context, which int) []float64 {
+	n.forward(p, c, which)
+	return p.Answer
+}
+
+var noOutput layers.Row
+
+// forward is Answer for any weights. Unused slots count as 0.
+func (w *weights) forward(p *Pass, c *Context, which int) {
+	inputs, count := slices.Grow(p.Inputs[:0], len(p.signals))[:len(p.signals)], 0
+	for _, s := range p.signals {
+		if place := w.places[s.slot]; place != 0 {
+			inputs[count] = layers.Term{Row: &w.rows[place-1][which], X: s.x}
+			count++
+		}
+	}
+	p.Inputs, p.Outputs = inputs[:count], p.Outputs[:0]
+	for _, label := range c.Labels {
+		r := &noOutput
+		if label < len(w.outputs) {
+			r = &w.outputs[label]
+		}
+		p.Outputs = append(p.Outputs, layers.Term{Row: &r[which]})
+	}
+	if p.hidden[0] != &w.rows[0] {
+		for unit := range p.hidden {
+			p.hidden[unit] = &w.rows[unit]
+		}
+	}
+	p.Forward(&p.hidden, which)
+}
+
+// DeleteLabel forgets a label and its rows.
+func (n *Network) DeleteLabel(label int) {
+	if label < len(n.outputs) {
+		n.outputs[label] = layers.Row{}
+	}
+	n.ring.erase(label)
+}
+
+// Status reports the network's keys of get_status.
+func (n *Network) Status(set func(key, value string)) {
+	set("network_weights", strconv.Itoa(layers.Width*(len(n.weights.rows)+len(n.outputs))))
+	set("network_rows", strconv.Itoa(len(n.ring.examples)))
+}

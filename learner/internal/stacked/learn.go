@@ -1,0 +1,212 @@
+package stacked
+
+import (
+	"fmt"
+	"math"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/internal/layers"
+	"github.com/jubatus/jubatus-go/learner/internal/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
+)
+
+// example is a row while it is learned.
+type example struct {
+	*rows.Row
+	weight   float64 // as a multiple of the usual one
+	loss     float64 // of its answer, from 0 to 2
+	priority float32 // of its numbers in samples
+	repeated bool    // whether it belongs to a further pass over the same rows
+}
+
+// example counts a row, whose label or target has a hash.
+func (m *Model) example(row *rows.Row, truth uint64) example {
+	print := layers.Scramble(row.Print + truth)
+	x := example{Row: row, weight: 1, repeated: m.repeats.add(print)}
+	x.priority = shape.Priority(m.rows(), layers.Scramble(print+uint64(m.rows())))
+	// The usual weight is the geometric mean, which a few extreme ones hardly change.
+	if sum := &m.totals.all[weightsAt]; row.Weight != 1 || *sum != 0 {
+		*sum += math.Log(row.Weight)
+		x.weight = min(row.Weight*math.Exp(-*sum/(m.rows()+1)), deep.MaxWeight)
+	}
+	return x
+}
+
+// LearnLabel learns the label of the row that Begin has answered last with the scratch.
+func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
+	x, right := m.example(row, rows.Hash(0, label)), m.Find(label)
+	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
+	if current && m.Labels() > 1 {
+		p := s.Probabilities()
+		x.loss = 1 - 2*p[right]
+		for _, q := range p {
+			x.loss += q * q
+		}
+		if !x.repeated {
+			m.stack.learnLabel(&s.answers, p, right, x.weight, m.rows())
+		}
+	}
+	if right < 0 {
+		right = m.AddLabel(label)
+	}
+	if reshaped := m.observe(&x, s); reshaped || !current {
+		s.features.set(m, row, true)
+		m.scoreLinear(s)
+	}
+	labels := m.labels.order
+	if s.p = append(s.p[:0], s.answers[0]...); len(labels) == 1 && len(m.labels.names) == 1 {
+		s.p = append(s.p, -s.p[0]) // the label to come
+	}
+	deep.Softmax(s.p)
+	m.linear.LearnLabel(&s.features.vectors[0], labels, s.p[:len(labels)], right, x.weight, m.clock())
+	m.finish(&x, s, deep.Truth{Label: labels[right]})
+}
+
+// LearnValue is like LearnLabel for a regression.
+func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
+	x, t := m.example(row, math.Float64bits(y)), &m.target
+	bin := 0
+	if t.Cuts() > 0 {
+		off := t.Standardize(y)[0] - t.Raw.Score(s.Scores[0])
+		if x.loss = min(off*off, 2); !x.repeated && t.Raw.Deviation > 0 {
+			m.stack.learnValue(&s.answers, off, x.weight, max(m.rows(), 1))
+		}
+		_, bin = t.Place(y)
+	}
+	if t.Follow(y, x.priority, bin, x.loss) == shape.Restarted {
+		m.forget()
+	}
+	if m.observe(&x, s) {
+		s.features.set(m, row, true)
+		m.scoreLinear(s)
+	}
+	for model, target := range t.Standardize(y) {
+		m.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], furthest), x.weight, m.clock())
+	}
+	m.finish(&x, s, deep.Truth{Target: y})
+}
+
+// observe adds a row to the totals and the columns, and reports whether its features have changed.
+func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
+	t, all := &m.catalog, &m.totals.all
+	all[rowsAt]++
+	all[clockAt]++
+	all[wordsAt] += float64(len(x.Words))
+	t.counted++
+	numbers, before := s.features.numbers, len(t.columns) // these have the order of their cells
+	for i := range x.Cells {
+		v := &x.Cells[i]
+		c := t.count(v)
+		if c == nil {
+			continue
+		}
+		change := shape.Unchanged
+		switch v.Kind {
+		case cell.Category:
+			t.addFrequent(c, v.Key, v.Text)
+		case cell.Set:
+			for _, element := range x.Members[v.Member:][:v.Members] {
+				t.addFrequent(c, v.Key, element)
+			}
+		case cell.Ignored:
+			m.report(c, v.Key)
+		case cell.Vector:
+			change = t.shape(c, v.Key.Name).Add(v.Number, x.priority)
+		case cell.Number, cell.Time:
+			all[numbersAt]++
+			if v.Coded {
+				t.addFrequent(c, v.Key, x.Digits(v))
+			}
+			placed := len(numbers) > 0 && numbers[0].key == v.Key
+			if placed && v.Kind == cell.Number {
+				change = t.shape(c, v.Key.Name).Follow(v.Number, x.priority, numbers[0].bin, x.loss)
+			} else {
+				change = t.shape(c, v.Key.Name).Add(v.Number, x.priority)
+			}
+			if placed {
+				numbers = numbers[1:]
+			}
+		}
+		if change == shape.Restarted {
+			m.forget()
+		}
+		reshaped = reshaped || change != shape.Unchanged
+	}
+	return reshaped || len(t.columns) > before
+}
+
+// report logs, once for each column, that its declaration drops values.
+func (m *Model) report(c *column, key *rows.Key) {
+	if !c.reported && m.options.Log != nil {
+		m.options.Log.Warn(fmt.Sprintf("values of the column %.100q are not learned, because it is declared as another kind or as ignored; "+
+			"get_columns counts them", key.Name))
+	}
+	c.reported = true
+}
+
+// forget drops the rows that the network replays, because the data have suddenly changed.
+func (m *Model) forget() {
+	if m.network != nil {
+		m.network.Forget()
+	}
+}
+
+// finish gives a row to the network.
+func (m *Model) finish(x *example, s *Scratch, truth deep.Truth) {
+	if m.network != nil && !x.repeated {
+		if m.surprise.add(x.loss) {
+			m.forget()
+		}
+		if s.context, truth.Weight = m.context(), x.weight; m.handles(s) {
+			m.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
+		}
+	}
+	m.settled = uint32(m.linear.Index().Len())
+}
+
+// surprise detects a sudden change by two running means of the loss.
+type surprise struct{ rows, lately, usually float64 }
+
+// add reports whether the answers have suddenly become worse.
+func (w *surprise) add(loss float64) bool {
+	const rise = 0.5
+	w.rows++
+	w.lately += (loss - w.lately) / min(w.rows, 50)
+	w.usually += (loss - w.usually) / min(w.rows, 1000)
+	if w.lately <= w.usually+rise {
+		return false
+	}
+	w.usually = w.lately
+	return true
+}
+
+// repeats detects further passes over the same rows. The experts know their answers, so the stack would
+// take them for infallible.
+type repeats struct {
+	prints      []uint32 // of recent rows, by their lowest bits
+	streak      uint64   // how many of the latest rows were among them
+	rows, fresh uint64   // all others, and those that were not among them
+}
+
+const (
+	recentPrints = 1 << 14
+	chance       = 8 // rows that may repeat by chance
+)
+
+// add reports whether a row belongs to a further pass: many in a row were known, although rows are mostly different.
+func (r *repeats) add(print uint64) bool {
+	if len(r.prints) == 0 {
+		r.prints = make([]uint32, recentPrints)
+	}
+	slot, tag := &r.prints[print%recentPrints], uint32(print>>32)|1
+	if r.streak++; *slot != tag {
+		*slot, r.streak = tag, 0
+		r.fresh++
+	}
+	if r.streak >= chance && 2*r.fresh >= r.rows {
+		return true
+	}
+	r.rows++
+	return false
+}

@@ -1,0 +1,187 @@
+package shape
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Diff is what one node, or all, have learned about a shape since the last MIX. The zero value is nothing.
+type Diff struct {
+	known       bool
+	rebuilt     bool
+	generation  uint64
+	least, most float64
+	entries     []entry
+}
+
+// Diff returns what the node has learned.
+func (t *Tracker) Diff() Diff {
+	d := Diff{t.used > 0, t.rebuilt, t.generation, t.Least, t.Most, nil}
+	for _, e := range t.sample {
+		if e.unshared {
+			d.entries = append(d.entries, e)
+		}
+	}
+	return d
+}
+
+// Add merges the diff of another node. Those of an earlier generation do not count.
+func (d *Diff) Add(other Diff) {
+	switch {
+	case !other.known || other.generation < d.generation:
+	case !d.known || other.generation > d.generation:
+		*d = other
+	default:
+		d.rebuilt, d.least, d.most = d.rebuilt || other.rebuilt, min(d.least, other.least), max(d.most, other.most)
+		d.entries = append(d.entries, other.entries...)
+		slices.SortFunc(d.entries, compareEntries)
+		d.entries = d.entries[:min(len(d.entries), sampleSize)]
+	}
+}
+
+// Put adds the result of a MIX, and reports whether the shape has restarted. settled reports whether
+// the result has all that the node has learned about the column. If not, the node keeps it for the next diff.
+func (t *Tracker) Put(d Diff, settled bool) (restarted bool) {
+	if !d.known || d.generation < t.generation {
+		return false
+	}
+	if restarted = d.generation > t.generation; restarted {
+		*t, settled = Tracker{Targets: t.Targets, generation: d.generation}, true
+	}
+	if settled || t.used == 0 {
+		t.Least, t.Most = d.least, d.most
+	}
+	t.Least, t.Most = min(t.Least, d.least), max(t.Most, d.most)
+	for i := 0; i < len(t.sample) && settled; i++ {
+		t.sample[i].unshared = false
+	}
+	for _, e := range d.entries {
+		e.unshared = false
+		if i, found := slices.BinarySearchFunc(t.sample, e, compareEntries); found {
+			t.sample[i] = e
+		}
+		t.admit(e)
+	}
+	if len(t.sample) == 0 || !d.rebuilt && !t.grown() {
+		return restarted
+	}
+	t.used = max(t.used, 1) // the range is known
+	t.rebuild(!settled)
+	return restarted
+}
+
+// limit is the largest absolute value of a number in a sample.
+const limit = 1e110
+
+// appendEntries appends [values, priorities, indexes of those that are unshared].
+func appendEntries(b []byte, entries []entry) []byte {
+	values, priorities, unshared := make([]float64, len(entries)), make([]float32, len(entries)), []uint16{}
+	for i, e := range entries {
+		if values[i], priorities[i] = e.value, e.priority; e.unshared {
+			unshared = append(unshared, uint16(i))
+		}
+	}
+	return flat.Append(flat.Append(flat.Append(mpack.AppendArrayHeader(b, 3), values), priorities), unshared)
+}
+
+func readEntries(d *mpack.Decoder) (entries []entry) {
+	d.ArrayOf(3)
+	values, priorities := flat.Within[float64](d, limit), flat.Within[float32](d, 1e20)
+	if !flat.Require(d, len(values) == len(priorities) && len(values) <= sampleSize) {
+		return nil
+	}
+	entries = make([]entry, len(values))
+	for i, x := range values {
+		entries[i] = entry{x, priorities[i], false}
+	}
+	for _, i := range flat.Read[uint16](d) {
+		if flat.Require(d, int(i) < len(entries)) {
+			entries[i].unshared = true
+		}
+	}
+	return entries
+}
+
+// Append appends nil, or [rebuilt, generation, [least, most], entries].
+func (d *Diff) Append(b []byte) []byte {
+	if !d.known {
+		return mpack.AppendNil(b)
+	}
+	b = mpack.AppendUint(mpack.AppendBool(mpack.AppendArrayHeader(b, 4), d.rebuilt), d.generation)
+	return appendEntries(flat.Append(b, []float64{d.least, d.most}), d.entries)
+}
+
+func isNil(r *mpack.Reader) (bool, error) { return r.SkipNil(), nil }
+
+// ReadDiff reads what Diff.Append wrote.
+func ReadDiff(d *mpack.Decoder) Diff {
+	if mpack.Read(d, isNil) {
+		return Diff{}
+	}
+	d.ArrayOf(4)
+	diff, extent := Diff{known: true, rebuilt: d.Bool(), generation: d.Uint64()}, [2]float64{}
+	flat.Fill(d, extent[:], limit)
+	diff.least, diff.most, diff.entries = extent[0], extent[1], readEntries(d)
+	return diff
+}
+
+// numbers returns those of a tracker that are encoded as they are.
+func (t *Tracker) numbers() []*float64 {
+	return []*float64{&t.Raw.Mean, &t.Raw.Deviation, &t.Log.Mean, &t.Log.Deviation, &t.Low, &t.High, &t.bend, &t.Least, &t.Most,
+		&t.watch.loss, &t.watch.usualDistance, &t.watch.usualLoss}
+}
+
+// Append appends nil, or [generation, built, admitted, rebuilt, calm, suspect, numbers, cuts, ranks, shares
+// below the cuts, bins, sample, recent entries].
+func (t *Tracker) Append(b []byte) []byte {
+	if t.used == 0 {
+		return mpack.AppendNil(b)
+	}
+	w := &t.watch
+	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 13), t.generation)
+	b = mpack.AppendInt(mpack.AppendInt(b, int64(t.built)), int64(t.admitted))
+	b = mpack.AppendBool(mpack.AppendBool(mpack.AppendBool(b, t.rebuilt), w.calm), w.suspect)
+	var numbers []float64
+	for _, x := range t.numbers() {
+		numbers = append(numbers, *x)
+	}
+	for _, list := range [][]float64{numbers, t.at[:t.used], t.rank[:t.used], t.below[:t.used]} {
+		b = flat.Append(b, list)
+	}
+	return appendEntries(appendEntries(flat.Append(b, w.bins[:]), t.sample), w.recent)
+}
+
+// Read reads what Append wrote into a tracker that has learned nothing.
+func (t *Tracker) Read(d *mpack.Decoder) {
+	if mpack.Read(d, isNil) {
+		return
+	}
+	w := &t.watch
+	d.ArrayOf(13)
+	t.generation, t.built, t.admitted = d.Uint64(), int(d.Int32()), int(d.Int32())
+	t.rebuilt, w.calm, w.suspect = d.Bool(), d.Bool(), d.Bool()
+	numbers := make([]float64, len(t.numbers()))
+	flat.Fill(d, numbers, noFence)
+	for i, x := range t.numbers() {
+		*x = numbers[i]
+	}
+	t.Raw, t.Log = newScale(t.Raw.Mean, t.Raw.Deviation), newScale(t.Log.Mean, t.Log.Deviation)
+	t.used = copy(t.at[:], flat.Within[float64](d, limit))
+	flat.Fill(d, t.rank[:t.used], 1)
+	flat.Fill(d, t.below[:t.used], 1)
+	t.interpolate()
+	copy(w.bins[:], flat.Read[uint16](d))
+	for _, n := range w.bins {
+		w.n += int(n)
+	}
+	t.sample, w.recent = readEntries(d), readEntries(d)
+	if flat.Require(d, t.used > 0 && t.bend >= 1e-100 && len(t.sample) > 0 && w.n < window && len(w.recent) <= w.n &&
+		slices.IsSorted(t.at[:]) && slices.IsSorted(t.rank[:t.used]) && t.rank[0] >= 0 && slices.IsSortedFunc(t.sample, compareEntries)) {
+		t.threshold = t.sample[len(t.sample)-1].priority
+	}
+}
+
+// Known reports whether the diff is of a column that has had numbers.
+func (d *Diff) Known() bool { return d.known }

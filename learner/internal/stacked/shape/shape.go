@@ -1,0 +1,201 @@
+// Package shape describes the distribution of a column's numbers, so that models see ranks and
+// standard scores whatever the unit is. A shape follows its column when that changes.
+package shape
+
+import (
+	"math"
+	"slices"
+)
+
+// cuts is the number of quantiles.
+const cuts = 32
+
+// Shape is derived from a sample of numbers. The zero value describes none.
+type Shape struct {
+	// Raw standardizes numbers, and Log their results of Squash. Outliers have no influence on either.
+	Raw, Log Scale
+	// Low and High are the fences, beyond which numbers are outliers.
+	Low, High float64
+
+	bend  float64       // where the logarithm takes over
+	used  int           // cuts
+	at    [cuts]float64 // different quantiles, and then infinity
+	rank  [cuts]float64
+	slope [cuts]float64 // of the rank, up to the next cut
+	below [cuts]float64 // the share of the sample
+}
+
+// Scale standardizes numbers. Its deviation is 0 if all were the same.
+type Scale struct{ Mean, Deviation, inverse float64 }
+
+func newScale(mean, deviation float64) Scale {
+	if deviation < 1e-150 {
+		return Scale{Mean: mean}
+	}
+	return Scale{mean, deviation, 1 / deviation}
+}
+
+// Score returns the distance of a number from the mean, in standard deviations.
+func (s *Scale) Score(x float64) float64 { return (x - s.Mean) * s.inverse }
+
+// Value is the inverse of Score.
+func (s *Scale) Value(z float64) float64 { return s.Mean + z*s.Deviation }
+
+// Squash is linear for typical numbers, and logarithmic for larger ones.
+func (s *Shape) Squash(x float64) float64 {
+	return math.Copysign(math.Log(1+math.Abs(x)/s.bend), x)
+}
+
+// Unsquash is the inverse of Squash, up to about 1e200.
+func (s *Shape) Unsquash(t float64) float64 {
+	return math.Copysign(min((math.Exp(min(math.Abs(t), 700))-1)*s.bend, 1e200), t)
+}
+
+// Cuts returns the number of different quantiles, which is 0 for the zero value.
+func (s *Shape) Cuts() int { return s.used }
+
+// Gaps returns the distances between the two lowest quantiles, and between the two highest.
+func (s *Shape) Gaps() (low, high float64) {
+	if s.used < 2 {
+		return 0, 0
+	}
+	return s.at[1] - s.at[0], s.at[s.used-1] - s.at[s.used-2]
+}
+
+// Place returns about the share of the numbers that are below x, and the number of cuts that are not above it.
+func (s *Shape) Place(x float64) (rank float64, bin int) {
+	if x < s.at[0] {
+		return s.rank[0], 0
+	}
+	i := uint(0)
+	for step := uint(cuts / 2); step > 0; step /= 2 {
+		i += step &^ uint(int64(math.Float64bits(x-s.at[(i+step)%cuts]))>>63) // without a branch
+	}
+	i %= cuts
+	return s.rank[i] + (x-s.at[i])*s.slope[i], int(i) + 1
+}
+
+// distribution is a sorted sample with its different values. Each weighs the root of its count, so that a
+// frequent one leaves cuts for the others.
+type distribution struct {
+	sorted, distinct []float64
+	upTo             []float64 // the weight of the distinct values up to and including each
+}
+
+func newDistribution(values []float64) (d distribution) {
+	slices.Sort(values)
+	d.sorted = values
+	total := 0.0
+	for i, j := 0, 0; i < len(values); i = j {
+		for j < len(values) && values[j] == values[i] {
+			j++
+		}
+		total += math.Sqrt(float64(j - i))
+		d.distinct, d.upTo = append(d.distinct, values[i]), append(d.upTo, total)
+	}
+	return d
+}
+
+func (d *distribution) quantile(share float64) float64 {
+	i, _ := slices.BinarySearch(d.upTo, share*d.upTo[len(d.upTo)-1])
+	return d.distinct[min(i, len(d.distinct)-1)]
+}
+
+// rank returns the weight below a number, and half of its own, as a share.
+func (d *distribution) rank(x float64) float64 {
+	i, found := slices.BinarySearch(d.distinct, x)
+	below := 0.0
+	if i > 0 {
+		below = d.upTo[i-1]
+	}
+	if found {
+		below = (below + d.upTo[i]) / 2
+	}
+	return below / d.upTo[len(d.upTo)-1]
+}
+
+// build returns the shape of a distribution. A far value that is frequent, such as a code for "unknown",
+// is an outlier unless the numbers are targets.
+func build(d *distribution, targets bool) (s Shape) {
+	for i := range cuts {
+		if x := d.quantile(float64(i) / (cuts - 1)); s.used == 0 || x > s.at[s.used-1] {
+			below, _ := slices.BinarySearch(d.sorted, x)
+			s.at[s.used], s.rank[s.used], s.below[s.used] = x, d.rank(x), float64(below)/float64(len(d.sorted))
+			s.used++
+		}
+	}
+	s.interpolate()
+	var sizes []float64
+	for _, x := range d.sorted {
+		if x != 0 {
+			sizes = append(sizes, math.Abs(x))
+		}
+	}
+	if s.bend = 1; len(sizes) > 0 {
+		slices.Sort(sizes)
+		s.bend = max(4*sizes[(len(sizes)-1)/2], 1e-100)
+	}
+	s.fence(d, targets)
+	from, _ := slices.BinarySearch(d.sorted, s.Low)
+	to, _ := slices.BinarySearch(d.sorted, math.Nextafter(s.High, math.Inf(1)))
+	s.Raw, s.Log = scaleOf(d.sorted[from:to], func(x float64) float64 { return x }), scaleOf(d.sorted[from:to], s.Squash)
+	return s
+}
+
+// interpolate derives the slopes from the cuts.
+func (s *Shape) interpolate() {
+	for i := range cuts {
+		if i >= s.used {
+			s.at[i] = math.Inf(1)
+		} else if i+1 < s.used {
+			s.slope[i] = (s.rank[i+1] - s.rank[i]) / max(s.at[i+1]-s.at[i], 1e-300)
+		}
+	}
+}
+
+// noFence is beyond all numbers.
+const noFence = 1e200
+
+// fence sets the fences at four times the distance of the outer deciles from these, after Squash. They
+// are wider if that would exclude more than about a hundredth of the values on a side.
+func (s *Shape) fence(d *distribution, targets bool) {
+	const few = 12 // values, which say little about the range of others
+	s.Low, s.High = -noFence, noFence
+	n := len(d.distinct)
+	low, high := d.distinct[n/10], d.distinct[n-1-n/10]
+	if n < few {
+		low, high = d.quantile(0.1), d.quantile(0.9)
+	}
+	if len(d.sorted) < few || low == high {
+		return
+	}
+	a, b := s.Squash(low), s.Squash(high)
+	outer, least, most := d.distinct, a, b
+	if targets {
+		outer = d.sorted
+	}
+	if k := 2 + len(outer)/100; len(outer) >= few {
+		least, most = s.Squash(outer[k]), s.Squash(outer[len(outer)-1-k])
+	}
+	s.Low, s.High = min(s.Unsquash(min(a-4*(b-a), least-(b-least)/2)), low), max(s.Unsquash(max(b+4*(b-a), most+(most-a)/2)), high)
+}
+
+// scaleOf returns that of a function of some sorted numbers.
+func scaleOf(sorted []float64, f func(float64) float64) Scale {
+	var mean, squares, y float64
+	for i, x := range sorted {
+		if i == 0 || x != sorted[i-1] {
+			y = f(x)
+		}
+		off := y - mean
+		mean += off / float64(i+1)
+		squares += off * (y - mean)
+	}
+	return newScale(mean, math.Sqrt(squares/float64(len(sorted))))
+}
+
+// Standardize returns a target within the fences in the scales Raw and Log.
+func (s *Shape) Standardize(y float64) [2]float64 {
+	y = min(max(y, s.Low), s.High)
+	return [2]float64{s.Raw.Score(y), s.Log.Score(s.Squash(y))}
+}

@@ -1,0 +1,126 @@
+package shape
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// sampleSize is the number of values from which a shape is derived.
+var sampleSize = int(float64(1024))
+
+// Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities,
+// so the union of the nodes' samples, in any order, gives all of them the same one.
+type Tracker struct {
+	Shape
+	// Targets reports whether the numbers are those to predict.
+	Targets bool
+	// Least and Most are the range of the numbers that were within the fences.
+	Least, Most float64
+
+	sample     []entry // by priority
+	threshold  float32 // the priority from which on the sample has no room
+	built      int     // the size of the sample for the shape
+	admitted   int     // entries since the shape was built or checked
+	generation uint64  // how often the column has changed so much that its past was dropped
+	rebuilt    bool    // whether the other nodes have yet to rebuild the shape
+	watch      watch
+}
+
+type entry struct {
+	value    float64
+	priority float32
+	unshared bool // whether no MIX has had it
+}
+
+func compareEntries(a, b entry) int {
+	return cmp.Or(cmp.Compare(a.priority, b.priority), cmp.Compare(a.value, b.value))
+}
+
+// Priority returns that of the numbers of a row, from the rows before it and a random number. Later rows
+// are preferred, so that the sample forgets slowly (Cormode et al. 2009).
+func Priority(rows float64, random uint64) float32 {
+	return float32(math.Log(-math.Log((float64(random>>11)+0.5)/(1<<53))+1e-18) - rows/horizon)
+}
+
+var horizon = float64(1 << 15) // rows
+
+// Change is what a number has done to a shape.
+type Change uint8
+
+// The changes.
+const (
+	Unchanged Change = iota
+	Refined
+	Restarted // the earlier numbers meant something else
+)
+
+// Add learns a number with its priority.
+func (t *Tracker) Add(x float64, priority float32) Change {
+	if x < t.Least && x >= t.Low {
+		t.Least = x
+	} else if x > t.Most && x <= t.High {
+		t.Most = x
+	}
+	first := t.used == 1 && x != t.at[0] // the first other number of a constant column must not be missed
+	if first {
+		priority = min(priority, t.sample[0].priority)
+	} else if len(t.sample) == sampleSize && priority >= t.threshold {
+		return Unchanged
+	}
+	t.admit(entry{x, priority, true})
+	if t.admitted++; first || t.grown() || t.admitted >= sampleSize/2 && t.stale() {
+		t.rebuild(true)
+		return Refined
+	}
+	return Unchanged
+}
+
+func (t *Tracker) admit(e entry) {
+	i, found := slices.BinarySearchFunc(t.sample, e, compareEntries)
+	if !found && i < sampleSize {
+		t.sample = slices.Insert(t.sample[:min(len(t.sample), sampleSize-1)], i, e)
+		t.threshold = t.sample[len(t.sample)-1].priority
+	}
+}
+
+// grown reports whether the sample has grown by a tenth, or has become full.
+func (t *Tracker) grown() bool {
+	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == sampleSize)
+}
+
+// stale reports whether the rank of a cut is off by a tenth. Smaller corrections would only disturb the weights.
+func (t *Tracker) stale() bool {
+	d := t.distribution()
+	t.admitted = 0
+	for i, x := range t.at[:t.used] {
+		if math.Abs(d.rank(x)-t.rank[i]) >= 0.1 {
+			return true
+		}
+	}
+	return false
+}
+
+func (t *Tracker) distribution() distribution {
+	values := make([]float64, len(t.sample))
+	for i, e := range t.sample {
+		values[i] = e.value
+	}
+	return newDistribution(values)
+}
+
+// rebuild derives the shape from the sample. alone reports whether the other nodes have another one.
+func (t *Tracker) rebuild(alone bool) {
+	d := t.distribution()
+	fresh := t.used == 0
+	t.Shape, t.built, t.admitted, t.rebuilt = build(&d, t.Targets), len(t.sample), 0, alone
+	from, _ := slices.BinarySearch(d.distinct, t.Low)
+	to, _ := slices.BinarySearch(d.distinct, math.Nextafter(t.High, math.Inf(1)))
+	if least := d.distinct[from]; fresh || t.Least < t.Low || t.Least > least {
+		t.Least = least
+	}
+	if most := d.distinct[to-1]; fresh || t.Most > t.High || t.Most < most {
+		t.Most = most
+	}
+	t.watch.restart()
+}

@@ -1,0 +1,101 @@
+package shape
+
+import (
+	"math"
+	"slices"
+)
+
+// window is the number of values that are compared with a shape at a time.
+const window = 256
+
+// watch detects that a column suddenly has other numbers, as after a change of its unit. Seasons and
+// trends also move numbers, but they do so all the time, and the model keeps predicting well.
+type watch struct {
+	bins [cuts + 2]uint16 // of the window, as from Place; the last are the numbers above all cuts
+	n    int
+	loss float64 // the model's, summed over the window
+
+	// usualDistance is about the largest distance of recent windows, and usualLoss their mean loss.
+	// Both count from the first window on.
+	usualDistance, usualLoss float64
+	calm                     bool
+
+	suspect bool    // whether the last window was too distant
+	recent  []entry // of the window, if so
+}
+
+// restart begins a window, because the bins have changed. It loses nothing if recent numbers are kept.
+func (w *watch) restart() {
+	if !w.suspect {
+		w.bins, w.n, w.loss = [cuts + 2]uint16{}, 0, 0
+	}
+}
+
+// Follow is like Add for numbers that have a unit. bin is from Place, and loss, from 0 to 2, is that of
+// the model's answer to the row.
+func (t *Tracker) Follow(x float64, priority float32, bin int, loss float64) Change {
+	w := &t.watch
+	if bin == t.used && bin > 0 && x > t.at[bin-1] {
+		bin = cuts + 1
+	}
+	w.bins[bin]++
+	w.loss += loss
+	if w.suspect {
+		w.recent = append(w.recent, entry{x, priority, true})
+	}
+	if w.n++; w.n < window || !t.judge() {
+		return t.Add(x, priority)
+	}
+	recent := w.recent
+	*t = Tracker{Targets: t.Targets, generation: t.generation + 1, sample: t.sample[:0]}
+	for _, e := range recent {
+		t.admit(e)
+	}
+	t.rebuild(true)
+	return Restarted
+}
+
+// judge ends a window, and reports whether the shape must restart with its numbers.
+func (t *Tracker) judge() bool {
+	w := &t.watch
+	distance, loss := t.distance(&w.bins), w.loss/window
+	distant := w.calm && distance > w.usualDistance+0.2*(1-w.usualDistance)+0.01
+	if distant && w.suspect && varied(w.recent) {
+		worse := loss > 1.1*w.usualLoss+2*math.Sqrt(w.usualLoss/window)+0.005
+		if worse || distance > 0.9 && w.usualDistance < 0.3 {
+			return true
+		}
+	}
+	if w.suspect = distant && !w.suspect; !w.suspect {
+		if !w.calm {
+			w.usualLoss = loss
+		}
+		w.usualDistance, w.usualLoss, w.calm = max(distance, 0.98*w.usualDistance), (3*w.usualLoss+loss)/4, true
+	}
+	w.bins, w.n, w.loss, w.recent = [cuts + 2]uint16{}, 0, 0, nil
+	return false
+}
+
+// distance returns the Kolmogorov-Smirnov distance of a window from the shape.
+func (s *Shape) distance(bins *[cuts + 2]uint16) float64 {
+	distance, below := float64(bins[cuts+1])/window, 0
+	for i := range s.used {
+		below += int(bins[i])
+		distance = max(distance, math.Abs(float64(below)/window-s.below[i]))
+	}
+	return distance
+}
+
+// varied reports whether numbers are measurements rather than a few levels, such as the current year.
+func varied(entries []entry) bool {
+	const levels = 8
+	var seen []float64
+	for _, e := range entries {
+		if !slices.Contains(seen, e.value) {
+			if seen = append(seen, e.value); len(seen) == levels {
+				return true
+			}
+		}
+	}
+	return false
+}
