@@ -33,18 +33,12 @@ const (
 	numberValue   = 0.5
 	categoryValue = 0.7
 	productValue  = 0.2
+	textLength    = 1.5  // the largest length of the words of a cell
 	vectorLength  = 3    // of a typical vector
 	furthest      = 5    // standard deviations
 	usualNumbers  = 16   // beyond which all numbers of a row are scaled down
 	fewNumbers    = 20   // that have products
 	frequentShare = 0.25 // of all rows, from which on a column has products
-)
-
-var (
-	kText      = float64(1.5)
-	kWord      = float64(0.7)
-	kTextConst = float64(2)
-	kOut       = float64(0.5)
 )
 
 // features are those of a row, with reusable memory.
@@ -136,11 +130,11 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 		texts = texts || x.Kind != cell.Vector && x.From < x.To
 	}
 	// The constant grows with the first rows. Otherwise the order of a few examples would count more than their values.
-	cv := constantValue * 1.0
-	if m.totals.all[numbersAt] == 0 && m.totals.all[wordsAt] > 4*m.rows() {
-		cv = kTextConst
+	constant := constantValue * min(m.rows()/50, 1)
+	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
+		constant /= 4
 	}
-	v.Append(f.feature(0, "constant", "", nil), float32(cv*min(m.rows()/50, 1)))
+	v.Append(f.feature(0, "constant", "", nil), float32(constant))
 	if m.regression {
 		second := &f.vectors[1]
 		second.IDs, second.Values = append(second.IDs[:0], v.IDs...), append(second.Values[:0], v.Values...)
@@ -271,13 +265,11 @@ func (f *features) addNumbers() {
 			log, limit = s.Log.Score(s.Squash(n.x)), furthestAmount
 		}
 		if n.x < s.Low || n.x > s.High {
-			limit = furthest
-			if which := belowFeature; kOut > 0 {
-				if n.x > s.High {
-					which = aboveFeature
-				}
-				f.addOfNumber(n, which, 2*kOut*value, 2*kOut*value)
+			which := belowFeature
+			if limit = furthest; n.x > s.High {
+				which = aboveFeature
 			}
+			f.addOfNumber(n, which, value, value)
 		}
 		n.raw, n.log = float32(clip(raw, furthestFactor)), float32(clip(log, furthestFactor))
 		f.addOfNumber(n, scoreFeature, clip(raw, limit)*value, clip(log, furthest)*value)
@@ -354,21 +346,36 @@ func (f *features) findProducts() {
 func (f *features) addWords(x *rows.Cell) {
 	m, v := f.model, &f.vectors[0]
 	start, squares, n := len(v.IDs), 0.0, 0.0
-	all := m.rows() + 2
+	all := math.Log(m.rows() + 2)
 	for i := x.From; i < x.To; i++ {
 		w := &f.row.Words[i]
 		id := f.feature(w.Hash, x.Key.Name, "$", w.Text)
 		count := m.linear.Count(id)
-		value := math.Log(all / (min(float64(count), all-2) + 0.5))
+		value := max(all-logOf(count+1), 0)
 		if w.Count > 1 {
-			value *= 1 + math.Log(float64(w.Count))
+			value *= 1 + logOf(float32(w.Count))
 		}
 		if v.Append(id, float32(value)); count > 0 || !words.IsCompound(w.Text) {
 			squares, n = squares+value*value, n+1
 		}
 	}
-	scale := float32(min(kWord*math.Sqrt(math.Sqrt(n)), kText) / math.Sqrt(squares+1e-9))
+	scale := float32(min(categoryValue*math.Sqrt(math.Sqrt(n)), textLength) / math.Sqrt(squares+1e-9))
 	for i := start; i < len(v.Values); i++ {
 		v.Values[i] *= scale
 	}
+}
+
+// logs are the logarithms of the counts of most words.
+var logs = func() (logs [1024]float64) {
+	for n := range logs {
+		logs[n] = math.Log(float64(n))
+	}
+	return logs
+}()
+
+func logOf(count float32) float64 {
+	if count < float32(len(logs)) {
+		return logs[int(count)]
+	}
+	return math.Log(float64(count))
 }

@@ -92,7 +92,6 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	t, all := &m.catalog, &m.totals.all
 	all[rowsAt]++
 	all[clockAt]++
-	all[wordsAt] += float64(len(x.Words))
 	t.counted++
 	numbers, before := s.features.numbers, len(t.columns) // these have the order of their cells
 	for i := range x.Cells {

@@ -91,7 +91,6 @@ type totals struct{ all, common, sent [totalsSize]float64 }
 const (
 	rowsAt    = iota
 	numbersAt // in columns with shapes
-	wordsAt
 	weightsAt // their logarithms
 	clockAt   // rows, of which a MIX adds only those of the busiest node
 	totalsSize

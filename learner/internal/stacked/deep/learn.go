@@ -43,15 +43,13 @@ func (n *Network) batch() uint64 {
 	return uint64(min(1+n.rows/32, maxBatch))
 }
 
-var kReplay = float64(2)
-
 // train lets the weights learn the next row of the ring, after some earlier ones.
 func (n *Network) train(p *Pass, c *Context) {
 	available := len(n.ring.examples) - int(n.ring.added-n.trained) + 1
 	age := max(n.rows-float64(n.ring.added-n.trained)+1, 1)
 	n.trained++
 	n.own.trained++
-	replays := int(min(max(300/math.Sqrt(age), kReplay), 12))
+	replays := int(min(max(300/math.Sqrt(age), 2), 12))
 	if n.shared { // MIX averages the progress of nodes instead of adding it
 		replays *= 2
 	}

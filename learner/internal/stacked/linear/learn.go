@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-var (
+const (
 	// prior is added to the sums of squared gradients, so that the first steps are not too long.
-	prior = float32(float64(2))
+	prior = 2
 	// likely is the probability from which on a wrong label gets cells.
-	likely    = float64(0.05)
-	valueRate = float64(0.5)
-	wordPrior = float32(float64(1))
+	likely = 0.05
+	// valueRate is the learning rate of a regression. That of a classifier is 1.
+	valueRate = 0.5
 )
 
 // begin counts the words of a vector, and records that its features are about to change.
@@ -36,7 +36,7 @@ func (v *Vector) pace(t *table, square float64, prior float32) float64 {
 	v.gains, v.rates = slices.Grow(v.gains[:0], n)[:n], slices.Grow(v.rates[:0], n)[:n]
 	total := fastest.rates(t.rows, v.IDs[:w], v.Values, v.gains, v.rates, pace{float32(square), prior, 0})
 	if w < n {
-		total += fastest.rates(t.rows, v.IDs[w:], v.Values[w:], v.gains[w:], v.rates[w:], pace{float32(square), 1e-20, prior * wordPrior})
+		total += fastest.rates(t.rows, v.IDs[w:], v.Values[w:], v.gains[w:], v.rates[w:], pace{float32(square), 1e-20, prior})
 	}
 	return float64(total)
 }
@@ -71,7 +71,7 @@ func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, wei
 		square += x * x
 	}
 	// With many labels, each is right so rarely that it needs longer steps.
-	rate := weight * min(max(float64(len(p))/boostAt, 1), 8)
+	rate := weight * min(max(float64(len(p))/32, 1), 8)
 	total, steps := v.pace(t, weight*max(square, 0), prior), v.zeros(m.labels)
 	v.likely = v.likely[:0]
 	for i, x := range p {
@@ -90,8 +90,6 @@ func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, wei
 	fastest.move(t.rows, v.IDs, v.gains, v.rates, 0, 0)
 	t.move(v, steps, m.labels)
 }
-
-var boostAt = float64(32)
 
 // move takes steps by label in a wide table: for the labels that have cells, and for the likely ones.
 func (t *table) move(v *Vector, steps []float32, labels int) {

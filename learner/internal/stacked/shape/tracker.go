@@ -7,7 +7,7 @@ import (
 )
 
 // sampleSize is the number of values from which a shape is derived.
-var sampleSize = int(float64(1024))
+const sampleSize = 1024
 
 // Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities,
 // so the union of the nodes' samples, in any order, gives all of them the same one.
@@ -43,7 +43,7 @@ func Priority(rows float64, random uint64) float32 {
 	return float32(math.Log(-math.Log((float64(random>>11)+0.5)/(1<<53))+1e-18) - rows/horizon)
 }
 
-var horizon = float64(1 << 15) // rows
+const horizon = 1 << 15 // rows
 
 // Change is what a number has done to a shape.
 type Change uint8
@@ -69,7 +69,7 @@ func (t *Tracker) Add(x float64, priority float32) Change {
 		return Unchanged
 	}
 	t.admit(entry{x, priority, true})
-	if t.admitted++; first || t.grown() || t.admitted >= sampleSize/2 && t.stale() {
+	if t.admitted++; first || t.grown() || t.due() && t.stale() {
 		t.rebuild(true)
 		return Refined
 	}
@@ -89,12 +89,18 @@ func (t *Tracker) grown() bool {
 	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == sampleSize)
 }
 
-// stale reports whether the rank of a cut is off by a tenth. Smaller corrections would only disturb the weights.
+// due reports whether enough of the sample is new to compare it with the shape. That takes time, so it is
+// rare while the latest numbers agree with the shape.
+func (t *Tracker) due() bool {
+	return t.admitted >= sampleSize/2 || t.admitted >= sampleSize/16 && t.built == sampleSize && !t.watch.steady()
+}
+
+// stale reports whether the rank of a cut is off by a twentieth. Smaller corrections would only disturb the weights.
 func (t *Tracker) stale() bool {
 	d := t.distribution()
 	t.admitted = 0
 	for i, x := range t.at[:t.used] {
-		if math.Abs(d.rank(x)-t.rank[i]) >= 0.1 {
+		if math.Abs(d.rank(x)-t.rank[i]) >= 0.05 {
 			return true
 		}
 	}

@@ -24,6 +24,9 @@ type watch struct {
 	recent  []entry // of the window, if so
 }
 
+// steady reports whether recent windows were as near to the shape as chance allows.
+func (w *watch) steady() bool { return w.calm && w.usualDistance < 0.15 }
+
 // restart begins a window, because the bins have changed. It loses nothing if recent numbers are kept.
 func (w *watch) restart() {
 	if !w.suspect {
