@@ -30,7 +30,14 @@ type Reader struct {
 	values []value
 	sent   []*Key  // the keys of the previous datum
 	order  []int32 // their indexes, ordered by array and key
+	groups []group
 	group  []value
+}
+
+// group is the part of the order that has one array, or one key.
+type group struct {
+	from, to int32
+	single   bool // whether it is one value without an index
 }
 
 // NewReader returns a reader for a model with some declarations.
@@ -65,21 +72,17 @@ func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
 	row.Encoded = encoded[:len(encoded)-from.Len()]
 	r.arrange()
 	r.splitter.begin(call, row)
-	for rest := r.order; len(rest) > 0; {
-		v, n := &r.values[rest[0]], 1
-		for n < len(rest) && r.values[rest[n]].key.array == v.key.array {
-			n++
-		}
+	for _, g := range r.groups {
 		var err error
-		if n == 1 && v.key.array == v.key {
+		if v := &r.values[r.order[g.from]]; !g.single {
+			err = r.readGroup(r.order[g.from:g.to], row)
+		} else if !v.readUsual(row) {
 			err = r.readValue(v, row)
-		} else {
-			err = r.readGroup(rest[:n], row)
 		}
 		if err != nil {
 			return err
 		}
-		if rest = rest[n:]; len(row.Cells) > maxCells {
+		if len(row.Cells) > maxCells {
 			return errCells
 		}
 	}
@@ -121,37 +124,40 @@ func (r *Reader) decodeList(from *mpack.Reader, f form, previous *Key, row *Row)
 		return nil, errSize
 	}
 	r.values = slices.Grow(r.values, n)[:start+n]
+	b := from.Rest() // from is only advanced where a pair is not short
 	for i := start; i < start+n; i++ {
-		v, b := &r.values[i], from.Rest()
-		v.form, v.text, v.number = f, nil, 0
+		v := &r.values[i]
 		var name []byte
-		if f == numberForm {
-			if k := mpack.ShortNumPair(b); k >= 0 {
-				name, v.number = b[2:k+2], mpack.Double(b, k+11)
-				from.Advance(k + 11)
-			} else {
-				name, err = v.decodeNumber(from, row)
-			}
-		} else if k, m := mpack.ShortRawPair(b); k >= 0 {
-			name, v.text = b[2:k+2], b[k+3:k+m+3:k+m+3]
-			from.Advance(k + m + 3)
+		if k := mpack.ShortNumPair(b); k >= 0 && f == numberForm {
+			name, v.text, v.number, b = b[2:k+2], nil, mpack.Double(b, k+11), b[k+11:]
+		} else if k, m := mpack.ShortRawPair(b); k >= 0 && f != numberForm {
+			name, v.text, v.number, b = b[2:k+2], b[k+3:k+m+3:k+m+3], 0, b[k+m+3:]
 		} else {
-			name, v.text, err = from.RawPair()
+			from.Advance(from.Len() - len(b))
+			if name, err = v.decode(from, f, row); err != nil {
+				return nil, err
+			}
+			b = from.Rest()
 		}
-		if err != nil {
-			return nil, err
+		if next := previous.next; next == nil || !next.is(name) {
+			previous.next = r.keys.named(name)
 		}
-		previous = r.keys.after(previous, name)
-		v.key = previous
+		previous = previous.next
+		v.key, v.form = previous, f
 	}
+	from.Advance(from.Len() - len(b))
 	return previous, nil
 }
 
 // long is the size from which on an integer is taken for an id, whose digits must be kept.
 const long = 1e15
 
-// decodeNumber reads a pair with a number in any encoding, and returns its key.
-func (v *value) decodeNumber(from *mpack.Reader, row *Row) (name []byte, err error) {
+// decode reads a pair in any encoding, and returns its key.
+func (v *value) decode(from *mpack.Reader, f form, row *Row) (name []byte, err error) {
+	if v.text, v.number = nil, 0; f != numberForm {
+		name, v.text, err = from.RawPair()
+		return name, err
+	}
 	pair := *from
 	if name, v.number, err = from.NumPair(); err != nil || !(math.Abs(v.number) >= long) {
 		return name, err
@@ -189,4 +195,13 @@ func (r *Reader) arrange() {
 		}
 		return cmp.Compare(a.Hash, b.Hash)
 	})
+	r.groups = r.groups[:0]
+	for i, index := range r.order {
+		if key := r.sent[index]; i == 0 || key.array != r.sent[r.order[i-1]].array {
+			r.groups = append(r.groups, group{int32(i), int32(i + 1), key.array == key})
+		} else {
+			last := &r.groups[len(r.groups)-1]
+			last.to, last.single = last.to+1, false
+		}
+	}
 }

@@ -35,8 +35,8 @@ type Handlers[H, S any] struct {
 // batch is the memory of a call.
 type batch[H, S any] struct {
 	*Reader
-	heads   [chunk]H
-	rows    [chunk]Row
+	heads   [chunk + 1]H // the last one is for checks, like the last row
+	rows    [chunk + 1]Row
 	large   bool // whether a row has needed too much memory to keep
 	scratch S
 }
@@ -70,14 +70,18 @@ func (h *Handlers[H, S]) Train(learn func(head H, row *Row, s *S) error) engine.
 	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
 		args := &call.Args
 		n, err := args.ArrayHeader()
-		if err == nil && n > 1 && !call.Repeated() {
-			err = h.check(call, b, *args, n)
-		}
+		whole := *args
 		for done := 0; done < n && err == nil; {
 			list, end, m := args.Rest(), 0, 0
 			for size := 0; m < min(chunk, n-done) && size < chunkSize && err == nil; {
 				if err = h.readExample(call, b, args, m); err == nil {
 					size, end, m = size+b.rows[m].Size(), len(list)-args.Len(), m+1
+				}
+			}
+			if done == 0 && m < n && !call.Repeated() { // the rest is checked before anything is learned
+				whole.Advance(end)
+				if err := h.check(call, b, whole, n-m); err != nil {
+					return err
 				}
 			}
 			if m == 0 {
@@ -145,7 +149,7 @@ func (h *Handlers[H, S]) check(call *engine.Call, b *batch[H, S], list mpack.Rea
 			return err
 		}
 		if !ordinary && wrong == nil {
-			if e, ok := errors.AsType[*finite.Error](h.readExample(call, b, &start, 0)); ok {
+			if e, ok := errors.AsType[*finite.Error](h.readExample(call, b, &start, chunk)); ok {
 				wrong = e
 			}
 		}

@@ -1,6 +1,7 @@
 package rows
 
 import (
+	"encoding/binary"
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -39,19 +40,20 @@ type Key struct {
 	Column int32
 	Stamp  uint64
 
-	array    *Key // the key without its indexes, which may be this one
-	next     *Key // the key that followed this one last time
-	kind     cell.Kind
-	guessed  bool // whether values that do not fit the kind are read as if there were none
-	target   bool
-	spelling *cell.Spelling
+	head, mask uint64 // the first eight bytes of the name, and the bits that it has of them
+	array      *Key   // the key without its indexes, which may be this one
+	next       *Key   // the key that followed this one last time
+	kind       cell.Kind
+	guessed    bool // whether values that do not fit the kind are read as if there were none
+	target     bool
+	spelling   *cell.Spelling
 }
 
 // Declared reports whether the key has a permanent kind.
 func (k *Key) Declared() bool { return k.kind != cell.Unknown && !k.guessed }
 
-// keys finds the Key for a name. Most data have their keys in the same order, so the successor of the
-// previous key is tried before the map.
+// keys finds the Key for a name. Most data have their keys in the same order, so readers try the
+// successor of the previous key first.
 type keys struct {
 	declarations Declarations
 	byName       map[string]*Key
@@ -66,13 +68,12 @@ const (
 
 var usualSpelling cell.Spelling
 
-// after returns the key with a name that follows another one.
-func (k *keys) after(previous *Key, name []byte) *Key {
-	if next := previous.next; next != nil && next.Name == string(name) {
-		return next
+// is reports whether a key has a name. Most are so short that one comparison of words is enough.
+func (k *Key) is(name []byte) bool {
+	if len(name) > 8 || cap(name) < 8 {
+		return k.Name == string(name)
 	}
-	previous.next = k.named(name)
-	return previous.next
+	return len(k.Name) == len(name) && (binary.LittleEndian.Uint64(name[:8])^k.head)&k.mask == 0
 }
 
 func (k *keys) named(name []byte) *Key {
@@ -80,7 +81,9 @@ func (k *keys) named(name []byte) *Key {
 		return key
 	}
 	key := &Key{Name: string(name), Hash: Hash(0, name), spelling: &usualSpelling}
-	key.array = key
+	var head [8]byte
+	key.array, key.mask = key, 1<<(8*copy(head[:], name))-1
+	key.head = binary.LittleEndian.Uint64(head[:])
 	if d := k.declarations[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
 	} else if n := cell.Base(name); n < len(name) {

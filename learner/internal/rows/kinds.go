@@ -15,20 +15,28 @@ import (
 // largest limits numbers, so that no sum of their squares overflows.
 const largest = 1e100
 
+// readUsual is a shortcut of readValue for plain numbers, and for categories of one word in its normal
+// form. It reports whether it has added the cell.
+func (v *value) readUsual(row *Row) bool {
+	k := v.key
+	switch {
+	case k.spelling.Missing != nil:
+	case v.form == numberForm:
+		if k.kind <= cell.Number && math.Abs(v.number) < long {
+			row.add(k, cell.Number).Number = v.number
+			return true
+		}
+	case v.form == stringForm && (k.kind == cell.Unknown || k.kind == cell.Category) && isPlainName(v.text):
+		c := row.add(k, cell.Category)
+		c.Text, c.Hash = v.text, Hash(k.Hash, v.text)
+		return true
+	}
+	return false
+}
+
 // readValue adds the cell of a value that is no part of a set or a vector.
 func (r *Reader) readValue(v *value, row *Row) error {
 	k := v.key
-	if k.spelling.Missing == nil { // the two most frequent cases
-		switch {
-		case v.form == numberForm && k.kind <= cell.Number && math.Abs(v.number) < long:
-			row.add(k, cell.Number).Number = v.number
-			return nil
-		case v.form == stringForm && (k.kind == cell.Unknown || k.kind == cell.Category) && isPlainName(v.text):
-			c := row.add(k, cell.Category)
-			c.Text, c.Hash = v.text, Hash(k.Hash, v.text)
-			return nil
-		}
-	}
 	if skip, err := v.prepare(k, row); skip {
 		return err
 	}
@@ -70,14 +78,22 @@ func (r *Reader) readValue(v *value, row *Row) error {
 	return nil
 }
 
-// isPlainName reports whether a text is a category of one word in its normal form.
-func isPlainName(text []byte) bool {
-	for _, c := range text {
-		if c-'a' >= 26 && c-'0' >= 10 {
-			return false
-		}
+// plainBytes has 1 for digits and small letters.
+var plainBytes = func() (plain [256]uint8) {
+	for _, c := range "0123456789abcdefghijklmnopqrstuvwxyz" {
+		plain[c] = 1
 	}
-	return len(text) <= maxCategory && cell.IsName(text)
+	return plain
+}()
+
+func isPlainName(text []byte) bool {
+	plain := uint8(1)
+	for _, c := range text {
+		plain &= plainBytes[c]
+	}
+	// Only words with these initials can be booleans or missing.
+	return plain == 1 && len(text) > 0 && len(text) <= maxCategory && text[0] >= 'a' &&
+		(text[0] != 'n' && text[0] != 't' && text[0] != 'f' || cell.IsName(text))
 }
 
 // prepare trims a value of a column, and reports whether it is not to be read: because it is missing,

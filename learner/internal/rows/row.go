@@ -76,8 +76,10 @@ func (r *Row) reset() {
 }
 
 func (r *Row) add(key *Key, kind cell.Kind) *Cell {
-	r.Cells = append(r.Cells, Cell{Key: key, Kind: kind})
-	return &r.Cells[len(r.Cells)-1]
+	r.Cells = append(r.Cells, Cell{})
+	c := &r.Cells[len(r.Cells)-1]
+	c.Key, c.Kind = key, kind
+	return c
 }
 
 // keep returns a copy of a text that is valid as long as the row.

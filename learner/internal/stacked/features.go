@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/linear"
 	"github.com/jubatus/jubatus-go/learner/internal/words"
+	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 )
 
 // The features of a column with numbers.
@@ -53,6 +54,7 @@ type features struct {
 	numbers []number
 	known   bool // whether the model has learned any of the row's columns
 	pairs   pairs
+	lines   prefetch.Lines
 }
 
 // number is a number of a column that has a shape.
@@ -101,57 +103,74 @@ func (t *catalog) resolve(row *rows.Row) error {
 	return nil
 }
 
-// set sets the features of a resolved row.
+// set sets the features of a resolved row. The slots of its categories are loaded while the numbers are computed.
 func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	f.model, f.row, f.adds, f.known = m, row, adds, false
 	f.numbers, f.origins = f.numbers[:0], f.origins[:0]
 	f.inputs.Reset()
-	v := &f.vectors[0]
-	v.Reset()
-	texts := false
+	first, second := &f.vectors[0], &f.vectors[1]
+	first.Reset()
+	second.Reset()
 	for i := range row.Cells {
-		x := &row.Cells[i]
-		c := m.catalog.find(x.Key)
-		f.known = f.known || x.Kind != cell.Ignored && (c != nil && c.tally[dataAt] > 0 || c == nil && !m.catalog.hasRoom(x.Key.Name))
-		switch x.Kind {
+		switch x := &row.Cells[i]; x.Kind {
 		case cell.Category:
-			f.addCategory(x.Key, x.Hash, "$", x.Text, true)
-		case cell.Number:
-			if f.addNumber(x, c); x.Coded || c != nil && c.coded() && !x.Key.Declared() && x.Number == math.Trunc(x.Number) {
-				digits := row.Digits(x)
-				f.addCategory(x.Key, rows.Hash(x.Key.Hash, digits), "$", digits, true)
+			m.linear.Index().Prefetch(x.Hash, &f.lines)
+		case cell.Number, cell.Time:
+			if c := m.catalog.find(x.Key); c != nil && c.numeric >= 0 && m.catalog.numeric[c.numeric].Cuts() > 0 {
+				f.numbers = append(f.numbers, number{key: x.Key, column: c, x: x.Number})
 			}
-		case cell.Time:
-			f.addNumber(x, c)
-			f.addClock(x)
-		case cell.Vector:
-			f.addVector(x, c)
 		}
-		texts = texts || x.Kind != cell.Vector && x.From < x.To
+	}
+	f.lines.Load()
+	f.addNumbers()
+	f.addProducts()
+	shared := len(first.IDs) // from here on, both models have the same values
+	for i := range row.Cells {
+		if x := &row.Cells[i]; x.Kind == cell.Category && f.known {
+			f.addCategory(x.Key, x.Hash, "$", x.Text, true)
+		} else {
+			f.addCell(x)
+		}
 	}
 	// The constant grows with the first rows. Otherwise the order of a few examples would count more than their values.
 	constant := constantValue * min(m.rows()/50, 1)
 	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
 		constant /= 4
 	}
-	v.Append(f.feature(0, "constant", "", nil), float32(constant))
-	if m.regression {
-		second := &f.vectors[1]
-		second.IDs, second.Values = append(second.IDs[:0], v.IDs...), append(second.Values[:0], v.Values...)
-	}
-	f.addNumbers()
-	f.addProducts()
-	for i := range m.models() {
-		f.vectors[i].Words = f.vectors[i].Pad()
-	}
-	for i := 0; i < len(row.Cells) && texts; i++ {
+	first.Append(f.feature(0, "constant", "", nil), float32(constant))
+	first.Words = first.Pad()
+	for i := 0; i < len(row.Cells) && len(row.Words) > 0; i++ {
 		if x := &row.Cells[i]; x.Kind != cell.Vector && x.From < x.To {
 			f.addWords(x)
 		}
 	}
-	if v.Pad(); m.regression {
-		second := &f.vectors[1]
-		second.IDs, second.Values = append(second.IDs, v.IDs[v.Words:]...), append(second.Values, v.Values[v.Words:]...)
+	if first.Pad(); m.regression {
+		second.IDs, second.Values, second.Words = append(second.IDs, first.IDs[shared:]...), append(second.Values, first.Values[shared:]...), first.Words
+	}
+}
+
+// addCell adds the features of a cell, except for its words and for what its shape makes of a number.
+func (f *features) addCell(x *rows.Cell) {
+	t := &f.model.catalog
+	c := t.find(x.Key)
+	unrecorded := c == nil && !t.hasRoom(x.Key.Name)
+	f.known = f.known || x.Kind != cell.Ignored && (unrecorded || c != nil && c.tally[dataAt] > 0)
+	switch x.Kind {
+	case cell.Category:
+		f.addCategory(x.Key, x.Hash, "$", x.Text, true)
+	case cell.Number:
+		if unrecorded { // it can only be compressed
+			size := math.Copysign(min(math.Log1p(math.Abs(x.Number)), furthest), x.Number)
+			f.vectors[0].Append(f.feature(derived(x.Key, scoreFeature), x.Key.Name, suffixes[scoreFeature], nil), float32(size*numberValue))
+		}
+		if x.Coded || c != nil && c.coded() && !x.Key.Declared() && x.Number == math.Trunc(x.Number) {
+			digits := f.row.Digits(x)
+			f.addCategory(x.Key, rows.Hash(x.Key.Hash, digits), "$", digits, true)
+		}
+	case cell.Time:
+		f.addClock(x)
+	case cell.Vector:
+		f.addVector(x, c)
 	}
 }
 
@@ -183,16 +202,6 @@ func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value [
 
 // derived returns the hash of a feature that is derived from a column's values. No word has it.
 func derived(key *rows.Key, n int) uint64 { return rows.Fold(uint64(n), key.Hash) }
-
-// addNumber notes a number for addNumbers. One without a column is only compressed.
-func (f *features) addNumber(x *rows.Cell, c *column) {
-	if c != nil && c.numeric >= 0 && f.model.catalog.numeric[c.numeric].Cuts() > 0 {
-		f.numbers = append(f.numbers, number{key: x.Key, column: c, x: x.Number})
-	} else if c == nil && !f.model.catalog.hasRoom(x.Key.Name) {
-		size := math.Copysign(min(math.Log1p(math.Abs(x.Number)), furthest), x.Number)
-		f.vectors[0].Append(f.feature(derived(x.Key, scoreFeature), x.Key.Name, suffixes[scoreFeature], nil), float32(size*numberValue))
-	}
-}
 
 // addClock adds the place of a time in the day, the week and the year.
 func (f *features) addClock(x *rows.Cell) {
@@ -249,7 +258,7 @@ func clip(x, limit float64) float64 {
 	return x
 }
 
-// addNumbers adds the features of the numbers that addNumber has noted.
+// addNumbers adds the features of the numbers with shapes.
 func (f *features) addNumbers() {
 	const (
 		furthestFactor = 2.5 // standard deviations in products
@@ -348,6 +357,13 @@ func (f *features) addWords(x *rows.Cell) {
 	start, squares, n := len(v.IDs), 0.0, 0.0
 	all := math.Log(m.rows() + 2)
 	for i := x.From; i < x.To; i++ {
+		const ahead = 32
+		if (i-x.From)%ahead == 0 {
+			for j := i; j < min(i+ahead, x.To); j++ {
+				m.linear.Index().Prefetch(f.row.Words[j].Hash, &f.lines)
+			}
+			f.lines.Load()
+		}
 		w := &f.row.Words[i]
 		id := f.feature(w.Hash, x.Key.Name, "$", w.Text)
 		count := m.linear.Count(id)
