@@ -1,6 +1,8 @@
 package classifier
 
 import (
+	"strconv"
+
 	"github.com/jubatus/jubatus-go/learner/adaptive"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -189,6 +191,7 @@ func (a *adaptiveMethod) Clear() {
 // Status implements vectors.Model.
 func (a *adaptiveMethod) Status(set func(key, value string)) {
 	a.table.Status(set)
+	set("probability_factor", strconv.FormatFloat(a.table.Factor(), 'g', -1, 64))
 	if a.network != nil {
 		a.network.Status(set)
 	}

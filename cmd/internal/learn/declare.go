@@ -127,11 +127,25 @@ func (s *schema) options() (text string) {
 // these out by themselves.
 const manyColumns = 1000
 
-// hasColumns reports whether the models of a configuration know their columns.
-func hasColumns(text []byte) bool {
+// editionOf returns the edition of a configuration.
+func editionOf(text []byte) int64 {
 	v, _ := config.Parse(text) // the engine reports what is wrong
-	edition, ok := v.Member("edition")
-	return ok && edition.Int >= 2
+	if edition, ok := v.Member("edition"); ok {
+		return edition.Int
+	}
+	return 1
+}
+
+// hasColumns reports whether the models of a configuration know their columns.
+func hasColumns(text []byte) bool { return editionOf(text) >= 2 }
+
+// takesGuesses reports whether the configuration of a classifier or regression can have guessed
+// kinds and a weight.
+func takesGuesses(text []byte) bool {
+	v, _ := config.Parse(text)
+	method, named := v.Member("method")
+	converter, own := v.Member("converter")
+	return editionOf(text) >= 3 && named && method.Str == "adaptive" && (!own || converter.Str == "auto")
 }
 
 // declare returns a configuration with the kinds of the columns.

@@ -19,10 +19,11 @@ type knowledge struct {
 	declared []declared.Column
 	columns  []client.Column
 	kinds    bool // whether it knows its columns, as in edition 2
+	guessing bool // whether it takes guessed kinds and weights
 	labels   []string
 
 	probabilities bool // the scores of a classifier are probabilities
-	logOdds       bool // their softmax is
+	logOdds       bool // their softmax is, after the model's factor unless it is guessing
 }
 
 // knowledge asks a model for that.
@@ -37,7 +38,7 @@ func (m *model) knowledge(ctx context.Context) (k *knowledge, err error) {
 	if err != nil {
 		return nil, err
 	}
-	k = &knowledge{}
+	k = &knowledge{guessing: supervised(m.typ) && takesGuesses([]byte(text))}
 	if k.declared, err = declared.All(cfg); err != nil {
 		return nil, err
 	}

@@ -1,6 +1,7 @@
 package learn
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -28,8 +29,9 @@ var types = []string{"classifier", "regression", "anomaly", "clustering"}
 type model struct {
 	*client.Client
 	typ    string
-	remote bool   // whether it is on a server
-	name   string // of the cluster
+	remote bool    // whether it is on a server
+	name   string  // of the cluster
+	factor float64 // for the scores of a classifier; 0 if they need none
 
 	// predicted receives what the model answers to each example before it learns it. It is nil unless
 	// the model is in this process and has the recommended method in edition 2, which evaluates all
@@ -100,7 +102,7 @@ func (m *model) columns(ctx context.Context) (all []client.Column, known bool, e
 type answer struct {
 	label string
 	value float64 // of a classifier: the label's score
-	share float64 // the softmax of that score
+	share float64 // the softmax of that score, with the model's factor
 }
 
 // answers returns the answers to some examples.
@@ -134,10 +136,10 @@ func (m *model) answers(ctx context.Context, batch []example) ([]answer, error) 
 	for i := range min(len(results), len(batch)) {
 		scores := make([]float64, len(results[i]))
 		for j, s := range results[i] {
-			scores[j] = s.Score
+			scores[j] = s.Score * cmp.Or(m.factor, 1)
 		}
 		if best, _ := evaluation.Judge(scores, -1); best >= 0 {
-			all[i] = answer{results[i][best].Label, scores[best], math.Exp(-evaluation.Loss(scores, scores[best], scores[best], true))}
+			all[i] = answer{results[i][best].Label, results[i][best].Score, math.Exp(-evaluation.Loss(scores, scores[best], scores[best], true))}
 		}
 	}
 	return all, err

@@ -128,8 +128,9 @@ type prediction struct {
 	out   *output
 	diag  io.Writer
 
-	score *score // of the rows with a label
-	blank problem
+	score  *score // of the rows with a label
+	blank  problem
+	factor factor
 }
 
 func (p *prediction) warn(warnings []string) {
@@ -144,6 +145,12 @@ func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	err := p.rows.batches(maxBatch, &bad, func(batch []example) error {
 		done += len(batch)
 		bar.Set(done)
+		if p.model.typ == "classifier" && p.known.logOdds && !p.known.guessing {
+			warnings, err := p.factor.update(ctx, p.model)
+			if p.warn(warnings); err != nil {
+				return err
+			}
+		}
 		return cmp.Or(p.answer(ctx, batch), p.out.flush())
 	})
 	bar.Clear()
