@@ -50,6 +50,9 @@ func (n Notation) Parse(text string) (float64, bool) {
 	}
 }
 
+// MaxExact is the magnitude from which on a float64 may lose digits of an integer.
+const MaxExact = 1e15
+
 // maxNumber is the length of the longest text that is read as a number.
 const maxNumber = 400
 
@@ -72,7 +75,7 @@ func (n Notation) Read(text []byte) (float64, bool) {
 
 // decimal reads a finite number with a decimal point.
 func decimal(text string) (float64, bool) {
-	if x, ok := shortDecimal(text); ok {
+	if x, ok := ShortDecimal(text); ok {
 		return x, true
 	}
 	for i := range len(text) {
@@ -86,9 +89,9 @@ func decimal(text string) (float64, bool) {
 
 var powersOfTen = [...]float64{1, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14}
 
-// shortDecimal is a shortcut for most numbers in tables: those of up to 15 characters without an
+// ShortDecimal is a shortcut for most numbers in tables: those of up to 15 characters without an
 // exponent. Their digits and their power of ten are exact as floats, so one division rounds correctly.
-func shortDecimal(text string) (float64, bool) {
+func ShortDecimal(text string) (float64, bool) {
 	if len(text) == 0 || len(text) > len(powersOfTen) || !isDigit(text[len(text)-1]) {
 		return 0, false
 	}

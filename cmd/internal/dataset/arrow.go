@@ -9,8 +9,9 @@ import (
 // arrowType is what Parquet's own types do not say about a column. Writers that are based on Apache
 // Arrow, such as pandas and Polars, add it to the metadata.
 type arrowType struct {
-	zone      string  // of a timestamp
-	perSecond float64 // units of a duration; 0 for other types
+	zone        string  // of a timestamp
+	perSecond   float64 // units of a duration; 0 for other types
+	categorical bool    // it has a dictionary, like a category of pandas
 }
 
 // Positions of fields in tables, and values, from Message.fbs and Schema.fbs of Apache Arrow.
@@ -18,6 +19,7 @@ const (
 	messageHeader                         = 2
 	schemaFields                          = 1
 	fieldTypeID, fieldType, fieldChildren = 2, 3, 5
+	fieldDictionary                       = 4
 	timestampID, timestampZone            = 10, 1
 	durationID, durationUnit              = 18, 0
 )
@@ -56,6 +58,7 @@ func arrowTypes(schema string, n int) (types []arrowType) {
 }
 
 func (f flatbuffer) arrowType(field int) (t arrowType) {
+	t.categorical = f.member(field, fieldDictionary) != 0
 	switch typ := f.child(field, fieldType); f[f.member(field, fieldTypeID)] {
 	case timestampID:
 		const maxZone = 64

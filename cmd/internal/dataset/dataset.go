@@ -67,6 +67,7 @@ type Options struct {
 	NoQuotes     bool   // quotation marks are ordinary characters
 	SkipBadLines bool   // instead of failing at a line that is malformed
 	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
+	Lazy         bool   // with NoFields, rows may have Plain instead of Values
 }
 
 // Kind is what a file says about the type of a value.
@@ -77,11 +78,12 @@ const (
 	Unknown Kind = iota // text that may be a number, as in CSV
 	Text
 	Number
+	String // text that may look like a number, but is stored as a string
 )
 
 // Value is a value in a row.
 type Value struct {
-	Text   string  // unless it is a Number
+	Text   string  // of a Number, only the digits of a long integer
 	Number float64 // if it is one
 	Column int32
 	Kind   Kind
@@ -94,6 +96,8 @@ type Row struct {
 	// Fields are the row as it was written. A table has one for each column, and Parquet one for each
 	// outside of lists and maps. JSON has a name and a literal for each value, and VW the tag, if any.
 	Fields []string
+	// Plain is the line of a row that has no Values yet, because Options.Lazy leaves that to Split.
+	Plain string
 }
 
 // Reader reads a file. It is not safe for concurrent use.
@@ -110,6 +114,7 @@ type Reader struct {
 	notes       notes
 	general     []string // notes that are not about a line
 	next        func() (Row, error)
+	categorical map[int32]bool
 	buffered    func() bool // whether next has a row without reading; may be nil
 }
 
@@ -183,6 +188,9 @@ func (d *Reader) Names() []string { return d.names }
 // Named reports whether the names are from the file. Otherwise they are column1,
 // column2 and so on.
 func (d *Reader) Named() bool { return d.named }
+
+// Categorical reports whether the file says that the values of a column are categories.
+func (d *Reader) Categorical(column int) bool { return d.categorical[int32(column)] }
 
 // Separator returns that of a table, and 0 for other formats.
 func (d *Reader) Separator() byte { return d.separatedBy }

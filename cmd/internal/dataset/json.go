@@ -6,8 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"math"
+	"slices"
 	"strings"
+	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -21,15 +25,18 @@ var object = &service.Field{Name: "row", Type: &service.Type{Kind: service.Datum
 // they have in a datum, such as user/age.
 type objects struct {
 	*Reader
-	values  splitter
-	known   []string // the names of probable columns
-	lenient bool     // malformed objects are skipped
-	bare    bool     // rows have no Fields
-	started bool
-	line    int               // in which the latest value began
-	pending []json.RawMessage // the remaining rows of a value that is a whole table
-	encoded []byte
-	datum   datum.Datum
+	values         splitter
+	known          []string // the names of probable columns
+	lenient        bool     // malformed objects are skipped
+	bare           bool     // rows have no Fields
+	started        bool
+	line           int               // in which the latest value began
+	pending        []json.RawMessage // the remaining rows of a value that is a whole table
+	encoded, texts []byte
+	datum          datum.Datum
+	members        []Value // of the last row
+	places         []int   // by column: the index of its latest value in a row
+	order          []int32 // the column of each member of the last rows
 }
 
 func (d *Reader) openJSON(start []byte, options Options) {
@@ -61,6 +68,14 @@ func (o *objects) next() (Row, error) {
 
 // row reads the next row, which may be malformed.
 func (o *objects) row() (row Row, err error) {
+	if len(o.pending) == 0 && o.started {
+		// Most lines are a valid object, which decoding alone shows.
+		if line := o.values.peekLine(); line != nil && o.decode(line) == nil {
+			defer o.values.text.Discard(len(line)) //nolint:errcheck // it has arrived
+			o.line = o.values.line
+			return o.decoded(line)
+		}
+	}
 	if len(o.pending) == 0 {
 		if err := o.read(); err != nil {
 			return row, err
@@ -71,11 +86,16 @@ func (o *objects) row() (row Row, err error) {
 	if err := o.decode(one); err != nil {
 		return row, badRow{err, one}
 	}
+	return o.decoded(one)
+}
+
+// decoded returns the row of the object that was decoded last.
+func (o *objects) decoded(one []byte) (row Row, err error) {
 	if !o.bare {
 		row.Fields = literals(string(one))
 	}
 	row.Line = o.line
-	row.Values, err = o.members()
+	row.Values, err = o.valuesOf(one)
 	return row, err
 }
 
@@ -88,7 +108,9 @@ func (o *objects) read() (err error) {
 		return err
 	}
 	first := !o.started && !o.values.inArray
-	one, o.started = []byte(decode(string(one))), true
+	if o.started = true; !utf8.Valid(one) {
+		one = []byte(decode(string(one)))
+	}
 	if !json.Valid(one) {
 		return badRow{fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any))), one}
 	}
@@ -115,26 +137,73 @@ func (o *objects) decode(text []byte) (err error) {
 	return o.datum.Decode(&r)
 }
 
-// members returns the values of the datum. Bytes are left out.
-func (o *objects) members() ([]Value, error) {
-	row := make([]Value, 0, len(o.datum.Strings)+len(o.datum.Nums))
+// valuesOf returns the values of the datum, which is that of an object. Bytes are left out.
+func (o *objects) valuesOf(object []byte) ([]Value, error) {
+	row, texts := o.members[:0], o.texts[:0]
 	for _, s := range o.datum.Strings {
-		id, err := o.column(string(s.Key))
+		texts = append(texts, s.Value...)
+	}
+	rest := string(texts) // one allocation for all
+	for i, s := range o.datum.Strings {
+		id, err := o.columnAt(i, s.Key)
 		if err != nil {
 			return nil, err
 		}
-		if text := strings.TrimSpace(string(s.Value)); !o.spelling.IsMissing(text) {
-			row = append(row, Value{Text: text, Column: id})
+		text := strings.TrimSpace(rest[:len(s.Value)])
+		if rest = rest[len(s.Value):]; !o.spelling.IsMissing(text) {
+			row = o.set(row, Value{Text: text, Kind: String, Column: id})
 		}
 	}
-	for _, n := range o.datum.Nums {
-		id, err := o.column(string(n.Key))
+	var digits map[string]string
+	for i, n := range o.datum.Nums {
+		id, err := o.columnAt(len(o.datum.Strings)+i, n.Key)
 		if err != nil {
 			return nil, err
+		}
+		v := Value{Number: n.Value, Kind: Number, Column: id}
+		if math.Abs(n.Value) >= cell.MaxExact {
+			if digits == nil {
+				digits = integers(object)
+			}
+			v.Text = digits[string(n.Key)]
 		}
 		if !o.spelling.IsMissingNumber(n.Value) {
-			row = append(row, Value{Number: n.Value, Kind: Number, Column: id})
+			row = o.set(row, v)
 		}
 	}
+	o.members, o.texts = row, texts
 	return row, nil
+}
+
+// set adds a value to a row, or replaces that of a repeated name.
+func (o *objects) set(row []Value, v Value) []Value {
+	o.places = append(o.places, make([]int, len(o.names)-len(o.places))...)
+	if i := o.places[v.Column]; i < len(row) && row[i].Column == v.Column {
+		row[i] = v
+		return row
+	}
+	o.places[v.Column] = len(row)
+	return append(row, v)
+}
+
+// columnAt returns the column of a row's member, given its place. Most rows have the keys of the one before.
+func (o *objects) columnAt(place int, key []byte) (id int32, err error) {
+	if place == len(o.order) {
+		o.order = append(o.order, 0)
+	} else if id = o.order[place]; o.names[id] == string(key) {
+		return id, nil
+	}
+	o.order[place], err = o.column(string(key))
+	return o.order[place], err
+}
+
+// integers returns the digits of the integers in a valid object, by name.
+func integers(object []byte) map[string]string {
+	all := map[string]string{}
+	for pair := range slices.Chunk(literals(string(object)), 2) {
+		if strings.Trim(pair[1], "-0123456789") == "" {
+			all[pair[0]] = pair[1]
+		}
+	}
+	return all
 }

@@ -25,9 +25,10 @@ var errLong = fmt.Errorf("a row has more than %d MB", maxRecord>>20)
 type lines struct {
 	input  *input
 	text   *bufio.Reader
-	end    byte     // of each line
-	number int      // of the line that was read last
-	again  []string // lines to read once more, the next one last
+	end    byte            // of each line
+	number int             // of the line that was read last
+	again  []string        // lines to read once more, the next one last
+	block  strings.Builder // has the latest lines, which saves an allocation for each
 }
 
 func openLines(ctx context.Context, r io.Reader) (*lines, error) {
@@ -146,8 +147,16 @@ func (l *lines) read() (string, error) {
 		return "", io.EOF
 	}
 	l.number++
+	for len(line) > 0 && (line[len(line)-1] == '\n' || line[len(line)-1] == '\r') {
+		line = line[:len(line)-1]
+	}
+	if l.block.Cap()-l.block.Len() < len(line) {
+		l.block.Reset()
+		l.block.Grow(max(len(line), sample))
+	}
+	l.block.Write(line)
 	// A byte order mark remains where files were joined.
-	return decode(strings.TrimPrefix(string(bytes.TrimRight(line, "\r\n")), "\ufeff")), nil
+	return decode(strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff")), nil
 }
 
 // unread makes the lines that were read last the next ones.

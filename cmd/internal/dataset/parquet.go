@@ -18,7 +18,10 @@ type columnar struct {
 	leaves []leaf
 	keys   mapKeys // of the current row
 	fields int     // in each row
-	buffer [1]parquet.Row
+	buffer [64]parquet.Row
+	ahead  []parquet.Row // the part of buffer that has not been returned
+	failed error         // after these rows
+	values []Value       // of the last row
 	read   int
 	all    int64 // rows
 	size   int64 // of the file
@@ -28,6 +31,7 @@ type columnar struct {
 type leaf struct {
 	nesting
 	convert converter
+	id      int32 // of its column, unless it is in a list or a map
 }
 
 // seeker is a file that can be read in any order.
@@ -51,7 +55,7 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 		return fmt.Errorf("not a Parquet file: %w", err)
 	}
 	c := &columnar{Reader: d, rows: parquet.NewGenericReader[any](file), keys: mapKeys{}, all: file.NumRows(), size: size}
-	d.named, d.next = true, c.next
+	d.named, d.next, d.categorical = true, c.next, map[int32]bool{}
 	if err = c.addLeaves(file); !o.NoFields {
 		c.fields = len(d.names)
 	}
@@ -59,7 +63,7 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 }
 
 // addLeaves prepares to read the columns of a file, and names those that have one value in a row.
-func (c *columnar) addLeaves(file *parquet.File) error {
+func (c *columnar) addLeaves(file *parquet.File) (err error) {
 	schema, _ := file.Lookup("ARROW:schema")
 	c.leaves = make([]leaf, len(file.Schema().Columns()))
 	types, zones := arrowTypes(schema, len(c.leaves)), map[string]*time.Location{"": nil}
@@ -73,11 +77,13 @@ func (c *columnar) addLeaves(file *parquet.File) error {
 				c.general = append(c.general, fmt.Sprintf("this machine does not know the time zone %q, so its times are in UTC", short(t.zone)))
 			}
 		}
-		c.leaves[column.Index()] = leaf{n, converterOf(column.Type(), t.perSecond, zones[t.zone])}
+		l := &c.leaves[column.Index()]
+		l.nesting, l.convert = n, converterOf(column.Type(), t.perSecond, zones[t.zone])
 		if len(n.levels) == 0 {
-			if _, err := c.column(n.parts[0]); err != nil {
+			if l.id, err = c.column(n.parts[0]); err != nil {
 				return err
 			}
+			c.categorical[l.id] = t.categorical
 		}
 	}
 	return nil
@@ -89,23 +95,31 @@ func (c *columnar) next() (row Row, err error) {
 	if err := context.Cause(c.lines.input.ctx); err != nil {
 		return row, err
 	}
-	if n, err := c.rows.ReadRows(c.buffer[:]); n == 0 && (err == nil || errors.Is(err, io.EOF)) {
-		return row, io.EOF
-	} else if n == 0 {
-		return row, fmt.Errorf("row %d: %w", c.read+1, err)
+	if len(c.ahead) == 0 && c.failed == nil {
+		n, err := c.rows.ReadRows(c.buffer[:])
+		if c.ahead = c.buffer[:n]; !errors.Is(err, io.EOF) {
+			c.failed = err
+		}
 	}
-	c.read++
+	if len(c.ahead) == 0 && c.failed == nil {
+		return row, io.EOF
+	} else if len(c.ahead) == 0 {
+		return row, fmt.Errorf("row %d: %w", c.read+1, c.failed)
+	}
+	stored := c.ahead[0]
+	c.read, c.ahead, row.Values = c.read+1, c.ahead[1:], c.values[:0]
 	row.Line, c.lines.input.offset = c.read, int64(float64(c.size)*float64(c.read)/float64(max(c.all, 1)))+1
 	if clear(c.keys); c.fields > 0 {
 		row.Fields = make([]string, c.fields)
 	}
-	for column, values := range c.buffer[0].Range {
+	for column, values := range stored.Range {
 		if l := &c.leaves[column]; l.convert != nil {
 			if err := c.add(&row, l, values); err != nil {
 				return row, err
 			}
 		}
 	}
+	c.values = row.Values
 	return row, nil
 }
 
@@ -127,8 +141,10 @@ func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 		case v.Number-v.Number != 0:
 			continue
 		}
-		if v.Column, err = c.column(name); err != nil {
-			return err
+		if v.Column = l.id; len(l.levels) > 0 {
+			if v.Column, err = c.column(name); err != nil {
+				return err
+			}
 		}
 		if int(v.Column) < len(row.Fields) {
 			row.Fields[v.Column] = v.field()

@@ -137,3 +137,23 @@ func TestParquetNamesAreThoseOfJSON(t *testing.T) {
 mp/b=z parts[1]/a=v parts[0]/b[0]=u parts[1]/b[0]=w parts[1]/b[1]=x list[0]/a=y
 `)
 }
+
+func TestParquetStatesTypes(t *testing.T) {
+	// From pyarrow, for integers with a dictionary and integers without one.
+	const schema = "/////9gAAAAQAAAAAAAKAAwABgAFAAgACgAAAAABBAAEAAAAeP///wQAAAACAAAAVAAAABQAAAAQABQACAAGAAcADAAAABAAEAAAAAAAAQIQAAAAFAAAAAQAAAAAAAAAAQAAAG4AAACg////" +
+		"AAAAAUAAAAAQABgACAAGAAcADAAQABQAEAAAAAAAAQIUAAAAQAAAACAAAAAEAAAAAAAAAAUAAABzdG9yZQAAAAgACAAAAAQACAAAAAQAAAD0////AAAAASAAAAAIAAwACAAHAAgAAAAAAAABQAAAAAAAAAA="
+	type row struct {
+		Store, N int64
+	}
+	var b bytes.Buffer
+	if err := parquet.Write(&b, []row{{3, 1}}, parquet.KeyValueMetadata("ARROW:schema", schema)); err != nil {
+		t.Fatal(err)
+	}
+	r, err := Open(t.Context(), bytes.NewReader(b.Bytes()), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if !r.Categorical(0) || r.Categorical(1) {
+		t.Errorf("categorical: %t and %t", r.Categorical(0), r.Categorical(1))
+	}
+}

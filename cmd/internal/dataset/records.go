@@ -21,12 +21,12 @@ type records struct {
 
 // record is a line, or several that quotes join.
 type record struct {
-	line    int
-	text    string // of the first line
-	fields  []string
-	numbers []bool // which fields of a sheet are certainly numbers with a decimal point; nil in a text
-	joined  bool   // quotes have joined lines that look like rows
-	broken  error  // why it has no fields
+	line   int
+	text   string // of the first line
+	fields []string
+	kinds  []Kind // of the fields of a sheet, whose Numbers have a decimal point; nil in a text
+	joined bool   // quotes have joined lines that look like rows
+	broken error  // why it has no fields
 }
 
 var (
@@ -157,13 +157,17 @@ const (
 // split divides a text into fields. If a value in quotes has no end, open is its position,
 // and otherwise -1.
 func (r *records) split(text string, rule closing) (fields []string, open int) {
+	fields, r.spare = r.spare[:0], nil
 	blanks := " "
 	if r.separator == ' ' {
 		blanks = " \t"
 		text = strings.TrimRight(text, blanks)
 	}
 	for rest, more := text, true; more; {
-		field, start := "", strings.TrimLeft(rest, blanks)
+		field, start := "", rest
+		if rest != "" && rest[0] <= ' ' {
+			start = strings.TrimLeft(rest, blanks)
+		}
 		if r.separator == ' ' {
 			rest = start
 		}

@@ -80,7 +80,7 @@ func converterOf(t parquet.Type, perSecond float64, zone *time.Location) convert
 func physical(v parquet.Value) (scalar, bool) {
 	switch v.Kind() {
 	case parquet.ByteArray, parquet.FixedLenByteArray:
-		return text(string(v.ByteArray()))
+		return scalar{Text: string(v.ByteArray()), Kind: String}, utf8.Valid(v.ByteArray())
 	case parquet.Boolean:
 		return text(strconv.FormatBool(v.Boolean()))
 	case parquet.Double:

@@ -21,8 +21,8 @@ type sheet struct {
 const maxCells = maxWorkbook / 16
 
 type sheetCell struct {
-	text   string
-	number bool // it is one, which its text alone would leave ambiguous
+	text string
+	kind Kind // Number only if its text alone would be ambiguous
 }
 
 // sheet reads the sheet with an index.
@@ -103,7 +103,12 @@ func (s *sheet) interpret(b book, part string, n *notes) error {
 			if 0 <= tag.style && tag.style < len(formats) {
 				format = formats[tag.style]
 			}
-			c.text, c.number = format.text(strings.TrimSpace(c.text), from1904)
+			var ambiguous bool
+			if c.text, ambiguous = format.text(strings.TrimSpace(c.text), from1904); ambiguous {
+				c.kind = Number
+			}
+		case "s", "str", "inlineStr":
+			c.kind = String
 		}
 	})
 	if placeholders {
@@ -116,9 +121,9 @@ var booleans = map[string]string{"0": "FALSE", "1": "TRUE"}
 
 // record returns the row with a number, with a field for each column.
 func (s *sheet) record(line int) record {
-	x := record{line: line, fields: make([]string, s.width), numbers: make([]bool, s.width)}
+	x := record{line: line, fields: make([]string, s.width), kinds: make([]Kind, s.width)}
 	for i, c := range s.rows[line-1] {
-		x.fields[i], x.numbers[i] = c.text, c.number
+		x.fields[i], x.kinds[i] = c.text, c.kind
 	}
 	x.text = strings.Join(x.fields, ",")
 	return x

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // openSparse reads formats with a row in each line.
@@ -19,7 +21,7 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Opt
 			if line = strings.TrimSpace(line); line == "" || isComment(line) {
 				continue
 			}
-			row.values, row.tag = nil, ""
+			row.values, row.tag = row.values[:0], ""
 			switch err := parse(line, &row); {
 			case err == nil && row.tag != "" && !o.NoFields:
 				return Row{Line: d.lines.number, Values: row.finish(), Fields: []string{row.tag}}, nil
@@ -41,7 +43,7 @@ type sparseRow struct {
 	tag    string
 	values []Value
 	places []int32    // by column: 1 + the index of its value, or 0
-	words  [][]string // by index of a value; nil for a number
+	words  [][]string // by index of a value; empty for a number
 }
 
 // place returns the index of the value of a column, which it adds if the row has none.
@@ -92,10 +94,20 @@ func (r *sparseRow) finish() []Value {
 		}
 		if v.Kind == Text {
 			r.values[i].Text = strings.Join(r.words[i], " ")
+			clear(r.words[i])
+			r.words[i] = r.words[i][:0]
 		}
 	}
-	r.words = nil
 	return r.values
+}
+
+// float reads the value of a feature, which may be empty.
+func float(text string) (float64, bool) {
+	if x, ok := cell.ShortDecimal(text); ok || text == "" {
+		return x, ok
+	}
+	x, err := strconv.ParseFloat(text, 64)
+	return x, err == nil
 }
 
 // libsvm parses "LABEL INDEX:VALUE …". The label may be missing, and a comment
@@ -105,13 +117,13 @@ func (d *Reader) libsvm(line string, row *sparseRow) error {
 	first := true
 	for token := range strings.FieldsSeq(line) {
 		index, value, pair := strings.Cut(token, ":")
-		switch x, err := strconv.ParseFloat(value, 64); {
+		switch x, ok := float(value); {
 		case !pair && first:
 			row.values = append(row.values, Value{Text: token})
 		case !pair:
 			return fmt.Errorf("%q is not INDEX:VALUE", short(token))
 		case index == "qid": // groups rows for ranking
-		case err != nil:
+		case !ok:
 			return fmt.Errorf("the value of %q is not a number: %q", short(index), short(value))
 		default:
 			if err := row.add(index, x); err != nil {
@@ -171,8 +183,8 @@ func (r *sparseRow) namespace(part string) (err error) {
 	}
 	for i := 0; i < len(features) && err == nil; i++ {
 		feature, value, pair := strings.Cut(features[i], ":")
-		switch x, text := strconv.ParseFloat(value, 64); {
-		case pair && text == nil:
+		switch x, ok := float(value); {
+		case ok:
 			err = r.add(prefix+feature, x*scale)
 		case scale != 1:
 			err = r.add(prefix+features[i], scale)

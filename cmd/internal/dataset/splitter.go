@@ -87,6 +87,19 @@ func (s *splitter) next() (value []byte, line int, err error) {
 	}
 }
 
+// peekLine returns the rest of the next line that is not blank, if it has arrived and may be one object.
+func (s *splitter) peekLine() []byte {
+	if c, err := s.skip(); err != nil || c != '{' || s.inArray {
+		return nil
+	}
+	text, _ := s.text.Peek(s.text.Buffered())
+	line, _, whole := bytes.Cut(text, []byte("\n"))
+	if line = bytes.TrimSuffix(line, []byte("\r")); !whole || line[len(line)-1] != '}' {
+		return nil
+	}
+	return line
+}
+
 // skipLine reads up to the end of a line that has no object, and returns the error for it.
 func (s *splitter) skipLine() error {
 	for s.value = s.value[:0]; len(s.value) <= maxRecord; {

@@ -19,6 +19,7 @@ type table struct {
 	started bool
 	lenient bool // malformed lines are skipped
 	bare    bool // rows have no Fields
+	lazy    bool // plain rows have no Values
 
 	values    []Value // of the last row
 	held      *record // follows empty rows that have not been returned yet
@@ -48,6 +49,7 @@ func (d *Reader) openTable(start []byte, o Options) error {
 	default:
 		t.separator = guessSeparator(t.records, start)
 	}
+	t.lazy = o.Lazy && o.NoFields
 	t.source, t.width = t.records.read, usualWidth(t.records.sample(start))
 	return t.begin(guessLayout(t.records.sample(start), t.width, o))
 }
@@ -147,6 +149,15 @@ func (d *Reader) name(header []string) error {
 
 // next implements Reader.Read.
 func (t *table) next() (Row, error) {
+	if t.lazy && t.started {
+		line, err := t.records.lines.read()
+		if err != nil {
+			return Row{}, err
+		} else if t.isPlain(line) {
+			return Row{Line: t.number, Plain: line}, nil
+		}
+		t.unread([]string{line})
+	}
 	for {
 		x, err := t.record()
 		if err != nil {
@@ -224,9 +235,11 @@ func (t *table) row(x record) Row {
 	for i, field := range row.Fields {
 		switch field = strings.TrimSpace(field); {
 		case t.spelling.IsMissing(field):
-		case x.numbers != nil && x.numbers[i]:
+		case x.kinds != nil && x.kinds[i] == Number:
 			number, _ := cell.Point.Parse(field)
 			row.Values = append(row.Values, Value{Number: number, Kind: Number, Column: int32(i)})
+		case x.kinds != nil:
+			row.Values = append(row.Values, Value{Text: field, Kind: x.kinds[i], Column: int32(i)})
 		default:
 			row.Values = append(row.Values, Value{Text: field, Column: int32(i)})
 		}

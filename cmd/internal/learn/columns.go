@@ -14,6 +14,7 @@ const (
 	asNumber = "number"
 	asText   = "text"
 	asTime   = "time"
+	asWeight = "weight"
 	leftOut  = "left out"
 	// asItComes is for a column that the first rows do not have.
 	asItComes = "as it comes"
@@ -37,6 +38,7 @@ type column struct {
 
 	spelling cell.Spelling
 	forced   bool // whether the user or a model has chosen the use
+	guessed  bool // whether a guessing model also learns values that do not fit it
 
 	keepsZeros bool // whether a 0 that is written in a sparse format is sent
 }
@@ -47,7 +49,7 @@ const many = 20
 // newColumn decides how to use a column. The use is empty unless the user has chosen it. With keep,
 // it is not left out for being empty or constant.
 func newColumn(name, use string, s *stats, keep bool) column {
-	c := column{Name: name, Use: use, Example: s.example, spelling: s.spelling, forced: use != ""}
+	c := column{Name: name, Use: use, Example: s.example, spelling: s.spelling, forced: use != "", guessed: use == ""}
 	if c.Use == "" {
 		if c.Use = asText; s.isNumber() {
 			c.Use = asNumber
@@ -57,11 +59,13 @@ func newColumn(name, use string, s *stats, keep bool) column {
 			c.Use = asItComes
 		case why != "" && !(keep && why == alwaysTheSame):
 			c.Use, c.Why = leftOut, why
+		case c.Use == asNumber && s.isCodes():
+			c.Use = asText
 		}
 	}
 	switch {
 	case s.present == 0:
-	case c.Use == asNumber || c.Use == leftOut && s.isNumber():
+	case c.Use == asNumber || c.Use == asWeight || c.Use == leftOut && s.isNumber():
 		c.Values, c.Other = s.numbers.String(), s.others()
 	default:
 		c.Values = s.different()
@@ -80,7 +84,7 @@ func (s *stats) different() string {
 // useless returns why a column cannot help to predict anything, or "".
 func (s *stats) useless(use string) string {
 	number, numbers, rows := use == asNumber, s.numbers, s.rows
-	unique := s.present >= many && len(s.seen) == min(s.present, maxSeen)
+	unique := s.present >= many && len(s.seen) == min(s.present, maxSeen) && !(s.guessing && s.repeats > maxSeen/100)
 	switch {
 	case s.present == 0:
 		return empty
@@ -117,39 +121,9 @@ func chooseType(s *stats) (typ, why, other string) {
 			other = " To estimate the number instead, add --type regression."
 		}
 		return "classifier", fmt.Sprintf("has only %d different numbers", len(s.seen)), other
+	case s.isCodes() && (s.categorical || !s.numbers.fraction):
+		return "classifier", "has numbers that are stored like names", " To estimate the number instead, add --type regression."
 	default:
 		return "regression", "is a number", ""
 	}
-}
-
-// sorted reports whether the labels of successive rows are so rarely different that
-// the rows must be sorted by them: in less than a tenth of the cases that there
-// would be in random order.
-func sorted(labels []string) bool {
-	counts, changes := make(map[string]float64), 0.0
-	for i, label := range labels {
-		counts[label]++
-		if i > 0 && label != labels[i-1] {
-			changes++
-		}
-	}
-	n, same := float64(len(labels)), 0.0
-	for _, count := range counts {
-		same += (count / n) * (count / n)
-	}
-	return len(labels) >= many && len(counts) > 1 && changes < 0.1*(n-1)*(1-same)
-}
-
-// ordered reports whether nearly all numbers are in rising order, or in falling
-// order.
-func ordered(values []float64) bool {
-	rising, falling := 0, 0
-	for i := 1; i < len(values); i++ {
-		if values[i] > values[i-1] {
-			rising++
-		} else if values[i] < values[i-1] {
-			falling++
-		}
-	}
-	return len(values) >= many && max(rising, falling) > 0 && min(rising, falling) <= (rising+falling)/100
 }

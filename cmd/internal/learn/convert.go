@@ -9,18 +9,21 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/internal/activity"
-	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // example is a row to learn from, or to test with.
 type example struct {
-	label   string  // for a classifier
-	value   float64 // for a regression
-	data    client.Datum
-	size    int // about, in bytes
-	row     dataset.Row
-	labeled bool
+	label      string  // for a classifier
+	value      float64 // for a regression
+	data       client.Datum
+	size       int // about, in bytes
+	row        dataset.Row
+	labeled    bool
+	weightless bool  // it has the weight 0
+	err        error // in its weight
 }
 
 // converter converts the rows of a table, which need not be the one that the schema
@@ -30,6 +33,16 @@ type converter struct {
 	*table
 	columns []int // indexes in the schema by column, or unknown
 	known   knownLabels
+	learns  bool // whether weights are sent
+
+	targets        []*target // by column
+	dense          []*target // of the zeros
+	denseByName    map[string]*target
+	labels         map[string]string // by their spelling
+	count          int               // of the rows so far
+	texts, numbers pairs             // of the latest row
+	encoded        []byte
+	decoded        datum.Datum
 }
 
 // unknown is the index of a column that the schema lacks.
@@ -80,7 +93,7 @@ func (c *converter) column(id int32) *column {
 	if c.Separator() != 0 {
 		return &column{Use: leftOut}
 	}
-	return &column{Name: c.Names()[id], Use: asItComes}
+	return &column{Name: c.Names()[id], Use: asItComes, guessed: true}
 }
 
 // convert returns the example in a row. It adds the values that it cannot read to bad,
@@ -88,40 +101,17 @@ func (c *converter) column(id int32) *column {
 func (c *converter) convert(row dataset.Row, bad *problems) example {
 	row.Values = slices.Clone(row.Values) // the next row reuses them
 	x := example{data: make(client.Datum, len(row.Values)), row: row}
-	if c.Format().Sparse() {
-		for _, name := range c.zeros {
-			x.data[name] = 0.0
-		}
+	c.read(&x, bad)
+	c.encoded = c.appendDatum(c.encoded[:0])
+	r := mpack.NewReader(c.encoded)
+	x.size, x.err = len(c.encoded), cmp.Or(x.err, c.decoded.Decode(&r))
+	for _, p := range c.decoded.Strings {
+		x.data[string(p.Key)] = string(p.Value)
 	}
-	c.read(&x, bad, func(name string, v dataset.Value) {
-		if v.Kind == dataset.Number {
-			x.data[name] = v.Number
-		} else {
-			x.data[name] = v.Text
-		}
-	})
+	for _, n := range c.decoded.Nums {
+		x.data[string(n.Key)] = n.Value
+	}
 	return x
-}
-
-// read sets the label and the size of an example from its row, and passes the values of its datum to a function.
-func (c *converter) read(x *example, bad *problems, add func(name string, v dataset.Value)) {
-	for i := range x.row.Values {
-		v, readable := &x.row.Values[i], true
-		x.size += len(v.Text) + 16
-		use := c.column(v.Column)
-		if c.index(v.Column) == c.label {
-			x.label, x.value, x.labeled = c.answer(v)
-			readable = x.labeled
-		} else if use.Use != leftOut {
-			var value dataset.Value
-			if value, readable = use.value(v); readable && !c.omits(use, &value) {
-				add(use.Name, value)
-			}
-		}
-		if !readable && !cell.Placeholder(v.Text) {
-			bad.add(use, x.row.Line, v.Text)
-		}
-	}
 }
 
 // batches calls process with the examples of all rows, with or without a label. A batch ends early if
@@ -141,6 +131,9 @@ func (c *converter) batches(most int, bad *problems, process func([]example) err
 			return cmp.Or(flush(), err)
 		}
 		x := c.convert(row, bad)
+		if x.err != nil {
+			return cmp.Or(flush(), x.err)
+		}
 		if batch, size = append(batch, x), size+x.size; len(batch) >= most || size >= maxBatchBytes || c.waits() {
 			if err := flush(); err != nil {
 				return err
@@ -154,29 +147,12 @@ func (c *converter) batches(most int, bad *problems, process func([]example) err
 func (c *converter) answer(v *dataset.Value) (label string, value float64, ok bool) {
 	switch {
 	case c.typ == "classifier":
-		return c.labelOf(v), 0, true
+		return c.sharedLabel(v), 0, true
 	case v.Kind == dataset.Number:
 		return "", v.Number, true
 	}
 	value, ok = c.schema.columns[c.label].spelling.Number([]byte(v.Text))
 	return "", value, ok
-}
-
-// value returns a value as a number or a text of a datum. ok is false if it does not fit the column.
-func (c *column) value(v *dataset.Value) (value dataset.Value, ok bool) {
-	switch {
-	case v.Kind == dataset.Number && !(c.forced && c.Use == asText):
-		return *v, true
-	case c.Use == asNumber && (v.Kind == dataset.Unknown || c.forced):
-		x, ok := c.spelling.Number([]byte(v.Text))
-		return dataset.Value{Kind: dataset.Number, Number: x}, ok
-	case c.Use == asTime:
-		_, time := cell.ParseTime([]byte(v.Text))
-		if _, number := cell.Point.Parse(v.Text); !time && !number {
-			return value, false
-		}
-	}
-	return dataset.Value{Kind: dataset.Text, Text: text(v)}, true
 }
 
 // maxRequest is the length of the longest request that is shown.

@@ -19,6 +19,8 @@ func kindOf(c *column, s *stats) cell.Kind {
 	switch {
 	case c.Use == asNumber:
 		return cell.Number
+	case c.Use == asWeight:
+		return cell.Weight
 	case c.Use == asTime:
 		return cell.Time
 	case c.Use != asText:
@@ -92,7 +94,7 @@ func (s *schema) listKinds(all []stats) {
 		} else if ok && !c.forced {
 			d = declared.Column{Key: array, Kind: kind}
 		}
-		if d.Kind == cell.Number {
+		if d.Guessed = c.guessed && !d.Target; d.Kind == cell.Number || d.Kind == cell.Weight {
 			d.Spelling = c.spelling
 		}
 		if d.Kind != cell.Ignored || d.Target {
@@ -153,10 +155,11 @@ func (s *schema) declare(text []byte) []byte {
 	end := bytes.LastIndexByte(text, '}')
 	b := bytes.NewBuffer(bytes.Clone(bytes.TrimSpace(text[:end])))
 	b.WriteString(",\n  \"columns\": {")
-	n := 0
+	n, guessing := 0, supervised(s.typ) && takesGuesses(text)
 	for _, d := range s.declarations {
+		d.Guessed = d.Guessed && guessing
 		plain := d.Kind == cell.Number && d.Notation == cell.Point && d.Unit == "" && d.Missing == nil
-		if n >= cell.MaxColumns-1 && !d.Target || len(s.declarations) > manyColumns && plain {
+		if n >= cell.MaxColumns-2 && !d.Target && d.Kind != cell.Weight || len(s.declarations) > manyColumns && plain {
 			continue
 		}
 		if n++; n > 1 {

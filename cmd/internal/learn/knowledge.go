@@ -18,6 +18,7 @@ import (
 type knowledge struct {
 	declared []declared.Column
 	columns  []client.Column
+	edition  int64
 	kinds    bool // whether it knows its columns, as in edition 2
 	guessing bool // whether it takes guessed kinds and weights
 	labels   []string
@@ -34,27 +35,32 @@ func (m *model) knowledge(ctx context.Context) (k *knowledge, err error) {
 	if err != nil {
 		return nil, err
 	}
-	cfg, err := config.Parse([]byte(text))
-	if err != nil {
-		return nil, err
-	}
-	k = &knowledge{guessing: supervised(m.typ) && takesGuesses([]byte(text))}
-	if k.declared, err = declared.All(cfg); err != nil {
+	if k, err = configured(m.typ, []byte(text)); err != nil {
 		return nil, err
 	}
 	if k.columns, k.kinds, err = m.columns(ctx); err != nil {
 		return nil, err
 	}
-	if k.labels, err = m.labels(ctx); err != nil {
+	k.logOdds = k.logOdds && k.kinds
+	k.labels, err = m.labels(ctx)
+	return k, err
+}
+
+// configured returns what the configuration of a type of model says.
+func configured(typ string, text []byte) (*knowledge, error) {
+	cfg, err := config.Parse(text)
+	if err != nil {
 		return nil, err
 	}
+	k := &knowledge{edition: editionOf(text), kinds: hasColumns(text), guessing: supervised(typ) && takesGuesses(text)}
 	if method, ok := cfg.Member("method"); ok && method.Str == "adaptive" {
 		parameter, _ := cfg.Member("parameter")
 		probabilities, ok := parameter.Member("probabilities")
 		k.probabilities = ok && probabilities.Bool
-		k.logOdds = k.kinds && !k.probabilities
+		k.logOdds = !k.probabilities
 	}
-	return k, nil
+	k.declared, err = declared.All(cfg)
+	return k, err
 }
 
 // examples returns how often the most frequent column was learned.
@@ -143,6 +149,7 @@ func (k *knowledge) schema(t *table, want choices) (s *schema, warnings []string
 	if err != nil {
 		return nil, nil, err
 	}
+	want.guessing = k.guessing
 	s = emptySchema(t, want)
 	switch s.typ = want.typ; {
 	case want.label != "" || !supervised(s.typ):
@@ -172,42 +179,95 @@ func (k *knowledge) schema(t *table, want choices) (s *schema, warnings []string
 	return s, warnings, err
 }
 
-// apply makes a schema read the columns as the model has learned them.
-func (k *knowledge) apply(s *schema, sparse bool, separator byte) ([]string, error) {
-	learned, spellings, present := map[string]client.Column{}, map[string]cell.Spelling{}, map[string]bool{}
+// modelColumn is what a model declares and has learned about a column. Either may be empty.
+type modelColumn struct {
+	client.Column
+	declaration declared.Column
+}
+
+// byKey returns a function that finds the model's column for one of a file, which may be an element of an array.
+func (k *knowledge) byKey() func(name string) (modelColumn, bool) {
+	all := map[string]modelColumn{}
 	for _, c := range k.columns {
-		learned[c.Key] = c
+		all[c.Key] = modelColumn{Column: c}
 	}
 	for _, d := range k.declared {
-		spellings[d.Key] = d.Spelling
+		all[d.Key] = modelColumn{all[d.Key].Column, d}
 	}
+	return func(name string) (modelColumn, bool) {
+		own, ok := all[name]
+		if !ok {
+			own, ok = all[name[:cell.Base(name)]]
+		}
+		return own, ok
+	}
+}
+
+// kind returns the kind by which the model reads the column. One that was guessed to be useless has
+// the kind of its values, once it has any.
+func (m modelColumn) kind() cell.Kind {
+	if d := m.declaration; d.Kind != cell.Unknown && (!d.Guessed || d.Kind != cell.Ignored || m.Count == 0) {
+		return d.Kind
+	}
+	if kind, _ := cell.KindNamed(m.Kind); kind != cell.Ignored || !m.declaration.Guessed {
+		return kind
+	}
+	return cell.Unknown
+}
+
+// adopt makes the column of a file be read as the model's.
+func (c *column) adopt(own modelColumn, s *stats, separator byte) {
+	d := own.declaration
+	c.Use, c.forced, c.guessed = useOf(own.kind()), own.kind() != cell.Time, d.Kind == cell.Unknown || d.Guessed
+	if c.keepsZeros = d.Kind == own.kind() && d.Kind != cell.Unknown; c.keepsZeros {
+		c.spelling = s.reread(d.Spelling, separator)
+	}
+}
+
+// continueWith makes a schema for training read the columns that a guessing model knows as that does,
+// whatever they look like in this file, unless the user has chosen their use.
+func (k *knowledge) continueWith(s *schema, separator byte) {
+	find := k.byKey()
+	for i := range s.columns {
+		c := &s.columns[i]
+		own, _ := find(c.Name)
+		switch kind := own.kind(); {
+		case i == s.weight && kind == cell.Weight:
+			c.Name, c.spelling = own.declaration.Key, s.stats[i].reread(own.declaration.Spelling, separator)
+		case i == s.label || c.forced || kind == cell.Unknown || kind == cell.Ignored && own.declaration.Guessed:
+		default:
+			c.adopt(own, &s.stats[i], separator)
+			if c.Why = ""; c.Use == asItComes && s.stats[i].present > 0 {
+				c.Use, c.forced = asText, false
+			}
+		}
+	}
+}
+
+// apply makes a schema read the columns as the model has learned them.
+func (k *knowledge) apply(s *schema, sparse bool, separator byte) ([]string, error) {
+	find, present := k.byKey(), map[string]bool{}
 	var extra, lacking, zeros []string
 	most := k.examples()
 	for i := range s.columns {
 		c := &s.columns[i]
-		own, ok := learned[c.Name]
-		if !ok {
-			own, ok = learned[c.Name[:cell.Base(c.Name)]]
-		}
+		own, ok := find(c.Name)
 		if i == s.label || c.forced && c.Use == leftOut || sparse && i == 0 {
 			continue
 		}
-		if !ok && len(learned) < cell.MaxColumns {
+		if !ok && len(k.columns) < cell.MaxColumns {
 			c.Use, c.forced, extra = leftOut, true, append(extra, c.Name)
 			continue
 		}
-		c.Use, c.forced = useOf(own.Kind), own.Kind != cell.Time.String()
-		c.keepsZeros = own.Declared
-		if present[own.Key] = c.Use != leftOut; own.Declared {
-			c.spelling = s.stats[i].reread(spellings[own.Key], separator)
-		}
-		if hasUnlearnedZeros(&s.stats[i], own, spellings[own.Key], most) {
+		c.adopt(own, &s.stats[i], separator)
+		present[own.Key] = c.Use != leftOut
+		if hasUnlearnedZeros(&s.stats[i], own.Column, own.declaration.Spelling, most) {
 			zeros = append(zeros, c.Name)
 		}
 	}
 	used := false
 	for _, c := range k.columns {
-		if used = used || present[c.Key]; c.Count > 0 && !present[c.Key] {
+		if used = used || present[c.Key]; c.Count > 0 && !present[c.Key] && c.Kind != cell.Weight.String() {
 			lacking = append(lacking, c.Key)
 		}
 	}
@@ -228,13 +288,13 @@ func (k *knowledge) apply(s *schema, sparse bool, separator byte) ([]string, err
 }
 
 // useOf returns how to use the column of a file for a model's column of a kind.
-func useOf(kind string) string {
-	switch k, _ := cell.KindNamed(kind); k {
+func useOf(kind cell.Kind) string {
+	switch kind {
 	case cell.Number, cell.Vector:
 		return asNumber
 	case cell.Time:
 		return asTime
-	case cell.Ignored:
+	case cell.Ignored, cell.Weight:
 		return leftOut
 	}
 	return asItComes

@@ -42,12 +42,9 @@ func valueOf(label string) string {
 	return canonical(cell.Point, label)
 }
 
-// maxExact is the magnitude from which on a float64 may lose digits of an integer.
-const maxExact = 1e15
-
 // canonical returns the label that a text stands for: 1.0 and +1 are the label 1. Long ids keep their digits.
 func canonical(n cell.Notation, text string) string {
-	if x, ok := parse(n, text); ok && math.Abs(x) < maxExact {
+	if x, ok := parse(n, text); ok && math.Abs(x) < cell.MaxExact {
 		return format(x)
 	}
 	return text
@@ -59,6 +56,9 @@ func (c *converter) labelOf(v *dataset.Value) string {
 	if c.known.all[label] {
 		return label
 	}
+	if v.Kind == dataset.Number && v.Text != "" && c.known.all[format(v.Number)] { // a long id that was learned rounded
+		return format(v.Number)
+	}
 	if v.Kind != dataset.Number && !column.forced {
 		label = canonical(column.spelling.Notation, label)
 	}
@@ -66,6 +66,23 @@ func (c *converter) labelOf(v *dataset.Value) string {
 		if same := c.known.byValue[valueOf(label)]; same != "" {
 			return same
 		}
+	}
+	return label
+}
+
+// sharedLabel is labelOf with one string for all rows that have the same spelling. That stays in the
+// processor's cache, and does not keep the row in memory.
+func (c *converter) sharedLabel(v *dataset.Value) string {
+	if v.Kind == dataset.Number {
+		return c.labelOf(v)
+	}
+	label, ok := c.labels[v.Text]
+	if !ok {
+		if c.labels == nil || len(c.labels) == maxSeen {
+			c.labels = map[string]string{}
+		}
+		label = strings.Clone(c.labelOf(v))
+		c.labels[strings.Clone(v.Text)] = label
 	}
 	return label
 }

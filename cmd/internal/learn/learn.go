@@ -50,6 +50,8 @@ Ctrl-C ends the input, and keeps what was learned.`,
 			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text; can be repeated, like the next two"},
 			&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
+			&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
+			&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
 			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with after it has learned, or a share such as 20%, for the last rows"},
 			&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
 			&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
@@ -71,7 +73,7 @@ type settings struct {
 	addr, name         string // of a server or a cluster
 	out                string
 	compare, force     bool
-	linear             bool
+	linear, keepOrder  bool
 	clusters           int
 	input              dataset.Options
 	called             func(name string) string
@@ -83,11 +85,11 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return err
 	}
 	s := settings{
-		choices: choices{label: c.String("label"), typ: c.String("type"), text: c.StringSlice("text"),
+		choices: choices{label: c.String("label"), weight: c.String("weight"), typ: c.String("type"), text: c.StringSlice("text"),
 			numbers: c.StringSlice("number"), ignore: c.StringSlice("ignore"), missing: input.Missing, decimal: decimal},
 		test: c.String("test"), config: c.String("config"), addr: withPort(c.String("server")), name: c.String("name"),
 		out: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"), linear: c.Bool("linear"),
-		clusters: c.Int("clusters"), input: input, called: called,
+		keepOrder: c.Bool("keep_order"), clusters: c.Int("clusters"), input: input, called: called,
 	}
 	format := c.String("format")
 	switch {
@@ -142,11 +144,13 @@ type run struct {
 	out  io.Writer // for the result as text
 	diag io.Writer // for progress
 
-	schema *schema
-	train  *converter
-	tests  *converter // nil if there are none
-	files  outputs
-	given  []byte // the content of --config
+	schema   *schema
+	train    *converter
+	tests    *converter // nil if there are none
+	files    outputs
+	given    []byte     // the content of --config
+	known    *knowledge // of the server, or of that configuration
+	shuffles bool       // whether rows are shuffled even if they are not sorted by their label
 }
 
 func (r *run) run(ctx context.Context) (*report, error) {
@@ -165,19 +169,10 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	if r.files, err = r.outputs(); err != nil {
 		return nil, err
 	}
-	switch {
-	case server != nil:
-		if _, r.choices.kinds, err = server.columns(ctx); err != nil {
-			return nil, err
-		}
-	case r.config != "":
-		if r.given, err = os.ReadFile(r.config); err != nil {
-			return nil, err
-		}
-		r.choices.kinds = hasColumns(r.given)
-	default:
-		r.choices.kinds = true
+	if r.known, err = r.knowledge(ctx, server); err != nil {
+		return nil, err
 	}
+	r.kinds, r.guessing, r.shuffles = r.known.kinds, r.known.guessing, r.known.edition >= 3 || r.compare
 	r.undeclared = server != nil || r.compare || r.config != "" && !r.declares(r.given)
 	if typ := cmp.Or(r.typ, r.server); !supervised(typ) && (r.test != "" || r.compare) {
 		return nil, fmt.Errorf("--test and --compare need labels, which the type %s does not have", typ)
@@ -185,9 +180,39 @@ func (r *run) run(ctx context.Context) (*report, error) {
 	return r.learn(ctx, server)
 }
 
+// knowledge returns what is known about the model before it learns.
+func (r *run) knowledge(ctx context.Context, server *model) (k *knowledge, err error) {
+	switch {
+	case server != nil:
+		return server.knowledge(ctx)
+	case r.config != "":
+		if r.given, err = os.ReadFile(r.config); err != nil {
+			return nil, err
+		}
+		if k, err = configured(r.typ, r.given); err != nil {
+			return nil, fmt.Errorf("%s: %w", r.config, err)
+		}
+		return k, nil
+	case r.compare || !supervised(r.typ):
+		return &knowledge{kinds: true}, nil
+	}
+	return configured(r.typ, r.configuration(cmp.Or(r.typ, "classifier"))) // a regression has the same edition
+}
+
+// configuration returns that of a single classifier or regression in this process.
+func (r *run) configuration(typ string) []byte {
+	if r.config != "" {
+		return r.given
+	} else if r.linear {
+		return []byte(linearConfig)
+	}
+	config, _ := docs.Starter(typ)
+	return config
+}
+
 // learn reads the file, and trains a server, or a model in this process if that is nil.
 func (r *run) learn(ctx context.Context, server *model) (*report, error) {
-	input, first := r.input, ahead{bytes: memory}
+	input, first := r.input, ahead{bytes: memory, sampled: r.guessing}
 	input.Names = []string{r.choices.label}
 	if server != nil && !strings.HasSuffix(r.test, "%") {
 		first.pause = time.Second
@@ -197,37 +222,37 @@ func (r *run) learn(ctx context.Context, server *model) (*report, error) {
 		return nil, err
 	}
 	defer t.file.Close()
+	if r.weight, err = r.known.weightOf(t, r.weight, r.undeclared); err != nil {
+		return nil, err
+	}
 	if r.schema, err = newSchema(t, r.choices); err != nil {
 		return nil, fmt.Errorf("%s: %w", r.file, errors.Join(err, t.notes()))
 	}
 	r.train = &converter{schema: r.schema, table: t}
-	if server != nil {
-		if err := r.continueWith(ctx, server); err != nil {
-			return nil, err
-		}
+	if err := r.agree(); err != nil {
+		return nil, err
+	}
+	if err := r.train.checkWeights(); err != nil {
+		return nil, fmt.Errorf("%s: %w", r.file, err)
 	}
 	p := &report{File: r.file, Type: r.schema.typ, Columns: r.schema.columns, diag: r.diag}
+	if n := examined(t, r.choices); n < len(t.ahead) {
+		p.Sampled = n
+	}
 	request := r.train.request(t.ahead.at(0))
-	isSorted := false
+	r.train.learns = true
+	r.train.reset()
 	if supervised(p.Type) {
-		p.Label, isSorted = p.Columns[r.schema.label].Name, r.train.sorted()
+		p.Label = p.Columns[r.schema.label].Name
 	}
-	if p.Shuffled = isSorted && t.whole; p.Shuffled {
-		t.ahead.shuffle()
+	if p.order, err = r.arrange(); err != nil {
+		return nil, err
 	}
-	if r.test != "" && t.stopped == nil {
-		if err := r.openTests(); err != nil {
-			return nil, err
-		}
+	if r.tests != nil {
 		defer r.tests.file.Close()
 	}
 	p.describe(r.out, r)
-	switch {
-	case p.Shuffled:
-		fmt.Fprintf(r.out, "The rows are sorted by %s, so they are learned in random order.\n", cut(p.Label, 40))
-	case isSorted && !t.paused:
-		fmt.Fprintf(r.out, "The rows are sorted by %s, and there are too many to shuffle them. Models learn better from mixed rows.\n", cut(p.Label, 40))
-	}
+	p.explain(r.out, r, p.Label)
 	switch {
 	case !supervised(p.Type):
 		err = r.observe(ctx, server, p)
@@ -243,17 +268,19 @@ func (r *run) learn(ctx context.Context, server *model) (*report, error) {
 	return p, nil
 }
 
-// continueWith makes the rows agree with what a server has learned before.
-func (r *run) continueWith(ctx context.Context, server *model) error {
-	known, err := server.knowledge(ctx)
-	if err != nil {
-		return err
+// agree makes the rows agree with what the model declares, and with what a server has learned before.
+func (r *run) agree() error {
+	if r.guessing {
+		r.known.continueWith(r.schema, r.train.Separator())
 	}
-	if known.examples() > 0 {
-		r.schema.zeros = known.zeros()
+	if r.addr == "" {
+		return nil
 	}
-	r.train.known = newKnownLabels(known.labels)
-	return known.checkLabel(r.schema)
+	if r.known.examples() > 0 {
+		r.schema.zeros = r.known.zeros()
+	}
+	r.train.known = newKnownLabels(r.known.labels)
+	return r.known.checkLabel(r.schema)
 }
 
 // stopped returns why the rows have ended before their file, or nil.
@@ -347,13 +374,7 @@ func (r *run) choose(ctx context.Context, p *report) (*trial, error) {
 	if r.compare {
 		return r.tryAll(ctx, p)
 	}
-	config, _ := docs.Starter(r.schema.typ)
-	if r.config != "" {
-		config = r.given
-	} else if r.linear {
-		config = []byte(linearConfig)
-	}
-	one, err := r.try(ctx, "", config, 0)
+	one, err := r.try(ctx, "", r.configuration(r.schema.typ), 0)
 	if err != nil {
 		return nil, err
 	}

@@ -71,15 +71,17 @@ func outcomes(t *testing.T, stdin string, args ...string) *published {
 
 // published is the part of the result in JSON that tests need.
 type published struct {
-	Type     string
-	Shuffled bool
-	Skipped  int
-	Files    []string
-	Warnings []string
-	Results  []struct {
+	Type                string
+	Shuffled            bool
+	OrderedBy           string `json:"ordered_by"`
+	Skipped, Weightless int
+	Files               []string
+	Warnings            []string
+	Results             []struct {
 		Method                  string
 		Learned, Baseline, Test figures
 		Error                   string
+		Labels                  []labelResult
 	}
 }
 

@@ -18,6 +18,8 @@ func TestPackedRowsKeepTheirValues(t *testing.T) {
 			{Column: 32, Kind: dataset.Text, Text: strings.Repeat("é\x00", 6000)},
 			{Column: 0, Kind: dataset.Number, Number: math.SmallestNonzeroFloat64},
 			{Column: 5, Text: "1.50"},
+			{Column: 6, Kind: dataset.String, Text: "7"},
+			{Column: 7, Kind: dataset.Number, Number: 1e18, Text: "1000000000000000001"},
 		}},
 		{Line: 4},
 		{Line: 5, Values: []dataset.Value{{Kind: dataset.Number}}},

@@ -13,14 +13,16 @@ import (
 
 // report is the result of a run.
 type report struct {
-	File     string    `json:"file"`
-	Type     string    `json:"type"`
-	Label    string    `json:"label"`
-	Columns  []column  `json:"columns"`
-	Shuffled bool      `json:"shuffled"` // because the rows were sorted by the label
-	Skipped  int       `json:"skipped"`  // rows without a label
-	Results  []outcome `json:"results"`  // one, or one for each method, the best first
-	Files    []string  `json:"files"`
+	File    string   `json:"file"`
+	Type    string   `json:"type"`
+	Label   string   `json:"label"`
+	Columns []column `json:"columns"`
+	Sampled int      `json:"sampled,omitempty"` // the rows that Columns describe, if they are a sample
+	order
+	Skipped    int       `json:"skipped"`              // rows without a label
+	Weightless int       `json:"weightless,omitempty"` // rows with the weight 0
+	Results    []outcome `json:"results"`              // one, or one for each method, the best first
+	Files      []string  `json:"files"`
 
 	Warnings    []string   `json:"warnings,omitempty"`
 	Interrupted bool       `json:"interrupted,omitempty"`
@@ -46,7 +48,7 @@ type outcome struct {
 
 func (p *report) add(t *trial) {
 	p.trials = append(p.trials, t)
-	p.Skipped = max(p.Skipped, t.skipped)
+	p.Skipped, p.Weightless = max(p.Skipped, t.skipped), t.weightless
 }
 
 // sort puts the best trial first, and those that failed last.
@@ -92,6 +94,9 @@ func (p *report) describe(w io.Writer, r *run) {
 	} else if !r.train.whole {
 		rows = "the first " + rows
 	}
+	if p.Sampled > 0 {
+		rows += fmt.Sprintf("; the values below are those of a sample of %s", count(p.Sampled))
+	}
 	fmt.Fprintf(w, "%s: %s\n\n", cut(p.File, 200), rows)
 	lines := [][]string{{"column", "use", "values", "example"}}
 	for i, c := range p.Columns {
@@ -128,7 +133,7 @@ func (p *report) warn(file string, warnings ...string) {
 
 // warnOfInput shows what was unusual about the rows that were learned.
 func (p *report) warnOfInput(r *run, values *problems) {
-	p.warn(r.file, slices.Concat(r.train.Notes(), r.schema.guesses(), values.warnings())...)
+	p.warn(r.file, slices.Concat(r.train.Notes(), r.schema.guesses(), r.schema.storedAsStrings(), values.warnings())...)
 	if p.Interrupted = errors.Is(r.stopped(), errInterrupted); p.Interrupted {
 		fmt.Fprintln(r.out, "Interrupted. The model keeps what it has learned.")
 	}
@@ -151,6 +156,9 @@ func (p *report) conclude(r *run, best *trial, labels []string) {
 	}
 	if p.Skipped > 0 {
 		fmt.Fprintf(w, "%s rows have no label and were left out. --missing says which values are missing.\n", count(p.Skipped))
+	}
+	if p.Weightless > 0 {
+		fmt.Fprintf(w, "%s rows have the weight 0 and were left out.\n", count(p.Weightless))
 	}
 	fmt.Fprintln(w)
 	if p.sort(); len(p.trials) > 1 {

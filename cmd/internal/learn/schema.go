@@ -26,6 +26,9 @@ type schema struct {
 	zeros   []string // numbers that are 0 if a row in a sparse format omits them
 	stats   []stats  // of the columns in the first rows
 
+	weight   int  // the index of that column, or noLabel
+	guessing bool // as in choices
+
 	declarations []declared.Column // for configurations of edition 2
 }
 
@@ -33,13 +36,14 @@ const noLabel = -1
 
 // choices are what the user says about columns, by name or number.
 type choices struct {
-	label                 string
+	label, weight         string
 	text, numbers, ignore []string
 	missing               []string
 	decimal               string // "point", "comma" or empty
 	typ                   string // of the model, or empty
 	server                string // the type of the server; empty without one
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
+	guessing              bool   // whether it takes guessed kinds and weights, as in edition 3
 	undeclared            bool   // whether its configuration cannot say which columns are rare
 }
 
@@ -48,7 +52,7 @@ func supervised(typ string) bool { return typ != "anomaly" && typ != "clustering
 
 // emptySchema returns a schema that can find the columns of a table.
 func emptySchema(t *table, want choices) *schema {
-	s := &schema{label: noLabel, byName: map[string]int{}, missing: want.missing}
+	s := &schema{label: noLabel, weight: noLabel, guessing: want.guessing, byName: map[string]int{}, missing: want.missing}
 	for i, name := range t.Names() {
 		s.byName[name] = i
 	}
@@ -126,6 +130,9 @@ func (s *schema) chosenUses(t *table, want choices) ([]string, error) {
 			uses[i] = use
 		}
 	}
+	if err := s.findWeight(t, want.weight, uses); err != nil {
+		return nil, err
+	}
 	if t.Format().Sparse() && s.label == noLabel {
 		uses[0] = leftOut
 	}
@@ -173,7 +180,7 @@ func (s *schema) decide(label *stats, want choices, t *table) error {
 // used reports whether there is a column besides the label that is not left out.
 func (s *schema) used() bool {
 	for i, c := range s.columns {
-		if c.Use != leftOut && i != s.label {
+		if c.Use != leftOut && i != s.label && i != s.weight {
 			return true
 		}
 	}

@@ -2,6 +2,7 @@ package learn
 
 import (
 	"math"
+	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
@@ -17,16 +18,24 @@ type stats struct {
 	words         bool // whether texts can have several words
 	seen          map[string]*tally
 	example       string
+	first         dataset.Value
+	varies        bool // whether a value differs from the first
+	repeats       int  // of values, until maxSeen are counted
 	id            bool // whether its name says that its values are ids
+	counted       bool // whether different values are counted even if the file declares them as numbers
+	categorical   bool // whether the file says so
+	guessing      bool // as in choices
 
 	spelling  cell.Spelling
 	decided   bool   // whether the file or the user says which decimal mark it has
 	ambiguous string // a number whose value depends on a decimal mark that had to be guessed
 	either    string // a number that is valid with either decimal mark
 	numbers   span
+	typed     bool // whether the file declares a value as a number
+	strings   int  // numbers that the file stores as strings
 	rare      bool // whether it is from a sparse format, and gets no zeros
 	last      float64
-	steps     int // how often a number is one more than that before
+	steps     int // how often a number has grown by one for each row
 }
 
 // tally is what is known about one of the different values of a column.
@@ -35,33 +44,55 @@ type tally struct {
 	time, placeholder bool
 }
 
+// Tables with more than sampleFrom rows are judged by sampleSize of them, if the model can correct a guess.
+const sampleFrom, sampleSize = 50000, 5000
+
+// examined returns the number of rows that decide the kinds of most columns. Rare features and the
+// elements of arrays need all.
+func examined(t *table, want choices) int {
+	if !want.guessing || len(t.ahead) <= sampleFrom || t.Format().Sparse() ||
+		slices.ContainsFunc(t.Names(), func(name string) bool { return cell.Base(name) < len(name) }) {
+		return len(t.ahead)
+	}
+	return sampleSize
+}
+
+// needsAllRows reports whether a sample may mislead: if the column is rare or constant in it, or
+// looks like ids. Those may repeat in successive rows, of which the sample has only one.
+func (s *stats) needsAllRows() bool {
+	x, number := cell.Point.Parse(s.example)
+	ids := s.repeats == 0 && !s.words && s.times == 0 && (s.id || !number || math.Abs(x) >= cell.MaxExact)
+	return !s.varies || 10*s.present < s.rows || ids
+}
+
 // gather returns the stats of a table's columns.
 func gather(t *table, label int, want choices) []stats {
-	all := make([]stats, len(t.Names()))
-	for i, name := range t.Names() {
+	all, rows := make([]stats, len(t.Names())), examined(t, want)
+	reset := func(i, rows int) {
 		// pandas and R leave the name of their index empty.
-		all[i].id = isID(name) || i == 0 && t.Named() && name == "column1"
+		id := isID(t.Names()[i]) || i == 0 && t.Named() && t.Names()[i] == "column1"
+		all[i] = stats{rows: rows, id: id, categorical: t.Categorical(i), counted: id || i == label || t.Categorical(i), guessing: want.guessing}
 	}
-	for _, row := range t.ahead.all {
-		for i := range row.Values {
-			v := &row.Values[i]
-			all[v.Column].add(v, int(v.Column) == label)
-		}
-	}
-	spell(all, t.Separator(), want.decimal)
-	parsed := make([]bool, len(all))
 	for i := range all {
-		parsed[i] = all[i].mayHaveNumbers()
+		reset(i, rows)
 	}
-	for _, row := range t.ahead.all {
-		for i := range row.Values {
-			if v := &row.Values[i]; parsed[v.Column] || v.Kind == dataset.Number {
-				all[v.Column].addNumber(v)
+	every := func(int) bool { return true }
+	add := func(v *dataset.Value, _ int) { all[v.Column].add(v) }
+	visit(t, rows, every, add)
+	if rows < len(t.ahead) {
+		for i := range all {
+			if i == label || all[i].needsAllRows() {
+				reset(i, len(t.ahead))
 			}
 		}
+		visit(t, len(t.ahead), func(i int) bool { return all[i].rows > rows }, add)
+	}
+	spell(all, t.Separator(), want.decimal)
+	for _, n := range slices.Compact([]int{rows, len(t.ahead)}) {
+		visit(t, n, func(i int) bool { return all[i].rows == n && all[i].mayHaveNumbers() }, func(v *dataset.Value, gap int) { all[v.Column].addNumber(v, gap) })
 	}
 	for i := range all {
-		if all[i].rows = len(t.ahead); i != label {
+		if i != label {
 			all[i].countMarks()
 		}
 	}
@@ -69,6 +100,31 @@ func gather(t *table, label int, want choices) []stats {
 		addZeros(all, want.undeclared && len(all) <= manyColumns)
 	}
 	return all
+}
+
+// visit passes on the values of some columns in n rows of a table, each with the distance of its row from the one before.
+func visit(t *table, n int, wanted func(column int) bool, f func(v *dataset.Value, gap int)) {
+	chosen, number, only := make([]bool, len(t.Names())), 0, 0
+	for i := range chosen {
+		if chosen[i] = wanted(i); chosen[i] {
+			number, only = number+1, i
+		}
+	}
+	switch last := 0; {
+	case number == 1 && n == len(t.ahead):
+		for _, v := range t.ahead.column(only) {
+			f(v, 1)
+		}
+	case number > 0:
+		for at, row := range t.ahead.sample(n) {
+			for i := range row.Values {
+				if v := &row.Values[i]; chosen[v.Column] {
+					f(v, at-last)
+				}
+			}
+			last = at
+		}
+	}
 }
 
 // span is the range of some numbers.
@@ -92,13 +148,14 @@ func (s span) String() string { return format(round(s.low)) + " to " + format(ro
 const maxSeen = 10000
 
 // add counts a value of a column. Different values are not counted if the file
-// declares them as numbers, unless they are the label or ids: there may be very many such
+// declares them as numbers, unless they are the label, ids or categories: there may be very many such
 // columns.
-func (s *stats) add(v *dataset.Value, label bool) {
+func (s *stats) add(v *dataset.Value) {
 	if s.present++; s.present == 1 {
-		s.example, s.last = text(v), math.NaN()
+		s.first, s.example, s.last = *v, text(v), math.NaN()
 	}
-	if v.Kind == dataset.Number && !label && !s.id {
+	s.varies = s.varies || v.Text != s.first.Text || v.Number != s.first.Number
+	if s.typed = s.typed || v.Kind == dataset.Number; v.Kind == dataset.Number && v.Text == "" && !s.counted {
 		return
 	}
 	key := text(v)
@@ -106,6 +163,8 @@ func (s *stats) add(v *dataset.Value, label bool) {
 	if t == nil {
 		first := s.examine(key, v.Text)
 		t = &first
+	} else if len(s.seen) < maxSeen {
+		s.repeats++
 	}
 	if t.n++; t.time {
 		s.times++
@@ -129,14 +188,14 @@ func (s *stats) examine(key, text string) tally {
 	return tally{0, time, placeholder}
 }
 
-// mayHaveNumbers reports whether a value that the file does not declare as a number may be one.
+// mayHaveNumbers reports whether a value may be a number.
 func (s *stats) mayHaveNumbers() bool {
 	for value := range s.seen {
 		if _, ok := s.number(value); ok {
 			return true
 		}
 	}
-	return len(s.seen) == maxSeen
+	return s.typed || len(s.seen) == maxSeen
 }
 
 // number returns the number that a text is in the column's spelling. Codes and booleans are none.
@@ -151,17 +210,19 @@ func (s *stats) number(text string) (float64, bool) {
 // it is a space, or of a script without spaces, such as Japanese.
 func separates(r rune) bool { return r == ' ' || r >= 0x0e00 }
 
-// addNumber counts a value if it is a number.
-func (s *stats) addNumber(v *dataset.Value) {
+// addNumber counts a value if it is a number. gap is the distance of its row from the one before.
+func (s *stats) addNumber(v *dataset.Value, gap int) {
 	x, ok := v.Number, v.Kind == dataset.Number
-	if v.Kind == dataset.Unknown {
+	if v.Kind == dataset.Unknown || v.Kind == dataset.String {
 		x, ok = s.number(v.Text)
 	}
 	if !ok {
 		return
 	}
-	s.numbers.add(x)
-	if x == s.last+1 {
+	if s.numbers.add(x); v.Kind == dataset.String {
+		s.strings++
+	}
+	if x == s.last+float64(gap) {
 		s.steps++
 	}
 	s.last = x
@@ -169,7 +230,7 @@ func (s *stats) addNumber(v *dataset.Value) {
 
 // text returns a value as a text.
 func text(v *dataset.Value) string {
-	if v.Kind == dataset.Number {
+	if v.Kind == dataset.Number && v.Text == "" {
 		return format(v.Number)
 	}
 	return v.Text
@@ -207,6 +268,18 @@ func (s *stats) countMarks() {
 	if texts <= maxMarks && (numbers > fewValues || uncounted) {
 		s.marks = n
 	}
+}
+
+// isStrings reports whether the file stores most numbers of a column as strings.
+func (s *stats) isStrings() bool { return 2*s.strings > s.numbers.n }
+
+// isCodes reports whether a column of numbers is a category to a model that can learn it in both ways:
+// if the file says so, or if plain numbers repeat and are stored as strings or are as long as ids.
+func (s *stats) isCodes() bool {
+	long := max(-s.numbers.low, s.numbers.high) >= cell.MaxExact && !s.numbers.fraction
+	repeated := len(s.seen) > 0 && (s.repeats >= len(s.seen) || len(s.seen) == maxSeen && s.repeats > maxSeen/10)
+	plain := s.spelling.Notation == cell.Point && s.spelling.Unit == ""
+	return s.guessing && (s.categorical || plain && repeated && (s.isStrings() || long))
 }
 
 func (s *stats) isTime() bool { return s.mostly(s.times) }

@@ -3,24 +3,24 @@ package learn
 import (
 	"cmp"
 	"context"
+	"encoding/binary"
 
 	"golang.org/x/sync/errgroup"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
-	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // parcel is some rows of a table, encoded for calls of train.
 type parcel struct {
-	examples []example // without their data
-	encoded  []byte
-	ends     []int // of the examples in encoded
-	skipped  int   // rows without a label
+	examples            []example // without their data
+	encoded             []byte
+	starts              []int // of the calls in encoded
+	skipped, weightless int   // rows without a label, and with the weight 0
 }
 
-// stream is run for a table and a model that reports its predictions while it learns. Each row is
+// stream is run for a model that reports its predictions while it learns. Each row is
 // encoded and scored once, and the next rows are read while the model learns.
 func (p *pass) stream(ctx context.Context) error {
 	const parcels = 3 // one for each side, and one between them
@@ -51,15 +51,6 @@ func (p *pass) pack(ctx context.Context, free <-chan *parcel, full chan<- *parce
 			full <- next
 		}
 	}()
-	var values datum.Encoder
-	var key []byte
-	add := func(name string, v dataset.Value) {
-		if key = append(key[:0], name...); v.Kind == dataset.Number {
-			values.AddNum(key, v.Number)
-		} else {
-			datum.AddString(&values, key, v.Text)
-		}
-	}
 	for row, err := range p.rows.rows {
 		if err != nil {
 			return err
@@ -67,16 +58,17 @@ func (p *pass) pack(ctx context.Context, free <-chan *parcel, full chan<- *parce
 		if next == nil {
 			select {
 			case next = <-free:
-				*next = parcel{examples: next.examples[:0], encoded: next.encoded[:0], ends: next.ends[:0]}
+				*next = parcel{examples: next.examples[:0], encoded: next.encoded[:0], starts: next.starts[:0]}
 			case <-ctx.Done():
 				return context.Cause(ctx)
 			}
 		}
 		x := example{row: row}
-		values.Reset()
-		p.rows.read(&x, p.problems, add)
-		next.add(p.model.typ, x, &values)
-		if len(next.examples)+next.skipped >= maxBatch || len(next.encoded) >= maxBatchBytes || p.rows.waits() {
+		if p.rows.read(&x, p.problems); x.err != nil {
+			return x.err
+		}
+		next.add(p.model.typ, &x, p.rows)
+		if len(next.examples)+next.skipped+next.weightless >= maxBatch || len(next.encoded) >= maxBatchBytes || p.rows.waits() {
 			full <- next
 			next = nil
 		}
@@ -84,23 +76,33 @@ func (p *pass) pack(ctx context.Context, free <-chan *parcel, full chan<- *parce
 	return nil
 }
 
-func (p *parcel) add(typ string, x example, values *datum.Encoder) {
+// callStart begins the arguments of train: an empty name, and an array whose length is in the last two bytes.
+const callStart = "\x92\xa0\xdc\x00\x00"
+
+// add encodes the example that was read last. An engine would decode a call with more than one chunk twice, to check it first.
+func (p *parcel) add(typ string, x *example, rows *converter) {
 	if !x.labeled {
 		p.skipped++
 		return
+	} else if x.weightless {
+		p.weightless++
+		return
 	}
-	if p.encoded = mpack.AppendArrayHeader(p.encoded, 2); typ == "regression" {
-		p.encoded = mpack.AppendFloat64(p.encoded, x.value)
+	b, before := p.encoded, len(p.examples)%vectors.Chunk
+	if before == 0 {
+		p.starts, b = append(p.starts, len(b)), append(b, callStart...)
+	}
+	binary.BigEndian.PutUint16(b[p.starts[len(p.starts)-1]+len(callStart)-2:], uint16(before+1))
+	if b = mpack.AppendArrayHeader(b, 2); typ == "regression" {
+		b = mpack.AppendFloat64(b, x.value)
 	} else {
-		p.encoded = mpack.AppendRaw(p.encoded, x.label)
+		b = mpack.AppendRaw(b, x.label)
 	}
 	x.row = dataset.Row{}
-	p.encoded = values.Append(p.encoded)
-	p.examples, p.ends = append(p.examples, x), append(p.ends, len(p.encoded))
+	p.examples, p.encoded = append(p.examples, *x), rows.appendDatum(b)
 }
 
-// train trains the model with a parcel, and scores its predictions. An engine would decode a list of more
-// than one chunk twice, to check it first.
+// train trains the model with a parcel, and scores its predictions.
 func (p *pass) train(ctx context.Context, rows *parcel) error {
 	scored := 0
 	p.model.predicted = func(a answer) {
@@ -108,17 +110,16 @@ func (p *pass) train(ctx context.Context, rows *parcel) error {
 		scored++
 	}
 	defer func() { p.model.predicted = func(answer) {} }()
-	var params []byte
-	for from, start := 0, 0; from < len(rows.examples); from += vectors.Chunk {
-		to := min(from+vectors.Chunk, len(rows.examples))
-		params = mpack.AppendRaw(mpack.AppendArrayHeader(params[:0], 2), p.model.name)
-		params = append(mpack.AppendArrayHeader(params, to-from), rows.encoded[start:rows.ends[to-1]]...)
-		if _, err := p.model.Transport().Call(ctx, "train", params, false); err != nil {
+	for i, start := range rows.starts {
+		end := len(rows.encoded)
+		if i+1 < len(rows.starts) {
+			end = rows.starts[i+1]
+		}
+		if _, err := p.model.Transport().Call(ctx, "train", rows.encoded[start:end], false); err != nil {
 			return err
 		}
-		start = rows.ends[to-1]
 	}
-	p.skipped += rows.skipped
-	p.step(p.score.rows + p.skipped)
+	p.skipped, p.weightless = p.skipped+rows.skipped, p.weightless+rows.weightless
+	p.step(p.score.rows + p.skipped + p.weightless)
 	return nil
 }

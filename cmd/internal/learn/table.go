@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -20,17 +21,17 @@ type table struct {
 	file   io.Closer
 	size   int64 // of the file in bytes; 0 if it is not known
 	ahead  packedRows
-	whole  bool // whether ahead has all rows
-	paused bool // whether ahead may be short, because a pipe has not delivered more
-	left   int  // rows of ahead that rows has not yielded yet
+	whole  bool            // whether ahead has all rows
+	paused bool            // whether ahead may be short, because a pipe has not delivered more
+	values []dataset.Value // memory for those of a plain row
+	left   int             // rows of ahead that rows has not yielded yet
 
 	// stopped is why the rows have ended early: errInterrupted, or an error in a pipe, whose earlier
 	// rows cannot be read again.
 	stopped error
 }
 
-// memory is how many bytes the rows that learn reads ahead may have before they are packed, except for
-// single large ones.
+// memory is how many bytes the rows that learn reads ahead may have, except for single large ones.
 const memory = 256 << 20
 
 // ahead limits the rows that are read at first.
@@ -38,6 +39,9 @@ type ahead struct {
 	bytes  int
 	pause  time.Duration // how long to wait for a pipe after its first row; 0 for no limit
 	fields bool          // whether rows keep their Fields
+	// sampled is whether a sample of the rows will be examined. Otherwise each value counts as 32 more
+	// bytes, which limits the time for that.
+	sampled bool
 }
 
 // open opens a file, or stdin if its name is "-", and reads its first rows.
@@ -54,7 +58,7 @@ func open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, 
 			t.size = info.Size()
 		}
 	}
-	o.NoFields = !first.fields
+	o.NoFields, o.Lazy = !first.fields, true
 	var err error
 	if t.Reader, err = dataset.Open(ctx, input, o); err == nil {
 		bar := progress.New(diag, "reading rows", 0)
@@ -72,7 +76,7 @@ var errNoRows = errors.New("the file has no rows")
 
 func (t *table) load(first ahead, step func(rows int)) error {
 	var end time.Time
-	var p packer
+	p := packer{reader: t.Reader}
 	for used := 0; used < first.bytes && !t.paused; {
 		row, err := t.Read()
 		if t.endsEarly(err) && len(t.ahead) > 0 {
@@ -83,21 +87,38 @@ func (t *table) load(first ahead, step func(rows int)) error {
 		if t.whole = err != nil; t.whole {
 			break
 		}
-		if t.ahead = append(t.ahead, p.pack(row)); len(t.ahead) == 1 {
+		packed := p.pack(row)
+		if len(t.ahead) == cap(t.ahead) { // append would copy a long list many times
+			t.ahead = slices.Grow(t.ahead, len(t.ahead))
+		}
+		if t.ahead = append(t.ahead, packed); len(t.ahead) == 1 {
 			end = time.Now().Add(first.pause)
 		} else if len(t.ahead)%1000 == 0 {
 			step(len(t.ahead))
 		}
-		used += 56 + 32*len(row.Values) + 16*cap(row.Fields)
-		for _, v := range row.Values {
-			used += len(v.Text)
-		}
+		used += first.cost(t, row, packed)
 		t.paused = first.pause > 0 && t.Pipe() && (!t.Await(time.Until(end)) || time.Now().After(end))
 	}
 	if len(t.ahead) == 0 {
 		return errors.Join(errNoRows, t.notes())
 	}
 	return nil
+}
+
+// cost returns how many of the bytes a row takes.
+func (a ahead) cost(t *table, row dataset.Row, packed packedRow) int {
+	if a.sampled && !t.Format().Sparse() {
+		return packedLen + len(packed.text)
+	}
+	if row.Plain != "" {
+		row = packed.unpack(t.values)
+		t.values = row.Values
+	}
+	n := 56 + 32*len(row.Values) + 16*cap(row.Fields)
+	for i := range row.Values {
+		n += len(row.Values[i].Text)
+	}
+	return n
 }
 
 // endsEarly reports whether the rows before an error of Read are to be used all the same.
@@ -134,6 +155,10 @@ func (t *table) rows(yield func(dataset.Row, error) bool) {
 		if t.endsEarly(err) {
 			t.stopped = err
 			return
+		}
+		if row.Plain != "" {
+			t.values = t.Split(row.Plain, t.values)
+			row.Values, row.Plain = t.values, ""
 		}
 		if errors.Is(err, io.EOF) || !yield(row, err) || err != nil {
 			return

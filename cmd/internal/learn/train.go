@@ -29,15 +29,16 @@ type pass struct {
 	limit time.Duration  // ends the pass with errSlow; 0 for none
 	learn bool           // whether to learn the rows after predicting them
 
-	problems *problems // of the values
-	skipped  int       // rows without a label
-	before   totals    // of a server
-	latest   totals    // what the latest batch has added
+	problems   *problems // of the values
+	skipped    int       // rows without a label
+	weightless int       // rows with the weight 0
+	before     totals    // of a server
+	latest     totals    // what the latest batch has added
 }
 
 // run predicts the label of every row, and learns it after that.
 func (p *pass) run(ctx context.Context) error {
-	if p.learn && p.model.predicted != nil && p.rows.Separator() != 0 && p.limit == 0 {
+	if p.learn && p.model.predicted != nil && p.limit == 0 {
 		return p.stream(ctx)
 	}
 	most, begin := maxBatch, time.Now()
@@ -58,7 +59,9 @@ func (p *pass) run(ctx context.Context) error {
 		}
 		labeled := slices.DeleteFunc(batch, func(x example) bool { return !x.labeled })
 		p.skipped += len(batch) - len(labeled)
-		return p.process(ctx, labeled)
+		weighty := slices.DeleteFunc(labeled, func(x example) bool { return x.weightless })
+		p.weightless += len(labeled) - len(weighty)
+		return p.process(ctx, weighty)
 	})
 }
 
@@ -95,7 +98,7 @@ func (p *pass) process(ctx context.Context, batch []example) error {
 			}
 		}
 	}
-	p.step(p.score.rows + p.skipped)
+	p.step(p.score.rows + p.skipped + p.weightless)
 	return nil
 }
 
@@ -119,24 +122,4 @@ func (p *pass) teach(ctx context.Context, batch []example) error {
 		p.score.count(&batch[i], p.latest.model/max(p.latest.rows, 1), p.latest.off/max(p.latest.rows, 1))
 	}
 	return nil
-}
-
-// sorted reports whether the rows in memory are sorted by their label.
-func (c *converter) sorted() bool {
-	var labels []string
-	var values []float64
-	for _, row := range c.ahead.all {
-		for _, v := range row.Values {
-			if c.index(v.Column) != c.label {
-				continue
-			}
-			if label, value, ok := c.answer(&v); ok {
-				labels, values = append(labels, label), append(values, value)
-			}
-		}
-	}
-	if c.typ == "classifier" {
-		return sorted(labels)
-	}
-	return ordered(values)
 }

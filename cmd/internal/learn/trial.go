@@ -21,14 +21,14 @@ type trial struct {
 	model  *model
 	config []byte
 
-	method            string // its name, if several are compared
-	passes            int    // how often it learned all rows
-	seconds           float64
-	learned           *score // of every row before it was learned
-	tested            *score // of the test; nil if there is none
-	skipped           int
-	learning, testing problems // of the values in these rows
-	failed            error    // why the method is not comparable
+	method              string // its name, if several are compared
+	passes              int    // how often it learned all rows
+	seconds             float64
+	learned             *score // of every row before it was learned
+	tested              *score // of the test; nil if there is none
+	skipped, weightless int
+	learning, testing   problems // of the values in these rows
+	failed              error    // why the method is not comparable
 }
 
 // score returns the score that counts.
@@ -39,13 +39,13 @@ func (t *trial) score() *score {
 	return t.learned
 }
 
-// passes returns how often the recommended method should learn all rows. A few
+// passes returns how often the recommended method of editions 1 and 2 should learn all rows. A few
 // hundred are too few for it to learn them just once.
 func passes(rows int) int { return min(max(1, 1000/rows), 10) }
 
 // linearConfig is the configuration for --linear.
 const linearConfig = `{
-  "edition": 2,
+  "edition": 3,
   "method": "adaptive",
   "parameter": {"linear": true}
 }
@@ -71,14 +71,20 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 	begin := time.Now()
 	learn := pass{model: m, rows: r.train, score: t.learned, step: bar.Set, limit: limit, learn: true, problems: &t.learning}
 	err := learn.run(ctx)
-	t.skipped = learn.skipped
-	if err == nil && t.learned.rows == 0 {
+	t.skipped, t.weightless = learn.skipped, learn.weightless
+	if err == nil && t.learned.rows == 0 && t.weightless > 0 {
+		err = errors.New("all rows with a label have the weight 0")
+	} else if err == nil && t.learned.rows == 0 {
 		err = cmp.Or(r.train.stopped, errors.New("no row has a label"))
 	}
 	for pass := 1; pass < passes && err == nil; pass++ {
 		err = learn.again(ctx)
 	}
+	if s, ok := m.Transport().(interface{ Settle() }); ok && err == nil {
+		s.Settle()
+	}
 	if err == nil && r.tests != nil {
+		r.tests.guessing = r.train.guessing
 		err = r.tests.useZerosOf(ctx, m)
 	}
 	if err == nil && r.tests != nil && r.train.stopped == nil {
@@ -86,6 +92,7 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 		bar = progress.New(r.diag, strings.TrimSpace("testing "+method), r.tests.estimate())
 		t.tested = newScore(m.typ)
 		r.tests.known = newKnownLabels(slices.AppendSeq(slices.Collect(maps.Keys(r.train.known.all)), maps.Keys(t.learned.labels)))
+		r.tests.reset()
 		test := pass{model: m, rows: r.tests, score: t.tested, step: bar.Set, limit: limit, problems: &t.testing}
 		if err = test.run(ctx); err == nil && t.tested.rows == 0 {
 			err = errors.New("no row of the test has a label")
@@ -101,10 +108,10 @@ func (r *run) measure(ctx context.Context, m *model, method string, passes int, 
 // try trains a new model with a configuration.
 func (r *run) try(ctx context.Context, method string, config []byte, limit time.Duration) (*trial, error) {
 	again := 1
-	if r.train.whole && recommended(config) {
+	if r.train.whole && recommended(config) && editionOf(config) < 3 {
 		again = passes(len(r.train.ahead))
 	}
-	config = r.declaring(config)
+	config, r.schema.guessing = r.declaring(config), takesGuesses(config)
 	m, err := openModel(r.schema.typ, string(config), filepath.Dir(r.files.prefix))
 	if err != nil {
 		return nil, err

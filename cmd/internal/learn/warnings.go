@@ -28,16 +28,17 @@ type problem struct {
 	column      *column
 	count, line int
 	example     string // in that line
+	kept        bool   // whether the model gets the values all the same
 }
 
 // add counts a value. It does nothing if p is nil.
-func (p *problems) add(c *column, line int, value string) {
+func (p *problems) add(c *column, line int, value string, kept bool) {
 	if p == nil {
 		return
 	}
 	i := slices.IndexFunc(*p, func(x problem) bool { return x.column == c })
 	if i < 0 && len(*p) < maxWarnings {
-		i, *p = len(*p), append(*p, problem{column: c, line: line, example: cut(value, 40)})
+		i, *p = len(*p), append(*p, problem{column: c, line: line, example: cut(value, 40), kept: kept})
 	}
 	if i >= 0 {
 		(*p)[i].count++
@@ -46,12 +47,15 @@ func (p *problems) add(c *column, line int, value string) {
 
 func (p problems) warnings() (all []string) {
 	for _, x := range p {
-		kind := "number"
+		kind, result := "number", "counts as missing"
 		if x.column.Use == asTime {
 			kind = "time"
 		}
-		all = append(all, fmt.Sprintf("line %d: %q in the column %q is no %s, and counts as missing%s",
-			x.line, x.example, cut(x.column.Name, 40), kind, likewise(x.count-1)))
+		if x.kept {
+			result = "counts as text"
+		}
+		all = append(all, fmt.Sprintf("line %d: %q in the column %q is no %s, and %s%s",
+			x.line, x.example, cut(x.column.Name, 40), kind, result, likewise(x.count-1)))
 	}
 	return all
 }
@@ -73,6 +77,18 @@ func (s *schema) guesses() []string {
 		if c := &s.columns[i]; !c.forced && i != s.label && otherDate.MatchString(stats.example) && len(all) < maxWarnings {
 			all = append(all, fmt.Sprintf("dates such as %q in the column %q are taken for texts. Write them as 2024-05-31 for the model to learn from their times, or confirm it with --text",
 				cut(stats.example, 40), cut(c.Name, 40)))
+		}
+	}
+	return all
+}
+
+// storedAsStrings returns warnings about the columns that are read as numbers, although the file has strings.
+func (s *schema) storedAsStrings() (all []string) {
+	for i, c := range s.columns {
+		numbers := c.Use == asNumber && !c.forced || i == s.label && s.typ == "regression" && s.why != ""
+		if numbers && (s.stats[i].isStrings() || s.stats[i].categorical) && len(all) < maxWarnings {
+			all = append(all, fmt.Sprintf("the column %q is stored as strings or categories, but read as numbers. If these are codes, add --text %s",
+				cut(c.Name, 40), quote(cut(c.Name, 200))))
 		}
 	}
 	return all
@@ -102,7 +118,7 @@ func (c *converter) mismatches() []string {
 	}
 	var lacking []string
 	for i, column := range c.schema.columns {
-		if !present[i] && column.Use != leftOut && i != c.label && cell.Base(column.Name) == len(column.Name) {
+		if !present[i] && column.Use != leftOut && i != c.label && i != c.weight && cell.Base(column.Name) == len(column.Name) {
 			lacking = append(lacking, column.Name)
 		}
 	}

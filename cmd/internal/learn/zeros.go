@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/declared"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -59,11 +58,6 @@ func (k *knowledge) zeros() (keys []string) {
 		}
 	}
 	return keys
-}
-
-// omits reports whether a value is a 0 that a sparse format could have omitted, in a rare column.
-func (c *converter) omits(use *column, v *dataset.Value) bool {
-	return v.Kind == dataset.Number && v.Number == 0 && !use.keepsZeros && c.Format().Sparse()
 }
 
 // useZerosOf makes the rows of a sparse format get the zeros that predict would send to a model.

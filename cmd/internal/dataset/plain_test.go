@@ -1,0 +1,73 @@
+package dataset
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
+)
+
+// Lazy rows have the values, the notes and the errors of others.
+func TestLazyRows(t *testing.T) {
+	fields := rapid.SampledFrom([]string{"", " ", "a", "b", "1", " -2.5", "NA", "null", "nulls", "#", "é\u00a0", "-999", `"x,y"`, `"`, "\xe9", "-", strings.Repeat("w", 61)})
+	plain := 0
+	rapid.Check(t, func(rt *rapid.T) {
+		width, separator := rapid.IntRange(1, 12).Draw(rt, "width"), rapid.SampledFrom([]string{",", ";", "\t"}).Draw(rt, "separator")
+		header := strings.Join(strings.Split("abcdefghijkl"[:width], ""), separator) + "\n"
+		text := header
+		for range rapid.IntRange(1, 20).Draw(rt, "rows") {
+			if n := width + rapid.SampledFrom([]int{0, 0, 0, 0, 1, -1, 100}).Draw(rt, "more"); n > 100 {
+				text += header
+			} else {
+				text += strings.Join(rapid.SliceOfN(fields, n, n).Draw(rt, "row"), separator) + "\n"
+			}
+		}
+		o := Options{Format: CSV, Header: "yes", Separator: separator[0], NoFields: true, SkipBadLines: rapid.Bool().Draw(rt, "skip"),
+			Missing: rapid.SampledFrom([][]string{nil, {"-999", "a"}}).Draw(rt, "missing")}
+		read := func() (all []string) {
+			r, err := Open(t.Context(), strings.NewReader(text), o)
+			for err == nil {
+				var row Row
+				if row, err = r.Read(); row.Plain != "" {
+					row.Values, plain = r.Split(row.Plain, nil), plain+1
+					var single []Value
+					for i := range r.Names() {
+						single = append(single, r.SplitOne(row.Plain, i, nil)...)
+					}
+					if !slices.Equal(single, row.Values) {
+						rt.Fatalf("%q has %v, but by column %v", row.Plain, row.Values, single)
+					}
+				}
+				all = append(all, fmt.Sprint(row.Line, row.Values, r.Notes()))
+			}
+			return append(all, err.Error())
+		}
+		want := read()
+		o.Lazy = true
+		if got := read(); !slices.Equal(got, want) {
+			rt.Fatalf("%q:\n%q, want\n%q", text, got, want)
+		}
+	})
+	if plain == 0 {
+		t.Error("no row was plain")
+	}
+}
+
+func TestJSONStatesTypes(t *testing.T) {
+	const object = `{"s": "12", "n": 1, "n": 12, "u": {"id": 921282716561251189}, "big": 1e18}` + "\n"
+	r, err := Open(t.Context(), strings.NewReader(object+object), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []Value{{Text: "12", Kind: String}, {Number: 12, Kind: Number, Column: 1},
+		{Text: "921282716561251189", Number: 921282716561251189, Kind: Number, Column: 2}, {Number: 1e18, Kind: Number, Column: 3}}
+	for line := 1; line <= 2; line++ {
+		if row, err := r.Read(); err != nil || row.Line != line || !slices.Equal(row.Values, want) {
+			t.Errorf("%+v, %v; want %v in line %d", row, err, want, line)
+		}
+	}
+}
