@@ -14,10 +14,15 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
+// truth is the right answer for a row.
+type truth struct {
+	label string  // for a classifier
+	value float64 // for a regression
+}
+
 // example is a row to learn from, or to test with.
 type example struct {
-	label      string  // for a classifier
-	value      float64 // for a regression
+	truth
 	data       client.Datum
 	size       int // about, in bytes
 	row        dataset.Row

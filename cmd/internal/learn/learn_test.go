@@ -216,7 +216,8 @@ func TestCompare(t *testing.T) {
 		}
 	}
 	code, stdout, stderr := execute("", "iris.csv", "--label", "species", "--compare")
-	if code != 0 || !strings.Contains(stdout, "  the most frequent label  33.3 %\n") || !strings.Contains(stdout, "iris.jubatus: the model, euclidean") {
+	_, best, _ := strings.Cut(stdout, "  time\n")
+	if code != 0 || !strings.Contains(stdout, "  the most frequent label  33.3 %\n") || !strings.Contains(stdout, "iris.jubatus: the model, "+strings.Fields(best)[0]+"\n") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 }
@@ -281,12 +282,12 @@ func TestArrays(t *testing.T) {
 		rows += fmt.Sprintf(`{"tags": ["a", "t%d"], "v": [%s%d], "y": "%c"}`+"\n", i, strings.Repeat("0.5, ", 39), i%2, 'a'+i%2)
 	}
 	folder(t, map[string]string{"t.jsonl": rows})
-	code, stdout, stderr := execute("", "t.jsonl", "--label", "y")
+	code, stdout, stderr := execute("", "t.jsonl", "--label", "y", "--linear")
 	if code != 0 || !strings.Contains(stdout, `"v[39]": 0}`) {
 		t.Errorf("code %d\n%s%s", code, stdout, stderr)
 	}
 	config, err := os.ReadFile("t.json")
-	if err != nil || !strings.Contains(string(config), `"tags": "set"`) || !strings.Contains(string(config), `"v": "vector"`) {
+	if err != nil || !strings.Contains(string(config), `"tags": {"kind": "set", "guessed": true}`) || !strings.Contains(string(config), `"v": {"kind": "vector", "guessed": true}`) {
 		t.Errorf("configuration %s, %v", config, err)
 	}
 }

@@ -183,7 +183,7 @@ func (p *prediction) answer(ctx context.Context, batch []example) error {
 	for i := range batch {
 		x := &batch[i]
 		if x.labeled {
-			p.score.add(x, answers[i])
+			p.score.add(x.truth, answers[i])
 		}
 		if len(x.data) == 0 {
 			p.blank.line, p.blank.count = cmp.Or(p.blank.line, x.row.Line), p.blank.count+1

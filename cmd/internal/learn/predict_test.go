@@ -41,9 +41,10 @@ func orders(seed uint64, rows int) string {
 // The recommended method streams a table, and is otherwise asked and trained row by row. Both give the same model.
 func TestStreamLearnsLikeSingleRows(t *testing.T) {
 	table := strings.Replace(orders(1, 1500), ";=low\n", ";\n", 7)
-	folder(t, map[string]string{"a.csv": table, "rows.json": `{"edition": 2, "method": "adaptive", "evaluate": true}`})
-	for _, label := range []string{"label", "price"} {
-		streamed := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "a")
+	for _, test := range [][2]string{{second, "label"}, {second, "price"}, {third, "label"}, {third, "price"}} {
+		config, label := test[0], test[1]
+		folder(t, map[string]string{"a.csv": table, "stream.json": config, "rows.json": strings.Replace(config, "}", `, "evaluate": true}`, 1)})
+		streamed := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "a", "--config", "stream.json")
 		single := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "b", "--config", "rows.json")
 		a, b := streamed.Results[0].Learned, single.Results[0].Learned
 		if streamed.Skipped != single.Skipped || a.Examples != b.Examples || math.Abs(a.Accuracy-b.Accuracy) > 0.01 || math.Abs(a.Rmse-b.Rmse) > b.Rmse/100 {
@@ -222,7 +223,7 @@ func TestWarnings(t *testing.T) {
 func TestLabelResults(t *testing.T) {
 	s := newScore("classifier")
 	for _, pair := range strings.Fields("aa aa ab ba cb") {
-		s.add(&example{label: pair[:1]}, answer{label: pair[1:]})
+		s.add(truth{label: pair[:1]}, answer{label: pair[1:]})
 	}
 	var b strings.Builder
 	s.writeLabels(&b)

@@ -13,8 +13,8 @@ import (
 type score struct {
 	typ      string
 	rows     int
-	labels   map[string]int     // how often each label was right
-	answers  map[string]answers // by the label that was answered
+	labels   map[string]int      // how often each label was right
+	answers  map[string]*answers // by the label that was answered
 	mistakes map[mistake]int
 	mean     float64 // of the values so far
 
@@ -47,11 +47,11 @@ const (
 )
 
 func newScore(typ string) *score {
-	return &score{typ: typ, labels: make(map[string]int), answers: make(map[string]answers), mistakes: make(map[mistake]int), span: 1}
+	return &score{typ: typ, labels: make(map[string]int), answers: make(map[string]*answers), mistakes: make(map[mistake]int), span: 1}
 }
 
 // add compares the answer to an example with its label.
-func (s *score) add(x *example, a answer) {
+func (s *score) add(x truth, a answer) {
 	if s.typ != "classifier" {
 		off := math.Abs(x.value - a.value)
 		if !(off < maxOff) {
@@ -61,22 +61,25 @@ func (s *score) add(x *example, a answer) {
 		return
 	}
 	given := s.answers[a.label]
-	if a.label == x.label {
-		s.answers[a.label] = answers{given.all + 1, given.right + 1}
+	if given == nil {
+		given = &answers{}
+		s.answers[a.label] = given
+	}
+	if given.all++; a.label == x.label {
+		given.right++
 		s.count(x, 1, 0)
 		return
 	}
-	s.answers[a.label] = answers{given.all + 1, given.right}
 	s.count(x, 0, 0)
 	m := mistake{x.label, a.label}
-	if _, known := s.mistakes[m]; known || len(s.mistakes) < maxMistakes {
+	if len(s.mistakes) < maxMistakes || s.mistakes[m] > 0 {
 		s.mistakes[m]++
 	}
 }
 
 // count counts an example. model and off are what the answer adds to the sums with
 // these names.
-func (s *score) count(x *example, model, off float64) {
+func (s *score) count(x truth, model, off float64) {
 	s.rows++
 	s.model += model
 	s.off += off
@@ -197,7 +200,7 @@ func (s *score) byLabel() (all []labelResult) {
 		return nil
 	}
 	for _, label := range slices.Sorted(maps.Keys(s.labels)) {
-		given, rows := s.answers[label], s.labels[label]
+		given, rows := cmp.Or(s.answers[label], &answers{}), s.labels[label]
 		r := labelResult{Label: label, Rows: rows, Recall: float64(given.right) / float64(rows)}
 		if given.all > 0 {
 			r.Precision = new(float64(given.right) / float64(given.all))

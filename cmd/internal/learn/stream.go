@@ -7,14 +7,13 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // parcel is some rows of a table, encoded for calls of train.
 type parcel struct {
-	examples            []example // without their data
+	examples            []truth
 	encoded             []byte
 	starts              []int // of the calls in encoded
 	skipped, weightless int   // rows without a label, and with the weight 0
@@ -98,15 +97,14 @@ func (p *parcel) add(typ string, x *example, rows *converter) {
 	} else {
 		b = mpack.AppendRaw(b, x.label)
 	}
-	x.row = dataset.Row{}
-	p.examples, p.encoded = append(p.examples, *x), rows.appendDatum(b)
+	p.examples, p.encoded = append(p.examples, x.truth), rows.appendDatum(b)
 }
 
 // train trains the model with a parcel, and scores its predictions.
 func (p *pass) train(ctx context.Context, rows *parcel) error {
 	scored := 0
 	p.model.predicted = func(a answer) {
-		p.score.add(&rows.examples[scored], a)
+		p.score.add(rows.examples[scored], a)
 		scored++
 	}
 	defer func() { p.model.predicted = func(answer) {} }()

@@ -90,7 +90,7 @@ func (p *pass) process(ctx context.Context, batch []example) error {
 			return err
 		}
 		for i := range batch {
-			p.score.add(&batch[i], answers[i])
+			p.score.add(batch[i].truth, answers[i])
 		}
 		if p.learn {
 			if err := p.model.learn(ctx, batch); err != nil {
@@ -119,7 +119,7 @@ func (p *pass) teach(ctx context.Context, batch []example) error {
 	}
 	p.before = now
 	for i := range batch {
-		p.score.count(&batch[i], p.latest.model/max(p.latest.rows, 1), p.latest.off/max(p.latest.rows, 1))
+		p.score.count(batch[i].truth, p.latest.model/max(p.latest.rows, 1), p.latest.off/max(p.latest.rows, 1))
 	}
 	return nil
 }
