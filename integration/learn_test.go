@@ -56,7 +56,7 @@ func TestLearnRealData(t *testing.T) {
 		{"winequality-white.csv", "classifier", []string{"--label", "quality"}, 0.5},
 		{"winequality-white.csv", "regression", []string{"--label", "quality", "--type", "regression", "--test", "30%"}, 0.78},
 		{"baseball.csv", "regression", []string{"--label", "20"}, 1},
-		{"electricity.csv", "classifier", []string{"--label", "class"}, 0.84},
+		{"electricity.csv", "classifier", []string{"--label", "class", "--keep_order"}, 0.84},
 		{"fried.csv", "regression", []string{"--label", "11"}, 2},
 	} {
 		t.Run(test.file, func(t *testing.T) {
