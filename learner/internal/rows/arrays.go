@@ -99,15 +99,15 @@ func (r *Reader) addVector(array *Key, row *Row) error {
 // addSet adds the words of the group in one cell.
 func (r *Reader) addSet(array *Key, row *Row) error {
 	c := r.splitter.open(array, cell.Set)
-	c.Member, c.Members = int32(len(row.Members)), int32(len(r.group))
+	first := len(row.members)
 	for i := range r.group {
 		text, err := r.addWords(&r.group[i], row)
 		if err != nil {
 			return err
 		}
-		row.Members = append(row.Members, text)
+		row.members = append(row.members, text)
 	}
-	slices.SortFunc(row.Members[c.Member:], bytes.Compare)
+	row.endSet(c, first)
 	r.splitter.close(c)
 	slices.SortFunc(row.Words[c.From:c.To], func(a, b Word) int { return cmp.Compare(a.Hash, b.Hash) })
 	return nil

@@ -124,30 +124,38 @@ func (r *Reader) decodeList(from *mpack.Reader, f form, previous *Key, row *Row)
 		return nil, errSize
 	}
 	r.values = slices.Grow(r.values, n)[:start+n]
-	b := from.Rest() // from is only advanced where a pair is not short
+	b := from.Rest() // from is only advanced for pairs without a shortcut
 	for i := start; i < start+n; i++ {
-		v := &r.values[i]
-		var name []byte
-		if k := mpack.ShortNumPair(b); k >= 0 && f == numberForm {
-			name, v.text, v.number, b = b[2:k+2], nil, mpack.Double(b, k+11), b[k+11:]
-		} else if k, m := mpack.ShortRawPair(b); k >= 0 && f != numberForm {
-			name, v.text, v.number, b = b[2:k+2], b[k+3:k+m+3:k+m+3], 0, b[k+m+3:]
-		} else {
-			from.Advance(from.Len() - len(b))
-			if name, err = v.decode(from, f, row); err != nil {
-				return nil, err
+		v, key := &r.values[i], previous.next
+		if key != nil && key.begins(b) {
+			v.key, v.form, previous = key, f, key
+			rest := b[key.size:]
+			if len(rest) > 8 && f == numberForm && rest[0] == float64Code {
+				v.text, v.number, b = nil, mpack.Double(rest, 9), rest[9:]
+				continue
 			}
-			b = from.Rest()
+			if end := 1 + int(rest[0]^shortRawCode); f != numberForm && end <= 32 && end <= len(rest) {
+				v.text, v.number, b = rest[1:end:end], 0, rest[end:]
+				continue
+			}
 		}
-		if next := previous.next; next == nil || !next.is(name) {
-			previous.next = r.keys.named(name)
+		from.Advance(from.Len() - len(b))
+		name, err := v.decode(from, f, row)
+		if err != nil {
+			return nil, err
 		}
-		previous = previous.next
-		v.key, v.form = previous, f
+		if key == nil || key.Name != string(name) {
+			key = r.keys.named(name)
+			previous.next = key
+		}
+		v.key, v.form, previous, b = key, f, key, from.Rest()
 	}
 	from.Advance(from.Len() - len(b))
 	return previous, nil
 }
+
+// Codes of MessagePack. That of a short raw has the length added.
+const float64Code, shortRawCode = 0xcb, 0xa0
 
 // long is the size from which on an integer is taken for an id, whose digits must be kept.
 const long = 1e15

@@ -1,12 +1,14 @@
 package rows
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Declarations are the columns that a configuration states, by key.
@@ -31,22 +33,28 @@ func Declare(cfg *config.Value) (Declarations, error) {
 	return byKey, nil
 }
 
-// Key is a key of some data. It belongs to the Reader that has met it.
+// Key is a key of some data. It belongs to the Reader that has met it. The fields that each value needs
+// are in its first cache line.
 type Key struct {
-	Name string
 	Hash uint64
 
 	// Column is where a model caches the key's column, and Stamp for which state of the model.
-	Column int32
 	Stamp  uint64
+	Column int32
 
-	head, mask uint64 // the first eight bytes of the name, and the bits that it has of them
-	array      *Key   // the key without its indexes, which may be this one
-	next       *Key   // the key that followed this one last time
-	kind       cell.Kind
-	guessed    bool // whether values that do not fit the kind are read as if there were none
-	target     bool
-	spelling   *cell.Spelling
+	kind    cell.Kind
+	guessed bool  // whether values that do not fit the kind are read as if there were none
+	usual   uint8 // has a bit for each form in which values may be read by readUsual
+	size    uint8 // of the start of a pair with this key, if that fits into prefix; otherwise 0
+
+	prefix, mask [2]uint64 // that start in MessagePack, and its bits
+	next         *Key      // the key that followed this one last time
+
+	Name     string
+	array    *Key // the key without its indexes, which may be this one
+	spelling *cell.Spelling
+	target   bool
+	_        [24]byte // aligns keys with cache lines
 }
 
 // Declared reports whether the key has a permanent kind.
@@ -62,18 +70,30 @@ type keys struct {
 }
 
 const (
-	keyBytes = 128     // besides the name
+	keyBytes = 192     // besides the name
 	keptKeys = 1 << 23 // bytes
 )
 
 var usualSpelling cell.Spelling
 
-// is reports whether a key has a name. Most are so short that one comparison of words is enough.
-func (k *Key) is(name []byte) bool {
-	if len(name) > 8 || cap(name) < 8 {
-		return k.Name == string(name)
+// begins reports whether some bytes begin with a pair with this key, which is short.
+func (k *Key) begins(b []byte) bool {
+	return len(b) > 16 && k.size > 0 &&
+		(binary.LittleEndian.Uint64(b)^k.prefix[0])&k.mask[0]|(binary.LittleEndian.Uint64(b[8:])^k.prefix[1])&k.mask[1] == 0
+}
+
+// prepare sets the fields for shortcuts.
+func (k *Key) prepare() {
+	var prefix, mask [16]byte
+	if start := mpack.AppendRaw(mpack.AppendArrayHeader(prefix[:0], 2), k.Name[:min(len(k.Name), len(prefix))]); len(start) <= len(prefix) {
+		k.size = uint8(copy(mask[:], bytes.Repeat([]byte{0xff}, len(start))))
 	}
-	return len(k.Name) == len(name) && (binary.LittleEndian.Uint64(name[:8])^k.head)&k.mask == 0
+	for i := range k.prefix {
+		k.prefix[i], k.mask[i] = binary.LittleEndian.Uint64(prefix[8*i:]), binary.LittleEndian.Uint64(mask[8*i:])
+	}
+	if k.spelling.Missing == nil {
+		k.usual = [cell.Weight + 1]uint8{cell.Unknown: 1<<numberForm | 1<<stringForm, cell.Number: 1 << numberForm, cell.Category: 1 << stringForm}[k.kind]
+	}
 }
 
 func (k *keys) named(name []byte) *Key {
@@ -81,9 +101,7 @@ func (k *keys) named(name []byte) *Key {
 		return key
 	}
 	key := &Key{Name: string(name), Hash: Hash(0, name), spelling: &usualSpelling}
-	var head [8]byte
-	key.array, key.mask = key, 1<<(8*copy(head[:], name))-1
-	key.head = binary.LittleEndian.Uint64(head[:])
+	key.array = key
 	if d := k.declarations[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
 	} else if n := cell.Base(name); n < len(name) {
@@ -92,7 +110,7 @@ func (k *keys) named(name []byte) *Key {
 			key.kind, key.guessed = a.kind, a.guessed
 		}
 	}
-	if k.byName == nil {
+	if key.prepare(); k.byName == nil {
 		k.byName = map[string]*Key{}
 	}
 	k.byName[key.Name] = key

@@ -20,18 +20,17 @@ const largest = 1e100
 func (v *value) readUsual(row *Row) bool {
 	k := v.key
 	switch {
-	case k.spelling.Missing != nil:
-	case v.form == numberForm:
-		if k.kind <= cell.Number && math.Abs(v.number) < long {
-			row.add(k, cell.Number).Number = v.number
-			return true
-		}
-	case v.form == stringForm && (k.kind == cell.Unknown || k.kind == cell.Category) && isPlainName(v.text):
+	case k.usual&(1<<v.form) == 0:
+		return false
+	case v.form == numberForm && math.Abs(v.number) < long:
+		row.add(k, cell.Number).Number = v.number
+	case v.form == stringForm && isPlainName(v.text):
 		c := row.add(k, cell.Category)
 		c.Text, c.Hash = v.text, Hash(k.Hash, v.text)
-		return true
+	default:
+		return false
 	}
-	return false
+	return true
 }
 
 // readValue adds the cell of a value that is no part of a set or a vector.
@@ -68,7 +67,7 @@ func (r *Reader) readValue(v *value, row *Row) error {
 	case isTime && (k.kind == cell.Time || !k.Declared()):
 		c := row.add(k, cell.Time)
 		_, offset := when.Zone()
-		c.Number, c.Offset = cell.Seconds(when), int32(offset)
+		c.Number, c.Detail = cell.Seconds(when), int32(offset)
 	case (k.kind == cell.Number || k.kind == cell.Time) && cell.Placeholder(string(v.text)):
 	case k.Declared():
 		row.add(k, cell.Ignored)
@@ -170,7 +169,8 @@ func (r *Reader) addString(v *value, row *Row) error {
 	if kind == cell.Category {
 		c.Text, c.Hash = text, r.splitter.phrase
 	} else if kind == cell.Set {
-		c.Member, c.Members, row.Members = int32(len(row.Members)), 1, append(row.Members, text)
+		row.members = append(row.members, text)
+		row.endSet(c, len(row.members)-1)
 	}
 	if r.splitter.close(c); kind == cell.Category && c.To == c.From+1 {
 		c.Hash, c.To, row.Words = row.Words[c.From].Hash, c.From, row.Words[:c.From]

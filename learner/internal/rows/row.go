@@ -4,10 +4,12 @@
 package rows
 
 import (
+	"bytes"
 	"encoding/binary"
 	"math"
 	"math/bits"
 	"math/rand/v2"
+	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -19,17 +21,18 @@ type Row struct {
 	Cells    []Cell
 	Words    []Word
 	Elements []Element
-	Members  [][]byte // of sets
+	Sets     [][][]byte // the members of each
 
 	Weight  float64 // of the example; 1 unless a column states it
 	Print   uint64  // a hash of the values
 	Encoded []byte  // the datum
 
-	badWeight error  // matters only if the row is learned
-	text      []byte // the memory of words and digits that are not in the datum
+	badWeight error    // matters only if the row is learned
+	members   [][]byte // the memory of Sets
+	text      []byte   // the memory of words and digits that are not in the datum
 }
 
-// Cell is a value that is not missing.
+// Cell is a value that is not missing. It fills one cache line.
 type Cell struct {
 	Key *Key // for sets and vectors, that of the array
 
@@ -41,10 +44,8 @@ type Cell struct {
 	Hash uint64
 	// From and To delimit the words of a string, or the elements of a vector.
 	From, To int32
-	// Member is the index of the first of the Members of a set.
-	Member, Members int32
-	// Offset is that of a time's zone, in seconds.
-	Offset int32
+	// Detail is the offset of a time's zone in seconds, or the index of a set in Row.Sets.
+	Detail int32
 	// Instead is not 0 for an array of numbers that may be a set. It is the number of the following
 	// cells that have the same values as separate columns. A model takes one of the two readings.
 	Instead uint8
@@ -72,7 +73,7 @@ type Element struct {
 func (r *Row) Size() int { return len(r.Cells) + len(r.Words) + len(r.Elements) }
 
 func (r *Row) reset() {
-	*r = Row{Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0], Members: r.Members[:0], text: r.text[:0], Weight: 1}
+	*r = Row{Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0], Sets: r.Sets[:0], members: r.members[:0], text: r.text[:0], Weight: 1}
 }
 
 func (r *Row) add(key *Key, kind cell.Kind) *Cell {
@@ -80,6 +81,12 @@ func (r *Row) add(key *Key, kind cell.Kind) *Cell {
 	c := &r.Cells[len(r.Cells)-1]
 	c.Key, c.Kind = key, kind
 	return c
+}
+
+// endSet makes the members from an index on those of a cell.
+func (r *Row) endSet(c *Cell, first int) {
+	slices.SortFunc(r.members[first:], bytes.Compare)
+	c.Detail, r.Sets = int32(len(r.Sets)), append(r.Sets, r.members[first:])
 }
 
 // keep returns a copy of a text that is valid as long as the row.

@@ -62,6 +62,7 @@ type number struct {
 	key    *rows.Key
 	column *column
 	x      float64
+	rank   float64
 	bin    int
 	raw    float32 // its factors in products
 	log    float32
@@ -117,7 +118,9 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 			m.linear.Index().Prefetch(x.Hash, &f.lines)
 		case cell.Number, cell.Time:
 			if c := m.catalog.find(x.Key); c != nil && c.numeric >= 0 && m.catalog.numeric[c.numeric].Cuts() > 0 {
-				f.numbers = append(f.numbers, number{key: x.Key, column: c, x: x.Number})
+				f.numbers = append(f.numbers, number{})
+				n := &f.numbers[len(f.numbers)-1]
+				n.key, n.column, n.x = x.Key, c, x.Number
 			}
 		}
 	}
@@ -206,7 +209,7 @@ func derived(key *rows.Key, n int) uint64 { return rows.Fold(uint64(n), key.Hash
 // addClock adds the place of a time in the day, the week and the year.
 func (f *features) addClock(x *rows.Cell) {
 	const hour, dayHour, weekday, month, waves = 100, 200, 300, 400, 500 // the first numbers of derived features
-	t := time.UnixMilli(int64(x.Number*1e3) + 1e3*int64(x.Offset)).UTC()
+	t := time.UnixMilli(int64(x.Number*1e3) + 1e3*int64(x.Detail)).UTC()
 	var memory [16]byte
 	digits, day, offset := strconv.AppendInt(memory[:0], int64(t.Hour()), 10), "@workday_hour$", 0
 	if t.Weekday()%6 == 0 {
@@ -266,6 +269,10 @@ func (f *features) addNumbers() {
 	)
 	m := f.model
 	value := numberValue * min(1, math.Sqrt(usualNumbers*m.rows()/m.totals.all[numbersAt]))
+	for i := range f.numbers { // in a loop of their own, the searches overlap
+		n := &f.numbers[i]
+		n.rank, n.bin = m.catalog.numeric[n.column.numeric].Place(n.x)
+	}
 	for i := range f.numbers {
 		n := &f.numbers[i]
 		s := &m.catalog.numeric[n.column.numeric]
@@ -285,10 +292,9 @@ func (f *features) addNumbers() {
 		if n.column.numbers() < m.rows() {
 			f.addOfNumber(n, presentFeature, value, value)
 		}
-		rank, bin := s.Place(n.x)
-		if n.bin = bin; s.Cuts() > 2 {
-			knot := min(int(rank*knots), knots-1)
-			upper := (rank*knots - float64(knot)) * value
+		if s.Cuts() > 2 {
+			knot := min(int(n.rank*knots), knots-1)
+			upper := (n.rank*knots - float64(knot)) * value
 			f.addOfNumber(n, knotFeature+knot, value-upper, value-upper)
 			f.addOfNumber(n, knotFeature+knot+1, upper, upper)
 		}

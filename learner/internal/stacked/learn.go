@@ -105,7 +105,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		case cell.Category:
 			t.addFrequent(c, v.Key, v.Text)
 		case cell.Set:
-			for _, element := range x.Members[v.Member:][:v.Members] {
+			for _, element := range x.Sets[v.Detail] {
 				t.addFrequent(c, v.Key, element)
 			}
 		case cell.Ignored:

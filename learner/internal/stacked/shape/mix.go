@@ -59,7 +59,7 @@ func (t *Tracker) Put(d Diff, settled bool) (restarted bool) {
 	}
 	for _, e := range d.entries {
 		e.unshared = false
-		if i, found := slices.BinarySearchFunc(t.sample, e, compareEntries); found {
+		if i, found := t.find(e); found {
 			t.sample[i] = e
 		}
 		t.admit(e)
@@ -133,23 +133,24 @@ func (t *Tracker) numbers() []*float64 {
 		&t.watch.loss, &t.watch.usualDistance, &t.watch.usualLoss}
 }
 
-// Append appends nil, or [generation, built, admitted, rebuilt, calm, suspect, numbers, cuts, ranks, shares
-// below the cuts, bins, sample, recent entries].
+// Append appends nil, or [generation, built, admitted, rebuilt, calm, suspect, numbers, bins, sample,
+// recent entries]. The numbers end with three for each cut.
 func (t *Tracker) Append(b []byte) []byte {
 	if t.used == 0 {
 		return mpack.AppendNil(b)
 	}
 	w := &t.watch
-	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 13), t.generation)
+	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 10), t.generation)
 	b = mpack.AppendInt(mpack.AppendInt(b, int64(t.built)), int64(t.admitted))
 	b = mpack.AppendBool(mpack.AppendBool(mpack.AppendBool(b, t.rebuilt), w.calm), w.suspect)
 	var numbers []float64
 	for _, x := range t.numbers() {
 		numbers = append(numbers, *x)
 	}
-	for _, list := range [][]float64{numbers, t.at[:t.used], t.rank[:t.used], t.below[:t.used]} {
-		b = flat.Append(b, list)
+	for _, c := range t.cuts[:t.used] {
+		numbers = append(numbers, c.at, c.rank, c.below)
 	}
+	b = flat.Append(b, numbers)
 	return appendEntries(appendEntries(flat.Append(b, w.bins[:]), t.sample), w.recent)
 }
 
@@ -159,26 +160,30 @@ func (t *Tracker) Read(d *mpack.Decoder) {
 		return
 	}
 	w := &t.watch
-	d.ArrayOf(13)
+	d.ArrayOf(10)
 	t.generation, t.built, t.admitted = d.Uint64(), int(d.Int32()), int(d.Int32())
 	t.rebuilt, w.calm, w.suspect = d.Bool(), d.Bool(), d.Bool()
-	numbers := make([]float64, len(t.numbers()))
-	flat.Fill(d, numbers, noFence)
-	for i, x := range t.numbers() {
-		*x = numbers[i]
+	numbers := flat.Within[float64](d, noFence)
+	if t.used = (len(numbers) - len(t.numbers())) / 3; !flat.Require(d, t.used > 0 && t.used <= cuts) {
+		return
+	}
+	for _, x := range t.numbers() {
+		*x, numbers = numbers[0], numbers[1:]
 	}
 	t.Raw, t.Log = newScale(t.Raw.Mean, t.Raw.Deviation), newScale(t.Log.Mean, t.Log.Deviation)
-	t.used = copy(t.at[:], flat.Within[float64](d, limit))
-	flat.Fill(d, t.rank[:t.used], 1)
-	flat.Fill(d, t.below[:t.used], 1)
+	for i, before := 0, (cut{at: -noFence}); i < t.used; i++ {
+		c := cut{at: numbers[3*i], rank: numbers[3*i+1], below: numbers[3*i+2]}
+		flat.Require(d, c.at > before.at && c.rank >= before.rank && c.rank <= 1)
+		t.cuts[i], before = c, c
+	}
 	t.interpolate()
 	copy(w.bins[:], flat.Read[uint16](d))
 	for _, n := range w.bins {
 		w.n += int(n)
 	}
 	t.sample, w.recent = readEntries(d), readEntries(d)
-	if flat.Require(d, t.used > 0 && t.bend >= 1e-100 && len(t.sample) > 0 && w.n < window && len(w.recent) <= w.n &&
-		slices.IsSorted(t.at[:]) && slices.IsSorted(t.rank[:t.used]) && t.rank[0] >= 0 && slices.IsSortedFunc(t.sample, compareEntries)) {
+	if flat.Require(d, t.bend >= 1e-100 && len(t.sample) > 0 && w.n < window && len(w.recent) <= w.n &&
+		slices.IsSortedFunc(t.sample, compareEntries)) {
 		t.threshold = t.sample[len(t.sample)-1].priority
 	}
 }

@@ -17,12 +17,25 @@ type Shape struct {
 	// Low and High are the fences, beyond which numbers are outliers.
 	Low, High float64
 
-	bend  float64       // where the logarithm takes over
-	used  int           // cuts
-	at    [cuts]float64 // different quantiles, and then infinity
-	rank  [cuts]float64
-	slope [cuts]float64 // of the rank, up to the next cut
-	below [cuts]float64 // the share of the sample
+	bend float64 // where the logarithm takes over
+	used int     // cuts
+	// keys have the order of the cuts, and then the highest value. The search takes half the time with them.
+	keys [cuts]int64
+	cuts [cuts]cut
+}
+
+// cut is one of the different quantiles.
+type cut struct {
+	at, rank float64
+	slope    float64 // of the rank, up to the next cut
+	below    float64 // the share of the sample
+}
+
+// keyOf returns an integer that has the order of the numbers, and leaves room for differences.
+func keyOf(x float64) int64 {
+	bits := int64(math.Float64bits(x))
+	sign := bits >> 63
+	return (bits&math.MaxInt64>>1 ^ sign) - sign
 }
 
 // Scale standardizes numbers. Its deviation is 0 if all were the same.
@@ -59,20 +72,22 @@ func (s *Shape) Gaps() (low, high float64) {
 	if s.used < 2 {
 		return 0, 0
 	}
-	return s.at[1] - s.at[0], s.at[s.used-1] - s.at[s.used-2]
+	return s.cuts[1].at - s.cuts[0].at, s.cuts[s.used-1].at - s.cuts[s.used-2].at
 }
 
 // Place returns about the share of the numbers that are below x, and the number of cuts that are not above it.
 func (s *Shape) Place(x float64) (rank float64, bin int) {
-	if x < s.at[0] {
-		return s.rank[0], 0
+	key, i := keyOf(x), uint64(0)
+	if key < s.keys[0] {
+		return s.cuts[0].rank, 0
 	}
-	i := uint(0)
-	for step := uint(cuts / 2); step > 0; step /= 2 {
-		i += step &^ uint(int64(math.Float64bits(x-s.at[(i+step)%cuts]))>>63) // without a branch
-	}
-	i %= cuts
-	return s.rank[i] + (x-s.at[i])*s.slope[i], int(i) + 1
+	i += 16 &^ uint64((key-s.keys[16])>>63) // without branches, which could not be predicted
+	i += 8 &^ uint64((key-s.keys[(i+8)%cuts])>>63)
+	i += 4 &^ uint64((key-s.keys[(i+4)%cuts])>>63)
+	i += 2 &^ uint64((key-s.keys[(i+2)%cuts])>>63)
+	i += 1 &^ uint64((key-s.keys[(i+1)%cuts])>>63)
+	c := &s.cuts[i%cuts]
+	return c.rank + (x-c.at)*c.slope, int(i) + 1
 }
 
 // distribution is a sorted sample with its different values. Each weighs the root of its count, so that a
@@ -118,9 +133,9 @@ func (d *distribution) rank(x float64) float64 {
 // is an outlier unless the numbers are targets.
 func build(d *distribution, targets bool) (s Shape) {
 	for i := range cuts {
-		if x := d.quantile(float64(i) / (cuts - 1)); s.used == 0 || x > s.at[s.used-1] {
+		if x := d.quantile(float64(i) / (cuts - 1)); s.used == 0 || keyOf(x) > keyOf(s.cuts[s.used-1].at) {
 			below, _ := slices.BinarySearch(d.sorted, x)
-			s.at[s.used], s.rank[s.used], s.below[s.used] = x, d.rank(x), float64(below)/float64(len(d.sorted))
+			s.cuts[s.used] = cut{at: x, rank: d.rank(x), below: float64(below) / float64(len(d.sorted))}
 			s.used++
 		}
 	}
@@ -142,13 +157,14 @@ func build(d *distribution, targets bool) (s Shape) {
 	return s
 }
 
-// interpolate derives the slopes from the cuts.
+// interpolate derives the keys and the slopes from the cuts.
 func (s *Shape) interpolate() {
 	for i := range cuts {
-		if i >= s.used {
-			s.at[i] = math.Inf(1)
+		c := &s.cuts[i]
+		if s.keys[i] = keyOf(c.at); i >= s.used {
+			s.keys[i] = keyOf(math.Inf(1))
 		} else if i+1 < s.used {
-			s.slope[i] = (s.rank[i+1] - s.rank[i]) / max(s.at[i+1]-s.at[i], 1e-300)
+			c.slope = (s.cuts[i+1].rank - c.rank) / max(s.cuts[i+1].at-c.at, 1e-300)
 		}
 	}
 }

@@ -43,7 +43,7 @@ func Priority(rows float64, random uint64) float32 {
 	return float32(math.Log(-math.Log((float64(random>>11)+0.5)/(1<<53))+1e-18) - rows/horizon)
 }
 
-const horizon = 1 << 15 // rows
+const horizon = 1 << 16 // rows
 
 // Change is what a number has done to a shape.
 type Change uint8
@@ -62,7 +62,7 @@ func (t *Tracker) Add(x float64, priority float32) Change {
 	} else if x > t.Most && x <= t.High {
 		t.Most = x
 	}
-	first := t.used == 1 && x != t.at[0] // the first other number of a constant column must not be missed
+	first := t.used == 1 && keyOf(x) != t.keys[0] // the first other number of a constant column must not be missed
 	if first {
 		priority = min(priority, t.sample[0].priority)
 	} else if len(t.sample) == sampleSize && priority >= t.threshold {
@@ -76,9 +76,21 @@ func (t *Tracker) Add(x float64, priority float32) Change {
 	return Unchanged
 }
 
+// find returns the index of an entry in the sample, or where it belongs.
+func (t *Tracker) find(e entry) (index int, found bool) {
+	from, to := 0, len(t.sample)
+	for from < to {
+		if x := &t.sample[(from+to)/2]; x.priority < e.priority || x.priority == e.priority && x.value < e.value {
+			from = (from+to)/2 + 1
+		} else {
+			to = (from + to) / 2
+		}
+	}
+	return from, from < len(t.sample) && compareEntries(t.sample[from], e) == 0
+}
+
 func (t *Tracker) admit(e entry) {
-	i, found := slices.BinarySearchFunc(t.sample, e, compareEntries)
-	if !found && i < sampleSize {
+	if i, found := t.find(e); !found && i < sampleSize {
 		t.sample = slices.Insert(t.sample[:min(len(t.sample), sampleSize-1)], i, e)
 		t.threshold = t.sample[len(t.sample)-1].priority
 	}
@@ -99,8 +111,8 @@ func (t *Tracker) due() bool {
 func (t *Tracker) stale() bool {
 	d := t.distribution()
 	t.admitted = 0
-	for i, x := range t.at[:t.used] {
-		if math.Abs(d.rank(x)-t.rank[i]) >= 0.05 {
+	for _, c := range t.cuts[:t.used] {
+		if math.Abs(d.rank(c.at)-c.rank) >= 0.05 {
 			return true
 		}
 	}

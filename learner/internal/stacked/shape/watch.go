@@ -38,7 +38,7 @@ func (w *watch) restart() {
 // the model's answer to the row.
 func (t *Tracker) Follow(x float64, priority float32, bin int, loss float64) Change {
 	w := &t.watch
-	if bin == t.used && bin > 0 && x > t.at[bin-1] {
+	if bin == t.used && bin > 0 && x > t.cuts[bin-1].at {
 		bin = cuts + 1
 	}
 	w.bins[bin]++
@@ -84,7 +84,7 @@ func (s *Shape) distance(bins *[cuts + 2]uint16) float64 {
 	distance, below := float64(bins[cuts+1])/window, 0
 	for i := range s.used {
 		below += int(bins[i])
-		distance = max(distance, math.Abs(float64(below)/window-s.below[i]))
+		distance = max(distance, math.Abs(float64(below)/window-s.cuts[i].below))
 	}
 	return distance
 }
