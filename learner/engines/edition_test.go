@@ -20,7 +20,7 @@ import (
 )
 
 // inEdition2 runs a test for each example configuration of some engines in edition 2, with its own
-// converter and with "auto", and with several seeds.
+// converter and with "auto", and with several seeds. Methods that differ in edition 3 also run in that.
 func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, config string, r *rand.Rand)) {
 	t.Parallel()
 	for _, typ := range types {
@@ -38,9 +38,14 @@ func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, confi
 			if members["converter"] == nil {
 				converters = converters[:1]
 			}
+			if (typ == "classifier" || typ == "regression") && filepath.Base(path) == "adaptive.json" {
+				converters = append(converters, "edition 3")
+			}
 			for _, converter := range converters {
 				if converter == "auto" {
 					members["converter"] = []byte(`"auto"`)
+				} else if converter == "edition 3" {
+					members["edition"] = []byte("3")
 				}
 				config, err := json.Marshal(members)
 				if err != nil {

@@ -118,32 +118,27 @@ func (f frequent) valid() bool {
 }
 
 // Frequent counts the most frequent values of a column for models that record their columns themselves.
-type Frequent struct {
-	frequent
-	n uint64 // values
-}
+type Frequent struct{ frequent }
 
-// Add counts a value.
-func (f *Frequent) Add(value []byte) {
-	f.n++
-	f.add(value, f.n)
+// Add counts a value with a weight, and reports whether there was room for it.
+func (f *Frequent) Add(value []byte, weight uint64) bool {
+	before := f.total
+	f.count(value, weight)
+	return f.total > before
 }
 
 // Append appends [[value, count]…], the highest count first.
 func (f Frequent) Append(b []byte) []byte { return mergeFrequent(f.frequent, frequent{}).append(b) }
 
-// Frequents merges and encodes values of type Frequent, as [values, [[value, count]…]].
+// Frequents merges and encodes values of type Frequent.
 var Frequents = shared.Kind[Frequent]{
-	Merge: func(a, b Frequent) Frequent { return Frequent{mergeFrequent(a.frequent, b.frequent), a.n + b.n} },
-	Append: func(b []byte, f Frequent) []byte {
-		return f.append(mpack.AppendUint(mpack.AppendArrayHeader(b, 2), f.n))
-	},
-	Read: func(d *mpack.Decoder) (f Frequent) {
-		d.ArrayOf(2)
-		f.n = d.Uint64()
-		if f.frequent = readFrequent(d); !f.valid() {
+	Merge:  func(a, b Frequent) Frequent { return Frequent{mergeFrequent(a.frequent, b.frequent)} },
+	Append: func(b []byte, f Frequent) []byte { return f.append(b) },
+	Read: func(d *mpack.Decoder) Frequent {
+		f := readFrequent(d)
+		if !f.valid() {
 			d.Fail(errInvalid)
 		}
-		return f
+		return Frequent{f}
 	},
 }

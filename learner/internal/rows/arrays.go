@@ -10,16 +10,17 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 )
 
-// readGroup reads the values with some indexes: the elements of an array, or those of a key that repeats.
-func (r *Reader) readGroup(indexes []int32, row *Row) error {
-	array := r.values[indexes[0]].key.array
+// readGroup reads the elements of an array, or the values of a key that repeats.
+func (r *Reader) readGroup(values []value, row *Row) error {
+	array := values[0].key.Array
 	r.group = r.group[:0]
-	var single []value
 	numbers, names, integers := 0, 0, 0 // among the elements
-	for _, i := range indexes {
-		v := &r.values[i]
+	for i := range values {
+		v := &values[i]
 		if v.key == array {
-			single = append(single, *v)
+			if err := r.readEach(values[i:i+1], row); err != nil {
+				return err
+			}
 			continue
 		}
 		if skip, err := v.prepare(array, row); err != nil {
@@ -38,9 +39,8 @@ func (r *Reader) readGroup(indexes []int32, row *Row) error {
 			numbers++
 		}
 	}
-	slices.SortFunc(single, compareValues)
-	if err := r.readEach(single, row); err != nil || len(r.group) == 0 {
-		return err
+	if len(r.group) == 0 {
+		return nil
 	}
 	switch kind := array.kind; {
 	case kind == cell.Vector && (names == 0 || !array.guessed), kind == cell.Unknown && numbers >= cell.LongArray:
@@ -57,16 +57,12 @@ func (r *Reader) readGroup(indexes []int32, row *Row) error {
 	}
 	set := len(row.Cells)
 	err := cmp.Or(r.addSet(array, row), r.readEach(r.group, row))
-	row.Cells[set].Instead, row.Cells[set].Quoted = uint8(len(row.Cells)-set-1), numbers == 0
+	row.Cells[set].Ambiguous, row.Cells[set].Quoted = true, numbers == 0
 	return err
 }
 
-func compareValues(a, b value) int {
-	return cmp.Or(cmp.Compare(a.form, b.form), cmp.Compare(a.number, b.number), bytes.Compare(a.text, b.text))
-}
-
 func (r *Reader) readEach(values []value, row *Row) error {
-	for i := 0; i < len(values) && len(row.Cells) <= maxCells; i++ {
+	for i := 0; i < len(values) && !r.full(row); i++ {
 		if err := r.readValue(&values[i], row); err != nil {
 			return err
 		}
@@ -92,22 +88,23 @@ func (r *Reader) addVector(array *Key, row *Row) error {
 		}
 	}
 	c := row.add(array, cell.Vector)
-	c.Number, c.From, c.To = math.Sqrt(squares), int32(start), int32(len(row.Elements))
+	c.Length, c.From, c.To = math.Sqrt(squares), start, len(row.Elements)
 	return nil
 }
 
 // addSet adds the words of the group in one cell.
 func (r *Reader) addSet(array *Key, row *Row) error {
 	c := r.splitter.open(array, cell.Set)
-	first := len(row.members)
+	first := len(row.strings)
 	for i := range r.group {
 		text, err := r.addWords(&r.group[i], row)
 		if err != nil {
 			return err
 		}
-		row.members = append(row.members, text)
+		row.strings = append(row.strings, text)
 	}
-	row.endSet(c, first)
+	c.Members = row.strings[first:]
+	slices.SortFunc(c.Members, bytes.Compare)
 	r.splitter.close(c)
 	slices.SortFunc(row.Words[c.From:c.To], func(a, b Word) int { return cmp.Compare(a.Hash, b.Hash) })
 	return nil

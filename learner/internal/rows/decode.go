@@ -1,7 +1,9 @@
 package rows
 
 import (
+	"bytes"
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"slices"
@@ -27,17 +29,13 @@ type Reader struct {
 	keys     keys
 	splitter splitter
 
-	values []value
-	sent   []*Key  // the keys of the previous datum
-	order  []int32 // their indexes, ordered by array and key
-	groups []group
-	group  []value
-}
+	// The values of a datum in its order: those that are typed, and those that are not yet.
+	numbers    []Number
+	categories []Category
+	values     []value
 
-// group is the part of the order that has one array, or one key.
-type group struct {
-	from, to int32
-	single   bool // whether it is one value without an index
+	numberOrder, categoryOrder, valueOrder []int32 // of the previous datum
+	ordered, group                         []value
 }
 
 // NewReader returns a reader for a model with some declarations.
@@ -70,37 +68,118 @@ func (r *Reader) Read(call *engine.Call, from *mpack.Reader, row *Row) error {
 		return err
 	}
 	row.Encoded = encoded[:len(encoded)-from.Len()]
-	r.arrange()
-	r.splitter.begin(call, row)
-	for _, g := range r.groups {
-		var err error
-		if v := &r.values[r.order[g.from]]; !g.single {
-			err = r.readGroup(r.order[g.from:g.to], row)
-		} else if !v.readUsual(row) {
-			err = r.readValue(v, row)
-		}
-		if err != nil {
-			return err
-		}
-		if len(row.Cells) > maxCells {
-			return errCells
-		}
+	if err := r.readValues(call, row); err != nil {
+		return err
 	}
-	if row.Size() > maxSize {
+	row.Numbers = arrange(row.Numbers, r.numbers, &r.numberOrder, func(a, b Number) int {
+		return cmp.Or(cmp.Compare(a.Key.Hash, b.Key.Hash), cmp.Compare(a.X, b.X))
+	})
+	row.Categories = arrange(row.Categories, r.categories, &r.categoryOrder, func(a, b Category) int {
+		return cmp.Or(cmp.Compare(a.Key.Hash, b.Key.Hash), cmp.Compare(a.Hash, b.Hash))
+	})
+	if row.values() > maxCells {
+		return errCells
+	} else if row.Size() > maxSize {
 		return errSize
 	}
-	for i := range row.Cells {
-		row.Print = row.Print*31 + (row.Cells[i].Hash ^ math.Float64bits(row.Cells[i].Number))
-	}
-	for i := range row.Words {
-		row.Print += row.Words[i].Hash
-	}
+	row.Print = row.print()
 	return call.Steps(row.Size())
+}
+
+func (r *Row) print() (h uint64) {
+	for i := range r.Numbers {
+		h = 31*h + math.Float64bits(r.Numbers[i].X)
+	}
+	for i := range r.Categories {
+		h += r.Categories[i].Hash
+	}
+	for i := range r.Words {
+		h += r.Words[i].Hash
+	}
+	for i := range r.Elements {
+		h = 31*h + math.Float64bits(r.Elements[i].Value)
+	}
+	return h
+}
+
+// readValues types the values that have not taken the shortcut.
+func (r *Reader) readValues(call *engine.Call, row *Row) (err error) {
+	r.ordered = arrange(r.ordered, r.values, &r.valueOrder, func(a, b value) int {
+		if a.key != b.key {
+			return cmp.Or(cmp.Compare(a.key.Array.Hash, b.key.Array.Hash), cmp.Compare(a.key.Hash, b.key.Hash))
+		}
+		return cmp.Or(cmp.Compare(a.form, b.form), cmp.Compare(a.number, b.number), bytes.Compare(a.text, b.text))
+	})
+	r.splitter.begin(call, row)
+	for rest, n := r.ordered, 0; len(rest) > 0 && err == nil; rest = rest[n:] {
+		array := rest[0].key.Array
+		for n = 1; n < len(rest) && rest[n].key.Array == array; {
+			n++
+		}
+		if n == 1 && rest[0].key == array {
+			err = r.readValue(&rest[0], row)
+		} else {
+			err = r.readGroup(rest[:n], row)
+		}
+		if err == nil && r.full(row) {
+			err = errCells
+		}
+	}
+	return err
+}
+
+func (r *Reader) full(row *Row) bool {
+	return len(r.numbers)+len(r.categories)+len(row.Cells) > maxCells
+}
+
+// arrange returns a sorted copy of some values in the memory of out. It tries the order of the previous
+// ones first, because most data have the same keys.
+func arrange[T any](out, in []T, order *[]int32, compare func(a, b T) int) []T {
+	out = slices.Grow(out[:0], len(in))[:len(in)]
+	if len(*order) == len(in) {
+		for i, from := range *order {
+			out[i] = in[from]
+		}
+		if ascending(out, compare) {
+			return out
+		}
+	}
+	*order = (*order)[:0]
+	for i := range in {
+		*order = append(*order, int32(i))
+	}
+	slices.SortFunc(*order, func(i, j int32) int { return compare(in[i], in[j]) })
+	for i, from := range *order {
+		out[i] = in[from]
+	}
+	return out
+}
+
+// ascending is like slices.IsSortedFunc, and may be false for values with the same key. It saves the calls
+// of compare for the two usual types.
+func ascending[T any](list []T, compare func(a, b T) int) bool {
+	switch list := any(&list).(type) {
+	case *[]Number:
+		for l, i := *list, 1; i < len(l); i++ {
+			if l[i-1].Key.Hash >= l[i].Key.Hash {
+				return false
+			}
+		}
+		return true
+	case *[]Category:
+		for l, i := *list, 1; i < len(l); i++ {
+			if l[i-1].Key.Hash >= l[i].Key.Hash {
+				return false
+			}
+		}
+		return true
+	}
+	return slices.IsSortedFunc(list, compare)
 }
 
 // decode sets the values to those of a datum, in its order.
 func (r *Reader) decode(from *mpack.Reader, row *Row) error {
-	r.values = r.values[:0]
+	r.numbers, r.categories, r.values = r.numbers[:0], r.categories[:0], r.values[:0]
 	lists, err := from.ArrayHeader()
 	previous := &r.keys.start
 	for i := 0; i < lists && err == nil; i++ {
@@ -119,50 +198,107 @@ func (r *Reader) decodeList(from *mpack.Reader, f form, previous *Key, row *Row)
 	if err != nil {
 		return nil, err
 	}
-	start := len(r.values)
-	if start+n > maxSize {
+	if len(r.numbers)+len(r.categories)+len(r.values)+n > maxSize {
 		return nil, errSize
 	}
-	r.values = slices.Grow(r.values, n)[:start+n]
-	b := from.Rest() // from is only advanced for pairs without a shortcut
-	for i := start; i < start+n; i++ {
-		v, key := &r.values[i], previous.next
-		if key != nil && key.begins(b) {
-			v.key, v.form, previous = key, f, key
-			rest := b[key.size:]
-			if len(rest) > 8 && f == numberForm && rest[0] == float64Code {
-				v.text, v.number, b = nil, mpack.Double(rest, 9), rest[9:]
-				continue
-			}
-			if end := 1 + int(rest[0]^shortRawCode); f != numberForm && end <= 32 && end <= len(rest) {
-				v.text, v.number, b = rest[1:end:end], 0, rest[end:]
-				continue
-			}
+	for ; n > 0; n-- {
+		b, taken := from.Rest(), 0
+		if f == numberForm {
+			b, previous, taken = r.takeNumbers(b, previous, n)
+		} else if f == stringForm {
+			b, previous, taken = r.takeCategories(b, previous, n)
 		}
 		from.Advance(from.Len() - len(b))
-		name, err := v.decode(from, f, row)
+		if n -= taken; n == 0 {
+			break
+		}
+		v := value{key: previous.next, form: f}
+		name, err := v.decode(from, row)
 		if err != nil {
 			return nil, err
 		}
-		if key == nil || key.Name != string(name) {
-			key = r.keys.named(name)
-			previous.next = key
+		if v.key == nil || v.key.Name != string(name) {
+			v.key = r.keys.named(name)
+			previous.next = v.key
 		}
-		v.key, v.form, previous, b = key, f, key, from.Rest()
+		switch previous = v.key; {
+		case v.key.usual&(1<<f) != 0 && f == numberForm && math.Abs(v.number) < long:
+			r.numbers = append(r.numbers, Number{Key: v.key, X: v.number})
+		case v.key.usual&(1<<f) != 0 && f == stringForm && isPlainName(v.text):
+			r.categories = append(r.categories, Category{v.key, Hash(v.key.Hash, v.text), v.text})
+		default:
+			r.values = append(r.values, v)
+		}
 	}
-	from.Advance(from.Len() - len(b))
 	return previous, nil
 }
 
 // Codes of MessagePack. That of a short raw has the length added.
 const float64Code, shortRawCode = 0xcb, 0xa0
 
+// takeNumbers is the shortcut for up to n pairs with the expected keys and plain numbers. It returns the
+// bytes after them, the last key, and how many they were.
+func (r *Reader) takeNumbers(b []byte, key *Key, n int) (rest []byte, last *Key, taken int) {
+	start := len(r.numbers)
+	r.numbers = slices.Grow(r.numbers, min(n, mostAtOnce))
+	list := r.numbers[start:min(start+n, cap(r.numbers))]
+	for ; taken < len(list); taken++ {
+		next := key.next
+		if next == nil || next.usual&(1<<numberForm) == 0 || !next.begins(b) {
+			break
+		}
+		at := int(next.size) + 9
+		if at > len(b) || b[at-9] != float64Code {
+			break
+		}
+		x := mpack.Double(b, at)
+		if !(x < long && x > -long) {
+			break
+		}
+		to := &list[taken]
+		*to = Number{}
+		to.Key, to.X, key, b = next, x, next, b[at:]
+	}
+	r.numbers = r.numbers[:start+taken]
+	return b, key, taken
+}
+
+const mostAtOnce = 64
+
+// takeCategories is like takeNumbers for plain names of up to seven bytes.
+func (r *Reader) takeCategories(b []byte, key *Key, n int) (rest []byte, last *Key, taken int) {
+	start := len(r.categories)
+	r.categories = slices.Grow(r.categories, min(n, mostAtOnce))
+	list := r.categories[start:min(start+n, cap(r.categories))]
+	for ; taken < len(list); taken++ {
+		next := key.next
+		if next == nil || next.usual&(1<<stringForm) == 0 || !next.begins(b) || int(next.size)+8 > len(b) {
+			break
+		}
+		raw := b[next.size:]
+		word := binary.LittleEndian.Uint64(raw)
+		size := word&0xff ^ shortRawCode
+		if size-1 >= 7 {
+			break
+		}
+		mask := uint64(1)<<(8*size) - 1
+		if word = word >> 8 & mask; !isPlainWord(word, mask) {
+			break
+		}
+		to := &list[taken]
+		to.Key, to.Hash, to.Text = next, Fold(next.Hash+size, word), raw[1:1+size]
+		key, b = next, raw[1+size:]
+	}
+	r.categories = r.categories[:start+taken]
+	return b, key, taken
+}
+
 // long is the size from which on an integer is taken for an id, whose digits must be kept.
 const long = 1e15
 
 // decode reads a pair in any encoding, and returns its key.
-func (v *value) decode(from *mpack.Reader, f form, row *Row) (name []byte, err error) {
-	if v.text, v.number = nil, 0; f != numberForm {
+func (v *value) decode(from *mpack.Reader, row *Row) (name []byte, err error) {
+	if v.form != numberForm {
 		name, v.text, err = from.RawPair()
 		return name, err
 	}
@@ -181,35 +317,4 @@ func (v *value) decode(from *mpack.Reader, f form, row *Row) (name []byte, err e
 		v.text = row.keep(strconv.AppendInt(memory[:0], n, 10))
 	}
 	return name, nil
-}
-
-// arrange sets the order of the values, unless they have the keys of the previous datum.
-func (r *Reader) arrange() {
-	same := len(r.values) == len(r.sent)
-	for i := 0; same && i < len(r.sent); i++ {
-		same = r.values[i].key == r.sent[i]
-	}
-	if same {
-		return
-	}
-	r.sent, r.order = r.sent[:0], r.order[:0]
-	for i := range r.values {
-		r.sent, r.order = append(r.sent, r.values[i].key), append(r.order, int32(i))
-	}
-	slices.SortFunc(r.order, func(i, j int32) int {
-		a, b := r.sent[i], r.sent[j]
-		if a.array != b.array {
-			return cmp.Compare(a.array.Hash, b.array.Hash)
-		}
-		return cmp.Compare(a.Hash, b.Hash)
-	})
-	r.groups = r.groups[:0]
-	for i, index := range r.order {
-		if key := r.sent[index]; i == 0 || key.array != r.sent[r.order[i-1]].array {
-			r.groups = append(r.groups, group{int32(i), int32(i + 1), key.array == key})
-		} else {
-			last := &r.groups[len(r.groups)-1]
-			last.to, last.single = last.to+1, false
-		}
-	}
 }

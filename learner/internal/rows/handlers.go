@@ -59,7 +59,7 @@ func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error
 // read reads a datum into a row of the batch.
 func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, i int) error {
 	err := b.Read(call, from, &b.rows[i])
-	b.large = b.large || max(len(b.values), b.rows[i].Size()) > chunkSize
+	b.large = b.large || max(len(b.values), len(b.numbers), len(b.categories), b.rows[i].Size()) > chunkSize
 	return err
 }
 

@@ -44,14 +44,15 @@ type Key struct {
 
 	kind    cell.Kind
 	guessed bool  // whether values that do not fit the kind are read as if there were none
-	usual   uint8 // has a bit for each form in which values may be read by readUsual
+	usual   uint8 // has a bit for each form in which values may take the shortcut
 	size    uint8 // of the start of a pair with this key, if that fits into prefix; otherwise 0
 
 	prefix, mask [2]uint64 // that start in MessagePack, and its bits
 	next         *Key      // the key that followed this one last time
 
-	Name     string
-	array    *Key // the key without its indexes, which may be this one
+	Name string
+	// Array is the key without its indexes, which may be this one.
+	Array    *Key
 	spelling *cell.Spelling
 	target   bool
 	_        [24]byte // aligns keys with cache lines
@@ -91,7 +92,7 @@ func (k *Key) prepare() {
 	for i := range k.prefix {
 		k.prefix[i], k.mask[i] = binary.LittleEndian.Uint64(prefix[8*i:]), binary.LittleEndian.Uint64(mask[8*i:])
 	}
-	if k.spelling.Missing == nil {
+	if k.spelling.Missing == nil && k.Array == k {
 		k.usual = [cell.Weight + 1]uint8{cell.Unknown: 1<<numberForm | 1<<stringForm, cell.Number: 1 << numberForm, cell.Category: 1 << stringForm}[k.kind]
 	}
 }
@@ -101,12 +102,12 @@ func (k *keys) named(name []byte) *Key {
 		return key
 	}
 	key := &Key{Name: string(name), Hash: Hash(0, name), spelling: &usualSpelling}
-	key.array = key
+	key.Array = key
 	if d := k.declarations[key.Name]; d != nil && !(d.Guessed && d.Kind == cell.Ignored) {
 		key.kind, key.guessed, key.target, key.spelling = d.Kind, d.Guessed, d.Target, &d.Spelling
 	} else if n := cell.Base(name); n < len(name) {
 		a := k.named(name[:n])
-		if key.array, key.spelling = a, a.spelling; a.kind == cell.Number || a.kind == cell.Time {
+		if key.Array, key.spelling = a, a.spelling; a.kind == cell.Number || a.kind == cell.Time {
 			key.kind, key.guessed = a.kind, a.guessed
 		}
 	}

@@ -15,25 +15,7 @@ import (
 // largest limits numbers, so that no sum of their squares overflows.
 const largest = 1e100
 
-// readUsual is a shortcut of readValue for plain numbers, and for categories of one word in its normal
-// form. It reports whether it has added the cell.
-func (v *value) readUsual(row *Row) bool {
-	k := v.key
-	switch {
-	case k.usual&(1<<v.form) == 0:
-		return false
-	case v.form == numberForm && math.Abs(v.number) < long:
-		row.add(k, cell.Number).Number = v.number
-	case v.form == stringForm && isPlainName(v.text):
-		c := row.add(k, cell.Category)
-		c.Text, c.Hash = v.text, Hash(k.Hash, v.text)
-	default:
-		return false
-	}
-	return true
-}
-
-// readValue adds the cell of a value that is no part of a set or a vector.
+// readValue adds a value that is no part of a set or a vector.
 func (r *Reader) readValue(v *value, row *Row) error {
 	k := v.key
 	if skip, err := v.prepare(k, row); skip {
@@ -60,14 +42,17 @@ func (r *Reader) readValue(v *value, row *Row) error {
 	}
 	switch {
 	case isNumber:
-		c := row.add(k, cell.Number)
 		_, boolean := cell.Bool(v.text)
-		c.Number, c.Text, c.Quoted = min(max(x, -largest), largest), v.digits(), v.form == stringForm && !boolean
-		c.Coded = !k.Declared() && (k.kind == cell.Category || math.Abs(x) >= long && math.Abs(x) < 1<<64 || c.Text != nil)
+		n := Number{Key: k, X: min(max(x, -largest), largest), Quoted: v.form == stringForm && !boolean}
+		if digits := v.digits(); digits != nil {
+			row.strings = append(row.strings, digits)
+			n.digits = int32(len(row.strings))
+		}
+		n.Coded = !k.Declared() && (k.kind == cell.Category || math.Abs(x) >= long && math.Abs(x) < 1<<64 || n.digits > 0)
+		r.numbers = append(r.numbers, n)
 	case isTime && (k.kind == cell.Time || !k.Declared()):
-		c := row.add(k, cell.Time)
 		_, offset := when.Zone()
-		c.Number, c.Detail = cell.Seconds(when), int32(offset)
+		r.numbers = append(r.numbers, Number{Key: k, X: cell.Seconds(when), Offset: int32(offset), Time: true})
 	case (k.kind == cell.Number || k.kind == cell.Time) && cell.Placeholder(string(v.text)):
 	case k.Declared():
 		row.add(k, cell.Ignored)
@@ -77,22 +62,24 @@ func (r *Reader) readValue(v *value, row *Row) error {
 	return nil
 }
 
-// plainBytes has 1 for digits and small letters.
-var plainBytes = func() (plain [256]uint8) {
-	for _, c := range "0123456789abcdefghijklmnopqrstuvwxyz" {
-		plain[c] = 1
-	}
-	return plain
-}()
-
+// isPlainName reports whether a text is a category of one word in its normal form.
 func isPlainName(text []byte) bool {
-	plain := uint8(1)
 	for _, c := range text {
-		plain &= plainBytes[c]
+		if c-'a' >= 26 && c-'0' >= 10 {
+			return false
+		}
 	}
-	// Only words with these initials can be booleans or missing.
-	return plain == 1 && len(text) > 0 && len(text) <= maxCategory && text[0] >= 'a' &&
-		(text[0] != 'n' && text[0] != 't' && text[0] != 'f' || cell.IsName(text))
+	return len(text) <= maxCategory && cell.IsName(text)
+}
+
+// isPlainWord is like isPlainName for the bytes of a little-endian word that a mask selects, all at once.
+func isPlainWord(word, mask uint64) bool {
+	const ones, high = 0x0101010101010101, 0x8080808080808080
+	letters := (word + (0x80-'a')*ones) &^ (word + (0x7f-'z')*ones)
+	digits := (word + (0x80-'0')*ones) &^ (word + (0x7f-'9')*ones)
+	const na, nan, null, yes, no = 0x616e, 0x6e616e, 0x6c6c756e, 0x65757274, 0x65736c6166 // missing values, "true" and "false"
+	return (letters|digits)&^word&mask&high == mask&high && letters&0x80 != 0 &&
+		word != na && word != nan && word != null && word != yes && word != no
 }
 
 // prepare trims a value of a column, and reports whether it is not to be read: because it is missing,
@@ -140,7 +127,7 @@ func (v *value) digits() []byte {
 }
 
 func (v *value) notInVector() error {
-	return fmt.Errorf("the column %.100q is a vector, but %.100q is not a number in an array", v.key.array.Name, v.key.Name)
+	return fmt.Errorf("the column %.100q is a vector, but %.100q is not a number in an array", v.key.Array.Name, v.key.Name)
 }
 
 func (r *Row) setWeight(v *value) {
@@ -166,14 +153,15 @@ func (r *Reader) addString(v *value, row *Row) error {
 	}
 	c := r.splitter.open(k, kind)
 	text, err := r.addWords(v, row)
-	if kind == cell.Category {
-		c.Text, c.Hash = text, r.splitter.phrase
-	} else if kind == cell.Set {
-		row.members = append(row.members, text)
-		row.endSet(c, len(row.members)-1)
-	}
-	if r.splitter.close(c); kind == cell.Category && c.To == c.From+1 {
-		c.Hash, c.To, row.Words = row.Words[c.From].Hash, c.From, row.Words[:c.From]
+	switch r.splitter.close(c); {
+	case kind == cell.Set:
+		row.strings = append(row.strings, text)
+		c.Members = row.strings[len(row.strings)-1:]
+	case kind == cell.Category && c.To == c.From+1:
+		r.categories = append(r.categories, Category{k, row.Words[c.From].Hash, text})
+		row.Words, row.Cells = row.Words[:c.From], row.Cells[:len(row.Cells)-1]
+	case kind == cell.Category:
+		r.categories = append(r.categories, Category{k, r.splitter.phrase, text})
 	}
 	return err
 }
@@ -184,11 +172,12 @@ func (r *Reader) addWords(v *value, row *Row) ([]byte, error) {
 	if !isNumber {
 		return v.text, r.splitter.split(v.text)
 	}
-	c := Cell{Number: x, Text: v.digits()}
-	if v.form == numberForm && c.Text == nil && math.Abs(x) > 1<<53 && v.key.array.Declared() {
+	text := v.digits()
+	if v.form == numberForm && text == nil && math.Abs(x) > 1<<53 && v.key.Array.Declared() {
 		return nil, fmt.Errorf("%.100q is %v, a floating-point number that has lost digits: send long ids as integers or strings", v.key.Name, x)
+	} else if text == nil {
+		text = row.format(x)
 	}
-	text := row.Digits(&c)
 	r.splitter.Word(text, true)
 	return text, nil
 }

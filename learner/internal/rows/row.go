@@ -4,56 +4,63 @@
 package rows
 
 import (
-	"bytes"
 	"encoding/binary"
 	"math"
 	"math/bits"
 	"math/rand/v2"
-	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// Row is a datum with typed values. It refers to the memory of the encoded datum. The order of its
-// cells depends neither on that of the keys nor on that of the strings in an array.
+// Row is a datum with typed values, without the missing ones. It refers to the memory of the encoded
+// datum. The order of its values depends neither on that of the keys nor on that of the strings in an array.
 type Row struct {
-	Cells    []Cell
-	Words    []Word
-	Elements []Element
-	Sets     [][][]byte // the members of each
+	Numbers    []Number
+	Categories []Category
+	Cells      []Cell // all other values, and the words of categories that have several
+	Words      []Word
+	Elements   []Element
 
 	Weight  float64 // of the example; 1 unless a column states it
 	Print   uint64  // a hash of the values
 	Encoded []byte  // the datum
 
 	badWeight error    // matters only if the row is learned
-	members   [][]byte // the memory of Sets
+	strings   [][]byte // the members of sets, and the digits of long integers
 	text      []byte   // the memory of words and digits that are not in the datum
 }
 
-// Cell is a value that is not missing. It fills one cache line.
+// Number is a number, or a time in seconds since 1970.
+type Number struct {
+	Key    *Key
+	X      float64
+	Offset int32 // of a time's zone, in seconds
+	digits int32 // of a long integer: their index among the row's strings, plus 1
+	Time   bool
+	Quoted bool // whether it was a string
+	Coded  bool // whether it is also a category, whatever the model has seen
+}
+
+// Category is a value that is one of some strings.
+type Category struct {
+	Key  *Key
+	Hash uint64 // of its words. That of a single word is the word's
+	Text []byte
+}
+
+// Cell is a text, a set, a vector, a binary value, or the words of a category.
 type Cell struct {
 	Key *Key // for sets and vectors, that of the array
-
-	// Number is a number, a time in seconds since 1970, or the Euclidean length of a vector.
-	Number float64
-	// Text is a category, or the digits of a long integer.
-	Text []byte
-	// Hash identifies a category. That of a single word is also the word's.
-	Hash uint64
-	// From and To delimit the words of a string, or the elements of a vector.
-	From, To int32
-	// Detail is the offset of a time's zone in seconds, or the index of a set in Row.Sets.
-	Detail int32
-	// Instead is not 0 for an array of numbers that may be a set. It is the number of the following
-	// cells that have the same values as separate columns. A model takes one of the two readings.
-	Instead uint8
-
 	// Kind is cell.Ignored for a value that a declaration drops.
-	Kind   cell.Kind
-	Quoted bool // whether a number was a string
-	Coded  bool // whether a number is also a category, whatever the model has seen
+	Kind cell.Kind
+	// From and To delimit the words, or the elements of a vector.
+	From, To int
+	Length   float64  // of a vector, Euclidean
+	Members  [][]byte // of a set, in ascending order
+	// Ambiguous marks a set of numbers that the row also has as separate columns. A model takes one of
+	// the two readings. Quoted reports whether they were strings.
+	Ambiguous, Quoted bool
 }
 
 // Word is a word of a cell, with how often it occurs there.
@@ -70,23 +77,18 @@ type Element struct {
 }
 
 // Size returns the number of a row's values and words.
-func (r *Row) Size() int { return len(r.Cells) + len(r.Words) + len(r.Elements) }
+func (r *Row) Size() int { return r.values() + len(r.Words) + len(r.Elements) }
+
+func (r *Row) values() int { return len(r.Numbers) + len(r.Categories) + len(r.Cells) }
 
 func (r *Row) reset() {
-	*r = Row{Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0], Sets: r.Sets[:0], members: r.members[:0], text: r.text[:0], Weight: 1}
+	*r = Row{Numbers: r.Numbers[:0], Categories: r.Categories[:0], Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0],
+		strings: r.strings[:0], text: r.text[:0], Weight: 1}
 }
 
 func (r *Row) add(key *Key, kind cell.Kind) *Cell {
-	r.Cells = append(r.Cells, Cell{})
-	c := &r.Cells[len(r.Cells)-1]
-	c.Key, c.Kind = key, kind
-	return c
-}
-
-// endSet makes the members from an index on those of a cell.
-func (r *Row) endSet(c *Cell, first int) {
-	slices.SortFunc(r.members[first:], bytes.Compare)
-	c.Detail, r.Sets = int32(len(r.Sets)), append(r.Sets, r.members[first:])
+	r.Cells = append(r.Cells, Cell{Key: key, Kind: kind})
+	return &r.Cells[len(r.Cells)-1]
 }
 
 // keep returns a copy of a text that is valid as long as the row.
@@ -96,16 +98,20 @@ func (r *Row) keep(text []byte) []byte {
 	return r.text[start:len(r.text):len(r.text)]
 }
 
-// Digits returns the category that a cell with a number stands for, in all its spellings.
-func (r *Row) Digits(c *Cell) []byte {
-	if c.Text != nil {
-		return c.Text
+// Digits returns the category that a number stands for, in all its spellings.
+func (r *Row) Digits(n *Number) []byte {
+	if n.digits > 0 {
+		return r.strings[n.digits-1]
 	}
+	return r.format(n.X)
+}
+
+func (r *Row) format(x float64) []byte {
 	var memory [32]byte
-	if x := c.Number; x == math.Trunc(x) && math.Abs(x) < 1<<63 {
+	if x == math.Trunc(x) && math.Abs(x) < 1<<63 {
 		return r.keep(strconv.AppendInt(memory[:0], int64(x), 10))
 	}
-	return r.keep(cell.AppendNumber(memory[:0], c.Number))
+	return r.keep(cell.AppendNumber(memory[:0], x))
 }
 
 // Fold combines two hashes. Like Hash, it is part of the format of models.
@@ -121,8 +127,8 @@ func Hash(h uint64, b []byte) uint64 {
 		h = Fold(h, binary.LittleEndian.Uint64(b))
 	}
 	var rest uint64
-	for _, c := range b {
-		rest = rest<<8 | uint64(c)
+	for i, c := range b {
+		rest |= uint64(c) << (8 * i & 63)
 	}
 	return Fold(h+n, rest)
 }

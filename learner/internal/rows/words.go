@@ -38,7 +38,7 @@ func (s *splitter) open(key *Key, kind cell.Kind) *Cell {
 	return s.row.add(key, kind)
 }
 
-func (s *splitter) close(c *Cell) { c.From, c.To = int32(s.first), int32(len(s.row.Words)) }
+func (s *splitter) close(c *Cell) { c.From, c.To = s.first, len(s.row.Words) }
 
 func (s *splitter) split(text []byte) error {
 	if s.Split(text, s); len(s.row.Words) > maxSize {

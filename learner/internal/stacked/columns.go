@@ -18,12 +18,13 @@ import (
 
 // tally counts the values of a column: by their kinds, of which cell.Ignored are the dropped ones, and
 // at the following indexes.
-type tally [codesAt + 1]float64
+type tally [crowdedAt + 1]float64
 
 const (
 	dataAt      = cell.Unknown    // the rows with a value that was learned
 	fractionsAt = cell.Weight     // numbers that were no integers
 	codesAt     = fractionsAt + 1 // numbers that were strings
+	crowdedAt   = codesAt + 1     // categories that found no room among the frequent values
 )
 
 // extent is the range of a column's numbers and times, and that of its vectors' sizes.
@@ -37,13 +38,13 @@ func (e *extent) merge(b extent) {
 
 // column is what a model knows about a key.
 type column struct {
-	tally // with what the node has learned since the last MIX
+	last     uint64 // the row that was counted last
+	numeric  int32  // its index among the columns with numbers, or -1
+	frequent int32  // its row among the frequent values, or -1
+	tally           // with what the node has learned since the last MIX
 	extent
-	numeric  int32                   // its index among the columns with numbers, or -1
-	frequent int32                   // its row among the frequent values, or -1
 	features [numericFeatures]uint32 // those that have been looked up
 	reported bool                    // whether the log says that values are dropped
-	last     uint64                  // the row that was counted last
 
 	common, sent tally // as of the last MIX and the last diff
 }
@@ -93,6 +94,12 @@ func (t *catalog) hasRoom(key string) bool {
 	return len(t.columns) < cell.MaxColumns && len(key) <= maxKey
 }
 
+// knows reports whether the model has learned from a key, or cannot tell.
+func (t *catalog) knows(key *rows.Key) bool {
+	c := t.find(key)
+	return c != nil && c.tally[dataAt] > 0 || c == nil && !t.hasRoom(key.Name)
+}
+
 // find returns the column of a key, or nil.
 func (t *catalog) find(key *rows.Key) *column {
 	if key.Stamp == t.stamp {
@@ -140,43 +147,83 @@ func (t *catalog) check(x *rows.Cell) error {
 	return nil
 }
 
-// count counts a cell of the current row. It returns its column, or nil if there is no room for it.
-func (t *catalog) count(x *rows.Cell) *column {
-	c := t.find(x.Key)
-	if c == nil {
-		if !t.hasRoom(x.Key.Name) {
+// count counts a value of the current row. It returns its column, or nil if there is no room for it.
+func (t *catalog) count(key *rows.Key, kind cell.Kind) *column {
+	if key.Stamp != t.stamp && t.lookUp(key) == nil {
+		if !t.hasRoom(key.Name) {
 			return nil
 		}
-		c = &t.columns[t.enter(x.Key.Name)]
+		key.Column, key.Stamp = t.enter(key.Name), t.stamp
 	}
-	c.tally[x.Kind]++
-	if c.last != t.counted && x.Kind != cell.Ignored {
+	c := &t.columns[key.Column]
+	if c.tally[kind]++; c.last != t.counted && kind != cell.Ignored {
 		c.last = t.counted
 		c.tally[dataAt]++
-	}
-	switch x.Kind {
-	case cell.Number, cell.Time:
-		if x.Number < c.low || x.Number > c.high {
-			c.low, c.high = min(c.low, x.Number), max(c.high, x.Number)
-		}
-		if x.Number != float64(int64(x.Number)) {
-			c.tally[fractionsAt]++
-		}
-		if x.Quoted {
-			c.tally[codesAt]++
-		}
-	case cell.Vector:
-		c.shortest, c.longest = min(c.shortest, float64(x.To-x.From)), max(c.longest, float64(x.To-x.From))
 	}
 	return c
 }
 
-// addFrequent counts a category, or an element of a set.
-func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte) {
+// addNumber notes the range and the form of a number that has been counted.
+func (c *column) addNumber(n *rows.Number) {
+	if n.X < c.low || n.X > c.high {
+		c.low, c.high = min(c.low, n.X), max(c.high, n.X)
+	}
+	if n.X != float64(int64(n.X)) {
+		c.tally[fractionsAt]++
+	}
+	if n.Quoted {
+		c.tally[codesAt]++
+	}
+}
+
+// In a column with many different values, only one row in crowdedSample counts for the frequent ones.
+// Replacing a counter for nearly every value would cost more than learning from it.
+const crowded, crowdedSample = 100, 16
+
+// addFrequent counts a category, or a member of a set. sampled reports whether crowded columns count the row.
+func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bool) {
+	weight := uint64(1)
+	if c.tally[crowdedAt] > crowded {
+		if weight = crowdedSample; !sampled {
+			return
+		}
+	}
 	if c.frequent < 0 {
 		c.frequent = int32(t.frequent.Row([]byte(key.Name)))
 	}
-	t.frequent.Own(int(c.frequent)).Add(value)
+	if !t.frequent.Own(int(c.frequent)).Add(value, weight) {
+		c.tally[crowdedAt]++
+	}
+}
+
+// resolve gives the values of a row the readings that depend on what the model has learned. It fails if
+// a vector does not fit its column.
+func (t *catalog) resolve(row *rows.Row) error {
+	for i := range row.Cells {
+		switch x := &row.Cells[i]; {
+		case x.Kind == cell.Vector:
+			if err := t.check(x); err != nil {
+				return err
+			}
+		case x.Ambiguous:
+			x.Ambiguous = false
+			isElement := func(n rows.Number) bool { return n.Key.Array == x.Key && n.Key != x.Key }
+			first := slices.IndexFunc(row.Numbers, isElement)
+			if c := t.find(x.Key); c != nil && c.tally[cell.Set] > 0 || first < 0 || x.Quoted && t.find(row.Numbers[first].Key) == nil {
+				row.Numbers = slices.DeleteFunc(row.Numbers, isElement)
+			} else {
+				x.Kind, x.To = cell.Unknown, x.From
+			}
+		}
+	}
+	return nil
+}
+
+// retime makes a number a time, because its column has mostly times.
+func retime(n *rows.Number) {
+	if when, ok := cell.UnixTime(n.X); ok && !n.Key.Declared() {
+		*n = rows.Number{Key: n.Key, X: cell.Seconds(when), Time: true}
+	}
 }
 
 // appendList appends the answer of get_columns: the declared and the recorded columns in the order of their keys.

@@ -27,7 +27,7 @@ func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 	whole, f := slices.Clone(s.Scores), &s.features
 	var sources []*rows.Key // of the inputs
 	for _, n := range f.numbers {
-		sources = append(sources, n.key)
+		sources = append(sources, n.Key)
 	}
 	sources = append(sources, f.origins...)
 	for i, key := range sources {

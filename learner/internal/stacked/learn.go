@@ -17,6 +17,7 @@ type example struct {
 	weight   float64 // as a multiple of the usual one
 	loss     float64 // of its answer, from 0 to 2
 	priority float32 // of its numbers in samples
+	sampled  bool    // whether its values count as frequent ones in crowded columns
 	repeated bool    // whether it belongs to a further pass over the same rows
 }
 
@@ -24,7 +25,8 @@ type example struct {
 func (m *Model) example(row *rows.Row, truth uint64) example {
 	print := layers.Scramble(row.Print + truth)
 	x := example{Row: row, weight: 1, repeated: m.repeats.add(print)}
-	x.priority = shape.Priority(m.rows(), layers.Scramble(print+uint64(m.rows())))
+	random := layers.Scramble(print + uint64(m.rows()))
+	x.priority, x.sampled = shape.Priority(m.rows(), random), random%crowdedSample == 0
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
 	if sum := &m.totals.all[weightsAt]; row.Weight != 1 || *sum != 0 {
 		*sum += math.Log(row.Weight)
@@ -93,46 +95,64 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	all[rowsAt]++
 	all[clockAt]++
 	t.counted++
-	numbers, before := s.features.numbers, len(t.columns) // these have the order of their cells
-	for i := range x.Cells {
-		v := &x.Cells[i]
-		c := t.count(v)
+	before, change := len(t.columns), shape.Unchanged
+	for i := range x.Categories {
+		v := &x.Categories[i]
+		if c := t.count(v.Key, cell.Category); c != nil && (x.sampled || c.tally[crowdedAt] <= crowded) {
+			t.addFrequent(c, v.Key, v.Text, x.sampled)
+		}
+	}
+	placed := s.features.numbers
+	for i := range x.Numbers {
+		n, kind := &x.Numbers[i], cell.Number
+		if n.Time {
+			kind = cell.Time
+		}
+		c := t.count(n.Key, kind)
 		if c == nil {
 			continue
 		}
-		change := shape.Unchanged
-		switch v.Kind {
-		case cell.Category:
-			t.addFrequent(c, v.Key, v.Text)
-		case cell.Set:
-			for _, element := range x.Sets[v.Detail] {
-				t.addFrequent(c, v.Key, element)
-			}
-		case cell.Ignored:
-			m.report(c, v.Key)
-		case cell.Vector:
-			change = t.shape(c, v.Key.Name).Add(v.Number, x.priority)
-		case cell.Number, cell.Time:
-			all[numbersAt]++
-			if v.Coded {
-				t.addFrequent(c, v.Key, x.Digits(v))
-			}
-			placed := len(numbers) > 0 && numbers[0].key == v.Key
-			if placed && v.Kind == cell.Number {
-				change = t.shape(c, v.Key.Name).Follow(v.Number, x.priority, numbers[0].bin, x.loss)
-			} else {
-				change = t.shape(c, v.Key.Name).Add(v.Number, x.priority)
-			}
-			if placed {
-				numbers = numbers[1:]
-			}
+		all[numbersAt]++
+		if c.addNumber(n); n.Coded {
+			t.addFrequent(c, n.Key, x.Digits(n), x.sampled)
 		}
-		if change == shape.Restarted {
-			m.forget()
+		tracker, bin := t.shape(c, n.Key.Name), -1
+		if len(placed) > 0 && placed[0].Number == n {
+			bin, placed = placed[0].bin, placed[1:]
 		}
-		reshaped = reshaped || change != shape.Unchanged
+		if bin >= 0 && !n.Time {
+			change = max(change, tracker.Follow(n.X, x.priority, bin, x.loss))
+		} else {
+			change = max(change, tracker.Add(n.X, x.priority))
+		}
 	}
-	return reshaped || len(t.columns) > before
+	for i := range x.Cells {
+		change = max(change, m.observeCell(&x.Cells[i], x))
+	}
+	if change == shape.Restarted {
+		m.forget()
+	}
+	return change != shape.Unchanged || len(t.columns) > before
+}
+
+func (m *Model) observeCell(v *rows.Cell, x *example) shape.Change {
+	t := &m.catalog
+	if v.Kind == cell.Unknown || v.Kind == cell.Category { // a reading that was not taken, or words that have been counted
+		return shape.Unchanged
+	}
+	switch c := t.count(v.Key, v.Kind); {
+	case c == nil:
+	case v.Kind == cell.Set:
+		for _, member := range v.Members {
+			t.addFrequent(c, v.Key, member, x.sampled)
+		}
+	case v.Kind == cell.Ignored:
+		m.report(c, v.Key)
+	case v.Kind == cell.Vector:
+		c.shortest, c.longest = min(c.shortest, float64(v.To-v.From)), max(c.longest, float64(v.To-v.From))
+		return t.shape(c, v.Key.Name).Add(v.Length, x.priority)
+	}
+	return shape.Unchanged
 }
 
 // report logs, once for each column, that its declaration drops values.

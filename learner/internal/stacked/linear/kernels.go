@@ -74,12 +74,24 @@ func scatterGo(steps, cells []float32, runs []run) {
 	}
 }
 
+// productsGo sets the products of each of n factors with those before it, times a scale. It may change as
+// many further numbers as Factors has.
+func productsGo(products []float32, factors *Factors, n int, scale float32) {
+	for i, a := range factors[:n] {
+		for j, b := range factors[:i] {
+			products[j] = float32(a*scale) * b
+		}
+		products = products[i:]
+	}
+}
+
 // kernels is one version of all kernels.
 type kernels struct {
 	sum             func(rows []row, ids []uint32, xs []float32) row
 	rates           func(rows []row, ids []uint32, xs, gains, rates []float32, p pace) float32
 	move            func(rows []row, ids []uint32, gains, rates []float32, step, lag float32)
 	gather, scatter func(sums, cells []float32, runs []run)
+	products        func(products []float32, factors *Factors, n int, scale float32)
 }
 
-var portable = kernels{sumGo, ratesGo, moveGo, gatherGo, scatterGo}
+var portable = kernels{sumGo, ratesGo, moveGo, gatherGo, scatterGo, productsGo}

@@ -171,3 +171,30 @@ test:
 	JGE  next
 	VZEROUPPER
 	RET
+
+// func productsAVX2(products []float32, factors *Factors, n int, scale float32)
+TEXT ·productsAVX2(SB), NOSPLIT, $0-44
+	MOVQ         products_base+0(FP), DI
+	MOVQ         factors+24(FP), SI
+	MOVQ         n+32(FP), CX
+	VBROADCASTSS scale+40(FP), Y4
+	XORQ         BX, BX
+	JMP          test
+
+next:
+	VBROADCASTSS (SI)(BX*4), Y0
+	VMULPS       Y4, Y0, Y0
+	VMULPS       (SI), Y0, Y1
+	VMULPS       32(SI), Y0, Y2
+	VMULPS       64(SI), Y0, Y3
+	VMOVUPS      Y1, (DI)
+	VMOVUPS      Y2, 32(DI)
+	VMOVUPS      Y3, 64(DI)
+	LEAQ         (DI)(BX*4), DI
+	INCQ         BX
+
+test:
+	CMPQ BX, CX
+	JLT  next
+	VZEROUPPER
+	RET

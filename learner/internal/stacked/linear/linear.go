@@ -3,6 +3,8 @@
 // flat arrays without pointers. Labels are numbers from 0, whose names the caller keeps.
 package linear
 
+import "slices"
+
 // Models are linear models with the same features: one for a classifier, and two for a regression.
 // Methods that change them need exclusive access; the others may be called concurrently.
 type Models struct {
@@ -126,6 +128,26 @@ func (v *Vector) Append(id uint32, x float32) {
 	if id != 0 {
 		v.IDs, v.Values = append(v.IDs, id), append(v.Values, x)
 	}
+}
+
+// Extend adds n features, which the caller must set. They may be unknown unless the vector is learned.
+func (v *Vector) Extend(n int) (ids []uint32, values []float32) {
+	start := len(v.IDs)
+	v.IDs, v.Values = slices.Grow(v.IDs, n)[:start+n], slices.Grow(v.Values, n+len(Factors{}))[:start+n]
+	return v.IDs[start:], v.Values[start:]
+}
+
+// MaxFactors is the number of values that can have products.
+const MaxFactors = 20
+
+// Factors are such values, with padding.
+type Factors [3 * lanes]float32
+
+// AppendProducts adds the products of each of n factors with those before it, times a scale.
+func (v *Vector) AppendProducts(ids []uint32, factors *Factors, n int, scale float32) {
+	to, values := v.Extend(n * (n - 1) / 2)
+	copy(to, ids)
+	fastest.products(values[:len(values)+len(factors)], factors, n, scale)
 }
 
 // Pad ends a part of the vector, and returns its length.

@@ -1,0 +1,117 @@
+package shape
+
+import (
+	"bytes"
+	"math"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// feed gives n numbers to a tracker, with a loss, and returns how often it has restarted.
+func feed(t *Tracker, r *rand.Rand, rows *float64, n int, loss float64, number func() float64) (restarts int) {
+	for range n {
+		x, bin := number(), 0
+		if *rows++; t.Cuts() > 0 {
+			_, bin = t.Place(x)
+		}
+		if t.Follow(x, Priority(*rows, r.Uint64()), bin, loss) == Restarted {
+			restarts++
+		}
+	}
+	return restarts
+}
+
+func TestRanksAndFences(t *testing.T) {
+	var s Tracker
+	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
+	feed(&s, r, &rows, 5000, 0, func() float64 { return []float64{r.NormFloat64() + 37, r.NormFloat64() + 37, -999}[r.IntN(3)] })
+	if math.Abs(s.Raw.Mean-37) > 0.2 || math.Abs(s.Raw.Deviation-1) > 0.2 || s.Low < 0 || s.Least < 30 {
+		t.Errorf("a frequent code has an influence: %+v from %v", s.Raw, s.Low)
+	}
+	before := -1.0
+	for _, x := range []float64{-1e100, -999, 0, 35, 36, 37, 38, 39, 1e100} {
+		rank, _ := s.Place(x)
+		if rank < before || rank > 1 || x == 37 && math.Abs(rank-0.5) > 0.06 {
+			t.Errorf("the rank of %v is %v, after %v", x, rank, before)
+		}
+		before = rank
+	}
+}
+
+func TestRareTargetsAreNoOutliers(t *testing.T) {
+	s := Tracker{Targets: true}
+	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
+	feed(&s, r, &rows, 5000, 0, func() float64 { return map[bool]float64{true: 1e4, false: 10 + r.Float64()}[r.IntN(30) == 0] })
+	if feed(&s, r, &rows, 1, 0, func() float64 { return 1e30 }); s.Most != 1e4 || s.High > 1e10 {
+		t.Errorf("the largest target is %v, and the fence %v", s.Most, s.High)
+	}
+}
+
+func TestConstantColumnVaries(t *testing.T) {
+	var s Tracker
+	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
+	feed(&s, r, &rows, 50000, 0, func() float64 { return 0 })
+	if feed(&s, r, &rows, 1, 0, func() float64 { return 1 }); s.Raw.Score(1) < 5 {
+		t.Errorf("the first 1 has the score %v", s.Raw.Score(1))
+	}
+}
+
+func TestRestarts(t *testing.T) {
+	for name, test := range map[string]struct {
+		after    func(x, row float64) float64
+		loss     float64
+		restarts int
+	}{
+		"no change, but a higher loss":   {func(x, _ float64) float64 { return x }, 0.5, 0},
+		"milliseconds":                   {func(x, _ float64) float64 { return 1000 * x }, 0.1, 1},
+		"hundredths":                     {func(x, _ float64) float64 { return x / 100 }, 0.1, 1},
+		"kilometers with a higher loss":  {func(x, _ float64) float64 { return 1.6 * x }, 0.3, 1},
+		"larger numbers, the same loss":  {func(x, _ float64) float64 { return 1.6 * x }, 0.1, 0},
+		"a slow trend":                   {func(x, row float64) float64 { return x + (row-10000)/500 }, 0.1, 0},
+		"a few levels, such as the year": {func(float64, float64) float64 { return 2025 }, 0.5, 0},
+	} {
+		var s Tracker
+		r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
+		usual := func() float64 { return 20 + 5*r.NormFloat64() }
+		restarts := feed(&s, r, &rows, 10000, 0.1, usual)
+		restarts += feed(&s, r, &rows, 5000, test.loss, func() float64 { return test.after(usual(), rows) })
+		if z := s.Raw.Score(test.after(25, rows)); restarts != test.restarts || restarts > 0 && math.Abs(z-1) > 0.15 {
+			t.Errorf("%s: %d restarts, and the score %v for one deviation", name, restarts, z)
+		}
+	}
+}
+
+// Nodes agree after a MIX, also if one has restarted, and their shape has the numbers of all.
+func TestMix(t *testing.T) {
+	var nodes [3]Tracker
+	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
+	mix := func(want float64) {
+		var sum Diff
+		for i := range nodes {
+			diff := nodes[i].Diff()
+			encoded := mpack.NewReader(diff.Append(nil))
+			sum.Add(ReadDiff(mpack.Decode(&encoded)))
+		}
+		for i := range nodes {
+			if nodes[i].Put(sum, true); nodes[i].Shape != nodes[0].Shape || math.Abs(nodes[i].Raw.Mean/want-1) > 0.05 {
+				t.Fatalf("node %d has %+v, and the first %+v; want the mean %v", i, nodes[i].Raw, nodes[0].Raw, want)
+			}
+		}
+	}
+	for i := range nodes {
+		feed(&nodes[i], r, &rows, 2000, 0, func() float64 { return float64(10*i) + r.Float64() })
+	}
+	mix(10.5)
+	feed(&nodes[1], r, &rows, 30000, 0, func() float64 { return float64(10*r.IntN(3)) + r.Float64() })
+	feed(&nodes[1], r, &rows, 1000, 1, func() float64 { return 1000 + r.Float64() })
+	mix(1000)
+
+	var loaded Tracker
+	encoded := mpack.NewReader(nodes[1].Append(nil))
+	d := mpack.Decode(&encoded)
+	if loaded.Read(d); d.Err() != nil || loaded.Shape != nodes[1].Shape || !bytes.Equal(loaded.Append(nil), nodes[1].Append(nil)) {
+		t.Errorf("the tracker differs after it was read: %v", d.Err())
+	}
+}
