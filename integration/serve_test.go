@@ -76,6 +76,36 @@ func TestServeKeepsItsState(t *testing.T) {
 	}
 }
 
+// Without a file, a state directory keeps its configuration, and a new one gets the starter.
+func TestServeTakesTheConfigurationOfItsState(t *testing.T) {
+	t.Parallel()
+	const earlier = `{"edition": 2, "method": "adaptive"}`
+	starter, _ := docs.Starter("classifier")
+	file, state := writeFile(t, "config.json", earlier), t.TempDir()
+	for _, step := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"--state", state, "--configpath", file}, earlier},
+		{[]string{"--state", state}, earlier},
+		{[]string{"--configpath", file}, earlier},
+		{[]string{"--state", t.TempDir()}, string(starter)},
+		{[]string{"--state", "none"}, string(starter)},
+		{nil, earlier},
+		{[]string{"--fresh"}, string(starter)},
+		{[]string{"--state", state}, earlier},
+	} {
+		s := &server{addr: porttest.Addr(t)}
+		_, port, _ := strings.Cut(s.addr, ":")
+		s.process = launch(t, "jubatus", append([]string{"serve", "classifier", "--port", port}, step.args...)...)
+		s.await(t)
+		if _, got, _ := result(t, "", "jubatus", "call", s.addr, "", "get_config"); strings.TrimSpace(got) != strconv.Quote(step.want) {
+			t.Errorf("with %q, the configuration is %s, want %s", step.args, got, step.want)
+		}
+		s.stop(t)
+	}
+}
+
 func TestServeSaysHowToStopItsDaemon(t *testing.T) {
 	t.Parallel()
 	addr := porttest.Addr(t)

@@ -21,6 +21,9 @@ import (
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
@@ -153,14 +156,16 @@ func (s subject) prepare(given *server, fresh bool) (defaults []string, h home, 
 	if h, err = chooseHome(s.name, *given.port, fresh); err != nil {
 		return nil, h, err
 	}
-	config := filepath.Join(h.path, "config.json")
-	if _, err := os.Stat(config); err != nil && s.model == "" && !has("configpath") { // later releases may have another one
-		text, _ := docs.Starter(s.typ)
-		if err := files.Replace(config, text); err != nil {
+	state, file := h.state(), ""
+	if has("state") {
+		state = *given.state
+	}
+	if s.model == "" && !has("configpath") {
+		if file, err = h.configFile(s.typ, state); err != nil {
 			return nil, h, err
 		}
 	}
-	for _, o := range [][2]string{{"state", h.state()}, {"datadir", h.path}, {"configpath", config}} {
+	for _, o := range [][2]string{{"state", state}, {"datadir", h.path}, {"configpath", file}} {
 		if o[0] == "configpath" && s.model != "" {
 			o = [2]string{"model_file", s.model}
 		}
@@ -172,6 +177,39 @@ func (s subject) prepare(given *server, fresh bool) (defaults []string, h home, 
 		defaults = append(defaults, "--log_file", filepath.Join(h.path, "log"))
 	}
 	return defaults, h, nil
+}
+
+// configFile returns a file with the configuration of the model in a state directory. If that has no
+// model yet, it is the starter, which differs between releases.
+func (h home) configFile(typ, state string) (string, error) {
+	text, continues := storedConfig(typ, state)
+	if !continues {
+		text, _ = docs.Starter(typ)
+	}
+	path := filepath.Join(h.path, "config.json")
+	if state != h.state() { // servers with other directories share this folder
+		path = filepath.Join(h.path, fmt.Sprintf("config-%.8x.json", sha256.Sum256(text)))
+	} else if edited, err := os.ReadFile(path); err == nil && continues {
+		if v, err := config.Parse(edited); err == nil && durable.Keeps(typ, string(text), v) {
+			return path, nil
+		}
+	}
+	return path, files.Replace(path, text)
+}
+
+// storedConfig returns the configuration of the newest readable checkpoint in a state directory. The
+// server reports what is wrong with a directory.
+func storedConfig(typ, state string) (text []byte, ok bool) {
+	if state == noState {
+		return nil, false
+	}
+	list, _ := checkpoint.List(state) //nolint:errcheck // see above
+	for _, next := range list {
+		if info, err := checkpoint.Describe(state, next); err == nil && info.Type == typ {
+			return []byte(info.Config), true
+		}
+	}
+	return nil, false
 }
 
 // chooseHome makes the folder with a name. While another server uses that, and from then on, a server
