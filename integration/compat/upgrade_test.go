@@ -68,9 +68,7 @@ func upgrade(t *testing.T, from release) {
 		})
 		load.awaitProgress(t)
 	}
-	if from.manifests {
-		now.run(t, "cluster", "check", c.list) // the old servers lack nothing that it looks for
-	} else if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
+	if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
 		t.Errorf("check does not name the old servers: %v: %s", err, out)
 	}
 	old.run(t, "jubactl", "-c", "restart", "-s", "jubaclassifier", "--wait", deadline.Seconds(), cluster)

@@ -136,6 +136,8 @@ type Machine struct {
 	Name   string    `json:"-"`
 	Agent  string    `json:"agent"`  // host:port
 	Joined time.Time `json:"joined"` // when it became a part of the cluster
+	// Release is the version of its program. Release 1.3.0 does not record it.
+	Release string `json:"release,omitempty"`
 }
 
 // Machines returns those that are connected, sorted by name.

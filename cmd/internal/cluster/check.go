@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 // settleTime is how long a server must have a problem before it is reported. Servers that start
@@ -49,6 +50,11 @@ func (r *run) servers() (problems []member.Problem) {
 		if problems, err = member.Unhosted(limited, c); err != nil {
 			return err
 		}
+		machines, err := wanted.Machines(limited, c)
+		if err != nil {
+			return err
+		}
+		problems = append(problems, diagnoseMachines(machines)...)
 		findings, err = lasting(r.ctx, func(ctx context.Context) ([]finding, error) {
 			clusters, err := observe(ctx, c, statusClient(r.config.TLS))
 			return diagnose(clusters), err

@@ -9,6 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
@@ -44,6 +46,8 @@ func diagnose(clusters []observation) (findings []finding) {
 		}
 		for _, s := range o.registered {
 			what, do := o.diagnoseServer(s)
+			add(s.Identity.Addr(), what, do)
+			what, do = o.diagnoseRelease(s.Identity.Addr())
 			add(s.Identity.Addr(), what, do)
 		}
 		for _, id := range o.manifest.Away(o.registered) {
@@ -125,15 +129,46 @@ func (o observation) needsManifest() bool {
 
 // diagnoseOutdated returns the problem of a process that does not support manifests, and its solution.
 func (o observation) diagnoseOutdated(addr string) (what, do string) {
-	kind, do := "proxy", "restart it with this release"
+	kind, do := "proxy", restartNewer
 	if slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity.Addr() == addr }) {
-		kind = "server"
-		do += fmt.Sprintf(". If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
-			shell.Quote("juba"+o.cluster.Type), shell.Quote(o.cluster.Type), shell.Quote(o.cluster.Name))
+		kind, do = "server", o.resolveRelease()
 	}
 	effect := "which does not support the cluster's manifest"
 	if o.manifest.Legacy {
 		effect = "so the cluster cannot record which servers have its model"
 	}
 	return fmt.Sprintf("the %s %s runs an earlier release, %s", kind, addr, effect), do
+}
+
+const (
+	restartNewer  = "restart it with this release"
+	lacksEditions = "runs an earlier release, which may lack the latest edition"
+)
+
+// resolveRelease returns the solution for a server of an earlier release.
+func (o observation) resolveRelease() string {
+	return fmt.Sprintf("%s. If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
+		restartNewer, shell.Quote("juba"+o.cluster.Type), shell.Quote(o.cluster.Type), shell.Quote(o.cluster.Name))
+}
+
+// diagnoseRelease returns the problem of a server of an earlier release that supports manifests, and
+// its solution, or nothing.
+func (o observation) diagnoseRelease(addr string) (what, do string) {
+	if v := o.answers[addr].status["program_version"]; v == "" || !version.Earlier(v) || slices.Contains(o.outdated, addr) {
+		return "", ""
+	}
+	return "the server " + addr + " " + lacksEditions, o.resolveRelease()
+}
+
+// diagnoseMachines returns the problems of the machines of "jubatus up".
+func diagnoseMachines(machines []wanted.Machine) (problems []member.Problem) {
+	for _, m := range machines {
+		if version.Earlier(m.Release) {
+			problems = append(problems, member.Problem{
+				What: "the machine " + m.Name + " " + lacksEditions,
+				Do:   "install this release there, and restart jubatus up, which restarts its servers",
+			})
+		}
+	}
+	return problems
 }

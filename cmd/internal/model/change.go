@@ -44,6 +44,9 @@ func (r *run) create() error {
 		return err
 	}
 	machines, err := r.machines()
+	if err == nil {
+		err = r.checkReleases(m.NextConfig)
+	}
 	if err != nil {
 		return err
 	}
@@ -134,6 +137,22 @@ func (r *run) machines() (int, error) {
 		err = errors.New("no machine of this cluster runs \"jubatus up\" of this release; for other clusters, use jubaconfig and jubactl")
 	}
 	return len(all), err
+}
+
+// checkReleases returns an error if a connected machine would refuse the edition of a valid configuration.
+func (r *run) checkReleases(text string) error {
+	v, err := config.Parse([]byte(text))
+	if edition, ok := v.Member("edition"); err != nil || !ok || edition.Int < 3 {
+		return err
+	}
+	machines, err := wanted.Machines(r.ctx, r.c)
+	for _, m := range machines {
+		if m.Release == "" {
+			return fmt.Errorf(`the machine %s runs release 1.3.0, which lacks edition 3: upgrade all machines first, `+
+				`or use --config with "edition": 2. jubatus cluster check lists them`, m.Name)
+		}
+	}
+	return err
 }
 
 // checkRoom returns an error unless the machines can run n servers of a model beside the others.
@@ -240,6 +259,9 @@ func (r *run) update() error {
 	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
 		r.printf("%s has this configuration already\n", name)
 		return nil
+	}
+	if err := r.checkReleases(string(text)); err != nil {
+		return err
 	}
 	kept := durable.Keeps(m.Type, string(before), next)
 	if kept {

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/visor"
@@ -88,7 +89,10 @@ func (r *agent) extend(o *visor.Options) {
 		}
 	}
 	o.Wanted = &wanted.Keeper{
-		Machine:   wanted.Machine{Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(), Joined: r.up.Joined},
+		Machine: wanted.Machine{
+			Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(),
+			Joined: r.up.Joined, Release: version.Program,
+		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
 		Erase:   func(typ, name string) error { return os.RemoveAll(stateFolder(*r.coordination.Dir, typ, name)) },
 		DataDir: r.up.Models, Options: r.up.ServerOptions,
