@@ -98,7 +98,7 @@ func weightConfig(t testing.TB) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return strings.Replace(string(text), `"edition": 2,`, "", 1) // so that updates start no MIX, as in the original
+	return strings.Replace(string(text), `"edition": 3,`, "", 1) // so that updates start no MIX, as in the original
 }
 
 // Each article is weighted according to the articles so far, including itself.

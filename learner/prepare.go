@@ -228,7 +228,7 @@ func (n *Node) build(text, source string, remote bool) error {
 		return &config.FileError{Path: source, Err: err}
 	}
 	if name := edition.Outdated(v); name != "" {
-		n.log.Info(fmt.Sprintf(`the configuration uses %q in edition 1; "edition": 2 is recommended for new models (docs/editions.md)`, name))
+		n.log.Info(fmt.Sprintf(`the configuration uses %q in edition 1; "edition": 3 is recommended for new models (docs/editions.md)`, name))
 	}
 	n.config, n.configText, n.engine, n.replica = v, text, e, replica.New(e, &n.model, &n.common)
 	return nil

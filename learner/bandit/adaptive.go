@@ -36,7 +36,7 @@ func newAdaptive(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	if options.Edition < edition.Second {
-		return nil, config.Invalid(`the method "adaptive" of bandits needs "edition": 2`)
+		return nil, config.Invalid(`the method "adaptive" of bandits needs "edition": 3`)
 	}
 	options.Predicts = true
 	var o adaptiveOptions

@@ -340,7 +340,7 @@ func TestAdaptiveRefusals(t *testing.T) {
 		t.Error("a refused call has changed the model")
 	}
 	for text, want := range map[string]string{
-		`{"method": "adaptive"}`: `needs "edition": 2`,
+		`{"method": "adaptive"}`: `needs "edition": 3`,
 		`{"edition": 2, "method": "adaptive", "parameter": {"memory": 0}}`:          "10 <= memory",
 		`{"edition": 2, "method": "adaptive", "parameter": {"reward_timeout": -1}}`: "0 < reward_timeout",
 		`{"edition": 2, "method": "adaptive", "parameter": {"memroy": 100}}`:        "memroy",

@@ -20,7 +20,7 @@ type adaptive struct{ *vectors.Engine[*streams] }
 
 func newAdaptive(cfg *config.Value, options fv.Options, env engine.Env) (engine.Engine, error) {
 	if options.Edition < edition.Second {
-		return nil, config.Invalid(`the method "adaptive" needs "edition": 2`)
+		return nil, config.Invalid(`the method "adaptive" needs "edition": 3`)
 	}
 	options.Numbers = fv.Rescaled
 	e, err := vectors.Build(cfg, options, env, func(_ string, parameter *config.Value, env engine.Env) (*streams, error) {

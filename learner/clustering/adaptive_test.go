@@ -341,7 +341,7 @@ func TestAdaptiveCountsPointsOnce(t *testing.T) {
 
 func TestAdaptiveConfiguration(t *testing.T) {
 	for members, want := range map[string]string{
-		`"parameter":{"k":3}`:                              `needs "edition": 2`,
+		`"parameter":{"k":3}`:                              `needs "edition": 3`,
 		`"edition":2`:                                      "needs the number of clusters",
 		`"edition":2,"parameter":{"k":0}`:                  "1 <= k <= 1000",
 		`"edition":2,"parameter":{"k":3,"max_points":29}`:  "10 * k <= max_points",

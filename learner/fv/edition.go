@@ -65,7 +65,7 @@ func Build(converter *config.Value, path string, o Options) (*Converter, error) 
 	case c.auto:
 		c.columns, c.fill = columns.New(o.Columns), c.fillColumns
 	case standard && o.Numbers == Raw:
-		return nil, config.Converter(`in edition 2, this method cannot have the type "standard": it stores rows, which would keep ` +
+		return nil, config.Converter(`from edition 2 on, this method cannot have the type "standard": it stores rows, which would keep ` +
 			`the mean and the deviation of the moment of their arrival. Use the type "num" with the filter "gaussian_normalization"`)
 	default:
 		c.columns, c.fill = columns.NewLiteral(o.Columns), c.fillCanonical

@@ -179,7 +179,7 @@ func TestItemsNeedTheirMethod(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 	for text, want := range map[string]string{
-		`{"method": "items"}`: `needs "edition": 2`,
+		`{"method": "items"}`: `needs "edition": 3`,
 		`{"edition": 2, "method": "items", "converter": "auto"}`: "has no converter",
 	} {
 		cfg, err := config.Parse([]byte(text))

@@ -24,7 +24,7 @@ func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error
 		return nil, err
 	}
 	if e < edition.Second {
-		return nil, config.Invalid(`the method "items" needs "edition": 2`)
+		return nil, config.Invalid(`the method "items" needs "edition": 3`)
 	}
 	o := config.Read(cfg, "")
 	o.String("method")

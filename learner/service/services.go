@@ -13,7 +13,7 @@ var (
 	similar    = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
 	near       = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
 	allRows    = query("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
-	getColumns = query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2.", nil,
+	getColumns = query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
 		result{"columns", "[column]", "The columns in the order of their keys."})
 	clearRow     = deleting(keyedLearn("clear_row", 2, "Deletes a row.", args{rowID}, done, AllAnd))
 	predictionID = entry{"id", "string", "The id that predict returned, which is valid once and for an hour."}

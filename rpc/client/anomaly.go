@@ -93,7 +93,7 @@ func (s Anomaly) GetAllRows(ctx context.Context) (ids []string, err error) {
 	return call(ctx, s.Common, "get_all_rows", always, s.encoder(0), func(d *decoder) []string { return decodeList(d, (*decoder).String) })
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Anomaly) GetColumns(ctx context.Context) (columns []Column, err error) {

@@ -121,7 +121,7 @@ func (s Bandit) GetEvaluation(ctx context.Context) (evaluation BanditEvaluation,
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).banditEvaluation)
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Bandit) GetColumns(ctx context.Context) (columns []Column, err error) {

@@ -72,7 +72,7 @@ func (s Classifier) GetEvaluation(ctx context.Context) (evaluation ClassifierEva
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).classifierEvaluation)
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Classifier) GetColumns(ctx context.Context) (columns []Column, err error) {

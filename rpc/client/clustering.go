@@ -92,7 +92,7 @@ func (s Clustering) GetNearestMembersLight(ctx context.Context, point Datum) (me
 	return call(ctx, s.Common, "get_nearest_members_light", always, e, func(d *decoder) []WeightedID { return decodeList(d, (*decoder).weightedID) })
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Clustering) GetColumns(ctx context.Context) (columns []Column, err error) {

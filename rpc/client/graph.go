@@ -27,7 +27,7 @@ func (s Graph) RemoveNode(ctx context.Context, nodeID string) error {
 	return s.do(ctx, "remove_node", ifNotSent, e)
 }
 
-// UpdateNode replaces the properties of a node; in edition 2, it also creates the node.
+// UpdateNode replaces the properties of a node; from edition 2 on, it also creates the node.
 //
 //   - nodeID: the node's id
 //   - properties: the new properties
@@ -38,7 +38,7 @@ func (s Graph) UpdateNode(ctx context.Context, nodeID string, properties map[str
 	return s.do(ctx, "update_node", ifNotSent, e)
 }
 
-// CreateEdge adds an edge between two nodes; in edition 2, it also creates them.
+// CreateEdge adds an edge between two nodes; from edition 2 on, it also creates them.
 //
 //   - nodeID: the id of the node where the edge begins
 //   - edge: the edge

@@ -84,7 +84,7 @@ func (s NearestNeighbor) GetAllRows(ctx context.Context) (ids []string, err erro
 	return call(ctx, s.Common, "get_all_rows", always, s.encoder(0), func(d *decoder) []string { return decodeList(d, (*decoder).String) })
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s NearestNeighbor) GetColumns(ctx context.Context) (columns []Column, err error) {

@@ -193,7 +193,7 @@ func (s Recommender) CalcL2Norm(ctx context.Context, row Datum) (norm float64, e
 	return call(ctx, s.Common, "calc_l2norm", always, e, (*decoder).Float64)
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Recommender) GetColumns(ctx context.Context) (columns []Column, err error) {

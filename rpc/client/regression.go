@@ -70,7 +70,7 @@ func (s Regression) GetEvaluation(ctx context.Context) (evaluation RegressionEva
 	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).regressionEvaluation)
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Regression) GetColumns(ctx context.Context) (columns []Column, err error) {

@@ -31,7 +31,7 @@ func (s Weight) CalcWeight(ctx context.Context, data Datum) (features []Feature,
 	return call(ctx, s.Common, "calc_weight", always, e, func(d *decoder) []Feature { return decodeList(d, (*decoder).feature) })
 }
 
-// GetColumns returns what the keys of the data mean to the model; needs edition 2.
+// GetColumns returns what the keys of the data mean to the model; needs edition 2 or later.
 //
 //   - columns: the columns in the order of their keys
 func (s Weight) GetColumns(ctx context.Context) (columns []Column, err error) {

@@ -123,7 +123,7 @@ func (t *Table) Status(set func(key, value string)) {
 }
 
 // ErrNone is the error of get_columns in edition 1.
-var ErrNone = errors.New(`the model records no columns: that needs "edition": 2 in the configuration`)
+var ErrNone = errors.New(`the model records no columns: that needs "edition": 3 in the configuration`)
 
 // AppendList appends the answer of get_columns: the declared and the recorded columns in the order
 // of their keys, each as [key, kind, declared, data, low, high, length, [[value, count]…]].

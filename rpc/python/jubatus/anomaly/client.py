@@ -117,7 +117,7 @@ class Anomaly(jubatus.common.ClientBase):
             "get_all_rows", [], TList(TString()), [])
 
     def get_columns(self) -> List[Column]:
-        """Returns what the keys of the data mean to the model; needs edition 2.
+        """Returns what the keys of the data mean to the model; needs edition 2 or later.
 
         Returns:
             The columns in the order of their keys.

@@ -145,7 +145,7 @@ class Bandit(jubatus.common.ClientBase):
             "get_evaluation", [], TUserDef(BanditEvaluation), [])
 
     def get_columns(self) -> List[Column]:
-        """Returns what the keys of the data mean to the model; needs edition 2.
+        """Returns what the keys of the data mean to the model; needs edition 2 or later.
 
         Returns:
             The columns in the order of their keys.

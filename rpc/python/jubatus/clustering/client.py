@@ -112,7 +112,7 @@ class Clustering(jubatus.common.ClientBase):
             "get_nearest_members_light", [point], TList(TUserDef(WeightedIndex)), [TDatum()])
 
     def get_columns(self) -> List[Column]:
-        """Returns what the keys of the data mean to the model; needs edition 2.
+        """Returns what the keys of the data mean to the model; needs edition 2 or later.
 
         Returns:
             The columns in the order of their keys.

@@ -37,7 +37,7 @@ class Graph(jubatus.common.ClientBase):
             "remove_node", [node_id], TBool(), [TString()])
 
     def update_node(self, node_id: str, property: Mapping[str, str]) -> bool:
-        """Replaces the properties of a node; in edition 2, it also creates the node.
+        """Replaces the properties of a node; from edition 2 on, it also creates the node.
 
         Args:
             node_id: The node's id.
@@ -50,7 +50,7 @@ class Graph(jubatus.common.ClientBase):
             "update_node", [node_id, property], TBool(), [TString(), TMap(TString(), TString())])
 
     def create_edge(self, node_id: str, e: EdgeLike) -> int:
-        """Adds an edge between two nodes; in edition 2, it also creates them.
+        """Adds an edge between two nodes; from edition 2 on, it also creates them.
 
         Args:
             node_id: The id of the node where the edge begins.

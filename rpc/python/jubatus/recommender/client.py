@@ -224,7 +224,7 @@ class Recommender(jubatus.common.ClientBase):
             "calc_l2norm", [row], TFloat(), [TDatum()])
 
     def get_columns(self) -> List[Column]:
-        """Returns what the keys of the data mean to the model; needs edition 2.
+        """Returns what the keys of the data mean to the model; needs edition 2 or later.
 
         Returns:
             The columns in the order of their keys.

@@ -40,7 +40,7 @@ class Weight(jubatus.common.ClientBase):
             "calc_weight", [d], TList(TUserDef(Feature)), [TDatum()])
 
     def get_columns(self) -> List[Column]:
-        """Returns what the keys of the data mean to the model; needs edition 2.
+        """Returns what the keys of the data mean to the model; needs edition 2 or later.
 
         Returns:
             The columns in the order of their keys.
