@@ -85,13 +85,17 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 // Handlers implements engine.Engine.
 func (c Classifier) Handlers() map[string]engine.Handler {
 	convert := c.Converter.ConvertUpdateSorted
-	if _, ok := c.Model.(*adaptiveMethod); ok {
-		convert = c.Converter.ConvertUpdate // keys may repeat
+	var probability probabilityFunc
+	if a, ok := c.Model.(*adaptiveMethod); ok {
+		convert, probability = c.Converter.ConvertUpdate, a.probability // keys may repeat
+	}
+	predict := func(result predictionFunc) engine.Handler {
+		return vectors.Predict(c.pending, c.Converter.Convert, c.predict, result)
 	}
 	return map[string]engine.Handler{
 		"train":          vectors.Learn((*mpack.Reader).Raw, convert, c.Model.train),
 		"classify":       vectors.Ask(c.Converter.Convert, c.Model.classify),
-		"predict":        vectors.Predict(c.pending, c.Converter.Convert, c.predict, appendPrediction),
+		"predict":        predictHandler(predict, probability),
 		"label":          vectors.LearnLater(c.pending, (*mpack.Reader).Raw, convert, c.learnLater),
 		"explain":        vectors.AskOne(c.Converter.Convert, c.explain),
 		"get_labels":     engine.Append0(c.Model.labels),

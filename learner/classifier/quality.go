@@ -2,9 +2,11 @@ package classifier
 
 import (
 	"bytes"
+	"math"
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/optional"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
@@ -35,15 +37,52 @@ func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	return c.Model.classify(out, v, s)
 }
 
-// appendPrediction appends [id, best label, scores].
-func appendPrediction(out []byte, id string, scores []byte) []byte {
-	out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id)
+// predictionFunc appends the result of predict, given the answer of classify.
+type predictionFunc = func(out []byte, id string, scores []byte) []byte
+
+// probabilityFunc returns the probability of the label with the best score. The model is locked.
+type probabilityFunc func(scores []float64, best int) float64
+
+// predictHandler returns the handler of predict. probability is nil for a method that has none.
+func predictHandler(build func(predictionFunc) engine.Handler, probability probabilityFunc) engine.Handler {
+	with, without := build(probability.appendPrediction), build(probabilityFunc(nil).appendPrediction)
+	return func(call *engine.Call) error {
+		if optional.Wanted(call.Args, 1) {
+			return with(call)
+		}
+		return without(call)
+	}
+}
+
+// appendPrediction appends [id, best label, scores], followed by the label's probability if there is one.
+func (probability probabilityFunc) appendPrediction(out []byte, id string, scores []byte) []byte {
 	labels, values, _ := readScores(scores, nil)
+	best, _ := evaluation.Judge(values, -1)
 	var answer []byte
-	if best, _ := evaluation.Judge(values, -1); best >= 0 {
+	if best >= 0 {
 		answer = labels[best]
 	}
-	return append(mpack.AppendRaw(out, answer), scores...)
+	if best < 0 || probability == nil {
+		return append(mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id), answer), scores...)
+	}
+	out = append(mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(out, 4), id), answer), scores...)
+	return mpack.AppendFloat64(out, probability(values, best))
+}
+
+// softmax returns the probability of the best of some scores, which a factor turns into log odds.
+func softmax(scores []float64, best int, factor float64) float64 {
+	sum := 0.0
+	for _, score := range scores {
+		sum += math.Exp(factor * (score - scores[best]))
+	}
+	return 1 / sum
+}
+
+func (a *adaptiveMethod) probability(scores []float64, best int) float64 {
+	if a.probabilities {
+		return scores[best]
+	}
+	return softmax(scores, best, a.table.Factor())
 }
 
 // readScores reads the answer of classify, and the index of a label in it, or -1.

@@ -63,13 +63,13 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"train":          h.Train(func(label []byte, row *rows.Row, s *stacked.Scratch) error { return e.train(label, row, s, nil) }),
 		"classify":       h.Ask(e.classify),
-		"predict":        h.Predict(e.predict, appendPrediction),
+		"predict":        predictHandler(func(result predictionFunc) engine.Handler { return h.Predict(e.predict, result) }, e.probability),
 		"label":          h.Label(e.learnLater),
 		"explain":        h.AskOne(e.explain),
 		"get_labels":     engine.Append0(e.counts.AppendAll),
 		"set_label":      engine.Do1(e.setLabel),
 		"delete_label":   engine.Do1(e.deleteLabel),
-		"get_columns":    engine.Append0(e.model.AppendColumns),
+		"get_columns":    columns.Handler(e.model.AppendColumns),
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          engine.Do0(e.clear),
 	}
@@ -132,6 +132,13 @@ func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) (
 		return mpack.AppendArrayHeader(out, 0), nil
 	}
 	return scores, err
+}
+
+func (e *stackedEngine) probability(scores []float64, best int) float64 {
+	if e.probabilities {
+		return scores[best]
+	}
+	return softmax(scores, best, 1)
 }
 
 // learnLater handles the method label.

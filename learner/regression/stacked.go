@@ -49,7 +49,7 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"predict":        h.Predict(e.predict, appendPrediction),
 		"label":          h.Label(e.learnLater),
 		"explain":        h.AskOne(e.explain),
-		"get_columns":    engine.Append0(e.model.AppendColumns),
+		"get_columns":    columns.Handler(e.model.AppendColumns),
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          engine.Do0(e.clear),
 	}

@@ -7,6 +7,7 @@ import (
 	"net"
 	"net/http"
 
+	"github.com/jubatus/jubatus-go/internal/optional"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -25,7 +26,19 @@ func (t target) appendHead(b []byte) []byte {
 	if !t.named {
 		return mpack.AppendArrayHeader(b, len(t.Args))
 	}
-	return mpack.AppendRaw(mpack.AppendArrayHeader(b, 1+len(t.Args)), t.cluster)
+	n := 1 + len(t.Args)
+	if optional.In(t.Method) {
+		n++
+	}
+	return mpack.AppendRaw(mpack.AppendArrayHeader(b, n), t.cluster)
+}
+
+// appendTail appends what follows the arguments: the request for the optional fields of the result.
+func (t target) appendTail(b []byte) []byte {
+	if t.named && optional.In(t.Method) {
+		return mpack.AppendBool(b, true)
+	}
+	return b
 }
 
 // call answers a request for a call.
@@ -156,7 +169,8 @@ func (s *site) execute(r *http.Request, method string, params []byte, b *body) (
 // arguments returns the params of a call, which b holds.
 func arguments(r *http.Request, t target, b *body) ([]byte, error) {
 	if isQuery(r) {
-		return jsonwire.AppendQuery(t.appendHead(nil), t.Method, r.URL.Query())
+		params, err := jsonwire.AppendQuery(t.appendHead(nil), t.Method, r.URL.Query())
+		return t.appendTail(params), err
 	}
 	if err := b.read(); err != nil {
 		return nil, err
@@ -164,6 +178,7 @@ func arguments(r *http.Request, t target, b *body) ([]byte, error) {
 	// Most params are about as long as their text. Those beyond the first buffer are counted as they grow.
 	next, params := newBuffer(min(len(b.text)+len(t.cluster)+16, maxPooled))
 	params, err := jsonwire.AppendArgsWithin(t.appendHead(params), t.Method, b.text, b.reserve)
+	params = t.appendTail(params)
 	if b.text = nil; err == nil { // an error refers to the text
 		b.replace(next)
 	}

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/optional"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 )
@@ -137,19 +138,20 @@ func addStructs(schemas object, t *service.Type) {
 	if t.Kind != service.Struct || schemas[t.Name] != nil {
 		return
 	}
-	schemas[t.Name] = members(t.Fields())
+	schemas[t.Name] = members(t.Fields(), optional.Fields(t.Name)...)
 	for _, f := range t.Fields() {
 		addStructs(schemas, f.Type)
 	}
 }
 
-func members(fields []service.Field) object {
+// members describes an object with some fields, and with more that it may lack.
+func members(fields []service.Field, more ...service.Field) object {
 	properties, required := object{}, []string{}
-	for _, f := range fields {
+	for i, f := range slices.Concat(fields, more) {
 		p := schema(f.Type)
 		p["description"] = f.Doc
 		properties[f.Name] = p
-		if !jsonwire.Optional(f.Type) {
+		if i < len(fields) && !jsonwire.Optional(f.Type) {
 			required = append(required, f.Name)
 		}
 	}

@@ -151,7 +151,7 @@ func (s *stream) start(ctx context.Context, line []byte) sentLine {
 	if err != nil {
 		return sentLine{err: explain(err, s.Name)} // now, because it refers to the line, whose buffer is reused
 	}
-	call, err := s.pool.Send("", 0, s.Name, params)
+	call, err := s.pool.Send("", 0, s.Name, s.appendTail(params))
 	return sentLine{call, err}
 }
 

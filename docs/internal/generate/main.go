@@ -9,6 +9,7 @@ import (
 	"os"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/internal/optional"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -53,11 +54,15 @@ func generate() []byte {
 		wrap(w, "", fmt.Sprintf("%s See [its page](engines/%s.md) for configuration and behavior.", s.Doc, s.Type))
 		writeMethods(w, s.Methods)
 	}
-	fmt.Fprint(w, "\n## Structs\n\nIn MessagePack-RPC, a struct is an array of its fields in this order. In HTTP, it is an object.\n")
+	fmt.Fprint(w, "\n## Structs\n\nIn MessagePack-RPC, a struct is an array of its fields in this order. In HTTP, it is an object.\n"+
+		"MessagePack-RPC returns an optional field only if `true` follows the call's arguments.\n")
 	for _, s := range service.Structs() {
 		fmt.Fprintf(w, "\n### `%s`\n\n%s\n\n", s.Name, s.Doc)
 		for _, f := range s.Fields {
 			writeField(w, "`"+f.Name+"`", f)
+		}
+		for _, f := range optional.Fields(s.Name) {
+			writeField(w, "Optional `"+f.Name+"`", f)
 		}
 	}
 	return w.Bytes()

@@ -251,10 +251,11 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 		if row := t.frequent.Find([]byte(key)); row >= 0 {
 			frequent, _ = t.frequent.Value(row)
 		}
-		b = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(b, 8), key), kind.String())
+		b = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(b, 9), key), kind.String())
 		b = mpack.AppendUint(mpack.AppendBool(b, declared), uint64(c.tally[dataAt]))
 		b = mpack.AppendFloat64(mpack.AppendFloat64(b, c.low), c.high)
 		b = frequent.Append(mpack.AppendUint(b, uint64(c.longest)))
+		b = mpack.AppendUint(b, uint64(c.tally[cell.Ignored]))
 	}
 	return b
 }

@@ -1,9 +1,11 @@
 package jsonwire
 
 import (
+	"slices"
 	"strconv"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/internal/optional"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -40,7 +42,7 @@ func appendTyped(b []byte, t *service.Type, r *mpack.Reader) ([]byte, error) {
 	case service.Map:
 		return appendEntries(b, t.Elem, r)
 	default:
-		return appendStruct(b, t.Fields(), r)
+		return appendStruct(b, t, r)
 	}
 }
 
@@ -90,8 +92,12 @@ func appendKey(b []byte, i int, key []byte) []byte {
 	return b
 }
 
-func appendStruct(b []byte, fields []service.Field, r *mpack.Reader) ([]byte, error) {
+func appendStruct(b []byte, t *service.Type, r *mpack.Reader) ([]byte, error) {
 	n, err := r.ArrayHeader()
+	fields := t.Fields()
+	if n > len(fields) {
+		fields = slices.Concat(fields, optional.Fields(t.Name))
+	}
 	b = append(b, '{')
 	for i := 0; i < n && err == nil; i++ {
 		if i >= len(fields) {

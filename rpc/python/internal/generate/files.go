@@ -8,6 +8,7 @@ import (
 	"strings"
 	"text/template"
 
+	"github.com/jubatus/jubatus-go/internal/optional"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -20,6 +21,9 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"hint":    hint,
 	"accepts": accepts,
 	"lower":   lower,
+
+	"optional":    optional.Fields,
+	"hasOptional": func(m service.Method) bool { return optional.In(&m) },
 }).Parse(source))
 
 // files returns the text of every generated file by its name.

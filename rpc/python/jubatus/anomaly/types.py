@@ -60,11 +60,15 @@ class Column(Struct):
         max: The largest number, or the latest time in Unix seconds.
         length: The number of elements of the longest vector.
         values: The most frequent categories or elements of sets, the most frequent one first.
+        dropped: How many values the declaration has dropped; only in classifiers and regressions of edition 3. Otherwise None.
     """
 
     NAME = "column"
     FIELDS = ("key", "kind", "declared", "count", "min", "max", "length", "values")
     TYPE = TTuple(TString(), TString(), TBool(), TInt(False, 8), TFloat(), TFloat(), TInt(False, 4), TList(TUserDef(ValueCount)))
+    _OPTIONAL = ("dropped", TInt(False, 8))
+
+    dropped: Union[int, None] = None
 
     def __init__(self, key: str, kind: str, declared: bool, count: int, min: float, max: float, length: int, values: List[ValueCount]) -> None:
         self.key = key

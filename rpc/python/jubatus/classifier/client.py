@@ -49,7 +49,7 @@ class Classifier(jubatus.common.ClientBase):
             The answer and its id.
         """
         return self.jubatus_client.call(
-            "predict", [data], TUserDef(LabelPrediction), [TDatum()])
+            "predict", [data, True], TUserDef(LabelPrediction), [TDatum(), TBool()])
 
     def label(self, id: str, label: str) -> bool:
         """Sets the right label of a datum given to predict: scores the answer, then learns.
@@ -92,7 +92,7 @@ class Classifier(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [], TList(TUserDef(Column)), [])
+            "get_columns", [True], TList(TUserDef(Column)), [TBool()])
 
     def get_labels(self) -> Dict[str, int]:
         """Returns all labels and how often each was trained.

@@ -120,11 +120,15 @@ class Column(Struct):
         max: The largest number, or the latest time in Unix seconds.
         length: The number of elements of the longest vector.
         values: The most frequent categories or elements of sets, the most frequent one first.
+        dropped: How many values the declaration has dropped; only in classifiers and regressions of edition 3. Otherwise None.
     """
 
     NAME = "column"
     FIELDS = ("key", "kind", "declared", "count", "min", "max", "length", "values")
     TYPE = TTuple(TString(), TString(), TBool(), TInt(False, 8), TFloat(), TFloat(), TInt(False, 4), TList(TUserDef(ValueCount)))
+    _OPTIONAL = ("dropped", TInt(False, 8))
+
+    dropped: Union[int, None] = None
 
     def __init__(self, key: str, kind: str, declared: bool, count: int, min: float, max: float, length: int, values: List[ValueCount]) -> None:
         self.key = key
@@ -147,11 +151,15 @@ class LabelPrediction(Struct):
         id: The id for the method label.
         label: The label with the best score, empty if there are no labels or no key of the datum is known.
         scores: All labels and their scores; none if no key of the datum is known.
+        probability: The probability that the label is right; only with the method adaptive. Otherwise None.
     """
 
     NAME = "label_prediction"
     FIELDS = ("id", "label", "scores")
     TYPE = TTuple(TString(), TString(), TList(TUserDef(EstimateResult)))
+    _OPTIONAL = ("probability", TFloat())
+
+    probability: Union[float, None] = None
 
     def __init__(self, id: str, label: str, scores: List[EstimateResult]) -> None:
         self.id = id

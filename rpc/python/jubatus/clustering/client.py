@@ -118,7 +118,7 @@ class Clustering(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [], TList(TUserDef(Column)), [])
+            "get_columns", [True], TList(TUserDef(Column)), [TBool()])
 
     def clear(self) -> bool:
         """Deletes all points and clusters.

@@ -272,12 +272,17 @@ class Struct:
     NAME = ""
     FIELDS: Tuple[str, ...] = ()
     TYPE: Any = None
+    _OPTIONAL: Any = None  # the name and type of an attribute that a result may have after its members
 
     def to_msgpack(self) -> list:
         return self.TYPE.to_msgpack(tuple(self))
 
     @classmethod
     def from_msgpack(cls, arg: Any) -> Any:
+        if cls._OPTIONAL and isinstance(arg, (list, tuple)) and len(arg) == len(cls.FIELDS) + 1:
+            (name, kind), struct = cls._OPTIONAL, cls.from_msgpack(arg[:-1])
+            setattr(struct, name, kind.from_msgpack(arg[-1]))
+            return struct
         return cls(*cls.TYPE.from_msgpack(arg))
 
     def __iter__(self) -> Iterator[Any]:

@@ -230,4 +230,4 @@ class Recommender(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [], TList(TUserDef(Column)), [])
+            "get_columns", [True], TList(TUserDef(Column)), [TBool()])

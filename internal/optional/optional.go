@@ -1,0 +1,48 @@
+// Package optional declares the fields that structs in results have gained since their release.
+//
+// Released clients refuse a struct with more fields, so a server appends an optional field only if the
+// call has true as a surplus argument, which older servers and proxies ignore. It also leaves the
+// field out if the model has no value for it. A struct has at most one such field.
+package optional
+
+import (
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+var fields = map[string][]service.Field{
+	"label_prediction": {{
+		Name: "probability", Type: &service.Type{Kind: service.Double, Name: "double"},
+		Doc: "The probability that the label is right; only with the method adaptive.",
+	}},
+	"column": {{
+		Name: "dropped", Type: &service.Type{Kind: service.Uint64, Name: "uint64"},
+		Doc: "How many values the declaration has dropped; only in classifiers and regressions of edition 3.",
+	}},
+}
+
+// Fields returns the optional fields of a struct, which follow its others. The caller must not modify them.
+func Fields(name string) []service.Field { return fields[name] }
+
+// In reports whether the result of a method can have optional fields.
+func In(m *service.Method) bool {
+	t := m.Result.Type
+	for t.Elem != nil {
+		t = t.Elem
+	}
+	return t.Kind == service.Struct && fields[t.Name] != nil
+}
+
+// Wanted reports whether the arguments of a method that takes n ask for optional fields.
+func Wanted(args mpack.Reader, n int) bool {
+	for range n {
+		if args.Skip() != nil {
+			return false
+		}
+	}
+	if args.Len() == 0 {
+		return false
+	}
+	wanted, err := args.Bool()
+	return wanted && err == nil
+}
