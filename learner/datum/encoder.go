@@ -1,6 +1,9 @@
 package datum
 
-import "github.com/jubatus/jubatus-go/rpc/mpack"
+import (
+	"github.com/jubatus/jubatus-go/internal/longid"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
 
 // Encoder encodes a datum whose string, number and binary values may be added
 // in any order. It reuses its memory. The zero value is an empty datum.
@@ -35,6 +38,13 @@ func AddString[T string | []byte](e *Encoder, key []byte, value T) {
 func (e *Encoder) AddNum(key []byte, value float64) {
 	e.nums.add(key)
 	e.nums.b = mpack.AppendFloat64(e.nums.b, value)
+}
+
+// AddNumeral is like AddNum for a number that was written as text. An integer of 16 digits or more
+// keeps them if it fits into 64 bits, because it may be an id.
+func (e *Encoder) AddNumeral(key []byte, value float64, text []byte) {
+	e.nums.add(key)
+	e.nums.b = longid.Append(e.nums.b, value, text)
 }
 
 // AddBinary adds a binary value.

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/longid"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -17,7 +18,7 @@ import (
 // by their names. As values it takes
 //
 //	strings                       text
-//	numbers of any type           numbers
+//	numbers of any type           numbers; long integers keep their digits
 //	true and false                the numbers 1 and 0
 //	[]byte                        bytes
 //	maps with strings as keys     a value for each entry, named "map/key"
@@ -42,6 +43,7 @@ type Values []any
 type flattener struct {
 	values datum.Encoder
 	name   []byte
+	digits []byte
 	keys   []string // of the maps around the value, sorted
 	depth  int
 }
@@ -60,6 +62,20 @@ func (f *flattener) text(v string) { datum.AddString(&f.values, f.name, v) }
 
 func (f *flattener) number(v float64) { f.values.AddNum(f.name, v) }
 
+func (f *flattener) integer(v int64) {
+	if f.digits = f.digits[:0]; v >= longid.Least || v <= -longid.Least {
+		f.digits = strconv.AppendInt(f.digits, v, 10)
+	}
+	f.values.AddNumeral(f.name, float64(v), f.digits)
+}
+
+func (f *flattener) unsigned(v uint64) {
+	if f.digits = f.digits[:0]; v >= longid.Least {
+		f.digits = strconv.AppendUint(f.digits, v, 10)
+	}
+	f.values.AddNumeral(f.name, float64(v), f.digits)
+}
+
 // value adds a value under the present name.
 func (f *flattener) value(v any) error {
 	switch v := v.(type) {
@@ -69,13 +85,13 @@ func (f *flattener) value(v any) error {
 	case float64:
 		f.number(v)
 	case int:
-		f.number(float64(v))
+		f.integer(int64(v))
 	case json.Number:
 		x, err := v.Float64()
 		if err != nil {
 			return fmt.Errorf("value %q of a datum: %w", f.name, err)
 		}
-		f.number(x)
+		f.values.AddNumeral(f.name, x, []byte(v))
 	case []byte:
 		f.values.AddBinary(f.name, v)
 	case Datum:
@@ -100,9 +116,9 @@ func (f *flattener) derived(v reflect.Value) error {
 	case v.Kind() == reflect.Bool:
 		f.number(0)
 	case v.CanInt():
-		f.number(float64(v.Int()))
+		f.integer(v.Int())
 	case v.CanUint():
-		f.number(float64(v.Uint()))
+		f.unsigned(v.Uint())
 	case v.CanFloat():
 		f.number(v.Float())
 	case v.Kind() == reflect.Pointer && v.IsNil():

@@ -3,6 +3,7 @@ package jsonwire
 import (
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/longid"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -94,11 +95,12 @@ func (c *cursor) leaf() error {
 	case 'n':
 		c.token()
 	default:
+		start := c.pos
 		x, err := c.float()
 		if err != nil {
 			return within(err, ".%s", c.key)
 		}
-		c.values.AddNum(c.key, x)
+		c.values.AddNumeral(c.key, x, c.text[start:c.pos])
 	}
 	return nil
 }
@@ -148,7 +150,7 @@ func (c *cursor) pairList(value *service.Type) error {
 			if !c.more() {
 				return c.fail("a pair has two elements")
 			}
-			if err := c.value(t); err != nil {
+			if err := c.pairElement(t); err != nil {
 				return within(err, "[%d][%d]", n, i)
 			}
 		}
@@ -158,4 +160,15 @@ func (c *cursor) pairList(value *service.Type) error {
 	}
 	c.out = wrap(c.out, start, mpack.AppendArrayHeader, n)
 	return nil
+}
+
+// pairElement converts a key or a value of the wire's form.
+func (c *cursor) pairElement(t *service.Type) error {
+	if c.next(); t.Kind != service.Double || !c.number() {
+		return c.value(t)
+	}
+	start := c.pos
+	x, err := c.float()
+	c.out = longid.Append(c.out, x, c.text[start:c.pos])
+	return err
 }

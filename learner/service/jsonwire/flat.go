@@ -4,6 +4,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
+	"github.com/jubatus/jubatus-go/internal/longid"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -73,7 +74,7 @@ func (c *cursor) flatDatum(i int) int {
 			if x, end = number(text, i); end < 0 {
 				return -1
 			}
-			nums = mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendArrayHeader(nums, 2), key), x)
+			nums = longid.Append(mpack.AppendRaw(mpack.AppendArrayHeader(nums, 2), key), x, text[i:end])
 			nNums++
 		}
 		if i = skipBlanks(text, end); len(strs)+len(nums) >= room {

@@ -16,12 +16,15 @@ const text = () => ({name: 'text', value: '', type: 'text', long: true});
 
 const box = {fields: [text()], said: '', problem: '', busy: false};
 let labels = null;  // how often each was taught, if the engine has labels
-let answered = null; // {datum, result}: the latest answer
+let answered = null; // {datum, result, prediction}: the latest answer
 let before = null;  // {datum, result, said}: the answer just before teaching
 let words = new Map(), speaksFor = '';
 let taught = [], allTaught = false, started = false, timer, request;
 
-const isNumber = f => f.type === 'number' || !f.type && f.value.trim() !== '' && Number.isFinite(Number(f.value));
+// An id that is too long for a number of JavaScript is sent as text.
+const isLongId = text => /^-?\d+$/.test(text.trim()) && !Number.isSafeInteger(Number(text));
+
+const isNumber = f => f.type === 'number' || !f.type && f.value.trim() !== '' && Number.isFinite(Number(f.value)) && !isLongId(f.value);
 
 const datum = () => Object.fromEntries(box.fields.filter(f => f.name && f.value.trim() !== '')
   .map(f => [f.name, isNumber(f) ? Number(f.value) : f.value]));
@@ -78,7 +81,8 @@ async function query() {
   }
   try {
     const result = after && !await ask(after) ? null : await ask(name, body(name, values(name, data, '')), signal);
-    answered = {datum: data, result, unknown: method('explain') ? await unknown(data, signal) : unlearned(data)};
+    const prediction = labels && model.method === 'adaptive' ? await ask('predict', data, signal) : null;
+    answered = {datum: data, result, prediction, unknown: method('explain') ? await unknown(data, signal) : unlearned(data)};
     box.problem = '';
     changed();
     if (labels) await explain(data, result[0], signal);
@@ -207,7 +211,7 @@ const pick = label => { box.said = label; document.getElementById('said').focus(
 function reply() {
   const {ask: name} = engine();
   if (answered && (!labels || answered.result[0].length)) {
-    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, before: before?.result, taught: before?.said, pick, method: model.method, proxy: server.about.kind === 'proxy'});
+    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, prediction: answered.prediction, before: before?.result, taught: before?.said, pick, method: model.method, proxy: server.about.kind === 'proxy'});
   }
   const known = Object.entries(labels || {}).sort((a, b) => b[1] - a[1]);
   if (labels && !known.length) return firstRun();

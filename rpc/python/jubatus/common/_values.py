@@ -5,11 +5,11 @@ import decimal
 import re
 from collections import abc
 from numbers import Integral, Real
-from typing import Any, Iterable, List, Mapping, Optional
+from typing import Any, Iterable, List, Mapping, Optional, Union
 
 
 def plain(value: Any) -> Any:
-    """Returns a value as None, text, a float or a list if it has an obvious meaning, and otherwise unchanged."""
+    """Returns a value as None, text, a number or a list if it has an obvious meaning, and otherwise unchanged."""
     kind = getattr(getattr(value, "dtype", None), "kind", None)
     if type(value).__name__ in ("NAType", "NaTType"):
         return None
@@ -26,10 +26,19 @@ def plain(value: Any) -> Any:
     if isinstance(value, datetime.timedelta):
         return value.total_seconds()
     if isinstance(value, (Real, decimal.Decimal)):
-        return float(value)
+        return number(value)
     if isinstance(value, abc.Set):
         return sorted(value, key=str)
     return _range(value) or value
+
+
+def number(value: Any) -> Union[float, int]:
+    """Returns a number as a float, unless it is a long integer of up to 64 bits, which may be an id."""
+    x = float(value)
+    if -1e15 < x < 1e15:
+        return x
+    exact = isinstance(value, Integral) or isinstance(value, decimal.Decimal) and value.as_tuple().exponent == 0
+    return int(value) if exact and -2 ** 63 <= int(value) < 2 ** 64 else x
 
 
 def _range(value: Any) -> Optional[str]:

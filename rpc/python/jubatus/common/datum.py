@@ -8,6 +8,15 @@ from .message_string_generator import MessageStringGenerator
 from .types import TDatum, TFloat, TList, TRaw, TString, TTuple, describe
 
 
+class _TNumber(TFloat):
+    """A float, or a long integer."""
+
+    def to_msgpack(self, m: Any) -> Any:
+        return m if type(m) is int and type(_values.number(m)) is int else super().to_msgpack(m)
+
+    from_msgpack = to_msgpack
+
+
 class Datum:
     """Named text, numbers and bytes, the data that engines learn from.
 
@@ -16,7 +25,7 @@ class Datum:
     """
 
     TYPE = TTuple(TList(TTuple(TString(), TString())),
-                  TList(TTuple(TString(), TFloat())),
+                  TList(TTuple(TString(), _TNumber())),
                   TList(TTuple(TString(), TRaw())))
 
     def __init__(self, values: Mapping[str, Union[str, float]] = {}) -> None:
@@ -35,7 +44,7 @@ class Datum:
 
     def add_number(self, key: str, value: float) -> None:
         _check(key, value, (float, int))
-        self.num_values.append([key, float(value)])
+        self.num_values.append([key, _values.number(value)])
 
     def add_binary(self, key: str, value: bytes) -> None:
         _check(key, value, bytes)
@@ -70,7 +79,7 @@ class Datum:
             self.string_values.append((key, value))
         elif isinstance(value, (float, int)):
             if value == value:
-                self.num_values.append((key, float(value)))
+                self.num_values.append((key, value if kind is float else _values.number(value)))
         elif value is None:
             pass
         elif isinstance(value, str):

@@ -1,0 +1,26 @@
+// Package longid encodes the long integers in data. They may be ids, so they are sent as integers,
+// which keeps their digits. All other numbers are sent as floats, which servers read fastest.
+package longid
+
+import (
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Least is the smallest magnitude of a long integer.
+const Least = 1e15
+
+// Append appends the number x, which was written as text. A long integer of up to 64 bits stays one.
+func Append(b []byte, x float64, text []byte) []byte {
+	if x >= Least {
+		if n, err := strconv.ParseUint(string(text), 10, 64); err == nil {
+			return mpack.AppendUint(b, n)
+		}
+	} else if x <= -Least {
+		if n, err := strconv.ParseInt(string(text), 10, 64); err == nil {
+			return mpack.AppendInt(b, n)
+		}
+	}
+	return mpack.AppendFloat64(b, x)
+}
