@@ -33,8 +33,6 @@ const title = (grey, strong, text) => [
 const best = list => list.reduce((a, b) => (b.score > a.score ? b : a), {score: -Infinity});
 const known = list => list.some(l => l.score !== 0);
 
-const percent = p => p > 0.99 ? 'over 99 %' : `${Math.round(100 * p)} %`;
-
 // labels shows the scores of labels. before has those from just before teaching.
 function labels([list], {unknown, prediction, before, taught, pick, proxy}) {
   const old = before?.[0], scores = new Map(old?.map(l => [l.label, l.score]));
@@ -42,7 +40,7 @@ function labels([list], {unknown, prediction, before, taught, pick, proxy}) {
   if (list.length === 1) return title('', `It has learned one label: ${top.label}`, 'Teach it a second one. From then on, the server answers while you write.');
   if (unknown || !known(list)) return title('', 'Can’t tell', unknown || 'None of these words has been taught.');
   const led = old && known(old) ? best(old).label : undefined;
-  let text = prediction?.probability && prediction.label === top.label ? `Probability: ${percent(prediction.probability)}` : null;
+  let text = prediction?.probability && prediction.label === top.label ? `Probability: ${short(prediction.probability)}` : null;
   if (taught !== undefined && top.label !== taught) {
     text = `It has learned that this is ${taught}, but is not sure yet. ${proxy ? 'Or another server has answered, which learns of it with the next MIX.' : 'Teach it again.'}`;
   } else if (taught !== undefined) {

@@ -16,13 +16,13 @@ const text = () => ({name: 'text', value: '', type: 'text', long: true});
 
 const box = {fields: [text()], said: '', problem: '', busy: false};
 let labels = null;  // how often each was taught, if the engine has labels
-let answered = null; // {datum, result, prediction}: the latest answer
+let answered = null; // {datum, result}: the latest answer
 let before = null;  // {datum, result, said}: the answer just before teaching
 let words = new Map(), speaksFor = '';
 let taught = [], allTaught = false, started = false, timer, request;
 
-// An id that is too long for a number of JavaScript is sent as text.
-const isLongId = text => /^-?\d+$/.test(text.trim()) && !Number.isSafeInteger(Number(text));
+// A number would round a long id.
+const isLongId = text => /^\s*-?\d{16,}\s*$/.test(text);
 
 const isNumber = f => f.type === 'number' || !f.type && f.value.trim() !== '' && Number.isFinite(Number(f.value)) && !isLongId(f.value);
 
