@@ -5,6 +5,7 @@ import copy
 import datetime
 import decimal
 import importlib
+import inspect
 import json
 import pathlib
 import pickle
@@ -37,6 +38,14 @@ def need(package):
 
 
 class Values(unittest.TestCase):
+    def test_long_integers(self):
+        long = 921282716561251189
+        for value in long, np.int64(long), decimal.Decimal(long):
+            datum = jubatus.Datum.from_msgpack(jubatus.Datum.of({"id": value}).to_msgpack())
+            self.assertEqual(dict(datum), {"id": long})
+        for value in 10 ** 15 - 1, 2 ** 64, float(long):
+            self.assertIs(type(dict(jubatus.Datum({"id": value}))["id"]), float)
+
     def test_values(self):
         datum = jubatus.Datum.of({
             "nan": float("nan"), "nan32": np.float32("nan"), "na": pd.NA, "nat": pd.NaT,
@@ -51,7 +60,7 @@ class Values(unittest.TestCase):
 
     def test_rows_and_model_file(self):
         with tempfile.TemporaryDirectory() as folder:
-            with jubatus.local({"edition": 2, "method": "adaptive"}, "--datadir", folder) as services:
+            with jubatus.local({"edition": 3, "method": "adaptive"}, "--datadir", folder) as services:
                 c = services.classifier
                 c.train(zip(y.astype("category").cat.codes, X.itertuples()))
                 c.train((np.bool_(True), X.iloc[0]))
@@ -80,7 +89,7 @@ class Values(unittest.TestCase):
 
     def test_named_tuple_of_data(self):
         pair = collections.namedtuple("Pair", "first second")({"x": 1}, jubatus.Datum({"x": 2}))
-        with jubatus.local({"edition": 2, "method": "adaptive"}) as services:
+        with jubatus.local({"edition": 3, "method": "adaptive"}) as services:
             self.assertEqual(len(services.regression.estimate(pair)), 2)
 
 
@@ -96,7 +105,7 @@ class Frames(unittest.TestCase):
         want = JubatusClassifier().fit(table, y).predict_proba(table)
         for each in table, other, backwards:
             np.testing.assert_array_equal(model.predict_proba(each), want)
-        with jubatus.local({"edition": 2, "method": "adaptive"}) as services:
+        with jubatus.local({"edition": 3, "method": "adaptive"}) as services:
             services.regression.train(zip(range(150), table.to_dict("records")))
             self.assertEqual(services.regression.estimate(other), services.regression.estimate(table))
 
@@ -185,7 +194,7 @@ class Columns(unittest.TestCase):
                 np.testing.assert_array_equal(JubatusRegressor().fit(each, target).predict(each), want)
 
     def test_wide_matrix_stays_sparse(self):
-        wide = sparse.eye(200, 2 ** 30, format="csr")
+        wide = sparse.vstack([sparse.eye(20, 2 ** 30, format="csr")] * 10)
         self.assertEqual(JubatusClassifier().fit(wide, [0, 1] * 100).score(wide, [0, 1] * 100), 1)
 
     def test_zero_is_not_missing(self):
@@ -235,7 +244,7 @@ class Estimators(unittest.TestCase):
             np.testing.assert_array_equal(model.predict_proba(X), want)
 
     def test_config(self):
-        config = {"edition": 2, "method": "adaptive", "parameter": {"probabilities": True}}
+        config = {"edition": 3, "method": "adaptive", "parameter": {"probabilities": True}}
         want = JubatusClassifier().fit(X, y).predict_proba(X)
         with tempfile.TemporaryDirectory() as folder:
             path = pathlib.Path(folder, "config.json")
@@ -244,8 +253,78 @@ class Estimators(unittest.TestCase):
                 np.testing.assert_array_equal(JubatusClassifier(config=each).fit(X, y).predict_proba(X), want)
 
     def test_checks_of_scikit_learn(self):
+        # One step with the weight 2 differs from two steps, and the order of the steps matters.
+        equivalence = ("check_sample_weight_equivalence_on_dense_data",
+                       "check_sample_weight_equivalence_on_sparse_data")
+        options = {}
+        if "expected_failed_checks" in inspect.signature(check_estimator).parameters:
+            options["expected_failed_checks"] = dict.fromkeys(equivalence, "an online learner")
         for model in JubatusClassifier(), JubatusRegressor():
-            check_estimator(model)
+            check_estimator(model, **options)
+
+
+class Weights(unittest.TestCase):
+    same = pd.DataFrame({"shop": ["a"] * 2000})
+    coin = np.arange(2000) % 2
+
+    def test_weights_move_the_answer(self):
+        weights = np.where(self.coin, 4, 1)
+        for method in "fit", "partial_fit":
+            classifier = getattr(JubatusClassifier(), method)(self.same, self.coin, sample_weight=weights)
+            self.assertAlmostEqual(classifier.predict_proba(self.same[:1])[0, 1], 0.8, delta=0.1)
+            regressor = getattr(JubatusRegressor(), method)(self.same, self.coin, sample_weight=weights)
+            self.assertAlmostEqual(regressor.predict(self.same[:1])[0], 0.8, delta=0.1)
+
+    def test_one_is_the_default_and_zero_leaves_out(self):
+        weights = np.arange(150) % 3 > 0
+        want = JubatusClassifier().fit(X[weights], y[weights])
+        got = JubatusClassifier().fit(X, y, sample_weight=weights)
+        np.testing.assert_array_equal(got.predict_proba(X), want.predict_proba(X))
+        got = pickle.loads(pickle.dumps(got)).partial_fit(X, y[::-1], sample_weight=0)
+        np.testing.assert_allclose(got.predict_proba(X), want.predict_proba(X))
+
+    def test_any_name_is_a_feature(self):
+        name = jubatus.estimators._WEIGHT
+        table = pd.DataFrame({name: -self.coin, name + "_": np.arange(2000) // 2 % 2})
+        target = table[name] + 2 * table[name + "_"]
+        model = JubatusClassifier().fit(table, target, sample_weight=2)
+        self.assertEqual(model.score(table, target), 1)
+        self.assertEqual(model.score(table.to_numpy(), target), 1)
+
+    def test_errors(self):
+        for weights, message in (([1, 2], "shape"), (-1, "negative"), (np.nan, "finite"), ("x", "numbers"),
+                                 (np.zeros(150), "not zero")):
+            self.assertRaisesRegex(ValueError, message, JubatusClassifier().fit, X, y, sample_weight=weights)
+        for config in ({"edition": 2, "method": "adaptive"}, "../docs/examples/classifier/arow.json",
+                       {"edition": 3, "method": "adaptive", "columns": {"petal_width": "weight"}}):
+            model = JubatusClassifier(config).fit(X, y)
+            self.assertRaisesRegex(ValueError, "sample_weight needs", model.partial_fit, X, y, sample_weight=2)
+
+
+class Codes(unittest.TestCase):
+    """Codes that decide the label are learned as categories."""
+
+    codes = np.random.default_rng(0).integers(200, size=4000)
+    labels = np.random.default_rng(1).integers(2, size=200)[codes]
+
+    def check(self, table):
+        model = JubatusClassifier().fit(table[:3000], self.labels[:3000])
+        self.assertGreater(model.score(table[3000:], self.labels[3000:]), 0.98)
+
+    def test_pandas(self):
+        stores = pd.DataFrame({"store": self.codes})
+        for table in (stores.astype("category"), stores.astype("string"), (stores / 8).astype(str),
+                      stores + 921282716561251189):
+            with self.subTest(table.iloc[0, 0]):
+                self.check(table)
+
+    def test_polars(self):
+        polars = need("polars")
+        self.check(polars.DataFrame({"store": self.codes.astype(str)}).cast(polars.Categorical))
+
+    def test_arrow(self):
+        arrow = need("pyarrow")
+        self.check(arrow.table({"store": arrow.array(self.codes).dictionary_encode()}))
 
 
 if __name__ == "__main__":

@@ -1,6 +1,7 @@
 """Turns the tables that estimators receive into data, which are the same for every container."""
 
 import collections
+import re
 import warnings
 from typing import Any, Collection, Dict, Iterable, List, Mapping, Optional, Set, Union
 
@@ -8,6 +9,7 @@ from .common import _values
 
 _NARROW = 100  # a table of up to this many columns keeps all its zeros
 _DENSE = 0.25  # in a wider one, a column keeps its zeros if this share of the rows has something else
+_NUMERAL = re.compile(r"\s*[-+]?[0-9]*\.?[0-9]+\s*")
 
 
 class Table:
@@ -20,11 +22,14 @@ class Table:
         self.ordered = True  # whether the columns have an order, which the keys of dictionaries do not
         self.sparse = hasattr(X, "tocsr")  # whether an omitted value is 0 instead of missing
         self.texts = False
+        self.categories: List[str] = []  # the columns that a frame stores as such
         columns = _values.columns(X)
         if columns is not None:
             self.names = [_key(column) for column in columns]
             self.width = len(columns)
             self.rows = [dict(zip(self.names, row.values())) for row in _values.rows(X)]
+            self.categories = [name for name, kind in zip(self.names, _types(X))
+                               if str(kind).lower().startswith(("categor", "enum", "dictionary"))]
         elif self.sparse and X.ndim == 2:
             self._read_sparse(X.tocsr(copy=True))
         elif getattr(X, "ndim", 0) == 2:
@@ -105,6 +110,18 @@ class Columns:
             data.append(dict(sorted(datum.items())))  # in edition 1, the order of keys can change answers
         return data
 
+    def declarations(self, table: Table) -> Dict[str, Any]:
+        """Returns the kinds of the columns of the first table that a model cannot infer from their values."""
+        numerals: Dict[Any, bool] = {}  # whether all values of a column are numbers in strings
+        for row in table.rows:
+            for key, value in row.items():
+                if numerals.get(key, True) and not _is_missing(value):
+                    numerals[key] = isinstance(value, str) and bool(_NUMERAL.fullmatch(value))
+        kinds: Dict[str, Any] = {self._name(key): {"kind": "category", "guessed": True}
+                                 for key, only in numerals.items() if only}
+        kinds.update(dict.fromkeys(table.categories, "category"))
+        return dict(sorted(kinds.items()))
+
     def _name(self, key: Union[str, int]) -> str:
         """Returns the name of a column, given that or its position."""
         if isinstance(key, str):
@@ -153,6 +170,11 @@ def _dense(table: Table) -> List[Any]:
         present = collections.Counter(key for row in table.rows for key in row)
         others.update({key: len(table.rows) - count for key, count in present.items()})
     return [key for key, count in others.items() if count >= _DENSE * len(table.rows)]
+
+
+def _types(frame: Any) -> List[Any]:
+    """Returns the types of the columns of pandas, Polars or Arrow."""
+    return list(frame.schema.types if hasattr(frame, "to_pylist") else getattr(frame, "dtypes", ()))
 
 
 def _key(column: Any) -> str:

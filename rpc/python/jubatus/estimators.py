@@ -22,6 +22,8 @@ _validation: Any = importlib.import_module("sklearn.utils.validation")
 _Self = TypeVar("_Self", bound="_Estimator")
 
 _BATCH = 500  # rows in a call
+_WEIGHT = "jubatus:sample_weight"  # the key of an example's weight
+_MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
 
 def _table(X: Any) -> _tables.Table:
@@ -40,6 +42,34 @@ def _batches(values: Iterable[Any]) -> Iterator[List[Any]]:
     return iter(lambda: list(itertools.islice(rest, _BATCH)), [])
 
 
+def _weights(sample_weight: Any, rows: int) -> List[float]:
+    """Returns a weight for each row, or raises ValueError."""
+    try:
+        weights = _numpy.asarray(sample_weight, dtype=float)
+    except (TypeError, ValueError) as error:
+        raise ValueError("sample_weight must have numbers: %s" % error) from error
+    if weights.shape not in ((), (rows,)):
+        raise ValueError("sample_weight has the shape %s, but X has %d rows" % (weights.shape, rows))
+    if not (_numpy.isfinite(weights) & (weights >= 0)).all():
+        raise ValueError("sample_weight must be finite and not negative")
+    return list(_numpy.broadcast_to(weights, rows).tolist())
+
+
+def _declarable(config: Any) -> Optional[Dict[str, Any]]:
+    """Returns a configuration as a dictionary if it has edition 3 of the method adaptive, and otherwise None."""
+    try:
+        if isinstance(config, os.PathLike) or isinstance(config, str) and not config.lstrip().startswith("{"):
+            with open(config, encoding="utf-8") as file:
+                config = file.read()
+        if isinstance(config, str):
+            config, _ = json.JSONDecoder().raw_decode(config.lstrip())
+        if config["edition"] >= 3 and config["method"] == "adaptive" and config.get("converter") in (None, "auto"):
+            return dict(config, columns={**(config.get("columns") or {})})
+    except (OSError, ValueError, TypeError, KeyError):
+        pass  # it is a model file, has edition 1, or the program reports what is wrong
+    return None
+
+
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE = ""
     _CONFIG: Mapping[str, Any] = {}
@@ -51,12 +81,17 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         self.shuffle = shuffle
         self.program = program
 
-    def fit(self: _Self, X: Any, y: Any) -> _Self:
-        """Learns a new model. By default, it learns the rows in random order, and few of them several times."""
+    def fit(self: _Self, X: Any, y: Any, sample_weight: Any = None) -> _Self:
+        """Learns a new model. By default, it learns the rows once, in random order.
+
+        With another method or edition than the default, it learns a small table several times.
+        sample_weight says how much each row counts; 0 leaves it out.
+        """
         self.close()
-        examples = self._examples(X, y)
+        examples = self._examples(X, y, sample_weight)
         order = random.Random(0)
-        for _ in range(self.passes or min(max(1, 1000 // len(examples)), 10)):
+        usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
+        for _ in range(self.passes or usual):
             if self.shuffle:
                 order.shuffle(examples)
             self._train(examples)
@@ -67,23 +102,57 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         services = self.__dict__.get("_services")
         if services is not None:
             services.close()
-        for name in ("_services", "_saved", "_columns",
+        for name in ("_services", "_saved", "_columns", "_declared", "_weighted",
                      "classes_", "n_features_in_", "feature_names_in_", "is_fitted_"):
             self.__dict__.pop(name, None)
 
-    def _examples(self, X: Any, y: Any) -> List[Any]:
+    def _examples(self, X: Any, y: Any, sample_weight: Any) -> List[Any]:
         table, targets = _table(X), _validation.column_or_1d(y, warn=True)
         if len(table.rows) != len(targets) or not table.rows:
             raise ValueError("X has %d rows and y has %d; both need the same number, from 1"
                              % (len(table.rows), len(targets)))
+        weights = None if sample_weight is None else _weights(sample_weight, len(targets))
         if not hasattr(self, "is_fitted_"):
+            if weights is not None and not any(weights):
+                raise ValueError("sample_weight must have a weight that is not zero")
             self._columns = _tables.Columns(table, type(self).__name__)
+            self._declare(table)
             if table.ordered:
                 self.n_features_in_ = table.width
             if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
                 self.feature_names_in_ = _numpy.array(table.names, dtype=object)
-        data = self._columns.data(table, learn=True)
-        return list(zip(self._targets(targets), data))
+        if weights is not None and not self.__dict__.get("_weighted"):
+            raise ValueError('sample_weight needs a model with "edition": 3, "method": "adaptive", '
+                             'no converter but "auto", and no weight column of its own')
+        data = self._data(table, learn=True)
+        examples = list(zip(self._targets(targets), data))
+        if weights is None:
+            return examples
+        return [(target, {**datum, _WEIGHT: weight}) for (target, datum), weight in zip(examples, weights) if weight]
+
+    def _declare(self, table: _tables.Table) -> None:
+        """Adds the kinds of a table's columns and the column of weights to the configuration, if it can have them."""
+        self._declared, self._weighted = _declarable(self.config or self._CONFIG), False
+        if self._declared is None:
+            return
+        columns = self._declared["columns"]
+        kinds = [kind.get("kind") if isinstance(kind, Mapping) else kind for kind in columns.values()]
+        self._weighted = "weight" not in kinds and _WEIGHT not in columns
+        if self._weighted:
+            columns[_WEIGHT] = "weight"
+        for name, kind in self._columns.declarations(table).items():
+            if len(columns) < _MAX_DECLARATIONS:
+                columns.setdefault(self._key(name), kind)
+
+    def _key(self, name: str) -> str:
+        """Returns the key for a column. None has that of the weights, and no two have the same."""
+        return name + "_" if name.startswith(_WEIGHT) and self.__dict__.get("_weighted") else name
+
+    def _data(self, table: _tables.Table, learn: bool) -> List[Dict[str, Any]]:
+        data = self._columns.data(table, learn)
+        if any(self._key(name) != name for name in itertools.chain(table.names or (), self._columns.names or ())):
+            return [{self._key(name): value for name, value in datum.items()} for datum in data]
+        return data
 
     def _targets(self, y: Any) -> List[Any]:
         return list(_validation.check_array(y, ensure_2d=False, dtype=float, input_name="y"))
@@ -95,7 +164,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _ask(self, method: str, X: Any) -> List[Any]:
         _validation.check_is_fitted(self, "is_fitted_")
-        data = self._columns.data(_table(X), learn=False)
+        data = self._data(_table(X), learn=False)
         return [answer for batch in _batches(data) for answer in getattr(self._client(), method)(batch)]
 
     def _client(self) -> Any:
@@ -103,10 +172,11 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if "_services" not in self.__dict__:
             with tempfile.TemporaryDirectory(prefix="jubatus-") as folder:
                 model = os.path.join(folder, "model.jubatus")
+                config: Any = self.__dict__.get("_declared") or self.config or self._CONFIG
                 if "_saved" in self.__dict__:
                     with open(model, "wb") as file:
                         file.write(self._saved)
-                config: Any = model if "_saved" in self.__dict__ else self.config or self._CONFIG
+                    config = model
                 services = _program.local(config, program=self.program, timeout=0)
                 getattr(services, self._SERVICE)
             self._services: _program.Local = services
@@ -121,7 +191,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _more_tags(self) -> Dict[str, Any]:
         """Returns the tags for scikit-learn before 1.6."""
-        return {"allow_nan": True, "X_types": ["2darray", "sparse", "string"]}
+        return {"allow_nan": True, "X_types": ["2darray", "sparse", "string"],
+                "_xfail_checks": {"check_sample_weights_invariance": "the order of the rows matters"}}
 
     def __getstate__(self) -> Dict[str, Any]:
         """Returns the attributes, with a saved model instead of the program."""
@@ -145,13 +216,14 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     """
 
     _SERVICE = "classifier"
-    _CONFIG = {"edition": 2, "method": "adaptive", "parameter": {"probabilities": True}}
+    _CONFIG = {"edition": 3, "method": "adaptive", "parameter": {"probabilities": True}}
 
-    def partial_fit(self, X: Any, y: Any, classes: Optional[Iterable[Any]] = None) -> "JubatusClassifier":
+    def partial_fit(self, X: Any, y: Any, classes: Optional[Iterable[Any]] = None,
+                    sample_weight: Any = None) -> "JubatusClassifier":
         """Learns the rows once, in their order. classes may name labels that have not occurred yet."""
         if classes is not None:
             self._targets(_numpy.asarray(list(classes)))
-        self._train(self._examples(X, y))
+        self._train(self._examples(X, y, sample_weight))
         return self
 
     def _targets(self, y: Any) -> List[Any]:
@@ -184,11 +256,11 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
     """A regression, with the data and the parameters of JubatusClassifier."""
 
     _SERVICE = "regression"
-    _CONFIG = {"edition": 2, "method": "adaptive"}
+    _CONFIG = {"edition": 3, "method": "adaptive"}
 
-    def partial_fit(self, X: Any, y: Any) -> "JubatusRegressor":
+    def partial_fit(self, X: Any, y: Any, sample_weight: Any = None) -> "JubatusRegressor":
         """Learns the rows once, in their order."""
-        self._train(self._examples(X, y))
+        self._train(self._examples(X, y, sample_weight))
         return self
 
     def predict(self, X: Any) -> Any:
