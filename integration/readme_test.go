@@ -50,7 +50,8 @@ func TestReadme(t *testing.T) {
 	}
 	answer := regexp.MustCompile("(?s)```json\n(.*?)```").FindStringSubmatch(text)[1]
 	for _, want := range []string{answer, "iris answers, with 3 servers", "https://"} {
-		if !strings.Contains(outputs.String(), want) {
+		pattern := strings.ReplaceAll(regexp.QuoteMeta(want), "…", ".*") // as in the manual
+		if !regexp.MustCompile(pattern).MatchString(outputs.String()) {
 			t.Errorf("the commands do not answer %q:\n%s", want, outputs.String())
 		}
 	}
