@@ -45,6 +45,7 @@ func TestDemo(t *testing.T) {
 	p.says(t, ".known", "weather")
 	p.press(t, "the parrot sails the sea") // without a click: the box has the focus
 	p.says(t, "h1", "Looks like ")
+	p.says(t, ".answer .sub", "Probability: ")
 	p.tabTo(t, "#said")
 	p.press(t, "pirates"+kb.Enter)
 	p.says(t, "h1", "Looks like pirates")

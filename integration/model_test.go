@@ -287,7 +287,7 @@ func TestUpOptions(t *testing.T) {
 	}
 
 	s.answers(t, "/v1/mail/train", twoExamples, 200, "2")
-	config := writeFile(t, "c.json", `{"edition": 2, "method": "adaptive", "parameter": {"probabilities": true}}`)
+	config := writeFile(t, "c.json", `{"edition": 3, "method": "adaptive", "parameter": {"probabilities": true}}`)
 	says(t, 0, "keeps what it has learned", "model", "update", "mail", "--config", config)
 	s.answers(t, "/v1/mail/get_labels", "", 200, `{"ham":1,"spam":1}`)
 
