@@ -3,10 +3,8 @@ package rows
 import (
 	"bytes"
 	"cmp"
-	"encoding/binary"
 	"fmt"
 	"math"
-	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -132,51 +130,6 @@ func (r *Reader) full(row *Row) bool {
 	return len(r.numbers)+len(r.categories)+len(row.Cells) > maxCells
 }
 
-// arrange returns a sorted copy of some values in the memory of out. It tries the order of the previous
-// ones first, because most data have the same keys.
-func arrange[T any](out, in []T, order *[]int32, compare func(a, b T) int) []T {
-	out = slices.Grow(out[:0], len(in))[:len(in)]
-	if len(*order) == len(in) {
-		for i, from := range *order {
-			out[i] = in[from]
-		}
-		if ascending(out, compare) {
-			return out
-		}
-	}
-	*order = (*order)[:0]
-	for i := range in {
-		*order = append(*order, int32(i))
-	}
-	slices.SortFunc(*order, func(i, j int32) int { return compare(in[i], in[j]) })
-	for i, from := range *order {
-		out[i] = in[from]
-	}
-	return out
-}
-
-// ascending is like slices.IsSortedFunc, and may be false for values with the same key. It saves the calls
-// of compare for the two usual types.
-func ascending[T any](list []T, compare func(a, b T) int) bool {
-	switch list := any(&list).(type) {
-	case *[]Number:
-		for l, i := *list, 1; i < len(l); i++ {
-			if l[i-1].Key.Hash >= l[i].Key.Hash {
-				return false
-			}
-		}
-		return true
-	case *[]Category:
-		for l, i := *list, 1; i < len(l); i++ {
-			if l[i-1].Key.Hash >= l[i].Key.Hash {
-				return false
-			}
-		}
-		return true
-	}
-	return slices.IsSortedFunc(list, compare)
-}
-
 // decode sets the values to those of a datum, in its order.
 func (r *Reader) decode(from *mpack.Reader, row *Row) error {
 	r.numbers, r.categories, r.values = r.numbers[:0], r.categories[:0], r.values[:0]
@@ -202,13 +155,13 @@ func (r *Reader) decodeList(from *mpack.Reader, f form, previous *Key, row *Row)
 		return nil, errSize
 	}
 	for ; n > 0; n-- {
-		b, taken := from.Rest(), 0
+		size, taken := 0, 0
 		if f == numberForm {
-			b, previous, taken = r.takeNumbers(b, previous, n)
+			size, previous, taken = r.takeNumbers(from.Rest(), previous, n)
 		} else if f == stringForm {
-			b, previous, taken = r.takeCategories(b, previous, n)
+			size, previous, taken = r.takeCategories(from.Rest(), previous, n)
 		}
-		from.Advance(from.Len() - len(b))
+		from.Advance(size)
 		if n -= taken; n == 0 {
 			break
 		}
@@ -231,66 +184,6 @@ func (r *Reader) decodeList(from *mpack.Reader, f form, previous *Key, row *Row)
 		}
 	}
 	return previous, nil
-}
-
-// Codes of MessagePack. That of a short raw has the length added.
-const float64Code, shortRawCode = 0xcb, 0xa0
-
-// takeNumbers is the shortcut for up to n pairs with the expected keys and plain numbers. It returns the
-// bytes after them, the last key, and how many they were.
-func (r *Reader) takeNumbers(b []byte, key *Key, n int) (rest []byte, last *Key, taken int) {
-	start := len(r.numbers)
-	r.numbers = slices.Grow(r.numbers, min(n, mostAtOnce))
-	list := r.numbers[start:min(start+n, cap(r.numbers))]
-	for ; taken < len(list); taken++ {
-		next := key.next
-		if next == nil || next.usual&(1<<numberForm) == 0 || !next.begins(b) {
-			break
-		}
-		at := int(next.size) + 9
-		if at > len(b) || b[at-9] != float64Code {
-			break
-		}
-		x := mpack.Double(b, at)
-		if !(x < long && x > -long) {
-			break
-		}
-		to := &list[taken]
-		*to = Number{}
-		to.Key, to.X, key, b = next, x, next, b[at:]
-	}
-	r.numbers = r.numbers[:start+taken]
-	return b, key, taken
-}
-
-const mostAtOnce = 64
-
-// takeCategories is like takeNumbers for plain names of up to seven bytes.
-func (r *Reader) takeCategories(b []byte, key *Key, n int) (rest []byte, last *Key, taken int) {
-	start := len(r.categories)
-	r.categories = slices.Grow(r.categories, min(n, mostAtOnce))
-	list := r.categories[start:min(start+n, cap(r.categories))]
-	for ; taken < len(list); taken++ {
-		next := key.next
-		if next == nil || next.usual&(1<<stringForm) == 0 || !next.begins(b) || int(next.size)+8 > len(b) {
-			break
-		}
-		raw := b[next.size:]
-		word := binary.LittleEndian.Uint64(raw)
-		size := word&0xff ^ shortRawCode
-		if size-1 >= 7 {
-			break
-		}
-		mask := uint64(1)<<(8*size) - 1
-		if word = word >> 8 & mask; !isPlainWord(word, mask) {
-			break
-		}
-		to := &list[taken]
-		to.Key, to.Hash, to.Text = next, Fold(next.Hash+size, word), raw[1:1+size]
-		key, b = next, raw[1+size:]
-	}
-	r.categories = r.categories[:start+taken]
-	return b, key, taken
 }
 
 // long is the size from which on an integer is taken for an id, whose digits must be kept.

@@ -77,12 +77,6 @@ const (
 
 var usualSpelling cell.Spelling
 
-// begins reports whether some bytes begin with a pair with this key, which is short.
-func (k *Key) begins(b []byte) bool {
-	return len(b) > 16 && k.size > 0 &&
-		(binary.LittleEndian.Uint64(b)^k.prefix[0])&k.mask[0]|(binary.LittleEndian.Uint64(b[8:])^k.prefix[1])&k.mask[1] == 0
-}
-
 // prepare sets the fields for shortcuts.
 func (k *Key) prepare() {
 	var prefix, mask [16]byte

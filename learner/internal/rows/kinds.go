@@ -62,26 +62,6 @@ func (r *Reader) readValue(v *value, row *Row) error {
 	return nil
 }
 
-// isPlainName reports whether a text is a category of one word in its normal form.
-func isPlainName(text []byte) bool {
-	for _, c := range text {
-		if c-'a' >= 26 && c-'0' >= 10 {
-			return false
-		}
-	}
-	return len(text) <= maxCategory && cell.IsName(text)
-}
-
-// isPlainWord is like isPlainName for the bytes of a little-endian word that a mask selects, all at once.
-func isPlainWord(word, mask uint64) bool {
-	const ones, high = 0x0101010101010101, 0x8080808080808080
-	letters := (word + (0x80-'a')*ones) &^ (word + (0x7f-'z')*ones)
-	digits := (word + (0x80-'0')*ones) &^ (word + (0x7f-'9')*ones)
-	const na, nan, null, yes, no = 0x616e, 0x6e616e, 0x6c6c756e, 0x65757274, 0x65736c6166 // missing values, "true" and "false"
-	return (letters|digits)&^word&mask&high == mask&high && letters&0x80 != 0 &&
-		word != na && word != nan && word != null && word != yes && word != no
-}
-
 // prepare trims a value of a column, and reports whether it is not to be read: because it is missing,
 // ignored, binary or wrong.
 func (v *value) prepare(column *Key, row *Row) (skip bool, err error) {

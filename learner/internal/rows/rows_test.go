@@ -49,7 +49,7 @@ func reader(t testing.TB, columns string) *Reader {
 // describe reads a datum, which is followed by other bytes, and lists its values.
 func describe(r *Reader, encoded []byte) (text string, print uint64) {
 	var row Row
-	from := mpack.NewReader(slices.Concat(encoded, make([]byte, 32)))
+	from := mpack.NewReader(slices.Concat(encoded, make([]byte, 64)))
 	if err := r.Read(nil, &from, &row); err != nil {
 		return err.Error(), 0
 	} else if row.badWeight != nil {
@@ -137,7 +137,7 @@ func FuzzRead(f *testing.F) {
 		if second, again := describe(r, encoded); first != second || print != again {
 			t.Errorf("first %q, then %q", first, second)
 		}
-		whole := mpack.NewReader(slices.Concat(encoded, make([]byte, 32)))
+		whole := mpack.NewReader(slices.Concat(encoded, make([]byte, 64)))
 		scanned := whole
 		_, scanErr := scan(&scanned)
 		if err := datum.Check(&whole); (err == nil) != (scanErr == nil) || err != nil && first != err.Error() {

@@ -163,6 +163,25 @@ func (t *catalog) count(key *rows.Key, kind cell.Kind) *column {
 	return c
 }
 
+// countCategories counts those of the current row.
+func (t *catalog) countCategories(list []rows.Category, sampled bool) {
+	for i := range list {
+		key := list[i].Key
+		var c *column
+		if key.Stamp == t.stamp && t.columns[key.Column].last != t.counted { // as count does, without its call
+			c = &t.columns[key.Column]
+			c.last = t.counted
+			c.tally[dataAt]++
+			c.tally[cell.Category]++
+		} else if c = t.count(key, cell.Category); c == nil {
+			continue
+		}
+		if sampled || c.tally[crowdedAt] <= crowded {
+			t.addFrequent(c, key, list[i].Text, sampled)
+		}
+	}
+}
+
 // addNumber notes the range and the form of a number that has been counted.
 func (c *column) addNumber(n *rows.Number) {
 	if n.X < c.low || n.X > c.high {

@@ -2,6 +2,7 @@ package stacked
 
 import (
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
@@ -10,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/linear"
 	"github.com/jubatus/jubatus-go/learner/internal/words"
-	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 )
 
 // The larger the value of a feature is, the faster models learn from it.
@@ -39,7 +39,7 @@ type features struct {
 	special []int // the indexes of the numbers that may have other features
 	known   bool  // whether the model has learned any of the row's columns
 	pairs   pairs
-	lines   prefetch.Lines
+	hashes  []uint64 // to prefetch
 }
 
 // set sets the features of a resolved row. The slots of its categories are loaded while the numbers are computed.
@@ -50,11 +50,11 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	first, second := &f.vectors[0], &f.vectors[1]
 	first.Reset()
 	second.Reset()
-	index := m.linear.Index()
-	for i := range row.Categories {
-		index.Prefetch(row.Categories[i].Hash, &f.lines)
+	f.hashes = slices.Grow(f.hashes[:0], len(row.Categories))[:len(row.Categories)]
+	for i := range f.hashes {
+		f.hashes[i] = row.Categories[i].Hash
 	}
-	f.lines.Load()
+	m.linear.Index().Prefetch(f.hashes)
 	f.placeNumbers()
 	f.addNumbers()
 	f.addProducts()
@@ -211,10 +211,11 @@ func (f *features) addWords(x *rows.Cell) {
 	for i := x.From; i < x.To; i++ {
 		const ahead = 32
 		if (i-x.From)%ahead == 0 {
+			f.hashes = f.hashes[:0]
 			for j := i; j < min(i+ahead, x.To); j++ {
-				m.linear.Index().Prefetch(f.row.Words[j].Hash, &f.lines)
+				f.hashes = append(f.hashes, f.row.Words[j].Hash)
 			}
-			f.lines.Load()
+			m.linear.Index().Prefetch(f.hashes)
 		}
 		w := &f.row.Words[i]
 		id := f.feature(w.Hash, x.Key.Name, "$", w.Text)

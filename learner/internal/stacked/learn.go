@@ -96,12 +96,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	all[clockAt]++
 	t.counted++
 	before, change := len(t.columns), shape.Unchanged
-	for i := range x.Categories {
-		v := &x.Categories[i]
-		if c := t.count(v.Key, cell.Category); c != nil && (x.sampled || c.tally[crowdedAt] <= crowded) {
-			t.addFrequent(c, v.Key, v.Text, x.sampled)
-		}
-	}
+	t.countCategories(x.Categories, x.sampled)
 	placed := s.features.numbers
 	for i := range x.Numbers {
 		n, kind := &x.Numbers[i], cell.Number

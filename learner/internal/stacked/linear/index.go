@@ -2,11 +2,9 @@ package linear
 
 import (
 	"slices"
-	"unsafe"
 
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
-	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -32,12 +30,8 @@ func (x *Index) Find(hash uint64) uint32 {
 	return x.slot(hash).id
 }
 
-// Prefetch adds the memory that Find needs for a hash to some lines.
-func (x *Index) Prefetch(hash uint64, lines *prefetch.Lines) {
-	if len(x.slots) > 0 {
-		lines.Add(unsafe.Pointer(&x.slots[hash*rows.Spread>>32&uint64(len(x.slots)-1)]))
-	}
-}
+// Prefetch starts to load the memory that Find needs for some hashes.
+func (x *Index) Prefetch(hashes []uint64) { prefetchSlots(x.slots, hashes, rows.Spread) }
 
 func (x *Index) slot(hash uint64) *slot {
 	for i, mask := hash*rows.Spread>>32, uint64(len(x.slots)-1); ; i++ {

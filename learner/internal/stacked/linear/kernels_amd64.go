@@ -15,3 +15,6 @@ func moveAVX2(rows []row, ids []uint32, gains, rates []float32, step, lag float3
 func gatherAVX2(sums, cells []float32, runs []run)
 func scatterAVX2(steps, cells []float32, runs []run)
 func productsAVX2(products []float32, factors *Factors, n int, scale float32)
+
+//go:noescape
+func prefetchSlots(slots []slot, hashes []uint64, spread uint64)

@@ -198,3 +198,26 @@ test:
 	JLT  next
 	VZEROUPPER
 	RET
+
+// func prefetchSlots(slots []slot, hashes []uint64, spread uint64)
+TEXT ·prefetchSlots(SB), NOSPLIT, $0-56
+	MOVQ slots_base+0(FP), DI
+	MOVQ slots_len+8(FP), DX
+	MOVQ hashes_base+24(FP), SI
+	MOVQ hashes_len+32(FP), CX
+	DECQ DX
+	JGE  test
+	RET
+
+next:
+	MOVQ       spread+48(FP), AX
+	IMULQ      (SI)(CX*8), AX
+	SHRQ       $32, AX
+	ANDQ       DX, AX
+	LEAQ       (AX)(AX*2), AX
+	PREFETCHT0 (DI)(AX*4)
+
+test:
+	DECQ CX
+	JGE  next
+	RET

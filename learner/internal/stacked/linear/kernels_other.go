@@ -3,3 +3,5 @@
 package linear
 
 var fastest = portable
+
+func prefetchSlots([]slot, []uint64, uint64) {}

@@ -1,0 +1,57 @@
+package integration
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// A server with a journal needs much less CPU time to learn clicks in edition 3 than in edition 2, and no
+// more for texts.
+func BenchmarkGoalClicksTrain(b *testing.B) {
+	random := rand.New(rand.NewPCG(1, 2))
+	var clicks, texts [][]byte
+	for range 1500 {
+		var examples [][]byte
+		for range 100 {
+			c := newClick(random)
+			examples = append(examples, listOf(mpack.AppendRaw(nil, fmt.Sprint(c.clicked)), c.encode()))
+		}
+		clicks = append(clicks, listOf([]byte{0xa0}, listOf(examples...)))
+	}
+	compareEditions(b, "100 clicks, without the network", true, clicks, 0.4)
+	compareEditions(b, "100 clicks, with the network", false, clicks, 0.6)
+	for label, text := range documents(b, newsFiles(b), "train.dat", newsTrained) {
+		texts = append(texts, labeled(label, text))
+	}
+	compareEditions(b, "a text of 20 Newsgroups", false, texts, 1)
+}
+
+// compareEditions trains a server of each edition in turns, because the machine's speed varies.
+func compareEditions(b *testing.B, what string, linear bool, calls [][]byte, limit float64) {
+	const turns = 15
+	var servers [2]*server
+	for i := range servers {
+		config := fmt.Sprintf(`{"edition":%d,"method":"adaptive","parameter":{"linear":%v}}`, 2+i, linear)
+		servers[i] = serve(b, "jubaclassifier", config, "--state", b.TempDir())
+		defer servers[i].stop(b)
+	}
+	var ratios []float64
+	for turn := range turns {
+		var took [2]float64
+		for i, s := range servers {
+			c, before := s.dial(b), cpu(b, s.Process.Pid)
+			for _, params := range calls[turn*len(calls)/turns : (turn+1)*len(calls)/turns] {
+				if _, err := c.Call(b.Context(), "train", params); err != nil {
+					b.Fatal(err)
+				}
+			}
+			took[i] = cpu(b, s.Process.Pid).since(before).total().Seconds()
+		}
+		ratios = append(ratios, took[1]/took[0])
+	}
+	goal.Median(b, "CPU time of train in edition 3 / edition 2, "+what, ratios, limit)
+}
