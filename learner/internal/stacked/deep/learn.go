@@ -82,14 +82,14 @@ func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
 		return
 	}
 	p.Set(c, &in)
-	w.use(0)
-	for _, s := range p.signals {
-		if w.places[s.slot] == 0 {
+	if w.places == nil || !w.connect(p, layers.Current) {
+		for _, s := range p.signals {
 			w.use(s.slot)
 		}
+		w.connect(p, layers.Current)
 	}
 	w.output(slices.Max(c.Labels))
-	w.forward(p, c, layers.Current)
+	w.propagate(p, c, layers.Current)
 	if answer := p.Answer; c.Target != nil {
 		for i, y := range c.Target.Standardize(t.Target) {
 			answer[i] = clip(answer[i]-y, largestError)

@@ -92,19 +92,23 @@ func (p *Pass) Set(c *Context, in *Inputs) {
 		usualInputs      = 16 // beyond which all are scaled down
 	)
 	factor := min(1, math.Sqrt(usualInputs/float64(len(in.Numbers)+len(in.Categories))))
-	s := append(p.signals[:0], signal{0, 1})
-	for i, x := range in.Numbers {
+	n := len(in.Numbers)
+	s := slices.Grow(p.signals[:0], 1+3*n+len(in.Categories))[:1+3*n+len(in.Categories)]
+	s[0] = signal{0, 1}
+	for i, x := range in.Numbers { // the searches overlap without the logarithms between them
 		column := &c.Columns[in.Columns[i]]
 		rank, _ := column.Place(x)
-		knot, h := uint64(rank*knots), column.Hash
-		upper, stride := (rank*knots-float64(knot))*knotValue*factor, h>>32|1
-		z := clip(column.Log.Score(column.Squash(x)), furthest)
-		s = append(s, signal{uint16(h % valueSlots), float32(z * factor)},
-			signal{uint16(valueSlots + (h+knot*stride)%knotSlots), float32(knotValue*factor - upper)},
-			signal{uint16(valueSlots + (h+knot*stride+stride)%knotSlots), float32(upper)})
+		knot, h := int(rank*knots), column.Hash
+		upper, slot, stride := (rank*knots-float64(knot))*knotValue*factor, uint16(h)+uint16(knot)*uint16(h>>32|1), uint16(h>>32|1)
+		s[2+3*i] = signal{valueSlots + slot%knotSlots, float32(knotValue*factor - upper)}
+		s[3+3*i] = signal{valueSlots + (slot+stride)%knotSlots, float32(upper)}
 	}
-	for _, slot := range in.Categories {
-		s = append(s, signal{slot, float32(factor)})
+	for i, x := range in.Numbers {
+		column := &c.Columns[in.Columns[i]]
+		s[1+3*i] = signal{uint16(column.Hash % valueSlots), float32(clip(column.Log.Score(column.Squash(x)), furthest) * factor)}
+	}
+	for i, categories := 0, s[1+3*n:]; i < len(categories); i++ {
+		categories[i] = signal{in.Categories[i], float32(factor)}
 	}
 	p.signals = s
 }
@@ -145,14 +149,28 @@ var noOutput layers.Row
 
 // forward is Answer for any weights. Unused slots count as 0.
 func (w *weights) forward(p *Pass, c *Context, which int) {
+	w.connect(p, which)
+	w.propagate(p, c, which)
+}
+
+// connect sets the rows for the signals, and reports whether all have one.
+func (w *weights) connect(p *Pass, which int) bool {
 	inputs, count := slices.Grow(p.Inputs[:0], len(p.signals))[:len(p.signals)], 0
+	places, rows := (*[slots]uint16)(w.places), w.rows
 	for _, s := range p.signals {
-		if place := w.places[s.slot]; place != 0 {
-			inputs[count] = layers.Term{Row: &w.rows[place-1][which], X: s.x}
+		if place := places[s.slot%firstUnit]; place != 0 {
+			to := &inputs[count]
+			to.Row, to.X = &rows[place-1][which&1], s.x
 			count++
 		}
 	}
-	p.Inputs, p.Outputs = inputs[:count], p.Outputs[:0]
+	p.Inputs = inputs[:count]
+	return count == len(inputs)
+}
+
+// propagate sets the answer of a pass that is connected.
+func (w *weights) propagate(p *Pass, c *Context, which int) {
+	p.Outputs = p.Outputs[:0]
 	for _, label := range c.Labels {
 		r := &noOutput
 		if label < len(w.outputs) {

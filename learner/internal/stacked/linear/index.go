@@ -43,7 +43,7 @@ func (x *Index) slot(hash uint64) *slot {
 
 // Add adds a feature that is unknown, with the name key+infix+value, and returns its number.
 func (x *Index) Add(hash uint64, key, infix string, value []byte) uint32 {
-	x.names = append(append(x.names, key...), infix...)
+	x.names = append(append(roomy(x.names, len(key)+len(infix)+len(value)), key...), infix...)
 	x.push(hash, value)
 	id := uint32(len(x.hashes))
 	if 2*len(x.hashes) > len(x.slots) {
@@ -57,7 +57,15 @@ func (x *Index) Add(hash uint64, key, infix string, value []byte) uint32 {
 // push adds a feature that cannot be found before rehash, with the rest of its name.
 func (x *Index) push(hash uint64, name []byte) {
 	x.names = append(x.names, name...)
-	x.hashes, x.ends = append(x.hashes, hash), append(x.ends, uint64(len(x.names)))
+	x.hashes, x.ends = append(roomy(x.hashes, 1), hash), append(roomy(x.ends, 1), uint64(len(x.names)))
+}
+
+// roomy returns a list with room for n more elements. It doubles lists of a few megabytes, which append would copy often.
+func roomy[T any](list []T, n int) []T {
+	if cap(list)-len(list) >= n {
+		return list
+	}
+	return slices.Grow(list, n+min(len(list), 1<<20))
 }
 
 // rehash makes new slots, and reports whether all hashes are different.

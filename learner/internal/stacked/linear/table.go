@@ -45,7 +45,7 @@ const denseStep = 4
 // grow adds empty features until there are n.
 func (t *table) grow(n int) {
 	for len(t.rows) < n {
-		if t.rows = append(t.rows, row{}); t.wide {
+		if t.rows = append(roomy(t.rows, 1), row{}); t.wide {
 			t.spans = append(t.spans, span{})
 		}
 	}
@@ -157,7 +157,7 @@ func (t *table) resize(id, n uint32) []float32 {
 			t.compact()
 		}
 		at, size := len(t.cells), max(n, 2*s.n)
-		t.cells = slices.Grow(t.cells, int(size))[:at+int(size)]
+		t.cells = roomy(t.cells, int(size))[:at+int(size)]
 		copy(t.cells[at:], t.of(id))
 		t.garbage += int(s.cap)
 		s.at, s.cap = uint64(at), size

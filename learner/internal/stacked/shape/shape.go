@@ -56,8 +56,27 @@ func (s *Scale) Value(z float64) float64 { return s.Mean + z*s.Deviation }
 
 // Squash is linear for typical numbers, and logarithmic for larger ones.
 func (s *Shape) Squash(x float64) float64 {
-	return math.Copysign(math.Log(1+math.Abs(x)/s.bend), x)
+	return math.Copysign(logarithm(1+math.Abs(x)/s.bend), x)
 }
+
+// logarithm is math.Log for numbers from 1 on, to about 1e-10. It takes a third of the time.
+func logarithm(x float64) float64 {
+	bits := math.Float64bits(x)
+	step := &logSteps[bits>>(52-logBits)%uint64(len(logSteps))]
+	r := float64(math.Float64frombits(bits&(1<<52-1)|1023<<52)*step.inverse) - 1
+	return float64(float64(int(bits>>52)-1023)*math.Ln2) + step.log + float64(r*(1-float64(r*(0.5-float64(r*(1.0/3))))))
+}
+
+const logBits = 8
+
+// logSteps divide the numbers from 1 to 2 evenly.
+var logSteps = func() (steps [1 << logBits]struct{ inverse, log float64 }) {
+	for i := range steps {
+		x := 1 + float64(i)/float64(len(steps))
+		steps[i].inverse, steps[i].log = 1/x, math.Log(x)
+	}
+	return steps
+}()
 
 // Unsquash is the inverse of Squash, up to about 1e200.
 func (s *Shape) Unsquash(t float64) float64 {

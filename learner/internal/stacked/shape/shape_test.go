@@ -115,3 +115,11 @@ func TestMix(t *testing.T) {
 		t.Errorf("the tracker differs after it was read: %v", d.Err())
 	}
 }
+
+func TestLogarithm(t *testing.T) {
+	for x := 1.0; x < 1e200; x *= 1.0137 {
+		if got := logarithm(x); math.Abs(got-math.Log(x)) > 1e-10 {
+			t.Fatalf("the logarithm of %v is %v, want %v", x, got, math.Log(x))
+		}
+	}
+}

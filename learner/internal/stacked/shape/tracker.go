@@ -7,7 +7,7 @@ import (
 )
 
 // sampleSize is the number of values from which a shape is derived.
-const sampleSize = 1024
+const sampleSize = 512
 
 // Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities,
 // so the union of the nodes' samples, in any order, gives all of them the same one.
@@ -69,7 +69,7 @@ func (t *Tracker) Add(x float64, priority float32) Change {
 		return Unchanged
 	}
 	t.admit(entry{x, priority, true})
-	if t.admitted++; first || t.grown() || t.due() && t.stale() {
+	if t.admitted = min(t.admitted+1, sampleSize); first || t.grown() || t.due() && t.stale() {
 		t.rebuild(true)
 		return Refined
 	}
@@ -101,10 +101,10 @@ func (t *Tracker) grown() bool {
 	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == sampleSize)
 }
 
-// due reports whether enough of the sample is new to compare it with the shape. That takes time, so it is
-// rare while the latest numbers agree with the shape.
+// due reports whether enough of the sample is new to compare it with the shape. That takes time, and is
+// not necessary while the latest numbers agree with the shape.
 func (t *Tracker) due() bool {
-	return t.admitted >= sampleSize/2 || t.admitted >= sampleSize/16 && t.built == sampleSize && !t.watch.steady()
+	return t.admitted >= sampleSize/8 && t.built == sampleSize && !t.watch.steady()
 }
 
 // stale reports whether the rank of a cut is off by a twentieth. Smaller corrections would only disturb the weights.

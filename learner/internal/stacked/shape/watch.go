@@ -25,7 +25,7 @@ type watch struct {
 }
 
 // steady reports whether recent windows were as near to the shape as chance allows.
-func (w *watch) steady() bool { return w.calm && w.usualDistance < 0.15 }
+func (w *watch) steady() bool { return w.calm && w.usualDistance < 0.17 }
 
 // restart begins a window, because the bins have changed. It loses nothing if recent numbers are kept.
 func (w *watch) restart() {
