@@ -200,7 +200,7 @@ func estimates(t *testing.T, method string, rows []observation, learned int) flo
 func inProcess(t *testing.T, typ, method string) *client.Client {
 	t.Helper()
 	if method == "linear" {
-		return configured(t, typ, `{"edition": 2, "method": "adaptive", "parameter": {"linear": true}}`)
+		return configured(t, typ, `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}}`)
 	}
 	text, err := os.ReadFile(path.Join("../../docs/examples", typ, method+".json"))
 	if err != nil {

@@ -91,7 +91,7 @@ func TestFirstExamples(t *testing.T) {
 }
 
 func TestRatesOfCategories(t *testing.T) {
-	m, err := embedded.Open(embedded.Config{Type: "classifier", Text: `{"edition":2,"method":"adaptive","parameter":{"probabilities":true}}`})
+	m, err := embedded.Open(embedded.Config{Type: "classifier", Text: `{"edition":3,"method":"adaptive","parameter":{"probabilities":true}}`})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,7 +14,7 @@ func init() {
 	classifier, regression := engineOf("classifier"), engineOf("regression")
 	classifier.variant, classifier.configs = "starter", starters("classifier", classifier.configs[0])
 	regression.variant, regression.read = "starter", countColumns
-	regression.configs = starters("regression", `{"edition":2,"method":"adaptive","parameter":{"linear":true}}`)
+	regression.configs = starters("regression", `{"edition":2,"method":"adaptive"}`)
 	engines = append(engines, classifier, regression, recommender, weight, engine{
 		typ: "bandit", variant: "starter", configs: starters("bandit", `{"edition":2,"method":"adaptive",`+converter+`}`),
 		updates: []kind{

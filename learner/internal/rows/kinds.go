@@ -30,7 +30,7 @@ func (r *Reader) readValue(v *value, row *Row) error {
 			return v.notInVector()
 		}
 	case cell.Category, cell.Text, cell.Set:
-		if !k.guessed || k.kind != cell.Category {
+		if !k.guessed || k.kind == cell.Set {
 			return r.addString(v, row)
 		}
 	}
@@ -48,7 +48,7 @@ func (r *Reader) readValue(v *value, row *Row) error {
 			row.strings = append(row.strings, digits)
 			n.digits = int32(len(row.strings))
 		}
-		n.Coded = !k.Declared() && (k.kind == cell.Category || math.Abs(x) >= long && math.Abs(x) < 1<<64 || n.digits > 0)
+		n.Coded = !k.Declared() && (k.kind == cell.Category || k.kind == cell.Text || math.Abs(x) >= long && math.Abs(x) < 1<<64 || n.digits > 0)
 		r.numbers = append(r.numbers, n)
 	case isTime && (k.kind == cell.Time || !k.Declared()):
 		_, offset := when.Zone()

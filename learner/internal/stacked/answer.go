@@ -47,7 +47,7 @@ func (m *Model) answer(row *rows.Row, s *Scratch, learns bool) error {
 
 // handles reports whether the network learns the row of a scratch.
 func (m *Model) handles(s *Scratch) bool {
-	return m.network != nil && len(m.labels.names) <= deep.MaxLabels && s.features.inputs.Suits()
+	return m.network != nil && m.Labels() <= deep.MaxLabels && s.features.inputs.Suits()
 }
 
 // scoreLinear sets the answers of the linear models.
@@ -95,15 +95,15 @@ func (m *Model) blend(s *Scratch, all bool) {
 	s.Scores[0] = m.value(0, s.Scores[0])
 }
 
-// value converts the output of an expert to a target. It is at most a little beyond those that were seen.
+// value converts the output of an expert to a target.
 func (m *Model) value(expert int, output float64) float64 {
 	t := &m.target
 	y := t.Raw.Value(output)
 	if expert&logarithm != 0 {
 		y = t.Unsquash(t.Log.Value(output))
 	}
-	below, above := t.Gaps()
-	return min(max(y, t.Least-below), t.Most+above)
+	low, high := t.Range()
+	return min(max(y, low), high)
 }
 
 // Probabilities returns the softmax of the scores, which is valid until the scratch is used again.

@@ -14,17 +14,20 @@ import (
 // example is a row while it is learned.
 type example struct {
 	*rows.Row
-	weight   float64 // as a multiple of the usual one
-	loss     float64 // of its answer, from 0 to 2
-	priority float32 // of its numbers in samples
-	sampled  bool    // whether its values count as frequent ones in crowded columns
-	repeated bool    // whether it belongs to a further pass over the same rows
+	weight    float64 // as a multiple of the usual one
+	loss      float64 // of its answer, from 0 to 2
+	surprise  float64 // the same for the slowest expert, which unlike the stack does not become cautious
+	priority  float32 // of its numbers in samples
+	sampled   bool    // whether its values count as frequent ones in crowded columns
+	duplicate bool    // whether the experts have learned the same values before
+	repeated  bool    // whether it belongs to a further pass over the same rows
 }
 
-// example counts a row, whose label or target has a hash.
-func (m *Model) example(row *rows.Row, truth uint64) example {
-	print := layers.Scramble(row.Print + truth)
-	x := example{Row: row, weight: 1, repeated: m.repeats.add(print)}
+// example counts a row.
+func (m *Model) example(row *rows.Row) example {
+	print := layers.Scramble(row.Print)
+	x := example{Row: row, weight: 1}
+	x.duplicate, x.repeated = m.repeats.add(print)
 	random := layers.Scramble(print + uint64(m.rows()))
 	x.priority, x.sampled = shape.Priority(m.rows(), random), random%crowdedSample == 0
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
@@ -37,15 +40,15 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
-	x, right := m.example(row, rows.Hash(0, label)), m.Find(label)
+	x, right := m.example(row), m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
 	if current && m.Labels() > 1 {
+		s.p = append(s.p[:0], s.answers[s.slowest()]...)
+		deep.Softmax(s.p)
+		x.surprise = brier(s.p, right)
 		p := s.Probabilities()
-		x.loss = 1 - 2*p[right]
-		for _, q := range p {
-			x.loss += q * q
-		}
-		if !x.repeated {
+		x.loss = brier(p, right)
+		if !x.duplicate {
 			m.stack.learnLabel(&s.answers, p, right, x.weight, m.rows())
 		}
 	}
@@ -65,13 +68,32 @@ func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 	m.finish(&x, s, deep.Truth{Label: labels[right]})
 }
 
+// slowest returns the expert that shows a sudden change best: averaged weights, of the network if it has answered.
+func (s *Scratch) slowest() int {
+	if s.consulted {
+		return networked + averaged
+	}
+	return averaged
+}
+
+// brier returns the squared error of some probabilities.
+func brier(p []float64, right int) float64 {
+	loss := 1 - 2*p[right]
+	for _, x := range p {
+		loss += x * x
+	}
+	return loss
+}
+
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
-	x, t := m.example(row, math.Float64bits(y)), &m.target
+	x, t := m.example(row), &m.target
 	bin := 0
 	if t.Cuts() > 0 {
-		off := t.Standardize(y)[0] - t.Raw.Score(s.Scores[0])
-		if x.loss = min(off*off, 2); !x.repeated && t.Raw.Deviation > 0 {
+		z := t.Standardize(y)[0]
+		off, missed := z-t.Raw.Score(s.Scores[0]), z-s.outputs[s.slowest()]
+		x.surprise = min(missed*missed, 2)
+		if x.loss = min(off*off, 2); !x.duplicate && t.Raw.Deviation > 0 {
 			m.stack.learnValue(&s.answers, off, x.weight, max(m.rows(), 1))
 		}
 		_, bin = t.Place(y)
@@ -84,7 +106,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 		m.scoreLinear(s)
 	}
 	for model, target := range t.Standardize(y) {
-		m.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], furthest), x.weight, m.clock())
+		m.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], shape.LargestError), x.weight, m.clock())
 	}
 	m.finish(&x, s, deep.Truth{Target: y})
 }
@@ -145,7 +167,9 @@ func (m *Model) observeCell(v *rows.Cell, x *example) shape.Change {
 		m.report(c, v.Key)
 	case v.Kind == cell.Vector:
 		c.shortest, c.longest = min(c.shortest, float64(v.To-v.From)), max(c.longest, float64(v.To-v.From))
-		return t.shape(c, v.Key.Name).Add(v.Length, x.priority)
+		tracker := t.shape(c, v.Key.Name)
+		_, bin := tracker.Place(v.Length)
+		return tracker.Follow(v.Length, x.priority, min(bin, tracker.Cuts()), x.loss)
 	}
 	return shape.Unchanged
 }
@@ -159,17 +183,18 @@ func (m *Model) report(c *column, key *rows.Key) {
 	c.reported = true
 }
 
-// forget drops the rows that the network replays, because the data have suddenly changed.
+// forget drops the rows that the network replays, and most of what the stack has seen, because the data
+// have suddenly changed.
 func (m *Model) forget() {
-	if m.network != nil {
+	if m.stack.fade(0.05); m.network != nil {
 		m.network.Forget()
 	}
 }
 
 // finish gives a row to the network.
 func (m *Model) finish(x *example, s *Scratch, truth deep.Truth) {
-	if m.network != nil && !x.repeated {
-		if m.surprise.add(x.loss) {
+	if !x.repeated {
+		if m.surprise.add(x.surprise) {
 			m.forget()
 		}
 		if s.context, truth.Weight = m.context(), x.weight; m.handles(s) {
@@ -177,50 +202,4 @@ func (m *Model) finish(x *example, s *Scratch, truth deep.Truth) {
 		}
 	}
 	m.settled = uint32(m.linear.Index().Len())
-}
-
-// surprise detects a sudden change by two running means of the loss.
-type surprise struct{ rows, lately, usually float64 }
-
-// add reports whether the answers have suddenly become worse.
-func (w *surprise) add(loss float64) bool {
-	const rise = 0.5
-	w.rows++
-	w.lately += (loss - w.lately) / min(w.rows, 50)
-	w.usually += (loss - w.usually) / min(w.rows, 1000)
-	if w.lately <= w.usually+rise {
-		return false
-	}
-	w.usually = w.lately
-	return true
-}
-
-// repeats detects further passes over the same rows. The experts know their answers, so the stack would
-// take them for infallible.
-type repeats struct {
-	prints      []uint32 // of recent rows, by their lowest bits
-	streak      uint64   // how many of the latest rows were among them
-	rows, fresh uint64   // all others, and those that were not among them
-}
-
-const (
-	recentPrints = 1 << 14
-	chance       = 8 // rows that may repeat by chance
-)
-
-// add reports whether a row belongs to a further pass: many in a row were known, although rows are mostly different.
-func (r *repeats) add(print uint64) bool {
-	if len(r.prints) == 0 {
-		r.prints = make([]uint32, recentPrints)
-	}
-	slot, tag := &r.prints[print%recentPrints], uint32(print>>32)|1
-	if r.streak++; *slot != tag {
-		*slot, r.streak = tag, 0
-		r.fresh++
-	}
-	if r.streak >= chance && 2*r.fresh >= r.rows {
-		return true
-	}
-	r.rows++
-	return false
 }

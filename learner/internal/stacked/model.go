@@ -176,7 +176,7 @@ func (m *Model) DeleteLabel(label []byte) bool {
 // Settle lets the network learn its latest rows some more times, because no others will come. One that has
 // not proved better than the linear model would only learn their noise.
 func (m *Model) Settle() {
-	if m.network != nil && m.stack.networkShare() > 0.5 && len(m.labels.names) <= deep.MaxLabels {
+	if m.network != nil && m.stack.networkShare() > 0.5 && m.Labels() <= deep.MaxLabels {
 		m.network.Settle(new(m.context()))
 	}
 }

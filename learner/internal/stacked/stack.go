@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -90,6 +91,24 @@ func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]f
 		}
 		s.shares[k] = min(max(rest/(max(s.curvature[k][k], 0)+1), 0), s.limit)
 	}
+	// Rows that cannot be predicted, as while a column is missing, must not erase the ranking of answers.
+	lacking := 0.1
+	for _, k := range s.members {
+		lacking -= s.shares[k]
+	}
+	for i := 0; i < len(s.members) && lacking > 0; i++ {
+		s.shares[s.members[i]] += lacking / float64(len(s.members))
+	}
+}
+
+// fade keeps only a share of the past.
+func (s *stack) fade(keep float64) {
+	for k := range experts {
+		s.pull[k] *= keep
+		for j := range experts {
+			s.curvature[k][j] *= keep
+		}
+	}
 }
 
 // learnLabel learns from the experts' logits, and the probabilities of their blend.
@@ -125,8 +144,9 @@ func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, 
 // learnValue learns from the experts' standardized values, whose blend was off below the target.
 func (s *stack) learnValue(answers *[experts][]float64, off, weight, rows float64) {
 	const furthest = 5 // times the usual error, beyond which the loss is linear
-	s.noise += (min(off*off, furthest*furthest*s.noise+1e-3) - s.noise) / min(rows, 1000)
-	weight *= min(1, furthest*math.Sqrt(s.noise)/(math.Abs(off)+1e-9)) / (s.noise + 1e-6)
+	limit := max(furthest*math.Sqrt(s.noise), shape.LargestError)
+	s.noise += (min(off*off, limit*limit+1e-3) - s.noise) / min(rows, 1000)
+	weight *= min(1, limit/(math.Abs(off)+1e-9)) / (s.noise + 1e-6)
 	var gradient [experts]float64
 	var curvature [experts][experts]float64
 	for _, k := range s.members {

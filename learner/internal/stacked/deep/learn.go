@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/internal/fastexp"
 	"github.com/jubatus/jubatus-go/learner/internal/layers"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
 )
 
 const (
@@ -72,10 +73,7 @@ func (n *Network) train(p *Pass, c *Context) {
 
 // step makes one step of gradient descent with a row of a ring.
 func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
-	const (
-		sure         = 0.998 // the probability of the right label from which on there is nothing to learn
-		largestError = 3     // in standard deviations
-	)
+	const sure = 0.998 // the probability of the right label from which on there is nothing to learn
 	t, in := &r.examples[row].Truth, r.inputs(row)
 	right := slices.Index(c.Labels, t.Label)
 	if right < 0 {
@@ -92,7 +90,7 @@ func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
 	w.propagate(p, c, layers.Current)
 	if answer := p.Answer; c.Target != nil {
 		for i, y := range c.Target.Standardize(t.Target) {
-			answer[i] = clip(answer[i]-y, largestError)
+			answer[i] = clip(answer[i]-y, shape.LargestError)
 		}
 		p.Backward((answer[0]*answer[0] + answer[1]*answer[1]) / 2)
 	} else if Softmax(answer); answer[right] < sure {

@@ -109,7 +109,7 @@ func (r *ring) append(b []byte) []byte {
 }
 
 // MaxWeight limits the weight of a row, as a multiple of the usual one.
-const MaxWeight = 1e4
+const MaxWeight = 1e3
 
 // readRing reads what append wrote.
 func readRing(d *mpack.Decoder, c *Context) (r ring) {

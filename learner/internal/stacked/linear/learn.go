@@ -47,7 +47,7 @@ func (m *Models) LearnValue(model int, v *Vector, off, weight, clock float64) {
 	m.begin(model, v)
 	t := &m.tables[model]
 	if total := v.pace(t, weight*off*off, prior); total > 0 {
-		step := off * -math.Expm1(-valueRate*weight*total) / total
+		step := off * min(weight*-math.Expm1(-valueRate*total), 1) / total
 		fastest.move(t.rows, v.IDs, v.gains, v.rates, float32(step), float32(step*clock))
 	}
 }
@@ -62,7 +62,7 @@ func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, wei
 	}
 	if !t.wide {
 		total := v.pace(t, weight*missed*missed, 4*prior)
-		step := float64(2*labels[right]-1) * weight * missed / (1 + weight*total*missed*p[right])
+		step := float64(2*labels[right]-1) * weigh(missed/(1+total*missed*p[right]), weight, total)
 		fastest.move(t.rows, v.IDs, v.gains, v.rates, float32(step), float32(step*clock))
 		return
 	}
@@ -71,7 +71,7 @@ func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, wei
 		square += x * x
 	}
 	// With many labels, each is right so rarely that it needs longer steps.
-	rate := weight * min(max(float64(len(p))/32, 1), 8)
+	rate := min(max(float64(len(p))/32, 1), 8)
 	total, steps := v.pace(t, weight*max(square, 0), prior), v.zeros(m.labels)
 	v.likely = v.likely[:0]
 	for i, x := range p {
@@ -80,7 +80,7 @@ func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, wei
 			gradient++
 		}
 		if gradient*gradient > 1e-14 {
-			step := rate * gradient / (1 + rate*total*x*(1-x))
+			step := weigh(rate*gradient/(1+rate*total*x*(1-x)), weight, total)
 			steps[2*labels[i]], steps[2*labels[i]+1] = float32(step), float32(step*clock)
 		}
 		if i == right || x >= likely {
@@ -89,6 +89,16 @@ func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, wei
 	}
 	fastest.move(t.rows, v.IDs, v.gains, v.rates, 0, 0)
 	t.move(v, steps, m.labels)
+}
+
+// weigh multiplies a step by a weight. Damping heavy rows more than others would bias the odds, so only
+// what a weight adds to the change of a score is limited.
+func weigh(step, weight, total float64) float64 {
+	const largest = 3
+	if weight <= 1 {
+		return step * weight
+	}
+	return step + math.Copysign(min(math.Abs(step)*(weight-1), largest/total), step)
 }
 
 // move takes steps by label in a wide table: for the labels that have cells, and for the likely ones.

@@ -37,7 +37,7 @@ func (d *Diff) Add(other Diff) {
 		d.rebuilt, d.least, d.most = d.rebuilt || other.rebuilt, min(d.least, other.least), max(d.most, other.most)
 		d.entries = append(d.entries, other.entries...)
 		slices.SortFunc(d.entries, compareEntries)
-		d.entries = d.entries[:min(len(d.entries), sampleSize)]
+		d.entries = d.entries[:min(len(d.entries), targetSample)]
 	}
 }
 
@@ -89,7 +89,7 @@ func appendEntries(b []byte, entries []entry) []byte {
 func readEntries(d *mpack.Decoder) (entries []entry) {
 	d.ArrayOf(3)
 	values, priorities := flat.Within[float64](d, limit), flat.Within[float32](d, 1e20)
-	if !flat.Require(d, len(values) == len(priorities) && len(values) <= sampleSize) {
+	if !flat.Require(d, len(values) == len(priorities) && len(values) <= targetSample) {
 		return nil
 	}
 	entries = make([]entry, len(values))
@@ -182,7 +182,7 @@ func (t *Tracker) Read(d *mpack.Decoder) {
 		w.n += int(n)
 	}
 	t.sample, w.recent = readEntries(d), readEntries(d)
-	if flat.Require(d, t.bend >= 1e-100 && len(t.sample) > 0 && w.n < window && len(w.recent) <= w.n &&
+	if flat.Require(d, t.bend >= 1e-100 && len(t.sample) > 0 && len(t.sample) <= t.size() && w.n < window && len(w.recent) <= w.n &&
 		slices.IsSortedFunc(t.sample, compareEntries)) {
 		t.threshold = t.sample[len(t.sample)-1].priority
 	}

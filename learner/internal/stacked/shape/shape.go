@@ -86,14 +86,6 @@ func (s *Shape) Unsquash(t float64) float64 {
 // Cuts returns the number of different quantiles, which is 0 for the zero value.
 func (s *Shape) Cuts() int { return s.used }
 
-// Gaps returns the distances between the two lowest quantiles, and between the two highest.
-func (s *Shape) Gaps() (low, high float64) {
-	if s.used < 2 {
-		return 0, 0
-	}
-	return s.cuts[1].at - s.cuts[0].at, s.cuts[s.used-1].at - s.cuts[s.used-2].at
-}
-
 // Place returns about the share of the numbers that are below x, and the number of cuts that are not above it.
 func (s *Shape) Place(x float64) (rank float64, bin int) {
 	key, i := keyOf(x), uint64(0)
@@ -192,7 +184,8 @@ func (s *Shape) interpolate() {
 const noFence = 1e200
 
 // fence sets the fences at four times the distance of the outer deciles from these, after Squash. They
-// are wider if that would exclude more than about a hundredth of the values on a side.
+// are wider if that would exclude more than about a hundredth of the values on a side, or a
+// thousandth of the targets.
 func (s *Shape) fence(d *distribution, targets bool) {
 	const few = 12 // values, which say little about the range of others
 	s.Low, s.High = -noFence, noFence
@@ -205,11 +198,11 @@ func (s *Shape) fence(d *distribution, targets bool) {
 		return
 	}
 	a, b := s.Squash(low), s.Squash(high)
-	outer, least, most := d.distinct, a, b
+	outer, k, least, most := d.distinct, 2+n/100, a, b
 	if targets {
-		outer = d.sorted
+		outer, k = d.sorted, 2+len(d.sorted)/2000
 	}
-	if k := 2 + len(outer)/100; len(outer) >= few {
+	if len(outer) >= few {
 		least, most = s.Squash(outer[k]), s.Squash(outer[len(outer)-1-k])
 	}
 	s.Low, s.High = min(s.Unsquash(min(a-4*(b-a), least-(b-least)/2)), low), max(s.Unsquash(max(b+4*(b-a), most+(most-a)/2)), high)
@@ -228,6 +221,10 @@ func scaleOf(sorted []float64, f func(float64) float64) Scale {
 	}
 	return newScale(mean, math.Sqrt(squares/float64(len(sorted))))
 }
+
+// LargestError limits the errors of standardized targets. A lower limit would make models underestimate
+// rare large ones, such as insurance claims.
+const LargestError = 20
 
 // Standardize returns a target within the fences in the scales Raw and Log.
 func (s *Shape) Standardize(y float64) [2]float64 {

@@ -6,8 +6,15 @@ import (
 	"slices"
 )
 
-// sampleSize is the number of values from which a shape is derived.
-const sampleSize = 512
+// The number of values from which a shape is derived. Rare large targets matter, so they must be among them.
+const inputSample, targetSample = 512, 4096
+
+func (t *Tracker) size() int {
+	if t.Targets {
+		return targetSample
+	}
+	return inputSample
+}
 
 // Tracker keeps the shape of a column up to date. Its sample has the values with the lowest priorities,
 // so the union of the nodes' samples, in any order, gives all of them the same one.
@@ -45,6 +52,22 @@ func Priority(rows float64, random uint64) float32 {
 
 const horizon = 1 << 16 // rows
 
+// Range returns the numbers that can be expected: up to one distance of cuts beyond those that were seen,
+// but not with another sign.
+func (t *Tracker) Range() (low, high float64) {
+	if t.used < 2 {
+		return t.Least, t.Most
+	}
+	low, high = t.Least-(t.cuts[1].at-t.cuts[0].at), t.Most+(t.cuts[t.used-1].at-t.cuts[t.used-2].at)
+	if low < 0 && t.Least >= 0 {
+		low = 0
+	}
+	if high > 0 && t.Most <= 0 {
+		high = 0
+	}
+	return low, high
+}
+
 // Change is what a number has done to a shape.
 type Change uint8
 
@@ -65,11 +88,11 @@ func (t *Tracker) Add(x float64, priority float32) Change {
 	first := t.used == 1 && keyOf(x) != t.keys[0] // the first other number of a constant column must not be missed
 	if first {
 		priority = min(priority, t.sample[0].priority)
-	} else if len(t.sample) == sampleSize && priority >= t.threshold {
+	} else if len(t.sample) == t.size() && priority >= t.threshold {
 		return Unchanged
 	}
 	t.admit(entry{x, priority, true})
-	if t.admitted = min(t.admitted+1, sampleSize); first || t.grown() || t.due() && t.stale() {
+	if t.admitted = min(t.admitted+1, t.size()); first || t.grown() || t.due() && t.stale() {
 		t.rebuild(true)
 		return Refined
 	}
@@ -90,21 +113,21 @@ func (t *Tracker) find(e entry) (index int, found bool) {
 }
 
 func (t *Tracker) admit(e entry) {
-	if i, found := t.find(e); !found && i < sampleSize {
-		t.sample = slices.Insert(t.sample[:min(len(t.sample), sampleSize-1)], i, e)
+	if i, found := t.find(e); !found && i < t.size() {
+		t.sample = slices.Insert(t.sample[:min(len(t.sample), t.size()-1)], i, e)
 		t.threshold = t.sample[len(t.sample)-1].priority
 	}
 }
 
 // grown reports whether the sample has grown by a tenth, or has become full.
 func (t *Tracker) grown() bool {
-	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == sampleSize)
+	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == t.size())
 }
 
 // due reports whether enough of the sample is new to compare it with the shape. That takes time, and is
 // not necessary while the latest numbers agree with the shape.
 func (t *Tracker) due() bool {
-	return t.admitted >= sampleSize/8 && t.built == sampleSize && !t.watch.steady()
+	return t.admitted >= inputSample/8 && t.built >= inputSample && !t.watch.steady()
 }
 
 // stale reports whether the rank of a cut is off by a twentieth. Smaller corrections would only disturb the weights.

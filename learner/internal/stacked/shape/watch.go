@@ -91,7 +91,7 @@ func (s *Shape) distance(bins *[cuts + 2]uint16) float64 {
 
 // varied reports whether numbers are measurements rather than a few levels, such as the current year.
 func varied(entries []entry) bool {
-	const levels = 8
+	const levels = 3
 	var seen []float64
 	for _, e := range entries {
 		if !slices.Contains(seen, e.value) {

@@ -1,0 +1,50 @@
+package stacked
+
+// This file has what a node notices about its latest rows.
+
+// surprise detects a sudden change by two running means of the loss.
+type surprise struct{ rows, lately, usually float64 }
+
+// add reports whether the answers have suddenly become worse.
+func (w *surprise) add(loss float64) bool {
+	const rise = 0.5
+	w.rows++
+	w.lately += (loss - w.lately) / min(w.rows, 50)
+	w.usually += (loss - w.usually) / min(w.rows, 1000)
+	if w.lately <= w.usually+rise {
+		return false
+	}
+	w.usually = w.lately
+	return true
+}
+
+// repeats detects rows that were learned before. The experts know their answers, so the stack would take
+// them for infallible.
+type repeats struct {
+	prints      []uint32 // of recent rows, by their lowest bits
+	streak      uint64   // how many of the latest rows were among them
+	rows, fresh uint64   // all others, and those that were not among them
+}
+
+const (
+	recentPrints = 1 << 14
+	chance       = 8 // rows that may repeat by chance
+)
+
+// add reports whether a row is known although many are not, and whether it belongs to a further pass: many in
+// a row were known, although rows are mostly different.
+func (r *repeats) add(print uint64) (duplicate, pass bool) {
+	if len(r.prints) == 0 {
+		r.prints = make([]uint32, recentPrints)
+	}
+	slot, tag := &r.prints[print%recentPrints], uint32(print>>32)|1
+	if r.streak++; *slot != tag {
+		*slot, r.streak = tag, 0
+		r.fresh++
+	}
+	if r.streak >= chance && 2*r.fresh >= r.rows {
+		return true, true
+	}
+	r.rows++
+	return r.streak > 0 && 5*r.fresh >= r.rows, false
+}
