@@ -31,8 +31,9 @@ const (
 	chance       = 8 // rows that may repeat by chance
 )
 
-// add reports whether a row is known although many are not, and whether it belongs to a further pass: many in
-// a row were known, although rows are mostly different.
+// add reports whether a row is a duplicate: it is known, like a fifth to four fifths of all rows. Fewer do
+// little harm, and with more, queries will be known, too. It also reports whether the row belongs to a
+// further pass: many in a row were known, although rows are mostly different.
 func (r *repeats) add(print uint64) (duplicate, pass bool) {
 	if len(r.prints) == 0 {
 		r.prints = make([]uint32, recentPrints)
@@ -46,5 +47,5 @@ func (r *repeats) add(print uint64) (duplicate, pass bool) {
 		return true, true
 	}
 	r.rows++
-	return r.streak > 0 && 5*r.fresh >= r.rows, false
+	return r.streak > 0 && 5*r.fresh >= r.rows && 5*r.fresh <= 4*r.rows, false
 }
