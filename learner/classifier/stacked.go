@@ -77,10 +77,12 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 
 // train learns an example, and evaluates the earlier answer to it, or the present one if that is nil.
 func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, earlier *evaluation.Answer) error {
-	if e.unlearner != nil && !e.unlearner.CanTouch(label) {
-		return unlearner.Full("label", label)
-	}
 	if e.unlearner != nil {
+		if !e.unlearner.CanTouch(label) {
+			return unlearner.Full("label", label)
+		} else if err := e.model.Check(row); err != nil { // before another label is evicted
+			return err
+		}
 		e.unlearner.Touch(label)
 	}
 	if err := e.model.Begin(row, s); err != nil {
@@ -174,7 +176,7 @@ func (e *stackedEngine) setLabel(label []byte) (isNew bool, err error) {
 // forget removes a label and reports whether it existed.
 func (e *stackedEngine) forget(label []byte) bool {
 	ok := e.model.DeleteLabel(label)
-	return e.counts.Delete(label) && ok
+	return e.counts.Delete(label) || ok
 }
 
 func (e *stackedEngine) deleteLabel(label []byte) (existed bool, err error) {

@@ -57,7 +57,11 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 
 // train learns an example. It evaluates an earlier estimate, or the present one if that is NaN, and returns it.
 func (e *stackedEngine) train(target, estimate float64, row *rows.Row, s *stacked.Scratch) (float64, error) {
-	if err := e.model.Begin(row, s); err != nil {
+	answer := e.model.Begin
+	if row.Weight == 0 {
+		answer = e.model.Ask
+	}
+	if err := answer(row, s); err != nil {
 		return 0, err
 	}
 	if math.IsNaN(estimate) {

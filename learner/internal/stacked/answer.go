@@ -24,6 +24,9 @@ type Scratch struct {
 	p         []float64
 }
 
+// Check returns the error that Ask or Begin would.
+func (m *Model) Check(row *rows.Row) error { return m.catalog.resolve(row) }
+
 // Ask answers a row. It fails if a vector does not fit its column.
 func (m *Model) Ask(row *rows.Row, s *Scratch) error { return m.answer(row, s, false) }
 

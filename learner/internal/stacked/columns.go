@@ -215,26 +215,38 @@ func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bo
 	}
 }
 
-// resolve gives the values of a row the readings that depend on what the model has learned. It fails if
+// resolve gives the arrays of a row the readings that depend on what the model has learned. It fails if
 // a vector does not fit its column.
 func (t *catalog) resolve(row *rows.Row) error {
+	var open map[*rows.Key]*rows.Cell // the ambiguous sets
 	for i := range row.Cells {
-		switch x := &row.Cells[i]; {
-		case x.Kind == cell.Vector:
+		if x := &row.Cells[i]; x.Kind == cell.Vector {
 			if err := t.check(x); err != nil {
 				return err
 			}
-		case x.Ambiguous:
-			x.Ambiguous = false
-			isElement := func(n rows.Number) bool { return n.Key.Array == x.Key && n.Key != x.Key }
-			first := slices.IndexFunc(row.Numbers, isElement)
-			if c := t.find(x.Key); c != nil && c.tally[cell.Set] > 0 || first < 0 || x.Quoted && t.find(row.Numbers[first].Key) == nil {
-				row.Numbers = slices.DeleteFunc(row.Numbers, isElement)
-			} else {
-				x.Kind, x.To = cell.Unknown, x.From
+		} else if x.Ambiguous {
+			if open == nil {
+				open = map[*rows.Key]*rows.Cell{}
 			}
+			open[x.Key] = x
 		}
 	}
+	if open == nil {
+		return nil
+	}
+	row.Numbers = slices.DeleteFunc(row.Numbers, func(n rows.Number) bool {
+		set := open[n.Key.Array]
+		if set == nil || n.Key == set.Key {
+			return false
+		}
+		if set.Ambiguous { // the first element decides
+			c := t.find(set.Key)
+			if set.Ambiguous = false; !(c != nil && c.tally[cell.Set] > 0 || set.Quoted && t.find(n.Key) == nil) {
+				set.Kind, set.To = cell.Unknown, set.From
+			}
+		}
+		return set.Kind == cell.Set
+	})
 	return nil
 }
 
@@ -254,7 +266,7 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 	for _, key := range keys {
 		var c column
 		if i, ok := t.numbers[key]; ok {
-			c = t.columns[i]
+			c.tally, c.extent = t.columns[i].tally, t.columns[i].extent
 		}
 		kind, declared := c.kind(), false
 		if d := declarations[key]; d != nil {

@@ -23,11 +23,11 @@ type example struct {
 	repeated  bool    // whether it belongs to a further pass over the same rows
 }
 
-// example counts a row.
-func (m *Model) example(row *rows.Row) example {
+// example counts a row, whose label or target has a hash.
+func (m *Model) example(row *rows.Row, truth uint64) example {
 	print := layers.Scramble(row.Print)
 	x := example{Row: row, weight: 1}
-	x.duplicate, x.repeated = m.repeats.add(print)
+	x.duplicate, x.repeated = m.repeats.add(print, layers.Scramble(truth))
 	random := layers.Scramble(print + uint64(m.rows()))
 	x.priority, x.sampled = shape.Priority(m.rows(), random), random%crowdedSample == 0
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
@@ -40,7 +40,7 @@ func (m *Model) example(row *rows.Row) example {
 
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
-	x, right := m.example(row), m.Find(label)
+	x, right := m.example(row, rows.Hash(0, label)), m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
 	if current && m.Labels() > 1 {
 		s.p = append(s.p[:0], s.answers[s.slowest()]...)
@@ -87,7 +87,7 @@ func brier(p []float64, right int) float64 {
 
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
-	x, t := m.example(row), &m.target
+	x, t := m.example(row, math.Float64bits(y)), &m.target
 	bin := 0
 	if t.Cuts() > 0 {
 		z := t.Standardize(y)[0]

@@ -82,7 +82,7 @@ func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettle
 
 // Diff implements engine.Mixable.
 func (m *Model) Diff(b []byte) []byte {
-	m.waiting, m.totals.sent = true, m.totals.all
+	m.waiting, m.deleted, m.totals.sent = true, nil, m.totals.all
 	x := diff{version: m.version, totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
 	if add(x.totals[:], m.totals.common[:], -1); x.totals[rowsAt] > 0 {
 		x.target = m.target.Diff()
@@ -154,7 +154,7 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 	if m.network != nil {
 		m.network.Put(result.network, numbers, included)
 	}
-	m.settled, m.waiting = uint32(m.linear.Index().Len()), false
+	m.settled, m.waiting, m.deleted = uint32(m.linear.Index().Len()), false, nil
 	m.version++
 	return true, nil
 }
@@ -173,7 +173,7 @@ func (m *Model) admit(other *labels) []int {
 		admitted = m.options.Admit(names)
 	}
 	return other.translate(func(name []byte) int {
-		if !admitted(name) {
+		if !admitted(name) || slices.Contains(m.deleted, string(name)) && m.Find(name) < 0 {
 			return -1
 		}
 		place := m.AddLabel(name)

@@ -67,7 +67,8 @@ type Model struct {
 	state
 
 	version uint64
-	waiting bool // whether the next result of a MIX has the last diff
+	waiting bool     // whether the next result of a MIX has the last diff
+	deleted []string // the labels that the last diff had, but the model has no longer
 }
 
 // state is all that a model has learned, except for the frequent values.
@@ -169,7 +170,9 @@ func (m *Model) DeleteLabel(label []byte) bool {
 	if m.linear.DeleteLabel(m.labels.order[place]); m.network != nil {
 		m.network.DeleteLabel(m.labels.order[place])
 	}
-	m.labels.remove(place)
+	if m.labels.remove(place); m.waiting {
+		m.deleted = append(m.deleted, string(label))
+	}
 	return true
 }
 

@@ -105,7 +105,7 @@ func (f *features) addNumbers() {
 		mostFeatures   = 5   // of a number
 	)
 	m, p, v := f.model, &f.pairs, &f.vectors[0]
-	value, limit, rows := numberValue*min(1, math.Sqrt(usualNumbers*m.rows()/m.totals.all[numbersAt])), float64(furthest), m.rows()
+	value, limit, rows := numberValue*min(1, math.Sqrt(usualNumbers*max(m.rows(), 1)/max(m.totals.all[numbersAt], 1))), float64(furthest), m.rows()
 	if m.regression {
 		limit = furthestAmount
 	}

@@ -34,18 +34,22 @@ const (
 // add reports whether a row is a duplicate: it is known, like a fifth to four fifths of all rows. Fewer do
 // little harm, and with more, queries will be known, too. It also reports whether the row belongs to a
 // further pass: many in a row were known, although rows are mostly different.
-func (r *repeats) add(print uint64) (duplicate, pass bool) {
+// A pass has the same labels or targets, of which truth is a hash. After many passes, rows count again.
+func (r *repeats) add(print, truth uint64) (duplicate, pass bool) {
+	const truthBits, passes = 0xff, 16
 	if len(r.prints) == 0 {
 		r.prints = make([]uint32, recentPrints)
 	}
-	slot, tag := &r.prints[print%recentPrints], uint32(print>>32)|1
+	slot, tag := &r.prints[print%recentPrints], uint32(print>>32)&^truthBits|uint32(truth)&truthBits
+	known := *slot&^truthBits == tag&^truthBits
 	if r.streak++; *slot != tag {
 		*slot, r.streak = tag, 0
+	}
+	if !known {
 		r.fresh++
 	}
-	if r.streak >= chance && 2*r.fresh >= r.rows {
-		return true, true
+	if pass = r.streak >= chance && 2*r.fresh >= r.rows; !pass || r.streak%passes == 0 {
+		r.rows++
 	}
-	r.rows++
-	return r.streak > 0 && 5*r.fresh >= r.rows && 5*r.fresh <= 4*r.rows, false
+	return pass || known && 5*r.fresh >= r.rows && 5*r.fresh <= 4*r.rows, pass
 }

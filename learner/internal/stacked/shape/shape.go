@@ -98,6 +98,9 @@ func (s *Shape) Place(x float64) (rank float64, bin int) {
 	i += 2 &^ uint64((key-s.keys[(i+2)%cuts])>>63)
 	i += 1 &^ uint64((key-s.keys[(i+1)%cuts])>>63)
 	c := &s.cuts[i%cuts]
+	if x <= c.at { // keys lack the last bit
+		return c.rank, int(i) + 1
+	}
 	return c.rank + (x-c.at)*c.slope, int(i) + 1
 }
 
