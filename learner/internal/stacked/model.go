@@ -194,7 +194,11 @@ func (m *Model) Status(set func(key, value string)) {
 	set("storage", "adaptive")
 	set("num_features", strconv.Itoa(m.linear.Index().Len()))
 	set("num_weights", strconv.Itoa(m.linear.Size()))
-	set("num_classes", strconv.Itoa(max(m.Labels(), m.models()-1)))
+	classes := m.Labels()
+	if m.regression && m.rows() > 0 {
+		classes = 1 // as with the other linear methods
+	}
+	set("num_classes", strconv.Itoa(classes))
 	set("num_columns", strconv.Itoa(len(m.catalog.columns)))
 	set("max_columns", strconv.Itoa(cell.MaxColumns))
 	if m.options.Shared {
