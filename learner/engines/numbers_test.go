@@ -276,8 +276,8 @@ func TestNumbersDoNoHarm(t *testing.T) {
 					converter = standardNumbers
 				}
 				cfg := configuration(t, path, converter)
-				if typ == "clustering" && converter == standardNumbers && !strings.Contains(path, "adaptive") { // which edition 2 refuses
-					cfg = strings.Replace(cfg, `"edition":2`, `"edition":1`, 1)
+				if typ == "clustering" && converter == standardNumbers && !strings.Contains(path, "adaptive") { // which later editions refuse
+					cfg = strings.Replace(cfg, `"edition":3`, `"edition":1`, 1)
 				}
 				any := rapid.OneOf(rapid.SampledFrom(extremes), rapid.Float64())
 				n, d := any.Draw(rt, "n"), datum("x", any.Draw(rt, "x"), "y", any.Draw(rt, "y"))
