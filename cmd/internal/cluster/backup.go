@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
@@ -33,6 +34,7 @@ func (r *run) backup() error {
 	if err != nil {
 		return err
 	}
+	r.divert(file)
 	saveModels := func(to *backup.Writer) error {
 		return r.withServers(func(s *backup.Servers) error { return s.Save(r.ctx, to, named, r.out) })
 	}
@@ -43,11 +45,40 @@ func (r *run) backup() error {
 	if r.external(r.look()) {
 		saveDatabase = r.exportDatabase
 	}
-	if err := backup.Save(file, saveDatabase, saveModels); err != nil {
+	if err := stream.Write(r.ctx, file, func(path string) error { return backup.Save(path, saveDatabase, saveModels) }); err != nil {
 		return err
 	}
-	_, err = fmt.Fprintln(r.out, "saved "+file)
+	_, err = fmt.Fprintln(r.out, "saved "+stream.Name(file))
 	return err
+}
+
+// divert prints messages to standard error if an output is a stream.
+func (r *run) divert(output string) {
+	if stream.Is(output) {
+		r.out = r.cli.App.ErrWriter
+	}
+}
+
+// interruptible makes signals cancel a command, which then removes its temporary files.
+func interruptible(do func(*run) error) func(*run) error {
+	return func(r *run) error {
+		ctx, stop := stream.Interruptible(r.ctx)
+		defer stop()
+		r.ctx = ctx
+		return do(r)
+	}
+}
+
+// withArchive calls f with the backup or model file that the first argument names.
+func (r *run) withArchive(f func(*backup.Archive) error) error {
+	return stream.Read(r.ctx, r.args[0], func(path string) error {
+		a, err := backup.Open(path)
+		if err != nil {
+			return err
+		}
+		defer a.Close()
+		return f(a)
+	})
 }
 
 // withServers calls f with the servers of all clusters.
@@ -63,12 +94,14 @@ func (r *run) withServers(f func(s *backup.Servers) error) error {
 	return err
 }
 
-func (r *run) restore(file string) error {
-	a, err := backup.Open(file)
-	if err != nil {
-		return err
+func (r *run) restore() error {
+	if len(r.args) != 1 {
+		return errors.New("usage: jubatus cluster restore " + r.cli.Command.ArgsUsage)
 	}
-	defer a.Close()
+	return r.withArchive(r.restoreFrom)
+}
+
+func (r *run) restoreFrom(a *backup.Archive) error {
 	database, err := a.ExtractDatabase()
 	if err != nil {
 		return err
@@ -82,7 +115,7 @@ func (r *run) restore(file string) error {
 	if err != nil || len(a.Clusters()) == 0 {
 		return err
 	}
-	_, err = fmt.Fprintln(r.out, "when the servers are running, load their models: jubatus cluster load "+file)
+	_, err = fmt.Fprintln(r.out, "when the servers are running, load their models: jubatus cluster load "+r.args[0])
 	return err
 }
 
@@ -120,15 +153,14 @@ func (r *run) extract() error {
 	if err != nil {
 		return err
 	}
-	a, err := backup.Open(r.args[0])
+	r.divert(r.args[2])
+	err = r.withArchive(func(a *backup.Archive) error {
+		return stream.Write(r.ctx, r.args[2], func(path string) error { return a.Extract(c, path) })
+	})
 	if err != nil {
 		return err
 	}
-	defer a.Close()
-	if err := a.Extract(c, r.args[2]); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(r.out, "saved %s, for juba%s --model_file\n", r.args[2], c.Type)
+	_, err = fmt.Fprintf(r.out, "saved %s, for juba%s --model_file\n", stream.Name(r.args[2]), c.Type)
 	return err
 }
 
@@ -137,11 +169,10 @@ func (r *run) load() error {
 	if len(r.args) == 0 {
 		return errors.New("usage: jubatus cluster load " + r.cli.Command.ArgsUsage)
 	}
-	a, err := backup.Open(r.args[0])
-	if err != nil {
-		return err
-	}
-	defer a.Close()
+	return r.withArchive(r.loadFrom)
+}
+
+func (r *run) loadFrom(a *backup.Archive) error {
 	names := r.args[1:]
 	for ; len(names) > 0 && isModelFile(names[0]); names = names[1:] {
 		if err := a.AddPart(names[0]); err != nil {

@@ -82,15 +82,15 @@ func Command(members func(args []string) int) *cli.Command {
 				Flags: append(location(), &cli.BoolFlag{Name: "no_models", Usage: "save only configurations and ids"}),
 				Description: "The file is a tar archive, in which each model is a file that servers can load. Without a\n" +
 					"TYPE/NAME, it has the models of all clusters. If one cannot be saved completely, the command fails,\n" +
-					"and an existing FILE stays as it is.",
-				Action: prepared((*run).backup),
+					"and an existing FILE stays as it is. FILE can be a pipe or -, also for restore, load and extract.",
+				Action: prepared(interruptible((*run).backup)),
 			},
 			{
 				Name: "restore", Usage: "continue from a backup", ArgsUsage: "FILE",
 				Flags: append(location(), &cli.BoolFlag{Name: "force", Usage: "replace a cluster that has configurations"}),
 				Description: "Run this on a machine whose address is in the list. The other machines follow. Then start\n" +
 					"servers, and load their models with jubatus cluster load.",
-				Action: withArgument((*run).restore),
+				Action: prepared(interruptible((*run).restore)),
 			},
 			{
 				Name: "load", Usage: "load the models of a backup into the running servers", ArgsUsage: "FILE [TYPE/NAME...]",
@@ -98,18 +98,18 @@ func Command(members func(args []string) int) *cli.Command {
 				Description: "The clusters can have any number of servers, with any addresses. Without a TYPE/NAME, this loads\n" +
 					"all models in the backup. They replace what the servers have learned. FILE can also be the model\n" +
 					"of a standalone server, or the model files of all servers of a cluster, one after the other.",
-				Action: prepared((*run).load),
+				Action: prepared(interruptible((*run).load)),
 			},
 			{
 				Name: "extract", Usage: "write a cluster's model in a backup to a file, for a standalone server",
 				ArgsUsage: "FILE TYPE/NAME MODEL",
-				Action:    execute((*run).extract, func(*cli.Context) (member.Config, error) { return member.Config{}, nil }),
+				Action:    execute(interruptible((*run).extract), func(*cli.Context) (member.Config, error) { return member.Config{}, nil }),
 			},
 			{
 				Name: "recover", Usage: "continue after most members were lost permanently", Flags: append(location(),
 					&cli.StringFlag{Name: "destroyed", Usage: "`ADDRESS,...` of members whose disks are lost"}),
 				Description: "Run this on a machine whose member still has its data. The other machines follow.",
-				Action:      action(0, 0, func(r *run, _ []member.Slot) error { return r.recover() }),
+				Action:      action(0, 0, func(r *run, _ []member.Slot) error { return interruptible((*run).recover)(r) }),
 			},
 			{
 				Name: "forget", Usage: "stop waiting for servers whose disks are lost", ArgsUsage: "TYPE/NAME [SERVER...]",

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -305,10 +306,19 @@ func (r *run) export() error {
 		return fmt.Errorf("%s exists: to replace it, name it as FILE", file)
 	}
 	var report strings.Builder
-	if err := r.withServers(func(s *backup.Servers) error { return s.Export(r.ctx, c, file, &report) }); err != nil {
+	ctx, stop := stream.Interruptible(r.ctx)
+	defer stop()
+	err = stream.Write(ctx, file, func(path string) error {
+		return r.withServers(func(s *backup.Servers) error { return s.Export(ctx, c, path, &report) })
+	})
+	if err != nil {
 		return err
 	}
-	r.printf("%ssaved %s, for jubatus serve, predict and model create --from\n", report.String(), file)
+	out := r.cli.App.Writer
+	if stream.Is(file) {
+		out = r.cli.App.ErrWriter
+	}
+	fmt.Fprintf(out, "%ssaved %s, for jubatus serve, predict and model create --from\n", report.String(), stream.Name(file))
 	return nil
 }
 

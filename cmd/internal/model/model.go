@@ -44,7 +44,7 @@ func Command() *cli.Command {
 			command("update", "change a model's configuration, which restarts its servers", "NAME", (*run).update, wait, yes,
 				&cli.StringFlag{Name: "config", Usage: "`FILE` with the new configuration"},
 				&cli.BoolFlag{Name: "dry_run", Usage: "only say whether the model would be kept"}),
-			command("export", "write a model to a file, by default NAME.jubatus", "NAME [FILE]", (*run).export),
+			command("export", "write a model to a file, a pipe or -; by default to NAME.jubatus", "NAME [FILE]", (*run).export),
 			command("delete", "delete a model and its data", "NAME", (*run).delete, wait, yes),
 		},
 	}
