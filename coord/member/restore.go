@@ -53,7 +53,7 @@ func rebuild(ctx context.Context, f folder, slot Slot, from source, wanted []str
 			err = fmt.Errorf("make a new ensemble from old data: %w", err)
 		}
 	}()
-	if err := os.MkdirAll(string(f), 0o700); err != nil {
+	if err := files.MkdirAll(string(f)); err != nil {
 		return err
 	}
 	work, err := os.MkdirTemp(string(f), "rebuild-")
@@ -100,7 +100,7 @@ func rebuild(ctx context.Context, f folder, slot Slot, from source, wanted []str
 	if err := writeRecord(fresh, r); err != nil {
 		return err
 	}
-	if err := os.RemoveAll(f.path(replacementDir)); err != nil {
+	if err := errors.Join(files.Give(fresh, string(f)), os.RemoveAll(f.path(replacementDir))); err != nil {
 		return err
 	}
 	if err := os.Rename(fresh, f.path(replacementDir)); err != nil {

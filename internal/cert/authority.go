@@ -195,7 +195,7 @@ func RequestFor(key crypto.Signer) ([]byte, error) {
 // nil are not changed. A process that reads the folder at the same time may see a new
 // certificate with an old key; it then uses the previous ones until both are written.
 func Write(dir string, authority, cert, key []byte) error {
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	if err := files.MkdirAll(dir); err != nil {
 		return fmt.Errorf("write certificates: %w", err)
 	}
 	for _, f := range []struct {

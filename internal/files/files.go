@@ -65,6 +65,7 @@ func Create(path string, mode os.FileMode) (*Replacement, error) {
 	if err != nil {
 		return nil, err
 	}
+	inherit(f, path)
 	r := &Replacement{File: f, path: path}
 	if err := f.Chmod(mode); err != nil {
 		r.Discard()
@@ -188,6 +189,7 @@ func Append(path string, mode os.FileMode) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
+	inherit(f, path)
 	if err := f.Chmod(mode); err != nil {
 		f.Close()
 		return nil, err

@@ -71,6 +71,9 @@ func (s *state) copy(ctx context.Context, out, warnings io.Writer, to string, un
 		_, err = fmt.Fprintf(out, "%s has the model with %s\n", to, result)
 		return err
 	}
+	if err := files.Give(dir, s.dir, filepath.Dir(to)); err != nil {
+		return err
+	}
 	if err := errors.Join(os.Rename(dir, to), files.SyncDir(filepath.Dir(to))); err != nil {
 		return err
 	}
