@@ -17,11 +17,13 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/version"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/server/v3/embed"
 	"go.etcd.io/etcd/server/v3/etcdserver"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/etcdhttp"
 	"go.etcd.io/etcd/server/v3/etcdserver/api/v3rpc"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/keepalive"
 	"google.golang.org/grpc/peer"
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/proto"
@@ -39,6 +41,10 @@ const (
 // readLimit is the timeout of the linearizable read that shows whether the
 // ensemble serves.
 const readLimit = 700 * time.Millisecond
+
+// pings permits the pings that etcd's own server does. By default, gRPC disconnects clients that send one
+// more often than every five minutes.
+var pings = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime, PermitWithoutStream: true}
 
 // front serves a member's client port: etcd's API, and the Answer of the slot.
 // It replaces etcd's own server, which does not answer until there is a
@@ -60,7 +66,7 @@ type front struct {
 
 func newFront(server *etcdserver.EtcdServer, u *upkeep, l launch, certs *cert.Folder) *front {
 	f := &front{server: server, upkeep: u, launch: l, certs: certs}
-	f.grpc = v3rpc.Server(server, nil, f.guard, grpc.ChainStreamInterceptor(f.guardStream))
+	f.grpc = v3rpc.Server(server, nil, f.guard, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(pings))
 	f.own = ownServer(server)
 	mux := http.NewServeMux()
 	mux.Handle("GET "+slotPath, answering(l.Folder, f.answer))
