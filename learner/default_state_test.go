@@ -1,6 +1,7 @@
 package learner
 
 import (
+	"context"
 	"errors"
 	"io/fs"
 	"os"
@@ -12,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
@@ -170,5 +172,45 @@ func TestChangedConfigurationAfterMix(t *testing.T) {
 	r := startMember(t, service, func(o *Options) { o.State = state })
 	if got := r.labels(t); got != "[{other 1} {own 1}]" {
 		t.Errorf("labels %s after a restart", got)
+	}
+}
+
+// A server that cannot write its directory learns nothing, says why, and continues when it can.
+func TestUnusableState(t *testing.T) {
+	for cause, spoil := range map[string]func(folder string) (mend func()){
+		"no space left": disktest.Fill,
+		"not a directory": func(folder string) func() {
+			if err := os.WriteFile(folder, nil, 0o600); err != nil {
+				t.Fatal(err)
+			}
+			return func() { os.Remove(folder) }
+		},
+	} {
+		t.Run(cause, func(t *testing.T) {
+			t.Parallel()
+			folder := filepath.Join(t.TempDir(), "folder")
+			mend := spoil(folder)
+			service := newService(t, perceptron)
+			r := prepareMember(t, service, defaultState(filepath.Join(folder, "1")))
+			ctx, cancel := context.WithCancel(context.Background())
+			r.cancel = cancel
+			go func() { r.result <- r.Run(ctx) }()
+			defer r.stop(t)
+			poll.Until(t, "it waits", func() bool { return r.log.count("cannot write its state directory") > 0 })
+			r.client = r.dial(t)
+			if got := r.status(t)["state_error"]; !strings.Contains(got, cause) {
+				t.Errorf("state_error %q", got)
+			}
+			if _, failure := r.call(t, "set_label", "lost"); !strings.Contains(failure, cause) {
+				t.Errorf("an update: %q", failure)
+			}
+			mend()
+			r.waitActive(t, service)
+			r.train(t, "kept", "x", 1)
+			r.stop(t)
+			if got := startDefault(t, service, filepath.Join(folder, "1")).labels(t); got != "[{kept 1}]" {
+				t.Errorf("labels %s", got)
+			}
+		})
 	}
 }

@@ -195,8 +195,11 @@ func (s *Store) pack(written int64, m memory) (model, state []byte, err error) {
 // write writes a checkpoint that was begun at start.
 func (s *Store) write(c checkpointed, start time.Time, model, state []byte) error {
 	defer s.copied.Store(0)
-	if err := saves.CheckSpace(s.Dir, int64(len(model)+len(state))); err != nil {
-		return err
+	// Like the journal, the first checkpoint of a new server may use the space that later ones leave free.
+	if size := int64(len(model) + len(state)); s.last.Load() != nil || size > mostCopied {
+		if err := saves.CheckSpace(s.Dir, size); err != nil {
+			return err
+		}
 	}
 	c.at = s.Now()
 	system := modelfile.System{Time: c.at.Unix(), Type: s.Service.Type, ID: "checkpoint", Config: s.Text}

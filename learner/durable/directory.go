@@ -12,11 +12,14 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
 // Prepare makes the folder of a default state directory. It returns an error if a server cannot use
 // that directory, which may not exist yet.
+//
+// Deprecated: Open waits until a default directory can be used.
 func Prepare(dir string) error {
 	folder := filepath.Dir(dir)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
@@ -41,12 +44,15 @@ func Prepare(dir string) error {
 // address may still be writing its last checkpoint, or another server may be taking over the directory.
 const lockLimit = 10 * time.Second
 
+// unusable reports whether an error is one of the disk, which may be full, read-only or not mounted yet.
+func unusable(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
+
 // acquire locks the directory, until the process ends.
 func (s *Store) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
 		err := s.choose()
-		if err == nil || !s.Default || time.Since(start) > lockLimit {
+		if err == nil || !s.Default || unusable(err) || time.Since(start) > lockLimit {
 			return err
 		}
 		if !waits {

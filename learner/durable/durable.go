@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -93,7 +94,8 @@ type Store struct {
 	call    engine.Call // memory of repeat
 	lock    *os.File
 
-	restored atomic.Bool // whether the server can answer calls
+	restored atomic.Bool           // whether the server can answer calls
+	blocked  atomic.Pointer[error] // why Open waits; it no longer does once there is a last checkpoint
 	progress atomic.Pointer[journal.Progress]
 
 	gate    gate
@@ -161,8 +163,28 @@ func New(o Options) *Store {
 func Records(m *service.Method) bool { return m.Role != service.Read }
 
 // Open restores the model, and then records all changes. If the directory is new, it begins
-// with the present model. Until Open returns, Ready returns an error.
+// with the present model. Until Open returns, Ready returns an error. It waits while a default
+// directory cannot be used.
 func (s *Store) Open(ctx context.Context) error {
+	for {
+		err := s.open(ctx)
+		if !s.Default || !unusable(err) || s.last.Load() != nil {
+			return err
+		}
+		err = fmt.Errorf("%s: it cannot write its state directory: %w", service.NotReady, modelfile.Detailed(err))
+		if s.blocked.Swap(&err) == nil {
+			s.Log.Error(err.Error() + ". It continues when it can. --state chooses another directory, or none")
+		}
+		select {
+		case <-time.After(time.Second):
+		case <-ctx.Done():
+			return err
+		}
+	}
+}
+
+// open is one attempt of Open.
+func (s *Store) open(ctx context.Context) error {
 	if err := s.acquire(ctx); err != nil {
 		return err
 	}

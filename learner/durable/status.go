@@ -37,10 +37,21 @@ func (s *Store) Ready() error {
 	if s.restored.Load() {
 		return nil
 	}
+	if err := s.waiting(); err != nil {
+		return err
+	}
 	if p := s.progress.Load(); p != nil && p.Total > 0 {
 		return fmt.Errorf("%s: %d %% of the journal", service.Restoring, 100*p.Done/p.Total)
 	}
 	return errors.New(service.Restoring)
+}
+
+// waiting returns why Open waits, or nil.
+func (s *Store) waiting() error {
+	if p := s.blocked.Load(); p != nil && s.last.Load() == nil {
+		return *p
+	}
+	return nil
 }
 
 // Copies returns the size of the copies of the model that are being written.
@@ -80,6 +91,7 @@ func (s *Store) Metrics(set metrics.Set) {
 			ratio = float64(p.Done) / float64(p.Total)
 		}
 		set(restoredRatio, ratio)
+		set(journalFailing, metrics.Flag(s.waiting() != nil))
 		return
 	}
 	set(restoredRatio, 1)

@@ -42,25 +42,15 @@ func (r *server) settleState() (err error) {
 	return nil
 }
 
-// settleDefaultState chooses a directory for a server whose user has not. If it cannot be used,
-// the server starts without one, unless other options need it.
-func (r *server) settleDefaultState() error {
+// settleDefaultState chooses a directory for a server whose user has not. The server waits until it can use it.
+func (r *server) settleDefaultState() (err error) {
 	if *r.configTest || *r.daemon { // the process in the background does it
 		return nil
 	}
-	dir, err := r.defaultState()
-	if err == nil {
-		err = durable.Prepare(dir)
+	if r.stateDir, err = r.defaultState(); err != nil {
+		return r.fatal(fmt.Errorf("there is no default state directory, so choose one with --state, or none: %w", err))
 	}
-	switch {
-	case err == nil:
-		r.stateDir, r.defaultDir = dir, true
-	case r.options.Given("sync") || *r.acceptLoss:
-		return r.fatal(fmt.Errorf("the state directory cannot be used, choose another one with --state: %w", err))
-	default:
-		r.logger.Warn("this server does not keep what it learns on disk, so all is lost if the servers of its cluster end at the same time: " +
-			err.Error() + ". Choose a directory with --state, or none")
-	}
+	r.defaultDir = true
 	return nil
 }
 

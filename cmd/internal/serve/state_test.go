@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"bytes"
 	"io"
 	"os"
 	"path/filepath"
@@ -26,30 +25,28 @@ func TestStateDirectory(t *testing.T) {
 	cluster := []string{"--cluster", "a:1", "-n", "a/b c", "-b", "10.0.0.1", "-p", "9200"}
 	const own = "servers/stat_a%2Fb+c/10.0.0.1_9200"
 	tests := []struct {
-		name      string
-		args      []string
-		home      string
-		cluster   string // in the environment
-		want      string
-		made      string // the folder that is created
-		wantErr   string
-		wantsWarn bool
+		name    string
+		args    []string
+		home    string
+		cluster string // in the environment
+		want    string
+		wantErr string
 	}{
 		{name: "standalone", args: []string{"-f", config}, cluster: "a:1"},
 		{name: "ZooKeeper", args: []string{"-z", "a:1", "-n", "x"}},
-		{name: "cluster", args: cluster, want: home + "/jubatus/" + own, made: home},
-		{name: "environment", args: cluster[2:], cluster: "a:1", want: home + "/jubatus/" + own, made: home},
-		{name: "coordination data elsewhere", args: append(cluster, "--coord_dir", coord), want: filepath.Join(coord, own), made: coord},
+		{name: "cluster", args: cluster, want: home + "/jubatus/" + own},
+		{name: "environment", args: cluster[2:], cluster: "a:1", want: home + "/jubatus/" + own},
+		{name: "coordination data elsewhere", args: append(cluster, "--coord_dir", coord), want: filepath.Join(coord, own)},
 		{name: "given", args: append(cluster, "--state", dir+"/own", "--sync", "always"), want: dir + "/own"},
 		{name: "none", args: append(cluster, "--state", "none")},
-		{name: "sync", args: append(cluster, "--sync", "always"), want: home + "/jubatus/" + own, made: home},
+		{name: "sync", args: append(cluster, "--sync", "always"), want: home + "/jubatus/" + own},
 		{name: "sync without one", args: append(cluster, "--sync", "always", "--state", "none"), wantErr: "sync needs a state directory"},
 		{name: "sync, standalone", args: []string{"-f", config, "--sync", "always"}, wantErr: "sync needs a state directory"},
-		{name: "accepted loss", args: append(cluster, "--accept_loss"), want: home + "/jubatus/" + own, made: home},
+		{name: "accepted loss", args: append(cluster, "--accept_loss"), want: home + "/jubatus/" + own},
 		{name: "rows are pushed", args: append(cluster, "--mixer", mix.RandomMixer)},
 		{name: "test", args: append(cluster, "--config_test")},
-		{name: "no directory possible", args: cluster, home: file, wantsWarn: true},
-		{name: "no directory possible, but needed", args: append(cluster, "--sync", "always"), home: file, wantErr: "exception in main thread: "},
+		{name: "no directory possible yet", args: cluster, home: file, want: file + "/jubatus/" + own},
+		{name: "no home", args: cluster, home: "relative", wantErr: "exception in main thread: "},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
@@ -59,9 +56,9 @@ func TestStateDirectory(t *testing.T) {
 			t.Setenv("XDG_STATE_HOME", test.home)
 			t.Setenv("JUBATUS_CLUSTER", test.cluster)
 			t.Setenv("ZK", "")
+			t.Setenv("HOME", "")
 			r := Server{Type: "stat", Stdout: io.Discard, Stderr: io.Discard}.declare()
-			var log bytes.Buffer
-			r.logger = logging.New(&log).Logger()
+			r.logger = logging.New(io.Discard).Logger()
 			err := r.options.Parse(test.args)
 			if err == nil {
 				err = r.identify()
@@ -80,17 +77,6 @@ func TestStateDirectory(t *testing.T) {
 			}
 			if r.stateDir != test.want {
 				t.Errorf("state directory %q, want %q", r.stateDir, test.want)
-			}
-			if got := strings.Contains(log.String(), "does not keep what it learns"); got != test.wantsWarn {
-				t.Errorf("the log is %q", &log)
-			}
-			for _, folder := range []string{home, coord} {
-				if _, err := os.Stat(folder); (err == nil) != (folder == test.made) {
-					t.Errorf("%s: %v", folder, err)
-				}
-				if err := os.RemoveAll(folder); err != nil {
-					t.Fatal(err)
-				}
 			}
 		})
 	}
