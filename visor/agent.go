@@ -32,6 +32,8 @@ type Agent struct {
 	leave    atomic.Bool
 	crashes  atomic.Uint64 // of children
 	overview *overview.Node
+	created  time.Time
+	resumed  atomic.Bool // see readiness
 
 	// Only Run's goroutine uses these fields. It also calls all methods, unless
 	// their comment states otherwise.
@@ -63,6 +65,7 @@ func New(o Options) *Agent {
 	a := &Agent{
 		Options: o,
 		boot:    bootID(),
+		created: time.Now(),
 		plan:    plan{ports: newPorts(o.Port), grace: o.Grace, backoff: defaultBackoff},
 		running: make(map[*child]*process),
 		waiting: make(map[*child][]chan struct{}),
@@ -75,7 +78,7 @@ func New(o Options) *Agent {
 	a.overview = a.newOverview()
 	web.Attach(a.server, web.Options{
 		Settings: o.HTTP, Program: "jubavisor", Version: version.Program, Addr: o.Host,
-		Overview: a.overview, Ready: a.connected, Log: o.Log,
+		Overview: a.overview, Ready: a.readiness, Log: o.Log,
 		Collectors: append(slices.Clone(o.Collectors), a.metrics()), Processes: a.processes,
 	})
 	return a
@@ -461,6 +464,10 @@ func (a *Agent) adopt() error {
 			a.observe(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
 			a.act(a.plan.adopt(c, true, time.Now()))
+			if c.State != Stopping && a.outdated(&c.server) {
+				a.Log.Info(c.label() + " is restarted, because the options for servers have changed")
+				a.act(a.plan.restart(c, time.Now()))
+			}
 		case !a.serves(c.Cluster):
 			a.Log.Warn(fmt.Sprintf("%s has ended and is not started again: it belongs to another cluster, at %s",
 				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)

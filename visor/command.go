@@ -53,13 +53,42 @@ func (o *Options) command(s *server) []string {
 	if s.Options.BindInterface == "" && o.Advertise {
 		more = append(more, "--advertise", o.Host)
 	}
-	if s.Wanted && o.Wanted != nil {
+	start := s.Options.start()
+	if o.Wanted != nil {
 		more = append(more, o.Wanted.Options...)
+		if i := slices.Index(more, "--sync"); i >= 0 && !s.journals() {
+			o.Log.Warn("--sync does not apply to " + s.label() + ", because servers with " + start.Mixer + " keep nothing on disk")
+			more = slices.Delete(more, i, i+2)
+		}
+		if s.Wanted {
+			start.DataDir = o.Wanted.Saves.Dir(s.Type, s.Name)
+		}
 	}
 	if o.FileMode != files.Private {
 		more = append(more, "--file_mode", fmt.Sprintf("%04o", o.FileMode))
 	}
-	return s.Options.start().arguments(s.Program, s.Name, s.Port, o.Where, more)
+	return start.arguments(s.Program, s.Name, s.Port, o.Where, more)
+}
+
+// journals reports whether a server in a cluster of "jubatus up" has a state directory.
+func (s *server) journals() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
+
+// outdated reports whether an adopted server of "jubatus up" runs with other options than it would get now,
+// and can be restarted without a loss.
+func (o *Options) outdated(s *server) bool {
+	if o.Wanted == nil || !s.journals() || !o.serves(s.Cluster) {
+		return false
+	}
+	value := func(args []string, option string) string {
+		if i := slices.Index(args, option); i >= 0 && i+1 < len(args) {
+			return args[i+1]
+		}
+		return ""
+	}
+	now := o.command(s)
+	return slices.ContainsFunc([]string{"--sync", "--memory", "--plain", "--audit", "-d"}, func(option string) bool {
+		return value(s.Args, option) != value(now, option)
+	})
 }
 
 // parseOptions returns a server's own options from its command line, which is all that version 1 of

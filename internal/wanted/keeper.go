@@ -21,6 +21,14 @@ type Agent interface {
 	Do(ctx context.Context, s Step) error
 }
 
+// Saves are the files that the servers of a machine write for the method save.
+type Saves interface {
+	// Dir returns the directory for those of a model.
+	Dir(typ, name string) string
+	// Claim sets aside those of an earlier model with the name, which has another id.
+	Claim(typ, name, id string) error
+}
+
 // Keeper is the part of a machine that keeps wanted servers running.
 type Keeper struct {
 	Machine      Machine
@@ -33,6 +41,8 @@ type Keeper struct {
 	// DataDir and Options are for the command lines of the servers.
 	DataDir string
 	Options []string
+
+	Saves Saves // replaces DataDir, which only earlier releases use
 
 	record atomic.Pointer[Record] // the last one that was read
 }
@@ -121,9 +131,22 @@ func (r *round) run(ctx context.Context) error {
 		}
 		r.current = true
 		r.record.Store(&record)
+		r.claimSaves(record)
 	}
 	record := *r.record.Load()
 	return errors.Join(r.direct(ctx, record), r.planner.plan(ctx, record, r.machines, time.Now()))
+}
+
+// claimSaves makes sure that no model finds the saves of another one.
+func (k *Keeper) claimSaves(record Record) {
+	for name, m := range record.Models {
+		if k.Saves == nil || m.Deleted {
+			continue
+		}
+		if err := k.Saves.Claim(m.Type, name, m.ID); err != nil {
+			k.Log.Warn("the directory for the saves of " + name + ": " + err.Error())
+		}
+	}
 }
 
 // direct starts and stops this machine's servers.

@@ -32,7 +32,7 @@ type Up struct {
 	Joined  time.Time // when the machine became a part of the cluster
 	Models  string    // the directory in which the servers of wanted models save files
 
-	ServerOptions []string // of these servers
+	ServerOptions []string // of all servers
 
 	// Members is called when the members of the ensemble may have changed.
 	Members func(slots []string) error
@@ -45,7 +45,7 @@ type Up struct {
 	waiting string // the last reason that was printed
 }
 
-// ServerOptions returns the options for the servers of wanted models. policy and memory are the values of
+// ServerOptions returns the options for all servers of the machine. policy and memory are the values of
 // --sync and --server_memory, or empty.
 func ServerOptions(policy, memory string) ([]string, error) {
 	options := serverLimits(int64(procinfo.MemoryLimit()), os.Getenv("GOMEMLIMIT") != "")
@@ -88,13 +88,15 @@ func (r *agent) extend(o *visor.Options) {
 			r.report(serving, r.up.Guide(ctx, c, err))
 		}
 	}
+	models := modelFiles{saves: r.up.Models, states: *r.coordination.Dir, log: r.logger}
+	models.adoptShared()
 	o.Wanted = &wanted.Keeper{
 		Machine: wanted.Machine{
 			Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(),
 			Joined: r.up.Joined, Release: version.Program,
 		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
-		Erase:   func(typ, name string) error { return os.RemoveAll(stateFolder(*r.coordination.Dir, typ, name)) },
+		Erase: models.erase, Saves: models,
 		DataDir: r.up.Models, Options: r.up.ServerOptions,
 	}
 	o.Registered = nil

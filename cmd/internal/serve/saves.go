@@ -1,0 +1,133 @@
+package serve
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+// modelFiles are the files of the wanted models on a machine of "jubatus up". The names of saved files do
+// not identify a model, so each model has a directory for them. It implements wanted.Saves.
+type modelFiles struct {
+	saves  string // has these directories
+	states string // the base of stateFolder
+	log    *slog.Logger
+}
+
+// idFile has the id of the model to which a directory of saves belongs.
+const idFile = "model-id"
+
+func (m modelFiles) dir(typ, name string) string {
+	return filepath.Join(m.saves, clusterFolder(typ, name))
+}
+
+// Dir implements wanted.Saves.
+func (m modelFiles) Dir(typ, name string) string {
+	dir := m.dir(typ, name)
+	_ = os.MkdirAll(dir, 0o700) // the server reports that it is missing
+	return dir
+}
+
+// Claim implements wanted.Saves.
+func (m modelFiles) Claim(typ, name, id string) error {
+	dir := m.dir(typ, name)
+	before, err := os.ReadFile(filepath.Join(dir, idFile))
+	if string(before) == id || err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err == nil { // the machine was absent when that model was deleted, or a backup was restored
+		aside := fmt.Sprintf("%s@%d", dir, time.Now().UnixMilli())
+		if err := os.Rename(dir, aside); err != nil {
+			return err
+		}
+		m.log.Warn(fmt.Sprintf("the saves of an earlier model with the name %s were moved to %s", name, aside))
+	}
+	return files.Replace(filepath.Join(m.Dir(typ, name), idFile), []byte(id))
+}
+
+// erase deletes a model's state directories and saves.
+func (m modelFiles) erase(typ, name string) error {
+	aside, err := fs.Glob(os.DirFS(m.saves), clusterFolder(typ, name)+"@*")
+	for _, dir := range aside {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(m.saves, dir)))
+	}
+	return errors.Join(err, os.RemoveAll(m.dir(typ, name)), os.RemoveAll(stateFolder(m.states, typ, name)))
+}
+
+// adoptShared moves the saves of release 1.3.0, which all models had in one directory, to those of their
+// models. A file whose model is deleted or uncertain stays, and no server loads it.
+func (m modelFiles) adoptShared() {
+	names, _ := fs.Glob(os.DirFS(m.saves), "*.jubatus") // the pattern is valid
+	for _, name := range names {
+		path := filepath.Join(m.saves, name)
+		if info, err := os.Stat(path); err == nil && info.IsDir() { // of a model with such a name
+			continue
+		}
+		folder, err := m.savedBy(path)
+		to := filepath.Join(m.saves, folder, name)
+		if _, missing := os.Lstat(to); err == nil && missing == nil {
+			err = errors.New("its model has saved this id again")
+		}
+		if err == nil {
+			err = os.MkdirAll(filepath.Dir(to), 0o700)
+		}
+		if err == nil {
+			err = os.Rename(path, to)
+		}
+		if err != nil {
+			m.log.Warn(fmt.Sprintf("no model loads %s: %v. Delete it, or move it to the directory TYPE_NAME beside it", path, err))
+		}
+	}
+}
+
+// savedBy returns the clusterFolder of the model that has saved a file: of the state directories with the
+// file's type and port, the last one that was created before it. Their locks are written only then.
+func (m modelFiles) savedBy(path string) (folder string, err error) {
+	system, err := modelfile.Describe(path)
+	if err != nil {
+		return "", modelfile.Detailed(err)
+	}
+	saved, err := os.Stat(path)
+	if err != nil {
+		return "", err
+	}
+	address, _, _ := strings.Cut(filepath.Base(path), "_"+system.Type+"_")
+	server, err := coord.ParseIdentity(address)
+	if err != nil {
+		return "", errors.New("no server has saved it")
+	}
+	folders := filepath.Dir(stateFolder(m.states, "", ""))
+	locks, err := fs.Glob(os.DirFS(folders), fmt.Sprintf("%s_*/*_%d/lock", system.Type, server.Port))
+	var latest time.Time
+	for _, lock := range locks {
+		info, err := os.Stat(filepath.Join(folders, lock))
+		if err == nil && !info.ModTime().After(saved.ModTime()) && info.ModTime().After(latest) &&
+			!leftBefore(filepath.Join(folders, filepath.Dir(lock)), saved.ModTime()) {
+			latest = info.ModTime()
+			folder, _, _ = strings.Cut(lock, "/")
+		}
+	}
+	if err == nil && folder == "" {
+		err = errors.New("the model that has saved it was deleted or has changed")
+	}
+	return folder, err
+}
+
+// leftBefore reports whether the server of a state directory had left its cluster before a time.
+func leftBefore(dir string, t time.Time) bool {
+	path := filepath.Join(dir, "member.json")
+	var card struct{ Leaving bool }
+	text, _ := os.ReadFile(path) // without it, the server has not left
+	info, err := os.Stat(path)
+	return err == nil && json.Unmarshal(text, &card) == nil && card.Leaving && info.ModTime().Before(t)
+}
