@@ -50,6 +50,9 @@ func (s *Service) keepRevoked(ctx context.Context, c coord.Coordinator) error {
 		if !slices.Contains(known, name) {
 			known = append(known, name)
 			s.Log.Info("the cluster refuses connections of a certificate from now on", "name", name)
+			if name == s.Certs.Certificate().Subject.CommonName {
+				s.Log.Error("this machine was removed from its cluster: stop it")
+			}
 		}
 	}
 	err = s.update(cert.RevokedFile, old, []byte(strings.Join(known, "\n")))

@@ -43,7 +43,9 @@ func CertificateCommand() *cli.Command {
 				&cli.IntFlag{Name: "days", Usage: "how long the certificates are valid", Value: 365},
 			}, (*tool).create),
 			command("list", "list the machines and clients with a certificate", "", nil, (*tool).list),
-			command("remove", "exclude a machine or client from the cluster", "NAME", nil, (*tool).revoke),
+			command("remove", "exclude a machine or client from the cluster", "NAME", []cli.Flag{
+				&cli.BoolFlag{Name: "force", Usage: "also if the cluster loses its majority, or data that only this machine has"},
+			}, (*tool).revoke),
 		},
 	}
 }
@@ -82,17 +84,6 @@ func (t *tool) issue() error {
 			return err
 		}
 		_, err = fmt.Fprintf(t.Stdout, "%s can use the files in %s, with --tls or JUBATUS_TLS. To revoke them: jubatus cert remove %s\n", name, dir, name)
-		return err
-	})
-}
-
-func (t *tool) revoke() error {
-	name := t.cli.Args().First()
-	return t.with(func(ctx context.Context, c coord.Coordinator) error {
-		if err := enroll.Revoke(ctx, c, name); err != nil {
-			return err
-		}
-		_, err := fmt.Fprintf(t.Stdout, "%s cannot connect to the cluster any more\n", name)
 		return err
 	})
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -41,6 +42,7 @@ type state struct {
 	begins    time.Time // when that certificate becomes valid
 	founded   time.Time // when that of the authority does
 	key       bool      // whether it has the authority's key
+	removed   bool      // whether its certificate was revoked
 }
 
 // next returns the step. i is the invitation, or nil if there is none.
@@ -52,6 +54,10 @@ func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 		return join, nil
 	case i != nil && !i.To(s.authority):
 		return "", errors.New("this machine is in another cluster: use another --dir, or delete the directory if that cluster is not needed")
+	case s.removed && i != nil:
+		return join, nil
+	case s.removed:
+		return "", errRemoved
 	case now.Before(s.begins) && s.key && now.After(s.founded):
 		return renew, nil
 	case now.Before(s.expires): // if it is not valid yet, the log says so, and the clock may be set later
@@ -89,12 +95,16 @@ func (r *run) prepare(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	if o, ok := files.OwnerOf(filepath.Join(dir, "agent")); ok {
+		return fmt.Errorf("%s belongs to the user %d, who could not use what root writes there: run this as that user", dir, o.UID)
+	}
 	if r.machine, err = coordination.ReadMachine(dir); err != nil {
 		return err
 	}
 	if r.machine == nil {
 		r.machine = &coordination.Machine{Dir: dir, Port: enroll.DefaultPort, CoordPort: coordPort}
 	}
+	before := *r.machine
 	r.machine.Port = cmp.Or(r.port, r.machine.Port)
 	r.machine.CoordPort = cmp.Or(r.coord, r.machine.CoordPort)
 	r.machine.GatewayPort = cmp.Or(r.gateway, r.machine.GatewayPort)
@@ -109,6 +119,14 @@ func (r *run) prepare(ctx context.Context) error {
 	s, err := readState(r.machine.TLS())
 	if err != nil {
 		return fmt.Errorf("read the certificates of this machine: %w", err)
+	}
+	if s.authority != nil {
+		if s.removed, err = r.checkIdentity(ctx, before); err == nil && s.removed {
+			err = checkStopped(ctx, before)
+		}
+		if r.removed = s.removed; err != nil {
+			return err
+		}
 	}
 	next, err := s.next(invitation, time.Now())
 	switch shared := r.secret != "" && len(r.list) > 0 && invitation == nil; {
@@ -126,7 +144,10 @@ func (r *run) prepare(ctx context.Context) error {
 	case create:
 		return r.found()
 	case join:
-		return r.joinCluster(ctx, *invitation)
+		if err = r.joinCluster(ctx, *invitation); err != nil && s.removed {
+			err = errors.Join(err, errRemoved)
+		}
+		return err
 	case gather:
 		return r.gather(ctx, s.authority == nil)
 	}
@@ -168,6 +189,11 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 		return err
 	}
 	return enroll.Join(ctx, i, r.machine.TLS(), address, func(m enroll.Membership) error {
+		if r.removed {
+			if err := r.setAside(); err != nil {
+				return err
+			}
+		}
 		if err := r.settle(m.Address); err != nil {
 			return err
 		}

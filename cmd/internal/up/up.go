@@ -14,6 +14,7 @@ import (
 	"os"
 	"path/filepath"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -22,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -43,7 +45,7 @@ type settings struct {
 	log, logFormat   string
 
 	audit, origins     string
-	sync, serverMemory string // of the models' servers
+	sync, serverMemory string // of all servers
 
 	// For tests.
 	lifetime     time.Duration
@@ -79,7 +81,7 @@ minutes, another machine replaces it.`,
 			&cli.StringFlag{Name: "http_origins", Usage: "web pages that may call the gateway: `https://HOST:PORT,...`", Destination: &s.origins},
 			&cli.StringFlag{Name: "audit", Usage: "`FILE` to record calls of administrators and refused ones in", Destination: &s.audit},
 			&cli.StringFlag{Name: "sync", Usage: "what answered updates survive on this machine: process (kill -9), second or always (power failures)", DefaultText: "process", Destination: &s.sync},
-			&cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB; its model may have about a third; default: the machine's", Destination: &s.serverMemory},
+			&cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB or 30%; its model may have about a third; default: the machine's", Destination: &s.serverMemory},
 			&cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log},
 			&cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.logFormat},
 			&cli.BoolFlag{Name: "daemon", Aliases: []string{"d"}, Usage: "continue in the background", Destination: &s.daemon},
@@ -118,6 +120,7 @@ type run struct {
 	machine *coordination.Machine
 	secret  string        // may be empty
 	list    []member.Slot // of --cluster
+	removed bool          // whether the machine was removed from its cluster
 
 	serverOptions []string
 }
@@ -167,7 +170,11 @@ func (r *run) check() (err error) {
 	case r.log == "-" && r.daemon:
 		return errors.New("--daemon has no standard output to log to")
 	}
-	if r.serverOptions, err = serve.ServerOptions(r.sync, r.serverMemory); err != nil {
+	memory, err := share(r.serverMemory, procinfo.MemoryLimit())
+	if err != nil {
+		return err
+	}
+	if r.serverOptions, err = serve.ServerOptions(r.sync, memory); err != nil {
 		return err
 	}
 	for _, path := range []*string{&r.secretFile, &r.log, &r.audit} {
@@ -184,6 +191,22 @@ func (r *run) check() (err error) {
 		r.list, err = member.ParseSlots(list)
 	}
 	return err
+}
+
+// share converts a percentage of the available memory to a size. It returns other texts as they are.
+func share(text string, available uint64) (string, error) {
+	number, ok := strings.CutSuffix(text, "%")
+	if !ok {
+		return text, nil
+	}
+	percent, err := strconv.ParseUint(number, 10, 64)
+	switch {
+	case err != nil || percent < 1 || percent > 100:
+		return "", fmt.Errorf("--server_memory must be from 1%% to 100%%, or a size: %s", text)
+	case available == 0:
+		return "", errors.New("--server_memory must be a size, because this machine's memory is unknown")
+	}
+	return fmt.Sprint(available*percent/100>>20, "MB"), nil
 }
 
 // again returns the command line for continuing in the background.

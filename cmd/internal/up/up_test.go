@@ -12,6 +12,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/token"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -35,6 +36,8 @@ func TestNext(t *testing.T) {
 		{"restart", valid, nil, resume, ""},
 		{"restart with the command that joined", valid, &ours, resume, ""},
 		{"invited to another cluster", valid, &theirs, "", "in another cluster"},
+		{"removed", state{authority: []byte("ours"), expires: now, key: true, removed: true}, nil, "", "was removed"},
+		{"removed, invited", state{authority: []byte("ours"), expires: now.Add(time.Hour), removed: true}, &ours, join, ""},
 		{"off for too long", expired, nil, "", "jubatus cert token"},
 		{"off for too long, invited", expired, &ours, join, ""},
 		{"off for too long, with the key", holder, nil, renew, ""},
@@ -42,6 +45,39 @@ func TestNext(t *testing.T) {
 		got, err := test.state.next(test.invitation, now)
 		if got != test.want || (err != nil) != (test.err != "") || err != nil && !strings.Contains(err.Error(), test.err) {
 			t.Errorf("%s: %q, %v; want %q, %q", test.name, got, err, test.want, test.err)
+		}
+	}
+}
+
+func TestLosesData(t *testing.T) {
+	for _, test := range []struct {
+		name                         string
+		copies, roster, active, some int
+		want                         bool
+	}{
+		{"the only server", 0, 1, 1, 1, true},
+		{"the only one that runs", 0, 3, 1, 1, true},
+		{"two of three", 0, 3, 3, 2, false},
+		{"one of stat's", 1, 3, 3, 1, true},
+		{"none of stat's", 1, 3, 2, 0, false},
+		{"one of two owners", 2, 3, 3, 1, false},
+		{"both owners", 2, 3, 3, 2, true},
+		{"one owner while another is away", 2, 3, 2, 1, true},
+	} {
+		m := manifest.Manifest{Ring: manifest.Ring{Copies: test.copies}, Roster: map[string]manifest.Member{}}
+		for _, id := range []string{"a", "b", "c"}[:test.roster] {
+			m.Roster[id] = manifest.Member{}
+		}
+		if got := losesData(m, test.copies > 0, test.active, test.some); got != test.want {
+			t.Errorf("%s: %t", test.name, got)
+		}
+	}
+}
+
+func TestShare(t *testing.T) {
+	for text, want := range map[string]string{"": "", "2GB": "2GB", "30%": "307MB", "100%": "1024MB", "0%": "", "101%": "", "%": ""} {
+		if got, err := share(text, 1<<30); got != want || (err != nil) != (want == "" && text != "") {
+			t.Errorf("%q: %q, %v", text, got, err)
 		}
 	}
 }

@@ -1,0 +1,90 @@
+package integration
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+)
+
+// No command takes from a cluster what it needs, and a machine that is copied or removed says so.
+func TestUpGuards(t *testing.T) {
+	need.CI(t)
+	t.Parallel()
+	s := startSingle(t)
+	name := func(options ...string) string {
+		return regexp.MustCompile(`node +(\S+)`).FindStringSubmatch(says(t, 0, "", append([]string{"cert", "show"}, options...)...))[1]
+	}
+	says(t, 1, "would lose the majority", "cert", "remove", name())
+	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	says(t, 1, "would lose data of mail", "cert", "remove", name())
+
+	s.answers(t, "/v1/mail/train", twoExamples, 200, "2")
+	s.answers(t, "/v1/mail/save", `"v1"`, 200, "classifier_mail")
+	archive := says(t, 0, "saved to standard output", "cluster", "backup", "-")
+	says(t, 0, "deleted", "model", "delete", "mail", "--yes")
+	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	s.request("/v1/mail/load", `"v1"`)
+	if code, _, stderr := result(t, archive[:len(archive)-1024], "jubatus", "cluster", "load", "-"); code != 1 || !strings.Contains(stderr, "its end is missing") {
+		t.Errorf("an incomplete stream: exit code %d, %s", code, stderr)
+	}
+	s.answers(t, "/v1/mail/get_labels", "", 200, "{}")
+	if code, _, stderr := result(t, archive, "jubatus", "cluster", "load", "-"); code != 0 {
+		t.Errorf("load: %s", stderr)
+	}
+	s.answers(t, "/v1/mail/get_labels", "", 200, `{"ham":1,"spam":1}`)
+
+	options := func(dir string, more ...string) []string {
+		port := porttest.Reserve(t, 20)
+		return append([]string{
+			"up", "--dir", dir, "--address", "127.0.0.1", "--log_file", "-", "--gateway_port", "0",
+			"--coord_port", strconv.Itoa(port), "--port", strconv.Itoa(port + 3),
+		}, more...)
+	}
+	join := func(options []string) (stop func(), out string) {
+		p := launch(t, "jubatus", append(options, strings.Fields(says(t, 0, "--join", "cert", "token"))[2:]...)...)
+		poll.Until(t, "the machine has joined", func() bool { return nextMachine.MatchString(p.out.String()) })
+		return func() { signal(t, &server{process: p}, syscall.SIGINT); p.exit(t) }, p.out.String()
+	}
+	dir, copied := t.TempDir(), t.TempDir()
+	second, tls := options(dir), filepath.Join(dir, "tls")
+	stop, _ := join(second)
+	text, err := os.ReadFile(filepath.Join(dir, "machine.json"))
+	if err == nil {
+		err = os.WriteFile(filepath.Join(copied, "machine.json"), text, 0o600)
+	}
+	if err == nil {
+		err = os.Symlink(tls, filepath.Join(copied, "tls"))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	before := name("--tls", tls, "--cluster", fmt.Sprint("127.0.0.1:", second[10]))
+	says(t, 1, "the machine "+before+" runs already", options(copied)...)
+
+	stop()
+	says(t, 0, "cannot connect", "cert", "remove", before)
+	certs, err := cert.Open(tls)
+	if err != nil {
+		t.Fatal(err)
+	}
+	first := []string{"127.0.0.1:" + s.options[slices.Index(s.options, "--coord_port")+1]}
+	poll.Until(t, "the first member refuses it", func() bool { return len(ensemble.Ask(t.Context(), certs, first)) == 0 })
+	says(t, 1, "was removed", second...)
+	stop, out := join(second)
+	defer stop()
+	if !strings.Contains(out, filepath.Join(dir, "removed-")) || name("--tls", tls, "--cluster", fmt.Sprint("127.0.0.1:", second[10])) == before {
+		t.Errorf("the machine has not joined as a new one:\n%s", out)
+	}
+}
