@@ -21,5 +21,13 @@ resources:
   requests: {cpu: 250m, memory: 1Gi}
   limits: {memory: 1Gi}
 
+# Each server's share of a pod's memory, as a percentage or a size such as 2GB. The default is for three
+# servers in a pod, usually one for each model. Kubernetes kills all of them if they exceed the limit together.
+serverMemory: 30%
+# What acknowledged updates survive: process (kill -9), second or always (power failures).
+sync: process
+# A file for refused calls and those of administrators, such as /data/audit.
+audit: ""
+
 nodeSelector: {}
 tolerations: []

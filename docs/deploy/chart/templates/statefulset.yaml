@@ -9,8 +9,6 @@ spec:
   replicas: {{ .Values.replicas }}
   # No pod is ready before a majority runs.
   podManagementPolicy: Parallel
-  # The gateway is ready before the pod's servers are back.
-  minReadySeconds: 30
   selector:
     matchLabels: {{- include "jubatus.labels" . | nindent 6 }}
   template:
@@ -46,6 +44,9 @@ spec:
             - --http_hosts={{ include "jubatus.hosts" . }}
             - --plain=127.0.0.0/8=none
             - --log_file=-
+            - {{ printf "--server_memory=%v" (.Values.serverMemory | default "") | quote }}
+            - {{ printf "--sync=%v" (.Values.sync | default "") | quote }}
+            - {{ printf "--audit=%v" (.Values.audit | default "") | quote }}
           env:
             - name: POD_NAME
               valueFrom: {fieldRef: {fieldPath: metadata.name}}
@@ -59,8 +60,9 @@ spec:
             httpGet: {path: /healthz, port: agent}
             timeoutSeconds: 5
             failureThreshold: 6
+          # The agent is ready when the pod's servers are back, so updates and drains wait for them.
           readinessProbe:
-            httpGet: {path: /readyz, port: gateway}
+            httpGet: {path: /readyz, port: agent}
             periodSeconds: 2
           lifecycle:
             preStop: {sleep: {seconds: 5}}
