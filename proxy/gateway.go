@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
-	"time"
 
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/routes"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -84,62 +82,27 @@ func (p *Proxy) choosing(methods map[*service.Service]served) rpc.AsyncHandler {
 	}
 }
 
-// relistPause is the time after which a gateway tries again to list the models.
-const relistPause = time.Second
-
-// followModels keeps the catalog equal to the stored configurations, until the proxy is closed.
-func (p *Proxy) followModels() {
-	changed := make(chan struct{}, 1)
-	var watches sync.WaitGroup
-	defer watches.Wait()
-	for _, s := range service.Services() {
-		changes := p.opt.Coordinator.Watch(p.ctx, coord.ConfigTypePath(s.Type))
-		watches.Go(func() {
-			for p.ctx.Err() == nil {
-				select {
-				case <-changes:
-				case <-p.ctx.Done():
-				}
-				select {
-				case changed <- struct{}{}:
-				default:
-				}
-			}
-		})
+// routesOf returns the table of a gateway.
+func routesOf(opt Options) *routes.Table {
+	if t, ok := opt.View.(*routes.Table); ok {
+		return t
 	}
-	var again <-chan time.Time
-	for {
-		select {
-		case <-p.ctx.Done():
-			return
-		case <-changed:
-		case <-again:
-		}
-		if again = nil; p.listModels() != nil {
-			again = time.After(relistPause)
-		}
-	}
+	return &routes.Table{View: opt.View, Coordinator: opt.Coordinator, Log: opt.Log}
 }
 
-// listModels sets the catalog, and drops what is cached about deleted models.
-func (p *Proxy) listModels() error {
-	var all []activity.Cluster
-	for _, s := range service.Services() {
-		names, err := p.opt.Coordinator.Children(p.ctx, coord.ConfigTypePath(s.Type))
-		if err != nil {
-			return err
-		}
-		for _, name := range names {
-			all = append(all, activity.Cluster{Type: s.Type, Name: name})
-		}
-	}
-	p.models.Set(all)
+// modelsUpdated drops what is cached about deleted models. It gets the manifests of the models whose
+// servers have changed, so that the first call for a key does not depend on one server.
+func (p *Proxy) modelsUpdated(changed []activity.Cluster) {
 	p.mu.Lock()
-	defer p.mu.Unlock()
 	for key := range p.clusters {
 		if _, err := p.models.Find([]byte(key)); err != nil {
 			delete(p.clusters, key)
 		}
 	}
-	return nil
+	p.mu.Unlock()
+	for _, one := range changed {
+		if m, err := p.models.Find([]byte(one.Type + "/" + one.Name)); err == nil && m.Service.Ring {
+			p.spawn(func() { p.cluster(nil, m).refresh(p.ctx, nil, nil) })
+		}
+	}
 }

@@ -21,7 +21,11 @@ func (p *Proxy) newOverview() *overview.Node {
 		},
 		Figures: func(_ context.Context, f *activity.Figures) { f.Active = true },
 	}
-	if view, ok := p.opt.View.(*coord.View); ok {
+	source := p.opt.View
+	if p.routes != nil {
+		source = p.routes.View
+	}
+	if view, ok := source.(*coord.View); ok {
 		o.Members = view.Members
 		o.Clusters = func(ctx context.Context) ([]activity.Cluster, error) { return view.Clusters(ctx, p.typ) }
 	}

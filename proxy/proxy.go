@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"net"
@@ -17,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/catalog"
+	"github.com/jubatus/jubatus-go/internal/routes"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -72,6 +74,7 @@ type Proxy struct {
 	typ      string // under which it registers
 	methods  []served
 	models   *catalog.Catalog // nil unless this is a gateway
+	routes   *routes.Table    // likewise
 	leaving  atomic.Bool      // it still answers, but is not ready
 	log      *slog.Logger
 	server   *rpc.Server
@@ -111,7 +114,8 @@ func New(opt Options) *Proxy {
 	if opt.Service != nil {
 		p.typ = opt.Service.Type
 	} else {
-		p.typ, p.models = activity.Gateway, &catalog.Catalog{}
+		p.routes = routesOf(opt)
+		p.typ, p.models, p.opt.View = activity.Gateway, &p.routes.Models, p.routes
 	}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.calls.New = func() any { return &call{p: p} }
@@ -147,7 +151,7 @@ func New(opt Options) *Proxy {
 	})
 	if p.models != nil {
 		p.handleByName()
-		p.watching.Go(p.followModels)
+		p.watching.Go(func() { p.routes.Run(p.ctx, p.probes, p.modelsUpdated) })
 	} else {
 		for _, m := range p.methods {
 			p.server.HandleAsync(m.Name, func(ctx context.Context, req *rpc.Request, reply *rpc.Reply) { p.forward(ctx, req, reply, m, nil) })
@@ -165,14 +169,16 @@ func New(opt Options) *Proxy {
 }
 
 // ready returns why load balancers should send calls elsewhere, or nil.
-func (p *Proxy) ready() (err error) {
-	if p.leaving.Load() {
+func (p *Proxy) ready() error {
+	switch certs := p.opt.Access.Certs; {
+	case p.leaving.Load():
 		return errStopping
+	case certs != nil && certs.Revoked(certs.Certificate().Subject.CommonName):
+		return errors.New("this machine was removed from its cluster")
+	case p.routes != nil:
+		return p.routes.Ready()
 	}
-	if p.models != nil {
-		_, err = p.models.List()
-	}
-	return err
+	return nil
 }
 
 // Serve answers calls on a listener until Shutdown or Close, and then returns

@@ -93,8 +93,14 @@ func (p *Proxy) drain() {
 // register adds the proxy to the tree.
 func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 	path := coord.ProxyPath(p.typ, *p.id.Load())
-	err := coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ))
-	if err == nil {
+	var err error
+	if p.routes != nil { // a gateway answers calls for as long as registering fails
+		select {
+		case <-presence.Keep(path, []byte(manifest.ProxyEntry)):
+		case <-ctx.Done():
+			return nil
+		}
+	} else if err = coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ)); err == nil {
 		err = presence.Add(ctx, path, []byte(manifest.ProxyEntry))
 	}
 	switch {

@@ -24,16 +24,22 @@ type Model struct {
 type Catalog struct{ state atomic.Pointer[state] }
 
 type state struct {
-	all    []activity.Cluster
-	byName map[string][]*Model // also by key
+	all     []activity.Cluster
+	byName  map[string][]*Model // also by key
+	partial bool                // there may be further models
 }
 
 // ErrUnknown is the error of a catalog that has not been set.
 var ErrUnknown = errors.New(service.NotReady + ": the gateway does not know the models yet")
 
 // Set replaces the models. It leaves out those of unknown types.
-func (c *Catalog) Set(all []activity.Cluster) {
-	s := &state{all: []activity.Cluster{}, byName: map[string][]*Model{}}
+func (c *Catalog) Set(all []activity.Cluster) { c.set(all, false) }
+
+// SetPartial is like Set for a list that may lack models. Find returns ErrUnknown for other names.
+func (c *Catalog) SetPartial(some []activity.Cluster) { c.set(some, true) }
+
+func (c *Catalog) set(all []activity.Cluster, partial bool) {
+	s := &state{partial: partial, all: []activity.Cluster{}, byName: map[string][]*Model{}}
 	for _, one := range all {
 		if table, ok := service.Lookup(one.Type); ok {
 			m := &Model{table, one.Name, one.Type + "/" + one.Name}
@@ -65,6 +71,8 @@ func (c *Catalog) Find(name []byte) (*Model, error) {
 		return nil, fmt.Errorf("several models have the name %q: use the name %q or %q instead", name, found[0].Key, found[1].Key)
 	case len(name) == 0:
 		return nil, errors.New("a call to a gateway needs the name of a model; jubatus model list shows them")
+	case s.partial:
+		return nil, ErrUnknown
 	}
 	return nil, fmt.Errorf("there is no model %.200q; jubatus model list shows their names", name)
 }

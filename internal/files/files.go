@@ -3,6 +3,7 @@
 package files
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -44,6 +45,14 @@ func Replace(path string, content []byte) error {
 		return err
 	}
 	return r.Commit()
+}
+
+// Update is like Replace, but leaves a file that has the content. That also works on a full disk.
+func Update(path string, content []byte) error {
+	if old, err := os.ReadFile(path); err == nil && bytes.Equal(old, content) {
+		return nil
+	}
+	return Replace(path, content)
 }
 
 // Replacement is a new file that will replace the one at a path. Until then it has

@@ -117,7 +117,7 @@ func ReadMachine(dir string) (*Machine, error) {
 func (m *Machine) Write() error {
 	text, err := json.MarshalIndent(m, "", "\t")
 	if err == nil {
-		err = files.Replace(filepath.Join(m.Dir, machineFile), append(text, '\n'))
+		err = files.Update(filepath.Join(m.Dir, machineFile), append(text, '\n'))
 	}
 	if err != nil {
 		return fmt.Errorf("record the cluster of this machine: %w", err)

@@ -3,14 +3,18 @@ package serve
 import (
 	"context"
 	"net"
+	"path/filepath"
 	"runtime"
 	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/connecting"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/routes"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/proxy"
+	"github.com/jubatus/jubatus-go/visor"
 )
 
 const (
@@ -19,6 +23,31 @@ const (
 	// gatewayIdle is how long the gateway keeps a connection without calls.
 	gatewayIdle = 5 * time.Minute
 )
+
+// withGateway makes the agent run the gateway from its start, whether or not the coordination service
+// answers. Then o.Connected must call the returned function before it ends, to wait for the gateway.
+func (r *agent) withGateway(o *visor.Options, started chan<- error) (wait func()) {
+	var running sync.WaitGroup
+	open := o.Open
+	o.Open = func(ctx context.Context) (coord.Coordinator, error) {
+		serving, cancel := context.WithCancel(ctx)
+		later := connecting.New()
+		running.Go(func() {
+			defer cancel()
+			r.runGateway(serving, later, started)
+		})
+		c, err := open(ctx)
+		if err == nil {
+			later.Attach(c)
+		}
+		if err != nil || ctx.Err() != nil {
+			cancel()
+			running.Wait()
+		}
+		return c, err
+	}
+	return running.Wait
+}
 
 // runGateway serves all models until ctx is done. It sends the result of its first attempt to started.
 // The agent continues without a gateway while another program has the port.
@@ -41,11 +70,15 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 	}
 	view := coord.NewView(c, r.logger)
 	defer view.Close()
+	table := &routes.Table{
+		View: view, Coordinator: c, File: filepath.Join(filepath.Dir(*r.stateDir), "routes.json"),
+		Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(), Log: r.logger,
+	}
 	for ctx.Err() == nil {
 		l, err := daemon.Listen(bind, r.up.Gateway)
 		if err == nil {
 			l.Close()
-			err = r.gateway(c, view, bind, func() { report(nil) }).Run(ctx)
+			err = r.gateway(c, table, bind, func() { report(nil) }).Run(ctx)
 		}
 		report(err)
 		select {
@@ -55,7 +88,7 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 	}
 }
 
-func (r *agent) gateway(c coord.Coordinator, view *coord.View, bind string, serving func()) *proxy.Proxy {
+func (r *agent) gateway(c coord.Coordinator, view proxy.View, bind string, serving func()) *proxy.Proxy {
 	overview := r.overview()
 	overview.Log = nil // the agent shows the lines of the process
 	return proxy.New(proxy.Options{

@@ -77,12 +77,13 @@ func (r *agent) extend(o *visor.Options) {
 		Log:      r.logger,
 	})
 	o.Handle, o.Roles = service.Handle, enroll.Roles
+	started := make(chan error, 1)
+	awaitGateway := r.withGateway(o, started)
 	o.Connected = func(ctx context.Context, c coord.Coordinator) {
+		defer awaitGateway()
 		service.Connect(c) // before the user can use the guide
 		var parts sync.WaitGroup
 		defer parts.Wait()
-		started := make(chan error, 1)
-		parts.Go(func() { r.runGateway(ctx, c, started) })
 		parts.Go(func() { service.Run(ctx, c) })
 		if err := <-started; ctx.Err() == nil {
 			r.report(serving, r.up.Guide(ctx, c, err))

@@ -184,7 +184,7 @@ func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
 		switch {
 		case err == nil || ctx.Err() != nil || errors.Is(err, member.ErrInsecure):
 			return c, err
-		case time.Now().After(deadline):
+		case r.up == nil && time.Now().After(deadline): // the gateway of "jubatus up" answers meanwhile
 			return nil, errors.New(config.Unreachable(r.location.String(), int(connectLimit.Seconds()), err).Diagnostic())
 		}
 		r.logger.Warn("cannot connect yet: " + err.Error())

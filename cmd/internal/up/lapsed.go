@@ -47,5 +47,5 @@ func (r *run) recordOptions() error {
 	if err != nil {
 		return err
 	}
-	return files.Replace(filepath.Join(r.machine.Dir, optionsFile), append(text, '\n'))
+	return files.Update(filepath.Join(r.machine.Dir, optionsFile), append(text, '\n'))
 }

@@ -1,0 +1,264 @@
+// Package routes tells a gateway which models exist and which servers have them, also while the
+// coordination service does not answer.
+//
+// With a session, a Table follows all models and records their servers in a file. Without one, it
+// asks the recorded servers and agents what they serve now, because addresses are reused.
+package routes
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/catalog"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// View is the part of *coord.View that a proxy uses.
+type View interface {
+	Nodes(ctx context.Context, path string) ([]coord.Identity, error)
+	Ring(ctx context.Context, path string) (*coord.Ring, error)
+}
+
+// Table is a View that does not depend on the coordination service.
+type Table struct {
+	View        View
+	Coordinator coord.Coordinator
+	File        string // empty: nothing is recorded
+	Agent       string // the address of this machine's agent, or empty
+	Log         *slog.Logger
+
+	Models catalog.Catalog
+
+	surveyed atomic.Pointer[surveyed] // nil while the view has the routes of all models
+
+	// Only Run uses these fields.
+	known   record
+	written []byte // the content of File
+}
+
+// record is the content of the file.
+type record struct {
+	Models []model  `json:"models"`
+	Agents []string `json:"agents"` // also those that have stopped; the most recently seen first
+}
+
+// model is a model with the servers that were last active.
+type model struct {
+	activity.Cluster
+	Servers []coord.Identity `json:"servers"`
+}
+
+const (
+	// period is the time between two updates without a change.
+	period = time.Second
+	// readLimit is how long the coordination service may take to answer an update's requests.
+	readLimit = 3 * time.Second
+	// maxAgents limits the agents in a record.
+	maxAgents = 64
+)
+
+// Nodes implements View.
+func (t *Table) Nodes(ctx context.Context, path string) ([]coord.Identity, error) {
+	s := t.surveyed.Load()
+	if s == nil {
+		return t.View.Nodes(ctx, path)
+	}
+	if s.reconnected {
+		if ids, err := t.View.Nodes(ctx, path); err != nil || len(ids) > 0 {
+			return ids, err
+		}
+	}
+	return s.actives[path], nil
+}
+
+// Ring implements View.
+func (t *Table) Ring(ctx context.Context, path string) (*coord.Ring, error) {
+	s := t.surveyed.Load()
+	if s == nil {
+		return t.View.Ring(ctx, path)
+	}
+	if s.reconnected {
+		if ring, err := t.View.Ring(ctx, path); err != nil || ring.Len() > 0 {
+			return ring, err
+		}
+	}
+	return s.rings[path], nil
+}
+
+// Ready returns why calls should go to another gateway, or nil.
+func (t *Table) Ready() error {
+	if s := t.surveyed.Load(); s != nil && !s.reconnected {
+		return s.unready
+	}
+	_, err := t.Models.List()
+	return err
+}
+
+// Run keeps the table current until ctx is done. It calls servers through pool. After each update,
+// it calls updated with the models whose servers have changed.
+func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []activity.Cluster)) {
+	t.load()
+	wake := make(chan struct{}, 1)
+	var watches sync.WaitGroup
+	defer watches.Wait()
+	watches.Go(func() { forward(ctx, t.Coordinator.SessionChanges(ctx), wake) })
+	for _, s := range service.Services() {
+		watches.Go(func() { forward(ctx, t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)), wake) })
+	}
+	var offline time.Time // when there was last no session
+	for listed := false; ctx.Err() == nil; {
+		session, before := t.Coordinator.Session(), t.known.Models
+		switch {
+		case session.Valid && t.read(ctx, !listed) == nil:
+			listed = true
+			t.reconnect(time.Since(offline) < session.Timeout)
+			t.save()
+		case !session.Valid || t.surveyed.Load() != nil:
+			listed, offline = false, time.Now()
+			t.survey(ctx, pool)
+		}
+		updated(changed(before, t.known.Models))
+		select {
+		case <-ctx.Done():
+		case <-wake:
+			listed = false
+		case <-time.After(period):
+		}
+	}
+}
+
+// forward passes notifications on until ctx is done.
+func forward(ctx context.Context, from <-chan struct{}, to chan<- struct{}) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-from:
+		}
+		select {
+		case to <- struct{}{}:
+		default:
+		}
+	}
+}
+
+// changed returns the models that have other servers than before.
+func changed(before, now []model) (all []activity.Cluster) {
+	old := map[activity.Cluster][]coord.Identity{}
+	for _, m := range before {
+		old[m.Cluster] = m.Servers
+	}
+	for _, m := range now {
+		if !slices.Equal(old[m.Cluster], m.Servers) {
+			all = append(all, m.Cluster)
+		}
+	}
+	return all
+}
+
+// read updates the record from the view, which follows each model from then on. With list, it lists
+// the models first.
+func (t *Table) read(ctx context.Context, list bool) error {
+	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	defer cancel()
+	if list {
+		var all []activity.Cluster
+		for _, s := range service.Services() {
+			names, err := t.Coordinator.Children(ctx, coord.ConfigTypePath(s.Type))
+			if err != nil {
+				return err
+			}
+			for _, name := range names {
+				all = append(all, activity.Cluster{Type: s.Type, Name: name})
+			}
+		}
+		t.Models.Set(all)
+	}
+	all, err := t.Models.List()
+	if err != nil {
+		return err
+	}
+	var next record
+	for _, m := range all {
+		servers, err := t.View.Nodes(ctx, coord.ActivesPath(m.Type, m.Name))
+		if s, _ := service.Lookup(m.Type); err == nil && s.Ring {
+			_, err = t.View.Ring(ctx, coord.RingPath(m.Type, m.Name))
+		}
+		if err != nil {
+			return err
+		}
+		next.Models = append(next.Models, model{m, servers})
+	}
+	agents, err := t.View.Nodes(ctx, coord.Supervisors)
+	if err != nil {
+		return err
+	}
+	for _, id := range agents {
+		next.Agents = append(next.Agents, id.Addr())
+	}
+	for _, addr := range t.known.Agents {
+		if len(next.Agents) < maxAgents && !slices.Contains(next.Agents, addr) {
+			next.Agents = append(next.Agents, addr)
+		}
+	}
+	t.known = next
+	return nil
+}
+
+// reconnect returns to the routes of the view. If the session is recent, a model keeps its surveyed
+// routes until one of its servers has registered again.
+func (t *Table) reconnect(recent bool) {
+	s := t.surveyed.Load()
+	if s == nil || !recent {
+		t.surveyed.Store(nil)
+		return
+	}
+	next := &surveyed{reconnected: true, actives: map[string][]coord.Identity{}, rings: map[string]*coord.Ring{}}
+	for _, m := range t.known.Models {
+		if len(m.Servers) == 0 {
+			next.add(m.Cluster, s.actives[coord.ActivesPath(m.Type, m.Name)])
+		}
+	}
+	t.surveyed.Store(next)
+}
+
+// load reads the file. A table also works without it.
+func (t *Table) load() {
+	if t.File == "" || t.written != nil {
+		return
+	}
+	text, err := os.ReadFile(t.File)
+	if err == nil {
+		err = json.Unmarshal(text, &t.known)
+	}
+	if t.written = text; err != nil && !errors.Is(err, fs.ErrNotExist) {
+		t.known = record{}
+		t.Log.Warn("the gateway's recorded routes cannot be read: " + err.Error())
+	}
+}
+
+// save writes the file if the record has changed. After a failure, as on a full disk, the next change
+// tries again.
+func (t *Table) save() {
+	text, _ := json.Marshal(t.known) // it has only strings and integers
+	if t.File == "" || bytes.Equal(text, t.written) {
+		return
+	}
+	t.written = text
+	if err := files.Replace(t.File, text); err != nil {
+		t.Log.Warn("the gateway's routes cannot be recorded: " + err.Error())
+	}
+}
