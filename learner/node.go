@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -97,6 +98,12 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 // newServer returns the RPC server, without methods yet.
 func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
+	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
+		if _, ok := n.service.Method(method); ok {
+			own = activity.Cluster{Type: n.service.Type, Name: n.opts.Name}
+		}
+		return own
+	}
 	if n.cluster != nil {
 		policy.Members = n.cluster.hosts
 	}

@@ -46,6 +46,20 @@ func (p *Proxy) roleOf(method string) service.Role {
 	return p.methods[0].of.RoleOf(method)
 }
 
+// modelOf returns the model to which a call is forwarded, or none.
+func (p *Proxy) modelOf(method string, params []byte) activity.Cluster {
+	r := mpack.NewReader(params)
+	d := mpack.Decode(&r)
+	n, name := d.Array(), d.Raw()
+	switch {
+	case n < 1 || d.Err() != nil || !slices.ContainsFunc(p.methods, func(m served) bool { return m.Name == method }):
+		return activity.Cluster{}
+	case p.models != nil:
+		return p.models.Resolve(string(name))
+	}
+	return activity.Cluster{Type: p.typ, Name: string(name)}
+}
+
 // handleByName registers the methods of a gateway.
 func (p *Proxy) handleByName() {
 	byName := map[string]map[*service.Service]served{}

@@ -139,8 +139,13 @@ func (c *conn) permit(m *method) *method {
 		c.change(cert.Caller{Role: cert.Node})
 		return m
 	}
+	return c.denied(m, m.role)
+}
+
+// denied returns a method that fails because the caller lacks a role.
+func (c *conn) denied(m *method, need role.Role) *method {
 	c.rejected = c.role == role.None
-	err := c.s.deny(m.name, m.role, c.req.Remote, c.req.Caller, c.encrypted || c.local)
+	err := c.s.deny(m.name, need, c.req.Remote, c.req.Caller, c.encrypted || c.local)
 	return &method{name: m.name, sync: func(context.Context, *Request, []byte) ([]byte, error) { return nil, err }}
 }
 
@@ -182,14 +187,17 @@ func authenticate(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		c.rejected = c.attempts >= maxAttempts
 		return mpack.AppendBool(out, false), nil
 	}
-	c.change(caller)
 	c.s.mu.Lock()
-	c.token = t
+	if caller != req.Caller || c.token == (token.Token{}) { // otherwise an earlier token still gives the role
+		c.token = t
+	}
 	c.s.mu.Unlock()
+	c.change(caller)
 	return mpack.AppendBool(out, true), nil
 }
 
-// present returns the caller with the role of a token, if that is valid and higher.
+// present returns the caller with the role of a token, if that is valid and higher. A token for some
+// models is never combined with other rights: the last one replaces them.
 func (s *Server) present(secret string, from net.Addr, caller cert.Caller) (cert.Caller, token.Token, bool) {
 	t, ok := s.opt.Access.Certs.Token(secret)
 	if !ok {
@@ -197,8 +205,8 @@ func (s *Server) present(secret string, from net.Addr, caller cert.Caller) (cert
 		s.opt.Access.Refused(from, caller, methodAuthenticate, ErrToken)
 		return caller, t, false
 	}
-	if t.Role > role.Parse(caller.Role) {
-		caller = cert.Caller{Name: t.Name, Role: t.Role.String()}
+	if t.Role > role.Parse(caller.Role) || t.Models != "" || caller.Models != "" {
+		caller = cert.Caller{Name: t.Name, Role: t.Role.String(), Models: t.Models}
 	}
 	return caller, t, true
 }

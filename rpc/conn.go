@@ -226,7 +226,9 @@ func (c *conn) dispatch() {
 		return
 	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
-	if m != nil && c.role < m.role {
+	if m != nil && c.req.Caller.Models != "" && m.name != methodAuthenticate && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
+		m = c.denied(m, role.Node)
+	} else if m != nil && c.role < m.role {
 		m = c.permit(m)
 	}
 	if m != nil && m.async != nil {

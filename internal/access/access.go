@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/token"
 )
 
 // Settings are those of users. The zero value is an open process.
@@ -33,6 +34,9 @@ type Policy struct {
 	Settings
 	// Role returns the role that a method requires.
 	Role func(method string) role.Role
+	// Model returns the model that a call concerns, or none if the call may concern others, too.
+	// Callers with a token for some models may make no other calls; if it is nil, none.
+	Model func(method string, params []byte) activity.Cluster
 	// Members returns the addresses of the processes in the cluster of an open process,
 	// without ports. It must read them from the coordination service if again is set,
 	// and otherwise return soon. It is nil for a standalone server.
@@ -113,18 +117,31 @@ func (p *Policy) Member(ctx context.Context, addr netip.Addr) bool {
 	return err == nil && slices.Contains(hosts, text)
 }
 
+// Includes reports whether a caller's token is valid for the model of a call.
+func (p *Policy) Includes(c cert.Caller, method string, params []byte) bool {
+	var model activity.Cluster
+	if p.Model != nil {
+		model = p.Model(method, params)
+	}
+	return c.Models.Has(model.Type, model.Name)
+}
+
 // Denied is the error of a refused call.
 type Denied struct {
 	What       string // a method, or a page
 	Need, Have role.Role
 	Hint       string
-	Anonymous  bool // a token could help, and the caller has presented neither that nor a certificate
+	Only       token.Models // if not empty, the reason is that the token is only for these models
+	Anonymous  bool         // a token could help, and the caller has presented neither that nor a certificate
 }
 
 // Prefix is the beginning of the text of a Denied error.
 const Prefix = "access denied: "
 
 func (d *Denied) Error() string {
+	if d.Only != "" {
+		return fmt.Sprintf("%s%s: the token is valid only for the methods of %s", Prefix, d.What, d.Only)
+	}
 	have := d.Have.String()
 	if d.Have == role.None {
 		have = "no role"
@@ -136,12 +153,15 @@ func (d *Denied) Error() string {
 	return text
 }
 
-// Deny returns the error for a refused call, and records it.
+// Deny returns the error for a refused call, and records it. For a caller with a token for some
+// models, everything else needs the role node.
 func (p *Policy) Deny(what string, need role.Role, from net.Addr, c cert.Caller, encrypted bool) error {
 	d := &Denied{What: what, Need: need, Have: role.Parse(c.Role)}
 	addr := Addr(from)
 	d.Anonymous = p.Certs != nil && c.Name == "" && (encrypted || d.Have != role.None)
 	switch {
+	case c.Models != "" && need == role.Node:
+		d.Only = c.Models
 	case p.Certs == nil && need == role.Node:
 		d.Hint = fmt.Sprintf("%s is not the address of a registered process (option --plain %s=node accepts it)", addr, addr)
 	case p.Certs == nil, d.Have != role.None:

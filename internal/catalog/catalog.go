@@ -76,3 +76,15 @@ func (c *Catalog) Find(name []byte) (*Model, error) {
 	}
 	return nil, fmt.Errorf("there is no model %.200q; jubatus model list shows their names", name)
 }
+
+// Resolve returns the model that a name or a key means, even if Find finds none. Then the type is
+// empty unless the key has it.
+func (c *Catalog) Resolve(name string) activity.Cluster {
+	if typ, rest, ok := strings.Cut(name, "/"); ok {
+		return activity.Cluster{Type: typ, Name: rest}
+	}
+	if m, err := c.Find([]byte(name)); err == nil {
+		return activity.Cluster{Type: m.Service.Type, Name: name}
+	}
+	return activity.Cluster{Name: name}
+}

@@ -49,6 +49,8 @@ const Node = "node"
 type Caller struct {
 	Name string // from the certificate
 	Role string // Node, or the certificate's organizational unit: read, write or admin
+
+	Models token.Models // to which a token limits the caller
 }
 
 // checkPeriod is how often a Folder looks for changed files, while it is in use.

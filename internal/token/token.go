@@ -7,7 +7,11 @@
 //
 // HASH is the token's SHA-256 in hexadecimal, from which the token cannot be
 // computed. EXPIRY is a time such as 2026-12-24T00:00:00Z. Lines that begin with #
-// are comments.
+// are comments, except for those of tokens that are valid only for some models:
+//
+//	#only:NAME ROLE HASH MODEL,... [EXPIRY]
+//
+// Release 272f884 and earlier ones take these for comments, so they refuse the tokens.
 //
 // The functions change the content of the file in memory, because it may be stored
 // elsewhere, too.
@@ -20,6 +24,7 @@ import (
 	"crypto/subtle"
 	"encoding/hex"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 	"unicode"
@@ -27,13 +32,17 @@ import (
 	"github.com/jubatus/jubatus-go/internal/role"
 )
 
-const prefix = "jbt_"
+const (
+	prefix = "jbt_"
+	only   = "#only:"
+)
 
 // Token describes a token.
 type Token struct {
 	Name    string
 	Role    role.Role // Read, Write or Admin
 	Expires time.Time // zero: never
+	Models  Models
 	hash    [sha256.Size]byte
 }
 
@@ -47,7 +56,7 @@ func Parse(file []byte) ([]Token, error) {
 	for line := range bytes.Lines(file) {
 		number++
 		fields := strings.Fields(string(line))
-		if len(fields) == 0 || strings.HasPrefix(fields[0], "#") {
+		if len(fields) == 0 || strings.HasPrefix(fields[0], "#") && !strings.HasPrefix(fields[0], only) {
 			continue
 		}
 		t, err := parse(fields)
@@ -60,10 +69,18 @@ func Parse(file []byte) ([]Token, error) {
 }
 
 func parse(fields []string) (Token, error) {
+	var models Models
+	name, limited := strings.CutPrefix(fields[0], only)
+	if limited {
+		if len(fields) < 4 {
+			return Token{}, fmt.Errorf("%.40q has no list of models", name)
+		}
+		models, fields = Models(fields[3]), slices.Delete(fields, 3, 4)
+	}
 	if len(fields) != 3 && len(fields) != 4 {
 		return Token{}, fmt.Errorf("%d words instead of a name, a role, a hash and maybe an expiry", len(fields))
 	}
-	t := Token{Name: fields[0], Role: role.Parse(fields[1])}
+	t := Token{Name: name, Role: role.Parse(fields[1]), Models: models}
 	if t.Role == role.None || t.Role == role.Node {
 		return Token{}, fmt.Errorf("the role %.20q is not read, write or admin", fields[1])
 	}
@@ -79,7 +96,7 @@ func parse(fields []string) (Token, error) {
 	return t, nil
 }
 
-// Add creates a token with a name, a role and an expiry. It returns the new content of
+// Add creates a token with a name, a role, an expiry and models. It returns the new content of
 // the file, and the token itself, which is stored nowhere.
 func Add(file []byte, t Token) (changed []byte, secret string, err error) {
 	if t.Name == "" || len(t.Name) > 100 || t.Name[0] == '#' || strings.ContainsFunc(t.Name, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }) {
@@ -103,7 +120,11 @@ func Add(file []byte, t Token) (changed []byte, secret string, err error) {
 	if len(changed) > 0 && changed[len(changed)-1] != '\n' {
 		changed = append(changed, '\n')
 	}
-	changed = fmt.Appendf(changed, "%s %s %x", t.Name, t.Role, hash)
+	if t.Models == "" {
+		changed = fmt.Appendf(changed, "%s %s %x", t.Name, t.Role, hash)
+	} else {
+		changed = fmt.Appendf(changed, "%s%s %s %x %s", only, t.Name, t.Role, hash, string(t.Models))
+	}
 	if !t.Expires.IsZero() {
 		changed = fmt.Appendf(changed, " %s", t.Expires.UTC().Format(time.RFC3339))
 	}
@@ -115,7 +136,7 @@ func Remove(file []byte, name string) ([]byte, error) {
 	var rest []byte
 	found := false
 	for line := range bytes.Lines(file) {
-		if fields := strings.Fields(string(line)); len(fields) > 0 && fields[0] == name {
+		if fields := strings.Fields(string(line)); len(fields) > 0 && strings.TrimPrefix(fields[0], only) == name {
 			found = true
 			continue
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -77,4 +78,39 @@ func unauthorized(w http.ResponseWriter, err error) error {
 	w.Header().Add("WWW-Authenticate", `Bearer realm="jubatus"`)
 	w.Header().Add("WWW-Authenticate", `Basic realm="jubatus: a token as the password"`)
 	return &callError{status: http.StatusUnauthorized, Code: "unauthorized", Message: err.Error()}
+}
+
+// inPath and inQuery return the model that a request names.
+func inPath(r *http.Request) (typ, name string)  { return r.PathValue("type"), r.PathValue("name") }
+func inQuery(r *http.Request) (typ, name string) { return r.FormValue("type"), r.FormValue("name") }
+
+// forModel only passes on requests for a model of the caller's token. Whether another model exists makes
+// no difference. named is nil for a route that reveals nothing about any model.
+func (s *site) forModel(next http.HandlerFunc, named func(*http.Request) (typ, name string)) http.HandlerFunc {
+	if named == nil {
+		return next
+	}
+	return func(w http.ResponseWriter, r *http.Request) {
+		var model activity.Cluster
+		switch typ, name := named(r); {
+		case s.Models != nil && typ != "":
+			model = activity.Cluster{Type: typ, Name: name}
+		case s.Models != nil:
+			model = s.Models.Resolve(name)
+		case s.Proxy:
+			model = activity.Cluster{Type: s.Service.Type, Name: name}
+		default: // a server ignores the name
+			model = activity.Cluster{Type: s.Service.Type, Name: s.Name}
+		}
+		if caller(r).Models.Has(model.Type, model.Name) {
+			next(w, r)
+		} else {
+			s.notForModels(w, r)
+		}
+	}
+}
+
+// notForModels refuses a request with a token for some models.
+func (s *site) notForModels(w http.ResponseWriter, r *http.Request) {
+	fail(w, explain(s.permit(w, r, r.URL.Path, role.Node), ""))
 }

@@ -25,7 +25,7 @@ func (s *site) forwarded(r *http.Request) bool {
 // forwardedCaller returns who makes a forwarded request with a token, which may be empty.
 func (s *site) forwardedCaller(secret string) cert.Caller {
 	if t, ok := s.server.Certs().Token(secret); ok {
-		return cert.Caller{Name: t.Name, Role: t.Role.String()}
+		return cert.Caller{Name: t.Name, Role: t.Role.String(), Models: t.Models}
 	}
 	return cert.Caller{Role: role.None.String()}
 }

@@ -117,31 +117,44 @@ type site struct {
 	evaluations evaluations
 }
 
+// routes returns the handler of all paths. A token for some models opens only those of limited.
 func (s *site) routes() http.Handler {
-	mux := http.NewServeMux()
+	mux, limited := http.NewServeMux(), http.NewServeMux()
+	both := func(pattern string, h http.HandlerFunc, model func(*http.Request) (typ, name string)) {
+		mux.HandleFunc(pattern, h)
+		limited.HandleFunc(pattern, s.forModel(h, model))
+	}
 	if s.Models != nil {
-		mux.HandleFunc("/v1/{type}/{name}/{method}", s.call)
+		both("/v1/{type}/{name}/{method}", s.call, inPath)
 	}
 	if s.Service != nil || s.Models != nil {
-		mux.HandleFunc("/v1/{method}", s.call)
-		mux.HandleFunc("/v1/{name}/{method}", s.call)
-		mux.HandleFunc("GET /openapi.json", s.openAPI)
-		mux.HandleFunc("GET /client/python", s.python)
+		both("/v1/{method}", s.call, inPath)
+		both("/v1/{name}/{method}", s.call, inPath)
+		both("GET /openapi.json", s.openAPI, inQuery)
+		both("GET /client/python", s.python, nil)
 	}
+	both("GET /healthz", s.health, nil)
+	both("GET /readyz", s.readiness, nil)
+	limited.HandleFunc("/", s.notForModels)
+
 	mux.HandleFunc("GET /{$}", s.home)
 	mux.HandleFunc("GET /page/{file}", s.pageFile)
-	mux.HandleFunc("GET /healthz", s.health)
 	if s.Overview != nil {
 		mux.HandleFunc("GET /cluster", s.cluster)
 		mux.HandleFunc("GET /evaluation", s.evaluation)
 	}
-	mux.HandleFunc("GET /readyz", s.readiness)
 	mux.Handle("GET /metrics", s.metrics())
 	if s.Processes != nil {
 		mux.HandleFunc("GET /targets", s.targets)
 	}
 	mux.HandleFunc("/", s.notFound)
-	return mux
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if caller(r).Models != "" {
+			limited.ServeHTTP(w, r)
+		} else {
+			mux.ServeHTTP(w, r)
+		}
+	})
 }
 
 func (s *site) notFound(w http.ResponseWriter, r *http.Request) {

@@ -28,12 +28,16 @@ func ClientCommand() *cli.Command {
 	return &cli.Command{
 		Name: "client", Usage: "print what a client on another machine needs: address, authority and a new token",
 		UsageText:   "jubatus client [OPTION...] [MODEL]",
-		Description: "The output is a shell script, with a call by curl and one in Python. The token is valid for all\nmodels. \"jubatus token remove\" ends it.",
+		Description: "The output is a shell script, with a call by curl and one in Python. The token is valid for all\nmodels, unless --only is given. \"jubatus token remove\" ends it.",
 		Flags: flags(append(tokenFlags("write"),
+			&cli.BoolFlag{Name: "only", Usage: "limit the token to the methods of MODEL"},
 			&cli.StringFlag{Name: "address", Usage: "`HOST:PORT` at which the client reaches a gateway; default: that of this machine"})...),
 		Action: option.Action(func(c *cli.Context, args []string) error {
 			if len(args) > 1 {
 				return errors.New("at most one MODEL is needed")
+			}
+			if c.Bool("only") && (len(args) == 0 || args[0] == "") {
+				return errors.New("--only needs a MODEL")
 			}
 			t := &tool{Tool: coordination.Tool{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, cli: c}
 			return t.client(append(args, "")[0])
@@ -61,7 +65,10 @@ func (t *tool) client(name string) error {
 	if err != nil {
 		return err
 	}
-	if s.tokenName, s.token, err = t.newToken(); err != nil {
+	if t.cli.Bool("only") {
+		s.only = []string{s.name}
+	}
+	if s.tokenName, s.token, err = t.newToken(s.only...); err != nil {
 		return err
 	}
 	// Processes read their tokens once a second, after the agent has written them.
@@ -80,7 +87,8 @@ func (t *tool) client(name string) error {
 type script struct {
 	addr, authority        string
 	token, tokenName, role string
-	typ, name              string // of the model in the examples
+	typ, name              string   // of the model in the examples
+	only                   []string // the models of the token; nil for all
 }
 
 // choose finds the model.
@@ -114,6 +122,10 @@ func (s script) String() string {
 	python := fmt.Sprintf(`import os, jubatus; print(jubatus.connect(%s, %s, tls="jubatus-tls", token=os.environ["JUBATUS_TOKEN"]).%s.get_config())`,
 		strconv.Quote(s.addr), strconv.Quote(s.name), s.typ)
 	path := strings.ReplaceAll(url.PathEscape(s.name), "%2F", "/")
+	role := s.role
+	if s.only != nil {
+		role += " for " + strconv.Quote(s.name) + " only"
+	}
 	return fmt.Sprintf(`# Run this on the client. Every machine of the cluster serves all models.
 # The token %s has the role %s, and cannot be shown again.
 mkdir -p jubatus-tls && cat > jubatus-tls/ca.crt <<'END'
@@ -124,6 +136,6 @@ export JUBATUS_TOKEN=%s
 
 %[5]s --output jubatus.zip %[7]s
 PYTHONPATH=jubatus.zip python3 -c %s
-`, strconv.Quote(s.tokenName), s.role, s.authority, s.token,
+`, strconv.Quote(s.tokenName), role, s.authority, s.token,
 		curl, shell.Quote("https://"+s.addr+"/v1/"+path+"/get_config"), shell.Quote("https://"+s.addr+"/client/python"), shell.Quote(python))
 }

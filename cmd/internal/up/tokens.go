@@ -32,7 +32,9 @@ func TokenCommand() *cli.Command {
 			"The tokens are those of the cluster that \"jubatus up\" runs. If you manage the certificates\n" +
 			"yourself, --tls DIR changes the file with the tokens in this directory.",
 		Subcommands: []*cli.Command{
-			command("add", "create a token and print it. It cannot be shown again", "", tokenFlags("read"), (*tool).addToken),
+			command("add", "create a token and print it. It cannot be shown again", "", append(tokenFlags("read"),
+				&cli.StringSliceFlag{Name: "model", Usage: "limit the token to the methods of the model `NAME`; can be repeated; default: all models"},
+			), (*tool).addToken),
 			command("list", "list the tokens, without their secrets", "", nil, (*tool).listTokens),
 			command("remove", "remove a token", "NAME", nil, (*tool).removeToken),
 		},
@@ -49,16 +51,23 @@ func tokenFlags(role string) []cli.Flag {
 }
 
 func (t *tool) addToken() error {
-	_, secret, err := t.newToken()
+	models := t.cli.StringSlice("model")
+	if t.cli.IsSet("model") && len(models) == 0 {
+		return errors.New("--model needs the name of a model")
+	}
+	_, secret, err := t.newToken(models...)
 	if err == nil {
 		_, err = fmt.Fprintln(t.Stdout, secret)
 	}
 	return err
 }
 
-// newToken adds the token that the options describe.
-func (t *tool) newToken() (name, secret string, err error) {
+// newToken adds the token that the options describe, for some models or else for all.
+func (t *tool) newToken(models ...string) (name, secret string, err error) {
 	add := token.Token{Name: t.cli.String("name"), Role: role.Parse(t.cli.String("role"))}
+	if add.Models, err = token.NewModels(models...); err != nil {
+		return "", "", err
+	}
 	if lifetime := t.cli.Duration("expires"); lifetime < 0 {
 		return "", "", errors.New("--expires is a time in the past")
 	} else if lifetime > 0 {
@@ -109,13 +118,13 @@ func (t *tool) listTokens() error {
 		return err
 	}
 	w := tabwriter.NewWriter(t.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "NAME\tROLE\tEXPIRES")
+	fmt.Fprintln(w, "NAME\tROLE\tEXPIRES\tMODELS")
 	for _, token := range all {
 		expires := "never"
 		if !token.Expires.IsZero() {
 			expires = token.Expires.Local().Format(timeFormat)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\n", token.Name, token.Role, expires)
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", token.Name, token.Role, expires, token.Models)
 	}
 	return w.Flush()
 }
