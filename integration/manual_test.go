@@ -26,7 +26,7 @@ var (
 func TestManual(t *testing.T) {
 	need.NoRace(t, longScenario)
 	need.Shell(t)
-	need.Tools(t, "python3", "pkill", "pgrep")
+	need.Tools(t, "python3")
 	t.Parallel()
 	if !ownNetwork(t) { // the default ports are free there
 		return
@@ -104,15 +104,12 @@ func (r *reader) play(t *testing.T, block string) {
 	}
 }
 
-// ownProcesses keeps pkill and pgrep from seeing the processes of other tests.
-const ownProcesses = `pkill() { command pkill --ns $$ --nslist net "$@"; }; pgrep() { command pgrep --ns $$ --nslist net "$@"; }; `
-
 // enter runs a command that must succeed, and returns its output.
 func (r *reader) enter(t *testing.T, command string) string {
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
-	shell := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", ownProcesses+command)
+	shell := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", command)
 	shell.Dir = r.dir
 	shell.Env = append(os.Environ(), "PATH="+r.bin+":"+os.Getenv("PATH"), "HOME="+r.dir, "XDG_STATE_HOME="+r.dir)
 	out, err := shell.CombinedOutput()

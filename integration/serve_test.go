@@ -111,7 +111,7 @@ func TestServeSaysHowToStopItsDaemon(t *testing.T) {
 	addr := porttest.Addr(t)
 	_, port, _ := strings.Cut(addr, ":")
 	code, stdout, stderr := result(t, "", "jubatus", "serve", "stat", "--port", port, "--daemon")
-	m := regexp.MustCompile(`Stop it with: kill (\d+)\n$`).FindStringSubmatch(stdout)
+	m := regexp.MustCompile(`as process (\d+)\. Stop it with: jubatus stop ` + port + `\n$`).FindStringSubmatch(stdout)
 	if code != 0 || m == nil {
 		t.Fatalf("code %d\n%s%s", code, stdout, stderr)
 	}
@@ -124,10 +124,45 @@ func TestServeSaysHowToStopItsDaemon(t *testing.T) {
 	if _, status, _ := result(t, "", "jubatus", "call", addr, "", "get_status"); !regexp.MustCompile(`"pid": ?"` + m[1] + `"`).MatchString(status) {
 		t.Fatalf("%d is not the server's process id: %s", pid, status)
 	}
-	if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
+	says(t, 0, "serve stat", "status")
+	says(t, 0, "stopped", "stop")
+	poll.Until(t, "the daemon ends", func() bool { return syscall.Kill(pid, 0) != nil || zombie(pid) })
+}
+
+// "jubatus stop" ends only the chosen server, and never a process that a stale record names.
+func TestStatusAndStop(t *testing.T) {
+	t.Parallel()
+	says(t, 1, "is running", "stop")
+	var servers [3]*server
+	var ports [3]string
+	for i := range servers {
+		s := &server{addr: porttest.Addr(t)}
+		_, ports[i], _ = strings.Cut(s.addr, ":")
+		s.process = launch(t, "jubatus", "serve", "stat", "--port", ports[i], "--state", t.TempDir())
+		s.await(t)
+		says(t, 0, ports[i], "status")
+		servers[i] = s
+	}
+	says(t, 1, ports[2], "stop")
+	says(t, 1, "none of these", "stop", "1")
+	says(t, 0, "stopped", "stop", ports[0])
+	says(t, 3, "", "call", servers[0].addr, "", "get_config")
+	servers[0].exit(t)
+
+	// The second server is killed, and the third one seems to have got its process id.
+	records, _ := filepath.Glob(filepath.Join(scratch, "state", t.Name(), "jubatus/running/*-"+ports[1]+"-0"))
+	if len(records) != 1 {
+		t.Fatalf("the records of the second server are %q", records)
+	}
+	signal(t, servers[1], syscall.SIGKILL)
+	servers[1].exit(t)
+	if err := os.Rename(records[0], filepath.Join(filepath.Dir(records[0]), strconv.Itoa(servers[2].Process.Pid)+"-"+ports[1]+"-0")); err != nil {
 		t.Fatal(err)
 	}
-	poll.Until(t, "the daemon ends", func() bool { return syscall.Kill(pid, 0) != nil || zombie(pid) })
+	says(t, 1, "none of these", "stop", ports[1])
+	says(t, 0, "", "call", servers[2].addr, "", "get_config")
+	says(t, 0, ports[2], "stop")
+	says(t, 0, "is running", "status")
 }
 
 // A served model file answers as the file does, and goes on learning until the file is learned again.

@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/jubactl"
 	"github.com/jubatus/jubatus-go/cmd/internal/learn"
 	"github.com/jubatus/jubatus-go/cmd/internal/model"
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/cmd/internal/top"
@@ -46,6 +47,8 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	r.add(first, learn.Command(called))
 	r.add(first, learn.PredictCommand())
 	r.add(first, serve.Command())
+	r.add(first, running.StatusCommand())
+	r.add(first, running.StopCommand())
 	for _, s := range service.Services() {
 		r.server(s)
 	}

@@ -21,6 +21,9 @@ const (
 	// reportVariable is set in the environment of a daemon.
 	reportVariable = "JUBATUS_REPORT"
 
+	// commandVariable has the command for "jubatus status" in the environment of a daemon of "jubatus serve".
+	commandVariable = "JUBATUS_COMMAND"
+
 	// reportFile is the pipe's descriptor in a daemon.
 	reportFile = 3
 )
@@ -34,8 +37,8 @@ type report struct {
 }
 
 // stopHint tells the user how to stop a daemon.
-func stopHint(pid int) string {
-	return fmt.Sprintf("It runs in the background. Stop it with: kill %d\n", pid)
+func stopHint(pid, port int) string {
+	return fmt.Sprintf("It runs in the background as process %d. Stop it with: jubatus stop %d\n", pid, port)
 }
 
 type outcome string
@@ -125,7 +128,11 @@ func (p *process) background() error {
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	r, err := detach(ctx, p.program, p.options.Args("daemon"), []string{pidVariable + "=" + pid()})
+	env := []string{pidVariable + "=" + pid()}
+	if p.listed != nil {
+		env = append(env, commandVariable+"="+p.listed().Command)
+	}
+	r, err := detach(ctx, p.program, p.options.Args("daemon"), env)
 	switch p.daemonPID = r.pid; {
 	case err != nil:
 		return p.fatal(err)

@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/access"
@@ -42,11 +43,12 @@ type process struct {
 	stdout, stderr io.Writer
 	log            *logging.Log
 	logger         *slog.Logger
-	recent         *activity.Log // what logger has written
-	files          os.FileMode   // permissions of new models and logs
-	starter        *starter      // nil unless this is a daemon
-	daemonPID      int           // of the daemon that this process has started, or 0
-	up             *Up           // nil unless this is "jubatus up"
+	recent         *activity.Log          // what logger has written
+	files          os.FileMode            // permissions of new models and logs
+	starter        *starter               // nil unless this is a daemon
+	daemonPID      int                    // of the daemon that this process has started, or 0
+	up             *Up                    // nil unless this is "jubatus up"
+	listed         func() running.Process // describes it for "jubatus status"; nil unless this is "jubatus serve" or "jubatus up"
 	access         access.Settings
 	limit          int64 // of the process's memory in bytes; 0 if it is not known
 	limits         rpc.Limits
@@ -197,7 +199,17 @@ func (p *process) logVariable(name string) string {
 // untilSignal runs work until a signal stops it.
 func (p *process) untilSignal(work func(context.Context) error) error {
 	p.logAccess()
-	return untilSignal(work, p.logger, p.reopen)
+	return untilSignal(func(ctx context.Context) error {
+		if p.listed == nil {
+			return work(ctx)
+		}
+		if remove, err := running.Record(p.listed()); err != nil {
+			p.logger.Warn(`"jubatus status" and "jubatus stop" will not find this process: ` + err.Error())
+		} else {
+			defer remove()
+		}
+		return work(ctx)
+	}, p.logger, p.reopen)
 }
 
 // reopening returns what to log before the log is opened again. It is empty if that is

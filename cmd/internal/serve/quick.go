@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	configs "github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/daemon"
@@ -120,8 +122,16 @@ func quickly(args []string, stdout, stderr io.Writer) (int, error) {
 		return 0, err
 	}
 	r := command.declare()
+	r.listAs("serve " + cmp.Or(what.model, what.typ))
 	r.serving = func() { r.welcome(what, folder) }
 	return r.execute(append(defaults, args...), r.check, r.main), nil
+}
+
+// listAs makes "jubatus status" list the server with a command.
+func (r *server) listAs(command string) {
+	r.listed = func() running.Process {
+		return running.Process{Port: *r.port, Address: r.addr, Command: command, Dir: r.stateDir}
+	}
 }
 
 // home is the folder with the state of a server, its configuration and its saved models.
@@ -286,7 +296,7 @@ func (r *server) welcome(s subject, h home) {
 		fmt.Fprintf(r.stdout, "Its log is %s.\n", *r.logFile)
 	}
 	if r.daemonPID != 0 {
-		fmt.Fprint(r.stdout, stopHint(r.daemonPID))
+		fmt.Fprint(r.stdout, stopHint(r.daemonPID, *r.port))
 	}
 }
 

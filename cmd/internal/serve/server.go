@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"io"
+	"os"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
@@ -54,6 +55,10 @@ type server struct {
 // Run executes the command and returns its exit code.
 func (s Server) Run(args []string) int {
 	r := s.declare()
+	if command := os.Getenv(commandVariable); command != "" {
+		os.Unsetenv(commandVariable)
+		r.listAs(command)
+	}
 	return r.execute(args, r.check, r.main)
 }
 

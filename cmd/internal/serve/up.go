@@ -1,16 +1,19 @@
 package serve
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"path/filepath"
 	"strings"
 	"sync"
 	"syscall"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
@@ -63,6 +66,11 @@ func ServerOptions(policy, memory string) ([]string, error) {
 		return append(options, "--sync", policy), nil
 	}
 	return nil, fmt.Errorf("--sync is process, second or always, not %q", policy)
+}
+
+// describe returns the process of "jubatus up" for "jubatus status".
+func (r *agent) describe() running.Process {
+	return running.Process{Port: cmp.Or(r.up.Gateway, *r.port), Agent: *r.port, Address: r.addr, Command: "up", Dir: filepath.Dir(*r.stateDir)}
 }
 
 // extend adds the management of certificates, the wanted models and the gateway to the agent.
@@ -123,8 +131,9 @@ func (p *process) report(o outcome, text string) {
 }
 
 // Background runs "jubatus" with these arguments, which must contain no relative paths,
-// in the background. It waits until the process is ready, and prints what it reports.
-func Background(ctx context.Context, args []string, stdout, stderr io.Writer) error {
+// in the background. It waits until the process is ready, and prints what it reports. port is
+// one by which "jubatus stop" finds it.
+func Background(ctx context.Context, args []string, port int, stdout, stderr io.Writer) error {
 	ctx, stop := signal.NotifyContext(ctx, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
 	r, err := detach(ctx, "jubatus", args, nil)
@@ -138,6 +147,6 @@ func Background(ctx context.Context, args []string, stdout, stderr io.Writer) er
 	default:
 		fmt.Fprint(stdout, r.Reason)
 	}
-	fmt.Fprint(stdout, stopHint(r.pid))
+	fmt.Fprint(stdout, stopHint(r.pid, port))
 	return nil
 }

@@ -49,7 +49,9 @@ type agent struct {
 // Run executes the command and returns its exit code.
 func (v Visor) Run(args []string) int {
 	r := v.declare()
-	r.up = v.Up
+	if r.up = v.Up; r.up != nil {
+		r.listed = r.describe
+	}
 	if len(args) == 0 && environment() == (coordination.Environment{}) {
 		fmt.Fprint(v.Stderr, r.options.Usage()) // like programs with required options
 		return 0

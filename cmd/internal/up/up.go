@@ -137,7 +137,7 @@ func (r *run) main(ctx context.Context) (int, error) {
 		fmt.Fprintln(r.stderr, "warning: "+warning)
 	}
 	if r.daemon {
-		return 0, serve.Background(ctx, r.again(), r.stdout, r.stderr)
+		return 0, serve.Background(ctx, r.again(), cmp.Or(r.machine.Gateway(), r.machine.Port), r.stdout, r.stderr)
 	}
 	args, err := r.arguments()
 	if err != nil {

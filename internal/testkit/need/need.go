@@ -55,8 +55,6 @@ func debianPackage(program string) string {
 		return "coreutils"
 	case "nsenter", "unshare":
 		return "util-linux"
-	case "pgrep", "pkill":
-		return "procps"
 	}
 	return cmp.Or(map[string]string{
 		"etcd": "etcd-server", "etcdctl": "etcd-client", "ip": "iproute2", "nginx": "nginx-light", "node": "nodejs",

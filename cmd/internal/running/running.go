@@ -1,0 +1,119 @@
+// Package running records the processes of "jubatus serve" and "jubatus up", and implements
+// "jubatus status" and "jubatus stop".
+//
+// Each process has a file in the user's state directory, on which it holds a POSIX lock until it
+// exits. The kernel reports the holder of a lock, so a stale file never identifies another process.
+package running
+
+import (
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+)
+
+// Process describes a process. Its ports are in the file's name, which a full disk can usually still store.
+type Process struct {
+	Port    int `json:"-"` // for clients
+	Agent   int `json:"-"` // the port of its agent, or 0
+	pid     int
+	path    string // of its file
+	Address string `json:"address"`
+	Command string `json:"command"` // such as "serve classifier"
+	Dir     string `json:"dir"`     // with its data
+}
+
+// nameFormat is that of a file's name: the process id and both ports.
+const nameFormat = "%d-%d-%d"
+
+// held keeps the file of this process open, and so locked, until the process exits.
+var held []*os.File
+
+func directory() (string, error) {
+	state, err := files.StateDir()
+	return filepath.Join(state, "running"), err
+}
+
+// Record records this process. It should call remove before it exits.
+func Record(p Process) (remove func(), err error) {
+	dir, err := directory()
+	if err == nil {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err != nil {
+		return nil, err
+	}
+	list()                             //nolint:errcheck // it only removes stale files here, before this process has one
+	f, err := os.CreateTemp(dir, ".*") // list would remove a file that is not locked yet
+	if err != nil {
+		return nil, err
+	}
+	json.NewEncoder(f).Encode(p) //nolint:errcheck // the name is enough to stop the process
+	path := filepath.Join(dir, fmt.Sprintf(nameFormat, os.Getpid(), p.Port, p.Agent))
+	if err = unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == nil {
+		err = os.Rename(f.Name(), path)
+	}
+	if err != nil {
+		return nil, errors.Join(err, f.Close(), os.Remove(f.Name()))
+	}
+	held = append(held, f)
+	return func() { os.Remove(path) }, nil
+}
+
+// holder returns the process that has locked a file. Its id is not positive if it is on another
+// machine, or in a namespace that this process cannot see.
+func holder(f *os.File) (pid int, locked bool, err error) {
+	lock := unix.Flock_t{Type: unix.F_WRLCK}
+	err = unix.FcntlFlock(f.Fd(), unix.F_GETLK, &lock)
+	return int(lock.Pid), lock.Type != unix.F_UNLCK, err
+}
+
+// list returns the processes that run, sorted by port. It removes the files of those that have ended.
+func list() (all []Process, err error) {
+	dir, err := directory()
+	if err != nil {
+		return nil, err
+	}
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, e := range entries {
+		p := Process{path: filepath.Join(dir, e.Name())}
+		if _, err := fmt.Sscanf(e.Name(), nameFormat, &p.pid, &p.Port, &p.Agent); err != nil || !e.Type().IsRegular() {
+			continue
+		}
+		switch runs, err := p.read(); {
+		case err != nil && !errors.Is(err, fs.ErrNotExist):
+			return nil, err
+		case runs:
+			all = append(all, p)
+		}
+	}
+	slices.SortFunc(all, func(a, b Process) int { return cmp.Or(a.Port-b.Port, strings.Compare(a.Address, b.Address)) })
+	return all, nil
+}
+
+// read completes a process from its file, and reports whether it runs here.
+func (p *Process) read() (runs bool, err error) {
+	f, err := os.Open(p.path)
+	if err != nil {
+		return false, err
+	}
+	defer f.Close()
+	pid, locked, err := holder(f)
+	if err == nil && !locked {
+		os.Remove(p.path)
+	}
+	json.NewDecoder(f).Decode(p) //nolint:errcheck // it is empty after a start on a full disk
+	return err == nil && locked && pid > 0 && pid == p.pid, err
+}
