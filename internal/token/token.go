@@ -75,7 +75,8 @@ func parse(fields []string) (Token, error) {
 		if len(fields) < 4 {
 			return Token{}, fmt.Errorf("%.40q has no list of models", name)
 		}
-		models, fields = Models(fields[3]), slices.Delete(fields, 3, 4)
+		models = Models(fields[3])
+		fields = slices.Concat(fields[:3], fields[4:])
 	}
 	if len(fields) != 3 && len(fields) != 4 {
 		return Token{}, fmt.Errorf("%d words instead of a name, a role, a hash and maybe an expiry", len(fields))
