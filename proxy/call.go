@@ -366,7 +366,7 @@ func (c *call) respond(b *rpc.Batch) {
 	}
 	if len(c.failures) > 0 && !c.failuresTolerable() {
 		c.logFailures()
-		c.reply.Fail(b, clientError(mainFailure(c.failures)))
+		c.reply.Fail(b, c.qualify(clientError(mainFailure(c.failures))))
 		return
 	}
 	var memory [8][]byte
@@ -377,6 +377,19 @@ func (c *call) respond(b *rpc.Batch) {
 		}
 	}
 	c.answer(b, results)
+}
+
+// touched reports whether any server may have executed the call, in this round or an earlier one.
+func (c *call) touched() bool {
+	return c.rounds != nil && c.rounds.touched || slices.ContainsFunc(c.done, func(i int) bool { return mayHaveExecuted(c.attempts[i].err) })
+}
+
+// qualify keeps the error of a call from looking like a refusal if the call may have changed a model.
+func (c *call) qualify(err error) error {
+	if !c.reads() && c.touched() {
+		return uncertain(err)
+	}
+	return err
 }
 
 // answer replies with the aggregate of results.
@@ -430,6 +443,7 @@ func (c *call) release() {
 	clear(c.first[:min(c.used, len(c.first))])
 	clear(c.failures)
 	clear(c.tried)
+	c.done = c.done[:0]
 	c.attempts, c.failures, c.tried = nil, c.failures[:0], c.tried[:0]
 	c.p.calls.Put(c)
 }

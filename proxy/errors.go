@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/outcome"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -69,6 +70,23 @@ func clientError(err error) error {
 	default:
 		return err
 	}
+}
+
+// mayHaveExecuted reports whether an attempt that ended with err, which may be nil, may have had an effect
+// that its error does not describe.
+func mayHaveExecuted(err error) bool {
+	if isRemote(err) {
+		return outcome.Unknown(remoteText(err))
+	}
+	return !rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect)
+}
+
+// uncertain returns the error for the client of a call that may have been executed, whose text says so.
+func uncertain(err error) error {
+	if outcome.Unknown(err.Error()) {
+		return err
+	}
+	return errors.New(err.Error() + outcome.Partial)
 }
 
 // serverError translates an error that a server returned.

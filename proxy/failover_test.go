@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/outcome"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -186,7 +187,7 @@ func TestBroadcastFailsWithAnyServer(t *testing.T) {
 		s.returns(0xc3)
 	}
 	servers[0].refuses(errors.New("no"))
-	if _, err := c.CallArgs(t.Context(), "clear", "c"); err == nil || err.Error() != `rpc_server error: "no"` {
+	if _, err := c.CallArgs(t.Context(), "clear", "c"); err == nil || err.Error() != `rpc_server error: "no"`+outcome.Partial {
 		t.Errorf("clear with a server that refuses: %v", err)
 	}
 	for i, s := range servers {
@@ -195,8 +196,8 @@ func TestBroadcastFailsWithAnyServer(t *testing.T) {
 		}
 	}
 	servers[1].kill()
-	for _, method := range []string{"clear", "save", "get_status"} {
-		if _, err := c.CallArgs(t.Context(), method, "c", "x"); err == nil || err.Error() != "connect error in proxy" {
+	for method, suffix := range map[string]string{"clear": outcome.Partial, "save": "", "get_status": ""} {
+		if _, err := c.CallArgs(t.Context(), method, "c", "x"); err == nil || err.Error() != "connect error in proxy"+suffix {
 			t.Errorf("%s with a missing server: %v", method, err)
 		}
 		if servers[0].called() != 1 || servers[2].called() != 1 {
@@ -396,7 +397,7 @@ func TestRegistrationEndsAvoidance(t *testing.T) {
 
 func TestPoolSize(t *testing.T) {
 	_, c, _, _ := setup(t, "classifier", 2, func(o *Options) { o.PoolSize = 1 })
-	if _, err := c.CallArgs(t.Context(), "clear", "c"); err == nil || err.Error() != "too many session" {
+	if _, err := c.CallArgs(t.Context(), "clear", "c"); err == nil || err.Error() != "too many session"+outcome.Partial {
 		t.Errorf("clear: %v", err)
 	}
 }

@@ -25,6 +25,7 @@ type rounds struct {
 	refusal  error         // the last one of a server that is running, since the last pause
 	failure  error         // the last one of any server
 	outdated int           // how many were routed by an earlier manifest
+	touched  bool          // a server may have executed the call
 	paused   time.Duration // the last time
 }
 
@@ -60,6 +61,7 @@ func (c *call) carryOn() bool {
 	if r == nil {
 		r = new(rounds)
 	}
+	r.touched = c.touched()
 	var decisive []error
 	for _, i := range c.done {
 		switch a := &c.attempts[i]; {
@@ -231,7 +233,7 @@ func (c *call) unavailable() error {
 
 // fail ends a call that has no attempts in flight.
 func (c *call) fail(err error) {
-	c.reply.Fail(nil, err)
+	c.reply.Fail(nil, c.qualify(err))
 	c.release()
 }
 

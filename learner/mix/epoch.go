@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	calloutcome "github.com/jubatus/jubatus-go/internal/outcome"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
@@ -69,6 +70,9 @@ func (m *linear) begin(ctx context.Context, before uint64, e manifest.Epoch) err
 		}
 		return now.Begin(e, m.State != nil, registered, time.Now()), nil
 	})
+	if err != nil && !errors.Is(err, errOtherConfig) { // only the answer may be lost
+		return fmt.Errorf("%w%s", err, calloutcome.Partial)
+	}
 	return err
 }
 

@@ -16,7 +16,9 @@
 //
 // Errors begin with the service and the method. What a server answered is an
 // *rpc.RemoteError, whose text is the server's message. Other errors match
-// rpc.ErrConnect, rpc.ErrClosed and so on, or the context's error.
+// rpc.ErrConnect, rpc.ErrClosed and so on, or the context's error. If a proxy
+// reports that a call may have been executed, its error also matches
+// rpc.ErrClosed or rpc.ErrTimeout.
 //
 // # Connections
 //

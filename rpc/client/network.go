@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -88,13 +90,27 @@ func worthRepeating(err error, repeatable bool) bool {
 func (n *network) explain(err error) error {
 	var lost *rpc.CallError
 	switch {
-	case !errors.As(err, &lost):
+	case !errors.As(err, &lost) && outcome.Unknown(err.Error()):
+		return unanswered{err}
+	case lost == nil:
 		return err // the server's message
 	case errors.Is(err, rpc.ErrConnect) && lost.Cause != nil:
 		return fmt.Errorf("%w: %v", err, lost.Cause)
 	default:
 		return fmt.Errorf("%s: %w", n.addr, err)
 	}
+}
+
+// unanswered is a server's or proxy's error for a call that may have been executed. It also matches the
+// error of such a call without a proxy.
+type unanswered struct{ error }
+
+// Unwrap returns the *rpc.RemoteError, and rpc.ErrTimeout or rpc.ErrClosed.
+func (e unanswered) Unwrap() []error {
+	if strings.HasPrefix(outcome.Unquoted(e.Error()), rpc.ErrTimeout.Error()) {
+		return []error{e.error, rpc.ErrTimeout}
+	}
+	return []error{e.error, rpc.ErrClosed}
 }
 
 // balancer distributes concurrent calls over the connections. Sequential calls

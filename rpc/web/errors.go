@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -80,8 +81,6 @@ var texts = []struct {
 	{"no server found: ", http.StatusServiceUnavailable, "unavailable"},
 	{"failed to fetch list of CHT entry: ", http.StatusServiceUnavailable, "unavailable"},
 	{"connect error in proxy", http.StatusServiceUnavailable, "unavailable"},
-	{rpc.ErrTimeout.Error(), http.StatusServiceUnavailable, "unavailable"},
-	{rpc.ErrClosed.Error(), http.StatusServiceUnavailable, "unavailable"},
 	{budget.ErrFull.Error(), http.StatusTooManyRequests, "busy"},
 	{rpc.ErrTooLarge.Error(), http.StatusRequestEntityTooLarge, "too_large"},
 	{rpc.ErrConnections.Error(), http.StatusServiceUnavailable, "unavailable"},
@@ -109,9 +108,11 @@ func explain(err error, method string) *callError {
 	case !errors.As(err, &remote):
 		return &callError{status: http.StatusServiceUnavailable, Code: "unavailable", Message: err.Error(), Method: method}
 	}
+	if outcome.Unknown(remote.Error()) {
+		return &callError{status: http.StatusServiceUnavailable, Code: "unavailable", Message: err.Error(), Method: method}
+	}
 	e = &callError{status: http.StatusConflict, Code: "failed", Message: err.Error(), Method: method}
-	// A proxy quotes the errors of servers.
-	text := strings.TrimPrefix(e.Message, `rpc_server error: "`)
+	text := outcome.Unquoted(e.Message)
 	for _, t := range texts {
 		if strings.HasPrefix(text, t.prefix) {
 			e.status, e.Code = t.status, t.code

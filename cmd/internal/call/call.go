@@ -48,7 +48,7 @@ The code no_response means that a call may have been executed. After SIGTERM or
 SIGINT, the lines that were read are completed.
 
 Exit codes: 0 success, 1 invalid usage or JSON, 2 error returned by the server,
-3 no response.`,
+3 no response, or the call may have been executed.`,
 		Flags: append([]cli.Flag{
 			&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "time limit for connecting and for each call; 0 for no limit"},
 			&cli.DurationFlag{Name: "retry", Value: 5 * time.Minute, Usage: "with -, how long to retry a call that was not executed"},

@@ -3,12 +3,14 @@ package handover
 import (
 	"context"
 	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -80,6 +82,9 @@ func (h *Handover) Called(ctx context.Context, m *service.Method, result []byte,
 	} else if lost && h.Placement() != nil { // a server that is not ready compares anyway
 		h.doubt.Store(true)
 		h.signal()
+		if !rpc.NotSent(err) {
+			return fmt.Errorf("%w%s", err, outcome.Partial)
+		}
 	}
 	return err
 }

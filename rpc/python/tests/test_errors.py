@@ -38,5 +38,17 @@ assert issubclass(jubatus.TimeoutError, jubatus.RPCError)
 """)
 
 
+class OutcomeTest(unittest.TestCase):
+    def test_a_call_that_may_have_been_executed_is_not_refused(self):
+        from jubatus import errors
+        from jubatus.common.client import _fail
+        for text, kind in (("Connection reset by peer", errors.TransportError), (b"request timed out", errors.TimeoutError),
+                           ('rpc_server error: "no"; the call may have been executed', errors.TransportError),
+                           ('rpc_server error: "no"', errors.RPCError)):
+            with self.assertRaises(errors.RPCError) as raised:
+                _fail("train", text)
+            self.assertIs(type(raised.exception), kind)
+
+
 if __name__ == "__main__":
     unittest.main()

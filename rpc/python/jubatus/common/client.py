@@ -3,7 +3,7 @@
 import functools
 from typing import Any, Callable, Type, TypeVar
 
-from ..errors import InterfaceMismatch, RPCError, TypeMismatch, UnknownMethod
+from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
 from ..rpc import Address
 from ..rpc import Client as Connection
 from .methods import Methods
@@ -59,12 +59,28 @@ class ConvertingClient(Client):
         return kind.convert(value)
 
 
+# A proxy quotes the errors of servers.
+_QUOTE = 'rpc_server error: "'
+# These begin the errors of calls that may have been executed.
+_LOSSES = ("connection closed", "not all servers have confirmed the call", "the model is replaced, but",
+           "Connection reset by peer", "Broken pipe", "Connection timed out", "Software caused connection abort",
+           "No route to host", "Network is unreachable")
+
+
 def _fail(method: str, error: Any) -> None:
     """Raises the exception for an error that a server has answered."""
     if error == 1:
         raise UnknownMethod("the server has no method " + method)
     if error == 2:
         raise TypeMismatch("the server does not accept the arguments of " + method)
+    text = str(RPCError(error))
+    if text.startswith(_QUOTE) and text.endswith('"'):
+        text = text[len(_QUOTE):-1]
+    if text.startswith("request timed out"):
+        raise TimeoutError(error)
+    if (text.startswith(_LOSSES) or text.endswith("; the call may have been executed")
+            or text.startswith("the server learns nothing at present") and not text.endswith("; the call was not executed")):
+        raise TransportError(error)
     raise RPCError(error)
 
 
