@@ -35,6 +35,7 @@ func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
 func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := kindOf(n.service, m)
 	counted := n.cluster != nil && kind >= lifecycle.Update
+	holdable := n.cluster != nil && kind != lifecycle.Status && m.Routing != service.Internal
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		n.drain.count()
 		if s := n.life.State(); !s.Admits(kind) {
@@ -44,6 +45,13 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			if !s.Admits(kind) {
 				return nil, n.refusal(m, s)
 			}
+		}
+		if holdable && kind != lifecycle.Query { // first, as below
+			n.drain.changes.Add(1)
+			defer n.drain.changes.Add(-1)
+		}
+		if holdable && n.held() {
+			return nil, errHeld
 		}
 		if counted { // first, so that the last MIX waits for the call or the call sees that it is too late
 			n.drain.updates.Add(1)
@@ -61,7 +69,13 @@ type refusedError string
 
 func (e refusedError) Error() string { return string(e) }
 
-const errLeaving = refusedError(service.Leaving)
+const (
+	errLeaving = refusedError(service.Leaving)
+	errHeld    = refusedError(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
+)
+
+// held reports whether the cluster's manifest keeps the node from executing the calls of clients.
+func (n *Node) held() bool { return n.cluster != nil && n.cluster.member.Placement().Hold != "" }
 
 // stopping returns the error for the calls that arrive while the node closes its connections.
 func (n *Node) stopping() error {
@@ -96,6 +110,8 @@ func (n *Node) ready() error {
 		return n.journal.Ready()
 	case s.Phase != lifecycle.Serving:
 		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
+	case n.held():
+		return errHeld
 	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
 		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")
 	}

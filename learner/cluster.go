@@ -252,11 +252,12 @@ func (c *cluster) watch(own string) {
 // shutdown shares what the node has learned since the last MIX and removes the
 // node from the tree, and with leave also from the roster. It may be called even if connect has
 // failed. The node's entries in the tree are removed together, with the session.
-func (c *cluster) shutdown(leave bool) {
+// size is that of the model, in bytes.
+func (c *cluster) shutdown(leave bool, size int64) {
 	if c.mixer != nil {
 		c.Log.Info("stopping mixer thread")
 		if c.DrainTimeout > 0 {
-			c.drain(leave)
+			c.drain(leave, size)
 		}
 		c.stopHandover()
 		c.mixer.Stop()
@@ -276,10 +277,17 @@ func (c *cluster) shutdown(leave bool) {
 	}
 }
 
+// slowestHandover is the rate, in bytes of a model per second, that a leaving node allows for.
+const slowestHandover = 256 << 10
+
 // drain removes the node from the ring and shares what it has learned since the
-// last MIX.
-func (c *cluster) drain(leave bool) {
-	ctx, cancel := context.WithTimeout(context.Background(), c.DrainTimeout)
+// last MIX. Leaving may take the longer the larger the model is.
+func (c *cluster) drain(leave bool, size int64) {
+	limit := c.DrainTimeout
+	if leave && c.epochs != nil {
+		limit += time.Duration(size/slowestHandover) * time.Second
+	}
+	ctx, cancel := context.WithTimeout(context.Background(), limit)
 	defer cancel()
 	if c.coordinator.Session().Valid {
 		// The service may be stopping, too.

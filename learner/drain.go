@@ -32,6 +32,7 @@ func (n *Node) finishUpdates(ctx context.Context) {
 // A lock would not do, because a call may cause another one through other servers.
 type drain struct {
 	updates atomic.Int64 // current calls that change the model
+	changes atomic.Int64 // like updates, with those that replace it or are for all servers
 
 	counting atomic.Bool
 	calls    atomic.Int64 // of clients, while counting

@@ -225,7 +225,7 @@ func (r *run) stop(ctx context.Context) error {
 func (n *Node) shutdownCluster(leave bool) {
 	if n.cluster != nil {
 		n.life.End(lifecycle.Draining)
-		n.cluster.shutdown(leave)
+		n.cluster.shutdown(leave, n.growth.size.Load())
 		n.log.Info("leaving from the cluster " + n.opts.Name)
 	}
 }

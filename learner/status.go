@@ -53,6 +53,9 @@ func (n *Node) status(set func(key, value string)) {
 	number("call_timeout", int64(n.server.Stats().CallTimeout/time.Second))
 	number("model_memory", n.growth.size.Load())
 	number("max_model", o.MaxModel)
+	if n.growth.full.Load() {
+		flag("model_full", true)
+	}
 	number("max_models", int64(n.saver.Limit()))
 
 	if certs := o.Access.Certs; certs != nil {
@@ -74,6 +77,10 @@ func (n *Node) status(set func(key, value string)) {
 		state := n.life.State()
 		set("lifecycle", state.Phase.String())
 		set("lifecycle_reason", state.Reason)
+		// The hold is read first, so that no call can change the model after it was reported.
+		if hold := n.cluster.member.Placement().Hold; hold != "" && n.drain.changes.Load() == 0 {
+			set("hold", hold)
+		}
 	}
 	n.cluster.status(set)
 }

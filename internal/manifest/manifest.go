@@ -36,6 +36,10 @@ type Manifest struct {
 	// LossAccepted is when an operator last lowered the floor, in Unix microseconds.
 	LossAccepted uint64 `json:"loss_accepted,omitempty"`
 
+	// Hold names the file that an agent is loading into the servers, or writing from them. Until that
+	// agent clears it, they execute no calls of clients.
+	Hold string `json:"hold,omitempty"`
+
 	// Roster has the servers that have been admitted and have not left, by their ids.
 	Roster map[string]Member `json:"roster"`
 	Ring   Ring              `json:"ring,omitzero"`
