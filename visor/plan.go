@@ -19,6 +19,9 @@ const (
 	// crashWindow.
 	maxCrashes  = 5
 	crashWindow = time.Minute
+	// handoverGrace is how long a server of a wanted model may take to leave. It has a limit of its own,
+	// which depends on the size of its model.
+	handoverGrace = 6 * time.Hour
 )
 
 // backoff is the time before a child is restarted, by the number of its crashes
@@ -280,7 +283,9 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 		switch {
 		case !which(c):
 		case c.State == Stopping:
-			c.Again = false
+			if c.Again = false; c.Deadline.After(now.Add(p.grace)) {
+				c.Deadline = now.Add(p.grace)
+			}
 		case c.PID != 0:
 			c.State, c.Deadline = Stopping, now.Add(p.grace)
 			actions = append(actions, action{terminate, c})
@@ -299,7 +304,9 @@ func (p *plan) remove(c *child, now time.Time) []action {
 	actions := p.stop(func(other *child) bool { return other == c }, now)
 	for i := range actions {
 		if actions[i].verb == terminate {
-			actions[i].verb = retire
+			if actions[i].verb = retire; c.Wanted {
+				c.Deadline = now.Add(handoverGrace)
+			}
 		}
 	}
 	return actions

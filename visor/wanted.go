@@ -3,6 +3,7 @@ package visor
 import (
 	"context"
 	"fmt"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wanted"
@@ -18,6 +19,7 @@ func (a directed) Servers(ctx context.Context) (all []wanted.Server, err error) 
 			all = append(all, wanted.Server{
 				Type: c.Type, Name: c.Name, ID: c.id(), Wanted: c.Wanted,
 				Stopping: c.State == Stopping, Failed: c.State == Failed, Age: time.Since(c.Started),
+				Reason: wanted.Reason(c.Error, strings.Join(c.Output, "\n")),
 			})
 		}
 	}) {

@@ -70,6 +70,7 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	})
 	r.add(clusters, up.Command())
 	r.add(clusters, model.Command())
+	r.add(clusters, model.MachineCommand())
 	r.add(clusters, up.ClientCommand())
 	r.add(clusters, up.CertificateCommand())
 	r.add(clusters, up.TokenCommand())

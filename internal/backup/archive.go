@@ -12,6 +12,7 @@ package backup
 
 import (
 	"archive/tar"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -132,6 +133,19 @@ func (a *Archive) open(name string) (*io.SectionReader, error) {
 	}
 	a.files = append(a.files, f)
 	return io.NewSectionReader(f, 0, info.Size()), nil
+}
+
+// Content returns one file from which Open reads the same models. It is valid until Close is called.
+func (a *Archive) Content() (io.ReaderAt, error) {
+	if len(a.files) == 1 {
+		return a.files[0], nil
+	}
+	c := a.Clusters()[0]
+	system, model, err := combine(a.models[c], c.Type, &place{})
+	if err != nil {
+		return nil, err
+	}
+	return bytes.NewReader(append(modelfile.Head(system, model), model...)), nil
 }
 
 // Close closes the files.

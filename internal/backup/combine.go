@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
@@ -25,6 +26,16 @@ func (a *Archive) Extract(c Cluster, name string) error {
 		return err
 	}
 	return modelfile.Detailed(modelfile.Write(name, files.Private, system, model))
+}
+
+// CheckModel returns the description of a model file, or an error if servers could not load it.
+func CheckModel(content []byte) (modelfile.System, error) {
+	f, err := modelfile.Parse(content)
+	if err != nil {
+		return modelfile.System{}, err
+	}
+	_, _, err = combine([]model{{SectionReader: io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content)))}}, f.System.Type, &place{})
+	return f.System, err
 }
 
 // combine returns the packed model for a place, which has what belongs there of the models of another

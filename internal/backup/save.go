@@ -52,6 +52,15 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	return nil
 }
 
+// SaveOnly writes an archive with the model of one cluster, and without a database.
+func (s *Servers) SaveOnly(ctx context.Context, c Cluster, name string) error {
+	noDatabase := func(path string) error { return os.WriteFile(path, nil, 0o600) }
+	return Save(name, noDatabase, func(to *Writer) error {
+		_, err := s.save(ctx, c, to)
+		return err
+	})
+}
+
 // Export writes the whole model of a cluster to a file, for a standalone server. It reports to w like Save.
 func (s *Servers) Export(ctx context.Context, c Cluster, name string, w io.Writer) error {
 	parts := fmt.Sprintf("%s.%d.tar", name, os.Getpid())

@@ -17,6 +17,9 @@ import (
 type Servers struct {
 	coordinator coord.Coordinator
 	client      client
+
+	// Hold is the one that a cluster's manifest must have, so that only its agent saves and loads the model.
+	Hold string
 }
 
 // client is a mix.Client.
@@ -29,7 +32,9 @@ type client interface {
 }
 
 // Connect returns the servers that a coordination service has. Close closes the client.
-func Connect(c coord.Coordinator, client *mix.Client) *Servers { return &Servers{c, client} }
+func Connect(c coord.Coordinator, client *mix.Client) *Servers {
+	return &Servers{coordinator: c, client: client}
+}
 
 // Close closes the connections to servers.
 func (s *Servers) Close() { s.client.Close() }
@@ -42,12 +47,17 @@ func Count(servers int) string {
 	return fmt.Sprint(servers, " servers")
 }
 
+var errHeld = errors.New("its data are being loaded or moved; see jubatus model list")
+
 // read returns the state of a cluster. Its configuration is empty if it has none.
 func (s *Servers) read(ctx context.Context, c Cluster) (now state, err error) {
 	store := manifest.Store{Coordinator: s.coordinator, Type: c.Type, Name: c.Name}
 	record, err := store.Read(ctx)
 	if err != nil {
 		return now, err
+	}
+	if record.Hold != s.Hold {
+		return now, errHeld
 	}
 	now = state{Cluster: c, manifest: record.Manifest}
 	if now.registered, err = store.Registered(ctx); err != nil {

@@ -93,7 +93,7 @@ func onSite(t *testing.T, test func(*site)) {
 		tree := coordtest.NewFake().Open()
 		defer tree.Close()
 		x := &site{T: t, file: filepath.Join(t.TempDir(), "backup.tar"), cluster: Cluster{"graph", "x"}}
-		x.Servers = &Servers{tree, x}
+		x.Servers = &Servers{coordinator: tree, client: x}
 		for _, name := range []string{"x", "unused"} {
 			x.must(coord.Prepare(t.Context(), tree, "graph", name))
 			x.must(coord.WriteConfig(t.Context(), tree, "graph", name, []byte(graphConfig)))

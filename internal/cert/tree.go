@@ -9,3 +9,6 @@ const (
 	// and certificates may have gone back in time.
 	GenerationPath = "/jubatus/access/generation"
 )
+
+// AuthoritiesPath has an ephemeral node for each agent that has the authority's key.
+const AuthoritiesPath = "/jubatus/access/authorities"

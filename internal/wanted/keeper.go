@@ -6,18 +6,21 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 )
 
 // Agent runs the servers of a machine.
 type Agent interface {
-	// Servers returns them in the order of their start. It leaves Active and Others unset.
+	// Servers returns them in the order of their start.
 	Servers(ctx context.Context) ([]Server, error)
-	// Do executes a step other than Erase, and does not wait for processes.
+	// Do executes a step other than Erase and Revert, and does not wait for processes.
 	Do(ctx context.Context, s Step) error
 }
 
@@ -32,11 +35,16 @@ type Saves interface {
 // Keeper is the part of a machine that keeps wanted servers running.
 type Keeper struct {
 	Machine      Machine
-	Authority    string                       // as in Record
-	Removed      func(machine string) bool    // reports whether a machine was removed from the cluster
-	Erase        func(typ, name string) error // deletes the state directories of a model's servers
-	ReplaceAfter time.Duration                // how long a machine is absent before others take over; ten minutes if zero
+	Authority    string                          // as in Record
+	Removed      func(machine string) bool       // reports whether a machine was removed from the cluster
+	Erase        func(typ, name string) error    // deletes the state directories of a model's servers
+	Disks        func(typ, name string) []string // returns the ids of the servers whose state directories are here
+	ReplaceAfter time.Duration                   // how long a machine is absent before others take over; ten minutes if zero
 	Log          *slog.Logger
+
+	Files    Files    // the sources that this machine has
+	Transfer Transfer // which loads and writes them
+	Ensemble Ensemble
 
 	// DataDir and Options are for the command lines of the servers.
 	DataDir string
@@ -75,7 +83,12 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	entry, _ := json.Marshal(k.Machine) // it has only a string and a time
 	presence.Keep(machinesPath+"/"+k.Machine.Name, entry)
 
-	r := &round{Keeper: k, c: c, view: view, agent: agent, planner: newPlanner(k, c, view)}
+	var loading sync.WaitGroup // beside the rounds, because it can take minutes
+	defer loading.Wait()
+	loading.Go(func() { k.runSources(ctx, c) })
+
+	r := &round{Keeper: k, c: c, view: view, agent: agent, ids: map[string]generation{}}
+	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	tick := time.NewTicker(period)
 	defer tick.Stop()
@@ -111,12 +124,19 @@ type round struct {
 
 	current  bool // whether the record and the machines have been read since they have changed
 	machines []Machine
+	ids      map[string]generation // by the name of a model
+}
+
+// generation is the last model that had a name. A machine can miss that one was deleted or restored.
+type generation struct {
+	id    string
+	since time.Time // when it replaced another one; zero if this process knows of none
 }
 
 func (r *round) run(ctx context.Context) error {
 	if !r.c.Session().Valid { // the others may only be absent for this machine
 		r.current = false
-		r.planner.restart()
+		r.planner.absent, r.planner.rosters.known = nil, nil
 		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, roundLimit)
@@ -132,6 +152,15 @@ func (r *round) run(ctx context.Context) error {
 		r.current = true
 		r.record.Store(&record)
 		r.claimSaves(record)
+		r.planner.rosters.retain(record)
+		for name, m := range record.Models {
+			id := m.ID + m.Restored
+			if last, known := r.ids[name]; !known {
+				r.ids[name] = generation{id: id}
+			} else if last.id != id {
+				r.ids[name] = generation{id, time.Now()}
+			}
+		}
 	}
 	record := *r.record.Load()
 	return errors.Join(r.direct(ctx, record), r.planner.plan(ctx, record, r.machines, time.Now()))
@@ -155,21 +184,23 @@ func (r *round) direct(ctx context.Context, record Record) error {
 	if err != nil {
 		return err
 	}
-	for i, s := range own {
-		actives, err := r.view.Nodes(ctx, coord.ActivesPath(s.Type, s.Name))
-		if err != nil {
+	for i := range own {
+		if err := r.describe(ctx, &own[i]); err != nil {
 			return err
 		}
-		own[i].Active = slices.ContainsFunc(actives, func(id coord.Identity) bool { return id.String() == s.ID })
-		if own[i].Others = len(actives); own[i].Active {
-			own[i].Others--
-		}
 	}
-	for _, step := range steps(record, r.Machine.Name, own) {
+	stranded, err := r.stranded(ctx, record)
+	if len(own) == 0 {
+		err = errors.Join(err, r.reportDrained(ctx, record))
+	}
+	for _, step := range steps(record, r.Machine.Name, own, stranded) {
 		var failed error
-		if step.Verb == Erase {
+		switch step.Verb {
+		case Erase:
 			failed = r.erase(ctx, step)
-		} else {
+		case Revert:
+			failed = r.revert(ctx, record.Models[step.Name], own[slices.IndexFunc(own, func(s Server) bool { return s.ID == step.ID })])
+		default:
 			failed = r.agent.Do(ctx, step)
 		}
 		if failed != nil {
@@ -187,6 +218,58 @@ func (r *round) erase(ctx context.Context, s Step) error {
 	return Update(ctx, r.c, func(record *Record) error {
 		if m := record.Models[s.Name]; m.Deleted {
 			delete(m.Machines, r.Machine.Name)
+		}
+		return nil
+	})
+}
+
+// describe adds to a server what its agent does not know.
+func (r *round) describe(ctx context.Context, s *Server) error {
+	self := func(id coord.Identity) bool { return id.String() == s.ID }
+	registered, err := r.view.Nodes(ctx, coord.NodesPath(s.Type, s.Name))
+	if err != nil {
+		return err
+	}
+	actives, err := r.view.Nodes(ctx, coord.ActivesPath(s.Type, s.Name))
+	s.Registered, s.Active = slices.ContainsFunc(registered, self), slices.ContainsFunc(actives, self)
+	if s.Others = len(actives); s.Active {
+		s.Others--
+	}
+	since := r.ids[s.Name].since
+	s.Outdated = !since.IsZero() && s.Age > time.Since(since)
+	return err
+}
+
+// stranded returns the names of the models with a member that is away and has its disk on this machine.
+func (r *round) stranded(ctx context.Context, record Record) (names map[string]bool, err error) {
+	names = map[string]bool{}
+	for name, m := range record.Models {
+		c, failed := r.planner.rosters.count(ctx, name, m, time.Now())
+		if failed != nil {
+			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
+		}
+		if len(c.away) == 0 {
+			continue
+		}
+		disks := r.Disks(m.Type, name)
+		here := func(id string) bool { return slices.Contains(disks, id) }
+		if slices.ContainsFunc(slices.Collect(maps.Keys(c.away)), here) { // which may have been forgotten since
+			away, failed := readAway(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name})
+			names[name], err = slices.ContainsFunc(away, here), errors.Join(err, failed)
+		}
+	}
+	return names, err
+}
+
+// revert makes a model return to its earlier configuration, because a server has failed.
+func (r *round) revert(ctx context.Context, m Model, s Server) error {
+	r.Log.Warn(fmt.Sprintf("the model %s returns to its earlier configuration, because the server %s does not start", s.Name, s.ID))
+	return Update(ctx, r.c, func(record *Record) error {
+		if record.Models[s.Name].equal(m) {
+			next := m
+			next.NextConfig, next.Fallback = m.Fallback.Config, nil
+			next.Rejected = fmt.Sprintf("the server %s does not start: %s", s.ID, s.Reason)
+			record.Models[s.Name] = next
 		}
 		return nil
 	})

@@ -20,6 +20,7 @@ const (
 // fleet is what is known about the machines.
 type fleet struct {
 	load         map[string]int           // of the connected ones: servers of all models
+	leaving      map[string]bool          // connected ones that are being removed
 	novices      map[string]bool          // connected ones that have joined lately
 	absent       map[string]time.Duration // the others that have servers, and for how long
 	replaceAfter time.Duration
@@ -31,47 +32,79 @@ type census struct {
 	away               map[string]time.Duration // members of the roster without a session by id, and for how long
 }
 
+// steady reports whether the model has exactly n servers, which are all active.
+func (c census) steady(n int) bool { return c.registered == n && c.active == n && len(c.away) == 0 }
+
+// placed returns how many servers of a model belong on the connected machines, and on those that stay.
+func (f fleet) placed(m Model) (connected, staying int) {
+	for name := range f.load {
+		if connected += m.Machines[name]; !f.leaving[name] {
+			staying += m.Machines[name]
+		}
+	}
+	return connected, staying
+}
+
+// exporter returns the machine that is to move a fixed model off those that are leaving, or "". That
+// begins when the servers which replace theirs are active.
+func exporter(m Model, f fleet, c census) (machine string) {
+	_, staying := f.placed(m)
+	if !m.Fixed() || m.Source != nil || len(f.leaving) == 0 || staying < m.Servers || c.registered <= staying || !c.steady(c.registered) {
+		return ""
+	}
+	for name := range f.load {
+		if m.Machines[name] > 0 && !f.leaving[name] {
+			machine = max(machine, name)
+		}
+	}
+	return machine
+}
+
 // place returns the next numbers of a model's servers on each machine.
 //
 // Missing servers are added at once. One is removed only while all others are active, so that it can hand
-// over what it has, and a server moves by adding one first. A machine that was replaced stays in the result
+// over what it has, and a server moves by adding one first, as from a machine that is leaving. A machine that was replaced stays in the result
 // until the roster has forgotten its servers: if it returns, these may have the only copy of the model.
 func place(m Model, f fleet, c census) map[string]int {
 	next := maps.Clone(m.Machines)
 	if next == nil {
 		next = map[string]int{}
 	}
-	connected, expected := 0, 0
+	connected, staying := f.placed(m)
+	expected, leaving := 0, ""
 	for name, n := range next {
 		switch absent, is := f.absent[name]; {
+		case !is && f.leaving[name]:
+			leaving = max(leaving, name)
 		case !is:
-			connected += n
 		case !f.replaces(m, c, absent):
 			expected += n
 		case len(c.away) == 0 && c.active >= m.Servers:
 			delete(next, name)
 		}
 	}
-	// ranked returns the connected machines, from the emptiest to the fullest.
+	// ranked returns the connected machines that stay, from the emptiest to the fullest.
 	load := func(name string) int { return f.load[name] + next[name] - m.Machines[name] }
 	ranked := func() []string {
-		return slices.SortedFunc(maps.Keys(f.load), func(a, b string) int {
+		all := slices.SortedFunc(maps.Keys(f.load), func(a, b string) int {
 			return cmp.Or(cmp.Compare(next[a], next[b]), cmp.Compare(load(a), load(b)), cmp.Compare(a, b))
 		})
+		return slices.DeleteFunc(all, func(name string) bool { return f.leaving[name] })
 	}
 	emptiest := func() (string, bool) {
 		all := slices.DeleteFunc(ranked(), func(name string) bool { return load(name) >= MaxServers })
 		return append(all, "")[0], len(all) > 0
 	}
-	for range m.Servers - connected - expected {
+	for range m.Servers - staying - expected {
 		if name, ok := emptiest(); ok {
 			next[name]++
 		}
 	}
-	if m.Fixed() || connected < m.Servers || expected > 0 || c.registered != connected || c.active != connected || len(c.away) > 0 {
+	if m.Fixed() || m.Source != nil || staying < m.Servers || expected > 0 || !c.steady(connected) {
 		return next
 	}
-	fullest := ranked()[len(f.load)-1]
+	all := ranked()
+	fullest := cmp.Or(leaving, all[len(all)-1])
 	if connected > m.Servers {
 		if next[fullest]--; next[fullest] == 0 {
 			delete(next, fullest)
@@ -97,7 +130,7 @@ func (f fleet) replaces(m Model, c census, absent time.Duration) bool {
 		return false
 	}
 	for name := range f.novices {
-		if m.Machines[name] == 0 {
+		if m.Machines[name] == 0 && !f.leaving[name] {
 			return true
 		}
 	}

@@ -3,6 +3,7 @@ package wanted
 import (
 	"maps"
 	"reflect"
+	"strings"
 	"testing"
 	"time"
 )
@@ -18,6 +19,7 @@ func TestPlace(t *testing.T) {
 		load    counts
 		absent  time.Duration // of the machine c, if it has no load
 		novice  string
+		leaving string
 		servers census
 		want    counts
 	}{
@@ -34,6 +36,12 @@ func TestPlace(t *testing.T) {
 			want: counts{"a": 2, "b": 1}},
 		{name: "stat does not move", model: Model{Type: "stat", Servers: 2, Machines: counts{"a": 2}}, load: counts{"a": 2, "b": 0},
 			servers: census{2, 2, nil}, want: counts{"a": 2}},
+		{name: "leaves by adding first", model: Model{Servers: 3, Machines: three}, load: three, leaving: "a", servers: census{3, 3, nil},
+			want: counts{"a": 1, "b": 2, "c": 1}},
+		{name: "leaves before others", model: Model{Servers: 3, Machines: counts{"a": 1, "b": 3}}, load: counts{"a": 1, "b": 3}, leaving: "a",
+			servers: census{4, 4, nil}, want: counts{"b": 3}},
+		{name: "nowhere to go", model: Model{Servers: 1, Machines: counts{"a": 1}}, load: counts{"a": 1}, leaving: "a", servers: census{1, 1, nil},
+			want: counts{"a": 1}},
 		{name: "waits for a restart", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1, "d": 0}, absent: time.Minute,
 			servers: census{2, 2, away}, want: three},
 		{name: "a new machine replaces", model: Model{Servers: 3, Machines: three}, load: counts{"a": 1, "b": 1, "d": 0}, absent: time.Minute, novice: "d",
@@ -49,7 +57,7 @@ func TestPlace(t *testing.T) {
 		{name: "stat waits for its machine", model: Model{Type: "stat", Servers: 1, Machines: counts{"c": 1}}, load: counts{"a": 0}, absent: time.Hour,
 			servers: census{0, 0, away}, want: counts{"c": 1}},
 	} {
-		f := fleet{load: test.load, replaceAfter: defaultReplaceAfter}
+		f := fleet{load: test.load, leaving: map[string]bool{test.leaving: true}, replaceAfter: defaultReplaceAfter}
 		if test.absent > 0 {
 			f.absent = map[string]time.Duration{"c": test.absent}
 		}
@@ -107,36 +115,63 @@ func TestForgettable(t *testing.T) {
 
 func TestSteps(t *testing.T) {
 	server := func(id string, change func(*Server)) Server {
-		s := Server{Type: "stat", Name: "m", ID: id, Wanted: true, Active: true}
+		s := Server{Type: "graph", Name: "m", ID: id, Wanted: true, Registered: true, Active: true}
 		if change != nil {
 			change(&s)
 		}
 		return s
 	}
 	one, two := server("1", nil), server("2", nil)
-	model := func(n int) Model { return Model{Type: "stat", Machines: counts{"here": n, "other": 5}} }
-	step := func(v Verb, count int, id string) []Step { return []Step{{v, "stat", "m", count, id}} }
+	model := func(n int) Model { return Model{Type: "graph", Machines: counts{"here": n, "other": 5}} }
+	step := func(v Verb, count int, id string) []Step { return []Step{{v, "graph", "m", count, id}} }
+	changed := func(keeps bool) Model { m := model(1); m.Fallback = &Fallback{Keeps: keeps}; return m }
+	failed := func(others int) Server { return server("1", func(s *Server) { s.Failed, s.Others = true, others }) }
 	for name, test := range map[string]struct {
 		model Model
 		own   []Server
 		want  []Step
 	}{
-		"steady":               {model(1), []Server{one}, nil},
-		"missing":              {model(2), []Server{one}, step(Start, 2, "")},
-		"surplus":              {model(1), []Server{one, two}, step(Retire, 0, "2")},
-		"one after the other":  {model(0), []Server{one, server("2", func(s *Server) { s.Stopping = true })}, nil},
-		"not replaced yet":     {Model{Type: "stat", Servers: 1}, []Server{one}, nil},
-		"shares first":         {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
-		"failed just now":      {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
-		"failed a while ago":   {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, patience })}, step(Start, 1, "")},
-		"new configuration":    {Model{Type: "stat", NextConfig: "{}", Machines: counts{"here": 2}}, []Server{one}, step(Pause, 0, "1")},
-		"deleted":              {Model{Type: "stat", Deleted: true}, []Server{one}, step(Pause, 0, "1")},
-		"deleted and stopped":  {Model{Type: "stat", Deleted: true}, nil, step(Erase, 0, "")},
-		"deleted while absent": {Model{Type: "graph"}, []Server{one}, step(Pause, 0, "1")},
-		"of jubactl":           {Model{Type: "graph"}, []Server{server("1", func(s *Server) { s.Wanted = false })}, nil},
+		"steady":                 {model(1), []Server{one}, nil},
+		"missing":                {model(2), []Server{one}, step(Start, 2, "")},
+		"surplus":                {model(1), []Server{one, two}, step(Retire, 0, "2")},
+		"one after the other":    {model(0), []Server{one, server("2", func(s *Server) { s.Stopping = true })}, nil},
+		"not replaced yet":       {Model{Type: "graph", Servers: 1}, []Server{one}, nil},
+		"shares first":           {model(0), []Server{server("1", func(s *Server) { s.Active = false })}, nil},
+		"failed just now":        {model(1), []Server{server("1", func(s *Server) { s.Failed = true })}, nil},
+		"failed a while ago":     {model(1), []Server{server("1", func(s *Server) { s.Failed, s.Age = true, patience })}, step(Start, 1, "")},
+		"new configuration":      {Model{Type: "graph", NextConfig: "{}", Machines: counts{"here": 2}}, []Server{one}, step(Pause, 0, "1")},
+		"deleted":                {Model{Type: "graph", Deleted: true}, []Server{one}, step(Pause, 0, "1")},
+		"deleted and stopped":    {Model{Type: "graph", Deleted: true}, nil, step(Erase, 0, "")},
+		"deleted while absent":   {Model{Type: "weight"}, []Server{one}, step(Pause, 0, "1")},
+		"of an earlier model":    {model(1), []Server{server("1", func(s *Server) { s.Outdated = true })}, step(Pause, 0, "1")},
+		"stranded":               {model(1), []Server{one}, step(Start, 2, "")},
+		"stranded, and starting": {model(1), []Server{one, server("2", func(s *Server) { s.Registered, s.Active = false, false })}, nil},
+		"reverts":                {changed(false), []Server{failed(0)}, step(Revert, 0, "1")},
+		"reverts without loss":   {changed(true), []Server{failed(1)}, step(Revert, 0, "1")},
+		"keeps a new epoch":      {changed(false), []Server{failed(1)}, nil},
+		"of jubactl":             {Model{Type: "weight"}, []Server{server("1", func(s *Server) { s.Wanted = false })}, nil},
 	} {
-		if got := steps(Record{Models: map[string]Model{"m": test.model}}, "here", test.own); !reflect.DeepEqual(got, test.want) {
+		if got := steps(Record{Models: map[string]Model{"m": test.model}}, "here", test.own, map[string]bool{"m": strings.HasPrefix(name, "stranded")}); !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
+		}
+	}
+}
+
+// A server of stat stays until its values are in a file, and that is written when its successor is active.
+func TestFixedModelsMoveByExport(t *testing.T) {
+	m := Model{Type: "stat", Servers: 1, Machines: counts{"a": 1}}
+	f := fleet{load: counts{"a": 1, "b": 0}, leaving: map[string]bool{"a": true}}
+	if m.Machines = place(m, f, census{1, 1, nil}); !maps.Equal(m.Machines, counts{"a": 1, "b": 1}) {
+		t.Fatal(m.Machines)
+	}
+	if early, then := exporter(m, f, census{2, 1, nil}), exporter(m, f, census{2, 2, nil}); early != "" || then != "b" {
+		t.Errorf("the exporters are %q and %q", early, then)
+	}
+	delete(m.Machines, "a")
+	own := []Server{{Type: "stat", Name: "m", ID: "1", Registered: true, Active: true, Others: 1}}
+	for source, retired := range map[*Source]int{nil: 0, {Export: true}: 0, {Replace: true}: 0, {}: 1} {
+		if m.Source = source; len(steps(Record{Models: map[string]Model{"m": m}}, "a", own, nil)) != retired {
+			t.Errorf("with the source %v, the server is not retired %d times", source, retired)
 		}
 	}
 }

@@ -3,6 +3,7 @@ package wanted
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"maps"
@@ -18,59 +19,53 @@ import (
 // defaultReplaceAfter is longer than the restart of a machine.
 const defaultReplaceAfter = 10 * time.Minute
 
-// planner changes the record, if its machine is the first of the connected ones. On the others, it only
-// notes since when machines are absent.
+// planner changes the record, if its machine is the first of the connected ones that stay. On the others,
+// it only notes since when machines are absent.
 type planner struct {
 	*Keeper
 	c    coord.Coordinator
 	view *coord.View
 
+	rosters *rosters
 	absent  map[string]time.Time // by machine
-	rosters map[string]roster    // by the id of a model
 }
-
-// roster is what was last read about the members of a model.
-type roster struct {
-	registered, active int // at that time
-	away               map[string]time.Time
-}
-
-func newPlanner(k *Keeper, c coord.Coordinator, view *coord.View) *planner {
-	p := &planner{Keeper: k, c: c, view: view}
-	p.restart()
-	return p
-}
-
-// restart forgets what the planner has observed.
-func (p *planner) restart() { p.absent, p.rosters = map[string]time.Time{}, map[string]roster{} }
 
 // plan makes the next change of each model.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
 	f := p.observe(r, machines, now)
-	if len(machines) == 0 || machines[0].Name != p.Machine.Name {
-		clear(p.rosters)
+	if all := append(r.Staying(machines), machines...); len(all) == 0 || all[0].Name != p.Machine.Name {
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]
-		next, failed := p.next(ctx, name, m, f, now)
-		if failed == nil && (next == nil || !maps.Equal(next.Machines, m.Machines) || next.NextConfig != m.NextConfig) {
+		next, failed := p.next(ctx, r, name, f, now)
+		if failed == nil && (next == nil || !next.equal(m)) {
 			// The loads in f are outdated now. The change of the record begins another round.
-			return errors.Join(err, p.replace(ctx, name, m, next, r.Authority))
+			return errors.Join(err, p.replace(ctx, r, name, next))
 		}
 		if failed != nil && failed != errOutdated { // which begins another round, too
 			err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
 		}
 	}
-	return err
+	return errors.Join(err, p.depart(ctx, r, machines))
+}
+
+// equal reports whether two models are stored alike.
+func (m Model) equal(other Model) bool {
+	same := maps.Equal(m.Machines, other.Machines)
+	m.Machines, other.Machines = nil, nil
+	return same && reflect.DeepEqual(m, other)
 }
 
 // observe returns the state of the machines.
 func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
-	f := fleet{map[string]int{}, map[string]bool{}, map[string]time.Duration{}, cmp.Or(p.ReplaceAfter, defaultReplaceAfter)}
+	f := fleet{map[string]int{}, map[string]bool{}, map[string]bool{}, map[string]time.Duration{}, cmp.Or(p.ReplaceAfter, defaultReplaceAfter)}
 	for _, m := range machines {
 		if f.load[m.Name] = 0; now.Sub(m.Joined) < novice {
 			f.novices[m.Name] = true
+		}
+		if _, leaves := r.Leaving[m.Name]; leaves {
+			f.leaving[m.Name] = true
 		}
 	}
 	absent := map[string]time.Time{}
@@ -81,7 +76,7 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 				continue
 			}
 			absent[name] = cmp.Or(p.absent[name], now)
-			if f.absent[name] = now.Sub(absent[name]); r.Authority != p.Authority || p.Removed(name) {
+			if f.absent[name] = now.Sub(absent[name]); r.Authority != p.Authority || p.Removed(name) || r.Leaving[name].Gone {
 				f.absent[name] = removed
 			}
 		}
@@ -91,34 +86,53 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 }
 
 // next returns the next state of a model, or nil if it has been deleted.
-func (p *planner) next(ctx context.Context, name string, m Model, f fleet, now time.Time) (*Model, error) {
+func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now time.Time) (*Model, error) {
+	m := r.Models[name]
 	registered, err := p.view.Nodes(ctx, coord.NodesPath(m.Type, name))
 	if err != nil {
 		return nil, err
 	}
-	erasing := func(machine string) bool { _, absent := f.absent[machine]; return !absent }
+	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
+	connected := func(machine string) bool { _, absent := f.absent[machine]; return !absent }
 	switch {
-	case m.Paused() && len(registered) > 0, m.Deleted && slices.ContainsFunc(slices.Collect(maps.Keys(m.Machines)), erasing):
+	case m.Paused() && len(registered) > 0, m.Deleted && slices.ContainsFunc(slices.Collect(maps.Keys(m.Machines)), connected):
 		return &m, nil
 	case m.Deleted:
-		delete(p.rosters, m.ID)
 		return nil, p.ifUnchanged(ctx, name, m, func() error { return deleteCluster(ctx, p.c, m.Type, name) })
 	case m.NextConfig != "":
-		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, p.c, m.Type, name, m.NextConfig) })
-		m.NextConfig = ""
+		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, store, m) })
+		if m.NextConfig = ""; m.Source != nil { // no server has data, so none is worth waiting for
+			m.Machines = maps.Clone(m.Machines)
+			maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { return !connected(machine) || f.leaving[machine] })
+		}
 		return &m, err
+	case m.Source != nil && p.Removed(m.Source.Machine):
+		if undone, err := abandon(ctx, store, m.Source); undone || err != nil {
+			m.end(errors.New("the machine with the file has been removed"))
+			return &m, err
+		}
 	}
-	store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
-	c, err := p.count(ctx, store, m.ID, len(registered), now)
+	c, err := p.rosters.count(ctx, name, m, now)
 	if err != nil {
 		return nil, err
 	}
 	table, _ := service.Lookup(m.Type)
 	if ids := forgettable(m, c, table == nil || table.Divided, f.replaceAfter); len(ids) > 0 {
-		return &m, p.forget(ctx, store, ids)
+		return &m, p.forget(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
+	}
+	for _, d := range r.Leaving {
+		if d.Gone && len(c.away) > 0 {
+			err = errors.Join(err, p.forget(ctx, store, d.forgettable))
+		}
+	}
+	if placed, _ := f.placed(m); c.active > 0 && c.active >= placed {
+		m.Fallback = nil
+	}
+	if machine := exporter(m, f, c); machine != "" {
+		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}
 	}
 	m.Machines = place(m, f, c)
-	return &m, nil
+	return &m, err
 }
 
 var errOutdated = errors.New("the model has just changed")
@@ -129,46 +143,18 @@ func (p *planner) ifUnchanged(ctx context.Context, name string, m Model, do func
 	if err != nil {
 		return err
 	}
-	if !reflect.DeepEqual(r.Models[name], m) {
+	if !r.Models[name].equal(m) {
 		return errOutdated
 	}
 	return do()
 }
 
-// count returns the census of a model. It reads the roster only if that may have changed.
-func (p *planner) count(ctx context.Context, store manifest.Store, id string, registered int, now time.Time) (census, error) {
-	actives, err := p.view.Nodes(ctx, coord.ActivesPath(store.Type, store.Name))
-	if err != nil {
-		return census{}, err
-	}
-	c := census{registered, len(actives), map[string]time.Duration{}}
-	last, known := p.rosters[id]
-	if known && last.registered == c.registered && last.active == c.active && len(last.away) == 0 {
-		return c, nil
-	}
-	servers, err := store.Registered(ctx)
-	if err != nil {
-		return c, err
-	}
-	record, err := store.Read(ctx)
-	if err != nil {
-		return c, err
-	}
-	next := roster{c.registered, c.active, map[string]time.Time{}}
-	for _, member := range record.Away(servers) {
-		next.away[member] = cmp.Or(last.away[member], now)
-		c.away[member] = now.Sub(next.away[member])
-	}
-	p.rosters[id] = next
-	return c, nil
-}
-
 // forget removes servers from a roster, unless they have returned.
-func (p *planner) forget(ctx context.Context, store manifest.Store, ids []string) error {
+func (p *planner) forget(ctx context.Context, store manifest.Store, ids func(manifest.Manifest, manifest.Servers) []string) error {
 	_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
-		for _, id := range ids {
+		for _, id := range ids(m, registered) {
 			if m.Has(id) && !registered.Has(id) {
-				p.Log.Warn(fmt.Sprintf("the model %s no longer waits for its server at %s, which others have replaced", store.Name, m.Roster[id].Address))
+				p.Log.Warn(fmt.Sprintf("the model %s no longer waits for its server at %s", store.Name, m.Roster[id].Address))
 				m = m.Forget(id)
 			}
 		}
@@ -177,10 +163,10 @@ func (p *planner) forget(ctx context.Context, store manifest.Store, ids []string
 	return err
 }
 
-// replace stores the next state of a model unless that has changed meanwhile.
-func (p *planner) replace(ctx context.Context, name string, before Model, next *Model, authority string) error {
+// replace stores the next state of a model unless what it was derived from has changed meanwhile.
+func (p *planner) replace(ctx context.Context, before Record, name string, next *Model) error {
 	return Update(ctx, p.c, func(r *Record) error {
-		if r.Authority != authority || !reflect.DeepEqual(r.Models[name], before) {
+		if r.Authority != before.Authority || !r.Models[name].equal(before.Models[name]) || !maps.Equal(r.Leaving, before.Leaving) {
 			return nil
 		}
 		if r.Authority != p.Authority { // the machines are those of another cluster
@@ -197,18 +183,23 @@ func (p *planner) replace(ctx context.Context, name string, before Model, next *
 	})
 }
 
-// configure stores a configuration. If there is none yet, the model is new, and must not continue one that
-// had its name.
-func configure(ctx context.Context, c coord.Coordinator, typ, name, text string) error {
-	_, err := coord.ReadConfig(ctx, c, typ, name)
-	if errors.Is(err, coord.ErrNoNode) {
-		err = deleteCluster(ctx, c, typ, name)
+// configure stores a model's next configuration. If there is none yet, or the model begins with a file,
+// it must not continue one that had its name. Its servers are then on hold until the file is loaded.
+func configure(ctx context.Context, s manifest.Store, m Model) error {
+	c := s.Coordinator
+	_, err := coord.ReadConfig(ctx, c, s.Type, s.Name)
+	if errors.Is(err, coord.ErrNoNode) || err == nil && m.Source != nil {
+		err = deleteCluster(ctx, c, s.Type, s.Name)
 	}
 	if err == nil {
-		err = coord.Prepare(ctx, c, typ, name)
+		err = coord.Prepare(ctx, c, s.Type, s.Name)
+	}
+	if err == nil && m.Source != nil {
+		first := manifest.Manifest{Cluster: rand.Text(), Epoch: manifest.Epoch{Config: m.NextConfig}, Hold: m.Source.File}
+		_, err = s.Update(ctx, func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error) { return first, nil })
 	}
 	if err == nil {
-		err = coord.WriteConfig(ctx, c, typ, name, []byte(text))
+		err = coord.WriteConfig(ctx, c, s.Type, s.Name, []byte(m.NextConfig))
 	}
 	return err
 }

@@ -2,15 +2,19 @@
 //
 // One record in the coordination service has all wanted models, and how many servers of each
 // belong on which machine. The first of the connected machines changes these numbers (place.go,
-// planner.go). Every machine starts and stops its own servers to match them (steps.go, keeper.go).
+// planner.go), and removes machines that are leaving (depart.go). Every machine starts and stops its own
+// servers to match them (steps.go, keeper.go), and loads the files that it has for models (source.go).
 package wanted
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -23,7 +27,9 @@ const (
 	// machinesPath has an ephemeral node with a Machine for each connected one.
 	machinesPath = coord.Root + "/machines"
 
-	version = 1 // of the record's format
+	// version is that of the record's format. Release 1.3.0 would drop a source or a departure when it
+	// changes the record, so only one without them is written in its version, which is 1.
+	version = 2
 
 	// MaxServers is how many servers a machine can run.
 	MaxServers = 16
@@ -36,6 +42,19 @@ type Record struct {
 	// new cluster, it is another one.
 	Authority string           `json:"authority,omitempty"`
 	Models    map[string]Model `json:"models"` // by name
+	// Leaving has the machines that are being removed, by name.
+	Leaving map[string]Departure `json:"leaving,omitempty"`
+}
+
+// Departure is the removal of a machine.
+type Departure struct {
+	Host string `json:"host"`
+	Slot string `json:"slot,omitempty"` // in the ensemble; empty if it is not known
+	Gone bool   `json:"gone,omitempty"` // the machine will never return, so nothing can be moved
+
+	Drained  bool   `json:"drained,omitempty"`  // it has no server, and no disk of one in a roster
+	Released bool   `json:"released,omitempty"` // it has no member either, and only its certificate is left
+	Obstacle string `json:"obstacle,omitempty"` // why it still has a member
 }
 
 // Model is a wanted model.
@@ -43,14 +62,44 @@ type Model struct {
 	ID      string `json:"id"` // random, to tell it from others that had the name
 	Type    string `json:"type"`
 	Servers int    `json:"servers"`
+	// Restored is the file of the last restore. Servers from before that must start again.
+	Restored string `json:"restored,omitempty"`
 
 	// Machines has the number of servers on each machine, by the name in its certificate.
 	Machines map[string]int `json:"machines,omitempty"`
 
 	// NextConfig is a configuration that is to be stored. No server runs until then.
 	NextConfig string `json:"next_config,omitempty"`
+	// Fallback is set from a change of the configuration until the servers have started with it.
+	Fallback *Fallback `json:"fallback,omitempty"`
+	// Rejected is why the last change of the configuration was undone.
+	Rejected string `json:"rejected,omitempty"`
+	// Source is set until a file has been loaded. With NextConfig, the model begins with that file.
+	Source *Source `json:"source,omitempty"`
+	// Loaded is the last source that was to replace the model. If it has an Error, it has changed nothing.
+	Loaded *Source `json:"loaded,omitempty"`
 	// Deleted is set until the servers have ended and their data are deleted.
 	Deleted bool `json:"deleted,omitempty"`
+}
+
+// Fallback is the configuration to which a model returns if its servers do not start.
+type Fallback struct {
+	Config string `json:"config"`
+	Keeps  bool   `json:"keeps,omitempty"` // whether the model fits both configurations
+}
+
+// Source is a model file or a backup on one machine. The model's servers are on hold until it is loaded.
+type Source struct {
+	File    string `json:"file"` // a random name, which is also the manifest's Hold
+	Machine string `json:"machine"`
+	// Export is set until the file has been written from the servers, whose data cannot move otherwise.
+	Export bool `json:"export,omitempty"`
+	// Replace is set if the servers have a model, which answers until the load has Begun in an Epoch.
+	Replace bool   `json:"replace,omitempty"`
+	Begun   bool   `json:"begun,omitempty"`
+	Epoch   uint64 `json:"epoch,omitempty"`
+
+	Error string `json:"error,omitempty"` // of the last attempt
 }
 
 // Paused reports whether no server of the model may run now.
@@ -63,6 +112,39 @@ func (m Model) Fixed() bool { return m.Type == "stat" }
 func (r Record) Has(typ, name string) bool {
 	m, ok := r.Models[name]
 	return ok && m.Type == typ
+}
+
+// Staying returns the machines that are not leaving.
+func (r Record) Staying(all []Machine) []Machine {
+	return slices.DeleteFunc(slices.Clone(all), func(m Machine) bool { _, leaves := r.Leaving[m.Name]; return leaves })
+}
+
+// Restore prepares the record of a backup. The models of which it gets the stored configuration, by name, begin
+// again with a source. It returns these.
+func (r Record) Restore(configs map[string]string, source Source) map[string]Model {
+	clear(r.Leaving)
+	restored := map[string]Model{}
+	for name, config := range configs {
+		if m := r.Models[name]; !m.Deleted {
+			m = Model{
+				ID: m.ID, Type: m.Type, Servers: m.Servers, Machines: m.Machines,
+				Restored: source.File, NextConfig: cmp.Or(config, m.NextConfig), Source: &source,
+			}
+			r.Models[name], restored[name] = m, m
+		}
+	}
+	return restored
+}
+
+// CheckSource returns an error if a source, which may be nil, is on a machine that is leaving.
+func (r Record) CheckSource(s *Source) error {
+	if s == nil {
+		return nil
+	}
+	if _, leaves := r.Leaving[s.Machine]; leaves {
+		return fmt.Errorf("the machine %s, which has received the file, is being removed: repeat the command", s.Machine)
+	}
+	return nil
 }
 
 // Refuse returns an error if a cluster is a wanted model, which other tools must not start, stop or configure.
@@ -80,11 +162,12 @@ func Read(ctx context.Context, c coord.Coordinator) (Record, error) {
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {
 		return Record{}, fmt.Errorf("read the wanted models: %w", err)
 	}
-	return parse(node.Data)
+	return Parse(node.Data)
 }
 
-func parse(text []byte) (Record, error) {
-	r := Record{Version: version}
+// Parse reads what Text has written. An empty text has no models.
+func Parse(text []byte) (Record, error) {
+	var r Record
 	var err error
 	if len(text) > 0 {
 		err = json.Unmarshal(text, &r)
@@ -98,7 +181,20 @@ func parse(text []byte) (Record, error) {
 	if r.Models == nil {
 		r.Models = map[string]Model{}
 	}
+	if r.Leaving == nil {
+		r.Leaving = map[string]Departure{}
+	}
 	return r, nil
+}
+
+// Text returns the record as JSON, in the earliest version that can express it.
+func (r Record) Text() []byte {
+	r.Version = 1
+	if len(r.Leaving) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(r.Models)), func(m Model) bool { return m.Source != nil }) {
+		r.Version = version
+	}
+	text, _ := json.MarshalIndent(r, "", "  ") // it has only strings, integers and flags
+	return text
 }
 
 // Update changes the record, again after each conflict. change must recognize its own earlier result.
@@ -108,15 +204,14 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 		if missing != nil && !errors.Is(missing, coord.ErrNoNode) {
 			return fmt.Errorf("read the wanted models: %w", missing)
 		}
-		r, err := parse(node.Data)
+		r, err := Parse(node.Data)
 		if err == nil {
 			err = change(&r)
 		}
 		if err != nil {
 			return err
 		}
-		text, _ := json.MarshalIndent(r, "", "  ") // it has only strings and integers
-		switch {
+		switch text := r.Text(); {
 		case bytes.Equal(text, node.Data):
 		case missing == nil:
 			_, err = c.Replace(ctx, Path, text, node.Version)
@@ -131,6 +226,20 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 	}
 }
 
+// Change is Update for a command. Its error says if the change may have been stored all the same.
+func Change(ctx context.Context, c coord.Coordinator, change func(*Record) error) error {
+	sent := false
+	err := Update(ctx, c, func(r *Record) error {
+		err := change(r)
+		sent = err == nil
+		return err
+	})
+	if err != nil && sent {
+		return fmt.Errorf("the change may have been recorded; see jubatus model list: %w", err)
+	}
+	return err
+}
+
 // Machine is a machine that runs wanted servers.
 type Machine struct {
 	Name   string    `json:"-"`
@@ -138,6 +247,7 @@ type Machine struct {
 	Joined time.Time `json:"joined"` // when it became a part of the cluster
 	// Release is the version of its program. Release 1.3.0 does not record it.
 	Release string `json:"release,omitempty"`
+	Slot    string `json:"slot,omitempty"` // that it offers to the ensemble
 }
 
 // Machines returns those that are connected, sorted by name.
@@ -149,4 +259,14 @@ func Machines(ctx context.Context, c coord.Coordinator) (all []Machine, err erro
 		}
 	}
 	return all, err
+}
+
+// CheckReleases returns an error if a machine would refuse a record with a source or a departure.
+func CheckReleases(machines []Machine) error {
+	for _, m := range machines {
+		if m.Release == "" {
+			return fmt.Errorf("the machine %s runs release 1.3.0, which cannot do this: upgrade all machines first. jubatus machine list shows them", m.Name)
+		}
+	}
+	return nil
 }

@@ -34,12 +34,26 @@ func TestConcurrentUpdates(t *testing.T) {
 	}
 }
 
+// Release 1.3.0 can change the record, except while it would drop something that must not be lost.
+func TestVersions(t *testing.T) {
+	for want, records := range map[uint64][]Record{
+		1: {{}, {Models: map[string]Model{"m": {Fallback: &Fallback{}, Loaded: &Source{}}}}},
+		2: {{Models: map[string]Model{"m": {Source: &Source{}}}}, {Leaving: map[string]Departure{"a": {}}}},
+	} {
+		for _, r := range records {
+			if got, err := Parse(r.Text()); err != nil || got.Version != want {
+				t.Errorf("%s: %v, want version %d", r.Text(), err, want)
+			}
+		}
+	}
+}
+
 // A record that cannot be read must not pass for an empty one, which would stop all servers.
 func TestUnreadableRecords(t *testing.T) {
-	if _, err := parse([]byte(`{"version": 2, "models": []}`)); !errors.As(err, new(*format.LaterError)) {
+	if _, err := Parse([]byte(`{"version": 3, "models": []}`)); !errors.As(err, new(*format.LaterError)) {
 		t.Errorf("a later version: %v", err)
 	}
-	if _, err := parse([]byte(`{"version": 1, "mod`)); err == nil {
+	if _, err := Parse([]byte(`{"version": 1, "mod`)); err == nil {
 		t.Error("a damaged record is accepted")
 	}
 }

@@ -3,6 +3,7 @@ package wanted
 import (
 	"maps"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -15,9 +16,13 @@ type Server struct {
 	Wanted     bool   // it was started for a wanted model
 
 	Stopping, Failed bool
+	Reason           string        // why it has last ended by itself
 	Age              time.Duration // since its last start
-	Active           bool
-	Others           int // active servers of its cluster on any machine
+
+	// The keeper sets these.
+	Registered, Active bool
+	Outdated           bool // it was started for another model with the name
+	Others             int  // active servers of its cluster on any machine
 }
 
 // Verb is what an agent is to do.
@@ -29,6 +34,7 @@ const (
 	Pause              // stop a server, which stays in the roster
 	Retire             // make a server leave its cluster
 	Erase              // delete the state directories of a model, which has no servers here
+	Revert             // return to a model's earlier configuration, because a server does not start
 )
 
 // Step is something that an agent is to do.
@@ -36,30 +42,38 @@ type Step struct {
 	Verb       Verb
 	Type, Name string
 	Count      int    // of Start
-	ID         string // of the server to pause or retire
+	ID         string // of the server to pause or retire, or that does not start
 }
 
 // patience is how long a server has to become active before it is retired anyway, and the time
 // after which a failed one is started again.
 const patience = time.Minute
 
-// steps returns what a machine with some servers does next.
-func steps(r Record, machine string, own []Server) (all []Step) {
+// steps returns what a machine with some servers does next. stranded has the names of the models with
+// a member that is away and has its disk here. Such a server has not finished leaving, so it is
+// started again, and then retired like any other that is not needed.
+func steps(r Record, machine string, own []Server, stranded map[string]bool) (all []Step) {
 	for _, s := range own {
 		wanted := r.Has(s.Type, s.Name)
-		if !s.Stopping && (wanted && r.Models[s.Name].Paused() || !wanted && s.Wanted) {
+		if !s.Stopping && (wanted && (r.Models[s.Name].Paused() || s.Outdated) || !wanted && s.Wanted) {
 			all = append(all, Step{Verb: Pause, Type: s.Type, Name: s.Name, ID: s.ID})
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		m := r.Models[name]
 		servers := slices.DeleteFunc(slices.Clone(own), func(s Server) bool { return s.Type != m.Type || s.Name != name })
-		step := Step{Type: m.Type, Name: name}
+		step, failed := Step{Type: m.Type, Name: name}, slices.IndexFunc(servers, func(s Server) bool { return s.Failed })
 		switch want := m.Machines[machine]; {
 		case m.Deleted && len(servers) == 0:
 			step.Verb = Erase
-		case m.Paused() || slices.ContainsFunc(servers, func(s Server) bool { return s.Stopping }):
+		case m.Paused() || slices.ContainsFunc(servers, func(s Server) bool { return s.Stopping || s.Outdated }):
 			continue
+		case failed >= 0 && m.Fallback != nil && (m.Fallback.Keeps || servers[failed].Others == 0):
+			step.Verb, step.ID = Revert, servers[failed].ID // otherwise, others have replaced the model already
+		case stranded[name] && m.Source == nil && len(servers) >= want && !slices.ContainsFunc(servers, func(s Server) bool { return !s.Registered }):
+			step.Verb, step.Count = Start, len(servers)+1
+		case len(servers) > want && m.Fixed() && (m.Source == nil || m.Source.Export || m.Source.Replace) && servers[len(servers)-1].Active:
+			continue // its values have not been exported
 		case len(servers) > want:
 			last := servers[len(servers)-1]
 			if last.Others < m.Servers || !last.Active && !last.Failed && last.Age < patience {
@@ -74,4 +88,12 @@ func steps(r Record, machine string, own []Server) (all []Step) {
 		all = append(all, step)
 	}
 	return all
+}
+
+// Reason returns in one line why a process has ended, given how it did and its last output.
+func Reason(how, output string) string {
+	if i := max(strings.LastIndex(output, " FATAL "), strings.LastIndex(output, " ERROR ")); i >= 0 {
+		return strings.Join(strings.Fields(output[i:])[1:], " ")
+	}
+	return how
 }

@@ -18,12 +18,17 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 )
 
 // pollPeriod is the interval for checking whether a change is complete.
 const pollPeriod = 300 * time.Millisecond
+
+// recordLimit is the timeout for reading or changing what is recorded about one cluster.
+const recordLimit = 10 * time.Second
 
 // electionLimit is how long a command waits for a majority. After losing the
 // leader, the other members elect a new one within a second or two.
@@ -32,6 +37,7 @@ const electionLimit = 5 * time.Second
 // Command returns the command. members prints the members, like jubactl.
 func Command(members func(args []string) int) *cli.Command {
 	wait := &cli.IntFlag{Name: "wait", Value: 30, Usage: "`SECONDS` to wait for the change. It continues after that"}
+	awaitModels := &cli.IntFlag{Name: "wait", Value: 300, Usage: "`SECONDS` to wait for models of jubatus model. Their load continues after that"}
 	return &cli.Command{
 		Name:  "cluster",
 		Usage: "show, change and repair a cluster's coordination service, and back up clusters",
@@ -87,14 +93,16 @@ func Command(members func(args []string) int) *cli.Command {
 			},
 			{
 				Name: "restore", Usage: "continue from a backup", ArgsUsage: "FILE",
-				Flags: append(location(), &cli.BoolFlag{Name: "force", Usage: "replace a cluster that has configurations"}),
-				Description: "Run this on a machine whose address is in the list. The other machines follow. Then start\n" +
-					"servers, and load their models with jubatus cluster load.",
+				Flags: append(location(), &cli.BoolFlag{Name: "force", Usage: "replace a cluster that has configurations"},
+					&cli.BoolFlag{Name: "no_models", Usage: "let servers keep the models on their disks"},
+					awaitModels),
+				Description: "Run this on a machine whose address is in the list. The other machines follow, and load the\n" +
+					"models of jubatus model. For other clusters, then start servers, and use jubatus cluster load.",
 				Action: prepared(interruptible((*run).restore)),
 			},
 			{
 				Name: "load", Usage: "load the models of a backup into the running servers", ArgsUsage: "FILE [TYPE/NAME...]",
-				Flags: location(),
+				Flags: append(location(), awaitModels),
 				Description: "The clusters can have any number of servers, with any addresses. Without a TYPE/NAME, this loads\n" +
 					"all models in the backup. They replace what the servers have learned. FILE can also be the model\n" +
 					"of a standalone server, or the model files of all servers of a cluster, one after the other.",
@@ -269,7 +277,8 @@ func configure(c *cli.Context) (member.Config, error) {
 // withCoordinator connects to the coordination service, calls f and disconnects.
 func (r *run) withCoordinator(f func(c coord.Coordinator) error) error {
 	tool := coordination.Tool{Stderr: r.cli.App.ErrWriter}
-	return tool.With(r.ctx, coordination.Location{Cluster: member.String(r.config.Slots), TLS: r.config.TLS}, f)
+	return tool.With(r.ctx, coordination.Location{Cluster: member.String(r.config.Slots), TLS: r.config.TLS},
+		func(c coord.Coordinator) error { return f(fleet.Bounded{Coordinator: c}) })
 }
 
 func (r *run) look() *member.Survey { return member.Look(r.ctx, r.config.TLS, r.config.Slots) }
@@ -352,4 +361,15 @@ func (r *run) close() error {
 	}
 	_, err := fmt.Fprintln(r.out, "only processes with certificates can connect from now on")
 	return err
+}
+
+// waiting returns a context that ends after the time of --wait, but leaves enough for one look.
+func (r *run) waiting() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(r.ctx, time.Duration(max(r.cli.Int("wait"), 1))*time.Second)
+}
+
+func (r *run) network() fleet.Network { return fleet.Network{Certs: r.config.TLS} }
+
+func (r *run) waiter(c coord.Coordinator) diagnosis.Waiter {
+	return diagnosis.Waiter{Coordinator: c, Network: r.network(), Progress: r.cli.App.ErrWriter}
 }

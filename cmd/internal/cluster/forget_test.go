@@ -15,6 +15,13 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 )
 
+var (
+	serverA = manifest.Server{Identity: coord.Identity{Host: "10.0.0.1", Port: 9199}, ID: "a", Disk: true}
+	serverB = manifest.Server{Identity: coord.Identity{Host: "10.0.0.2", Port: 9199}, ID: "b", Disk: true}
+)
+
+const addrA, addrB = "10.0.0.1:9199", "10.0.0.2:9199"
+
 // newStore returns the store of a configured cluster with a manifest and registered servers.
 func newStore(t *testing.T, m manifest.Manifest, registered ...manifest.Server) (manifest.Store, *coordtest.Fake) {
 	t.Helper()

@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 // Machine describes the part of this machine in the cluster that "jubatus up" runs.
@@ -174,3 +175,6 @@ func (m *Machine) in(list string) bool {
 
 // Data returns the directory of the machine's part of the coordination service.
 func (m *Machine) Data() string { return filepath.Join(m.Dir, "coordination") }
+
+// Sources returns the directory with the files that the machine's agent is to load into models.
+func (m *Machine) Sources() wanted.Files { return wanted.Files(filepath.Join(m.Dir, "sources")) }

@@ -3,124 +3,22 @@ package model
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"os"
 	"strconv"
 	"strings"
-	"unicode"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
-	"github.com/jubatus/jubatus-go/learner/mix"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
-
-// validName reports whether a name needs no quoting in paths and commands.
-func validName(name string) bool {
-	plain := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
-	special := func(r rune) bool { return !plain(r) && !strings.ContainsRune("_.-", r) }
-	return strings.IndexFunc(name, plain) == 0 && !strings.ContainsFunc(name, special) && len(name) <= 63
-}
-
-// usualServers is the largest number of servers that a model gets by default.
-const usualServers = 3
-
-func (r *run) create() error {
-	name := r.args[0]
-	if !validName(name) {
-		return fmt.Errorf("%q cannot be a name: it has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit", name)
-	}
-	m, err := r.newModel()
-	if err != nil {
-		return err
-	}
-	machines, err := r.machines()
-	if err == nil {
-		err = r.checkReleases(m.NextConfig)
-	}
-	if err != nil {
-		return err
-	}
-	if m.Servers = r.cli.Int("servers"); !r.cli.IsSet("servers") {
-		m.Servers = min(machines, usualServers)
-	}
-	taken, err := r.configuredAs(name)
-	if err != nil {
-		return err
-	}
-	err = wanted.Update(r.ctx, r.c, func(record *wanted.Record) error {
-		switch other := record.Models[name]; {
-		case other.ID == m.ID:
-			return nil
-		case other.Deleted:
-			return fmt.Errorf("%s is still being deleted", name)
-		case other.ID != "" || taken != "":
-			return fmt.Errorf("there is a %s model with the name %s already", cmp.Or(other.Type, taken), name)
-		}
-		record.Models[name] = m
-		return checkRoom(*record, name, m.Servers, machines)
-	})
-	if err != nil {
-		return err
-	}
-	err = r.await(m)
-	if from := r.cli.String("from"); from != "" {
-		if err == nil {
-			err = r.load(from, backup.Cluster{Type: m.Type, Name: name})
-		}
-		if err != nil { // an empty model must not answer in place of the file's
-			r.ctx = context.WithoutCancel(r.ctx)
-			return errors.Join(fmt.Errorf("%s was not loaded, so the model is deleted again: %w", from, err), r.remove(m))
-		}
-	}
-	if err != nil {
-		return err
-	}
-	r.printf("%s answers, with %s\n", name, backup.Count(m.Servers))
-	if own := coordination.MachineWith(r.cli.String("tls")); own != nil && own.Gateway() > 0 {
-		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
-	}
-	return nil
-}
-
-// newModel returns the model that the options describe, without servers.
-func (r *run) newModel() (m wanted.Model, err error) {
-	m = wanted.Model{ID: rand.Text(), Type: r.cli.String("type")}
-	file, from := r.cli.String("config"), r.cli.String("from")
-	text, _ := docs.Starter(m.Type)
-	switch {
-	case file != "" && from != "":
-		return m, errors.New("--from cannot be combined with --config: a model file has its own configuration")
-	case from != "":
-		f, err := modelfile.Read(from)
-		if err != nil {
-			return m, fmt.Errorf("%s is not a model file: %w", from, modelfile.Detailed(err))
-		}
-		if m.Type != "" && m.Type != f.System.Type {
-			return m, fmt.Errorf("%s has a model of the type %s, not %s", from, f.System.Type, m.Type)
-		}
-		m.Type, text, file = f.System.Type, []byte(f.System.Config), from
-	case m.Type == "":
-		return m, errors.New("--type is needed: one of " + starter.Types())
-	case file != "":
-		if text, err = os.ReadFile(file); err != nil {
-			return m, err
-		}
-	}
-	m.NextConfig = string(text)
-	_, err = check(m.Type, text, file)
-	return m, err
-}
 
 // check is like starter.Check for the text of a file.
 func check(typ string, text []byte, file string) (*config.Value, error) {
@@ -131,13 +29,17 @@ func check(typ string, text []byte, file string) (*config.Value, error) {
 	return v, err
 }
 
-// machines returns the number of connected machines.
-func (r *run) machines() (int, error) {
+// machines returns the record and the connected machines.
+func (r *run) machines() (wanted.Record, []wanted.Machine, error) {
+	record, err := wanted.Read(r.ctx, r.c)
+	if err != nil {
+		return record, nil, err
+	}
 	all, err := wanted.Machines(r.ctx, r.c)
 	if err == nil && len(all) == 0 {
 		err = errors.New("no machine of this cluster runs \"jubatus up\" of this release; for other clusters, use jubaconfig and jubactl")
 	}
-	return len(all), err
+	return record, all, err
 }
 
 // checkReleases returns an error if a connected machine would refuse the edition of a valid configuration.
@@ -157,8 +59,8 @@ func (r *run) checkReleases(text string) error {
 }
 
 // checkRoom returns an error unless the machines can run n servers of a model beside the others.
-func checkRoom(record wanted.Record, name string, n, machines int) error {
-	room := machines * wanted.MaxServers
+func checkRoom(record wanted.Record, name string, n int, machines []wanted.Machine) error {
+	room := len(record.Staying(machines)) * wanted.MaxServers
 	for other, m := range record.Models {
 		if other != name {
 			room -= m.Servers
@@ -175,29 +77,9 @@ func checkRoom(record wanted.Record, name string, n, machines int) error {
 
 // withServers calls f with the servers of all clusters.
 func (r *run) withServers(f func(*backup.Servers) error) error {
-	s := backup.Connect(r.c, mix.NewClient(r.location.TLS))
+	s := r.network.Servers(r.c)
 	defer s.Close()
 	return f(s)
-}
-
-// load gives the servers of a cluster the model in a file.
-func (r *run) load(file string, c backup.Cluster) error {
-	a, err := backup.Open(file)
-	if err != nil {
-		return err
-	}
-	defer a.Close()
-	slots, err := member.ParseSlots(r.location.Cluster)
-	if err != nil {
-		return err
-	}
-	return r.withServers(func(s *backup.Servers) error {
-		err := s.AdvanceIDs(r.ctx, a, c, func(ctx context.Context) error { return member.Look(ctx, r.location.TLS, slots).AdvanceIDs(ctx) })
-		if err == nil {
-			_, err = s.Load(r.ctx, a, c)
-		}
-		return err
-	})
 }
 
 func (r *run) scale() error {
@@ -213,22 +95,32 @@ func (r *run) scale() error {
 	if m.Fixed() && n != m.Servers {
 		return fmt.Errorf("the values of stat do not move between servers: export %s, delete it, and create it --from the file with --servers %d", name, n)
 	}
-	machines, err := r.machines()
-	if err != nil {
+	_, machines, err := r.machines()
+	if err == nil {
+		err = r.change(m, func(record wanted.Record, now *wanted.Model) (err error) {
+			if n > now.Servers || n < 1 {
+				err = checkRoom(record, name, n, machines)
+			}
+			now.Servers = n
+			return err
+		})
+	}
+	if m.Servers = n; err != nil {
 		return err
 	}
-	record, err := wanted.Read(r.ctx, r.c)
-	if err == nil && (n > m.Servers || n < 1) {
-		err = checkRoom(record, name, n, machines)
-	}
+	return r.awaitServers(m)
+}
+
+// awaitServers waits until a model has its number of servers, and reports that.
+func (r *run) awaitServers(m wanted.Model) error {
+	err := r.await(m, func(o diagnosis.Observation) error {
+		if o.Model.Servers != m.Servers {
+			return fmt.Errorf("another command has scaled %s to %s meanwhile", r.args[0], backup.Count(o.Model.Servers))
+		}
+		return nil
+	})
 	if err == nil {
-		err = r.change(m, func(m *wanted.Model) { m.Servers = n })
-	}
-	if err == nil {
-		err = r.await(m)
-	}
-	if err == nil {
-		r.printf("%s answers, with %s\n", name, backup.Count(n))
+		r.printf("%s answers, with %s\n", r.args[0], backup.Count(m.Servers))
 	}
 	return err
 }
@@ -250,7 +142,7 @@ func (r *run) update() error {
 	if err != nil {
 		return err
 	}
-	if m.Paused() {
+	if m.Paused() || m.Source != nil {
 		return fmt.Errorf("the last change of %s is not complete yet; see jubatus model list", name)
 	}
 	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, name)
@@ -258,10 +150,13 @@ func (r *run) update() error {
 		return err
 	}
 	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
+		if m.Fallback != nil { // and its servers may still reject it
+			return r.awaitConfig(m, string(before))
+		}
 		r.printf("%s has this configuration already\n", name)
 		return nil
 	}
-	if err := r.checkReleases(string(text)); err != nil {
+	if err := r.checkConfig(m, string(text)); err != nil {
 		return err
 	}
 	kept := durable.Keeps(m.Type, string(before), next)
@@ -277,15 +172,72 @@ func (r *run) update() error {
 		err = r.confirm("Change the configuration?")
 	}
 	if err == nil {
-		err = r.change(m, func(m *wanted.Model) { m.NextConfig = string(text) })
+		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
+			return r.replaceConfig(now, wanted.Fallback{Config: string(before), Keeps: kept}, string(text))
+		})
 	}
-	if err == nil {
-		err = r.await(m)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		r.printf("%s answers, with the new configuration\n", name)
+	return r.awaitConfig(m, string(text))
+}
+
+// checkConfig returns an error if a machine is certain to refuse a valid configuration for a model.
+func (r *run) checkConfig(m wanted.Model, text string) error {
+	if err := r.checkReleases(text); err != nil {
+		return err
+	}
+	_, machines, err := r.machines()
+	for _, machine := range machines {
+		if m.Machines[machine.Name] == 0 {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(r.ctx, fleet.RequestLimit)
+		reason := r.network.Rejection(ctx, machine.Agent, m.Type, text)
+		if cancel(); reason != "" {
+			return fmt.Errorf("nothing was changed, because the servers on the machine %s could not start: %s", machine.Name, reason)
+		}
 	}
 	return err
+}
+
+// replaceConfig gives a model its next configuration, if it still has the one that the user has agreed to replace.
+func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string) error {
+	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.args[0])
+	switch present := cmp.Or(m.NextConfig, string(stored)); {
+	case err != nil, present == text:
+		return err
+	case present != before.Config || m.NextConfig != "" || m.Source != nil:
+		return errors.New("nothing was changed, because another command has changed the model meanwhile")
+	case m.Fallback != nil: // the present configuration has never worked
+		before = wanted.Fallback{Config: m.Fallback.Config, Keeps: m.Fallback.Keeps && before.Keeps}
+	}
+	m.NextConfig, m.Fallback, m.Rejected = text, &before, ""
+	return nil
+}
+
+// awaitConfig waits until a model answers with a configuration, and reports that.
+func (r *run) awaitConfig(m wanted.Model, text string) error {
+	name, rejected := r.args[0], ""
+	overtaken := fmt.Errorf("another command has given %s another configuration meanwhile", name)
+	err := r.await(m, func(o diagnosis.Observation) error {
+		if next := o.Model.NextConfig; o.Model.Rejected == "" && next != "" && next != text {
+			return overtaken
+		}
+		rejected = o.Model.Rejected
+		return nil
+	})
+	if rejected != "" {
+		return errors.Join(fmt.Errorf("%s has returned to its earlier configuration, because %s", name, rejected), err)
+	}
+	if err != nil {
+		return err
+	}
+	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, name); err != nil || string(stored) != text {
+		return cmp.Or(err, overtaken)
+	}
+	r.printf("%s answers, with the new configuration\n", name)
+	return nil
 }
 
 func advice(name string) string { return "To keep a copy first: jubatus model export " + name + "\n" }
@@ -306,10 +258,8 @@ func (r *run) export() error {
 		return fmt.Errorf("%s exists: to replace it, name it as FILE", file)
 	}
 	var report strings.Builder
-	ctx, stop := stream.Interruptible(r.ctx)
-	defer stop()
-	err = stream.Write(ctx, file, func(path string) error {
-		return r.withServers(func(s *backup.Servers) error { return s.Export(ctx, c, path, &report) })
+	err = stream.Write(r.ctx, file, func(path string) error {
+		return r.withServers(func(s *backup.Servers) error { return s.Export(r.ctx, c, path, &report) })
 	})
 	if err != nil {
 		return err
@@ -331,21 +281,15 @@ func (r *run) delete() error {
 	if err := r.confirm(advice(name) + "Delete " + name + " and all that it has learned?"); err != nil {
 		return err
 	}
-	if err := r.remove(m); err != nil {
-		return err
+	err = r.change(m, func(_ wanted.Record, now *wanted.Model) error { now.Deleted = true; return nil })
+	if err == nil || errors.Is(err, diagnosis.ErrDeleted) {
+		ctx, cancel := r.waiting()
+		defer cancel()
+		err = r.waiter().Model(ctx, name, m.ID, nil)
+	}
+	if !errors.Is(err, diagnosis.ErrDeleted) {
+		return cmp.Or(err, fmt.Errorf("a restore has brought %s back meanwhile", name))
 	}
 	r.printf("deleted %s\n", name)
 	return nil
-}
-
-// remove deletes a model, and waits until it is gone.
-func (r *run) remove(m wanted.Model) error {
-	err := r.change(m, func(m *wanted.Model) { m.Deleted = true })
-	if err == nil {
-		err = r.await(m)
-	}
-	if errors.Is(err, errDeleted) {
-		return nil
-	}
-	return err
 }

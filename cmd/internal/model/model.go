@@ -1,5 +1,6 @@
 // Package model implements "jubatus model", which says which models a cluster of "jubatus up" is to
-// serve. The commands change the record of package wanted, and wait until the agents have followed it.
+// serve, and "jubatus machine". The commands change the record of package wanted, and wait until the agents
+// have followed it.
 package model
 
 import (
@@ -8,25 +9,27 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
-	wait := &cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait for the change. It continues after that"}
+	wait := waitFlag()
 	yes := &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask before a model is lost"}
 	return &cli.Command{
 		Name: "model", Usage: "create, list, scale, update, export and delete the models of a cluster",
@@ -37,9 +40,8 @@ func Command() *cli.Command {
 				&cli.StringFlag{Name: "type", Usage: "one of " + starter.Types()},
 				&cli.IntFlag{Name: "servers", Usage: "how many servers it has", DefaultText: "one for each machine, at most 3"},
 				&cli.StringFlag{Name: "config", Usage: "`FILE` with its configuration; default: that of jubatus config TYPE"},
-				&cli.StringFlag{Name: "from", Usage: "a model `FILE` to begin with, as from jubatus learn"}),
-			command("list", "list the models with their servers", "", (*run).list,
-				&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json"}),
+				&cli.StringFlag{Name: "from", Usage: "a model `FILE` to begin with, as from jubatus learn, or - for standard input"}),
+			command("list", "list the models with their servers", "", (*run).list, formatFlag()),
 			command("scale", "change the number of a model's servers", "NAME N", (*run).scale, wait),
 			command("update", "change a model's configuration, which restarts its servers", "NAME", (*run).update, wait, yes,
 				&cli.StringFlag{Name: "config", Usage: "`FILE` with the new configuration"},
@@ -50,13 +52,49 @@ func Command() *cli.Command {
 	}
 }
 
+func waitFlag() cli.Flag {
+	return &cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait for the change. It continues after that"}
+}
+
 // run is one execution of a command.
 type run struct {
-	ctx      context.Context
-	cli      *cli.Context
-	args     []string
-	location coordination.Location
-	c        coord.Coordinator
+	ctx     context.Context
+	cli     *cli.Context
+	args    []string
+	network fleet.Network
+	c       coord.Coordinator
+	survey  func(context.Context) *member.Survey
+}
+
+// connect connects a run to its cluster while it calls do. Simulations replace it.
+var connect = func(r *run, do func() error) error {
+	c, tool := r.cli, coordination.Tool{Stderr: r.cli.App.ErrWriter}
+	if c.String("cluster") == "" && os.Getenv(coordination.ClusterVariable) == "" && coordination.ThisMachine() == nil {
+		return errors.New("this machine is in no cluster: start \"jubatus up\", or use --cluster and --tls. Run it as the same user")
+	}
+	location, err := tool.Locate("", c.String("cluster"), c.String("tls"))
+	if err != nil {
+		return err
+	}
+	slots, err := member.ParseSlots(location.Cluster)
+	if err != nil {
+		return err
+	}
+	var stop func()
+	r.ctx, stop = stream.Interruptible(r.ctx)
+	defer stop()
+	r.network.Certs = location.TLS
+	r.survey = func(ctx context.Context) *member.Survey { return member.Look(ctx, location.TLS, slots) }
+	var result error
+	err = tool.With(r.ctx, location, func(c coord.Coordinator) error {
+		r.c = fleet.Bounded{Coordinator: c}
+		result = do()
+		return nil
+	})
+	if r.c == nil {
+		return err
+	}
+	return result // a session that was not closed expires
 }
 
 // command returns a command with arguments of these names, of which those in brackets are optional.
@@ -68,21 +106,10 @@ func command(name, usage, arguments string, do func(*run) error, flags ...cli.Fl
 			&cli.StringFlag{Name: "tls", Usage: "`DIR` with certificates; default: " + coordination.TLSVariable + ", or those of \"jubatus up\""}),
 		Action: option.Action(func(c *cli.Context, args []string) (err error) {
 			if most := len(strings.Fields(arguments)); len(args) > most || len(args) < most-strings.Count(arguments, "[") {
-				return errors.New(strings.TrimSpace("usage: jubatus model " + name + " [OPTION...] " + arguments))
+				return errors.New(strings.TrimSpace("usage: jubatus " + c.Lineage()[1].Command.Name + " " + name + " [OPTION...] " + arguments))
 			}
-			ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
-			defer stop()
-			r, tool := &run{ctx: ctx, cli: c, args: args}, coordination.Tool{Stderr: c.App.ErrWriter}
-			if c.String("cluster") == "" && os.Getenv(coordination.ClusterVariable) == "" && coordination.ThisMachine() == nil {
-				return errors.New("this machine is in no cluster: start \"jubatus up\", or use --cluster and --tls. Run it as the same user")
-			}
-			if r.location, err = tool.Locate("", c.String("cluster"), c.String("tls")); err != nil {
-				return err
-			}
-			return tool.With(ctx, r.location, func(c coord.Coordinator) error {
-				r.c = c
-				return do(r)
-			})
+			r := &run{ctx: c.Context, cli: c, args: args}
+			return connect(r, func() error { return do(r) })
 		}),
 	}
 }
@@ -112,19 +139,39 @@ func (r *run) configuredAs(name string) (string, error) {
 }
 
 // change changes a model that find has returned.
-func (r *run) change(m wanted.Model, change func(*wanted.Model)) error {
-	return wanted.Update(r.ctx, r.c, func(record *wanted.Record) error {
+func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) error) error {
+	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
 		now := record.Models[r.args[0]]
-		if now.ID != m.ID {
-			return errDeleted
+		if now.ID != m.ID || now.Deleted {
+			return diagnosis.ErrDeleted
 		}
-		change(&now)
+		err := change(*record, &now)
 		record.Models[r.args[0]] = now
-		return nil
+		return err
 	})
 }
 
-var errDeleted = errors.New("the model has been deleted meanwhile")
+// waiting returns a context that ends after the time of --wait, but leaves enough for one look.
+func (r *run) waiting() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(r.ctx, max(r.cli.Duration("wait"), time.Second))
+}
+
+func (r *run) waiter() diagnosis.Waiter {
+	return diagnosis.Waiter{Coordinator: r.c, Network: r.network, Progress: r.cli.App.ErrWriter}
+}
+
+// await waits until the model in the first argument is ready. overtaken returns an error if another command
+// has replaced this one's change.
+func (r *run) await(m wanted.Model, overtaken func(diagnosis.Observation) error) error {
+	ctx, cancel := r.waiting()
+	defer cancel()
+	return r.waiter().Model(ctx, r.args[0], m.ID, func(o diagnosis.Observation) error {
+		if o.Model.Deleted {
+			return diagnosis.ErrDeleted
+		}
+		return overtaken(o)
+	})
+}
 
 // confirm returns an error unless the user agrees to a loss.
 func (r *run) confirm(question string) error {

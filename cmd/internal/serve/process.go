@@ -312,6 +312,9 @@ func (p *process) overview() overview.Settings {
 	if !p.location.IsZero() {
 		s.Ensemble = p.location.Ensemble
 	}
+	if p.up != nil {
+		s.Problem = p.problem
+	}
 	return s
 }
 

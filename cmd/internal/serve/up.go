@@ -10,16 +10,21 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/internal/wanted"
 	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/visor"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -34,6 +39,7 @@ type Up struct {
 	Gateway int       // its port; 0 for none
 	Joined  time.Time // when the machine became a part of the cluster
 	Models  string    // the directory in which the servers of wanted models save files
+	Sources wanted.Files
 
 	ServerOptions []string // of all servers
 
@@ -45,7 +51,8 @@ type Up struct {
 	// gateway is the reason why that does not run, or nil.
 	Guide func(ctx context.Context, c coord.Coordinator, gateway error) string
 
-	waiting string // the last reason that was printed
+	waiting     string                            // the last reason that was printed
+	coordinator atomic.Pointer[coord.Coordinator] // nil until the agent is connected
 }
 
 // ServerOptions returns the options for all servers of the machine. policy and memory are the values of
@@ -84,11 +91,15 @@ func (r *agent) extend(o *visor.Options) {
 		Lifetime: r.up.Lifetime,
 		Log:      r.logger,
 	})
-	o.Handle, o.Roles = service.Handle, enroll.Roles
+	o.Roles, o.Handle = enroll.Roles, func(s *rpc.Server) {
+		service.Handle(s)
+		fleet.Handle(s, r.up.Sources)
+	}
 	started := make(chan error, 1)
 	awaitGateway := r.withGateway(o, started)
 	o.Connected = func(ctx context.Context, c coord.Coordinator) {
 		defer awaitGateway()
+		r.up.coordinator.Store(&c)
 		service.Connect(c) // before the user can use the guide
 		var parts sync.WaitGroup
 		defer parts.Wait()
@@ -102,14 +113,25 @@ func (r *agent) extend(o *visor.Options) {
 	o.Wanted = &wanted.Keeper{
 		Machine: wanted.Machine{
 			Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(),
-			Joined: r.up.Joined, Release: version.Program,
+			Joined: r.up.Joined, Release: version.Program, Slot: *r.coordination.Slot,
 		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
 		Erase: models.erase, Saves: models,
-		DataDir: r.up.Models, Options: r.up.ServerOptions,
+		Disks: func(typ, name string) []string { return fleet.Disks(stateFolder(*r.coordination.Dir, typ, name)) },
+		Files: r.up.Sources, Ensemble: fleet.Ensemble{Certs: r.certs},
+		Transfer: &fleet.Transfer{Network: fleet.Network{Certs: r.certs}, AdvanceIDs: fleet.Ensemble{Certs: r.certs}.AdvanceIDs},
+		DataDir:  r.up.Models, Options: r.up.ServerOptions,
 	}
 	o.Registered = nil
 	o.Resume = true
+}
+
+// problem returns why a wanted model is not ready, for the overview.
+func (p *process) problem(ctx context.Context, of activity.Cluster) string {
+	if c := p.up.coordinator.Load(); c != nil {
+		return diagnosis.Problem(ctx, *c, fleet.Network{Certs: p.certs}, of)
+	}
+	return ""
 }
 
 // report reports the state of the process to the one that started it as a daemon, or

@@ -56,6 +56,8 @@ func headline(v *overview.View) (title, detail string, bad bool) {
 		return subject(names) + " not answer", "Since " + clock(others[0].Since) + ". The servers go on.", true
 	}
 	switch {
+	case v.Problem != "":
+		return "Not ready", activity.Visible(v.Problem, 300), true
 	case len(servers) == 0:
 		return "No servers yet", "Start one, and it appears here.", false
 	case len(servers) == 1 && v.Ensemble == nil:

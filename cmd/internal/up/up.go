@@ -146,6 +146,7 @@ func (r *run) main(ctx context.Context) (int, error) {
 	up := &serve.Up{
 		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
 		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
+		Sources: r.machine.Sources(),
 	}
 	if key, err := os.Stat(filepath.Join(r.machine.TLS(), cert.KeyFile)); err == nil { // renewals keep the key
 		up.Joined = key.ModTime()

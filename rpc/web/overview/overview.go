@@ -34,6 +34,8 @@ type Settings struct {
 	// Ensemble returns the state of the coordination service. It may take seconds.
 	// It is nil if there is none.
 	Ensemble func(context.Context) *activity.Ensemble
+	// Problem returns why a cluster is not as it should be, or "". It may take seconds, and may be nil.
+	Problem func(context.Context, activity.Cluster) string
 }
 
 // Logger returns the logger that the process must use. It sets s.Log if that is

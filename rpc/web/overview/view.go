@@ -14,6 +14,8 @@ type View struct {
 	Rounds    []Round            `json:"rounds"`    // the last 64
 	Ensemble  *activity.Ensemble `json:"ensemble"`  // nil for a standalone server; of ZooKeeper, only addresses
 	Log       []Line             `json:"log"`       // the last 200 lines of all processes
+	// Problem is the state that "jubatus model list" shows, unless that is ready. Only "jubatus up" knows it.
+	Problem string `json:"problem,omitempty"`
 }
 
 // The states of a process.

@@ -43,6 +43,7 @@ type watch struct {
 	state     *state // changed by run only
 	clusters  []activity.Cluster
 	ensemble  *activity.Ensemble
+	problem   string
 	now       float64
 	full      []byte // the current view as JSON; nil until it is needed
 	listeners map[*Listener]struct{}
@@ -256,9 +257,15 @@ func (w *watch) list(ctx context.Context) []activity.Process {
 func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 	for first := true; ctx.Err() == nil; first = false {
 		next := time.After(ensemblePeriod)
+		var problem string
+		var asking sync.WaitGroup
+		if w.node.Problem != nil {
+			asking.Go(func() { problem = w.node.Problem(ctx, w.cluster) })
+		}
 		e := w.node.Ensemble(ctx)
+		asking.Wait()
 		w.mu.Lock()
-		w.ensemble = e
+		w.ensemble, w.problem = e, problem
 		w.mu.Unlock()
 		if first {
 			close(known)
@@ -273,7 +280,7 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 // encode completes a view and encodes it. The caller holds the lock.
 func (w *watch) encode(v *View) []byte {
 	v.Now, v.Self = round(w.now, 3), w.node.Addr()
-	v.Cluster, v.Clusters, v.Ensemble = w.cluster, w.clusters, w.ensemble
+	v.Cluster, v.Clusters, v.Ensemble, v.Problem = w.cluster, w.clusters, w.ensemble, w.problem
 	text, _ := json.Marshal(v) // it has only text and finite numbers
 	return slices.Clip(text)
 }

@@ -10,15 +10,13 @@ export function names(processes) {
   return p => unique && p.kind === 'server' ? host(p.addr) : p.addr;
 }
 
-// health returns whether something is wrong, a few words for the top of the
-// page, and a headline with a sentence.
-export function health({now, processes, ensemble, rounds, name}) {
+// health returns whether something is wrong, and the words for it.
+export function health({now, processes, ensemble, name, problem}) {
   const servers = processes.filter(p => p.kind === 'server'), call = names(processes);
   const away = servers.filter(p => p.state === 'away'), others = processes.filter(p => p.kind !== 'server' && p.state === 'away');
-  const alone = servers.length === 1 && !ensemble;
   const members = ensemble?.members || [], silent = members.filter(m => m.state === 'away');
   const status = away.length ? `${away.length} of ${servers.length} servers away`
-    : servers.length === 1 ? '1 server, well' : `${servers.length || 'No'} servers${servers.length ? ', all well' : ''}`;
+    : ['No servers', '1 server, well'][servers.length] || `${servers.length} servers, all well`;
   if (away.length) return {bad: true, status, title: `${and(away.map(call))} ${away.length > 1 ? 'do' : 'does'} not answer`, text: missing(away, servers.length)};
   if (silent.length && members.length - silent.length < ensemble.needed) {
     return {
@@ -33,9 +31,10 @@ export function health({now, processes, ensemble, rounds, name}) {
       text: `Since ${clock(others[0].since)}. The servers go on.`,
     };
   }
-  if (!servers.length) return {bad: false, status, title: 'No servers yet', text: name ? `Start one with --name ${name}.` : 'Start one, and it appears here.'};
-  if (alone) return {bad: false, status, title: 'One server, on its own', text: 'It has no others to share with, so there is no MIX.'};
-  return {bad: false, status, title: 'All well', text: [sharing(servers, now, rounds), ...notes(servers, silent, now, call)].join(' ')};
+  if (problem) return {bad: true, status: 'Not ready', title: 'Not ready', text: problem};
+  if (!servers.length) return {status, title: 'No servers yet', text: name ? `Start one with --name ${name}.` : 'Start one, and it appears here.'};
+  if (servers.length === 1 && !ensemble) return {status, title: 'One server, on its own', text: 'It has no others to share with, so there is no MIX.'};
+  return {status, title: 'All well', text: [sharing(servers, now), ...notes(servers, silent, now, call)].join(' ')};
 }
 
 // missing says since when servers are away, who steps in, and what may be lost.

@@ -1,7 +1,8 @@
-package cluster
+package diagnosis
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -34,15 +35,18 @@ func recurring(earlier, later []finding) []finding {
 }
 
 // diagnose returns the problems of the servers of some clusters.
-func diagnose(clusters []observation) (findings []finding) {
+func diagnose(clusters []Observation) (findings []finding) {
 	for _, o := range clusters {
 		add := func(addr, what, do string) {
 			if what != "" {
-				findings = append(findings, finding{subject{o.cluster, addr}, member.Problem{What: o.cluster.String() + ": " + what, Do: do}})
+				findings = append(findings, finding{subject{o.Cluster, addr}, member.Problem{What: o.Cluster.String() + ": " + what, Do: do}})
 			}
 		}
 		if o.unreadable != nil {
-			add("", o.unreadable.Error(), "use the release that the servers run. If the record is damaged, restore a backup: jubatus cluster restore --force FILE")
+			add("", o.unreadable.Error(), "use the release that the servers run. If the record is damaged, restore a backup: jubatus cluster restore --force --no_models FILE")
+		}
+		if what, do := o.Pending(); what != "" {
+			add("", fmt.Sprintf("%s (%d of %s active)", what, len(o.actives), backup.Count(o.Model.Servers)), do)
 		}
 		for _, s := range o.registered {
 			what, do := o.diagnoseServer(s)
@@ -65,7 +69,7 @@ func diagnose(clusters []observation) (findings []finding) {
 }
 
 // diagnoseServer returns the problem of a registered server and its solution, or nothing.
-func (o observation) diagnoseServer(s manifest.Server) (what, do string) {
+func (o Observation) diagnoseServer(s manifest.Server) (what, do string) {
 	addr := s.Identity.Addr()
 	a := o.answers[addr]
 	lifecycle, reason := a.status["lifecycle"], a.status["lifecycle_reason"]
@@ -82,17 +86,20 @@ func (o observation) diagnoseServer(s manifest.Server) (what, do string) {
 	case a.status["state_error"] != "":
 		return fmt.Sprintf("%s cannot write its state directory, and refuses updates: %s", addr, a.status["state_error"]),
 			"free space or repair the disk of " + shell.Quote(a.status["state"]) + " on its machine; the server then continues by itself"
+	case a.status["model_full"] != "":
+		return addr + " has reached its memory limit, and refuses updates",
+			"delete data from the model, or give the server more memory: jubatus up --server_memory, or --max_model"
 	}
 	return "", ""
 }
 
 // resolveStuck returns the solution for a server that is below the floor.
-func (o observation) resolveStuck() string {
+func (o Observation) resolveStuck() string {
 	if len(o.actives) > 0 {
 		return "wait until it has copied the model of an active server, or see in its log why it cannot"
 	}
 	return "start the cluster's other servers. If their disks are lost, continue with the newest model that is left: " +
-		"jubatus cluster forget --accept_loss " + shell.Quote(o.cluster.String())
+		"jubatus cluster forget --accept_loss " + shell.Quote(o.Cluster.String())
 }
 
 // transition describes a server that is starting or stopping.
@@ -105,12 +112,12 @@ func transition(addr string, a answer) (what, do string) {
 }
 
 // diagnoseAway returns the problem of a member without a session, and its solution.
-func (o observation) diagnoseAway(id string) (what, do string) {
+func (o Observation) diagnoseAway(id string) (what, do string) {
 	addr := o.manifest.Roster[id].Address
 	switch a := o.answers[addr]; {
 	case a.status["server_id"] != id:
 		return fmt.Sprintf("the server %s, last at %s, is away; its disk may have updates that no other server has", id, addr),
-			"start it again with its state directory. If that is lost: jubatus cluster forget " + shell.Quote(o.cluster.String()) + " " + shell.Quote(id)
+			"start it again with its state directory. If that is lost: jubatus cluster forget " + shell.Quote(o.Cluster.String()) + " " + shell.Quote(id)
 	case a.status["lifecycle"] == "serving":
 		return addr + " is running, but has no coordination session", "check the network between it and the members, and see its log"
 	default:
@@ -120,7 +127,7 @@ func (o observation) diagnoseAway(id string) (what, do string) {
 
 // needsManifest reports whether the cluster has a manifest or waits for one. Clusters with push
 // mixers never have one.
-func (o observation) needsManifest() bool {
+func (o Observation) needsManifest() bool {
 	return o.unreadable == nil && len(o.registered) > 0 && (!o.manifest.Legacy ||
 		slices.ContainsFunc(o.registered, func(s manifest.Server) bool {
 			return o.answers[s.Identity.Addr()].status["mixer"] == mix.LinearMixer
@@ -128,7 +135,7 @@ func (o observation) needsManifest() bool {
 }
 
 // diagnoseOutdated returns the problem of a process that does not support manifests, and its solution.
-func (o observation) diagnoseOutdated(addr string) (what, do string) {
+func (o Observation) diagnoseOutdated(addr string) (what, do string) {
 	kind, do := "proxy", restartNewer
 	if slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity.Addr() == addr }) {
 		kind, do = "server", o.resolveRelease()
@@ -146,14 +153,14 @@ const (
 )
 
 // resolveRelease returns the solution for a server of an earlier release.
-func (o observation) resolveRelease() string {
+func (o Observation) resolveRelease() string {
 	return fmt.Sprintf("%s. If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
-		restartNewer, shell.Quote("juba"+o.cluster.Type), shell.Quote(o.cluster.Type), shell.Quote(o.cluster.Name))
+		restartNewer, shell.Quote("juba"+o.Cluster.Type), shell.Quote(o.Cluster.Type), shell.Quote(o.Cluster.Name))
 }
 
 // diagnoseRelease returns the problem of a server of an earlier release that supports manifests, and
 // its solution, or nothing.
-func (o observation) diagnoseRelease(addr string) (what, do string) {
+func (o Observation) diagnoseRelease(addr string) (what, do string) {
 	if v := o.answers[addr].status["program_version"]; v == "" || !version.Earlier(v) || slices.Contains(o.outdated, addr) {
 		return "", ""
 	}
@@ -161,7 +168,14 @@ func (o observation) diagnoseRelease(addr string) (what, do string) {
 }
 
 // diagnoseMachines returns the problems of the machines of "jubatus up".
-func diagnoseMachines(machines []wanted.Machine) (problems []member.Problem) {
+func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems []member.Problem) {
+	for _, name := range slices.Sorted(maps.Keys(record.Leaving)) {
+		if record.Leaving[name].Released && len(record.Uses(name)) == 0 {
+			continue // a command on that machine has returned
+		}
+		what, do := Departure(record, name, machines)
+		problems = append(problems, member.Problem{What: "the machine " + name + " is being removed: " + what, Do: do})
+	}
 	for _, m := range machines {
 		if version.Earlier(m.Release) {
 			problems = append(problems, member.Problem{
@@ -171,4 +185,20 @@ func diagnoseMachines(machines []wanted.Machine) (problems []member.Problem) {
 		}
 	}
 	return problems
+}
+
+// Departure returns what the removal of a machine waits for, and what to do if that lasts.
+func Departure(r wanted.Record, name string, machines []wanted.Machine) (what, do string) {
+	const wait = "wait, and see jubatus model list"
+	switch d, uses := r.Leaving[name], r.Uses(name); {
+	case !d.Gone && !d.Drained && !slices.ContainsFunc(machines, func(m wanted.Machine) bool { return m.Name == name }):
+		return "waiting for it to return", "start jubatus up there. If it will never return: jubatus machine remove --gone " + shell.Quote(name)
+	case d.Obstacle != "":
+		return "its member cannot move yet: " + d.Obstacle, "start the other machines"
+	case len(uses) > 0:
+		return "moving the servers of " + strings.Join(uses, ", "), wait
+	case !d.Gone && !d.Drained:
+		return "waiting until its servers have left", wait
+	}
+	return "moving its member of the coordination service", "wait, and see jubatus cluster members"
 }

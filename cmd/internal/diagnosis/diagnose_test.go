@@ -1,4 +1,4 @@
-package cluster
+package diagnosis
 
 import (
 	"context"
@@ -12,6 +12,9 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/visor"
 )
 
 var (
@@ -22,13 +25,13 @@ var (
 const addrA, addrB = "10.0.0.1:9199", "10.0.0.2:9199"
 
 // healthy returns a cluster in which two servers serve.
-func healthy() observation {
+func healthy() Observation {
 	status := func(id string) answer {
 		return answer{status: map[string]string{"lifecycle": "serving", "server_id": id, "mixer": "linear_mixer", "state": "/my state"}}
 	}
-	return observation{
-		cluster:    backup.Cluster{Type: "classifier", Name: "my spam"},
-		manifest:   manifest.Manifest{Roster: roster{"a": serverA.Member(), "b": serverB.Member()}},
+	return Observation{
+		Cluster:    backup.Cluster{Type: "classifier", Name: "my spam"},
+		manifest:   manifest.Manifest{Roster: map[string]manifest.Member{"a": serverA.Member(), "b": serverB.Member()}},
 		registered: manifest.Servers{serverA, serverB},
 		actives:    []coord.Identity{serverA.Identity, serverB.Identity},
 		answers:    map[string]answer{addrA: status("a"), addrB: status("b")},
@@ -36,27 +39,27 @@ func healthy() observation {
 }
 
 func TestDiagnose(t *testing.T) {
-	type change func(o *observation)
-	set := func(key, value string) change { return func(o *observation) { o.answers[addrB].status[key] = value } }
+	type change func(o *Observation)
+	set := func(key, value string) change { return func(o *Observation) { o.answers[addrB].status[key] = value } }
 	var (
-		inactive     change = func(o *observation) { o.actives = o.actives[:1] }
-		unregistered change = func(o *observation) { o.actives, o.registered = o.actives[:1], o.registered[:1] }
-		silent       change = func(o *observation) { o.answers[addrB] = answer{err: errors.New("timeout")} }
-		legacy       change = func(o *observation) { o.manifest = manifest.Manifest{Legacy: true} }
-		noneActive   change = func(o *observation) { o.actives = nil }
-		withoutA     change = func(o *observation) { o.registered = o.registered[1:]; delete(o.answers, addrA) }
-		noServers    change = func(o *observation) { o.registered, o.actives, o.manifest.Roster = nil, nil, nil }
-		oldProxy     change = func(o *observation) { o.outdated = []string{"10.0.0.3:9000"} }
-		oldServer    change = func(o *observation) {
+		inactive     change = func(o *Observation) { o.actives = o.actives[:1] }
+		unregistered change = func(o *Observation) { o.actives, o.registered = o.actives[:1], o.registered[:1] }
+		silent       change = func(o *Observation) { o.answers[addrB] = answer{err: errors.New("timeout")} }
+		legacy       change = func(o *Observation) { o.manifest = manifest.Manifest{Legacy: true} }
+		noneActive   change = func(o *Observation) { o.actives = nil }
+		withoutA     change = func(o *Observation) { o.registered = o.registered[1:]; delete(o.answers, addrA) }
+		noServers    change = func(o *Observation) { o.registered, o.actives, o.manifest.Roster = nil, nil, nil }
+		oldProxy     change = func(o *Observation) { o.outdated = []string{"10.0.0.3:9000"} }
+		oldServer    change = func(o *Observation) {
 			o.registered[1].ID, o.outdated = "", []string{addrB}
 			delete(o.answers[addrB].status, "lifecycle")
 		}
-		pushMixer change = func(o *observation) {
+		pushMixer change = func(o *Observation) {
 			for _, a := range o.answers {
 				a.status["mixer"] = "random_mixer"
 			}
 		}
-		noDisk change = func(o *observation) { o.manifest.Roster["b"] = manifest.Member{Address: addrB} }
+		noDisk change = func(o *Observation) { o.manifest.Roster["b"] = manifest.Member{Address: addrB} }
 	)
 	joining, stuck := set("lifecycle", "joining"), set("lifecycle_reason", "start one server with --accept_loss")
 	const forgetB = "jubatus cluster forget 'classifier/my spam' b"
@@ -91,7 +94,7 @@ func TestDiagnose(t *testing.T) {
 		"old proxy, manifest":     {[]change{oldProxy}, []want{{"does not support the cluster's manifest", "restart"}}},
 		"push mixer":              {[]change{legacy, oldServer, pushMixer}, nil},
 		"unreadable": {
-			[]change{oldProxy, func(o *observation) { o.manifest, o.unreadable = manifest.Manifest{}, errors.New("version 2") }},
+			[]change{oldProxy, func(o *Observation) { o.manifest, o.unreadable = manifest.Manifest{}, errors.New("version 2") }},
 			[]want{{"version 2", "release"}},
 		},
 	} {
@@ -99,7 +102,7 @@ func TestDiagnose(t *testing.T) {
 		for _, c := range test.changes {
 			c(&o)
 		}
-		got := diagnose([]observation{healthy(), o})
+		got := diagnose([]Observation{healthy(), o})
 		if !slices.EqualFunc(got, test.want, func(f finding, w want) bool {
 			return strings.HasPrefix(f.What, "classifier/my spam: ") && strings.Contains(f.What, w.what) && strings.Contains(f.Do, w.do)
 		}) {
@@ -142,20 +145,78 @@ func TestLasting(t *testing.T) {
 	}
 }
 
+// hanging is a network in which no process answers.
+type hanging struct{}
+
+func (hanging) Status(ctx context.Context, _, _ string) (map[string]string, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func (hanging) Children(ctx context.Context, _ string) ([]visor.Child, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
 // Servers that hang are waited for together, and a service without a majority ends the observation.
 func TestObserveIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		s, fake := newStore(t, healthy().manifest, serverA)
-		hang := func(ctx context.Context, _, _ string) answer { <-ctx.Done(); return answer{err: ctx.Err()} }
+		fake, ctx := coordtest.NewFake(), t.Context()
+		c := fake.Open()
+		defer c.Close()
+		err := errors.Join(coord.Prepare(ctx, c, "stat", "x"), coord.WriteConfig(ctx, c, "stat", "x", []byte("{}")),
+			coord.CreateDirs(ctx, c, coord.NodesPath("stat", "x")))
+		for path, data := range map[string][]byte{
+			coord.FloorPath("stat", "x"): healthy().manifest.Text(), coord.NodePath("stat", "x", serverA.Identity): serverA.Entry(),
+		} {
+			_, failed := c.Create(ctx, path, data, coord.Persistent)
+			err = errors.Join(err, failed)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
 		start := time.Now()
-		all, err := observe(t.Context(), s.Coordinator, hang)
+		all, err := Observe(ctx, c, hanging{}, "")
 		if got := diagnose(all); err != nil || len(got) != 2 || len(all[0].answers) != 2 || time.Since(start) != statusLimit {
 			t.Errorf("after %v: %v, %v", time.Since(start), got, err)
 		}
 		fake.Stop()
 		start = time.Now()
-		if _, err := observe(t.Context(), s.Coordinator, hang); err == nil || time.Since(start) > recordLimit {
+		if _, err := Observe(ctx, c, hanging{}, ""); err == nil || time.Since(start) > recordLimit {
 			t.Errorf("after %v: %v", time.Since(start), err)
 		}
 	})
+}
+
+// A wanted model is ready exactly if the check finds nothing.
+func TestStateAgreesWithTheCheck(t *testing.T) {
+	failed := visor.Child{Type: "classifier", Name: "my spam", ID: "10.0.0.2_9199", State: visor.Failed, Error: "exit status 1",
+		Output: "1 INFO starting\n2 FATAL [server] no file\n  words.txt\n"}
+	withoutB := func(o *Observation) { o.actives, o.registered = o.actives[:1], o.registered[:1] }
+	for want, change := range map[string]func(o *Observation){
+		Ready:                        func(*Observation) {},
+		"being deleted":              func(o *Observation) { o.Model.Deleted = true },
+		"getting its configuration":  func(o *Observation) { o.Model.NextConfig = "{}" },
+		"starting servers":           withoutB,
+		"no file words.txt":          func(o *Observation) { withoutB(o); o.children = []visor.Child{failed} },
+		"waiting for the machine b":  func(o *Observation) { withoutB(o); o.machines = o.machines[:1]; o.manifest = o.manifest.Forget("b") },
+		"with room":                  func(o *Observation) { o.Model.Servers = 3 },
+		"moving servers":             func(o *Observation) { o.leaving = map[string]wanted.Departure{"b": {}} },
+		"retiring servers":           func(o *Observation) { withoutB(o); o.Model.Servers = 1; delete(o.Model.Machines, "b") },
+		"loading its data":           func(o *Observation) { o.Model.Source = &wanted.Source{Machine: "a"} },
+		"failed so far: no space":    func(o *Observation) { o.Model.Source = &wanted.Source{Machine: "a", Error: "no space"} },
+		"c, which has its data":      func(o *Observation) { o.Model.Source = &wanted.Source{Machine: "c"} },
+		"refuses updates: disk full": func(o *Observation) { o.answers[addrB].status["state_error"] = "disk full" },
+		"memory limit":               func(o *Observation) { o.answers[addrB].status["model_full"] = "1" },
+		"does not answer":            func(o *Observation) { o.answers[addrB] = answer{err: errors.New("timeout")} },
+	} {
+		o := healthy()
+		o.Model = wanted.Model{ID: "id", Servers: 2, Machines: map[string]int{"a": 1, "b": 1}}
+		o.machines = []wanted.Machine{{Name: "a"}, {Name: "b"}}
+		change(&o)
+		state, found := o.State(), diagnose([]Observation{o})
+		if !strings.Contains(state, want) || (state == Ready) != (len(found) == 0) || len(found) > 0 && !strings.Contains(found[0].What, state) {
+			t.Errorf("the state is %q, want %q; the check finds %v", state, want, found)
+		}
+	}
 }

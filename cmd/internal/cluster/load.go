@@ -1,0 +1,154 @@
+package cluster
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/shell"
+)
+
+// chosen returns the clusters with these names, or all that the backup has.
+func chosen(all []backup.Cluster, names []string) ([]backup.Cluster, error) {
+	if len(names) == 0 && len(all) == 0 {
+		return nil, errors.New("the backup has no models")
+	}
+	if len(names) == 0 && all[0].Name == "" {
+		return nil, fmt.Errorf("this is the model of a single server: also say into which cluster to load it, as %s/NAME", all[0].Type)
+	}
+	if len(names) == 0 {
+		return all, nil
+	}
+	return parseClusters(names)
+}
+
+// load loads the models of all clusters in a backup, or of those that were named.
+func (r *run) load() error {
+	if len(r.args) == 0 {
+		return errors.New("usage: jubatus cluster load " + r.cli.Command.ArgsUsage)
+	}
+	return r.withArchive(r.loadFrom)
+}
+
+func (r *run) loadFrom(a *backup.Archive) error {
+	names := r.args[1:]
+	for ; len(names) > 0 && isModelFile(names[0]); names = names[1:] {
+		if err := a.AddPart(names[0]); err != nil {
+			return err
+		}
+	}
+	clusters, err := chosen(a.Clusters(), names)
+	if err != nil {
+		return err
+	}
+	again := "jubatus cluster load"
+	for _, file := range r.args[:len(r.args)-len(names)] {
+		again += " " + shell.Quote(file)
+	}
+	return r.withServers(func(c coord.Coordinator, s *backup.Servers) error {
+		stopped, err := r.checkLoad(s, a, clusters, again)
+		if err != nil {
+			return err
+		}
+		running := slices.DeleteFunc(slices.Clone(clusters), func(c backup.Cluster) bool { return slices.Contains(stopped, c) })
+		recorded, err := r.network().RecordLoad(r.ctx, c, a, running)
+		if err != nil {
+			return err
+		}
+		ctx, cancel := r.waiting()
+		defer cancel()
+		failed, err := r.loadAll(clusters, func(cluster backup.Cluster) (int, error) {
+			if m, ok := recorded[cluster]; ok {
+				return r.waiter(c).Load(ctx, cluster.Name, m)
+			}
+			if slices.Contains(stopped, cluster) {
+				return 0, backup.ErrNoServers
+			}
+			return s.Load(r.ctx, a, cluster)
+		})
+		if err == nil && len(failed) > 0 {
+			err = fmt.Errorf("models are missing. When their servers are running: %s %s", again, backup.Arguments(failed))
+		}
+		return err
+	})
+}
+
+func isModelFile(arg string) bool {
+	_, err := backup.ParseCluster(arg)
+	_, missing := os.Stat(arg)
+	return strings.HasSuffix(arg, ".jubatus") && (err != nil || missing == nil)
+}
+
+// checkLoad returns the clusters that have no servers, and an error if any other cannot be loaded. It
+// advances the ids of the others. again is the command without its clusters.
+func (r *run) checkLoad(s *backup.Servers, a *backup.Archive, clusters []backup.Cluster, again string) (stopped []backup.Cluster, err error) {
+	var fit []backup.Cluster
+	for _, c := range clusters {
+		switch failed := s.Check(r.ctx, a, c); {
+		case failed == nil:
+			fit = append(fit, c)
+		case errors.Is(failed, backup.ErrNoServers):
+			stopped = append(stopped, c)
+		default:
+			err = errors.Join(err, fmt.Errorf("%s: %w", c, failed))
+		}
+	}
+	if err != nil && len(fit) > 0 {
+		err = fmt.Errorf("%w\nTo load the other models: %s %s", err, again, backup.Arguments(fit))
+	}
+	for _, c := range fit {
+		if err == nil {
+			err = s.AdvanceIDs(r.ctx, a, c, r.advanceIDs())
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("nothing was loaded: %w", err)
+	}
+	return stopped, nil
+}
+
+// advanceIDs returns a function that advances all id generators. It looks for the members when it is first called.
+func (r *run) advanceIDs() func(context.Context) error {
+	survey, external := sync.OnceValue(r.serving), sync.OnceValue(func() bool { return r.external(r.look()) })
+	return func(ctx context.Context) error {
+		if external() {
+			return r.withEtcd(func(ctx context.Context, c *clientv3.Client) error { return etcd.AdvanceIDs(ctx, c, time.Now()) })
+		}
+		return survey().AdvanceIDs(ctx)
+	}
+}
+
+// loadAll calls load for each cluster, which returns the number of its servers, and returns those that have failed.
+func (r *run) loadAll(clusters []backup.Cluster, load func(backup.Cluster) (int, error)) (failed []backup.Cluster, err error) {
+	for _, c := range clusters {
+		n, err := load(c)
+		text := fmt.Sprintf("%s: loaded into %s", c, backup.Count(n))
+		if errors.Is(err, diagnosis.ErrContinues) || err != nil && strings.Contains(err.Error(), access.Prefix) {
+			return nil, err
+		}
+		if err != nil {
+			text = fmt.Sprintf("%s: not loaded: %v", c, err)
+			failed = append(failed, c)
+		}
+		if _, err := fmt.Fprintln(r.out, text); err != nil {
+			return nil, err
+		}
+	}
+	if len(failed) < len(clusters) {
+		_, err = fmt.Fprintln(r.out, "servers keep their earlier models in previous-TIME in their state directories; jubatus journal --output makes files of them, which this command loads")
+	}
+	return failed, cmp.Or(err, r.ctx.Err())
+}

@@ -1,0 +1,138 @@
+package cluster
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"math"
+	"os"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+)
+
+func (r *run) restore() error {
+	if len(r.args) != 1 {
+		return errors.New("usage: jubatus cluster restore " + r.cli.Command.ArgsUsage)
+	}
+	return r.withArchive(r.restoreFrom)
+}
+
+// restoreFrom replaces the data of the coordination service. They already name the backup as the source of the
+// wanted models, so agents finish the restore whatever happens to this process.
+func (r *run) restoreFrom(a *backup.Archive) error {
+	database, err := a.ExtractDatabase()
+	if err != nil {
+		return err
+	}
+	defer os.Remove(database) //nolint:errcheck // the system removes it later
+	before, own := r.look(), coordination.MachineWith(given(r.cli, "tls"))
+	var restored map[string]wanted.Model
+	var source wanted.Source
+	if own != nil && r.config.TLS != nil && own.Owns(r.config.TLS.Dir()) {
+		source = wanted.Source{File: rand.Text(), Machine: r.network().Self()}
+		if restored, err = r.addSource(a, database, source, before); err != nil {
+			return err
+		}
+	}
+	err = r.rebuild(func() (slot string, err error) {
+		if len(restored) > 0 {
+			err = copyArchive(a, own.Sources(), source.File)
+		}
+		if err == nil {
+			slot, err = member.Restore(r.ctx, r.config, database, r.cli.Bool("force"))
+		}
+		if err != nil && len(restored) > 0 {
+			_ = os.Remove(own.Sources().Path(source.File)) // the agent does it later
+		}
+		return slot, err
+	})
+	if err != nil {
+		return err
+	}
+	if r.config.TLS != nil {
+		fmt.Fprintln(r.out, "tokens and certificates that were removed since the backup stay removed, unless all machines are new: "+
+			"check jubatus token list and jubatus cert list")
+	}
+	if rest := slices.DeleteFunc(a.Clusters(), func(c backup.Cluster) bool { return restored[c.Name].Type == c.Type }); len(rest) > 0 {
+		fmt.Fprintf(r.out, "servers keep the models on their disks. To load those of the backup when the servers are running: jubatus cluster load %s %s\n",
+			shell.Quote(r.args[0]), backup.Arguments(rest))
+	}
+	if len(restored) > 0 && before.Answers[own.Slot()] == nil {
+		fmt.Fprintln(r.out, "the models are loaded when jubatus up runs on this machine")
+		return nil
+	}
+	return r.awaitRestored(restored)
+}
+
+// copyArchive gives a backup to this machine's agent, which need not be running.
+func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
+	content, err := a.Content()
+	if err != nil {
+		return err
+	}
+	return to.Add(file, io.NewSectionReader(content, 0, math.MaxInt64))
+}
+
+// addSource changes the wanted models in a backup's database so that they begin with the backup's models,
+// and returns those that do.
+func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey) (restored map[string]wanted.Model, err error) {
+	err = backup.EditKey(r.ctx, database, wanted.Path, func(get func(string) []byte) ([]byte, error) {
+		record, err := wanted.Parse(get(wanted.Path))
+		if err != nil || len(record.Models) == 0 {
+			return nil, err
+		}
+		configs := map[string]string{}
+		// If these machines have only lost their coordination service, their servers have later models.
+		repair := record.Authority == r.config.TLS.Cluster() && now.Ensemble == nil && !r.cli.Bool("force")
+		for _, c := range a.Clusters() {
+			if record.Has(c.Type, c.Name) && !repair && !r.cli.Bool("no_models") {
+				configs[c.Name] = string(get(coord.ConfigPath(c.Type, c.Name)))
+			}
+		}
+		restored = record.Restore(configs, source)
+		return record.Text(), nil
+	})
+	if err != nil || len(restored) == 0 || now.Ensemble == nil {
+		return restored, err
+	}
+	return restored, r.withCoordinator(func(c coord.Coordinator) error {
+		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
+		defer cancel()
+		machines, _ := wanted.Machines(ctx, c) // a service that does not answer is being replaced
+		if err := wanted.CheckReleases(machines); err != nil {
+			return fmt.Errorf("%w. Or use --no_models, and then jubatus cluster load", err)
+		}
+		return nil
+	})
+}
+
+// awaitRestored waits until some models answer.
+func (r *run) awaitRestored(models map[string]wanted.Model) error {
+	if len(models) == 0 {
+		return nil
+	}
+	ctx, cancel := r.waiting()
+	defer cancel()
+	return r.withCoordinator(func(c coord.Coordinator) (err error) {
+		for _, name := range slices.Sorted(maps.Keys(models)) {
+			switch failed := r.waiter(c).Model(ctx, name, models[name].ID, nil); {
+			case failed == nil:
+				fmt.Fprintf(r.out, "%s answers with the model of the backup\n", name)
+			case ctx.Err() != nil:
+				return errors.Join(err, failed)
+			default:
+				err = errors.Join(err, fmt.Errorf("%s: %w", name, failed))
+			}
+		}
+		return err
+	})
+}

@@ -1,0 +1,130 @@
+package diagnosis
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/visor"
+)
+
+// This file compares what runs with what is wanted.
+
+// Ready is the state of a model that has no problem.
+const Ready = "ready"
+
+// State returns Ready, or a few words on what the model waits for or why it refuses calls.
+func (o Observation) State() string {
+	if state, _ := o.Pending(); state != "" {
+		return state
+	}
+	for _, s := range o.registered {
+		addr := s.Identity.Addr()
+		if what, _ := o.diagnoseServer(s); what != "" && o.answers[addr].asked() {
+			return what
+		}
+	}
+	if away := o.manifest.Away(o.registered); len(away) > 0 {
+		return "waiting for the server at " + o.manifest.Roster[away[0]].Address
+	}
+	return Ready
+}
+
+// Pending returns how a model's servers differ from those that are wanted, and what to do if that
+// lasts. Both are empty if they do not differ.
+func (o Observation) Pending() (state, do string) {
+	const wait = "wait, and see the logs of the machines if this does not end"
+	m, absent := o.Model, o.absent()
+	placed, leaving := 0, false
+	for _, machine := range o.machines {
+		_, leaves := o.leaving[machine.Name]
+		placed, leaving = placed+m.Machines[machine.Name], leaving || leaves && m.Machines[machine.Name] > 0
+	}
+	registered, active := len(o.registered), len(o.actives)
+	switch f := o.Failure(); {
+	case m.ID == "":
+		return "", ""
+	case m.Deleted:
+		return "being deleted", wait
+	case m.NextConfig != "":
+		return "getting its configuration", wait
+	case f != nil:
+		return fmt.Sprintf("the server %s does not start: %s", f.ID, wanted.Reason(f.Error, f.Output)),
+			"remove the cause on its machine, and it starts within a minute. Or change the model: jubatus model update, or delete"
+	case m.Source != nil:
+		return o.pendingSource(wait)
+	case placed < m.Servers && len(absent) > 0:
+		return "waiting for the machine " + strings.Join(absent, ", "),
+			"start jubatus up there. If it will never return: jubatus machine remove --gone " + shell.Quote(absent[0])
+	case placed < m.Servers && active == placed:
+		return "waiting for a machine with room for its servers", "wait, add a machine, or use jubatus model scale"
+	case active < m.Servers:
+		return "starting servers", wait
+	case leaving:
+		return "moving servers", wait
+	case placed != m.Servers || registered != placed || active != placed:
+		return "retiring servers", wait
+	case len(absent) == 0 && len(o.manifest.Away(o.registered)) > 0:
+		return "retiring servers", wait // one has not finished leaving
+	}
+	return "", ""
+}
+
+// pendingSource is Pending for a model whose servers are on hold for a file.
+func (o Observation) pendingSource(wait string) (state, do string) {
+	s := o.Model.Source
+	if state = "loading its data"; s.Export {
+		state = "moving its data"
+	}
+	switch {
+	case !o.connected(s.Machine):
+		return "waiting for the machine " + s.Machine + ", which has its data",
+			"start jubatus up there. If it will never return, delete the model, and create it from a file or restore it again"
+	case s.Error != "":
+		return state + ", which has failed so far: " + s.Error, "remove the cause, and the machine " + s.Machine + " continues by itself"
+	}
+	return state, wait
+}
+
+func (o Observation) connected(name string) bool {
+	return slices.ContainsFunc(o.machines, func(m wanted.Machine) bool { return m.Name == name })
+}
+
+// absent returns the sorted names of the machines that should run servers of the model, and are not connected.
+func (o Observation) absent() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(o.Model.Machines)), o.connected)
+}
+
+// Failure returns a server that has ended several times and does not run now, or nil.
+func (o Observation) Failure() *visor.Child {
+	for _, c := range o.children {
+		if c.Type == o.Cluster.Type && c.Name == o.Cluster.Name && (c.State == visor.Failed || c.State == visor.Backoff && c.Restarts > 1) {
+			return &c
+		}
+	}
+	return nil
+}
+
+// Active returns the servers that proxies call.
+func (o Observation) Active() []coord.Identity { return o.actives }
+
+// Problem returns the state of a wanted model, or "" if that is Ready or cannot be read.
+func Problem(ctx context.Context, c coord.Coordinator, network Network, of activity.Cluster) string {
+	if of.Name == "" || !c.Session().Valid {
+		return ""
+	}
+	ctx, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
+	defer cancel()
+	all, err := Observe(ctx, c, network, of.Name)
+	if err != nil || len(all) != 1 || all[0].Model.Type != of.Type || all[0].State() == Ready {
+		return ""
+	}
+	return activity.Visible(all[0].State(), 300)
+}

@@ -1,0 +1,168 @@
+// Package diagnosis finds out how the models of a cluster are doing. It is the one source of
+// "jubatus cluster check", "jubatus model list", the commands that wait for a change, and the web page.
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/visor"
+)
+
+const (
+	// recordLimit is the timeout for reading what is recorded about one cluster.
+	recordLimit = 10 * time.Second
+	// statusLimit is the timeout for a server's status.
+	statusLimit = 2 * time.Second
+)
+
+// Observation is the state of one cluster's servers.
+type Observation struct {
+	Cluster backup.Cluster
+	Model   wanted.Model // zero if the cluster is no wanted model
+
+	machines []wanted.Machine
+	leaving  map[string]wanted.Departure
+	children []visor.Child // of all machines that have answered
+
+	manifest   manifest.Manifest
+	unreadable error // why the manifest is unknown, or nil
+	registered manifest.Servers
+	actives    []coord.Identity
+	outdated   []string          // addresses of servers and proxies that do not support manifests
+	answers    map[string]answer // of registered servers and members that are away, by address
+}
+
+// answer is the result of get_status.
+type answer struct {
+	status map[string]string
+	err    error
+}
+
+// asked reports whether the server was called at all.
+func (a answer) asked() bool { return a.status != nil || a.err != nil }
+
+// Network is a fleet.Network.
+type Network interface {
+	Status(ctx context.Context, addr, name string) (map[string]string, error)
+	Children(ctx context.Context, agent string) ([]visor.Child, error)
+}
+
+// Observe returns the state of the wanted models and of all other clusters with a configuration, by name
+// and type. If name is not empty, it leaves out those with another one. It calls all their servers and
+// agents concurrently, unless the network is nil.
+func Observe(ctx context.Context, c coord.Coordinator, network Network, name string) ([]Observation, error) {
+	listing, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	record, err := wanted.Read(listing, c)
+	if err != nil {
+		return nil, err
+	}
+	machines, err := wanted.Machines(listing, c)
+	if err != nil {
+		return nil, err
+	}
+	clusters, err := list(listing, c, record, name)
+	if err != nil {
+		return nil, err
+	}
+	all := make([]Observation, len(clusters))
+	for i, cluster := range clusters {
+		if all[i], err = readRecords(ctx, manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}); err != nil {
+			return nil, err
+		}
+		if record.Has(cluster.Type, cluster.Name) {
+			all[i].Model, all[i].machines, all[i].leaving = record.Models[cluster.Name], machines, record.Leaving
+		}
+	}
+	if network != nil {
+		ask(ctx, network, all, machines)
+	}
+	return all, nil
+}
+
+// list returns the clusters that Observe describes.
+func list(ctx context.Context, c coord.Coordinator, record wanted.Record, name string) (all []backup.Cluster, err error) {
+	if m, ok := record.Models[name]; ok {
+		return []backup.Cluster{{Type: m.Type, Name: name}}, nil
+	}
+	configs, err := coord.ListConfigs(ctx, c)
+	for _, config := range configs {
+		all = append(all, backup.Cluster{Type: config.Type, Name: config.Name})
+	}
+	for name, m := range record.Models {
+		all = append(all, backup.Cluster{Type: m.Type, Name: name})
+	}
+	all = slices.DeleteFunc(all, func(c backup.Cluster) bool { return name != "" && c.Name != name })
+	slices.SortFunc(all, func(a, b backup.Cluster) int { return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(a.Type, b.Type)) })
+	return slices.Compact(all), err
+}
+
+// ask adds the answers of servers and agents to observations.
+func ask(ctx context.Context, network Network, all []Observation, machines []wanted.Machine) {
+	ctx, cancel := context.WithTimeout(ctx, statusLimit)
+	defer cancel()
+	var calls sync.WaitGroup
+	var mu sync.Mutex // guards the answers
+	for _, o := range all {
+		for _, addr := range o.addresses() {
+			calls.Go(func() {
+				status, err := network.Status(ctx, addr, o.Cluster.Name)
+				if err != nil && ctx.Err() != nil {
+					err = fmt.Errorf("timeout after %v", statusLimit)
+				}
+				mu.Lock()
+				defer mu.Unlock()
+				o.answers[addr] = answer{status, err}
+			})
+		}
+	}
+	children := make([][]visor.Child, len(machines))
+	for i, m := range machines {
+		calls.Go(func() { children[i], _ = network.Children(ctx, m.Agent) }) // its servers show that it does not answer
+	}
+	calls.Wait()
+	for i := range all {
+		all[i].children = slices.Concat(children...)
+	}
+}
+
+// readRecords returns an observation without answers.
+func readRecords(ctx context.Context, s manifest.Store) (o Observation, err error) {
+	ctx, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	record, unreadable := s.Read(ctx)
+	o = Observation{
+		Cluster: backup.Cluster{Type: s.Type, Name: s.Name}, manifest: record.Manifest, unreadable: unreadable,
+		answers: make(map[string]answer),
+	}
+	if o.registered, err = s.Registered(ctx); err != nil {
+		return o, err
+	}
+	if o.outdated, err = s.Outdated(ctx, o.registered); err != nil {
+		return o, err
+	}
+	o.actives, err = coord.FetchNodes(ctx, s.Coordinator, coord.ActivesPath(s.Type, s.Name))
+	return o, err
+}
+
+// addresses returns those of the registered servers and of the members that are away. The latter
+// may be running, and restoring their models.
+func (o Observation) addresses() (all []string) {
+	for _, s := range o.registered {
+		all = append(all, s.Identity.Addr())
+	}
+	for _, id := range o.manifest.Away(o.registered) {
+		all = append(all, o.manifest.Roster[id].Address)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}

@@ -1,0 +1,62 @@
+package diagnosis
+
+import (
+	"context"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+)
+
+// settleTime is how long a server must have a problem before it is reported. Servers that start
+// or stop normally take less.
+const settleTime = 4 * time.Second
+
+// pollPeriod is the time between two observations.
+const pollPeriod = 300 * time.Millisecond
+
+// Problems returns the problems of all machines, and the lasting ones of all clusters.
+func Problems(ctx context.Context, c coord.Coordinator, network Network) ([]member.Problem, error) {
+	limited, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	problems, err := member.Unhosted(limited, c)
+	if err != nil {
+		return nil, err
+	}
+	record, err := wanted.Read(limited, c)
+	if err != nil {
+		return problems, err
+	}
+	machines, err := wanted.Machines(limited, c)
+	if err != nil {
+		return problems, err
+	}
+	problems = append(problems, diagnoseMachines(record, machines)...)
+	findings, err := lasting(ctx, func(ctx context.Context) ([]finding, error) {
+		clusters, err := Observe(ctx, c, network, "")
+		return diagnose(clusters), err
+	})
+	for _, f := range findings {
+		problems = append(problems, f.Problem)
+	}
+	return problems, err
+}
+
+// lasting repeats a search for settleTime, and returns the last findings about the subjects that
+// had one every time. It returns as soon as there are none.
+func lasting(ctx context.Context, search func(context.Context) ([]finding, error)) ([]finding, error) {
+	deadline := time.Now().Add(settleTime)
+	findings, err := search(ctx)
+	for err == nil && len(findings) > 0 && time.Now().Before(deadline) {
+		select {
+		case <-ctx.Done():
+			return nil, ctx.Err()
+		case <-time.After(pollPeriod):
+		}
+		var later []finding
+		later, err = search(ctx)
+		findings = recurring(findings, later)
+	}
+	return findings, err
+}

@@ -1,0 +1,119 @@
+package fleet
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/visor/enroll"
+)
+
+// Ensemble implements wanted.Ensemble for the embedded coordination service.
+type Ensemble struct{ Certs *cert.Folder }
+
+// AdvanceIDs advances all id generators.
+func (e Ensemble) AdvanceIDs(ctx context.Context, c coord.Coordinator) error {
+	machines, err := wanted.Machines(ctx, c)
+	if err != nil {
+		return err
+	}
+	return e.look(ctx, machines).AdvanceIDs(ctx)
+}
+
+// look asks the slots of some machines, and all that they mention.
+func (e Ensemble) look(ctx context.Context, machines []wanted.Machine) *member.Survey {
+	var all []string
+	for _, m := range machines {
+		all = append(all, m.Slot)
+	}
+	return member.Look(ctx, e.Certs, slots(all))
+}
+
+// slots returns the valid ones of some addresses.
+func slots(addresses []string) (all []member.Slot) {
+	for _, a := range addresses {
+		if one, err := member.ParseSlots(a); err == nil {
+			all = append(all, one...)
+		}
+	}
+	return all
+}
+
+// Revoke implements wanted.Ensemble.
+func (Ensemble) Revoke(ctx context.Context, c coord.Coordinator, machine string) error {
+	all, err := enroll.Certificates(ctx, c)
+	if !slices.ContainsFunc(all, func(x enroll.Certificate) bool { return x.Name == machine && !x.Revoked }) {
+		return err // it has none that is valid
+	}
+	return enroll.Revoke(ctx, c, machine)
+}
+
+// Release implements wanted.Ensemble.
+func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Departure, staying []wanted.Machine) (bool, error) {
+	s := e.look(ctx, staying)
+	if s.Ensemble == nil {
+		return false, errors.New("no majority of the members answers")
+	}
+	offers, err := c.Children(ctx, strings.TrimSuffix(etcd.OfferKeys, "/"))
+	if err != nil {
+		return false, err
+	}
+	now := s.Ensemble
+	chosen := slices.Contains(now.Wanted, d.Slot) || d.Slot != "" && now.Learner == d.Slot
+	if chosen || slices.Contains(offers, d.Slot) && now.Voters > 0 { // removing it also withdraws its offer
+		return false, s.Change(ctx, slots(successor(now, d.Slot, staying, offers)), slots([]string{d.Slot}))
+	}
+	if slices.ContainsFunc(now.Members, func(m member.Member) bool { return m.Address == d.Slot }) {
+		return false, nil
+	}
+	if d.Gone {
+		return true, nil
+	}
+	issuers, err := coord.FetchNodes(ctx, c, cert.AuthoritiesPath) // one that stays must have the authority's key
+	return slices.ContainsFunc(staying, func(m wanted.Machine) bool {
+		return slices.ContainsFunc(issuers, func(id coord.Identity) bool { return id.Addr() == m.Agent })
+	}), err
+}
+
+// successor returns the slot that replaces a wanted one, if any can. It prefers the learner, which has the data.
+func successor(e *member.Ensemble, slot string, staying []wanted.Machine, offers []string) []string {
+	var free []string
+	for _, m := range staying {
+		switch {
+		case !slices.Contains(e.Wanted, slot) || slices.Contains(e.Wanted, m.Slot):
+		case m.Slot == e.Learner:
+			return []string{m.Slot}
+		case slices.Contains(offers, m.Slot):
+			free = append(free, m.Slot)
+		}
+	}
+	return free[:min(len(free), 1)]
+}
+
+// KeepsMajority returns an error unless most of the voters that remain without a slot are running.
+func KeepsMajority(s *member.Survey, slot string) error {
+	if s.Ensemble == nil {
+		return errors.New("no majority of the members answers; see jubatus cluster check")
+	}
+	var stay, down []string
+	for _, m := range s.Ensemble.Members {
+		if m.Learner || m.Address == slot {
+			continue
+		}
+		if stay = append(stay, m.Address); s.Answers[m.Address] == nil || s.Answers[m.Address].Member == nil {
+			down = append(down, m.Address)
+		}
+	}
+	if len(down) > 0 && 2*len(down) >= len(stay) {
+		return fmt.Errorf("the coordination service would lose its majority, because the member at %s does not answer: "+
+			"first start that machine, or remove it with --gone", strings.Join(down, ", "))
+	}
+	return nil
+}

@@ -1,0 +1,123 @@
+package model
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+	"unicode"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/starter"
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+// validName reports whether a name needs no quoting in paths and commands.
+func validName(name string) bool {
+	plain := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	special := func(r rune) bool { return !plain(r) && !strings.ContainsRune("_.-", r) }
+	return strings.IndexFunc(name, plain) == 0 && !strings.ContainsFunc(name, special) && len(name) <= 63
+}
+
+// usualServers is the largest number of servers that a model gets by default.
+const usualServers = 3
+
+func (r *run) create() error {
+	name := r.args[0]
+	if !validName(name) {
+		return fmt.Errorf("%q cannot be a name: it has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit", name)
+	}
+	m, content, err := r.newModel()
+	if err != nil {
+		return err
+	}
+	before, machines, err := r.machines()
+	if err == nil {
+		err = r.checkReleases(m.NextConfig)
+	}
+	if err != nil {
+		return err
+	}
+	if m.Servers = r.cli.Int("servers"); !r.cli.IsSet("servers") {
+		m.Servers = min(len(before.Staying(machines)), usualServers)
+	}
+	taken, err := r.configuredAs(name)
+	if err != nil {
+		return err
+	}
+	add := func(record *wanted.Record) error {
+		switch other := record.Models[name]; {
+		case other.ID == m.ID:
+			return nil
+		case other.Deleted:
+			return fmt.Errorf("%s is still being deleted", name)
+		case other.ID != "" || taken != "":
+			return fmt.Errorf("there is a %s model with the name %s already", cmp.Or(other.Type, taken), name)
+		}
+		record.Models[name] = m
+		return cmp.Or(checkRoom(*record, name, m.Servers, machines), record.CheckSource(m.Source))
+	}
+	if content != nil {
+		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
+			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(content))
+		}
+	}
+	if err == nil {
+		err = wanted.Change(r.ctx, r.c, add)
+	}
+	if err == nil {
+		err = r.awaitServers(m)
+	}
+	if own := coordination.MachineWith(r.cli.String("tls")); err == nil && own != nil && own.Gateway() > 0 {
+		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
+	}
+	return err
+}
+
+// newModel returns the model that the options describe, without servers, and the content of its first file.
+func (r *run) newModel() (m wanted.Model, content []byte, err error) {
+	m = wanted.Model{ID: rand.Text(), Type: r.cli.String("type")}
+	file, from := r.cli.String("config"), r.cli.String("from")
+	text, _ := docs.Starter(m.Type)
+	switch {
+	case file != "" && from != "":
+		return m, nil, errors.New("--from cannot be combined with --config: a model file has its own configuration")
+	case from != "":
+		if err = stream.Read(r.ctx, from, func(path string) (err error) { content, err = readModelFile(path); return err }); err != nil {
+			return m, nil, err
+		}
+		system, err := backup.CheckModel(content)
+		if err != nil {
+			return m, nil, fmt.Errorf("%s is not a model file that servers can load: %w", from, modelfile.Detailed(err))
+		}
+		if m.Type != "" && m.Type != system.Type {
+			return m, nil, fmt.Errorf("%s has a model of the type %s, not %s", from, system.Type, m.Type)
+		}
+		m.Type, m.NextConfig = system.Type, system.Config
+		return m, content, nil
+	case m.Type == "":
+		return m, nil, errors.New("--type is needed: one of " + starter.Types())
+	case file != "":
+		if text, err = os.ReadFile(file); err != nil {
+			return m, nil, err
+		}
+	}
+	m.NextConfig = string(text)
+	_, err = check(m.Type, text, file)
+	return m, nil, err
+}
+
+// readModelFile returns the content of a file, unless its beginning shows that it has no model.
+func readModelFile(path string) ([]byte, error) {
+	if _, err := modelfile.Describe(path); err != nil {
+		return nil, fmt.Errorf("%s is not a model file: %w", path, modelfile.Detailed(err))
+	}
+	return os.ReadFile(path)
+}

@@ -1,0 +1,230 @@
+package model
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
+	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/visor"
+	"github.com/jubatus/jubatus-go/visor/enroll"
+)
+
+// This file has the command "jubatus machine remove".
+
+// sessionLimit is how long the sessions of a machine that has failed can last.
+const sessionLimit = 20 * time.Second
+
+func (r *run) removeMachine() error {
+	gone := r.cli.Bool("gone")
+	s, m, err := r.findMachine(gone)
+	if err != nil {
+		return err
+	}
+	if r.cli.Bool("cancel") {
+		return r.keepMachine(m)
+	}
+	d := wanted.Departure{Host: m.Address, Slot: m.slot, Gone: gone}
+	if before, leaves := s.record.Leaving[m.Name]; !leaves || gone && !before.Gone {
+		question, err := r.checkRemoval(s, m, d)
+		if err == nil {
+			err = r.confirm(question)
+		}
+		if err == nil {
+			err = r.recordRemoval(m.Name, d)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := r.awaitRemoval(m); err != nil {
+		return err
+	}
+	r.printf("removed the machine %s at %s\n", m.Name, m.Address)
+	if !gone {
+		r.printf("Stop jubatus up there. The cluster no longer needs its directory.\n")
+	}
+	return nil
+}
+
+// findMachine returns the machine in the first argument. If that is gone, it waits until its sessions have ended.
+func (r *run) findMachine(gone bool) (s site, m machine, err error) {
+	for end := time.Now().Add(sessionLimit); ; time.Sleep(time.Second) {
+		if s, err = r.site(r.ctx); err != nil {
+			return s, m, err
+		}
+		arg := r.args[0]
+		all := slices.DeleteFunc(s.machines(), func(m machine) bool {
+			return arg == "" || !slices.Contains([]string{m.Name, m.Address, m.agent, m.slot}, arg)
+		})
+		if len(all) > 1 { // a machine can have the address of one that it has replaced
+			all = slices.DeleteFunc(all, func(m machine) bool { return gone == (m.agent != "") })
+			if len(all) != 1 {
+				return s, m, fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
+			}
+		}
+		if len(all) == 0 {
+			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
+		}
+		if m = all[0]; !gone || m.agent == "" || m.revoked && time.Now().After(end) {
+			return s, m, nil
+		}
+		if _, err := r.children(m); err == nil && !m.revoked || time.Now().After(end) {
+			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first", m.Name)
+		}
+	}
+}
+
+func (r *run) children(m machine) ([]visor.Child, error) {
+	ctx, cancel := context.WithTimeout(r.ctx, 2*time.Second)
+	defer cancel()
+	return r.network.Children(ctx, m.agent)
+}
+
+// checkRemoval returns the question for the user, or an error if a machine cannot be removed safely.
+func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question string, err error) {
+	if !d.Gone && (m.agent == "" || m.revoked) {
+		return "", fmt.Errorf("the machine %s is not connected, so its data cannot move: start jubatus up there. "+
+			"If it will never return: jubatus machine remove --gone %s", m.Name, shell.Quote(m.Name))
+	}
+	if err := checkStaying(s.record, s.connected, m.Name); err != nil {
+		return "", err
+	}
+	if err := fleet.KeepsMajority(s.survey, m.slot); err != nil {
+		return "", err
+	}
+	if d.Gone {
+		losses, err := r.losses(s.record, m.Name, d)
+		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses, m.Name, m.Address), err
+	}
+	children, err := r.children(m)
+	if err != nil {
+		return "", fmt.Errorf("the machine %s does not answer: %w. If it will never return, use --gone", m.Name, err)
+	}
+	for _, c := range children {
+		if !s.record.Has(c.Type, c.Name) {
+			return "", fmt.Errorf("the machine runs a server of %s/%s, which was not created with jubatus model, and cannot move by itself: "+
+				"export it, and create a model --from the file. Or start others with jubactl, and stop this one with SIGTERM", c.Type, c.Name)
+		}
+	}
+	if len(s.record.Staying(s.connected)) <= 3 {
+		question = "Fewer than three machines remain, so the cluster does not survive every failure of one. To avoid that, add a machine first.\n"
+	}
+	return fmt.Sprintf("%sMove %s off the machine %s at %s, and remove it?", question, backup.Count(m.Servers), m.Name, m.Address), nil
+}
+
+// checkStaying returns an error unless the machines other than one can take over from it.
+func checkStaying(record wanted.Record, connected []wanted.Machine, name string) error {
+	others := slices.DeleteFunc(record.Staying(connected), func(m wanted.Machine) bool { return m.Name == name })
+	servers := 0
+	for _, m := range record.Models {
+		servers += m.Servers
+	}
+	switch {
+	case len(others) == 0:
+		return errors.New("no other machine would be left: first add one, with the command that jubatus cert token prints")
+	case servers > len(others)*wanted.MaxServers:
+		return fmt.Errorf("the other machines have no room for %s: first add a machine, or use jubatus model scale", backup.Count(servers))
+	}
+	return wanted.CheckReleases(connected)
+}
+
+// losses describes what is lost with a machine that is gone. It returns an error if that is a whole model.
+func (r *run) losses(record wanted.Record, machine string, d wanted.Departure) (text string, err error) {
+	for _, name := range slices.Sorted(maps.Keys(record.Models)) {
+		m := record.Models[name]
+		store := manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}
+		registered, err := store.Registered(r.ctx)
+		if err != nil {
+			return "", err
+		}
+		now, err := store.Read(r.ctx)
+		if err != nil {
+			return "", err
+		}
+		ids, all := d.Members(now.Manifest, registered)
+		table, _ := service.Lookup(m.Type)
+		switch {
+		case m.Deleted:
+		case m.Source != nil && m.Source.Machine == machine && !m.Source.Export && !m.Source.Replace:
+			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or give the model up with jubatus model delete %[1]s", name)
+		case all:
+			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
+				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%[1]s", name, m.Type)
+		case len(ids) > 0 && (m.Fixed() || len(ids) > 1 && table != nil && table.Divided):
+			text += name + " loses the data that only this machine has.\n"
+		case len(ids) > 0:
+			text += name + " loses the updates that this machine has not shared.\n"
+		}
+	}
+	return text, nil
+}
+
+// recordRemoval records a departure, unless too few machines would stay by now.
+func (r *run) recordRemoval(name string, d wanted.Departure) error {
+	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
+		connected, err := wanted.Machines(r.ctx, r.c)
+		if err == nil {
+			err = checkStaying(*record, connected, name)
+		}
+		if before, leaves := record.Leaving[name]; !leaves || d.Gone && !before.Gone {
+			record.Leaving[name] = d
+		}
+		return err
+	})
+}
+
+func (r *run) keepMachine(m machine) error {
+	err := wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
+		if d := record.Leaving[m.Name]; d.Drained || d.Gone {
+			return errors.New("it is too late: when the removal is complete, let the machine join again")
+		}
+		delete(record.Leaving, m.Name)
+		return nil
+	})
+	if err == nil {
+		r.printf("the machine %s stays\n", m.Name)
+	}
+	return err
+}
+
+// awaitRemoval waits until a machine is no longer in the record, and its certificate is revoked.
+func (r *run) awaitRemoval(m machine) error {
+	ctx, cancel := r.waiting()
+	defer cancel()
+	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(bool) (string, error) {
+		record, err := wanted.Read(ctx, r.c)
+		if err != nil {
+			return err.Error(), nil
+		}
+		d, leaves := record.Leaving[m.Name]
+		if m.Name == r.network.Self() && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
+			return "", nil
+		}
+		if leaves {
+			connected, err := wanted.Machines(ctx, r.c)
+			if err != nil {
+				return err.Error(), nil
+			}
+			what, _ := diagnosis.Departure(record, m.Name, connected)
+			return what, nil
+		}
+		certs, err := enroll.Certificates(ctx, r.c)
+		if err != nil {
+			return err.Error(), nil
+		}
+		if slices.ContainsFunc(certs, func(c enroll.Certificate) bool { return c.Name == m.Name && !c.Revoked }) {
+			return "", errors.New("the removal has been cancelled meanwhile, or undone by a restore")
+		}
+		return "", nil
+	})
+}

@@ -1,0 +1,149 @@
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// everyEngine has a model of each engine, named after its type, and calls them through one gateway at a time.
+type everyEngine struct {
+	t       *testing.T
+	ledgers []*ledgertest.Ledger
+	gateway atomic.Pointer[rpc.Client]
+}
+
+func (x *everyEngine) use(m *machine) {
+	c := rpc.NewClient(m.ip+":9197", rpc.ClientOptions{Timeout: timeout})
+	x.t.Cleanup(func() { c.Close() })
+	x.gateway.Store(c)
+}
+
+func (x *everyEngine) call(l *ledgertest.Ledger) ledgertest.Call {
+	return func(method string, args ...any) (goldentest.Value, error) {
+		result, err := x.gateway.Load().CallArgs(context.Background(), method, append([]any{l.Type}, args...)...)
+		if err != nil {
+			return nil, err
+		}
+		return goldentest.Decode(result)
+	}
+}
+
+// run updates and reads all models until stop is called. A call may fail, but no answer may be wrong.
+func (x *everyEngine) run() (stop func()) {
+	ctx, cancel := context.WithCancel(x.t.Context())
+	var clients sync.WaitGroup
+	for _, l := range x.ledgers {
+		clients.Go(func() {
+			for ; ctx.Err() == nil; time.Sleep(150 * time.Millisecond) {
+				if err := l.Update(x.call(l)); err != nil {
+					x.t.Logf("%s: %v", l.Type, err)
+				}
+				to := rand.N(l.Visible() + 1)
+				if wrong, _ := l.Wrong(x.call(l), max(to-4, 0), to); len(wrong) > 0 {
+					x.t.Errorf("%s has answered wrongly for %v", l.Type, wrong)
+					return
+				}
+			}
+		})
+	}
+	stop = sync.OnceFunc(func() { cancel(); clients.Wait() })
+	x.t.Cleanup(stop)
+	return stop
+}
+
+// complete demands that the models count all updates so far, after a backup has made their servers mix.
+func (x *everyEngine) complete(m *machine) {
+	x.t.Helper()
+	var counts []int
+	for _, l := range x.ledgers {
+		counts = append(counts, l.Len())
+	}
+	m.run(x.t, "jubatus", "cluster", "backup", "all.tar")
+	for i, l := range x.ledgers {
+		if wrong, err := l.Wrong(x.call(l), 0, counts[i]); len(wrong) > 0 || err != nil || counts[i] == 0 {
+			x.t.Fatalf("%s: of %d updates, %v do not count once: %v", l.Type, counts[i], wrong, err)
+		}
+		l.Share(counts[i])
+	}
+}
+
+// refuses runs a command that must fail with a text.
+func (m *machine) refuses(t *testing.T, text string, args ...string) {
+	t.Helper()
+	if out, err := m.command(t.Context(), "jubatus", args...).CombinedOutput(); err == nil || !strings.Contains(string(out), text) {
+		t.Fatalf("%s: %v, want an error with %q:\n%s", args, err, text, out)
+	}
+}
+
+// All machines are replaced under load, and nothing is lost. A backup then restores every model in one step.
+func TestMachinesAreReplaced(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	if !ownNetwork(t) {
+		return
+	}
+	x := startNetwork(t, 3)
+	options := []string{"--certificate_lifetime=2160h", "--replace_after=10m", "--plain=" + outside + "/32=write"}
+	old := slices.Clone(x.machines)
+	join := old[0].up(t, options...)
+	old[0].refuses(t, "no other machine would be left", "machine", "remove", "--yes", old[0].ip)
+	for _, m := range old[1:] {
+		join = m.up(t, append(join, options...)...)
+	}
+	load := &everyEngine{t: t}
+	for _, e := range ledgertest.Engines {
+		load.ledgers = append(load.ledgers, &ledgertest.Ledger{Engine: e})
+		old[0].run(t, "jubatus", "model", "create", e.Type, "--type", e.Type, "--servers", "2", "--config", writeFile(t, "c.json", e.Config))
+	}
+	old[0].refuses(t, "is running", "machine", "remove", "--yes", "--gone", old[1].ip)
+	load.use(old[2])
+	stop := load.run()
+
+	var fresh []*machine
+	for i, leaving := range old {
+		m := x.add(t)
+		join = m.up(t, append(join, options...)...)
+		fresh = append(fresh, m)
+		load.use(m)
+		from := []*machine{leaving, m, fresh[0]}[i]
+		from.run(t, "jubatus", "machine", "remove", "--yes", leaving.ip)
+		leaving.kill(t)
+		m.run(t, "jubatus", "cluster", "check")
+		load.complete(m)
+	}
+	stop()
+	load.complete(fresh[0])
+	var listed []struct{ Address, State, Member string }
+	if out := fresh[1].run(t, "jubatus", "machine", "list", "--format", "json"); json.Unmarshal([]byte(out), &listed) != nil || len(listed) != 3 {
+		t.Fatal(out)
+	}
+	for i, m := range listed {
+		if m.Address != fresh[i].ip || m.State != "running" || m.Member != "voter" {
+			t.Errorf("the machine %s is listed as %v", fresh[i].ip, m)
+		}
+	}
+
+	for _, m := range fresh {
+		m.kill(t)
+	}
+	last := x.add(t)
+	next := x.add(t)
+	next.up(t, append(last.up(t, options...), options...)...)
+	load.use(next)
+	poll.Until(t, "the new cluster is complete", func() bool { return last.command(t.Context(), "jubatus", "cluster", "check").Run() == nil })
+	last.run(t, "jubatus", "cluster", "restore", fresh[0].dir+"/all.tar")
+	load.complete(last)
+}

@@ -1,0 +1,39 @@
+package backup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"go.etcd.io/etcd/server/v3/lease"
+	"go.etcd.io/etcd/server/v3/storage/backend"
+	"go.etcd.io/etcd/server/v3/storage/mvcc"
+	"go.uber.org/zap"
+)
+
+// EditKey replaces the value of a key in a database that ExtractDatabase has written. change can read other
+// keys. Values are empty for keys that do not exist, and an empty result changes nothing.
+func EditKey(ctx context.Context, database, key string, change func(get func(key string) []byte) ([]byte, error)) (err error) {
+	defer func() {
+		if damage := recover(); damage != nil { // which is how etcd's storage reports it
+			err = fmt.Errorf("the database in the backup is damaged: %v", damage)
+		}
+	}()
+	b := backend.NewDefaultBackend(zap.NewNop(), database)
+	defer func() { err = errors.Join(err, b.Close()) }()
+	store := mvcc.NewStore(zap.NewNop(), b, &lease.FakeLessor{}, mvcc.StoreConfig{})
+	defer func() { err = errors.Join(err, store.Close()) }()
+	var unreadable error
+	value, err := change(func(key string) []byte {
+		found, err := store.Range(ctx, []byte(key), nil, mvcc.RangeOptions{})
+		if unreadable = errors.Join(unreadable, err); err != nil || len(found.KVs) == 0 {
+			return nil
+		}
+		return found.KVs[0].Value
+	})
+	if err = errors.Join(unreadable, err); err == nil && len(value) > 0 {
+		store.Put([]byte(key), value, lease.NoLease)
+		store.Commit()
+	}
+	return err
+}

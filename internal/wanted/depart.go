@@ -1,0 +1,120 @@
+package wanted
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+)
+
+// This file removes machines. Their servers move first (place.go), then their members, and then their
+// certificates are revoked. A machine that is gone loses its certificate at once.
+
+// Ensemble is what a machine has in the cluster besides servers.
+type Ensemble interface {
+	// Release takes the next step to move the member of a leaving machine to one of those that stay, and
+	// reports whether that is complete.
+	Release(ctx context.Context, c coord.Coordinator, d Departure, staying []Machine) (done bool, err error)
+	// Revoke revokes the certificate of a machine.
+	Revoke(ctx context.Context, c coord.Coordinator, machine string) error
+}
+
+// Uses returns the sorted names of the models that have servers or their source on a machine.
+func (r Record) Uses(machine string) (names []string) {
+	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
+		if m := r.Models[name]; m.Machines[machine] > 0 || m.Source != nil && m.Source.Machine == machine {
+			names = append(names, name)
+		}
+	}
+	return names
+}
+
+// Members returns the ids of the servers in a roster that were on the machine and are away, and whether
+// the roster has no others.
+func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
+	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool {
+		host, _, err := net.SplitHostPort(m.Roster[id].Address)
+		return err != nil || host != d.Host
+	})
+	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
+}
+
+// forgettable returns the members on a machine that is gone, unless the model would begin empty without them.
+func (d Departure) forgettable(m manifest.Manifest, registered manifest.Servers) []string {
+	if ids, all := d.Members(m, registered); !all {
+		return ids
+	}
+	return nil
+}
+
+// reportDrained records that nothing is left on this machine, if it is leaving. It runs no server.
+func (r *round) reportDrained(ctx context.Context, record Record) error {
+	name := r.Machine.Name
+	if d, leaves := record.Leaving[name]; !leaves || d.Drained || len(record.Uses(name)) > 0 {
+		return nil
+	}
+	for model, m := range record.Models { // without the cache, which may not know yet that a server has failed to leave
+		now, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: model}.Read(ctx)
+		if err != nil || slices.ContainsFunc(r.Disks(m.Type, model), now.Has) {
+			return err
+		}
+	}
+	return Update(ctx, r.c, func(now *Record) error {
+		if d, leaves := now.Leaving[name]; leaves && len(now.Uses(name)) == 0 {
+			d.Drained = true
+			now.Leaving[name] = d
+		}
+		return nil
+	})
+}
+
+// depart takes the next step for each machine that is leaving.
+func (p *planner) depart(ctx context.Context, r Record, machines []Machine) (err error) {
+	staying := r.Staying(machines)
+	for _, name := range slices.Sorted(maps.Keys(r.Leaving)) {
+		if d := r.Leaving[name]; len(staying) > 0 && (d.Drained || d.Gone) {
+			if failed := p.remove(ctx, r, name, staying); failed != nil {
+				err = errors.Join(err, fmt.Errorf("the machine %s: %w", name, failed))
+			}
+		}
+	}
+	return err
+}
+
+// remove takes the next step for a machine that has nothing more to hand over.
+func (p *planner) remove(ctx context.Context, r Record, name string, staying []Machine) error {
+	d := r.Leaving[name]
+	if d.Gone && !p.Removed(name) {
+		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
+			return err
+		}
+	}
+	next := d
+	released, err := p.Ensemble.Release(ctx, p.c, d, staying)
+	if next.Released, next.Obstacle = released, ""; err != nil {
+		next.Obstacle = err.Error()
+	}
+	// A command on the machine itself reads that it is released before it loses its access.
+	done := d.Released && released && len(r.Uses(name)) == 0
+	if done {
+		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
+			return err
+		}
+		p.Log.Info("the machine " + name + " was removed from the cluster")
+	} else if next == d {
+		return nil
+	}
+	return Update(ctx, p.c, func(now *Record) error {
+		if now.Leaving[name] == d {
+			if now.Leaving[name] = next; done {
+				delete(now.Leaving, name)
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,79 @@
+package wanted
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/manifest"
+)
+
+// awayPeriod is how often the roster of a model is read while a member is away.
+const awayPeriod = 2 * period
+
+// rosters caches which members of the models are away.
+type rosters struct {
+	c     coord.Coordinator
+	view  *coord.View
+	known map[string]roster // by the id of a model
+}
+
+// roster is what was last read about the members of a model.
+type roster struct {
+	at                 time.Time
+	registered, active []coord.Identity     // at that time
+	away               map[string]time.Time // since when, by id
+}
+
+// retain forgets the models that are not in a record.
+func (rs *rosters) retain(r Record) {
+	models := slices.Collect(maps.Values(r.Models))
+	maps.DeleteFunc(rs.known, func(id string, _ roster) bool {
+		return !slices.ContainsFunc(models, func(m Model) bool { return m.ID == id })
+	})
+}
+
+// count returns the census of a model. It reads the roster only if that may have changed.
+func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Time) (census, error) {
+	registered, err := rs.view.Nodes(ctx, coord.NodesPath(m.Type, name))
+	if err != nil {
+		return census{}, err
+	}
+	active, err := rs.view.Nodes(ctx, coord.ActivesPath(m.Type, name))
+	if err != nil {
+		return census{}, err
+	}
+	r, known := rs.known[m.ID]
+	if !known || !slices.Equal(r.registered, registered) || !slices.Equal(r.active, active) || len(r.away) > 0 && now.Sub(r.at) >= awayPeriod {
+		away, err := readAway(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
+		if err != nil {
+			return census{}, err
+		}
+		next := roster{now, registered, active, map[string]time.Time{}}
+		for _, id := range away {
+			next.away[id] = cmp.Or(r.away[id], now)
+		}
+		if r = next; rs.known == nil {
+			rs.known = map[string]roster{}
+		}
+		rs.known[m.ID] = r
+	}
+	c := census{len(registered), len(active), map[string]time.Duration{}}
+	for id, since := range r.away {
+		c.away[id] = now.Sub(since)
+	}
+	return c, nil
+}
+
+// readAway returns the ids of the members that have no session.
+func readAway(ctx context.Context, s manifest.Store) ([]string, error) {
+	servers, err := s.Registered(ctx) // first, so that a server which has just left does not seem to be away
+	if err != nil {
+		return nil, err
+	}
+	record, err := s.Read(ctx)
+	return record.Away(servers), err
+}
