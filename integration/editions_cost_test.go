@@ -3,9 +3,13 @@ package integration
 import (
 	"fmt"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -43,15 +47,30 @@ func compareEditions(b *testing.B, what string, linear bool, calls [][]byte, lim
 	for turn := range turns {
 		var took [2]float64
 		for i, s := range servers {
-			c, before := s.dial(b), cpu(b, s.Process.Pid)
+			c, before := s.dial(b), runTime(b, s.Process.Pid)
 			for _, params := range calls[turn*len(calls)/turns : (turn+1)*len(calls)/turns] {
 				if _, err := c.Call(b.Context(), "train", params); err != nil {
 					b.Fatal(err)
 				}
 			}
-			took[i] = cpu(b, s.Process.Pid).since(before).total().Seconds()
+			took[i] = (runTime(b, s.Process.Pid) - before).Seconds()
 		}
 		ratios = append(ratios, took[1]/took[0])
 	}
 	goal.Median(b, "CPU time of train in edition 3 / edition 2, "+what, ratios, limit)
+}
+
+// runTime returns the CPU time of a process's threads. Unlike cpu, it is exact enough for a few milliseconds.
+func runTime(b *testing.B, pid int) (total time.Duration) {
+	threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))
+	for _, path := range threads {
+		var own time.Duration
+		text, _ := os.ReadFile(path)
+		fmt.Sscan(string(text), &own)
+		total += own
+	}
+	if total == 0 {
+		need.Missing(b, "processor times are read from /proc/PID/task/*/schedstat")
+	}
+	return total
 }

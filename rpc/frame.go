@@ -115,6 +115,11 @@ func (s *scanner) scan(b []byte) (done bool, err error) {
 		}
 		if d > 1 { // the fast path, for most objects
 			for n > 0 && pos < len(b) {
+				if size := shortPair(b[pos:]); size > 0 && d < mpack.MaxDepth {
+					pos += size
+					n--
+					continue
+				}
 				size := int(lengths[b[pos]])
 				if size == 0 && b[pos] == 0x92 && d < mpack.MaxDepth {
 					size = pairLength(b[pos:])
@@ -219,6 +224,21 @@ func (s *scanner) size() uint64 {
 func (s *scanner) drop() (n int) {
 	n, s.pos = s.pos, 0
 	return n
+}
+
+// shortPair returns the length of a pair of a short raw and another one or a double, as in a datum. It is 0
+// for other objects, and near the end. Without a table, each position depends on only two loads.
+func shortPair(b []byte) int {
+	if len(b) < 66 || b[0] != 0x92 || b[1]&0xe0 != 0xa0 {
+		return 0
+	}
+	at := 2 + int(b[1]&0x1f)
+	if b[at] == 0xcb {
+		return at + 9
+	} else if b[at]&0xe0 == 0xa0 {
+		return at + 1 + int(b[at]&0x1f)
+	}
+	return 0
 }
 
 // pairLength returns the length of an array of two objects whose codes determine

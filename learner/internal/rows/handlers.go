@@ -168,18 +168,16 @@ func scan(from *mpack.Reader) (ordinary bool, err error) {
 		}
 		var n int
 		for n, err = from.ArrayHeader(); n > 0 && err == nil; n-- {
-			b, x := from.Rest(), 0.0
-			if i != int(numberForm) {
-				if k, m := mpack.ShortRawPair(b); k >= 0 {
-					from.Advance(k + m + 3)
-				} else {
-					_, _, err = from.RawPair()
-				}
-			} else if k := mpack.ShortNumPair(b); k >= 0 {
-				x = mpack.Double(b, k+11)
-				from.Advance(k + 11)
-			} else {
+			size, taken := skipShort(from.Rest(), n, form(i))
+			from.Advance(size)
+			if n -= taken; n == 0 {
+				break
+			}
+			x := 0.0
+			if i == int(numberForm) {
 				_, x, err = from.NumPair()
+			} else {
+				_, _, err = from.RawPair()
 			}
 			ordinary = ordinary && math.Abs(x) <= finite.Limit
 		}

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/finite"
 )
 
 // This file reads the most frequent values in one step: plain numbers and names whose keys are expected.
@@ -75,6 +76,26 @@ func (r *Reader) takeCategories(b []byte, key *Key, n int) (size int, last *Key,
 	}
 	r.categories = r.categories[:start+taken]
 	return size, key, taken
+}
+
+// skipShort skips up to n pairs of a short key and a short text or an ordinary number, as their form demands.
+// It returns the number of their bytes, and how many they were.
+func skipShort(b []byte, n int, f form) (size, taken int) {
+	for ; taken < n && len(b)-size >= len(window{})+2; taken++ {
+		pair := (*window)(b[size:])
+		at := 2 + int(pair[1]%32)
+		switch {
+		case pair[0] != 0x92 || pair[1]&0xe0 != shortRawCode:
+			return size, taken
+		case f != numberForm && pair[at]&0xe0 == shortRawCode:
+			size += at + 1 + int(pair[at]%32)
+		case f == numberForm && pair[at] == float64Code && math.Abs(math.Float64frombits(binary.BigEndian.Uint64(pair[at+1:]))) <= finite.Limit:
+			size += at + 9
+		default:
+			return size, taken
+		}
+	}
+	return size, taken
 }
 
 // reserved has a bit for the initials of booleans and missing values.
