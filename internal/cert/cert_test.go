@@ -92,7 +92,7 @@ func meet(t *testing.T, server *Folder, client *tls.Config) (Caller, error) {
 
 func TestNodes(t *testing.T) {
 	a := newAuthority(t)
-	one := issue(t, a, t.TempDir(), Caller{"one", Node})
+	one := issue(t, a, t.TempDir(), Caller{Name: "one", Role: Node})
 	two := issue(t, a, t.TempDir(), Caller{"two", Node})
 	if caller, err := meet(t, one, two.Client()); err != nil || caller != (Caller{"two", Node}) {
 		t.Errorf("%+v, %v", caller, err)

@@ -19,6 +19,7 @@ const Partial = "; the call may have been executed"
 // the same list.
 var losses = []string{
 	rpc.ErrTimeout.Error(), rpc.ErrClosed.Error(), "not all servers have confirmed the call", "the model is replaced, but",
+	"the call took longer than",
 	errno.Text(syscall.ECONNRESET), errno.Text(syscall.EPIPE), errno.Text(syscall.ETIMEDOUT), errno.Text(syscall.ECONNABORTED),
 	errno.Text(syscall.EHOSTUNREACH), errno.Text(syscall.ENETUNREACH),
 }

@@ -150,8 +150,8 @@ func askServer(ctx context.Context, pool *rpc.Pool, id coord.Identity) (f findin
 			f.serves.Type = value
 		case "name":
 			f.serves.Name = value
-		case "lifecycle_reason":
-			ready = value == ""
+		case "lifecycle_reason", "hold":
+			ready = ready && value == ""
 		}
 	}
 	if !ready || !coord.ValidName(f.serves.Name) {

@@ -64,7 +64,7 @@ _QUOTE = 'rpc_server error: "'
 # These begin the errors of calls that may have been executed.
 _LOSSES = ("connection closed", "not all servers have confirmed the call", "the model is replaced, but",
            "Connection reset by peer", "Broken pipe", "Connection timed out", "Software caused connection abort",
-           "No route to host", "Network is unreachable")
+           "No route to host", "Network is unreachable", "the call took longer than")
 
 
 def _fail(method: str, error: Any) -> None:
