@@ -6,9 +6,12 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // This file lets the node's lifecycle decide about each call, and about readiness.
@@ -37,6 +40,9 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 	counted := n.cluster != nil && kind >= lifecycle.Update
 	holdable := n.cluster != nil && kind != lifecycle.Status && m.Routing != service.Internal
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		if n.cluster != nil && m.Routing != service.Internal && misrouted(req, n.opts.Type, n.opts.Name) {
+			return nil, errMisrouted
+		}
 		n.drain.count()
 		if s := n.life.State(); !s.Admits(kind) {
 			if err := req.Pause(func() { s = n.life.Await(ctx, kind, req.Conn, req.Relayed()) }); err != nil {
@@ -72,7 +78,22 @@ func (e refusedError) Error() string { return string(e) }
 const (
 	errLeaving = refusedError(service.Leaving)
 	errHeld    = refusedError(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
+
+	errMisrouted = refusedError(service.NotReady + ": it serves another model now")
 )
+
+// misrouted reports whether another machine has forwarded a call for another model, whose server has had this
+// port before. Clients may send any name, as with the original, so only a node's certificate counts.
+func misrouted(req *rpc.Request, typ, own string) bool {
+	if !req.Relayed() || req.Caller.Role != cert.Node || req.Caller.Name == "" {
+		return false
+	}
+	r := mpack.NewReader(req.Params)
+	d := mpack.Decode(&r)
+	d.Array()
+	name := manifest.Unstamped(d.Raw())
+	return d.Err() == nil && string(name) != own && string(name) != typ+"/"+own // the handler reports invalid arguments
+}
 
 // held reports whether the cluster's manifest keeps the node from executing the calls of clients.
 func (n *Node) held() bool { return n.cluster != nil && n.cluster.member.Placement().Hold != "" }
