@@ -93,11 +93,11 @@ func meet(t *testing.T, server *Folder, client *tls.Config) (Caller, error) {
 func TestNodes(t *testing.T) {
 	a := newAuthority(t)
 	one := issue(t, a, t.TempDir(), Caller{Name: "one", Role: Node})
-	two := issue(t, a, t.TempDir(), Caller{"two", Node})
-	if caller, err := meet(t, one, two.Client()); err != nil || caller != (Caller{"two", Node}) {
+	two := issue(t, a, t.TempDir(), Caller{Name: "two", Role: Node})
+	if caller, err := meet(t, one, two.Client()); err != nil || caller != (Caller{Name: "two", Role: Node}) {
 		t.Errorf("%+v, %v", caller, err)
 	}
-	other := issue(t, newAuthority(t), t.TempDir(), Caller{"three", Node})
+	other := issue(t, newAuthority(t), t.TempDir(), Caller{Name: "three", Role: Node})
 	if _, err := meet(t, one, other.Client()); err == nil {
 		t.Error("a node of another cluster is accepted")
 	}
@@ -105,7 +105,7 @@ func TestNodes(t *testing.T) {
 
 func TestRoles(t *testing.T) {
 	a := newAuthority(t)
-	server := issue(t, a, t.TempDir(), Caller{"server", Node})
+	server := issue(t, a, t.TempDir(), Caller{Name: "server", Role: Node})
 	for _, caller := range []Caller{{"reader", "read"}, {"operator", "admin"}} {
 		dir := t.TempDir()
 		issue(t, a, dir, caller)
@@ -127,9 +127,9 @@ func TestRoles(t *testing.T) {
 // A certificate that is no node's must not pass for a server.
 func TestServerIsNode(t *testing.T) {
 	a := newAuthority(t)
-	client := issue(t, a, t.TempDir(), Caller{"client", Node})
+	client := issue(t, a, t.TempDir(), Caller{Name: "client", Role: Node})
 	dir := t.TempDir()
-	issue(t, a, dir, Caller{"reader", "read"})
+	issue(t, a, dir, Caller{Name: "reader", Role: "read"})
 	if _, err := Open(dir); err == nil || !strings.Contains(err.Error(), "no DNS name") {
 		t.Errorf("error %v", err)
 	}
@@ -148,8 +148,8 @@ func TestServerIsNode(t *testing.T) {
 func TestChanges(t *testing.T) {
 	a := newAuthority(t)
 	dir := t.TempDir()
-	server := issue(t, a, dir, Caller{"server", Node})
-	client := issue(t, a, t.TempDir(), Caller{"client", Node})
+	server := issue(t, a, dir, Caller{Name: "server", Role: Node})
+	client := issue(t, a, t.TempDir(), Caller{Name: "client", Role: Node})
 	later := func(f *Folder) {
 		f.mu.Lock()
 		f.checked = time.Time{}
@@ -157,7 +157,7 @@ func TestChanges(t *testing.T) {
 	}
 
 	old := server.Certificate()
-	issue(t, a, dir, Caller{"renewed", Node})
+	issue(t, a, dir, Caller{Name: "renewed", Role: Node})
 	later(server)
 	if c := server.Certificate(); c.Equal(old) || c.Subject.CommonName != "renewed" {
 		t.Errorf("certificate of %s after the renewal", c.Subject.CommonName)
@@ -174,7 +174,7 @@ func TestChanges(t *testing.T) {
 		t.Errorf("the last valid certificate is not used: %v", err)
 	}
 
-	issue(t, a, dir, Caller{"server", Node})
+	issue(t, a, dir, Caller{Name: "server", Role: Node})
 	if err := os.WriteFile(filepath.Join(dir, RevokedFile), []byte("old\nclient\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -190,7 +190,7 @@ func TestChanges(t *testing.T) {
 func TestTokens(t *testing.T) {
 	a := newAuthority(t)
 	dir := t.TempDir()
-	f := issue(t, a, dir, Caller{"server", Node})
+	f := issue(t, a, dir, Caller{Name: "server", Role: Node})
 	file, secret, err := token.Add(nil, token.Token{Name: "reader", Role: role.Read})
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +212,7 @@ func TestTokens(t *testing.T) {
 		t.Errorf("%+v, %v", found, ok)
 	}
 
-	issue(t, a, dir, Caller{"renewed", Node})
+	issue(t, a, dir, Caller{Name: "renewed", Role: Node})
 	write([]byte("damaged"))
 	if name := f.Certificate().Subject.CommonName; f.Err() == nil || !f.Valid(found) || name != "renewed" {
 		t.Errorf("with damaged tokens, the certificate of %s is used: %v", name, f.Err())

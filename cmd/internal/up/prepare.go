@@ -240,11 +240,12 @@ func (r *run) settle(before string) error {
 	return m.Write()
 }
 
-// has reports whether this machine has an address.
+// has reports whether this machine has an address. That of loopback stands for its whole network.
 func has(address string) bool {
+	ip := net.ParseIP(address)
 	all, err := net.InterfaceAddrs()
 	return err == nil && slices.ContainsFunc(all, func(a net.Addr) bool {
 		prefix, ok := a.(*net.IPNet)
-		return ok && prefix.IP.Equal(net.ParseIP(address))
+		return ok && (prefix.IP.Equal(ip) || ip.IsLoopback() && prefix.Contains(ip))
 	})
 }
