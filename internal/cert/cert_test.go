@@ -106,7 +106,7 @@ func TestNodes(t *testing.T) {
 func TestRoles(t *testing.T) {
 	a := newAuthority(t)
 	server := issue(t, a, t.TempDir(), Caller{Name: "server", Role: Node})
-	for _, caller := range []Caller{{"reader", "read"}, {"operator", "admin"}} {
+	for _, caller := range []Caller{{Name: "reader", Role: "read"}, {Name: "operator", Role: "admin"}} {
 		dir := t.TempDir()
 		issue(t, a, dir, caller)
 		client, err := OpenClient(dir)
