@@ -36,12 +36,17 @@ var schedules = flag.Uint64("schedules", 0, "how many schedules of commands to r
 
 type worldKey struct{}
 
+// parsing is held until a command line is parsed, because package cli writes global variables meanwhile.
+var parsing sync.Mutex
+
 func TestMain(m *testing.M) {
 	debug.SetGCPercent(300)
 	if !race.Enabled {
 		runtime.GOMAXPROCS(1) // waking another thread at each simulated event takes more time than it saves
 	}
 	connect = func(r *run, do func() error) error {
+		parsing.Unlock()
+		defer parsing.Lock()
 		w := r.ctx.Value(worldKey{}).(*world)
 		r.c, r.network = slow{w.service.Open()}, w.network
 		defer r.c.Close()
@@ -143,6 +148,8 @@ func (s *schedule) command(ctx context.Context, args ...string) error {
 		Commands: []*cli.Command{Command(), MachineCommand()}, Writer: s.log("**"), ErrWriter: s.log("**"), HideHelp: true,
 		ExitErrHandler: func(*cli.Context, error) {},
 	}
+	parsing.Lock()
+	defer parsing.Unlock()
 	return app.RunContext(context.WithValue(ctx, worldKey{}, s.world), append([]string{"jubatus"}, args...))
 }
 
