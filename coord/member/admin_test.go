@@ -72,6 +72,9 @@ func TestCheck(t *testing.T) {
 	lost := survey(true, "A", "b", "c")
 	lost.Ensemble = nil
 	lost.Answers["A:2379"].Member = nil
+	noSpace := survey(true, "A", "B", "c")
+	noSpace.Ensemble = nil
+	noSpace.Answers["A:2379"].Member, noSpace.Answers["A:2379"].Waits = nil, "the disk is full"
 	empty := survey(true, "A", "B")
 	empty.Ensemble = nil
 	for _, a := range empty.Answers {
@@ -92,6 +95,7 @@ func TestCheck(t *testing.T) {
 		"one of five is down": {survey(true, "A", "B", "C", "D", "e"), []string{"E:2379 does not answer"}},
 		"the learner is down": {survey(true, "A").chooses(3, "B:2379"), []string{"B:2379 does not answer", "After ten minutes"}},
 		"most are down":       {lost, []string{"no answer from B:2379,C:2379", "cluster recover --destroyed B:2379,C:2379"}},
+		"a full disk":         {noSpace, []string{"no answer from C:2379", "A:2379 has no member: the disk is full", "no MIX\nrepair what is named"}},
 		"no data":             {empty, []string{"the data of A:2379,B:2379 is lost", "cluster restore"}},
 		"an old certificate":  {expiring, []string{"the certificate of B:2379 expires"}},
 		"almost full":         {full, []string{"the data of C:2379 has 100 MB of at most 128"}},

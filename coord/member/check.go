@@ -86,7 +86,7 @@ func (s *Survey) checkSlot(w string) Problem {
 		return Problem{
 			w + " does not answer",
 			"start it again. After ten minutes, another machine that runs jubatus up replaces it if there is one. " +
-				"If it is gone for good: jubatus cluster remove " + w,
+				"If it is gone for good: jubatus machine remove --gone " + w,
 		}
 	case a == nil && s.Ensemble.Open:
 		return Problem{
@@ -114,24 +114,28 @@ func (s *Survey) checkSlot(w string) Problem {
 	return Problem{}
 }
 
+const noMajority = "most members do not answer, so the cluster has no coordination: no new members, configurations or ids, and no MIX"
+
 // checkLost returns the reasons why there is no majority.
 func (s *Survey) checkLost() []Problem {
 	var silent, empty, waiting []string
-	var data bool
+	var data int
+	var problems, stopped []Problem
 	for _, address := range s.Asked {
 		a := s.Answers[address]
 		switch {
 		case a == nil:
 			silent = append(silent, address)
 		case a.Data:
-			data = true
+			if data++; a.Member == nil && a.Waits != "" {
+				stopped = append(stopped, Problem{address + " has no member: " + a.Waits, "remove the cause, and the member starts by itself"})
+			}
 		case a.Record != nil:
 			empty = append(empty, address)
 		default:
 			waiting = append(waiting, address)
 		}
 	}
-	var problems []Problem
 	if len(silent) > 0 {
 		problems = append(problems, Problem{"no answer from " + list(silent), "start a process on each of these machines"})
 	}
@@ -141,6 +145,7 @@ func (s *Survey) checkLost() []Problem {
 			"nothing, if the others come back: it is copied from them",
 		})
 	}
+	problems = append(problems, stopped...)
 	switch {
 	case len(waiting) == len(s.Answers):
 		for _, address := range waiting {
@@ -149,13 +154,15 @@ func (s *Survey) checkLost() []Problem {
 				"use the same list on every machine, and start a process on each",
 			})
 		}
-	case data:
+	case len(stopped) > 0 && data > len(silent)+len(empty): // a majority has its data, so there is nothing to recover
+		problems = append(problems, Problem{noMajority, "repair what is named above"})
+	case data > 0:
 		lost := ""
 		if len(silent) > 0 {
 			lost = " --destroyed " + list(silent)
 		}
 		problems = append(problems, Problem{
-			"most members do not answer, so the cluster has no coordination: no new members, configurations or ids, and no MIX",
+			noMajority,
 			"start them. If their disks are lost for good: jubatus cluster recover" + lost + ", on a machine that still has its data",
 		})
 	default:

@@ -77,7 +77,8 @@ func Open(name string) (*Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	if system, err := modelfile.Describe(name); err == nil {
+	system, damaged := modelfile.Describe(name)
+	if damaged == nil {
 		a.models[Cluster{Type: system.Type}] = []model{{SectionReader: content, name: name}}
 		return a, nil
 	}
@@ -85,6 +86,9 @@ func Open(name string) (*Archive, error) {
 		a.Close()
 		if errors.As(err, new(*format.LaterError)) {
 			return nil, err
+		}
+		if magic, _ := io.ReadAll(io.NewSectionReader(content, 0, 8)); string(magic) == "jubatus\x00" {
+			return nil, fmt.Errorf("%s is a damaged model file: %w", name, modelfile.Detailed(damaged))
 		}
 		return nil, fmt.Errorf("%s is not a backup, or is damaged: %w", name, err)
 	}

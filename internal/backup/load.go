@@ -61,6 +61,9 @@ func (s state) accepts(m model) error {
 	return nil
 }
 
+// idStep is the least amount by which one step advances the ids.
+const idStep = 1 << 20
+
 // maxAdvances bounds AdvanceIDs. The steps amount to what the clock adds to ids in 48 days.
 const maxAdvances = 4096
 
@@ -70,7 +73,12 @@ func (s *Servers) AdvanceIDs(ctx context.Context, a *Archive, c Cluster, advance
 	if !c.hasIDs() {
 		return nil
 	}
-	last := a.described[c.String()].LastID
+	d, known := a.described[c.String()]
+	last := d.LastID
+	// A restore has advanced them already. A second step would pass the clock, on which the next restore relies.
+	if now, err := s.read(ctx, c); err == nil && known && now.lastID >= last+idStep {
+		return nil
+	}
 	for range maxAdvances {
 		if err := advance(ctx); err != nil {
 			return err

@@ -248,5 +248,10 @@ func TestIDsPassThoseOfBackup(t *testing.T) {
 		if err := x.AdvanceIDs(x.Context(), open(x.T, x.file), x.cluster, advance); err != nil || last != 5 {
 			t.Errorf("the last id is %d, error %v", last, err)
 		}
+		behind := open(x.T, x.file)
+		behind.described[x.cluster.String()] = description{LastID: 5 - idStep}
+		if err := x.AdvanceIDs(x.Context(), behind, x.cluster, advance); err != nil || last != 5 {
+			t.Errorf("ids that are a step ahead have advanced to %d, error %v", last, err)
+		}
 	})
 }

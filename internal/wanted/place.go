@@ -45,11 +45,11 @@ func (f fleet) placed(m Model) (connected, staying int) {
 	return connected, staying
 }
 
-// exporter returns the machine that is to move a fixed model off those that are leaving, or "". That
-// begins when the servers which replace theirs are active.
+// exporter returns the machine that is to move a fixed model off its surplus servers, or "". These are on machines
+// that are leaving, or remain from a cancelled removal. That begins when all servers are active.
 func exporter(m Model, f fleet, c census) (machine string) {
-	_, staying := f.placed(m)
-	if !m.Fixed() || m.Source != nil || len(f.leaving) == 0 || staying < m.Servers || c.registered <= staying || !c.steady(c.registered) {
+	connected, staying := f.placed(m)
+	if !m.Fixed() || m.Source != nil || staying < m.Servers || connected <= m.Servers || !c.steady(connected) {
 		return ""
 	}
 	for name := range f.load {
@@ -58,6 +58,22 @@ func exporter(m Model, f fleet, c census) (machine string) {
 		}
 	}
 	return machine
+}
+
+// dropSurplus removes the servers of an exported model from the machines that are leaving, and then from
+// the fullest ones while it has too many.
+func (m *Model) dropSurplus(leaving map[string]Departure) {
+	maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { _, leaves := leaving[machine]; return leaves })
+	surplus := -m.Servers
+	for _, n := range m.Machines {
+		surplus += n
+	}
+	for range surplus {
+		fullest := slices.MaxFunc(slices.Sorted(maps.Keys(m.Machines)), func(a, b string) int { return cmp.Compare(m.Machines[a], m.Machines[b]) })
+		if m.Machines[fullest]--; m.Machines[fullest] == 0 {
+			delete(m.Machines, fullest)
+		}
+	}
 }
 
 // place returns the next numbers of a model's servers on each machine.

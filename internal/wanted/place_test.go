@@ -167,11 +167,31 @@ func TestFixedModelsMoveByExport(t *testing.T) {
 	if early, then := exporter(m, f, census{2, 1, nil}), exporter(m, f, census{2, 2, nil}); early != "" || then != "b" {
 		t.Errorf("the exporters are %q and %q", early, then)
 	}
-	delete(m.Machines, "a")
+	cancelled := Model{Type: "stat", Servers: 2, Machines: counts{"a": 1, "b": 2}}
+	if machine := exporter(cancelled, fleet{load: f.load}, census{3, 3, nil}); machine != "b" {
+		t.Errorf("after a cancelled removal, the exporter is %q", machine)
+	}
+	cancelled.dropSurplus(nil)
+	m.dropSurplus(map[string]Departure{"a": {}})
+	if !maps.Equal(cancelled.Machines, counts{"a": 1, "b": 1}) || !maps.Equal(m.Machines, counts{"b": 1}) {
+		t.Errorf("the servers are on %v and %v", cancelled.Machines, m.Machines)
+	}
 	own := []Server{{Type: "stat", Name: "m", ID: "1", Registered: true, Active: true, Others: 1}}
 	for source, retired := range map[*Source]int{nil: 0, {Export: true}: 0, {Replace: true}: 0, {}: 1} {
 		if m.Source = source; len(steps(Record{Models: map[string]Model{"m": m}}, "a", own, nil)) != retired {
 			t.Errorf("with the source %v, the server is not retired %d times", source, retired)
+		}
+	}
+}
+
+func TestReason(t *testing.T) {
+	for output, want := range map[string]string{
+		"1 INFO starting\n": "killed",
+		"1 FATAL [daemon.go:39] exception in main thread: jubatus::core::error: no file: a\n    (#0) File: <zookeeper>\n": "no file: a",
+		"1 ERROR [run.go:1] cannot connect\n    (#0) Message: refused\n":                                                  "cannot connect (#0) Message: refused",
+	} {
+		if got := Reason("killed", output); got != want {
+			t.Errorf("got %q, want %q", got, want)
 		}
 	}
 }

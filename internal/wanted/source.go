@@ -160,7 +160,7 @@ func allRegistered(ctx context.Context, s manifest.Store, m Model) (bool, error)
 	return err == nil && placed > 0 && len(registered) == placed, err
 }
 
-// export writes a fixed model to its source, and lets its servers on leaving machines stop.
+// export writes a fixed model to its source, and lets its surplus servers stop.
 func (k *Keeper) export(ctx context.Context, s manifest.Store, m Model) error {
 	file := m.Source.File
 	err := k.Files.create()
@@ -178,7 +178,7 @@ func (k *Keeper) export(ctx context.Context, s manifest.Store, m Model) error {
 	}
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
 		m.Source.Export, m.Source.Error = false, ""
-		maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { _, leaves := r.Leaving[machine]; return leaves })
+		m.dropSurplus(r.Leaving)
 	})
 }
 

@@ -2,6 +2,7 @@ package wanted
 
 import (
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -90,10 +91,13 @@ func steps(r Record, machine string, own []Server, stranded map[string]bool) (al
 	return all
 }
 
+// decoration matches what a server logs around the cause of its end.
+var decoration = regexp.MustCompile(`^\[\S+\] (exception in main thread: (jubatus::\S+: )?)?| \(#\d+\) File: <zookeeper>`)
+
 // Reason returns in one line why a process has ended, given how it did and its last output.
 func Reason(how, output string) string {
 	if i := max(strings.LastIndex(output, " FATAL "), strings.LastIndex(output, " ERROR ")); i >= 0 {
-		return strings.Join(strings.Fields(output[i:])[1:], " ")
+		return decoration.ReplaceAllString(strings.Join(strings.Fields(output[i:])[1:], " "), "")
 	}
 	return how
 }

@@ -80,7 +80,7 @@ func (r *run) loadFrom(a *backup.Archive) error {
 			return s.Load(r.ctx, a, cluster)
 		})
 		if err == nil && len(failed) > 0 {
-			err = fmt.Errorf("models are missing. When their servers are running: %s %s", again, backup.Arguments(failed))
+			err = fmt.Errorf("models are missing. When their servers are running and the cause is removed: %s %s", again, backup.Arguments(failed))
 		}
 		return err
 	})

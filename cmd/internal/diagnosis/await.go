@@ -91,7 +91,7 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 // Model waits until the model with a name and an id has the servers that are wanted. check may be nil, and
 // ends the wait with an error. Model also reports if these servers then refuse some calls.
 func (w Waiter) Model(ctx context.Context, name, id string, check func(Observation) error) error {
-	return w.Until(ctx, name+" is not ready yet", func(thorough bool) (string, error) {
+	return w.Until(ctx, "the change of "+name+" is not complete yet", func(thorough bool) (string, error) {
 		var network Network
 		if thorough {
 			network = w.Network
@@ -113,8 +113,10 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 		if f := o.Failure(); f != nil && !o.Model.Paused() && (fallback == nil || !fallback.Keeps && len(o.actives) > 0) {
 			return "", fmt.Errorf("the server %s does not start, and is tried again every minute: %s\n%s", f.ID, f.Error, f.Output)
 		}
-		if state, _ := o.Pending(); state != "" {
-			return fmt.Sprintf("%s: %d of %d active", state, len(o.actives), o.Model.Servers), nil
+		if state, _ := o.Pending(); o.Model.Deleted {
+			return state, nil
+		} else if state != "" {
+			return fmt.Sprintf("%s (%d of %d active)", state, len(o.actives), o.Model.Servers), nil
 		}
 		if err := w.answers(ctx, o); err != nil {
 			return err.Error(), nil

@@ -84,13 +84,17 @@ func (o Observation) diagnoseServer(s manifest.Server) (what, do string) {
 	case !slices.Contains(o.actives, s.Identity):
 		return addr + " is registered, but not active", "wait, or see the reason in its log"
 	case a.status["state_error"] != "":
-		return fmt.Sprintf("%s cannot write its state directory, and refuses updates: %s", addr, a.status["state_error"]),
-			"free space or repair the disk of " + shell.Quote(a.status["state"]) + " on its machine; the server then continues by itself"
+		return fmt.Sprintf("%s cannot write its state directory, and refuses updates: %s", addr, a.status["state_error"]), repairDisk(a.status)
 	case a.status["model_full"] != "":
 		return addr + " has reached its memory limit, and refuses updates",
 			"delete data from the model, or give the server more memory: jubatus up --server_memory, or --max_model"
 	}
 	return "", ""
+}
+
+// repairDisk returns the solution for a server that cannot write its state directory.
+func repairDisk(status map[string]string) string {
+	return "free space or repair the disk of " + shell.Quote(status["state"]) + " on its machine; the server then continues by itself"
 }
 
 // resolveStuck returns the solution for a server that is below the floor.
@@ -154,6 +158,9 @@ const (
 
 // resolveRelease returns the solution for a server of an earlier release.
 func (o Observation) resolveRelease() string {
+	if o.Model.ID != "" {
+		return "install this release on its machine, and restart jubatus up there"
+	}
 	return fmt.Sprintf("%s. If an agent runs it, upgrade the agent, then: jubactl -c restart -s %s -t %s -n %s",
 		restartNewer, shell.Quote("juba"+o.Cluster.Type), shell.Quote(o.Cluster.Type), shell.Quote(o.Cluster.Name))
 }

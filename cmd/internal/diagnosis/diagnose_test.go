@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/backup"
 	"github.com/jubatus/jubatus-go/internal/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
@@ -88,11 +89,14 @@ func TestDiagnose(t *testing.T) {
 		"old server":              {[]change{legacy, oldServer}, []want{{"the server " + addrB + " runs an earlier release, so", "-s jubaclassifier -t classifier -n 'my spam'"}}},
 		"earlier release":         {[]change{set("program_version", "1.2.0")}, []want{{"the server " + addrB + " runs an earlier release", "-c restart"}}},
 		"earlier, no manifests":   {[]change{legacy, oldServer, set("program_version", "1.2.0")}, []want{{"earlier release, so", "-c restart"}}},
-		"later release":           {[]change{set("program_version", "1.100.0")}, nil},
-		"old server, inactive":    {[]change{legacy, oldServer, inactive}, []want{{"not active", "log"}, {"earlier release", "restart"}}},
-		"old proxy":               {[]change{legacy, oldProxy}, []want{{"the proxy 10.0.0.3:9000 runs an earlier release, so", "restart"}}},
-		"old proxy, manifest":     {[]change{oldProxy}, []want{{"does not support the cluster's manifest", "restart"}}},
-		"push mixer":              {[]change{legacy, oldServer, pushMixer}, nil},
+		"earlier, wanted": {[]change{set("program_version", "1.2.0"), func(o *Observation) {
+			o.Model, o.machines = wanted.Model{ID: "id", Servers: 2, Machines: map[string]int{"a": 2}}, []wanted.Machine{{Name: "a"}}
+		}}, []want{{"earlier release", "restart jubatus up"}}},
+		"later release":        {[]change{set("program_version", "1.100.0")}, nil},
+		"old server, inactive": {[]change{legacy, oldServer, inactive}, []want{{"not active", "log"}, {"earlier release", "restart"}}},
+		"old proxy":            {[]change{legacy, oldProxy}, []want{{"the proxy 10.0.0.3:9000 runs an earlier release, so", "restart"}}},
+		"old proxy, manifest":  {[]change{oldProxy}, []want{{"does not support the cluster's manifest", "restart"}}},
+		"push mixer":           {[]change{legacy, oldServer, pushMixer}, nil},
 		"unreadable": {
 			[]change{oldProxy, func(o *Observation) { o.manifest, o.unreadable = manifest.Manifest{}, errors.New("version 2") }},
 			[]want{{"version 2", "release"}},
@@ -158,6 +162,25 @@ func (hanging) Children(ctx context.Context, _ string) ([]visor.Child, error) {
 	return nil, ctx.Err()
 }
 
+// starting is a network in which each agent has a server that has not registered.
+type starting struct{}
+
+func (starting) Status(_ context.Context, addr, _ string) (map[string]string, error) {
+	return map[string]string{"state": addr}, nil
+}
+
+func (starting) Children(context.Context, string) ([]visor.Child, error) {
+	return []visor.Child{{Type: "classifier", Name: "my spam", ID: "10.0.0.3_9199"}, {Type: "stat", Name: "other", ID: "10.0.0.3_9200"}}, nil
+}
+
+func TestUnregisteredServersAreAsked(t *testing.T) {
+	all := []Observation{healthy()}
+	ask(t.Context(), starting{}, all, []wanted.Machine{{Name: "c"}})
+	if got := all[0].answers; len(got) != 3 || got["10.0.0.3:9199"].status["state"] != "10.0.0.3:9199" {
+		t.Errorf("the answers are %v", got)
+	}
+}
+
 // Servers that hang are waited for together, and a service without a majority ends the observation.
 func TestObserveIsBounded(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -188,6 +211,16 @@ func TestObserveIsBounded(t *testing.T) {
 	})
 }
 
+type sessionless struct{ coord.Coordinator }
+
+func (sessionless) Session() (s coord.Session) { return s }
+
+func TestProblemWithoutASession(t *testing.T) {
+	if got := Problem(t.Context(), sessionless{}, hanging{}, activity.Cluster{Type: "stat", Name: "x"}); !strings.Contains(got, "does not answer") {
+		t.Errorf("got %q", got)
+	}
+}
+
 // A wanted model is ready exactly if the check finds nothing.
 func TestStateAgreesWithTheCheck(t *testing.T) {
 	failed := visor.Child{Type: "classifier", Name: "my spam", ID: "10.0.0.2_9199", State: visor.Failed, Error: "exit status 1",
@@ -207,13 +240,22 @@ func TestStateAgreesWithTheCheck(t *testing.T) {
 		"failed so far: no space":    func(o *Observation) { o.Model.Source = &wanted.Source{Machine: "a", Error: "no space"} },
 		"c, which has its data":      func(o *Observation) { o.Model.Source = &wanted.Source{Machine: "c"} },
 		"refuses updates: disk full": func(o *Observation) { o.answers[addrB].status["state_error"] = "disk full" },
-		"memory limit":               func(o *Observation) { o.answers[addrB].status["model_full"] = "1" },
-		"does not answer":            func(o *Observation) { o.answers[addrB] = answer{err: errors.New("timeout")} },
+		"directory: read-only": func(o *Observation) {
+			withoutB(o)
+			o.children = []visor.Child{{Type: failed.Type, Name: failed.Name, ID: failed.ID}}
+			o.answers[addrB].status["state_error"] = "not ready: it cannot write its state directory: read-only"
+		},
+		"memory limit":    func(o *Observation) { o.answers[addrB].status["model_full"] = "1" },
+		"does not answer": func(o *Observation) { o.answers[addrB] = answer{err: errors.New("timeout")} },
 	} {
 		o := healthy()
 		o.Model = wanted.Model{ID: "id", Servers: 2, Machines: map[string]int{"a": 1, "b": 1}}
 		o.machines = []wanted.Machine{{Name: "a"}, {Name: "b"}}
 		change(&o)
+		stuck := []string{"no file words.txt", "waiting for the machine b", "failed so far: no space", "directory: read-only"}
+		if o.Stuck() != slices.Contains(stuck, want) {
+			t.Errorf("%s: stuck is %v", want, o.Stuck())
+		}
 		state, found := o.State(), diagnose([]Observation{o})
 		if !strings.Contains(state, want) || (state == Ready) != (len(found) == 0) || len(found) > 0 && !strings.Contains(found[0].What, state) {
 			t.Errorf("the state is %q, want %q; the check finds %v", state, want, found)

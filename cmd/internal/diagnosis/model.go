@@ -48,6 +48,7 @@ func (o Observation) Pending() (state, do string) {
 		placed, leaving = placed+m.Machines[machine.Name], leaving || leaves && m.Machines[machine.Name] > 0
 	}
 	registered, active := len(o.registered), len(o.actives)
+	blocked, unblock := o.blocked()
 	switch f := o.Failure(); {
 	case m.ID == "":
 		return "", ""
@@ -58,6 +59,8 @@ func (o Observation) Pending() (state, do string) {
 	case f != nil:
 		return fmt.Sprintf("the server %s does not start: %s", f.ID, wanted.Reason(f.Error, f.Output)),
 			"remove the cause on its machine, and it starts within a minute. Or change the model: jubatus model update, or delete"
+	case blocked != "":
+		return blocked, unblock
 	case m.Source != nil:
 		return o.pendingSource(wait)
 	case placed < m.Servers && len(absent) > 0:
@@ -73,6 +76,17 @@ func (o Observation) Pending() (state, do string) {
 		return "retiring servers", wait
 	case len(absent) == 0 && len(o.manifest.Away(o.registered)) > 0:
 		return "retiring servers", wait // one has not finished leaving
+	}
+	return "", ""
+}
+
+// blocked describes a server that waits for its state directory before it registers, and the solution.
+func (o Observation) blocked() (what, do string) {
+	for _, addr := range o.unregistered(o.children) {
+		status := o.answers[addr].status
+		if _, cause, is := strings.Cut(status["state_error"], "cannot write its state directory: "); is {
+			return addr + " cannot write its state directory: " + cause, repairDisk(status)
+		}
 	}
 	return "", ""
 }
@@ -112,13 +126,23 @@ func (o Observation) Failure() *visor.Child {
 	return nil
 }
 
+// Stuck reports whether the model stays Pending until someone removes the cause.
+func (o Observation) Stuck() bool {
+	blocked, _ := o.blocked()
+	s := o.Model.Source
+	return blocked != "" || o.Failure() != nil || len(o.absent()) > 0 || s != nil && s.Error != ""
+}
+
 // Active returns the servers that proxies call.
 func (o Observation) Active() []coord.Identity { return o.actives }
 
-// Problem returns the state of a wanted model, or "" if that is Ready or cannot be read.
+// Problem returns the state of a wanted model, or "" if that is Ready or takes too long to read.
 func Problem(ctx context.Context, c coord.Coordinator, network Network, of activity.Cluster) string {
-	if of.Name == "" || !c.Session().Valid {
+	if of.Name == "" {
 		return ""
+	}
+	if !c.Session().Valid {
+		return "the coordination service does not answer; see jubatus cluster check"
 	}
 	ctx, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
 	defer cancel()

@@ -38,7 +38,7 @@ type Observation struct {
 	registered manifest.Servers
 	actives    []coord.Identity
 	outdated   []string          // addresses of servers and proxies that do not support manifests
-	answers    map[string]answer // of registered servers and members that are away, by address
+	answers    map[string]answer // of servers and of members that are away, by address
 }
 
 // answer is the result of get_status.
@@ -112,8 +112,8 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 	defer cancel()
 	var calls sync.WaitGroup
 	var mu sync.Mutex // guards the answers
-	for _, o := range all {
-		for _, addr := range o.addresses() {
+	call := func(o Observation, addrs []string) {
+		for _, addr := range addrs {
 			calls.Go(func() {
 				status, err := network.Status(ctx, addr, o.Cluster.Name)
 				if err != nil && ctx.Err() != nil {
@@ -125,9 +125,17 @@ func ask(ctx context.Context, network Network, all []Observation, machines []wan
 			})
 		}
 	}
+	for _, o := range all {
+		call(o, o.addresses())
+	}
 	children := make([][]visor.Child, len(machines))
 	for i, m := range machines {
-		calls.Go(func() { children[i], _ = network.Children(ctx, m.Agent) }) // its servers show that it does not answer
+		calls.Go(func() {
+			children[i], _ = network.Children(ctx, m.Agent) // its servers show that it does not answer
+			for _, o := range all {
+				call(o, slices.DeleteFunc(o.unregistered(children[i]), func(addr string) bool { return slices.Contains(o.addresses(), addr) }))
+			}
+		})
 	}
 	calls.Wait()
 	for i := range all {
@@ -152,6 +160,18 @@ func readRecords(ctx context.Context, s manifest.Store) (o Observation, err erro
 	}
 	o.actives, err = coord.FetchNodes(ctx, s.Coordinator, coord.ActivesPath(s.Type, s.Name))
 	return o, err
+}
+
+// unregistered returns the addresses of the cluster's servers among some children that have not registered.
+func (o Observation) unregistered(children []visor.Child) (all []string) {
+	for _, c := range children {
+		id, err := coord.ParseIdentity(c.ID)
+		if err == nil && c.Type == o.Cluster.Type && c.Name == o.Cluster.Name &&
+			!slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Identity == id }) {
+			all = append(all, id.Addr())
+		}
+	}
+	return all
 }
 
 // addresses returns those of the registered servers and of the members that are away. The latter

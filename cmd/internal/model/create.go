@@ -90,12 +90,9 @@ func (r *run) newModel() (m wanted.Model, content []byte, err error) {
 	case file != "" && from != "":
 		return m, nil, errors.New("--from cannot be combined with --config: a model file has its own configuration")
 	case from != "":
-		if err = stream.Read(r.ctx, from, func(path string) (err error) { content, err = readModelFile(path); return err }); err != nil {
+		var system modelfile.System
+		if err = stream.Read(r.ctx, from, func(path string) (err error) { system, content, err = readModelFile(path); return err }); err != nil {
 			return m, nil, err
-		}
-		system, err := backup.CheckModel(content)
-		if err != nil {
-			return m, nil, fmt.Errorf("%s is not a model file that servers can load: %w", from, modelfile.Detailed(err))
 		}
 		if m.Type != "" && m.Type != system.Type {
 			return m, nil, fmt.Errorf("%s has a model of the type %s, not %s", from, system.Type, m.Type)
@@ -114,10 +111,16 @@ func (r *run) newModel() (m wanted.Model, content []byte, err error) {
 	return m, nil, err
 }
 
-// readModelFile returns the content of a file, unless its beginning shows that it has no model.
-func readModelFile(path string) ([]byte, error) {
-	if _, err := modelfile.Describe(path); err != nil {
-		return nil, fmt.Errorf("%s is not a model file: %w", path, modelfile.Detailed(err))
+// readModelFile reads and checks a file. It stops early if the beginning shows that it has no model.
+func readModelFile(path string) (system modelfile.System, content []byte, err error) {
+	if _, err = modelfile.Describe(path); err == nil {
+		content, err = os.ReadFile(path)
 	}
-	return os.ReadFile(path)
+	if err == nil {
+		system, err = backup.CheckModel(content)
+	}
+	if err != nil {
+		err = fmt.Errorf("%s is not a model file that servers can load: %w", path, modelfile.Detailed(err))
+	}
+	return system, content, err
 }

@@ -106,7 +106,7 @@ func (s site) machines() []machine {
 		case leaves:
 			what, _ := diagnosis.Departure(s.record, name, s.connected)
 			m.State = "being removed: " + what
-		case m.revoked && m.Member == "none" && len(m.Models) == 0:
+		case m.revoked && len(m.Models) == 0 && (m.Member == "none" || s.certificate(m.Address, false) != nil): // the member is its successor's
 			continue
 		case m.revoked:
 			m.State = "revoked"
@@ -119,6 +119,16 @@ func (s site) machines() []machine {
 	}
 	slices.SortFunc(all, func(a, b machine) int { return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.Name, b.Name)) })
 	return all
+}
+
+// certificate returns a valid or a revoked one of a machine with a name or an address, or nil.
+func (s site) certificate(machine string, revoked bool) *enroll.Certificate {
+	for _, c := range s.certs {
+		if c.Role == cert.Node && c.Revoked == revoked && machine != "" && (c.Name == machine || c.Address == machine) {
+			return &c
+		}
+	}
+	return nil
 }
 
 // member returns a machine's slot and its role there. If the machine does not name its slot, that is the

@@ -91,6 +91,9 @@ var connect = func(r *run, do func() error) error {
 		result = do()
 		return nil
 	})
+	if r.c == nil && err != nil && r.ctx.Err() == nil {
+		return fmt.Errorf("the coordination service does not answer, or this machine was removed; see jubatus cluster check: %w", err)
+	}
 	if r.c == nil {
 		return err
 	}

@@ -24,9 +24,15 @@ import (
 // sessionLimit is how long the sessions of a machine that has failed can last.
 const sessionLimit = 20 * time.Second
 
+var errRemoved = errors.New("has been removed already")
+
 func (r *run) removeMachine() error {
 	gone := r.cli.Bool("gone")
 	s, m, err := r.findMachine(gone)
+	if errors.Is(err, errRemoved) && !r.cli.Bool("cancel") {
+		r.printf("%v\n", err)
+		return nil
+	}
 	if err != nil {
 		return err
 	}
@@ -72,6 +78,9 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 				return s, m, fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
 			}
 		}
+		if len(all) == 0 && s.certificate(arg, true) != nil {
+			return s, m, fmt.Errorf("the machine %s %w", arg, errRemoved)
+		}
 		if len(all) == 0 {
 			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
 		}
@@ -103,7 +112,7 @@ func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question stri
 		return "", err
 	}
 	if d.Gone {
-		losses, err := r.losses(s.record, m.Name, d)
+		losses, err := r.losses(s, m.Name, d)
 		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses, m.Name, m.Address), err
 	}
 	children, err := r.children(m)
@@ -139,9 +148,10 @@ func checkStaying(record wanted.Record, connected []wanted.Machine, name string)
 }
 
 // losses describes what is lost with a machine that is gone. It returns an error if that is a whole model.
-func (r *run) losses(record wanted.Record, machine string, d wanted.Departure) (text string, err error) {
-	for _, name := range slices.Sorted(maps.Keys(record.Models)) {
-		m := record.Models[name]
+func (r *run) losses(s site, machine string, d wanted.Departure) (text string, err error) {
+	replaced := slices.ContainsFunc(s.connected, func(c wanted.Machine) bool { return c.Name != machine && host(c.Agent) == d.Host })
+	for _, name := range slices.Sorted(maps.Keys(s.record.Models)) {
+		m := s.record.Models[name]
 		store := manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}
 		registered, err := store.Registered(r.ctx)
 		if err != nil {
@@ -151,6 +161,8 @@ func (r *run) losses(record wanted.Record, machine string, d wanted.Departure) (
 		if err != nil {
 			return "", err
 		}
+		// The sessions of its servers can outlast that of the machine.
+		registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == d.Host })
 		ids, all := d.Members(now.Manifest, registered)
 		table, _ := service.Lookup(m.Type)
 		switch {
@@ -197,11 +209,23 @@ func (r *run) keepMachine(m machine) error {
 	return err
 }
 
+// obstacles describes those of some models that cannot move, because a server does not start or a file fails.
+func (r *run) obstacles(ctx context.Context, names []string) (text string) {
+	all, _ := diagnosis.Observe(ctx, r.c, r.network, "") // the caller reports a service that does not answer
+	for _, o := range all {
+		if state, _ := o.Pending(); slices.Contains(names, o.Cluster.Name) && o.Stuck() {
+			text += "; " + o.Cluster.Name + ": " + state
+		}
+	}
+	return text
+}
+
 // awaitRemoval waits until a machine is no longer in the record, and its certificate is revoked.
 func (r *run) awaitRemoval(m machine) error {
 	ctx, cancel := r.waiting()
 	defer cancel()
-	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(bool) (string, error) {
+	obstacles := ""
+	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(thorough bool) (string, error) {
 		record, err := wanted.Read(ctx, r.c)
 		if err != nil {
 			return err.Error(), nil
@@ -216,7 +240,10 @@ func (r *run) awaitRemoval(m machine) error {
 				return err.Error(), nil
 			}
 			what, _ := diagnosis.Departure(record, m.Name, connected)
-			return what, nil
+			if thorough {
+				obstacles = r.obstacles(ctx, record.Uses(m.Name))
+			}
+			return what + obstacles, nil
 		}
 		certs, err := enroll.Certificates(ctx, r.c)
 		if err != nil {

@@ -35,7 +35,11 @@ func headline(v *overview.View) (title, detail string, bad bool) {
 			}
 			names = append(names, name)
 		}
-		return subject(names) + " not answer", "Since " + clock(away[0].Since) + ". " + rest(len(servers)-len(away)), true
+		detail = "Since " + clock(away[0].Since) + ". " + rest(len(servers)-len(away))
+		if v.Problem != "" {
+			detail += " Not ready: " + activity.Visible(v.Problem, 300)
+		}
+		return subject(names) + " not answer", detail, true
 	}
 	if e := v.Ensemble; e != nil {
 		running := 0
