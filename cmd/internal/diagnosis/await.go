@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -91,6 +92,7 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 // Model waits until the model with a name and an id has the servers that are wanted. check may be nil, and
 // ends the wait with an error. Model also reports if these servers then refuse some calls.
 func (w Waiter) Model(ctx context.Context, name, id string, check func(Observation) error) error {
+	blocked := "" // which only a thorough look shows
 	return w.Until(ctx, "the change of "+name+" is not complete yet", func(thorough bool) (string, error) {
 		var network Network
 		if thorough {
@@ -104,6 +106,9 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 			return "", ErrDeleted
 		}
 		o := all[0]
+		if thorough {
+			blocked, _ = o.blocked()
+		}
 		if check != nil {
 			if err := check(o); err != nil {
 				return "", err
@@ -116,7 +121,7 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 		if state, _ := o.Pending(); o.Model.Deleted {
 			return state, nil
 		} else if state != "" {
-			return fmt.Sprintf("%s (%d of %d active)", state, len(o.actives), o.Model.Servers), nil
+			return fmt.Sprintf("%s (%d of %d active)", cmp.Or(blocked, state), len(o.actives), o.Model.Servers), nil
 		}
 		if err := w.answers(ctx, o); err != nil {
 			return err.Error(), nil

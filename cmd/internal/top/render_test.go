@@ -48,6 +48,12 @@ func TestHeadline(t *testing.T) {
 			t.Errorf("%q, %q, %v; want %q", title, detail, bad, test.want)
 		}
 	}
+	for _, state := range []string{up, away} {
+		v := &overview.View{Processes: []overview.Process{server("a:1", state)}, Problem: "no space"}
+		if _, detail, bad := headline(v); !bad || !strings.Contains(detail, v.Problem) {
+			t.Errorf("with a server that is %s: %q, %v", state, detail, bad)
+		}
+	}
 }
 
 // crowded is a view with much to show, and with text that attacks terminals.
