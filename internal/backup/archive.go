@@ -83,7 +83,7 @@ func Open(name string) (*Archive, error) {
 		return a, nil
 	}
 	if err := a.read(content); err != nil {
-		a.Close()
+		defer a.Close()
 		if errors.As(err, new(*format.LaterError)) {
 			return nil, err
 		}
