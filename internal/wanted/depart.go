@@ -34,13 +34,16 @@ func (r Record) Uses(machine string) (names []string) {
 	return names
 }
 
+// at reports whether an address is on the machine.
+func (d Departure) at(addr string) bool {
+	host, _, err := net.SplitHostPort(addr)
+	return err == nil && host == d.Host
+}
+
 // Members returns the ids of the servers in a roster that were on the machine and are away, and whether
 // the roster has no others.
 func (d Departure) Members(m manifest.Manifest, registered manifest.Servers) (ids []string, all bool) {
-	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool {
-		host, _, err := net.SplitHostPort(m.Roster[id].Address)
-		return err != nil || host != d.Host
-	})
+	ids = slices.DeleteFunc(m.Away(registered), func(id string) bool { return !d.at(m.Roster[id].Address) })
 	return ids, len(ids) > 0 && len(ids) == len(m.Roster)
 }
 
@@ -86,6 +89,24 @@ func (p *planner) depart(ctx context.Context, r Record, machines []Machine) (err
 	return err
 }
 
+// forgotten reports whether no roster has a server of a machine that is gone. Their sessions can outlast the
+// machine's, so a registered one counts too, unless another machine has the address now.
+func (p *planner) forgotten(ctx context.Context, r Record, d Departure, staying []Machine) (bool, error) {
+	replaced := slices.ContainsFunc(staying, func(m Machine) bool { return d.at(m.Agent) })
+	for name, m := range r.Models {
+		store := manifest.Store{Coordinator: p.c, Type: m.Type, Name: name}
+		var running manifest.Servers
+		now, err := store.Read(ctx)
+		if err == nil && replaced {
+			running, err = store.Registered(ctx)
+		}
+		if ids, _ := d.Members(now.Manifest, running); err != nil || len(ids) > 0 {
+			return false, err
+		}
+	}
+	return true, nil
+}
+
 // remove takes the next step for a machine that has nothing more to hand over.
 func (p *planner) remove(ctx context.Context, r Record, name string, staying []Machine) error {
 	d := r.Leaving[name]
@@ -101,6 +122,11 @@ func (p *planner) remove(ctx context.Context, r Record, name string, staying []M
 	}
 	// A command on the machine itself reads that it is released before it loses its access.
 	done := d.Released && released && len(r.Uses(name)) == 0
+	if done && d.Gone {
+		if done, err = p.forgotten(ctx, r, d, staying); err != nil {
+			return err
+		}
+	}
 	if done {
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
 			return err

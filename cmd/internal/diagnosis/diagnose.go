@@ -177,7 +177,7 @@ func (o Observation) diagnoseRelease(addr string) (what, do string) {
 // diagnoseMachines returns the problems of the machines of "jubatus up".
 func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems []member.Problem) {
 	for _, name := range slices.Sorted(maps.Keys(record.Leaving)) {
-		if record.Leaving[name].Released && len(record.Uses(name)) == 0 {
+		if d := record.Leaving[name]; d.Released && !d.Gone && len(record.Uses(name)) == 0 {
 			continue // a command on that machine has returned
 		}
 		what, do := Departure(record, name, machines)
@@ -204,7 +204,7 @@ func Departure(r wanted.Record, name string, machines []wanted.Machine) (what, d
 		return "its member cannot move yet: " + d.Obstacle, "start the other machines"
 	case len(uses) > 0:
 		return "moving the servers of " + strings.Join(uses, ", "), wait
-	case !d.Gone && !d.Drained:
+	case !d.Gone && !d.Drained, d.Gone && d.Released:
 		return "waiting until its servers have left", wait
 	}
 	return "moving its member of the coordination service", "wait, and see jubatus cluster members"
