@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -151,7 +152,10 @@ func TestContainers(t *testing.T) {
 			t.Fatalf("after %d words: %s", word, out)
 		}
 	}
-	c.awaitModel(t)
+	poll.Until(t, "all servers are active, and at most their memory limit is reported", func() bool {
+		out, _ := c.command("podman", "exec", nodes[1], "jubatus", "model", "list").Output()
+		return regexp.MustCompile(`3/3 +(ready|\S+ has reached its memory limit)`).Match(out)
+	})
 	for _, name := range nodes {
 		if out := c.call(name, nil, "classify", `{"text": "lunch"}`); !strings.Contains(out, `"ham"`) {
 			t.Errorf("%s answers %s", name, out)

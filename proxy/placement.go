@@ -51,7 +51,7 @@ func (c *cluster) refresh(ctx context.Context, used *manifest.Placement, refuser
 	switch {
 	case err != nil:
 		c.p.log.Debug("the manifest is not known", "server", from.addr, "error", err)
-	case refuser != nil || known == nil || known.Stamp.Before(next.Stamp):
+	case refuser != nil || known == nil || supersedes(next, known):
 		c.adopt(known, next)
 	case known.Stamp == next.Stamp:
 		c.ahead = time.Time{}
@@ -61,6 +61,11 @@ func (c *cluster) refresh(ctx context.Context, used *manifest.Placement, refuser
 		c.p.log.Warn("the servers have an earlier manifest than this proxy, as after a restore; it follows them", "server", from.addr)
 		c.adopt(known, next)
 	}
+}
+
+// supersedes reports whether a placement is later than another. A new address of an owner changes only the revision.
+func supersedes(next, known *manifest.Placement) bool {
+	return known.Stamp.Before(next.Stamp) || known.Stamp == next.Stamp && known.Revision < next.Revision
 }
 
 // aheadLimit is longer than an active server takes to read a new manifest.

@@ -10,6 +10,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -35,7 +36,7 @@ func (r *run) withEtcd(f func(context.Context, *clientv3.Client) error) error {
 	return r.withCoordinator(func(c coord.Coordinator) error {
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
 		defer cancel()
-		return c.(*etcd.Client).Do(ctx, f)
+		return c.(fleet.Bounded).Coordinator.(*etcd.Client).Do(ctx, f)
 	})
 }
 
