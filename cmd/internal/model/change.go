@@ -8,6 +8,7 @@ import (
 	"os"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
@@ -29,6 +30,9 @@ func check(typ string, text []byte, file string) (*config.Value, error) {
 	return v, err
 }
 
+// registration is how long after the start of the coordination service its machines may need to register.
+const registration = 5 * time.Second
+
 // machines returns the record and the connected machines.
 func (r *run) machines() (wanted.Record, []wanted.Machine, error) {
 	record, err := wanted.Read(r.ctx, r.c)
@@ -36,6 +40,9 @@ func (r *run) machines() (wanted.Record, []wanted.Machine, error) {
 		return record, nil, err
 	}
 	all, err := wanted.Machines(r.ctx, r.c)
+	for end := time.Now().Add(registration); err == nil && len(all) == 0 && time.Now().Before(end); all, err = wanted.Machines(r.ctx, r.c) {
+		time.Sleep(registration / 50)
+	}
 	if err == nil && len(all) == 0 {
 		err = errors.New("no machine of this cluster runs \"jubatus up\" of this release; for other clusters, use jubaconfig and jubactl")
 	}

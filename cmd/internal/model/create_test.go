@@ -1,0 +1,22 @@
+package model
+
+import (
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+)
+
+// A command can reach the coordination service of a machine that is starting before that machine has registered.
+func TestCreateWaitsForTheFirstMachine(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		e := ledgertest.Engines[0]
+		s, created := &schedule{world: newWorld(t, e.Type)}, make(chan error)
+		config := s.file(e.Config)
+		go func() { created <- s.command(s.ctx, "model", "create", "main", "--type", e.Type, "--config", config) }()
+		time.Sleep(time.Second)
+		s.addHost()
+		s.check(<-created)
+	})
+}
