@@ -338,8 +338,10 @@ func (s *schedule) clients() (stop func()) {
 	return func() { cancel(); all.Wait() }
 }
 
-// settle waits until "jubatus cluster check" would find nothing.
+// settle waits until "jubatus cluster check" would find nothing, and the planner has had rounds without a change.
+// A model is also ready just before its servers begin to move to a new machine.
 func (s *schedule) settle() {
+	quiet := "" // the record a second ago, if all was ready then
 	for end := time.Now().Add(3 * time.Minute); ; time.Sleep(time.Second) {
 		r, err := wanted.Read(s.ctx, s.admin)
 		s.check(err)
@@ -347,8 +349,12 @@ func (s *schedule) settle() {
 		s.check(err)
 		i := slices.IndexFunc(all, func(o diagnosis.Observation) bool { return o.State() != diagnosis.Ready || o.Model.Fallback != nil })
 		_, err = s.call("main")("get_status") // which commands demand of gateways
-		if i < 0 && len(r.Leaving) == 0 && err == nil {
+		if i >= 0 || len(r.Leaving) > 0 || err != nil {
+			quiet = ""
+		} else if quiet == string(r.Text()) {
 			return
+		} else {
+			quiet = string(r.Text())
 		}
 		if time.Now().After(end) {
 			s.t.Fatalf("the cluster does not settle: %s\n%s", all[max(i, 0)].State(), r.Text())
