@@ -31,7 +31,7 @@ func TestArchitecture(t *testing.T) {
 			forbidden = func(other string) bool { return !within(other, "coord", "internal") }
 		case within(name, "rpc") && !within(name, "rpc/client", "rpc/python", "rpc/web"):
 			forbidden = func(other string) bool { return !within(other, "rpc", "internal") }
-		case !within(name, "cmd", "learner/embedded", "internal/backup", "internal/testkit") && slices.Contains(needed, "coord"):
+		case !within(name, "cmd", "learner/embedded", "internal/cluster/backup", "internal/testkit") && slices.Contains(needed, "coord"):
 			forbidden = func(other string) bool { return slices.Contains(engines, other) }
 		default:
 			continue

@@ -3,7 +3,7 @@ package learner
 import (
 	"slices"
 
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/owning"
 )
 

@@ -3,7 +3,7 @@ package learner
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
 func TestCollected(t *testing.T) {

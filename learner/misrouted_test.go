@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/manifest"
 )
 
 // grace is the maximum time to wait for pending calls when the proxy stops.

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // The options of "jubatus up" also apply to the servers of jubactl, and to adopted ones.

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/optional"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"

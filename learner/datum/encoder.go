@@ -1,7 +1,7 @@
 package datum
 
 import (
-	"github.com/jubatus/jubatus-go/internal/longid"
+	"github.com/jubatus/jubatus-go/internal/wire/longid"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/manifest"
-	calloutcome "github.com/jubatus/jubatus-go/internal/outcome"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	calloutcome "github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/member"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/jubatus/jubatus-go/internal/longid"
+	"github.com/jubatus/jubatus-go/internal/wire/longid"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

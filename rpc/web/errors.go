@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
-	"github.com/jubatus/jubatus-go/internal/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc"

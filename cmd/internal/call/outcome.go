@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/internal/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )

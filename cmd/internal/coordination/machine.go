@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 // Machine describes the part of this machine in the cluster that "jubatus up" runs.

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // settleTime is how long a server must have a problem before it is reported. Servers that start

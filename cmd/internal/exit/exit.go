@@ -4,7 +4,7 @@ package exit
 import (
 	"errors"
 
-	"github.com/jubatus/jubatus-go/internal/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

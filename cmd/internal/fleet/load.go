@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/backup"
-	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // RecordLoad makes an archive the source of the wanted models among some clusters, all or none, and returns

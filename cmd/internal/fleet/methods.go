@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
-	"github.com/jubatus/jubatus-go/internal/wanted"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

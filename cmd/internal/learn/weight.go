@@ -7,7 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/internal/declared"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
 // weightOf returns the name of a table's column of weights, or "": the one that the user has chosen, or that the

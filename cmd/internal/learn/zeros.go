@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/internal/declared"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 

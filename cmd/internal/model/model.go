@@ -23,8 +23,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/stream"
-	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 // Command returns the command.

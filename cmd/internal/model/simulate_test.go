@@ -25,11 +25,11 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/integration/race"
-	"github.com/jubatus/jubatus-go/internal/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/internal/wanted"
 )
 
 var schedules = flag.Uint64("schedules", 0, "how many schedules of commands to run; by default two for each engine")

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/connecting"
+	"github.com/jubatus/jubatus-go/internal/cluster/connecting"
+	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/daemon"
-	"github.com/jubatus/jubatus-go/internal/routes"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/visor"

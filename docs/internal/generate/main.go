@@ -9,7 +9,7 @@ import (
 	"os"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/internal/optional"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 

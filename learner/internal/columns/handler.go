@@ -1,7 +1,7 @@
 package columns
 
 import (
-	"github.com/jubatus/jubatus-go/internal/optional"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 )
 

@@ -6,7 +6,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
 var (

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/internal/manifest"
 )
 
 // Rank is how well a state directory suits a server.

@@ -3,7 +3,7 @@ package jsonwire
 import (
 	"strconv"
 
-	"github.com/jubatus/jubatus-go/internal/longid"
+	"github.com/jubatus/jubatus-go/internal/wire/longid"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

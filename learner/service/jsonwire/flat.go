@@ -4,7 +4,7 @@ import (
 	"strconv"
 	"unicode/utf8"
 
-	"github.com/jubatus/jubatus-go/internal/longid"
+	"github.com/jubatus/jubatus-go/internal/wire/longid"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
 // This file loads the sources that a machine has. While the manifest has a hold, no update is

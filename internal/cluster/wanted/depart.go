@@ -9,7 +9,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 )
 
 // This file removes machines. Their servers move first (place.go), then their members, and then their
