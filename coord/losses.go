@@ -6,6 +6,8 @@ import (
 	"slices"
 	"sync"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // lossMemory is how long a lost server is remembered.
@@ -17,8 +19,7 @@ const lossMemory = 10 * time.Minute
 type Losses struct {
 	c              Coordinator
 	actives, nodes string // paths
-	cancel         context.CancelFunc
-	wg             sync.WaitGroup
+	stop           func()
 
 	mu   sync.Mutex
 	lost map[Identity]time.Time
@@ -26,20 +27,13 @@ type Losses struct {
 
 // FollowLosses starts to follow a cluster. The caller must close the result.
 func FollowLosses(c Coordinator, typ, name string) *Losses {
-	ctx, cancel := context.WithCancel(context.Background())
-	l := &Losses{
-		c: c, actives: ActivesPath(typ, name), nodes: NodesPath(typ, name),
-		cancel: cancel, lost: make(map[Identity]time.Time),
-	}
-	l.wg.Go(func() { l.run(ctx) })
+	l := &Losses{c: c, actives: ActivesPath(typ, name), nodes: NodesPath(typ, name), lost: make(map[Identity]time.Time)}
+	l.stop = wait.Go(context.Background(), l.run)
 	return l
 }
 
 // Close stops following the cluster.
-func (l *Losses) Close() {
-	l.cancel()
-	l.wg.Wait()
-}
+func (l *Losses) Close() { l.stop() }
 
 // List returns when each server was lost. Those that have registered again are
 // missing.
@@ -70,10 +64,8 @@ func (l *Losses) run(ctx context.Context) {
 			}
 			before = now
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, changes) {
 			return
-		case <-changes:
 		}
 	}
 }

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 const (
@@ -107,7 +109,7 @@ func (p *Presence) Has(path string) bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	n := p.find(path)
-	return n != nil && n.wanted && closed(n.settled)
+	return n != nil && n.wanted && wait.Closed(n.settled)
 }
 
 // Add is like Keep, but waits until the node exists. If that fails, the node is
@@ -193,18 +195,9 @@ func (p *Presence) change(n *ownNode, wanted bool) <-chan struct{} {
 	return n.settled
 }
 
-func closed(c <-chan struct{}) bool {
-	select {
-	case <-c:
-		return true
-	default:
-		return false
-	}
-}
-
 // closeOnce closes a channel that may be closed already.
 func closeOnce(c chan struct{}) {
-	if !closed(c) {
+	if !wait.Closed(c) {
 		close(c)
 	}
 }
@@ -232,9 +225,4 @@ func (p *Presence) wait(ctx context.Context, settled <-chan struct{}, failed <-c
 }
 
 // notify makes run update the tree.
-func (p *Presence) notify() {
-	select {
-	case p.wake <- struct{}{}:
-	default:
-	}
-}
+func (p *Presence) notify() { wait.Wake(p.wake) }

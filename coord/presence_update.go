@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // run updates the tree whenever the session, a node, or the list of wanted nodes
@@ -216,7 +218,7 @@ func (p *Presence) watch(n *ownNode) {
 	ctx, n.unwatch = context.WithCancel(p.ctx)
 	changes := p.c.Watch(ctx, n.path)
 	p.wg.Go(func() {
-		onChange(ctx, changes, func() {
+		wait.Each(ctx, changes, func() {
 			n.changed.Store(true)
 			p.notify()
 		})

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // FetchNodes returns the processes that are registered in a directory now,
@@ -105,7 +107,7 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 		session: c.Session(),
 	}
 	// This notices outages during which nothing is read.
-	v.wg.Go(func() { onChange(ctx, c.SessionChanges(ctx), func() { v.grace(c.Session()) }) })
+	v.wg.Go(func() { wait.Each(ctx, c.SessionChanges(ctx), func() { v.grace(c.Session()) }) })
 	return v
 }
 
@@ -194,19 +196,7 @@ func (v *View) watchForMissing(dir string) {
 		return
 	}
 	changes := v.c.Watch(v.ctx, dir)
-	v.wg.Go(func() { onChange(v.ctx, changes, v.missing.forget) })
-}
-
-// onChange calls f for each notification until the context ends.
-func onChange(ctx context.Context, changes <-chan struct{}, f func()) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-changes:
-			f()
-		}
-	}
+	v.wg.Go(func() { wait.Each(v.ctx, changes, v.missing.forget) })
 }
 
 // fetch reads a directory. It uses what an old snapshot has of a ring.

@@ -27,10 +27,18 @@ func TestArchitecture(t *testing.T) {
 			forbidden = func(other string) bool {
 				return slices.Contains(engines, other) || within(other, "coord", "rpc") && other != "rpc/mpack"
 			}
+		case within(name, "internal/wire"):
+			forbidden = func(other string) bool { return !encodes(other) }
+		case within(name, "internal/cluster") && name != "internal/cluster/backup":
+			forbidden = func(other string) bool {
+				return !encodes(other) && !within(other, "internal/cluster", "learner/changes", "rpc/web/overview") && other != "coord"
+			}
+		case atBottom(name):
+			forbidden = func(other string) bool { return !atBottom(other) }
 		case within(name, "coord"):
-			forbidden = func(other string) bool { return !within(other, "coord", "internal") }
+			forbidden = func(other string) bool { return !within(other, "coord") && !atBottom(other) }
 		case within(name, "rpc") && !within(name, "rpc/client", "rpc/python", "rpc/web"):
-			forbidden = func(other string) bool { return !within(other, "rpc", "internal") }
+			forbidden = func(other string) bool { return !within(other, "rpc") && !atBottom(other) }
 		case !within(name, "cmd", "learner/embedded", "internal/cluster/backup", "internal/testkit") && slices.Contains(needed, "coord"):
 			forbidden = func(other string) bool { return slices.Contains(engines, other) }
 		default:
@@ -40,6 +48,17 @@ func TestArchitecture(t *testing.T) {
 			t.Errorf("%s must not depend on %s", name, needed[i])
 		}
 	}
+}
+
+// atBottom reports whether a package is one of the small ones that all others may use.
+func atBottom(name string) bool {
+	return within(name, "internal") && !within(name, "internal/wire", "internal/cluster", "internal/testkit")
+}
+
+// encodes reports whether a package is at the bottom, or defines calls or configurations.
+func encodes(name string) bool {
+	return atBottom(name) || within(name, "internal/wire") ||
+		slices.Contains([]string{"rpc", "rpc/internal/sock", "rpc/mpack", "learner/service", "learner/config"}, name)
 }
 
 // The packages in learner import each other only as the table of groups in

@@ -10,7 +10,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -131,8 +130,9 @@ func TestContainers(t *testing.T) {
 	c.awaitModel(t)
 	poll.Until(t, "every example is there", func() bool { return c.call(nodes[2], nil, "get_labels") == `{"ham":100,"spam":100}`+"\n" })
 
-	// A MIX makes the model look larger for a moment, so it is only full after several refusals.
-	for word, refusals := 0, 0; refusals < 5; {
+	// The model drops twice as many features as fit, and refuses nothing.
+	dropped := regexp.MustCompile(`"dropped_features":"[1-9]\d{5}`)
+	for word := 0; !dropped.MatchString(c.call(nodes[1], nil, "get_status")); {
 		var lines strings.Builder
 		for range 100 {
 			lines.WriteString(`[[["spam", {"text": "`)
@@ -143,19 +143,11 @@ func TestContainers(t *testing.T) {
 			lines.WriteString(`"}]]]` + "\n")
 		}
 		out := c.call(nodes[0], strings.NewReader(lines.String()), "train", "-")
-		switch {
-		case word < 5_000_000 && strings.Contains(out, "max_model"):
-			refusals++
-			t.Logf("after %d words, %d of 100 calls are learned", word, strings.Count("\n"+strings.ReplaceAll(out, "\n", "\n\n"), "\n1\n"))
-			time.Sleep(time.Second)
-		case word >= 5_000_000 || out != strings.Repeat("1\n", 100):
-			t.Fatalf("after %d words: %s", word, out)
+		if word >= 5_000_000 || out != strings.Repeat("1\n", 100) {
+			t.Fatalf("after %d words, apart from the answers 1:\n%s", word, regexp.MustCompile(`(?m)^1\n`).ReplaceAllString(out, ""))
 		}
 	}
-	poll.Until(t, "all servers are active, and at most their memory limit is reported", func() bool {
-		out, _ := c.command("podman", "exec", nodes[1], "jubatus", "model", "list").Output()
-		return regexp.MustCompile(`3/3 +(ready|\S+ has reached its memory limit)`).Match(out)
-	})
+	c.awaitModel(t)
 	for _, name := range nodes {
 		if out := c.call(name, nil, "classify", `{"text": "lunch"}`); !strings.Contains(out, `"ham"`) {
 			t.Errorf("%s answers %s", name, out)

@@ -45,11 +45,12 @@ func (x *everyEngine) call(l *ledgertest.Ledger) ledgertest.Call {
 func (x *everyEngine) run() (stop func()) {
 	ctx, cancel := context.WithCancel(x.t.Context())
 	var clients sync.WaitGroup
-	for _, l := range x.ledgers {
+	failures := make([][]error, len(x.ledgers))
+	for i, l := range x.ledgers {
 		clients.Go(func() {
 			for ; ctx.Err() == nil; time.Sleep(150 * time.Millisecond) {
 				if err := l.Update(x.call(l)); err != nil {
-					x.t.Logf("%s: %v", l.Type, err)
+					failures[i] = append(failures[i], err)
 				}
 				to := rand.N(l.Visible() + 1)
 				if wrong, _ := l.Wrong(x.call(l), max(to-4, 0), to); len(wrong) > 0 {
@@ -60,7 +61,12 @@ func (x *everyEngine) run() (stop func()) {
 		})
 	}
 	stop = sync.OnceFunc(func() { cancel(); clients.Wait() })
-	x.t.Cleanup(stop)
+	x.t.Cleanup(func() { // after the reason why the test has failed
+		stop()
+		for i, errs := range failures {
+			x.t.Logf("%s: %d updates have failed: %v", x.ledgers[i].Type, len(errs), errs)
+		}
+	})
 	return stop
 }
 

@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"sync"
@@ -64,7 +65,7 @@ func ownNetwork(t testing.TB) bool {
 			t.Error(err)
 		}
 	case err != nil:
-		t.Errorf("%v\n%s", err, out)
+		t.Errorf("%v\n%s", err, regexp.MustCompile(`(?m)^=== .*\n`).ReplaceAll(out, nil)) // the reason comes first
 	case strings.Contains(string(out), "--- SKIP"):
 		t.Skip(string(out))
 	default:

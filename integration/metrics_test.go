@@ -52,6 +52,7 @@ func startMonitored(t *testing.T) *monitored {
 	m.cluster.servers[0].post(t, "/v1/save", `"monitored"`)
 	certificates := certtest.New(t).Issue(t, "standalone", cert.Node)
 	for _, s := range []struct{ engine, config, path, body string }{
+		{"classifier", "adaptive.json", "/v1/train", `[["a", {"x": 1}], ["b", {"x": 2}]]`},
 		{"regression", "pa.json", "/v1/train", `[[1, {"x": 1}], [2, {"x": 2}]]`},
 		{"bandit", "epsilon_greedy.json", "/v1/register_arm", `"arm"`},
 		{"bandit", "epsilon_greedy.json", "/v1/register_reward", `["player", "arm", 1]`},

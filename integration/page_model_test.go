@@ -53,6 +53,10 @@ func TestPageShowsTheModel(t *testing.T) {
 	for i := range 300 {
 		readings = append(readings, map[string]any{"cpu": 20 + i*7%11, "host": "<i>web1</i>"})
 	}
+	var visits [][]any
+	for i := range 90 {
+		visits = append(visits, []any{"", map[string]any{"at": fmt.Sprintf("2024-0%d-01 00:00", 1+i%3*4), "plan": fmt.Sprint("p", i%3)}})
+	}
 	for name, test := range map[string]struct {
 		server *server
 		says   []string
@@ -63,6 +67,8 @@ func TestPageShowsTheModel(t *testing.T) {
 			[]string{"(RMSE)", "on 300 rows, each answered before it was learned", "The mean is off by 32.8."}},
 		"clusters": {learnedServer(t, "clustering", "--ignore", "noise"),
 			[]string{"3 clusters", "width: 0 to 90", "<i>height</i>: 0 to 38", "33 % of the points"}},
+		"times": {taughtServer(t, "clustering", []any{"push", visits}),
+			[]string{"3 clusters", "at: 2024-01-01 00:00 to 2024-09-01 00:00", "at: 2024-05-01 00:00, plan: p1"}},
 		"no-clusters": {taughtServer(t, "clustering"), []string{"No clusters yet"}},
 		"anomalies": {taughtServer(t, "anomaly", []any{"add_bulk", readings}, []any{"add", map[string]any{"cpu": 95, "host": "<i>web1</i>"}}),
 			[]string{"Latest anomalies", "Scores from 3 are anomalies", "host: <i>web1</i>, cpu: 95", "id 300"}},

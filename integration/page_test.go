@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"cmp"
 	"encoding/json"
 	"os"
 	"path/filepath"
@@ -86,8 +87,8 @@ func TestPageKnowsTheModel(t *testing.T) {
 	t.Parallel()
 	browser := browse(t)
 	var readings []any
-	for i := range 200 {
-		readings = append(readings, map[string]any{"load": 20 + i*7%11, "host": "web1", "day": "2024-05-01"})
+	for i := range 200 { // the middle of their range is unusual
+		readings = append(readings, map[string]any{"load": cmp.Or(map[int]int{50: 1000}[i], 20+i*7%11), "host": "web1", "day": "2024-05-01"})
 	}
 	for _, test := range []struct {
 		typ, method string
@@ -96,7 +97,7 @@ func TestPageKnowsTheModel(t *testing.T) {
 		says        []string
 		unknown     string // after the first field was renamed
 	}{
-		{"anomaly", "add_bulk", readings, "day=2024-05-01 host=web1 load=25", []string{"This is like the others", "3: one in a thousand"}, "Outlier score"},
+		{"anomaly", "add_bulk", readings, "day=2024-05-01 host=web1 load=27", []string{"This is like the others", "3: one in a thousand"}, "Outlier score"},
 		{"recommender", "update_row", []any{"ann", map[string]any{"alien": 5, "dune": 4}}, "alien=1", []string{"Recommended dune"}, "No user has these items"},
 	} {
 		config, _ := docs.Starter(test.typ)

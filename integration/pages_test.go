@@ -1,7 +1,9 @@
 package integration
 
 import (
+	"cmp"
 	"context"
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -30,7 +32,7 @@ func TestEnginePages(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s := session{bin: linked(t)}
+			s := session{bin: linked(t), dir: besideDocs(t)}
 			s.play(t, string(text))
 		})
 	}
@@ -65,15 +67,28 @@ func linked(t *testing.T) string {
 	return dir
 }
 
+// besideDocs returns a new folder that has the documentation, like the repository.
+func besideDocs(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	docs, err := filepath.Abs("../docs")
+	if err = errors.Join(err, os.Symlink(docs, filepath.Join(dir, "docs"))); err != nil {
+		t.Fatal(err)
+	}
+	return dir
+}
+
 // session is the shell in which the commands of a page are typed.
 type session struct {
 	bin    string // the folder of the programs
+	dir    string // the working directory; empty for the repository
 	server *server
 }
 
 var (
 	consoles = regexp.MustCompile("(?s)```console\n(.*?)```")
 	starting = regexp.MustCompile(`^(juba\w+) (.*?) --listen_addr 127\.0\.0\.1 --daemon$`)
+	serving  = regexp.MustCompile(`^jubatus serve (.*?) --daemon > /dev/null$`)
 )
 
 // play runs every command on a page and compares its output.
@@ -107,7 +122,15 @@ func (s *session) enter(t *testing.T, command string) string {
 		s.server = &server{addr: porttest.Addr(t), dir: t.TempDir()}
 		_, port, _ := strings.Cut(s.server.addr, ":")
 		args := append(strings.Fields(m[2]), "--listen_addr", "127.0.0.1", "--rpc-port", port, "--datadir", s.server.dir)
-		s.server.process = launchIn(t, "..", m[1], args...)
+		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), m[1], args...)
+		s.server.await(t)
+		return ""
+	}
+	if m := serving.FindStringSubmatch(command); m != nil {
+		s.server = &server{addr: porttest.Addr(t), dir: t.TempDir()}
+		_, port, _ := strings.Cut(s.server.addr, ":")
+		args := append(strings.Fields("serve "+m[1]), "--port", port, "--state", s.server.dir)
+		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), "jubatus", args...)
 		s.server.await(t)
 		return ""
 	}
@@ -117,7 +140,7 @@ func (s *session) enter(t *testing.T, command string) string {
 	ctx, cancel := context.WithTimeout(t.Context(), timeout)
 	defer cancel()
 	shell := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", command)
-	shell.Dir = ".."
+	shell.Dir = cmp.Or(s.dir, "..")
 	shell.Env = append(os.Environ(), "PATH="+s.bin+":"+os.Getenv("PATH"), "CURL_HOME="+s.bin)
 	out, err := shell.CombinedOutput()
 	if err != nil {

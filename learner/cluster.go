@@ -38,7 +38,7 @@ type cluster struct {
 	pool     *rpc.Pool // for the engine's calls to other nodes
 
 	mixer        mix.Mixer                    // set by attach
-	epochs       member.Mixer                 // the mixer; nil unless the cluster can have a manifest
+	membership   *member.Server               // nil before attach
 	stopHandover func()                       // set when the handover starts
 	losses       atomic.Pointer[coord.Losses] // set by register
 
@@ -143,7 +143,7 @@ func (c *cluster) config(ctx context.Context, own string) (text, path string, er
 func (c *cluster) attach(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
-		Find: n.findModel, Unpack: n.unpack,
+		Find: n.files.find, Unpack: n.unpack, Protocol: member.Unmanaged{},
 	}
 	if c.entersRingLate() {
 		server.Ring = c.ringEntries()
@@ -158,9 +158,7 @@ func (c *cluster) attach(n *Node) (err error) {
 		Ready: n.mayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})
-	if err == nil && c.member.Epochs {
-		c.epochs = c.mixer.(member.Mixer)
-	}
+	c.membership = server
 	return err
 }
 
@@ -264,8 +262,6 @@ func (c *cluster) shutdown(leave bool, size int64) {
 	}
 	close(c.stopped)
 	c.watching.Wait()
-	ended, cancel := context.WithCancel(context.Background())
-	cancel()
 	c.presence.Close(ended)
 	c.pool.Close()
 	if l := c.losses.Load(); l != nil {
@@ -284,7 +280,7 @@ const slowestHandover = 256 << 10
 // last MIX. Leaving may take the longer the larger the model is.
 func (c *cluster) drain(leave bool, size int64) {
 	limit := c.DrainTimeout
-	if leave && c.epochs != nil {
+	if leave && c.member.Epochs {
 		limit += time.Duration(size/slowestHandover) * time.Second
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -304,8 +300,8 @@ func (c *cluster) drain(leave bool, size int64) {
 		c.handOver(ctx)
 		return
 	}
-	if c.mixer.Drain(ctx); leave && c.epochs != nil && c.handover == nil {
-		c.epochs.Leave(ctx, nil)
+	if c.mixer.Drain(ctx); leave && c.handover == nil {
+		c.membership.Protocol.Leave(ctx, nil)
 	}
 }
 
@@ -315,7 +311,7 @@ func (c *cluster) handOver(ctx context.Context) {
 	if c.mixer.Drain(ctx); obstacle == nil {
 		obstacle = c.handover.AwaitReceipts(ctx)
 	}
-	c.epochs.Leave(ctx, obstacle)
+	c.membership.Protocol.Leave(ctx, obstacle)
 	c.handover.ForgetIfDiskless(ctx)
 }
 

@@ -57,7 +57,7 @@ func TestTree(t *testing.T) {
 			t.Errorf("%s = %q, want %q", key, s[key], want)
 		}
 	}
-	if len(s) != 64 {
+	if len(s) != 67 {
 		t.Errorf("%d keys: %v", len(s), s)
 	}
 	a.stop(t)
@@ -480,5 +480,21 @@ func supersede(t *testing.T) {
 		if took := time.Since(began); !strings.HasPrefix(fmt.Sprint(err), "this server is not ready") || took != test.wait {
 			t.Errorf("train fails after %v with %v, want a refusal after %v", took, err, test.wait)
 		}
+	}
+}
+
+// get_status has the age of an update until a MIX has shared it.
+func TestUnsharedAge(t *testing.T) {
+	service := newService(t, perceptron)
+	a, b := startMember(t, service), startMember(t, service)
+	a.mix(t)
+	a.train(t, "x", "k", 1)
+	poll.Until(t, "the update ages", func() bool { return a.status(t)["unshared_age"] > "0.000" })
+	if got := b.status(t)["unshared_age"]; got != "0.000" {
+		t.Errorf("a server without updates reports %q", got)
+	}
+	b.mix(t)
+	if got := a.status(t)["unshared_age"]; got != "0.000" {
+		t.Errorf("after a MIX, the server reports %q", got)
 	}
 }

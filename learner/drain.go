@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 )
 
@@ -53,12 +54,7 @@ func (d *drain) awaitQuiet(ctx context.Context) {
 	defer tick.Stop()
 	d.counting.Store(true)
 	calls, since := d.calls.Load(), time.Now()
-	for time.Since(since) < quietPeriod {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for time.Since(since) < quietPeriod && wait.For(ctx, tick.C) {
 		if now := d.calls.Load(); now != calls {
 			calls, since = now, time.Now()
 		}
@@ -69,11 +65,7 @@ func (d *drain) awaitQuiet(ctx context.Context) {
 func (d *drain) awaitUpdates(ctx context.Context) {
 	tick := time.NewTicker(time.Millisecond)
 	defer tick.Stop()
-	for d.updates.Load() > 0 {
-		select {
-		case <-ctx.Done():
-			return
-		case <-tick.C:
-		}
+	for d.updates.Load() > 0 && ctx.Err() == nil {
+		<-tick.C
 	}
 }

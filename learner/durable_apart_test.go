@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -123,4 +124,30 @@ func TestCheckpointsOfLargeModels(t *testing.T) {
 	if got := strings.Count(s.log.String(), "there is no other process"); got == 0 {
 		t.Errorf("no warning:\n%s", &s.log)
 	}
+}
+
+// A large model that consists of arrays is copied: no other process replays its journal.
+func TestCheckpointsCopyArrays(t *testing.T) {
+	need.Long(t)
+	const config = `{"edition":3,"method":"adaptive"}`
+	state := filepath.Join(t.TempDir(), "state")
+	s := serve(t, "classifier", config, state, begin, func(o *learner.Options) {
+		o.Now, o.CheckpointPeriod = time.Now, 20*time.Millisecond
+		o.Checkpoint = func(context.Context, string, string) error {
+			t.Error("another process is asked to replay the journal")
+			return errors.New("there is no other process")
+		}
+	})
+	// Only a checkpoint after a large one can be left to another process.
+	words, large := 0, map[string]bool{}
+	poll.Until(t, "there are two large checkpoints", func() bool {
+		words = s.learnWords(t, words, 10)
+		for _, path := range goldentest.Glob(t, filepath.Join(state, "checkpoint-*.jubatus")) {
+			if info, err := os.Stat(path); err == nil && info.Size() > 5<<20 {
+				large[path] = true
+			}
+		}
+		return len(large) >= 2
+	})
+	s.stop(t)
 }

@@ -39,6 +39,8 @@ func BenchmarkState(b *testing.B) {
 		stat = `{"window_size":128}`
 	)
 	push := mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 3), ""), "key"), 1)
+	d := datum.Datum{Strings: []datum.Pair{{Key: []byte("text"), Value: []byte("a ticket of some ten words, which waits for days")}}}
+	predict := d.Append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""))
 	for _, kind := range []struct {
 		name, typ, config, method string
 		params                    []byte
@@ -47,6 +49,8 @@ func BenchmarkState(b *testing.B) {
 		{"single", "classifier", classifier, "train", examples(1), 1},
 		{"pipelined", "classifier", classifier, "train", examples(1), 100},
 		{"bulk", "classifier", classifier, "train", examples(1000), 2},
+		{"predict", "classifier", `{"edition":3,"method":"adaptive"}`, "predict", predict, 1},
+		{"predictpipelined", "classifier", `{"edition":3,"method":"adaptive"}`, "predict", predict, 100},
 		{"short", "stat", stat, "push", push, 1},
 		{"shortpipelined", "stat", stat, "push", push, 100},
 	} {
@@ -57,6 +61,11 @@ func BenchmarkState(b *testing.B) {
 					state = filepath.Join(b.TempDir(), "state")
 				}
 				s := serve(b, kind.typ, kind.config, state, begin, func(o *learner.Options) { o.Sync, o.Now = sync, time.Now })
+				if kind.method == "predict" {
+					if _, err := s.client.Call(b.Context(), "train", examples(100)); err != nil {
+						b.Fatal(err)
+					}
+				}
 				calls := make([]*rpc.Pending, kind.inFlight)
 				b.ResetTimer()
 				for i := range b.N + len(calls) {

@@ -8,38 +8,34 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"sync"
+	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
+// modelFiles are the files that the method save writes, and load reads.
+type modelFiles struct {
+	saves.Saver
+	opts          *Options
+	loading       waitlock.Mutex // one load at a time, so that at most two models are in memory
+	saved, loaded atomic.Pointer[event]
+}
+
 // event is the last time that a model file was saved, or loaded.
 type event struct {
-	mu   sync.Mutex
-	at   int64 // Unix seconds, 0 if never
-	path string
-	id   string // in the file
+	at       int64  // Unix seconds
+	path, id string // id is the one in the file
 }
 
-func (e *event) set(at int64, path, id string) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	e.at, e.path, e.id = at, path, id
-}
-
-func (e *event) get() (at int64, path, id string) {
-	e.mu.Lock()
-	defer e.mu.Unlock()
-	return e.at, e.path, e.id
-}
-
-// modelPath returns the path of the model file with an id.
-func (n *Node) modelPath(id string) (string, error) {
+// path returns the path of the model file with an id.
+func (m *modelFiles) path(id string) (string, error) {
 	if id == "" {
 		return "", &modelfile.Error{Text: "empty id is not allowed"}
 	}
@@ -48,28 +44,28 @@ func (n *Node) modelPath(id string) (string, error) {
 			return "", &modelfile.Error{Text: "model ID contains invalid character"}
 		}
 	}
-	return n.saver.Prefix + id + ".jubatus", nil
+	return m.Prefix + id + ".jubatus", nil
 }
 
-// findModel returns the path of the model file with an id. If this node has none, but one other
+// find returns the path of the model file with an id. If this node has none, but one other
 // node has, that is it: the node may have had another address when it saved the model.
-func (n *Node) findModel(id string) (string, error) {
-	own, err := n.modelPath(id)
+func (m *modelFiles) find(id string) (string, error) {
+	own, err := m.path(id)
 	if err != nil {
 		return "", err
 	}
 	if _, err := os.Stat(own); !errors.Is(err, fs.ErrNotExist) {
 		return own, nil
 	}
-	entries, err := os.ReadDir(n.opts.DataDir)
+	entries, err := os.ReadDir(m.opts.DataDir)
 	if err != nil {
 		return own, nil //nolint:nilerr // reading the file fails, too
 	}
 	var others []string
 	for _, e := range entries {
-		node, ok := strings.CutSuffix(e.Name(), "_"+n.opts.Type+"_"+id+".jubatus")
+		node, ok := strings.CutSuffix(e.Name(), "_"+m.opts.Type+"_"+id+".jubatus")
 		if saved, err := coord.ParseIdentity(node); ok && err == nil && saved.String() == node {
-			others = append(others, filepath.Join(n.opts.DataDir, e.Name()))
+			others = append(others, filepath.Join(m.opts.DataDir, e.Name()))
 		}
 	}
 	switch len(others) {
@@ -89,21 +85,18 @@ func (n *Node) save(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	path, err := n.modelPath(id)
+	path, err := n.files.path(id)
 	if err != nil {
 		return err
 	}
 	n.log.Info("starting save to " + path)
-	now := n.opts.Now().Unix()
-	system := modelfile.System{Time: now, Type: n.opts.Type, ID: id, Config: n.configText}
-	if err := n.saver.Save(c.Context, path, system); err != nil {
+	system := modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.configText}
+	if err := n.files.Save(c.Context, path, system); err != nil {
 		return err
 	}
-	n.saved.set(now, path, id)
+	n.files.saved.Store(&event{system.Time, path, id})
 	n.log.Info("saved to " + path)
-	c.Out = mpack.AppendMapHeader(c.Out, 1)
-	c.Out = mpack.AppendRaw(c.Out, n.opts.id())
-	c.Out = mpack.AppendRaw(c.Out, path)
+	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.id()), path)
 	return nil
 }
 
@@ -114,13 +107,7 @@ func (n *Node) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	alone := func() error { return n.loadSaved(id) }
-	if epochs := n.epochs(); epochs != nil {
-		err = epochs.LoadSaved(c.Context, id, alone)
-	} else {
-		err = alone()
-	}
-	if err == nil {
+	if err = n.protocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(id) }); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err
@@ -128,13 +115,12 @@ func (n *Node) load(c *engine.Call) error {
 
 // loadSaved loads a saved model without a manifest.
 func (n *Node) loadSaved(id string) error {
-	path, err := n.findModel(id)
+	path, err := n.files.find(id)
 	if err != nil {
 		return err
 	}
-	// Keep at most two models in memory.
-	n.loading.Lock()
-	defer n.loading.Unlock()
+	n.files.loading.Lock()
+	defer n.files.loading.Unlock()
 	n.log.Info("starting load from " + path)
 	f, err := modelfile.Read(path)
 	if err != nil {
@@ -148,8 +134,8 @@ func (n *Node) loadBackup(file []byte, replaced func(before changes.Model) chang
 	if err := n.journal.Ready(); err != nil {
 		return err
 	}
-	n.loading.Lock()
-	defer n.loading.Unlock()
+	n.files.loading.Lock()
+	defer n.files.loading.Unlock()
 	f, err := modelfile.Parse(file)
 	if err == nil {
 		err = n.adopt(f, "a backup", replaced)
@@ -181,10 +167,6 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	if err != nil {
 		return nil, err
 	}
-	return n.unpackChecked(f, path)
-}
-
-func (n *Node) unpackChecked(f *modelfile.File, path string) (commit func(), err error) {
 	r, err := f.Model()
 	if err != nil {
 		return nil, err
@@ -198,7 +180,7 @@ func (n *Node) unpackChecked(f *modelfile.File, path string) (commit func(), err
 		if replace(); notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
-		n.loaded.set(n.opts.Now().Unix(), path, f.System.ID)
+		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, f.System.ID})
 		n.log.Info("loaded from " + path)
 	}, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"runtime"
+	"runtime/debug"
 	"runtime/metrics"
 	"sync/atomic"
 	"time"
@@ -18,19 +19,22 @@ import (
 //
 // In a cluster, the next MIX adds what all nodes have learned. So each node uses only its part of
 // the room that the last MIX has left.
+//
+// A model that bounds itself is only measured, and says itself when it cannot grow.
 type growth struct {
 	max       int64        // bytes
 	temporary func() int64 // bytes on the heap that do not belong to the model
 	loading   func() bool  // whether there may be a second model on the heap
 	sharing   func() sharing
 
-	full   atomic.Bool
-	ahead  atomic.Bool  // the node has used its part of the room until the next MIX
-	size   atomic.Int64 // of the model after the last garbage collection
-	shrunk atomic.Bool  // a client has deleted or replaced data since last
-	last   collection
-	rounds uint64 // of MIX at the last check
-	mixed  int64  // size of the model when the other nodes had all of it last
+	overflow atomic.Pointer[func() error] // set if the model bounds itself
+	refusal  atomic.Pointer[error]        // why the model is full, if it is
+	ahead    atomic.Bool                  // the node has used its part of the room until the next MIX
+	size     atomic.Int64                 // of the model after the last garbage collection
+	shrunk   atomic.Bool                  // a client has deleted or replaced data since last
+	last     collection
+	rounds   uint64 // of MIX at the last check
+	mixed    int64  // size of the model when the other nodes had all of it last
 }
 
 // sharing is the state of MIX. It is zero for a standalone node.
@@ -72,9 +76,8 @@ func (g *growth) start() (stop func()) {
 	if g.max <= 0 {
 		return func() {}
 	}
-	end, ended := make(chan struct{}), make(chan struct{})
+	end := make(chan struct{})
 	go func() {
-		defer close(ended)
 		tick := time.NewTicker(growthPeriod)
 		defer tick.Stop()
 		for before := int64(0); ; {
@@ -91,10 +94,7 @@ func (g *growth) start() (stop func()) {
 			}
 		}
 	}()
-	return func() {
-		close(end)
-		<-ended
-	}
+	return func() { end <- struct{}{} } // received between checks
 }
 
 // period returns the time until the next check, if the heap has changed by some bytes since the last.
@@ -108,6 +108,10 @@ func (g *growth) period(change int64) time.Duration {
 // check measures the model, if necessary after a garbage collection.
 func (g *growth) check(read func() heap, collect func(), s sharing) {
 	h := read()
+	if overflow := g.overflow.Load(); overflow != nil {
+		g.report(h.live, (*overflow)())
+		return
+	}
 	mixed := s.rounds != g.rounds
 	if g.rounds = s.rounds; mixed && g.ahead.Load() {
 		g.shrunk.Store(true)
@@ -119,12 +123,29 @@ func (g *growth) check(read func() heap, collect func(), s sharing) {
 		h = read()
 		g.last = collection{ended: time.Now(), took: time.Since(began), left: h.all}
 	}
-	g.size.Store(h.live)
-	g.full.Store(h.live >= g.max)
+	var full error
+	if h.live >= g.max {
+		full = fmt.Errorf("the model has %d MB, and may have %d (--max_model): data must be deleted before it can learn more", h.live>>20, g.max>>20)
+	}
+	g.report(h.live, full)
 	if mixed || !s.unshared {
 		g.mixed = h.live
 	}
 	g.ahead.Store(g.expected(h.live, s) >= g.max)
+}
+
+// report sets the size of the model, and why it is full, or nil.
+func (g *growth) report(size int64, full error) {
+	g.size.Store(size)
+	g.refusal.Store(&full)
+}
+
+// full returns why the model is full, or nil.
+func (g *growth) full() error {
+	if err := g.refusal.Load(); err != nil {
+		return *err
+	}
+	return nil
 }
 
 // expected returns the size of the model after the next MIX, if each peer adds as much as this node.
@@ -151,20 +172,33 @@ func (g *growth) heap() heap {
 
 // refuse returns an error if the model must not grow.
 func (g *growth) refuse() error {
-	switch {
-	case g.full.Load():
-		return fmt.Errorf("the model has %d MB, and may have %d (--max_model): data must be deleted before it can learn more",
-			g.size.Load()>>20, g.max>>20)
-	case g.ahead.Load():
-		return refusedError(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
-			service.NotReady, g.size.Load()>>20, g.max>>20))
+	if err := g.full(); err != nil || !g.ahead.Load() {
+		return err
 	}
-	return nil
+	return refusedError(fmt.Sprintf("%s: it learns again after the next MIX, which could enlarge its model from %d MB to more than %d (--max_model)",
+		service.NotReady, g.size.Load()>>20, g.max>>20))
+}
+
+// bound passes the limit to an engine that can stay within it by itself.
+func (n *Node) bound() {
+	e, ok := n.engine.(interface {
+		Bound(bytes uint64) (overflow func() error)
+	})
+	if !ok || n.growth.max <= 0 {
+		return
+	}
+	// The model stays at its limit forever, so checkpoints must fit beside it.
+	overflow := e.Bound(uint64(min(n.growth.max, debug.SetMemoryLimit(-1)/2)))
+	n.growth.overflow.Store(new(func() error {
+		n.model.RLock()
+		defer n.model.RUnlock()
+		return overflow()
+	}))
 }
 
 // temporary returns the number of bytes on the heap that will be released soon.
 func (n *Node) temporary() int64 {
-	copies := n.saver.Copies.Size() + n.journal.Copies()
+	copies := n.files.Copies.Size() + n.journal.Copies()
 	if n.cluster != nil {
 		copies += n.cluster.mixer.Stats().Copies
 	}
@@ -186,12 +220,9 @@ func (n *Node) sharing() sharing {
 
 // replacing reports whether another model is being loaded.
 func (n *Node) replacing() bool {
-	if n.cluster != nil && !n.cluster.mixer.Active() {
+	if n.cluster != nil && !n.cluster.mixer.Active() || !n.files.loading.TryLock() {
 		return true
 	}
-	if !n.loading.TryLock() {
-		return true
-	}
-	n.loading.Unlock()
+	n.files.loading.Unlock()
 	return false
 }

@@ -85,12 +85,12 @@ func (n *Node) bindMethods() error {
 	return nil
 }
 
-// epochs returns the mixer if it can begin epochs, or nil.
-func (n *Node) epochs() member.Mixer {
+// protocol returns how the node takes part in changes of its whole cluster.
+func (n *Node) protocol() member.Protocol {
 	if n.cluster == nil {
-		return nil
+		return member.Unmanaged{}
 	}
-	return n.cluster.epochs
+	return n.cluster.membership.Protocol
 }
 
 // clearCluster returns the handler of the method clear. It begins an epoch if the cluster has a
@@ -100,15 +100,14 @@ func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked.Lock, unlocked.Counts = service.None, false
 	envelope := n.handler(&unlocked, func(*engine.Call) error { return nil })
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		epochs := n.epochs()
-		if epochs == nil {
+		if n.cluster == nil || !n.cluster.member.Epochs {
 			return alone(ctx, req, out)
 		}
 		if _, err := envelope(ctx, req, out); err != nil {
 			return nil, err
 		}
 		var result []byte
-		err := epochs.Clear(ctx, func() (err error) {
+		err := n.protocol().Clear(ctx, func() (err error) {
 			result, err = alone(ctx, req, out)
 			return err
 		})
@@ -127,7 +126,7 @@ func (n *Node) broadcast(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
 	commit := n.handler(&unlocked, func(c *engine.Call) error {
-		result, err := n.cluster.epochs.Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
+		result, err := n.protocol().Broadcast(c.Context, engine.Change{Method: m.Name, N: c.N, Args: bytes.Clone(c.Args.Rest())})
 		if errors.Is(err, member.ErrNotBroadcast) {
 			return refusedError(service.NotReady + ": " + err.Error())
 		}

@@ -199,7 +199,8 @@ func (r *running) waitActive(t testing.TB, service *coordtest.Fake) {
 	defer look.Close()
 	poll.Until(t, r.opts.id()+" is active and current", func() bool {
 		_, err := look.Get(t.Context(), coord.ActivePath(r.opts.Type, r.opts.Name, r.cluster.self))
-		return err == nil && r.status(t)["linear_mixer.is_obsolete"] == "0"
+		// The entry exists before the node has received the answer that says so.
+		return err == nil && r.status(t)["linear_mixer.is_obsolete"] == "0" && r.cluster.mixer.Active()
 	})
 	// Its first MIX could include some of the next updates.
 	poll.Until(t, r.opts.id()+" has mixed", func() bool { return r.log.count(".... mix done") > 0 })

@@ -34,8 +34,7 @@ func (n *Node) Open(configuration string) error {
 
 // detailed adds to an error the details that are otherwise only logged.
 func detailed(err error) error {
-	var c *config.Error
-	if errors.As(err, &c) && len(c.Messages) > 0 {
+	if c, ok := errors.AsType[*config.Error](err); ok && len(c.Messages) > 0 {
 		return fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))
 	}
 	return modelfile.Detailed(err)

@@ -20,7 +20,7 @@ var (
 	modelMemory = metrics.Gauge("jubatus_model_memory_bytes",
 		"Memory of the model, as of the last garbage collection.")
 	modelMemoryLimit = metrics.Gauge("jubatus_model_memory_limit_bytes",
-		"Size of the model above which it learns no more (--max_model).")
+		"Size at which the model drops features, or else learns no more (--max_model).")
 	modelSaved = metrics.Gauge("jubatus_model_saved_timestamp_seconds",
 		"Time when the model was last saved.")
 
@@ -38,6 +38,8 @@ var (
 		"Servers that were missing in rounds that this server has led, each counted once a round.")
 	unshared = metrics.Gauge("jubatus_mix_unshared_examples",
 		"Examples learned since the last MIX, which the other servers have not received yet.")
+	mixDelay = metrics.Gauge("jubatus_mix_unshared_age_seconds",
+		"Age of the oldest update that the server has not shared yet; 0 if there is none.")
 )
 
 // modelSizes are the keys of Status that say how large a model is. Those with the
@@ -48,6 +50,11 @@ var modelSizes = []struct {
 }{
 	{"num_classes", modelLabels},
 	{"num_features", modelFeatures},
+	{"dropped_features", droppedFeatures},
+	{"dropped_values", droppedValues},
+	{"predictions_waiting", predictionsWaiting},
+	{"predictions_expired", predictionsExpired},
+	{"predictions_displaced", predictionsDisplaced},
 	{"num_rows", modelRows},
 	{"data", modelRows},          // nearest_neighbor
 	{"num_id", modelRows},        // anomaly, light_lof
@@ -63,6 +70,13 @@ var (
 	modelRows     = metrics.Gauge("jubatus_model_rows", "Rows in the model.")
 	modelNodes    = metrics.Gauge("jubatus_model_nodes", "Nodes of the graph on this server.")
 	modelEdges    = metrics.Gauge("jubatus_model_edges", "Edges of the graph on this server.")
+
+	droppedFeatures = metrics.Counter("jubatus_model_dropped_features_total", "Features that the model has evicted to stay within --max_model.")
+	droppedValues   = metrics.Counter("jubatus_model_dropped_values_total", "New values that a large model has not admitted as features; get_status names the main column.")
+
+	predictionsWaiting   = metrics.Gauge("jubatus_predictions_waiting", "Answers of predict or choose that wait for their labels or rewards.")
+	predictionsExpired   = metrics.Counter("jubatus_predictions_expired_total", "Answers of predict or choose that got no label or reward within label_timeout or reward_timeout.")
+	predictionsDisplaced = metrics.Counter("jubatus_predictions_displaced_total", "Answers of predict or choose that were dropped before their timeout, for lack of room.")
 )
 
 // qualities are the figures of engine.Evaluated.
@@ -93,8 +107,8 @@ func (n *Node) metrics() metrics.Collector {
 			set(modelMemory, float64(n.growth.size.Load()))
 			set(modelMemoryLimit, float64(n.growth.max))
 		}
-		if at, _, _ := n.saved.get(); at > 0 {
-			set(modelSaved, float64(at))
+		if saved := n.files.saved.Load(); saved != nil && saved.at > 0 {
+			set(modelSaved, float64(saved.at))
 		}
 		if n.cluster != nil {
 			session(set)
@@ -124,6 +138,7 @@ func collectMix(s mix.Stats, set metrics.Set) {
 	set(mixLed, float64(s.Failed), "failed")
 	set(mixLeftOut, float64(s.LeftOut))
 	set(unshared, float64(s.Unshared))
+	set(mixDelay, s.Delay.Seconds())
 }
 
 // figures returns the figures of a model.

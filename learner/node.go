@@ -22,7 +22,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -56,14 +55,11 @@ type Node struct {
 	calls     sync.Pool      // of *engine.Call
 	updates   atomic.Uint64  // calls
 	learned   atomic.Uint64  // examples
-	loading   waitlock.Mutex // one load at a time
 	comparing waitlock.Mutex // one comparison with other owners at a time
-	saver     saves.Saver
-	saved     event
-	loaded    event
 
 	reported atomic.Pointer[report] // the last one
 
+	files   modelFiles
 	drain   drain
 	growth  growth
 	scratch *footprint.Limit
@@ -127,8 +123,7 @@ func (n *Node) failed(req *rpc.Request, err error) {
 		level = slog.LevelDebug // an error of the client, which receives it, or a call for another server
 	}
 	attrs := []any{"method", string(req.Method), "peer", req.Remote}
-	var file *modelfile.Error
-	if errors.As(err, &file) && file.Cause != nil {
+	if file, ok := errors.AsType[*modelfile.Error](err); ok && file.Cause != nil {
 		attrs = append(attrs, "cause", file.Cause)
 	}
 	n.log.Log(context.Background(), level, "exception in RPC thread: "+err.Error(), attrs...)

@@ -84,8 +84,8 @@ type Options struct {
 
 	Limits rpc.Limits // for clients
 
-	// MaxModel is the size of the model in bytes above which it learns no more, and only
-	// answers and deletes; 0 means no limit.
+	// MaxModel is the size of the model in bytes at which it drops features, if it can. Otherwise
+	// it learns no more, and only answers and deletes. 0 means no limit.
 	MaxModel int64
 
 	DataDir    string      // where models are saved
@@ -169,10 +169,10 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	opts.Log = opts.Overview.Logger(opts.Log)
 	opts.Program = filepath.Base(opts.Program)
 	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New()}
-	n.saver = saves.Saver{
+	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.engine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
-	}
+	}}
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory
 	n.growth = growth{max: opts.MaxModel, temporary: n.temporary, loading: n.replacing, sharing: n.sharing}
 	if opts.Connect != nil {

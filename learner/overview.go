@@ -4,6 +4,7 @@ import (
 	"context"
 	"net"
 	"strconv"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -18,11 +19,14 @@ func (n *Node) newOverview() *overview.Node {
 		Addr:     func() string { return net.JoinHostPort(n.opts.Addr, strconv.Itoa(n.opts.Port)) },
 		Cluster:  activity.Cluster{Type: n.opts.Type, Name: n.opts.Name},
 		Counted:  n.service.Public,
-		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = n.cluster == nil || n.ready() == nil },
+		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = true },
 		Unshared: n.learned.Load,
 	}
 	if n.cluster != nil {
 		o.Members = n.cluster.members
+		o.Figures = func(_ context.Context, f *activity.Figures) {
+			f.Active, f.Delay = n.ready() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
+		}
 		o.Unshared = func() uint64 { return n.mixStats().Unshared }
 		o.Rounds = n.rounds
 		o.Lost = n.cluster.lost

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/handover"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -26,7 +27,7 @@ func (n *Node) newHandover() *handover.Handover {
 	return handover.New(handover.Server{
 		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: "remove_node",
 		Compare: n.collect, Empty: n.empty, Epoch: func() uint64 { return n.replica.Current().Clears },
-		Call: c.call, Ready: func() { c.epochs.Activate() }, Log: n.log,
+		Call: c.call, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
 

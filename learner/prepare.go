@@ -114,6 +114,7 @@ func (n *Node) join(ctx context.Context) error {
 
 // assemble gives the engine its journal, its handlers and its mixer.
 func (n *Node) assemble() error {
+	n.bound()
 	if n.journal = replica.Memory(n.replica); n.opts.State != "" {
 		n.durable = n.newStore()
 		n.journal = n.durable
@@ -216,8 +217,7 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 // from, for the log; remote is that of engine.Env.
 func (n *Node) build(text, source string, remote bool) error {
 	v, err := config.Parse([]byte(text))
-	var syntax *config.SyntaxError
-	if errors.As(err, &syntax) {
+	if syntax, ok := errors.AsType[*config.SyntaxError](err); ok {
 		return n.configError("syntax error in configuration: "+activity.Visible(source+":"+syntax.Error(), maxSetting), err)
 	}
 	if err != nil {
@@ -229,6 +229,9 @@ func (n *Node) build(text, source string, remote bool) error {
 	}
 	if name := edition.Outdated(v); name != "" {
 		n.log.Info(fmt.Sprintf(`the configuration uses %q in edition 1; "edition": 3 is recommended for new models (docs/editions.md)`, name))
+	}
+	if converter, _ := v.Member("converter"); edition.Ruleless(converter) {
+		n.log.Warn(edition.NoRules)
 	}
 	n.config, n.configText, n.engine, n.replica = v, text, e, replica.New(e, &n.model, &n.common)
 	return nil
@@ -253,10 +256,7 @@ func (n *Node) startFrom(path string) error {
 	if err := n.build(f.System.Config, path, false); err != nil {
 		return err
 	}
-	if err := f.CheckType(n.opts.Type); err != nil {
-		return err
-	}
-	commit, err := n.unpackChecked(f, path)
+	commit, err := n.unpack(f, path)
 	if err == nil {
 		n.replica.Replace(commit, changes.Model{}.Cleared()) // nothing else uses the model yet
 	}

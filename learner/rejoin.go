@@ -3,9 +3,9 @@ package learner
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -32,9 +32,7 @@ func (n *Node) compare(ctx context.Context) error {
 			n.log.Warn("this server may lack changes of others until they return: " + err.Error())
 			return nil
 		}
-		select {
-		case <-time.After(returnPause):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, returnPause) {
 			return ctx.Err()
 		}
 	}
@@ -48,35 +46,22 @@ var laterPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute
 // missing in the ring, because it had lost its session. The returned function stops that. So does
 // a ring in the manifest, for which the handover compares.
 func (n *Node) compareLater(ctx context.Context) (stop func()) {
-	ctx, cancel := context.WithCancel(ctx)
-	var comparing sync.WaitGroup
-	comparing.Go(func() {
+	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
 		for {
 			returned, session := time.Now(), n.cluster.coordinator.Session().ID
 			for _, pause := range laterPauses {
-				select {
-				case <-time.After(time.Until(returned.Add(pause))):
-				case <-ctx.Done():
-					return
-				}
-				if n.cluster.handover.Placement() != nil || n.compare(ctx) != nil {
+				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || n.cluster.handover.Placement() != nil || n.compare(ctx) != nil {
 					return
 				}
 			}
 			for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
-				select {
-				case <-sessions:
-				case <-ctx.Done():
+				if !wait.For(ctx, sessions) {
 					return
 				}
 			}
 		}
 	})
-	return func() {
-		cancel()
-		comparing.Wait()
-	}
 }
 
 // tryCompare compares the data once. While a ring is founded, the handover may do that beside compareLater.

@@ -29,7 +29,11 @@ func (n *Node) report() *report {
 	}
 	defer n.model.RUnlock()
 	r := &report{status: make(map[string]string)}
-	n.engine.Status(func(key, value string) { r.status[key] = value })
+	set := func(key, value string) { r.status[key] = value }
+	n.engine.Status(set)
+	if store := n.waiting(); store != nil {
+		store.Status(set)
+	}
 	if e, ok := n.engine.(engine.Evaluated); ok {
 		r.quality = e.Quality()
 	}

@@ -66,7 +66,7 @@ func (r *run) startAlone(ctx context.Context) error {
 	serve := sync.OnceFunc(r.serve)
 	defer serve()
 	defer time.AfterFunc(restoreWait, serve).Stop()
-	if err := r.journal.Open(ctx); err != nil {
+	if err := r.restore(ctx); err != nil {
 		return err
 	}
 	r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
@@ -97,7 +97,7 @@ func (r *run) startInCluster(ctx context.Context) error {
 		err = c.supersede(ctx, r.life)
 	}
 	if err == nil && !offline {
-		err = r.journal.Open(ctx)
+		err = r.restore(ctx)
 	}
 	if err == nil {
 		err = r.enter(ctx)
@@ -121,10 +121,8 @@ func (r *run) startInCluster(ctx context.Context) error {
 // enter brings the restored model into the cluster's epoch, and registers the node.
 func (r *run) enter(ctx context.Context) error {
 	c := r.cluster
-	if c.epochs != nil {
-		if err := c.epochs.Enter(ctx); err != nil {
-			return err
-		}
+	if err := c.membership.Protocol.Enter(ctx); err != nil {
+		return err
 	}
 	if r.returns() {
 		if err := r.durable.ClearOutdated(ctx); err != nil {
@@ -217,7 +215,7 @@ func (r *run) stop(ctx context.Context) error {
 		return nil
 	}
 	defer r.overview.Close()
-	return r.journal.Close()
+	return r.closeState()
 }
 
 // shutdownCluster ends the node's part in its cluster, if it is in one. With leave, it also tries
@@ -281,7 +279,7 @@ func (r *run) startOffline(ctx context.Context, text string) (prepared bool, err
 		return false, err
 	}
 	r.begin()
-	if err := r.journal.Open(ctx); err != nil {
+	if err := r.restore(ctx); err != nil {
 		return true, err
 	}
 	if !r.servesCached() {

@@ -3,6 +3,7 @@ package learner
 import (
 	"context"
 	"errors"
+	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -11,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/internal/replay"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -36,10 +38,40 @@ func (n *Node) newStore() *durable.Store {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
 		}
 	}
-	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Floor != nil) {
+	// Another process has to replay the journal, which costs as much as learning did.
+	_, flat := n.engine.(interface{ PacksArrays() })
+	if write := n.opts.Checkpoint; write != nil && !flat && (n.cluster == nil || o.Floor != nil) {
 		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.id()) }
 	}
 	return durable.New(o)
+}
+
+// restore continues with what the state directory has: the model, and the predictions that wait for labels.
+func (n *Node) restore(ctx context.Context) error {
+	if err := n.journal.Open(ctx); err != nil || n.durable == nil || n.waiting() == nil {
+		return err
+	}
+	err := n.waiting().Open(filepath.Join(n.opts.State, "waiting"), n.log)
+	if e, ok := n.engine.(waiting.Resumer); ok && err == nil {
+		e.Resume()
+	}
+	return err
+}
+
+// closeState writes all that belongs into the state directory.
+func (n *Node) closeState() (err error) {
+	if store := n.waiting(); store != nil {
+		err = store.Close()
+	}
+	return errors.Join(n.journal.Close(), err)
+}
+
+// waiting returns the predictions that wait for labels, or nil if the engine makes none.
+func (n *Node) waiting() *waiting.Store {
+	if e, ok := n.engine.(waiting.Engine); ok {
+		return e.Waiting()
+	}
+	return nil
 }
 
 // floor returns what all models of the cluster must contain. A floor that is outdated only lets

@@ -1,11 +1,14 @@
 package learner
 
 import (
+	"cmp"
 	"maps"
 	"strconv"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/wire"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
@@ -15,7 +18,7 @@ func (n *Node) getStatus(c *engine.Call) error {
 	set := func(key, value string) { status[key] = value }
 	maps.Copy(status, n.report().status)
 	n.status(set)
-	c.Out = procinfo.AppendStatus(c.Out, n.opts.id(), status)
+	c.Out = wire.AppendStatus(c.Out, n.opts.id(), status)
 	return nil
 }
 
@@ -23,13 +26,7 @@ func (n *Node) getStatus(c *engine.Call) error {
 func (n *Node) status(set func(key, value string)) {
 	o := &n.opts
 	number := func(key string, v int64) { set(key, strconv.FormatInt(v, 10)) }
-	flag := func(key string, v bool) {
-		if v {
-			set(key, "1")
-		} else {
-			set(key, "0")
-		}
-	}
+	flag := func(key string, v bool) { number(key, int64(metrics.Flag(v))) }
 	set("type", o.Type)
 	set("timeout", n.timeout())
 	number("threadnum", int64(o.Threads))
@@ -39,24 +36,23 @@ func (n *Node) status(set func(key, value string)) {
 	set("configpath", n.configPath)
 	flag("is_standalone", n.cluster == nil)
 	set("update_count", strconv.FormatUint(n.updates.Load(), 10))
-	at, path, _ := n.saved.get()
-	number("last_saved", at)
-	set("last_saved_path", path)
-	at, path, id := n.loaded.get()
-	number("last_loaded", at)
-	set("last_loaded_path", path)
-	if id != "" {
-		set("last_loaded_id", id)
+	saved, loaded := cmp.Or(n.files.saved.Load(), &event{}), cmp.Or(n.files.loaded.Load(), &event{})
+	number("last_saved", saved.at)
+	set("last_saved_path", saved.path)
+	number("last_loaded", loaded.at)
+	set("last_loaded_path", loaded.path)
+	if loaded.id != "" {
+		set("last_loaded_id", loaded.id)
 	}
 
 	n.server.Status(set)
 	number("call_timeout", int64(n.server.Stats().CallTimeout/time.Second))
 	number("model_memory", n.growth.size.Load())
 	number("max_model", o.MaxModel)
-	if n.growth.full.Load() {
+	if n.growth.full() != nil {
 		flag("model_full", true)
 	}
-	number("max_models", int64(n.saver.Limit()))
+	number("max_models", int64(n.files.Limit()))
 
 	if certs := o.Access.Certs; certs != nil {
 		number("certificate_expires", certs.Certificate().NotAfter.Unix())
@@ -77,6 +73,13 @@ func (n *Node) status(set func(key, value string)) {
 		state := n.life.State()
 		set("lifecycle", state.Phase.String())
 		set("lifecycle_reason", state.Reason)
+		mixing := n.mixStats()
+		seconds := func(key string, d time.Duration) { set(key, strconv.FormatFloat(d.Seconds(), 'f', 3, 64)) }
+		seconds("unshared_age", mixing.Delay)
+		seconds("mix_delay", mixing.Sustained)
+		if last := len(mixing.Recent) - 1; last >= 0 {
+			seconds("mix_duration", mixing.Recent[last].Took)
+		}
 		// The hold is read first, so that no call can change the model after it was reported.
 		if hold := n.cluster.member.Placement().Hold; hold != "" && n.drain.changes.Load() == 0 {
 			set("hold", hold)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -265,16 +266,13 @@ func (s *backends) probeUntilHealthy(b *backend) {
 	timer := time.NewTimer(0)
 	defer timer.Stop()
 	for n := 0; ; n++ {
-		select {
-		case <-timer.C:
-		case <-s.ctx.Done():
-		}
-		wait, over := s.nextProbe(b)
+		wait.For(s.ctx, timer.C)
+		pause, over := s.nextProbe(b)
 		if over {
 			return
 		}
-		if wait > 0 {
-			timer.Reset(wait)
+		if pause > 0 {
+			timer.Reset(pause)
 			n--
 			continue
 		}

@@ -32,7 +32,8 @@ func errNoIssuer(name, id []byte) error {
 	if !ok {
 		return fmt.Errorf("%q is not an id of predict or choose", id[:min(len(id), 64)])
 	}
-	return fmt.Errorf("the server that made this prediction or choice, %s, is not active in the cluster %s", server, name)
+	return fmt.Errorf("the server that made this prediction or choice, %s, is not active in the cluster %s: "+
+		"try again if it is restarting. If it has left the cluster, the datum is gone, and only train can learn it", server, name)
 }
 
 func errNoRing(key []byte) error {

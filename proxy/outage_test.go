@@ -1,19 +1,21 @@
 package proxy
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/connecting"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
-	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -24,7 +26,7 @@ import (
 func (s *server) serves(name string) {
 	s.does(func(method string, _ []byte) ([]byte, error) {
 		if method == "get_status" {
-			return procinfo.AppendStatus(nil, s.id.String(), map[string]string{"type": "recommender", "name": name}), nil
+			return wire.AppendStatus(nil, s.id.String(), map[string]string{"type": "recommender", "name": name}), nil
 		}
 		return []byte{0xc3}, nil
 	})
@@ -90,6 +92,48 @@ func TestGatewayWithoutCoordination(t *testing.T) {
 		later.Attach(session)
 		time.Sleep(time.Minute)
 		check("with a session again", p, c, true)
+	})
+}
+
+// slowView takes a second for its first reading of the active servers.
+type slowView struct {
+	View
+	read atomic.Bool
+}
+
+func (v *slowView) Nodes(ctx context.Context, path string) ([]coord.Identity, error) {
+	if !v.read.Swap(true) {
+		time.Sleep(time.Second)
+	}
+	return v.View.Nodes(ctx, path)
+}
+
+// The gateway of a new machine does not deny that a model has servers while it reads them.
+func TestGatewayReadsItsFirstRoutes(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		s, session, later, log := newServer(t, "recommender"), coordtest.NewFake().Open(), connecting.New(), slog.New(slog.DiscardHandler)
+		defer session.Close()
+		s.serves("rows")
+		err := errors.Join(coord.Prepare(t.Context(), session, "recommender", "rows"), coord.CreateDirs(t.Context(), session,
+			coord.ConfigPath("recommender", "rows"), coord.ActivesPath("recommender", "rows"), coord.ActivePath("recommender", "rows", s.id)))
+		if err != nil {
+			t.Fatal(err)
+		}
+		view := coord.NewView(later, log)
+		defer view.Close()
+		p := New(Options{View: &slowView{View: view}, Coordinator: later, Dial: nettest.Dialer(t), Log: log})
+		c := nettest.Client(t, start(t, p))
+		time.Sleep(time.Second)
+		later.Attach(session)
+		for range 20 {
+			time.Sleep(70 * time.Millisecond)
+			if _, err = c.CallArgs(t.Context(), "get_config", "rows"); err != nil && !strings.HasPrefix(err.Error(), service.NotReady) {
+				t.Fatal(err)
+			}
+		}
+		if err != nil {
+			t.Error(err)
+		}
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -130,12 +131,7 @@ func (p *Proxy) passBy(b *backend) {
 	}
 	p.spawn(func() {
 		defer b.reporting.Store(false)
-		for began := time.Now(); b.behind() && time.Since(began) < reportLimit; {
-			select {
-			case <-time.After(reportPause):
-			case <-p.ctx.Done():
-				return
-			}
+		for began := time.Now(); b.behind() && time.Since(began) < reportLimit && wait.Sleep(p.ctx, reportPause); {
 			if b.state() == healthy {
 				p.reportMissed(p.ctx, b) //nolint:errcheck // the next attempt repeats it
 			}

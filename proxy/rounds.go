@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -239,10 +240,7 @@ func (c *call) fail(err error) {
 
 func (r *rounds) pause(ctx context.Context) {
 	r.paused = min(max(2*r.paused, firstPause), lastPause)
-	select {
-	case <-time.After(r.paused):
-	case <-ctx.Done():
-	}
+	wait.Sleep(ctx, r.paused)
 }
 
 func appendNew(list []*backend, b *backend) []*backend {

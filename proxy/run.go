@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // grace is the maximum time to wait for pending calls when the proxy stops.
@@ -95,10 +96,11 @@ func (p *Proxy) register(ctx context.Context, presence *coord.Presence) error {
 	path := coord.ProxyPath(p.typ, *p.id.Load())
 	var err error
 	if p.routes != nil { // a gateway answers calls for as long as registering fails
-		select {
-		case <-presence.Keep(path, []byte(manifest.ProxyEntry)):
-		case <-ctx.Done():
+		if !wait.For(ctx, presence.Keep(path, []byte(manifest.ProxyEntry))) {
 			return nil
+		}
+		for p.routes.Ready() != nil && ctx.Err() == nil { // it reports its start once it knows the models
+			time.Sleep(firstPause)
 		}
 	} else if err = coord.CreateDirs(ctx, p.opt.Coordinator, coord.ProxiesPath(p.typ)); err == nil {
 		err = presence.Add(ctx, path, []byte(manifest.ProxyEntry))

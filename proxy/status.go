@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/wire"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -39,5 +40,5 @@ func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, e
 	if certs := o.Access.Certs; certs != nil {
 		status["certificate_expires"] = number(certs.Certificate().NotAfter.Unix())
 	}
-	return procinfo.AppendStatus(out, p.id.Load().String(), status), nil
+	return wire.AppendStatus(out, p.id.Load().String(), status), nil
 }

@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -33,10 +34,7 @@ func (c *clock) now() time.Duration { return time.Duration(c.time.Load()) }
 // use starts the clock if it has stopped. It is called after a call has been counted.
 func (c *clock) use() {
 	if c.stopped.Load() {
-		select {
-		case c.start <- struct{}{}:
-		default:
-		}
+		wait.Wake(c.start)
 	}
 }
 
@@ -49,12 +47,7 @@ func (p *Proxy) watch() {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	last := time.Now()
-	for idle := 0; ; {
-		select {
-		case <-tick.C:
-		case <-p.ctx.Done():
-			return
-		}
+	for idle := 0; wait.For(p.ctx, tick.C); {
 		now := time.Now()
 		clock.time.Add(int64(min(now.Sub(last), 2*interval)))
 		last = now
@@ -67,9 +60,7 @@ func (p *Proxy) watch() {
 		tick.Stop()
 		clock.stopped.Store(true)
 		if len(p.backends.loaded(nil)) == 0 { // otherwise a call may not have noticed it
-			select {
-			case <-clock.start:
-			case <-p.ctx.Done():
+			if !wait.For(p.ctx, clock.start) {
 				return
 			}
 		}

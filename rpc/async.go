@@ -4,6 +4,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 const (
@@ -314,10 +316,7 @@ func (a *replies) waitUntil(ok func() bool) bool {
 		}
 		a.waiting = true
 		a.mu.Unlock()
-		select {
-		case <-a.wake:
-		case <-a.c.ctx.Done():
-		}
+		wait.For(a.c.ctx, a.wake)
 		a.mu.Lock()
 		if a.waiting { // the connection ended
 			a.waiting = false

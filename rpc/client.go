@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // ClientOptions configure a Client. The zero value works.
@@ -54,9 +55,7 @@ func (c *Client) Addr() string { return c.addr }
 
 // Ready waits until the Client is connected.
 func (c *Client) Ready(ctx context.Context) error {
-	select {
-	case <-c.connected:
-	case <-ctx.Done():
+	if !wait.For(ctx, c.connected) {
 		return &CallError{Kind: contextError(ctx), Addr: c.addr, notSent: true}
 	}
 	c.mu.Lock()

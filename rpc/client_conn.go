@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -195,12 +196,7 @@ func (c *Client) enqueue(ca *Call, method string, params, body []byte) error {
 func (c *Client) sendTime() time.Duration { return TransferTime(int(c.queued-c.written) + c.sending) }
 
 // wakeWriter makes the writer look at c.out.
-func (c *Client) wakeWriter() {
-	select {
-	case c.wake <- struct{}{}:
-	default:
-	}
-}
+func (c *Client) wakeWriter() { wait.Wake(c.wake) }
 
 // beginWrite takes the next bytes to write, and unlocks. It must only be called in
 // state open while no goroutine is writing.

@@ -13,7 +13,7 @@ import (
 // read passes responses to their calls until the connection ends.
 func (c *Client) read() {
 	in := newInput(DefaultMaxFrame)
-	in.memory = c.opt.Memory.Account(nil, nil)
+	in.memory, in.eager = c.opt.Memory.Account(nil, nil), true
 	defer in.memory.Close()
 	r := sock.NewReader(c.nc, c.opt.RawSyscalls)
 	var batch Batch

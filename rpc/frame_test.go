@@ -190,6 +190,34 @@ func TestInputGrowsWithMessages(t *testing.T) {
 	}
 }
 
+// A client receives a large raw in one buffer, which the caller keeps.
+func TestEagerInputFitsRaws(t *testing.T) {
+	in := newInput(DefaultMaxFrame)
+	in.eager = true
+	var sent, kept [][]byte
+	for i, size := range []int{300_000, 10, largeBuffer - 1000, 100_000} {
+		sent = append(sent, request(1, "part", mpack.AppendRaw(nil, bytes.Repeat([]byte{byte(i)}, size))...))
+	}
+	stream, fills := bytes.NewReader(bytes.Join(sent, nil)), 0
+	for len(kept) < len(sent) {
+		msg, err := in.next()
+		if msg != nil {
+			kept = append(kept, in.keep(msg))
+			if copied := &kept[len(kept)-1][0] != &msg[0]; copied != (len(msg) < busyBuffer) {
+				t.Errorf("a message of %d bytes: copied = %v", len(msg), copied)
+			}
+		} else if fills++; err == nil {
+			err = in.fill(stream)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if !bytes.Equal(bytes.Join(kept, nil), bytes.Join(sent, nil)) || fills > 2*len(sent) {
+		t.Errorf("the messages have changed, or took %d reads", fills)
+	}
+}
+
 func TestInputShrinks(t *testing.T) {
 	for _, size := range []int{100_000, 5_000_000} {
 		in := newInput(DefaultMaxFrame)

@@ -36,6 +36,9 @@ type input struct {
 	full  bool // the last read filled a buffer smaller than busyBuffer
 	small int  // such reads so far
 
+	eager  bool // whether a raw gets up to largeBuffer before it has arrived
+	fitted bool // whether the buffer was made for such a raw
+
 	max     uint64 // size of a message
 	limit   uint64 // of the present one
 	skips   bool   // the present message is not returned
@@ -147,6 +150,11 @@ func (in *input) room() error {
 	if size == 0 {
 		return in.resize(minBuffer)
 	}
+	if end := uint64(in.s.pos) + in.s.skip; in.eager && end > uint64(max(2*size, busyBuffer)) && end <= largeBuffer {
+		err := in.resize(min(int(end)+minBuffer, largeBuffer))
+		in.fitted = err == nil
+		return err
+	}
 	if free := size - in.w; !in.full && (free >= size/4 || free > 0 && in.r == 0) {
 		return nil
 	}
@@ -174,7 +182,7 @@ func (in *input) resize(size int) error {
 		released += above(len(to)) // both exist until the bytes have been copied
 		to = make([]byte, size)
 	}
-	in.full = false
+	in.full, in.fitted = false, false
 	in.r, in.w = 0, copy(to, in.buf[in.r:in.w])
 	in.buf = to
 	if released != 0 {
@@ -189,7 +197,7 @@ func above(size int) int { return max(0, size-minBuffer) }
 // keep returns part of the message returned last, which is then not overwritten
 // by what arrives.
 func (in *input) keep(part []byte) []byte {
-	if len(part) <= largeBuffer {
+	if len(part) <= largeBuffer && (!in.fitted || len(part) <= len(in.buf)/2) {
 		return bytes.Clone(part)
 	}
 	in.detach()
@@ -201,6 +209,6 @@ func (in *input) detach() {
 	rest := in.buf[in.r:in.w]
 	size := max(minBuffer, len(rest))
 	in.memory.Add(above(size) - above(len(in.buf)))
-	in.buf = make([]byte, size)
+	in.buf, in.fitted = make([]byte, size), false
 	in.r, in.w = 0, copy(in.buf, rest)
 }

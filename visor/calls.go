@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -334,12 +335,7 @@ func (a *Agent) join(ctx context.Context) error {
 		defer cancel()
 		presence.Close(ctx)
 	}()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-presence.Keep(path, nil):
-		}
+	for wait.For(ctx, presence.Keep(path, nil)) {
 		if a.Registered != nil {
 			a.Registered()
 		}
@@ -350,4 +346,5 @@ func (a *Agent) join(ctx context.Context) error {
 			a.Log.Warn("another process deleted this agent's node: " + path)
 		}
 	}
+	return nil
 }

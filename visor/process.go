@@ -9,6 +9,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // watchPeriod is how often a process is polled on systems without pidfds.
@@ -93,10 +95,8 @@ func (p *process) ended(ctx context.Context) error {
 		if !lives(p.pid, p.startTime) {
 			return nil
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, ticker.C) {
 			return ctx.Err()
-		case <-ticker.C:
 		}
 	}
 }

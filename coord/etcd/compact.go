@@ -7,6 +7,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // retention is how long an etcd that Jubatus does not host keeps old revisions at least. By default,
@@ -20,7 +22,7 @@ func Prefixes() []string { return []string{"/jubatus", ownPrefix} }
 func (c *Client) keepCompacting() {
 	for {
 		revision := c.endpoints.history.seen()
-		if sleep(c.ctx, retention); c.ctx.Err() != nil {
+		if !wait.Sleep(c.ctx, retention) {
 			return
 		}
 		if err := c.compact(revision); err != nil {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd/etcdlog"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 const (
@@ -231,8 +232,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 		}
 		ep, inUse := e.use()
 		err := e.try(ctx, inUse, limit, ep.client, again, f)
-		var foreign *foreignError
-		if errors.As(err, &foreign) && e.identity.follow(ctx, ep, foreign) {
+		if foreign, ok := errors.AsType[*foreignError](err); ok && e.identity.follow(ctx, ep, foreign) {
 			continue
 		}
 		if err == nil || !transient(err) {
@@ -245,7 +245,7 @@ func (e *endpoints) do(ctx context.Context, f func(ctx context.Context, c *clien
 			continue // the caller's context has ended, so the endpoint may be fine
 		}
 		if count := e.failed(ep); attempt%count == 0 {
-			sleep(ctx, pause)
+			wait.Sleep(ctx, pause)
 			pause = min(2*pause, lastPause)
 			limit = min(limit*3/2, lastAttempt)
 		}
@@ -293,17 +293,8 @@ func transient(err error) bool {
 }
 
 func code(err error) codes.Code {
-	var e rpctypes.EtcdError
-	if errors.As(err, &e) {
+	if e, ok := errors.AsType[rpctypes.EtcdError](err); ok {
 		return e.Code()
 	}
 	return status.Code(err)
-}
-
-// sleep waits unless the context ends first.
-func sleep(ctx context.Context, d time.Duration) {
-	select {
-	case <-ctx.Done():
-	case <-time.After(d):
-	}
 }

@@ -12,6 +12,8 @@ import (
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
 	clientv3 "go.etcd.io/etcd/client/v3"
 	"google.golang.org/grpc"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Keys in which an ensemble that Jubatus hosts describes itself. Package
@@ -91,12 +93,7 @@ func (i *identity) follow(ctx context.Context, ep *endpoint, foreign *foreignErr
 // it after the loss of the voter.
 func (c *Client) followMembers() {
 	changes := c.Watch(c.ctx, MembersKey)
-	for {
-		select {
-		case <-c.ctx.Done():
-			return
-		case <-changes:
-		}
+	for wait.For(c.ctx, changes) {
 		var addrs []string
 		err := c.endpoints.do(c.ctx, func(ctx context.Context, etcd *clientv3.Client, _ bool) error {
 			resp, err := etcd.Txn(ctx).Then(clientv3.OpGet(MembersKey), clientv3.OpGet(LearnerKey)).Commit()

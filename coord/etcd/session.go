@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/notify"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // revokeTimeout bounds how long Close tries to end the session.
@@ -140,12 +141,7 @@ func (s *session) abandon() {
 
 // checkSoon makes run renew the lease at once, which shows whether it still
 // exists.
-func (s *session) checkSoon() {
-	select {
-	case s.check <- struct{}{}:
-	default:
-	}
-}
+func (s *session) checkSoon() { wait.Wake(s.check) }
 
 // run renews the lease, and replaces a lost one, until the client is closed.
 func (s *session) run() {

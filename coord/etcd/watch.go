@@ -7,6 +7,8 @@ import (
 
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Watch implements coord.Coordinator.
@@ -21,7 +23,7 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 		defer context.AfterFunc(c.ctx, cancel)()
 		for ctx.Err() == nil {
 			c.watch(ctx, path)
-			sleep(ctx, firstPause)
+			wait.Sleep(ctx, firstPause)
 		}
 	})
 	return ch
@@ -45,7 +47,7 @@ func (c *Client) watch(ctx context.Context, path string) {
 	defer context.AfterFunc(inUse, cancel)()
 	ctx, err := c.endpoints.login.authorize(ctx, ep.client)
 	if err != nil {
-		sleep(ctx, time.Second) // calls report the error
+		wait.Sleep(ctx, time.Second) // calls report the error
 		return
 	}
 

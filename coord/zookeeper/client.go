@@ -19,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/notify"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // DefaultSessionTimeout is the default of Config.SessionTimeout.
@@ -153,9 +154,7 @@ func (c *Client) connected(ctx context.Context) (changed <-chan struct{}, err er
 		case ready:
 			return generation, nil
 		}
-		select {
-		case <-generation:
-		case <-ctx.Done():
+		if !wait.For(ctx, generation) {
 			return nil, ctx.Err()
 		}
 	}

@@ -125,6 +125,15 @@ groups:
             Look for mix in the logs. Without a coordination service there is no MIX. With a long --interval_sec,
             raise the limits of the rule.
 
+      - alert: JubatusSharingSlowly
+        expr: max_over_time(jubatus_mix_unshared_age_seconds[5m]) > 30
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "Updates of {{ $labels.instance }} keep waiting more than 30 seconds until they are shared"
+          action: >-
+            Run jubatus cluster check. With a long --interval_sec, raise the limit of the rule.
+
       - alert: JubatusLeftOut
         expr: sum by (type, cluster) (increase(jubatus_mix_left_out_total[10m])) > 2
         for: 5m

@@ -32,6 +32,7 @@ tests:
       - {series: 'jubatus_mix_rounds_total{instance="learns"}', values: 0+4x30}
       - {series: 'jubatus_mix_unshared_examples{instance="has nothing to share"}', values: 0x30}
       - {series: 'jubatus_mix_rounds_total{instance="has nothing to share"}', values: 9x30}
+      - {series: 'jubatus_mix_unshared_age_seconds', values: 16x20 45 1x9}
       - {series: 'jubatus_mix_left_out_total', values: 0x30}
       - {series: 'jubatus_session_valid', values: 1x30}
       - {series: 'jubatus_sessions_lost_total', values: 0 1x29}
@@ -131,6 +132,13 @@ tests:
       - {series: 'jubatus_mix_rounds_total', values: 9x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusNotMixing"}', value: 1}]}
+
+  - name: a server shares late
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_mix_unshared_age_seconds', values: '0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2 0+20x2'}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSharingSlowly"}', value: 1}]}
 
   - name: a server is missing in every MIX
     interval: 1m

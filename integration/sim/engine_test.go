@@ -27,6 +27,9 @@ type engine struct {
 	keyed    bool // whether only the proxy knows where data belong
 	unmixed  bool // whether updates start no MIX
 	oneCopy  bool // whether only one server has them
+
+	maxModel int64
+	answers  func(c client) ([]float64, error) // in which all servers must agree, too; may be nil
 }
 
 // kind is a way to make an update with an id.

@@ -11,8 +11,10 @@ import (
 	"fmt"
 	"iter"
 	"maps"
+	"math"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"testing"
 	"time"
 
@@ -193,7 +195,26 @@ func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 		if !maps.Equal(other, counts) {
 			return nil, 0, fmt.Errorf("%w: %d has %v, and another one %v", errDiffer, m.port, other, counts)
 		}
+		if err := s.sameAnswers(m); err != nil {
+			return nil, 0, err
+		}
 		servers++
 	}
 	return counts, servers, nil
+}
+
+// sameAnswers compares those of a server with those of the proxy, which asks any server.
+func (s *schedule) sameAnswers(m *machine) error {
+	if s.engine.answers == nil {
+		return nil
+	}
+	own, err := s.engine.answers(client{s.world, m.addr()})
+	other, otherErr := s.engine.answers(client{s.world, proxyAddr})
+	if err := errors.Join(err, otherErr); err != nil {
+		return err
+	}
+	if !slices.EqualFunc(own, other, func(a, b float64) bool { return math.Abs(a-b) < 1e-3 }) {
+		return fmt.Errorf("%w: %d answers %v, and another one %v", errDiffer, m.port, own, other)
+	}
+	return nil
 }

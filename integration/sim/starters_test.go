@@ -15,7 +15,7 @@ func init() {
 	classifier.variant, classifier.configs = "starter", starters("classifier", classifier.configs[0])
 	regression.variant, regression.read = "starter", countColumns
 	regression.configs = starters("regression", `{"edition":2,"method":"adaptive"}`)
-	engines = append(engines, classifier, regression, recommender, weight, engine{
+	engines = append(engines, classifier, regression, recommender, weight, limited(), engine{
 		typ: "bandit", variant: "starter", configs: starters("bandit", `{"edition":2,"method":"adaptive",`+converter+`}`),
 		updates: []kind{
 			tryArm("train", func(id string) []any { return []any{[]any{[]any{id, 1.0, numbers("x")}}} }),

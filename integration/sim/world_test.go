@@ -176,7 +176,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 	s.unlisten = func() { l.Close() }
 	w.network.change(func() { w.network.owners[m.addr()] = s.process })
 	o := learner.Options{
-		Type: w.engine.typ, Program: "server", Addr: "127.0.0.1", Port: m.port, Threads: 2, Name: name, DataDir: m.folder,
+		Type: w.engine.typ, Program: "server", Addr: "127.0.0.1", Port: m.port, Threads: 2, Name: name, DataDir: m.folder, MaxModel: w.engine.maxModel,
 		State: filepath.Join(m.folder, "servers", fmt.Sprint("127.0.0.1_", m.port)), DefaultState: true, CheckpointPeriod: 4 * time.Second,
 		Coordinator: fmt.Sprintf("%p", in), Connect: s.connect, Listener: listener{l, s.process}, Dial: s.dial, DrainTimeout: 13 * time.Second,
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, FloorPeriod: 2 * time.Second},

@@ -59,6 +59,7 @@ type Figures struct {
 	Version  uint64  `json:"version"`
 	Mixed    float64 `json:"mixed"`    // time of the last MIX; 0: never
 	Unshared uint64  `json:"unshared"` // examples learned since then
+	Delay    float64 `json:"delay"`    // seconds since the oldest update that is not shared; 0: none
 	Children []Child `json:"children"` // of an agent
 }
 

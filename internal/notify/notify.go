@@ -4,6 +4,8 @@ package notify
 import (
 	"context"
 	"sync"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Group is a set of subscribers, each interested in one key. The zero Group is
@@ -22,7 +24,7 @@ type subscriber struct {
 // is notified, until the context ends. It is never closed.
 func (g *Group) Subscribe(ctx context.Context, key string) <-chan struct{} {
 	s := &subscriber{key: key, ch: make(chan struct{}, 1)}
-	s.notify()
+	wait.Wake(s.ch)
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if g.subscribers == nil {
@@ -43,7 +45,7 @@ func (g *Group) Notify(key string) {
 	defer g.mu.Unlock()
 	for s := range g.subscribers {
 		if s.key == key {
-			s.notify()
+			wait.Wake(s.ch)
 		}
 	}
 }
@@ -53,7 +55,7 @@ func (g *Group) NotifyAll() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	for s := range g.subscribers {
-		s.notify()
+		wait.Wake(s.ch)
 	}
 }
 
@@ -62,11 +64,4 @@ func (g *Group) Len() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return len(g.subscribers)
-}
-
-func (s *subscriber) notify() {
-	select {
-	case s.ch <- struct{}{}:
-	default:
-	}
 }

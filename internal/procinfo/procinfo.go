@@ -4,15 +4,12 @@ package procinfo
 
 import (
 	"bytes"
-	"maps"
 	"os"
 	"os/user"
-	"slices"
 	"strconv"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Status returns the keys of a status that all servers and proxies have. protocol is
@@ -33,19 +30,6 @@ func Status(program, protocol string, started, now time.Time) map[string]string 
 		"start_time":      number(started.Unix()),
 		"uptime":          number(now.Unix() - started.Unix()),
 	}
-}
-
-// AppendStatus appends a status as the result of a call: a map with the status of
-// the process with that identity.
-func AppendStatus(out []byte, id string, status map[string]string) []byte {
-	out = mpack.AppendMapHeader(out, 1)
-	out = mpack.AppendRaw(out, id)
-	out = mpack.AppendMapHeader(out, len(status))
-	for _, key := range slices.Sorted(maps.Keys(status)) {
-		out = mpack.AppendRaw(out, key)
-		out = mpack.AppendRaw(out, status[key])
-	}
-	return out
 }
 
 // User returns the login name of the process's user, or the number if there is no

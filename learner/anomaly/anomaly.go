@@ -137,6 +137,7 @@ func (a *Anomaly) Handlers() map[string]engine.Handler {
 		"clear":         a.clear,
 		"get_anomalies": engine.Append0(a.latest.Append),
 		"get_columns":   engine.Append0(a.Converter.AppendColumns),
+		"get_example":   engine.Append0(appendNoExample),
 		"calc_score":    engine.Handle(a.score, a.readDatum),
 		"get_all_rows":  engine.Append0(a.ids),
 	})

@@ -289,8 +289,7 @@ func (l *fullLOF) score(x *sample) (float64, error) { return l.judge(l.nearest(x
 // judge returns the score for a list of neighbors.
 func (l *fullLOF) judge(list []topk.Match) (float64, error) {
 	score, err := lof.Score(list, l.stats)
-	var missing *lof.MissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*lof.MissingError](err); ok {
 		_, err = l.stats.current(missing.Row)
 	}
 	return score, err

@@ -237,8 +237,7 @@ func (l *lightLOF) score(x *sample) (float64, error) {
 // judge returns the score for a list of neighbors.
 func (l *lightLOF) judge(list []topk.Match) (float64, error) {
 	score, err := lof.Score(list, l)
-	var missing *lof.MissingError
-	if errors.As(err, &missing) {
+	if missing, ok := errors.AsType[*lof.MissingError](err); ok {
 		return 0, fmt.Errorf("row %q not found in light_lof table", l.index.ID(missing.Row))
 	}
 	return score, err

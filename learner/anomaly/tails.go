@@ -2,6 +2,7 @@ package anomaly
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
@@ -11,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/outliers"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/tails"
@@ -63,7 +65,7 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		if err == nil {
 			t.latest.Add(c.Call, c.given, score, &c.datum)
 		}
-		return mpack.AppendFloat64(out, score), err
+		return mpack.AppendFloat64(out, score), unlessReplayed(c.Call, err)
 	}, readID, t.readDatum)
 	var none *similar.Homes
 	return none.AddHandlers(map[string]engine.Handler{
@@ -86,8 +88,17 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		}, t.readDatum),
 		"get_anomalies": engine.Append0(t.latest.Append),
 		"get_columns":   engine.Append0(t.appendColumns),
+		"get_example":   engine.Append0(t.appendExample),
 		"get_all_rows":  engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
 	})
+}
+
+// unlessReplayed returns an error of Learn, except that for a datum without values in a replay: the model lacks nothing.
+func unlessReplayed(c *engine.Call, err error) error {
+	if c.Repeated() && errors.Is(err, columns.ErrUnknown) {
+		return nil
+	}
+	return err
 }
 
 // readDatum reads a datum that the model admits.
@@ -120,7 +131,7 @@ func (t *tailsEngine) add(c *engine.Call) error {
 	if !learned {
 		c.Lock()
 		if score, err = t.Learn(&s.datum, c.Time(t.now), &s.scratch); err != nil {
-			return err
+			return unlessReplayed(c, err)
 		}
 	}
 	if t.peers == nil { // last, so that a datum that is refused uses up no id
@@ -242,7 +253,7 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 			s.id, ids = ids[0], ids[1:]
 			if score, err := t.Learn(&s.datum, c.Time(t.now), &s.scratch); err == nil {
 				t.record(c, s, score)
-			} else if refused == nil {
+			} else if refused == nil && !errors.Is(err, columns.ErrUnknown) { // nothing was to be learned or scored
 				refused = fmt.Errorf("%w; all data that fit their columns were learned", err)
 			}
 		}

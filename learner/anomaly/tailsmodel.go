@@ -22,6 +22,8 @@ type tailsModel interface {
 	Clear()
 	// appendColumns appends the answer of get_columns.
 	appendColumns(out []byte) ([]byte, error)
+	// appendExample appends that of get_example.
+	appendExample(out []byte) []byte
 
 	// admit refuses a datum that is not valid whatever the model has learned, and Check one that
 	// does not fit the model. They need no lock. Score and Learn only take admitted data.
@@ -40,7 +42,7 @@ func newTailsModel(o fv.Options, node string) tailsModel {
 		return firstTails{tails.New(node)}
 	}
 	table := columns.New(o.Columns)
-	table.Unscaled = true
+	table.Unscaled, table.Edition = true, o.Edition
 	return secondTails{tails.NewDetector(node, table), table}
 }
 
@@ -58,6 +60,10 @@ func (firstTails) admit(d *datum.Datum) error {
 }
 
 func (firstTails) appendColumns([]byte) ([]byte, error) { return nil, columns.ErrNone }
+
+func (firstTails) appendExample(out []byte) []byte { return appendNoExample(out) }
+
+func appendNoExample(out []byte) []byte { return new(datum.Datum).Append(out) }
 
 func (firstTails) Check(*datum.Datum, *tails.Scratch) error { return nil }
 
@@ -79,7 +85,7 @@ func (firstTails) route(_ *engine.Call, s *tailsCall) ([]byte, error) {
 	return s.datum.Nums[0].Key, nil
 }
 
-// secondTails is the model of edition 2. It reads a datum while the model is locked, so that a
+// secondTails is the model of later editions. It reads a datum while the model is locked, so that a
 // replay of the journal reads it with the same columns.
 type secondTails struct {
 	*tails.Detector
@@ -87,6 +93,8 @@ type secondTails struct {
 }
 
 func (m secondTails) appendColumns(out []byte) ([]byte, error) { return m.columns.AppendList(out), nil }
+
+func (m secondTails) appendExample(out []byte) []byte { return m.columns.Example.Pack(out) }
 
 // admit accepts all data, because the columns decide which numbers count.
 func (secondTails) admit(*datum.Datum) error { return nil }

@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/mt19937"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -59,7 +60,8 @@ func (a *adaptive) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"register_arm":    engine.Do1(func(name []byte) (bool, error) { return a.Model.arms.register(name), nil }),
 		"delete_arm":      engine.Do1(a.Model.deleteArm),
-		"choose":          withScratch(a.choose),
+		"choose":          withScratch(a.choose(allArms)),
+		"choose_among":    withScratch(a.choose(readAvailable)),
 		"reward":          withScratch(a.reward),
 		"train":           withScratch(a.train),
 		"select_arm":      withScratch(a.selectArm),
@@ -91,7 +93,7 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 	}
 	s.byArm = zeros(s.byArm, m.arms)
 	m.players.addTo(s.byArm, player)
-	s.sums = registered(s.sums[:0], m.arms, s.byArm)
+	s.sums = valuesOf(s.sums[:0], m.arms.order, s.byArm)
 	chosen := m.arms.list[m.arms.order[sampleBest(s.sums, m.random)]].name
 	// A replay, which may be on the model of another node, counts the arm that the client has got.
 	name, err := c.Bytes(func() ([]byte, error) { return []byte(chosen), nil })
@@ -184,6 +186,15 @@ func (a *adaptive) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 	}
 	return func() { replace(); a.choices.clear() }, nil
 }
+
+// Waiting implements waiting.Engine.
+func (a *adaptive) Waiting() *waiting.Store { return a.choices.store }
+
+// Resume implements waiting.Resumer.
+func (a *adaptive) Resume() { a.choices.resume() }
+
+// NewEpoch ends the choices of a model that the cluster has cleared or replaced.
+func (a *adaptive) NewEpoch() { a.choices.clear() }
 
 // Status implements engine.Engine.
 func (a *adaptive) Status(set func(key, value string)) {

@@ -129,18 +129,20 @@ func TestChoicesWithoutRewardCountAsZero(t *testing.T) {
 	if _, err := n.try("reward", expired, 1.0); err == nil || !strings.Contains(err.Error(), "reward_timeout") {
 		t.Errorf("a reward after the timeout: %v", err)
 	}
-	prompt, _, _ := n.choose("a")
-	want(1, 0)
-	n.must("reward", prompt, 2.0)
-	want(3, 2)
+	for i := range int64(5) { // which show that rewards arrive in order
+		prompt, _, _ := n.choose("a")
+		want(1+i, 2*float64(i))
+		n.must("reward", prompt, 2.0)
+	}
+	want(7, 10)
 	n.must("reward", overtaken, 5.0)
-	want(3, 7)
+	want(7, 15)
 	if _, err := n.try("reward", overtaken, 5.0); err == nil {
 		t.Error("a choice has got two rewards")
 	}
 	c.Passed.Add(int64(time.Hour))
 	deleted, arm, _ := n.choose("a")
-	want(3, 7)
+	want(7, 15)
 	n.must("delete_arm", arm)
 	if n.must("reward", deleted, 1.0) != false {
 		t.Error("the reward of a deleted arm was learned")

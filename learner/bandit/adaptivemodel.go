@@ -28,9 +28,9 @@ func (m *adaptiveModel) ledgers() [3]ledger {
 	return [3]ledger{m.players, m.contexts.rewards, m.contexts.features.ledger}
 }
 
-// registered returns the values of the registered arms in their order, given those of all arms by number.
-func registered[T any](dst []T, a *arms, byArm []T) []T {
-	for _, arm := range a.order {
+// valuesOf appends the values of some arms, given those of all arms by number.
+func valuesOf[T any](dst []T, arms []uint32, byArm []T) []T {
+	for _, arm := range arms {
 		dst = append(dst, byArm[arm])
 	}
 	return dst

@@ -63,6 +63,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 func (b *Bandit) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"choose":          needsAdaptive,
+		"choose_among":    needsAdaptive,
 		"reward":          needsAdaptive,
 		"train":           needsAdaptive,
 		"get_columns":     needsAdaptive,

@@ -8,35 +8,26 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/pending"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 )
 
-// choices are the choices of this server that can still get a reward. They are not part of the model
-// and end with the process. They may be used concurrently.
-//
-// Clients may report only rewards other than 0. If the zeros were learned after the timeout, the model
-// would see nothing but successes until then. So a choice is presumed to have brought 0 once it has been
-// overtaken by more rewards than is usual, as TCP detects a lost packet. A late reward corrects that.
+// choices are the choices of this server that can still get a reward. They are not part of the model,
+// but the store may keep them through a restart. They may be used concurrently.
 type choices struct {
 	mu     sync.Mutex
-	store  *pending.Store // of contexts; an answer is the choice's sequence number and its arm
+	store  *waiting.Store // of contexts; an answer is the choice's sequence number and its arm
 	random *rand.Rand
 
 	first uint64         // the sequence number of queue[0]; earlier choices have been learned
-	queue []string       // the ids of all later choices
+	queue []waiting.Key  // of all later choices; zero for those that have been learned
 	open  map[string]int // by arm: how many of these have not been learned
 
-	rewarded   uint64  // the highest sequence number of a choice with a reward
-	reordering float64 // by how many choices rewards have lately been overtaken at most
+	late  lateness
+	since uint64 // the choice that is the first one for late
 }
 
-const (
-	maxReordering = 100_000
-	// reorderingDecay is the factor by which each reward reduces the reordering.
-	reorderingDecay = 0.99
-	// atOnce limits the zeros that one call learns, unless the store is full.
-	atOnce = 256
-)
+// atOnce limits the zeros that one call learns, unless the store is full.
+const atOnce = 256
 
 func newChoices(o adaptiveOptions, env engine.Env) *choices {
 	stream := uint32(0)
@@ -44,38 +35,72 @@ func newChoices(o adaptiveOptions, env engine.Env) *choices {
 		stream = crc32.ChecksumIEEE([]byte(env.ID))
 	}
 	return &choices{
-		store: pending.NewExpiring(env.ID, env.Now, o.timeout), open: map[string]int{},
+		store: waiting.New(env.ID, env.Now, o.timeout, true), open: map[string]int{},
 		random: rand.New(rand.NewPCG(uint64(o.seed), uint64(stream))),
 	}
 }
 
-// count appends the number of open choices of each registered arm.
-func (c *choices) count(dst []float64, a *arms) []float64 {
+// unlearnedZeros appends for some arms how many of their open choices have probably brought 0,
+// although the rewards of later ones have been learned.
+func (c *choices) unlearnedZeros(dst []float64, a *arms, available []uint32) []float64 {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	for _, arm := range a.order {
-		dst = append(dst, float64(c.open[a.list[arm].name]))
+	share := min(c.late.overtakenZeros(c.first-c.since)/float64(max(c.count(), 1)), 1)
+	for _, arm := range available {
+		dst = append(dst, share*float64(c.open[a.list[arm].name]))
 	}
 	return dst
 }
 
-// draw draws the place of an arm, and keeps the choice with its encoded context.
-func (c *choices) draw(probabilities []float64, a *arms, context []byte) (id string, place int) {
+// draw draws the place of an available arm, and keeps the choice with its encoded context.
+func (c *choices) draw(probabilities []float64, a *arms, available []uint32, context []byte) (id string, place int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	place = pick(probabilities, c.random.Float64())
-	name := a.list[a.order[place]].name
+	name := a.list[available[place]].name
 	c.open[name]++
 	id = c.store.Add(context, append(binary.LittleEndian.AppendUint64(nil, c.first+uint64(len(c.queue))), name...))
-	c.queue = append(c.queue, id)
+	c.queue = append(c.queue, waiting.KeyOf(id))
 	return id, place
+}
+
+func readChoice(e waiting.Entry) (o outcome, number uint64) {
+	return outcome{arm: e.Answer[8:], context: e.Data, presumed: e.Settled}, binary.LittleEndian.Uint64(e.Answer)
+}
+
+// resume continues with the choices that the store has kept through a restart.
+func (c *choices) resume() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.store.Stored(func(key waiting.Key, e waiting.Entry) {
+		o, number := readChoice(e)
+		if len(c.queue) == 0 {
+			if c.first = number; o.presumed {
+				c.first++
+				return
+			}
+		}
+		for ; c.first+uint64(len(c.queue)) < number; c.late.earlier++ {
+			c.queue = append(c.queue, waiting.Key{})
+		}
+		if o.presumed {
+			key = waiting.Key{}
+		} else {
+			c.open[string(o.arm)]++
+		}
+		c.queue = append(c.queue, key)
+	})
+	c.since = c.first
 }
 
 // settle returns the outcome of a choice with the reward 0, and its sequence number. If it was open,
 // it no longer is.
-func (c *choices) settle(e pending.Entry) (o outcome, number uint64) {
-	o, number = outcome{arm: e.Answer[8:], context: e.Data}, binary.LittleEndian.Uint64(e.Answer)
-	if o.presumed = number < c.first; !o.presumed {
+func (c *choices) settle(e waiting.Entry) (o outcome, number uint64) {
+	o, number = readChoice(e)
+	if !o.presumed {
+		if i := number - c.first; i < uint64(len(c.queue)) {
+			c.queue[i] = waiting.Key{}
+		}
 		if c.open[string(o.arm)]--; c.open[string(o.arm)] == 0 {
 			delete(c.open, string(o.arm))
 		}
@@ -84,10 +109,10 @@ func (c *choices) settle(e pending.Entry) (o outcome, number uint64) {
 }
 
 var errNoChoice = errors.New("there is no open choice with this id: it has its reward already, it has counted as 0 " +
-	"after reward_timeout or too many later choices, or the server was restarted")
+	"after reward_timeout or too many later choices, or the server was restarted without a state directory")
 
 // take ends the choice with an id.
-func (c *choices) take(id string) (outcome, error) {
+func (c *choices) take(id string, reward float64) (outcome, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e, err := c.store.Take(id)
@@ -95,8 +120,7 @@ func (c *choices) take(id string) (outcome, error) {
 		return outcome{}, errNoChoice
 	}
 	o, number := c.settle(e)
-	c.rewarded = max(c.rewarded, number)
-	c.reordering = max(c.reordering*reorderingDecay, float64(min(c.rewarded-number, maxReordering)))
+	c.late.reward(max(number, c.since)-c.since, reward)
 	return o, nil
 }
 
@@ -110,10 +134,13 @@ func (c *choices) zeros() (list []outcome) {
 		}
 	}
 	for ; len(c.queue) > 0; c.first, c.queue = c.first+1, c.queue[1:] {
-		if e, ok := c.store.Peek(c.queue[0]); ok {
-			if len(list) >= atOnce || c.first+uint64(c.reordering) >= c.rewarded {
-				break
-			}
+		if c.queue[0] == (waiting.Key{}) {
+			continue
+		}
+		if len(list) >= atOnce || !c.late.overdue(c.first-c.since) {
+			break
+		}
+		if e, ok := c.store.Settle(c.queue[0]); ok {
 			o, _ := c.settle(e)
 			list = append(list, o)
 		}
@@ -122,9 +149,13 @@ func (c *choices) zeros() (list []outcome) {
 }
 
 // len returns the number of open choices.
-func (c *choices) len() (n int) {
+func (c *choices) len() int {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	return c.count()
+}
+
+func (c *choices) count() (n int) {
 	for _, open := range c.open {
 		n += open
 	}
@@ -136,5 +167,5 @@ func (c *choices) clear() {
 	defer c.mu.Unlock()
 	c.store.Clear()
 	clear(c.open)
-	c.first, c.queue, c.rewarded, c.reordering = 0, nil, 0, 0
+	c.first, c.queue, c.late, c.since = 0, nil, lateness{}, 0
 }

@@ -1,6 +1,8 @@
 package bandit
 
 import (
+	"cmp"
+	"errors"
 	"sync"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -18,9 +20,10 @@ type scratch struct {
 	vector, trial *fv.Vector
 	encoded       []byte
 
-	byArm, sums         []sums
-	expected, estimates []estimate // by the numbers of arms, and by their places
-	open, probabilities []float64
+	available            []uint32 // the numbers of the arms to choose from
+	byArm, sums          []sums
+	expected, estimates  []estimate // by the numbers of arms, and by their places
+	zeros, probabilities []float64
 }
 
 func withScratch(handle func(c *engine.Call, s *scratch) error) engine.Handler {
@@ -65,33 +68,72 @@ func (a *adaptive) convert(context []byte, v *fv.Vector, s *scratch) error {
 	return a.Converter.ConvertUpdateSorted(&s.datum, v)
 }
 
-func (a *adaptive) choose(c *engine.Call, s *scratch) error {
-	context, err := c.Args.Object()
-	if err != nil {
+// choose returns a handler that chooses among the arms that available appends, given the further arguments.
+func (a *adaptive) choose(available func(dst []uint32, args *mpack.Reader, a *arms) ([]uint32, error)) func(*engine.Call, *scratch) error {
+	return func(c *engine.Call, s *scratch) error {
+		context, err := c.Args.Object()
+		if err != nil {
+			return err
+		}
+		a.learnZeros(c, s)
+		// A trial refuses the contexts that could not be learned later.
+		s.trial.Call = c
+		if err := a.convert(context, s.trial, s); err != nil {
+			return err
+		}
+		c.RLock()
+		if s.available, err = available(s.available[:0], &c.Args, a.Model.arms); err == nil {
+			c.Out = a.appendChoice(c.Out, context, s)
+		}
 		return err
 	}
-	a.learnZeros(c, s)
-	// A trial refuses the contexts that could not be learned later.
-	s.trial.Call = c
-	if err := a.convert(context, s.trial, s); err != nil {
-		return err
+}
+
+func allArms(dst []uint32, _ *mpack.Reader, a *arms) ([]uint32, error) {
+	if len(a.order) == 0 {
+		return nil, errNoArms
 	}
-	c.RLock()
+	return append(dst, a.order...), nil
+}
+
+var errNoneAvailable = errors.New("the list of available arms is empty")
+
+// readAvailable reads names of arms, whose order and repetitions have no effect.
+func readAvailable(dst []uint32, args *mpack.Reader, a *arms) ([]uint32, error) {
+	d, listed := mpack.Decode(args), make([]bool, len(a.order))
+	for range d.Array() {
+		name := d.Raw()
+		if _, place := a.find(name); place >= 0 {
+			listed[place] = true
+		} else {
+			return nil, cmp.Or(d.Err(), errUnknownArm(name))
+		}
+	}
+	for place, arm := range a.order {
+		if listed[place] {
+			dst = append(dst, arm)
+		}
+	}
+	if len(dst) == 0 {
+		d.Fail(errNoneAvailable)
+	}
+	return dst, d.Err()
+}
+
+// appendChoice chooses one of s.available for a context with the features s.trial.
+func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 	m := a.Model
-	if len(m.arms.order) == 0 {
-		return errNoArms
-	}
 	s.byArm, s.expected = zeros(s.byArm, m.arms), zeros(s.expected, m.arms)
 	m.contexts.rewards.addTo(s.byArm, rewardsID)
-	s.sums = registered(s.sums[:0], m.arms, s.byArm)
+	all := total(valuesOf(s.sums[:0], m.arms.order, s.byArm))
+	s.sums = valuesOf(s.sums[:0], s.available, s.byArm)
 	m.contexts.estimate(s.trial, s.expected, s.byArm)
-	s.estimates, s.open = registered(s.estimates[:0], m.arms, s.expected), a.choices.count(s.open[:0], m.arms)
-	s.probabilities = probabilities(s.probabilities[:0], s.estimates, s.sums, s.open)
+	s.estimates, s.zeros = valuesOf(s.estimates[:0], s.available, s.expected), a.choices.unlearnedZeros(s.zeros[:0], m.arms, s.available)
+	s.probabilities = probabilities(s.probabilities[:0], all, s.estimates, s.sums, s.zeros)
 
-	id, place := a.choices.draw(s.probabilities, m.arms, context)
-	c.Out = mpack.AppendRaw(mpack.AppendArrayHeader(c.Out, 3), id)
-	c.Out = mpack.AppendFloat64(mpack.AppendRaw(c.Out, m.arms.list[m.arms.order[place]].name), s.probabilities[place])
-	return nil
+	id, place := a.choices.draw(s.probabilities, m.arms, s.available, context)
+	out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id)
+	return mpack.AppendFloat64(mpack.AppendRaw(out, m.arms.list[s.available[place]].name), s.probabilities[place])
 }
 
 func (a *adaptive) reward(c *engine.Call, s *scratch) error {
@@ -103,7 +145,7 @@ func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 	o := outcome{presumed: true} // only corrections are replayed as this method
 	if !c.Repeated() {
 		var err error
-		if o, err = a.choices.take(id); err != nil {
+		if o, err = a.choices.take(id, reward); err != nil {
 			return err
 		}
 		a.learnZeros(c, s)

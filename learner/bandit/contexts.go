@@ -128,10 +128,11 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 
 // truncate limits a reward so that it multiplies the variance of all rewards by ten at most. A single
 // wrong one then does little harm. Rewards of 0 or 1 stay as they are, however rare the ones are.
+// So does any 0, because the correction of a presumed one adds the whole reward.
 func truncate(reward float64, all sums) float64 {
 	const enough = 100 // trials
 	mean, deviation := all.spread()
-	if all.n < enough || deviation <= 1e-6*math.Abs(mean) || all.sum == 0 && all.squares == 0 {
+	if reward == 0 || all.n < enough || deviation <= 1e-6*math.Abs(mean) || all.sum == 0 && all.squares == 0 {
 		return reward
 	}
 	limit := 3 * math.Sqrt(all.n) * deviation

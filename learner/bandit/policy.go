@@ -7,8 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/mt19937"
 )
 
-// The rules by which the method adaptive chooses. Arms are given by their places in the order of
-// registration.
+// The rules by which the method adaptive chooses. Arms are given by their places in a list.
 
 func total(arms []sums) (all sums) {
 	for _, s := range arms {
@@ -48,17 +47,16 @@ const (
 // probabilities appends the probability of choosing each arm, by SquareCB (Foster and Rakhlin, "Beyond
 // UCB", ICML 2020): it falls with the gap to the best arm and with the number of trials.
 //
-// open has the numbers of choices that wait for their rewards. If only rewards other than 0 are reported,
-// these arrive before the zeros, and the arms that were chosen lately would seem better than they are.
-// Open choices therefore lower a positive estimate as if they had brought 0.
-func probabilities(dst []float64, estimates []estimate, learned []sums, open []float64) []float64 {
-	all := total(learned)
+// all has the sums of all arms, and the lists describe the available ones. If only rewards other than 0 are
+// reported, these arrive before the zeros, and the arms that were chosen lately would seem better than they
+// are. The zeros that are not learned yet therefore lower a positive estimate.
+func probabilities(dst []float64, all sums, estimates []estimate, learned []sums, zeros []float64) []float64 {
 	mean, deviation := all.spread()
 	arms := float64(len(estimates))
 	for i, e := range estimates {
 		expected := mean + e.gain
-		if expected > 0 && open[i] > 0 {
-			expected *= learned[i].n / (learned[i].n + open[i])
+		if expected > 0 && zeros[i] > 0 {
+			expected *= learned[i].n / (learned[i].n + zeros[i])
 		}
 		dst = append(dst, expected+optimism*deviation*math.Sqrt(e.variance))
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -54,8 +55,13 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	timeout, cfg, err := waiting.ReadTimeout(cfg)
+	if err != nil {
+		return nil, err
+	}
+	store := waiting.New(env.ID, env.Now, timeout, false)
 	if stacked.Wanted(cfg) {
-		return newStacked(cfg, evaluate, env)
+		return newStacked(cfg, evaluate, store, env)
 	}
 	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {
@@ -74,13 +80,16 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := Classifier{Engine: e, pending: pending.New(env.ID, env.Now)}
+	c := Classifier{Engine: e, pending: (*pending.Store)(store)}
 	if evaluate {
 		c.quality = &quality{Answers: evaluation.NewAnswers(env), now: env.Now, model: e.Model}
 		e.Model.evaluateWith(c.quality)
 	}
 	return c, nil
 }
+
+// Waiting returns the predictions that wait for their labels.
+func (c Classifier) Waiting() *waiting.Store { return (*waiting.Store)(c.pending) }
 
 // Handlers implements engine.Engine.
 func (c Classifier) Handlers() map[string]engine.Handler {

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
-	"github.com/jubatus/jubatus-go/learner/pending"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -27,7 +27,7 @@ type stackedEngine struct {
 	handlers      rows.Handlers[[]byte, stacked.Scratch]
 }
 
-func newStacked(cfg *config.Value, evaluate bool, env engine.Env) (engine.Engine, error) {
+func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
 	e := &stackedEngine{counts: shared.NewCounts()}
 	var settings unlearner.Settings
 	options, err := stacked.Configure(cfg, env, func(parameter *config.Reader) {
@@ -53,9 +53,12 @@ func newStacked(cfg *config.Value, evaluate bool, env engine.Env) (engine.Engine
 		e.quality = evaluation.NewAnswers(env)
 	}
 	e.Parts, e.mixables = unlearner.Parts(e.unlearner, e.model, e.counts), append(e.model.Mixables(), e.counts)
-	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, (*mpack.Reader).Raw, pending.New(env.ID, env.Now)
+	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, (*mpack.Reader).Raw, store
 	return e, nil
 }
+
+// Waiting implements waiting.Engine.
+func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 
 // Handlers implements engine.Engine.
 func (e *stackedEngine) Handlers() map[string]engine.Handler {
@@ -206,6 +209,13 @@ func (e *stackedEngine) getEvaluation(out []byte) ([]byte, error) {
 // Quality implements engine.Evaluated.
 func (e *stackedEngine) Quality() []engine.Figure { return e.quality.Quality() }
 
+// Bound makes the model stay within some bytes, and returns the function that reports why it cannot.
+func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
+	e.handlers.Limit = bytes
+	e.model.SetLimit(bytes)
+	return e.model.Overflow
+}
+
 // Settle ends the training with a table. It needs exclusive access.
 func (e *stackedEngine) Settle() { e.model.Settle() }
 
@@ -215,6 +225,9 @@ func (e *stackedEngine) Status(set func(key, value string)) {
 		e.unlearner.Status(set)
 	}
 }
+
+// PacksArrays reports that copying the model is cheaper than replaying its journal.
+func (*stackedEngine) PacksArrays() {}
 
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }

@@ -26,38 +26,36 @@ const (
 )
 
 // apart is the directory in which the other process works. It has links to the files that are needed.
-func (s *Store) apart() string { return filepath.Join(s.Dir, "next") }
+func (c *checkpointer) apart() string { return filepath.Join(c.Dir, "next") }
 
-var (
-	errSlow   = errors.New("it is too slow")
-	errLoaded = errors.New("another model was loaded")
-	errOther  = errors.New("the journal does not lead to the present model")
-)
+var errLoaded = errors.New("another model was loaded")
 
 // next writes a checkpoint, in another process if the model is large.
-func (s *Store) next(ctx context.Context) error {
-	last := s.last.Load()
-	if err := saves.CheckSpace(s.Dir, last.size); err != nil {
+func (c *checkpointer) next(ctx context.Context) error {
+	last := c.last.Load()
+	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
 		return err // before calls wait, or another process starts
 	}
-	s.awaitMix(ctx) // or the other process may find nothing to replay before that MIX
-	if m, ok := s.repeatable(); ok {
-		err := s.repeatApart(ctx, last, m)
-		switch {
-		case s.last.Load() != last: // also if another model was loaded meanwhile
-			return nil
-		case ctx.Err() != nil:
-			return err
+	c.awaitMix(ctx)                                                                   // or the other process may find nothing to replay before that MIX
+	if c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign { // the original's models have no names
+		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().repeatable(written, m) {
+			err := c.repeatApart(ctx, last, m)
+			switch {
+			case c.last.Load() != last: // also if another model was loaded meanwhile
+				return nil
+			case ctx.Err() != nil:
+				return err
+			}
+			c.Log.Warn("calls wait while the model is copied, because another process could not write a checkpoint: " + err.Error())
+			c.awaitMix(ctx)
 		}
-		s.Log.Warn("calls wait while the model is copied, because another process could not write a checkpoint: " + err.Error())
-		s.awaitMix(ctx)
 	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if s.last.Load() != last { // such as of an adopted model, which may be too large to copy again
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if c.last.Load() != last { // such as of an adopted model, which may be too large to copy again
 		return nil
 	}
-	return s.checkpointLocked(ctx)
+	return c.checkpoint(ctx)
 }
 
 // longestMix is how long a checkpoint waits for a MIX to end.
@@ -65,98 +63,85 @@ const longestMix = 30 * time.Second
 
 // awaitMix waits for a MIX to end, if there is one: the journal does not lead from a model in the middle of it
 // to the one after it.
-func (s *Store) awaitMix(ctx context.Context) {
+func (c *checkpointer) awaitMix(ctx context.Context) {
 	limit := time.Now().Add(longestMix)
-	for s.sent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !s.mustSave() {
+	for c.rec.sent.Load() && time.Now().Before(limit) && ctx.Err() == nil && !c.rec.mustSave() {
 		time.Sleep(10 * time.Millisecond)
 	}
 }
 
-// repeatable reports whether another process should write the next checkpoint, and returns the
-// memory on which that depends.
-func (s *Store) repeatable() (memory, bool) {
-	if s.Checkpoint == nil || s.mustSave() || s.foreign() {
-		return memory{}, false
-	}
-	last, written, m := s.last.Load(), s.journal.Stats().Bytes, measureMemory()
-	likely := min(last.size+int64(last.growth*float64(written-last.written)), m.used)
-	return m, likely > mostCopied && m.fitsApart(last.expect(written, m))
-}
-
 // repeatApart lets another process write a checkpoint with all changes until now.
-func (s *Store) repeatApart(ctx context.Context, last *checkpointed, m memory) error {
-	defer os.RemoveAll(s.apart()) //nolint:errcheck // the next attempt deletes it
+func (c *checkpointer) repeatApart(ctx context.Context, last *checkpointed, m memory) error {
+	defer os.RemoveAll(c.apart()) //nolint:errcheck // the next attempt deletes it
 	start := time.Now()
-	c, err := s.part(ctx, last)
+	x, err := c.part(ctx, last)
+	if err == nil {
+		err = c.wait(ctx, last)
+	}
 	if err != nil {
 		return err
 	}
-	if err := s.wait(ctx, last); err != nil {
-		return err
-	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if s.last.Load() != last {
-		return errLoaded
-	}
-	if err := s.adopt(&c, last); err != nil {
-		return err
-	}
-	c.took, c.used = time.Since(start), m.used
-	s.finish(c)
-	return nil
+	x.used = m.used
+	return c.adopt(x, last, start)
 }
 
-// adopt takes over the other process's checkpoint, and sets what it has.
-func (s *Store) adopt(c, last *checkpointed) error {
-	dir := s.apart()
+// adopt takes over the checkpoint that the other process has written since start.
+func (c *checkpointer) adopt(x checkpointed, last *checkpointed, start time.Time) error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if c.last.Load() != last {
+		return errLoaded
+	}
+	dir := c.apart()
 	list, err := checkpoint.List(dir)
 	if err != nil {
 		return err
 	}
-	c.next = list[0]
-	origin, err := ReadOrigin(dir, c.next)
+	x.next = list[0]
+	origin, err := ReadOrigin(dir, x.next)
 	if err != nil {
 		return err
 	}
-	info, err := checkpoint.Describe(dir, c.next)
+	info, err := checkpoint.Describe(dir, x.next)
 	switch {
 	case err != nil:
 		return err
-	case c.next == last.next || origin.Shared.Name != c.name:
-		return errOther
+	case x.next == last.next || origin.Shared.Name != x.name:
+		return errors.New("the journal does not lead to the present model")
 	}
-	c.at, c.size, c.mixed = time.Unix(info.Time, 0), info.Size, origin.Shared.Changes
-	return checkpoint.Link(dir, c.next, s.Dir)
+	if err = checkpoint.Link(dir, x.next, c.Dir); err == nil {
+		x.at, x.took, x.size, x.mixed = time.Unix(info.Time, 0), time.Since(start), info.Size, origin.Shared.Changes
+		c.finish(x)
+	}
+	return err
 }
 
 // part ends a segment of the journal and prepares the other process's directory.
-func (s *Store) part(ctx context.Context, last *checkpointed) (c checkpointed, err error) {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if s.last.Load() != last {
-		return c, errLoaded
+func (c *checkpointer) part(ctx context.Context, last *checkpointed) (x checkpointed, err error) {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if c.last.Load() != last {
+		return x, errLoaded
 	}
-	if c, err = s.cut(ctx); err != nil {
-		return c, err
+	if x, err = c.cut(ctx); err != nil {
+		return x, err
 	}
-	s.gate.open()
-	dir := s.apart()
+	dir := c.apart()
 	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
-		return c, fmt.Errorf("prepare a checkpoint: %w", err)
+		return x, fmt.Errorf("prepare a checkpoint: %w", err)
 	}
-	if err := checkpoint.Link(s.Dir, last.next, dir); err != nil {
-		return c, err
+	if err := checkpoint.Link(c.Dir, last.next, dir); err != nil {
+		return x, err
 	}
-	return c, journal.Link(s.Dir, last.next, c.next, dir)
+	return x, journal.Link(c.Dir, last.next, x.next, dir)
 }
 
 // wait waits for the other process. It stops it if its checkpoint is no longer wanted.
-func (s *Store) wait(ctx context.Context, last *checkpointed) error {
+func (c *checkpointer) wait(ctx context.Context, last *checkpointed) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	result := make(chan error, 1)
-	go func() { result <- s.Checkpoint(ctx, s.apart()) }()
+	go func() { result <- c.Checkpoint(ctx, c.apart()) }()
 	tick := time.NewTicker(time.Second)
 	defer tick.Stop()
 	for {
@@ -164,10 +149,10 @@ func (s *Store) wait(ctx context.Context, last *checkpointed) error {
 		case err := <-result:
 			return cmp.Or(context.Cause(ctx), err)
 		case <-tick.C:
-			if s.journal.Stats().Bytes-last.written > max(mostRepeated, 2*last.size) {
-				cancel(errSlow)
+			if c.rec.journal.Stats().Bytes-last.written > max(mostRepeated, 2*last.size) {
+				cancel(errors.New("it is too slow"))
 			}
-			if s.last.Load() != last || s.mustSave() {
+			if c.last.Load() != last || c.rec.mustSave() {
 				cancel(errLoaded)
 			}
 		}

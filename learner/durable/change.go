@@ -19,7 +19,7 @@ var adjustable = map[string][]string{
 }
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
-// the adjustable parameters, "evaluate" and the "max_keys" of stat may change.
+// the adjustable parameters, "evaluate", "label_timeout" and the "max_keys" of stat may change.
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -29,7 +29,7 @@ func keeps(typ string, before, after *config.Value) bool {
 		if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
 			parameter = nil // so that a configuration without parameters can get some
 		}
-		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("max_keys")
+		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("max_keys")
 	}
 	p, before := fixed(before)
 	q, after := fixed(after)
@@ -65,29 +65,27 @@ func (e *configError) adjustable() string {
 
 // reconfigure restores the model with its old configuration, under which the journal was
 // written, and writes a checkpoint with the present one.
-func (s *Store) reconfigure(ctx context.Context, other *configError) (next uint64, err error) {
-	text := other.text
-	before, err := config.Parse([]byte(text))
-	if err != nil || s.Build == nil || !keeps(s.Service.Type, before, s.Config) {
+func (r *restorer) reconfigure(ctx context.Context, other *configError) (next uint64, err error) {
+	before, err := config.Parse([]byte(other.text))
+	if err != nil || r.Build == nil || !keeps(r.Service.Type, before, r.Config) {
 		return 0, other
 	}
-	o := s.Options
-	if o.Engine, err = s.Build(before); err != nil {
+	o := *r.Options
+	if o.Engine, err = r.Build(before); err != nil {
 		return 0, fmt.Errorf("read the old configuration: %w", err)
 	}
-	o.Model, o.Config, o.Text = new(sync.RWMutex), before, text
-	old := New(o)
-	old.purpose = s.purpose
-	if next, err = old.restore(ctx); err == nil {
-		s.lost.Add(old.lost.Load())
-		err = old.packTo(next)
+	o.Model, o.Config, o.Text = new(sync.RWMutex), before, other.text
+	old := &New(o).restorer
+	if next, err = old.restore(ctx, r.purpose); err == nil {
+		r.lost.Add(old.lost.Load())
+		err = old.checkpoints.packTo(next)
 	}
 	if err == nil {
-		err = s.load(next, text)
+		r.origin, err = r.checkpoints.load(next, other.text)
 	}
 	if err != nil {
 		return 0, err
 	}
-	s.Log.Info("the configuration has changed, and the model is kept")
-	return next, s.packTo(next)
+	r.Log.Info("the configuration has changed, and the model is kept")
+	return next, r.checkpoints.packTo(next)
 }

@@ -2,7 +2,6 @@ package durable
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -24,11 +23,11 @@ import (
 const replaced = ".old"
 
 // choose locks the state directory. With Default, it first moves the best free one of the folder there.
-func (s *Store) choose() error {
-	if !s.Default {
-		return s.create()
+func (d *directory) choose() error {
+	if !d.Default {
+		return d.create()
 	}
-	folder := filepath.Dir(s.Dir)
+	folder := filepath.Dir(d.Dir)
 	if err := os.MkdirAll(folder, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)
 	}
@@ -39,50 +38,50 @@ func (s *Store) choose() error {
 	if err == nil { // a full disk may have no room for the file
 		defer choosing.Close()
 	}
-	own := s.rank(s.Dir)
-	if _, err := os.Stat(s.Dir); errors.Is(err, fs.ErrNotExist) {
-		s.inherit(false)
-		return s.create()
+	own := d.rank(d.Dir)
+	if _, err := os.Stat(d.Dir); errors.Is(err, fs.ErrNotExist) {
+		d.inherit(false)
+		return d.create()
 	}
-	held, err := lock(s.Dir, os.O_CREATE)
+	held, err := lock(d.Dir, os.O_CREATE)
 	if err != nil {
-		return s.create() // which reports it
+		return d.create() // which reports it
 	}
 	switch own {
 	case member.Foreign:
 		var to string
-		if to, err = s.retire(); err == nil {
-			s.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". " + s.recovery())
-			s.inherit(false)
+		if to, err = d.retire(); err == nil {
+			d.Log.Warn("the state directory belongs to another cluster with the same name, and was moved to " + to + ". " + d.recovery())
+			d.inherit(false)
 		}
 	case member.Unknown, member.Former:
-		s.inherit(true)
+		d.inherit(true)
 	}
 	if err := errors.Join(err, held.Close()); err != nil {
 		return fmt.Errorf("set aside the state directory of another cluster: %w", err)
 	}
-	return s.create()
+	return d.create()
 }
 
 // recovery ends messages about a directory that was set aside.
-func (s *Store) recovery() string {
-	if s.Service.Divided {
+func (d *directory) recovery() string {
+	if d.Service.Divided {
 		return "To use its model, write it and those of the other servers to files with jubatus journal --output, and load them all with one jubatus cluster load"
 	}
 	return "To use its model, write it to a file with jubatus journal --output, and load that with jubatus cluster load"
 }
 
 // rank ranks a default directory. Those of release e1f43a6 only have the id in their lock.
-func (s *Store) rank(dir string) member.Rank {
-	if s.Rank != nil {
-		if r := s.Rank(dir); r != member.Unknown {
+func (d *directory) rank(dir string) member.Rank {
+	if d.Rank != nil {
+		if r := d.Rank(dir); r != member.Unknown {
 			return r
 		}
 	}
 	switch lockID(dir) {
 	case "":
 		return member.Unknown
-	case s.ID:
+	case d.ID:
 		return member.Former
 	}
 	return member.Foreign
@@ -91,18 +90,18 @@ func (s *Store) rank(dir string) member.Rank {
 // inherit takes over the directory of a server that does not run: one in the roster if possible,
 // and of these the one that was written last. If this server has a directory, which is not in the
 // roster, it only swaps it for one that is.
-func (s *Store) inherit(swap bool) {
-	folder := filepath.Dir(s.Dir)
+func (d *directory) inherit(swap bool) {
+	folder := filepath.Dir(d.Dir)
 	all, _ := directories(folder) //nolint:errcheck // create reports what is wrong
 	ranks := map[string]member.Rank{}
 	for _, info := range all {
-		ranks[info.Name()] = s.rank(filepath.Join(folder, info.Name()))
+		ranks[info.Name()] = d.rank(filepath.Join(folder, info.Name()))
 	}
 	slices.SortStableFunc(all, func(a, b fs.FileInfo) int { return cmp.Compare(ranks[b.Name()], ranks[a.Name()]) })
 	for _, info := range all {
 		r := ranks[info.Name()]
-		if (r == member.Enrolled || r == member.Former && !swap) && s.take(filepath.Join(folder, info.Name()), swap) {
-			s.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
+		if (r == member.Enrolled || r == member.Former && !swap) && d.take(filepath.Join(folder, info.Name()), swap) {
+			d.Log.Info(fmt.Sprintf("this server continues with the state of %s, which does not run", info.Name()))
 			return
 		}
 	}
@@ -110,23 +109,23 @@ func (s *Store) inherit(swap bool) {
 
 // take makes a directory that of this server unless a process uses it. With swap, the present one
 // gets the other's name.
-func (s *Store) take(dir string, swap bool) bool {
+func (d *directory) take(dir string, swap bool) bool {
 	f, err := lock(dir, 0)
 	if err != nil {
 		return false
 	}
 	defer f.Close()
 	if !swap {
-		return os.Rename(dir, s.Dir) == nil
+		return os.Rename(dir, d.Dir) == nil
 	}
-	between := s.Dir + "." + stamp(s.Now())
-	if os.Rename(s.Dir, between) != nil {
+	between := d.Dir + "." + stamp(d.Now())
+	if os.Rename(d.Dir, between) != nil {
 		return false
 	}
-	if os.Rename(dir, s.Dir) != nil {
-		dir = s.Dir
+	if os.Rename(dir, d.Dir) != nil {
+		dir = d.Dir
 	}
-	return os.Rename(between, dir) == nil && dir != s.Dir
+	return os.Rename(between, dir) == nil && dir != d.Dir
 }
 
 // directories returns the state directories in a folder, the one that was written last first.
@@ -142,45 +141,44 @@ func directories(folder string) (all []fs.FileInfo, err error) {
 }
 
 // retire moves the whole directory to a sibling that no server uses or deletes, and returns its path.
-func (s *Store) retire() (string, error) {
-	to := s.Dir + replaced
+func (d *directory) retire() (string, error) {
+	to := d.Dir + replaced
 	if _, err := os.Lstat(to); !errors.Is(err, fs.ErrNotExist) {
-		to = s.Dir + "." + stamp(s.Now()) + replaced
+		to = d.Dir + "." + stamp(d.Now()) + replaced
 	}
-	return to, os.Rename(s.Dir, to)
+	return to, os.Rename(d.Dir, to)
 }
 
-// renew sets the directory aside, because its model does not fit the configuration, and begins
-// with an empty model.
-func (s *Store) renew(ctx context.Context, reason *configError) (next uint64, err error) {
-	defer s.lock.Close() // of the old files
-	old, err := s.retire()
+// renew sets the directory aside, because its model does not fit the configuration, and creates an empty one.
+func (d *directory) renew(reason *configError) error {
+	defer d.lock.Close() // of the old files
+	old, err := d.retire()
 	if err == nil {
-		err = s.create()
+		err = d.create()
 	}
 	if err == nil {
-		err = s.Locked()
+		err = d.Locked()
 	}
 	if err != nil {
-		return 0, fmt.Errorf("replace the model of another configuration: %w", err)
+		return fmt.Errorf("replace the model of another configuration: %w", err)
 	}
-	s.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
-		"Its files are in %s until you delete them. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, s.recovery()))
-	if dir := s.earlier(); dir != "" {
-		s.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + s.recovery())
+	d.Log.Warn(fmt.Sprintf("this server begins with an empty model, because the one on its disk was learned with another configuration: %s%s. "+
+		"Its files are in %s until you delete them. %s", strings.Join(strings.Fields(reason.text), " "), reason.adjustable(), old, d.recovery()))
+	if dir := d.earlier(); dir != "" {
+		d.Log.Warn("the last model that was learned with this configuration is in " + dir + ". " + d.recovery())
 	}
-	return s.first(ctx)
+	return nil
 }
 
 // earlier returns the last directory of the folder that was set aside with a model for this cluster and
 // configuration, or nothing. It prefers those of this server's address.
-func (s *Store) earlier() (found string) {
-	folder := filepath.Dir(s.Dir)
+func (d *directory) earlier() (found string) {
+	folder := filepath.Dir(d.Dir)
 	entries, _ := os.ReadDir(folder) //nolint:errcheck // nothing is found then
 	var best []int64
 	for _, e := range entries {
 		dir := filepath.Join(folder, e.Name())
-		if !strings.HasSuffix(dir, replaced) || s.rank(dir) == member.Foreign {
+		if !strings.HasSuffix(dir, replaced) || d.rank(dir) == member.Foreign {
 			continue
 		}
 		list, err := checkpoint.List(dir)
@@ -189,10 +187,10 @@ func (s *Store) earlier() (found string) {
 		}
 		last, err := checkpoint.Describe(dir, list[0])
 		order := []int64{0, last.Time}
-		if strings.HasPrefix(dir, s.Dir+".") {
+		if strings.HasPrefix(dir, d.Dir+".") {
 			order[0] = 1
 		}
-		if err == nil && Keeps(s.Service.Type, last.Config, s.Config) && slices.Compare(order, best) > 0 {
+		if err == nil && Keeps(d.Service.Type, last.Config, d.Config) && slices.Compare(order, best) > 0 {
 			found, best = dir, order
 		}
 	}

@@ -12,9 +12,16 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
+
+// directory chooses the state directory, and keeps other processes out of it.
+type directory struct {
+	*Options
+	lock *os.File
+}
 
 // Prepare makes the folder of a default state directory. It returns an error if a server cannot use
 // that directory, which may not exist yet.
@@ -48,40 +55,38 @@ const lockLimit = 10 * time.Second
 func unusable(err error) bool { return errors.As(modelfile.Detailed(err), new(unix.Errno)) }
 
 // acquire locks the directory, until the process ends.
-func (s *Store) acquire(ctx context.Context) error {
+func (d *directory) acquire(ctx context.Context) error {
 	start, waits := time.Now(), false
 	for {
-		err := s.choose()
-		if err == nil || !s.Default || unusable(err) || time.Since(start) > lockLimit {
+		err := d.choose()
+		if err == nil || !d.Default || unusable(err) || time.Since(start) > lockLimit {
 			return err
 		}
 		if !waits {
 			waits = true
-			s.Log.Info("waiting for the state directory: " + err.Error())
+			d.Log.Info("waiting for the state directory: " + err.Error())
 		}
-		select {
-		case <-time.After(100 * time.Millisecond):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, 100*time.Millisecond) {
 			return err
 		}
 	}
 }
 
 // create creates the directory if it does not exist, and locks it.
-func (s *Store) create() (err error) {
-	if err := os.MkdirAll(s.Dir, 0o700); err != nil {
+func (d *directory) create() (err error) {
+	if err := os.MkdirAll(d.Dir, 0o700); err != nil {
 		return fmt.Errorf("create the state directory: %w", err)
 	}
-	s.lock, err = lock(s.Dir, os.O_CREATE)
+	d.lock, err = lock(d.Dir, os.O_CREATE)
 	if errors.Is(err, unix.EWOULDBLOCK) {
-		return fmt.Errorf("another server uses the state directory %s: each needs its own", s.Dir)
+		return fmt.Errorf("another server uses the state directory %s: each needs its own", d.Dir)
 	}
 	if err != nil {
 		return fmt.Errorf("lock the state directory: %w", err)
 	}
-	if s.Default && lockID(s.Dir) != s.ID {
-		if err := os.WriteFile(s.lock.Name(), []byte(s.ID), files.Private); err != nil {
-			return errors.Join(fmt.Errorf("lock the state directory: %w", err), s.lock.Close())
+	if d.Default && lockID(d.Dir) != d.ID {
+		if err := os.WriteFile(d.lock.Name(), []byte(d.ID), files.Private); err != nil {
+			return errors.Join(fmt.Errorf("lock the state directory: %w", err), d.lock.Close())
 		}
 	}
 	return nil

@@ -3,80 +3,129 @@ package durable
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Clear empties the model for an epoch that the cluster has begun. On a full disk, the record of
-// that is written later.
-func (s *Store) Clear(ctx context.Context, epoch uint64) error {
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if err := s.gate.shut(ctx, false); err != nil {
-		return err
+// This file records that the model was cleared or replaced.
+
+// clearing is the method that clears the model.
+const clearing = "clear"
+
+// recordClear records the beginning of the present epoch, so that earlier changes are never
+// replayed. reset reports whether the versions of the mixables were reset, too. The model is locked.
+func (r *recorder) recordClear(c engine.Change, reset bool) {
+	if c.Method, c.Outside = clearing, mpack.AppendUint(nil, r.Shared.Clears); reset {
+		c.Outside = mpack.AppendBool(c.Outside, true)
 	}
-	defer s.gate.open()
-	record := func() {
-		s.replica.ResetVersions()
-		s.recordClear(engine.Change{}, true)
-	}
-	if err := s.replica.Clear(ctx, epoch, record); err != nil {
-		return err
-	}
-	s.incomplete = false
-	s.imported.Store(false)
-	s.sent.Store(false)
-	s.journal.Commit() //nolint:errcheck // Status reports it, and after a restart the manifest demands the same
-	return nil
+	r.since = r.journal.Stats().Next
+	r.record(c)
 }
 
-// Flush returns nil when the server would restore the present model even after a power failure.
-func (s *Store) Flush(ctx context.Context) error {
-	if s.detoured() || s.mustSave() {
-		if err := s.checkpoint(ctx); err != nil {
-			return err
-		}
+// repeatClear follows the replay of a record that recordClear has written. The model is locked.
+func (r *recorder) repeatClear(number uint64, c engine.Change) error {
+	outside := mpack.NewReader(c.Outside)
+	epoch, err := outside.Uint64()
+	if r.replica.Cleared(epoch); outside.Len() > 0 {
+		r.replica.ResetVersions()
 	}
-	s.writing.Lock()
-	defer s.writing.Unlock()
-	if s.incomplete {
-		return errors.New("the model lacks changes of this server")
+	r.since = number
+	return err
+}
+
+// reset calls commit, unless it is nil, to replace the model by one with a version that was last
+// cleared at the record since. The model is locked.
+func (r *recorder) reset(commit func(), version changes.Model, since uint64) {
+	r.replica.Replace(commit, version)
+	r.since = since
+}
+
+// forget drops what was known about the model before it was cleared or replaced.
+func (r *recorder) forget() {
+	r.imported.Store(false)
+	r.sent.Store(false)
+	r.incomplete.Store(false)
+}
+
+// clear empties the model for an epoch. The gate is shut.
+func (r *recorder) clear(ctx context.Context, epoch uint64) error {
+	err := r.replica.Clear(ctx, epoch, func() {
+		r.replica.ResetVersions()
+		r.recordClear(engine.Change{}, true)
+	})
+	if err == nil {
+		r.forget()
+		r.journal.Commit() //nolint:errcheck // Status reports it, and after a restart the manifest demands the same
 	}
-	if err := s.journal.Flush(); err != nil {
+	return err
+}
+
+// replace calls commit, which replaces the model, and refuses changes until that is saved. The gate is shut.
+func (r *recorder) replace(commit func()) {
+	r.setUnsaved(errors.New("it is being written")) //nolint:errcheck // Begin returns it
+	r.Model.Lock()
+	defer r.Model.Unlock()
+	commit()
+	r.forget()
+	r.since = r.journal.Stats().Next
+}
+
+// adopt calls replace, which replaces the model by that of another server. If that may lack changes
+// in the journal, it then calls replay, and returns their number. The gate is shut.
+func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
+	if err := r.journal.Flush(); err != nil { // so that all changes can be read
+		return 0, err
+	}
+	clears := r.Shared.Clears
+	r.incomplete.Store(true)
+	r.detours.Add(1)
+	r.imported.Store(false)
+	r.replica.Adopt(replace)
+	r.sent.Store(false)
+	switch rejoin := r.replica.Rejoin; {
+	case rejoin.Keeps && rejoin.Compare != nil: // which finds out itself what was cleared
+	case r.Shared.Clears != clears:
+		err = r.outdate(ctx)
+	case !rejoin.Keeps:
+		replayed, err = replay(ctx)
+	}
+	if err != nil {
+		return replayed, fmt.Errorf("replay what the model lacks: %w", err)
+	}
+	r.incomplete.Store(false)
+	return replayed, nil
+}
+
+// outdate records that the model was cleared, so that earlier changes are never repeated. It also
+// clears what the engine has kept. The gate is shut.
+func (r *recorder) outdate(ctx context.Context) error {
+	if !r.replica.Rejoin.Keeps {
+		r.Model.Lock()
+		r.recordClear(engine.Change{}, false)
+		r.Model.Unlock()
+		return r.journal.Commit()
+	}
+	version := r.replica.Current()
+	err := r.replica.Clear(ctx, version.Clears, func() {
+		r.replica.Replace(nil, version)
+		r.recordClear(engine.Change{}, false)
+	})
+	if err != nil {
 		return err
 	}
-	return s.failure()
-}
-
-// detoured reports whether the journal may not lead from the last checkpoint to the present model.
-func (s *Store) detoured() bool { return s.last.Load().detours != s.detours.Load() }
-
-// noteCut is called where a checkpoint begins, and returns the detours that it contains. It does
-// not record what was sent for a MIX, so the result of that cannot be replayed after it.
-func (s *Store) noteCut() uint64 {
-	if s.sent.Load() {
-		return s.detours.Add(1) - 1
-	}
-	return s.detours.Load()
-}
-
-// Updates is like Own, but may leave out the records of MIX after the last call. The model is locked.
-func (s *Store) Updates() changes.Set {
-	own := s.Own()
-	if delete(own, s.journal.Run()); s.updated > s.begin {
-		own[s.journal.Run()] = s.updated - s.begin
-	}
-	return own
+	return r.journal.Commit()
 }
 
 // Updated reports whether this server may have executed an update since the model was cleared or loaded.
-func (s *Store) Updated() bool {
-	s.Model.RLock()
-	defer s.Model.RUnlock()
-	return s.updated > s.since || s.begin > s.since
+func (r *recorder) Updated() bool {
+	r.Model.RLock()
+	defer r.Model.RUnlock()
+	return r.updated > r.since || r.begin > r.since
 }
 
 // Imported reports whether the model is still the one that a standalone server, or one of another
 // cluster, has left in the directory. No journal of the cluster has its changes.
-func (s *Store) Imported() bool { return s.imported.Load() }
+func (r *recorder) Imported() bool { return r.imported.Load() }

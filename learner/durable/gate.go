@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 )
 
@@ -84,12 +85,19 @@ func (g *gate) shut(ctx context.Context, parts bool) error {
 		if g.tryShut(attempt, parts) {
 			return nil
 		}
-		select {
-		case <-time.After(20 * attempt):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, 20*attempt) {
 			return ctx.Err()
 		}
 	}
+}
+
+// exclude calls do while the gate is shut.
+func (g *gate) exclude(ctx context.Context, do func() error) error {
+	if err := g.shut(ctx, false); err != nil {
+		return err
+	}
+	defer g.open()
+	return do()
 }
 
 func (g *gate) tryShut(attempt time.Duration, parts bool) bool {

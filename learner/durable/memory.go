@@ -76,6 +76,12 @@ func (c *checkpointed) pressing(written int64, m memory) bool {
 	return m.fits(size) && size-c.size >= max((m.limit-m.used-c.size)/4, mostCopied)
 }
 
+// repeatable reports whether another process should write the next checkpoint.
+func (c *checkpointed) repeatable(written int64, m memory) bool {
+	likely := min(c.size+int64(c.growth*float64(written-c.written)), m.used)
+	return likely > mostCopied && m.fitsApart(c.expect(written, m))
+}
+
 // follow sets the growth since the checkpoint before.
 func (c *checkpointed) follow(last *checkpointed) {
 	if c.growth = last.growth; c.written > last.written {
@@ -93,16 +99,17 @@ func (c *checkpointed) room(written int64, m memory) int64 {
 	return max(min(size+size/16, m.limit-m.used), 0)
 }
 
-// checkMemory returns an errMemory if a copy of the model may not fit. Otherwise, it makes sure that
-// the copy does not come on top of memory that the runtime has not returned to the system yet.
-func (s *Store) checkMemory(m memory) error {
-	size := s.last.Load().expect(s.journal.Stats().Bytes, m)
+// checkMemory measures the memory, and returns an errMemory if a copy of the model may not fit. Otherwise, it
+// makes sure that the copy does not come on top of memory that the runtime has not returned to the system yet.
+func (c *checkpointer) checkMemory() (memory, error) {
+	m := measureMemory()
+	size := c.last.Load().expect(c.rec.journal.Stats().Bytes, m)
 	if !m.fits(size) {
-		return fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
+		return m, fmt.Errorf("%w, which may need %d MB: %d of %d MB are in use (--memory). Nothing is lost, but the journal grows, and is replayed after a restart",
 			errMemory, size>>20, m.used>>20, m.limit>>20)
 	}
 	if held := readMetric("/memory/classes/total:bytes") - readMetric("/memory/classes/heap/released:bytes"); held+size > m.limit {
 		debug.FreeOSMemory()
 	}
-	return nil
+	return m, nil
 }

@@ -2,14 +2,13 @@ package durable
 
 import (
 	"cmp"
-	"context"
 	"errors"
-	"fmt"
 	"math"
 
 	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -65,64 +64,48 @@ func readRecord(content []byte) (c engine.Change, audited bool, err error) {
 // invalidRecord returns the error for a record that cannot be read.
 func invalidRecord(content []byte) error {
 	r := mpack.NewReader(content)
-	if _, err := r.ArrayHeader(); err != nil {
-		return errRecord
-	}
-	version, err := r.Uint64()
-	if err != nil {
+	d := mpack.Decode(&r)
+	_, version := d.Array(), d.Uint64()
+	if d.Err() != nil {
 		return errRecord
 	}
 	return cmp.Or(format.Check("the record", version, recordVersion), errRecord)
 }
 
-// method is what is needed to repeat a call.
-type method struct {
-	lock   service.Lock
-	all    bool // whether proxies call it on all servers
-	handle engine.Handler
+// MIX changes the model as well. The journal has these changes as calls of get_diff and put_diff, so
+// that it leads from a checkpoint to the present model. A model that was taken from another server
+// is not in the journal. The results of MIX after that do not fit the model that the journal leads
+// to, and are left out when they are repeated, until there is a checkpoint of the new model.
+
+const (
+	getDiff = "get_diff"
+	putDiff = "put_diff"
+)
+
+// IsMix reports whether a record with this method is of a MIX.
+func IsMix(method string) bool { return method == getDiff || method == putDiff }
+
+// result is what Committed has recorded besides the result of the MIX.
+type result struct {
+	with          bool
+	before, after changes.Model
+	calls         []engine.Change
 }
 
-// clearing is the method that clears the model.
-const clearing = "clear"
+func readResult(c engine.Change) (x result, err error) {
+	r := mpack.NewReader(c.Outside)
+	d := mpack.Decode(&r)
+	if d.Tuple(&x.with, x.before.Read, x.after.Read); r.Len() > 0 {
+		x.calls = replica.ReadCalls(d)
+	}
+	return x, d.Err()
+}
 
-// repeat makes a recorded change again, unless it is a part of a call that has not ended. If the
-// call fails, the audit of the survey receives the error.
-func (s *Store) repeat(ctx context.Context, number uint64, content []byte, calls *survey) error {
-	change, audited, err := readRecord(content)
-	if err != nil {
-		return err
-	}
-	switch {
-	case change.Method == "" || change.Call != 0 && !calls.ended[change.Call]:
+// Carried returns the calls for all servers that are in a record of a MIX.
+func Carried(c engine.Change) []engine.Change {
+	if c.Method != putDiff {
 		return nil
-	case IsMix(change.Method):
-		return s.repeatMix(change)
 	}
-	m, ok := s.methods[change.Method]
-	if !ok {
-		return fmt.Errorf("there is no method %q: a later release may have recorded it", change.Method)
-	}
-	c := &s.call
-	*c = engine.Call{Context: ctx, Out: c.Out[:0]}
-	c.Begin(s.Model, m.lock)
-	c.Repeat(change)
-	defer func() {
-		c.Unlock()
-		if p := recover(); p != nil {
-			calls.audit.Failed(number, &change, audited, fmt.Errorf("panic: %v", p))
-		}
-	}()
-	if err := m.handle(c); err != nil {
-		calls.audit.Failed(number, &change, audited, err)
-	}
-	if change.Method == clearing {
-		outside := mpack.NewReader(change.Outside)
-		epoch, err := outside.Uint64()
-		if s.replica.Cleared(epoch); outside.Len() > 0 {
-			s.replica.ResetVersions()
-		}
-		s.since = number
-		return err
-	}
-	return nil
+	x, _ := readResult(c) // the replay reports an invalid record
+	return x.calls
 }

@@ -1,12 +1,10 @@
 package durable
 
 import (
-	"errors"
-	"fmt"
+	"cmp"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/metrics"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 var (
@@ -37,13 +35,7 @@ func (s *Store) Ready() error {
 	if s.restored.Load() {
 		return nil
 	}
-	if err := s.waiting(); err != nil {
-		return err
-	}
-	if p := s.progress.Load(); p != nil && p.Total > 0 {
-		return fmt.Errorf("%s: %d %% of the journal", service.Restoring, 100*p.Done/p.Total)
-	}
-	return errors.New(service.Restoring)
+	return cmp.Or(s.waiting(), s.restorer.restoring())
 }
 
 // waiting returns why Open waits, or nil.
@@ -53,9 +45,6 @@ func (s *Store) waiting() error {
 	}
 	return nil
 }
-
-// Copies returns the size of the copies of the model that are being written.
-func (s *Store) Copies() int { return int(s.copied.Load()) }
 
 // Status reports the keys of get_status.
 func (s *Store) Status(set func(key, value string)) {
@@ -78,7 +67,7 @@ func (s *Store) Status(set func(key, value string)) {
 	set("checkpoint_pause_seconds", strconv.FormatFloat(last.paused.Seconds(), 'f', 3, 64))
 	number("journal_records", int64(stats.Next-last.next))
 	number("journal_bytes", stats.Bytes-last.written)
-	number("replay_failures", s.lost.Load())
+	number("replay_failures", s.restorer.lost.Load())
 	number("journal_syncs", stats.Syncs)
 	set("journal_sync_seconds", strconv.FormatFloat(stats.Took.Seconds(), 'f', 3, 64))
 }
@@ -87,7 +76,7 @@ func (s *Store) Status(set func(key, value string)) {
 func (s *Store) Metrics(set metrics.Set) {
 	if !s.restored.Load() {
 		ratio := 0.0
-		if p := s.progress.Load(); p != nil && p.Total > 0 {
+		if p := s.restorer.progress.Load(); p != nil && p.Total > 0 {
 			ratio = float64(p.Done) / float64(p.Total)
 		}
 		set(restoredRatio, ratio)
@@ -103,6 +92,6 @@ func (s *Store) Metrics(set metrics.Set) {
 	set(journalSize, float64(stats.Bytes-last.written))
 	set(journalSyncs, float64(stats.Syncs))
 	set(journalSyncDuration, stats.Took.Seconds())
-	set(replayFailures, float64(s.lost.Load()))
+	set(replayFailures, float64(s.restorer.lost.Load()))
 	set(journalFailing, metrics.Flag(s.failure() != nil))
 }

@@ -59,6 +59,9 @@ func Build(converter *config.Value, path string, o Options) (*Converter, error) 
 	if err != nil || o.Edition < edition.Second {
 		return c, err
 	}
+	if o.Edition >= edition.Third && edition.Ruleless(converter) {
+		return nil, config.Converter(edition.NoRules)
+	}
 	standard := c.numbers != nil
 	c.numbers, c.options = nil, o
 	switch {

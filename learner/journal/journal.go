@@ -118,8 +118,11 @@ func currentBoot() uint64 {
 
 // appendRecord appends a record whose content consists of several parts.
 func appendRecord(b []byte, parts ...[]byte) []byte {
-	start := len(b)
-	b = append(b, make([]byte, headSize)...)
+	start, size := len(b), headSize
+	for _, p := range parts {
+		size += len(p)
+	}
+	b = append(slices.Grow(b, size), make([]byte, headSize)...)
 	for _, p := range parts {
 		b = append(b, p...)
 	}

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Sync is what records survive once Commit has returned.
@@ -191,10 +192,7 @@ func (l *Log) write(sync bool) error {
 
 func (l *Log) fail(err error) {
 	l.failure.Store(&err)
-	select {
-	case l.failed <- struct{}{}:
-	default:
-	}
+	wait.Wake(l.failed)
 }
 
 func (l *Log) tryWrite() error {

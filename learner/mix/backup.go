@@ -1,7 +1,6 @@
 package mix
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,7 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -84,7 +83,7 @@ func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 // any server of the cluster has had, even if it is away: models are cleared less often than once in
 // a microsecond.
 func NewGeneration(now time.Time) changes.Model {
-	return changes.Model{Name: newName(), Clears: uint64(now.UnixMicro())}
+	return changes.Model{Name: member.NewName(), Clears: uint64(now.UnixMicro())}
 }
 
 // Load replaces a node's model with that of a model file, which is size bytes long. It returns the
@@ -112,55 +111,6 @@ var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 func supported(err error) error {
 	if err != nil && err.Error() == rpc.ErrMethodNotFound.Error() { // put_part exists, but not the method that it calls
 		return ErrMixer
-	}
-	return err
-}
-
-// loadModel handles the method load_model.
-func (m *linear) loadModel(argument []byte, working func()) (payload, error) {
-	r := mpack.NewReader(argument)
-	d := mpack.Decode(&r)
-	var as changes.Model
-	if as.Read(d); d.Err() != nil {
-		return payload{}, d.Err()
-	}
-	working()
-	legacy, err := m.follower.ifLegacy(func() (err error) {
-		as, err = m.loadGeneration(as, r.Rest())
-		return err
-	})
-	if !legacy {
-		as, err = m.loadBackup(cmp.Or(as.Name, newName()), r.Rest())
-	}
-	return payload{bytes: as.Append(nil)}, err
-}
-
-// loadGeneration is the method load_model without a manifest. It returns the model's version.
-func (m *linear) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
-	m.exchange.Lock()
-	defer m.exchange.Unlock()
-	var failed error
-	err := m.Load(file, func(before changes.Model) changes.Model {
-		failed = settle(m.mixables)
-		as.Clears, as.Changes = max(as.Clears, before.Clears+1), before.Changes
-		return as
-	})
-	if err = cmp.Or(err, failed); err == nil && m.State != nil {
-		err = m.raiseTo(m.ctx, as.Clears)
-	}
-	return as, err
-}
-
-// settle makes everything that a model contains common to all nodes, which load the same: they would
-// share it several times otherwise. The model is locked for writing.
-func settle(mixables []engine.Mixable) error {
-	all := newAccumulator(mixables)
-	if _, err := all.add(diff(mixables, nil, false)); err != nil {
-		return err
-	}
-	parts, err := split(all.append(nil, false), len(mixables), errShape)
-	if err == nil {
-		_, _, err = put(mixables, parts)
 	}
 	return err
 }

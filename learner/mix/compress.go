@@ -3,13 +3,16 @@ package mix
 import (
 	"bytes"
 	"fmt"
+	"slices"
 	"sync"
 
 	"github.com/klauspost/compress/zstd"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
 )
 
 // Nodes of this implementation ask each other for compact diffs, with this argument of
-// get_diff in parts. Others ignore the argument. The answer is a Zstandard frame, and so is
+// get_diff in parts. Others ignore the argument. The answer may be a Zstandard frame, and so may
 // the result that the node receives then.
 var compactDiff = []byte("compact")
 
@@ -18,8 +21,14 @@ var magic = []byte{0x28, 0xb5, 0x2f, 0xfd} // no MessagePack array starts like t
 // compressed reports whether a payload is compressed.
 func compressed(b []byte) bool { return bytes.HasPrefix(b, magic) }
 
-// newEncoder returns a function that compresses payloads. The encoder needs half a megabyte.
-func newEncoder() func() *zstd.Encoder {
+// encoder compresses payloads, unless it is nil. It needs half a megabyte from its first use on.
+type encoder func() *zstd.Encoder
+
+// newEncoder returns that for the diffs of some mixables.
+func newEncoder(mixables []engine.Mixable) encoder {
+	if slices.ContainsFunc(mixables, func(m engine.Mixable) bool { _, ok := m.(interface{ Dense() }); return ok }) {
+		return nil
+	}
 	return sync.OnceValue(func() *zstd.Encoder {
 		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
 		if err != nil {
@@ -34,8 +43,11 @@ func newEncoder() func() *zstd.Encoder {
 func expanded(size int) int { return 1<<20 + 100*size }
 
 // compress compresses a payload, unless expand would refuse it.
-func (m *linear) compress(b []byte) []byte {
-	if c := m.encoder().EncodeAll(b, nil); len(b) <= expanded(len(c)) {
+func (e encoder) compress(b []byte) []byte {
+	if e == nil {
+		return b
+	}
+	if c := e().EncodeAll(b, nil); len(b) <= expanded(len(c)) {
 		return c
 	}
 	return b

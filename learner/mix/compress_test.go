@@ -86,7 +86,7 @@ func TestMixCompactDiffs(t *testing.T) {
 }
 
 func TestCompress(t *testing.T) {
-	m := &linear{encoder: newEncoder()}
+	m := newEncoder(nil)
 	for _, size := range []int{0, 1, 1000, 3 << 20} {
 		b := bytes.Repeat([]byte{0x91}, size)
 		for i := range b {
@@ -102,7 +102,7 @@ func TestCompress(t *testing.T) {
 	if c := m.compress(zeros); compressed(c) {
 		t.Errorf("%d bytes became %d", len(zeros), len(c))
 	}
-	if b, err := expand(m.encoder().EncodeAll(zeros, nil)); err == nil {
+	if b, err := expand(m().EncodeAll(zeros, nil)); err == nil {
 		t.Errorf("a small payload became %d bytes", len(b))
 	}
 	if _, err := expand(magic); err == nil {

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 )
 
 // Drain implements Mixer.
@@ -11,11 +14,10 @@ func (m *linear) Drain(ctx context.Context) {
 	if !m.running.Load() || !m.Coordinator.Session().Valid {
 		return
 	}
-	_, _, removed := m.update(func(s *standing) { s.draining = true })
-	if !m.inactive(ctx, removed) {
+	if !m.inactive(ctx, m.server.Status.Report(membership.Drain).Listed) {
 		return
 	}
-	list, err := m.nodes(ctx)
+	list, err := m.master.nodes(ctx)
 	if err == nil && len(list) > 1 {
 		m.FinishUpdates(ctx)
 		err = m.last(ctx)
@@ -45,7 +47,7 @@ func (m *mixer) inactive(ctx context.Context, removed <-chan struct{}) bool {
 // because another node is shut down at the same time. If the node has missed a MIX, it
 // first has to copy another model and make its changes again, if it keeps them.
 func (m *linear) last(ctx context.Context) error {
-	waiting, stop := m.answering(ctx)
+	waiting, stop := m.master.Answering(ctx)
 	defer stop()
 	unshared := func() bool {
 		updates, _ := m.counter.state()
@@ -58,43 +60,13 @@ func (m *linear) last(ctx context.Context) error {
 		return m.catchUp(ctx)
 	}
 	for unshared() {
-		err := m.asMaster(waiting, ctx, unshared, share)
+		err := m.master.Try(waiting, ctx, unshared, share)
 		if !unshared() || waiting.Err() != nil {
 			return err
 		}
-		select {
-		case <-waiting.Done():
+		if !wait.Sleep(waiting, othersPause) {
 			return errors.Join(err, waiting.Err())
-		case <-time.After(othersPause):
 		}
 	}
 	return nil
-}
-
-// answering returns a context that ends with ctx, or when the coordination
-// service stops answering. stop ends it, too.
-func (m *linear) answering(ctx context.Context) (answering context.Context, stop func()) {
-	answering, cancel := context.WithCancel(ctx)
-	done := make(chan struct{})
-	go func() {
-		defer close(done)
-		defer cancel()
-		for {
-			limited, cancel := context.WithTimeout(answering, serviceTimeout)
-			err := m.Coordinator.CheckSession(limited)
-			cancel()
-			if err != nil {
-				return
-			}
-			select {
-			case <-answering.Done():
-				return
-			case <-time.After(serviceTimeout):
-			}
-		}
-	}()
-	return answering, func() {
-		cancel()
-		<-done
-	}
 }

@@ -11,6 +11,9 @@ import (
 type Stats struct {
 	Unshared uint64 // examples learned since the last MIX
 
+	Delay     time.Duration // the age of the oldest update that is not shared; 0 if there is none
+	Sustained time.Duration // the least delay of the last three rounds; 0 if the node has stopped learning
+
 	Rounds  uint64        // in which this node received the result
 	Took    time.Duration // by these rounds in total
 	Bytes   uint64        // that these rounds have put into the model

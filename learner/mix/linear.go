@@ -1,23 +1,18 @@
 package mix
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
-	"sync"
-	"sync/atomic"
+	"log/slog"
 	"time"
 
-	"github.com/klauspost/compress/zstd"
-
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
-	"github.com/jubatus/jubatus-go/learner/packed"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 )
 
 // protocol is the version of the results of get_model.
@@ -27,107 +22,55 @@ const protocol = 1
 // prevented.
 const othersPause = 50 * time.Millisecond
 
-// linear is the linear mixer.
+// linear is the linear mixer. It decides when this node leads a round, copies a model or commits.
 type linear struct {
 	*mixer
-	mixables []engine.Mixable
-	copies   packed.Copies // for other nodes
-	encoder  func() *zstd.Encoder
-	lock     *coord.Lock // held by the master
-
-	// What was sent since the last result; guarded by exchange.
-	sent    []uint64    // the ids of the diffs
-	sentOwn changes.Set // this node's changes that the model has together with the last one
-
-	journal    replica.Journal
-	member     *member.Member
-	follower   follower
-	broadcasts broadcasts
-	// inherited is set if the model is from the state directory or from another node, so that it may
-	// have changes that no journal has.
-	inherited atomic.Bool
-
-	// Guarded by the round lock.
-	raised    time.Time // when this node changed the floor last
-	accepted  bool      // see Settings.AcceptLoss
-	markerRun uint64    // of the markers of this node's commits
-	markers   uint64
-
-	mu         sync.Mutex
-	standing   standing
-	missed     bool      // a session was lost, so this node may have missed MIXes
-	waiting    bool      // for other nodes to register again, which was logged
-	nextCommit time.Time // see commitLater
-	recheck    func()    // while this node waits for the lock: gives up if that is no longer needed
+	master      *master
+	rounds      *rounds
+	participant *participant
 }
 
-var errConfigNotSet = errors.New("config_not_set")
-
 func newLinear(s Settings, n Node) *linear {
-	m := &linear{
-		mixer: newMixer(s, n), mixables: n.Engine.Mixables(),
-		encoder: newEncoder(), lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name)),
-	}
-	m.member, m.markerRun = m.server.Member, newName()
-	m.follower.mixer, m.follower.wake = m, make(chan struct{}, 1)
-	m.standing.admitted, m.standing.collecting = !m.member.Epochs, m.server.Quiesce != nil
-	if m.journal = replica.Memory(m.replica); n.State != nil {
-		m.journal = n.State
-	}
-	m.counter.prompt = s.Prompt
-	// A copy without what this node has learned since the last MIX is good enough, because
-	// this node will share that.
-	m.copies = packed.Copies{
-		Model: n.Model, Pack: func(b []byte) []byte { return n.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
-		Max: 2, Stamp: m.versions.Load,
-	}
-	m.lock.Waiting = func() {
+	base := newMixer(s, n)
+	base.counter.prompt = s.Prompt
+	p := newParticipant(base)
+	m := &linear{mixer: base, participant: p}
+	m.master = &master{mixer: base, lock: coord.NewLock(n.Coordinator, coord.MasterLockPath(n.Type, n.Name))}
+	m.master.lock.Waiting = func() {
 		if !m.current() {
 			m.Log.Info("failed to get ZooKeeper lock, waiting")
 		}
 	}
-	// Nodes call each other, and a node that waits for others must still answer
-	// them, so these methods must not wait for a thread.
-	m.Server.HandleUnbounded("get_diff", m.getDiff)
-	m.Server.HandleUnbounded("put_diff", m.putDiff)
-	m.Server.HandleUnbounded("get_model", m.getModel)
+	m.rounds = &rounds{n.Type, p.mixables, m.transfers, m.newPool, p.encoder, &m.history, n.Log, m.routine}
+	parts := member.Mixer{
+		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
+		Running: m.running.Load, Changed: m.changed, FinishUpdates: n.FinishUpdates,
+		Exchange: &m.exchange, Settle: func() error { return settle(p.mixables) }, Reset: p.reset,
+		Master: m.master, Mix: m.mixWith, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
+	}
+	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
+	if n.State != nil {
+		parts.Disk, floor.Config = n.State, n.State.Text
+	}
+	m.server.Attach(parts, floor)
 	m.handleDoMix(m.mixOnce)
-	services := map[string]*service{
-		"get_diff": {do: func(format []byte, working func()) (payload, error) {
-			compact := bytes.Equal(format, compactDiff)
-			b, err := m.diff(compact, working)
-			if compact && err == nil {
-				b = m.compress(b)
-			}
-			return payload{bytes: b}, err
-		}},
-		"put_diff": {do: func(result []byte, working func()) (payload, error) {
-			b, err := expand(result)
-			if err != nil {
-				return payload{}, err
-			}
-			r := mpack.NewReader(b)
-			diff, err := r.Object()
-			if err != nil {
-				return payload{}, err
-			}
-			return payload{}, m.receive(diff, result, m.readOrigin(&r), working)
-		}},
-		"get_model": {do: func(format []byte, working func()) (payload, error) {
-			return m.model(m.ctx, bytes.Equal(format, compactDiff), working)
-		}},
-		"load_model": {do: m.loadModel},
-	}
-	if m.member.Epochs {
-		services["follow_manifest"] = &service{do: m.followManifest}
-		services["stage_model"] = &service{do: m.stageModel}
-		services["sync_model"] = &service{do: m.syncModel}
-		services["stage_model"].long.Store(true)
-		services["sync_model"].long.Store(true)
-	}
-	services["get_model"].long.Store(true)
-	m.transfers.serve(m.Server, services)
+	p.serve()
 	return m
+}
+
+// changed is called after the state of the node's membership has changed.
+func (m *linear) changed(check bool) {
+	if m.master.reconsider(); check {
+		m.counter.wake()
+	}
+}
+
+// dial returns connections for calls in parts.
+func (m *linear) dial() (member.Caller, func()) {
+	pool := m.newPool()
+	return func(ctx context.Context, addr, method string, argument []byte) ([]byte, error) {
+		return m.transfers.call(ctx, pool, addr, method, argument, nil)
+	}, pool.Close
 }
 
 // Start implements Mixer.
@@ -136,26 +79,36 @@ func (m *linear) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, actives); err != nil {
 		return err
 	}
-	restored := m.State != nil && m.replica.Current().Name != 0
-	m.mu.Lock()
-	m.standing.joined = m.standing.joined || restored
-	m.mu.Unlock()
 	// Load the list, so that the view still has the nodes during an outage.
 	if _, err := m.View.Nodes(ctx, coord.NodesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
-	m.start(m.run)
-	if m.update(func(*standing) {}); m.member.Epochs {
-		m.wg.Go(m.follower.run)
-		m.wg.Go(m.follower.watchSession)
+	m.server.Status.Step(membership.Event{Kind: membership.Restored, Own: m.replica.Current()})
+	if m.restoredUpdates() {
+		m.backlog.add() // their age counts from now
 	}
+	m.start(m.run)
+	m.server.Status.Report(membership.Started)
+	m.wg.Go(m.server.Protocol.Run)
 	return nil
+}
+
+// restoredUpdates reports whether the journal has updates that no MIX has included.
+func (m *linear) restoredUpdates() (found bool) {
+	if m.State != nil {
+		m.read(func() {
+			for run, last := range m.State.Updates() {
+				found = found || !m.replica.Version().Changes.Has(run, last)
+			}
+		})
+	}
+	return found
 }
 
 // Stats implements Mixer.
 func (m *linear) Stats() Stats {
 	s := m.mixer.Stats()
-	s.Copies = m.copies.Size()
+	s.Copies = m.participant.copies.Size()
 	return s
 }
 
@@ -173,35 +126,33 @@ func (m *linear) Status(set func(key, value string)) {
 // node's is not current.
 func (m *linear) run() {
 	sessions := m.Coordinator.SessionChanges(m.ctx)
-	session := m.Coordinator.Session().ID
-	wait := time.NewTimer(0)
-	defer wait.Stop()
-	for {
+	// A timer that is due at once would do, but under testing/synctest, Go 1.26 runs all of these in one
+	// context of the race detector, which crashes if two nodes select at the same time.
+	now := make(chan time.Time)
+	close(now)
+	for due := (<-chan time.Time)(now); ; {
 		select {
 		case <-m.ctx.Done():
 			return
 		case <-sessions:
-			if id := m.Coordinator.Session().ID; id != session && id != "" {
-				session = id
-				m.setMissed(true)
-			}
-		case <-wait.C:
+			m.server.Status.Report(membership.SessionChanged)
+		case <-due:
 		case <-m.counter.full:
 		}
+		due = now
 		if pause := m.step(); pause > 0 {
-			select {
-			case <-m.ctx.Done():
+			if !wait.Sleep(m.ctx, pause) {
 				return
-			case <-time.After(pause):
 			}
-			wait.Reset(0)
 			continue
 		}
 		pause := m.counter.wait()
 		if pause <= 0 && !m.needed() { // the node is draining, and makes its last MIX itself
 			pause = period
 		}
-		wait.Reset(pause)
+		if pause > 0 {
+			due = time.After(pause)
+		}
 	}
 }
 
@@ -211,13 +162,13 @@ func (m *linear) step() time.Duration {
 	if !m.Coordinator.Session().Valid {
 		return period
 	}
-	err := m.asMaster(m.ctx, m.ctx, m.needed, func(ctx context.Context) error {
-		if m.commitNeeded() {
-			m.commitLater(m.commit(ctx, false))
+	err := m.master.Try(m.ctx, m.ctx, m.needed, func(ctx context.Context) error {
+		if m.server.Protocol.CommitDue() {
+			m.server.Protocol.Commit(ctx)
 		}
 		if m.due() {
 			// A node that must catch up anyway has no use for a MIX without an admissible model.
-			if err := m.mix(ctx); err != nil && (m.current() || !errors.Is(err, errFloor)) {
+			if err := m.mix(ctx); err != nil && (m.current() || !errors.Is(err, membership.ErrFloor)) {
 				return err
 			}
 		}
@@ -229,11 +180,11 @@ func (m *linear) step() time.Duration {
 	switch {
 	case err == nil || m.ctx.Err() != nil:
 		return 0
-	case errors.Is(err, errMissing), errors.Is(err, errEpoch):
+	case errors.Is(err, errMissing), errors.Is(err, membership.ErrEpoch):
 		return othersPause
-	case errors.Is(err, errFloor):
-		if before, after, _ := m.update(func(s *standing) { s.stuck = errFloor }); before.stuck == nil && after.stuck != nil {
-			m.Log.Error(errFloor.Error())
+	case errors.Is(err, membership.ErrFloor):
+		if t := m.server.Status.Report(membership.BelowFloor); t.After.Stuck && !t.Before.Stuck {
+			m.Log.Error(membership.ErrFloor.Error())
 		}
 		return period
 	default:
@@ -242,62 +193,75 @@ func (m *linear) step() time.Duration {
 	}
 }
 
-func (m *linear) current() bool { return m.state().current }
-
-// ready returns an error while this node must not take part in a MIX.
-func (m *linear) ready() error {
-	if err := m.state().barred; err != nil || m.Ready == nil {
-		return err
-	}
-	return m.Ready()
-}
-
-func (m *linear) commitNeeded() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.commitDue()
-}
+func (m *linear) current() bool { return m.server.Status.State().Current }
 
 // due reports whether it is time for a MIX.
-func (m *linear) due() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	return m.missed || m.counter.due()
-}
+func (m *linear) due() bool { return m.server.Status.State().Missed || m.counter.due() }
 
 // needed reports whether this node has a reason to be the master, apart from
 // do_mix and the last MIX of a node that is shut down.
 func (m *linear) needed() bool {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	s := m.standing
-	return !s.draining && s.barred == nil && (m.missed || !s.current || m.counter.due() || m.commitDue())
-}
-
-func (m *linear) setMissed(missed bool) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	m.missed = missed
+	s := m.server.Status.State()
+	return !s.Draining && s.Barred == nil && (s.Missed || !s.Current || m.counter.due() || m.server.Protocol.CommitDue())
 }
 
 // mixOnce makes one MIX. It waits for the lock until ctx is done.
-func (m *linear) mixOnce(ctx context.Context) error { return m.lead(ctx, m.mix) }
+func (m *linear) mixOnce(ctx context.Context) error { return m.master.Lead(ctx, m.mix) }
 
-// lead calls do as the master. It waits for the lock until ctx is done or the mixer stops.
-func (m *linear) lead(ctx context.Context, do func(context.Context) error) error {
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	defer context.AfterFunc(m.ctx, cancel)()
-	always := func() bool { return true }
-	for {
-		err := m.asMaster(ctx, m.ctx, always, do)
-		if !errors.Is(err, errMissing) {
-			return err
-		}
-		select {
-		case <-ctx.Done():
-			return ctx.Err()
-		case <-time.After(othersPause):
+// mix makes one MIX. This node is the master.
+func (m *linear) mix(ctx context.Context) error {
+	_, err := m.mixWith(ctx, nil)
+	return err
+}
+
+// mixWith makes a MIX, which is part of a commit if there is a seal.
+func (m *linear) mixWith(ctx context.Context, seal func(member.Round) []engine.Change) (r member.Round, err error) {
+	if r.Nodes, err = m.master.nodes(ctx); err != nil {
+		return r, err
+	}
+	m.routine("got ZooKeeper lock, starting mix")
+	defer m.counter.led(time.Now())
+	err = m.lead(ctx, &r, seal)
+	m.history.led(err)
+	var vs []uint64
+	m.read(func() { vs = modelVersions(m.rounds.mixables) })
+	m.routine(".... mix done. versions" + versions(vs))
+	return r, err
+}
+
+// lead leads a round of the nodes with admissible models, and completes r.
+func (m *linear) lead(ctx context.Context, r *member.Round, seal func(member.Round) []engine.Change) (err error) {
+	if err := m.master.certain(ctx); err != nil {
+		return err
+	}
+	if r.Reading, err = m.server.Floor.Read(ctx); err != nil {
+		return err
+	}
+	p := plan{filter: r.Reading, nodes: r.Nodes, certain: m.master.certain}
+	if seal != nil {
+		p.seal = func(o outcome) []engine.Change {
+			r.From, r.Result = o.from, o.result
+			return seal(*r)
 		}
 	}
+	o, err := m.rounds.run(ctx, p)
+	switch {
+	case errors.Is(err, membership.ErrEpoch): // which passes, unlike the other reasons
+		return membership.ErrEpoch
+	case err != nil:
+		return err
+	case seal == nil && len(o.diffs) == len(r.Nodes):
+		m.server.Floor.Raise(ctx, r.Reading, o.diffs)
+	}
+	return m.master.certain(ctx)
+}
+
+// routine logs what happens in every round. With prompt sharing there can be one
+// every second.
+func (m *mixer) routine(text string) {
+	level := slog.LevelInfo
+	if m.Prompt {
+		level = slog.LevelDebug
+	}
+	m.Log.Log(activity.Routine, level, text)
 }

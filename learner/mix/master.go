@@ -3,21 +3,33 @@ package mix
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
+	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 )
 
-// asMaster waits for the cluster's lock until the context waiting is done, and
-// then runs do as the only node until working is done. It returns nil early if
-// this is not needed, or no longer because another master has done it. The lock
-// is released even if do panics.
-func (m *linear) asMaster(waiting, working context.Context, needed func() bool, do func(ctx context.Context) error) (err error) {
+// master owns a node's use of the cluster's master lock. It implements member.Master.
+type master struct {
+	*mixer
+	lock *coord.Lock
+
+	mu      sync.Mutex
+	waiting bool   // for other nodes to register again, which was logged
+	recheck func() // while this node waits for the lock: gives up if that is no longer needed
+}
+
+// Try implements member.Master. The lock is released even if do panics.
+func (m *master) Try(waiting, working context.Context, needed func() bool, do func(ctx context.Context) error) (err error) {
 	defer catch(&err)
-	if err := m.lockRound(waiting); err != nil {
+	if err := m.roundLock.LockContext(waiting); err != nil {
 		return err
 	}
-	defer m.unlockRound()
+	defer m.roundLock.Unlock()
 	if !needed() {
 		return m.lock.Clean(waiting)
 	}
@@ -40,29 +52,37 @@ func (m *linear) asMaster(waiting, working context.Context, needed func() bool, 
 	})
 }
 
+// Lead implements member.Master. It waits for the lock until ctx is done or the mixer stops.
+func (m *master) Lead(ctx context.Context, do func(context.Context) error) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(m.ctx, cancel)()
+	always := func() bool { return true }
+	for {
+		err := m.Try(ctx, m.ctx, always, do)
+		if !errors.Is(err, errMissing) {
+			return err
+		}
+		if !wait.Sleep(ctx, othersPause) {
+			return ctx.Err()
+		}
+	}
+}
+
 // hold runs do while this node has the lock, and releases the lock. The context
 // of do is canceled with its parent, or as soon as the lock may be lost.
-func (m *linear) hold(parent context.Context, do func(ctx context.Context) error) error {
+func (m *master) hold(parent context.Context, do func(ctx context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(parent)
-	watched := make(chan struct{})
-	go func() {
-		defer close(watched)
-		changes := m.Coordinator.SessionChanges(ctx)
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case _, open := <-changes:
-				if !open || !m.lock.Held() {
-					cancel(errLockLost)
-					return
-				}
+	stop := wait.Go(ctx, func(ctx context.Context) {
+		wait.Each(ctx, m.Coordinator.SessionChanges(ctx), func() {
+			if !m.lock.Held() {
+				cancel(errLockLost)
 			}
-		}
-	}()
+		})
+	})
 	defer func() {
 		cancel(nil)
-		<-watched
+		stop()
 		// If this fails, the end of the session or the next step releases the
 		// lock.
 		free, cancel := context.WithTimeout(context.WithoutCancel(m.ctx), time.Second)
@@ -76,7 +96,7 @@ func (m *linear) hold(parent context.Context, do func(ctx context.Context) error
 
 // queue waits for the lock. It returns false without an error if the lock is no
 // longer needed.
-func (m *linear) queue(ctx context.Context, needed func() bool) (bool, error) {
+func (m *master) queue(ctx context.Context, needed func() bool) (bool, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	m.setRecheck(func() {
@@ -95,17 +115,27 @@ func (m *linear) queue(ctx context.Context, needed func() bool) (bool, error) {
 // errNotNeeded ends the wait for the lock if another master has done the work.
 var errNotNeeded = errors.New("the lock is no longer needed")
 
-func (m *linear) setRecheck(f func()) {
+func (m *master) setRecheck(f func()) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	m.recheck = f
+}
+
+// reconsider ends the wait for the lock if that is no longer needed.
+func (m *master) reconsider() {
+	m.mu.Lock()
+	recheck := m.recheck
+	m.mu.Unlock()
+	if recheck != nil {
+		recheck()
+	}
 }
 
 // errLockLost stops a master that may no longer be the only one.
 var errLockLost = errors.New("the lock for MIX is lost")
 
 // certain returns an error unless this node is certain to still be the master.
-func (m *linear) certain(ctx context.Context) error {
+func (m *master) certain(ctx context.Context) error {
 	switch {
 	case ctx.Err() != nil:
 		return context.Cause(ctx)
@@ -113,4 +143,70 @@ func (m *linear) certain(ctx context.Context) error {
 		return errLockLost
 	}
 	return nil
+}
+
+var errMissing = errors.New("servers are not registered again yet")
+
+// nodes returns the cluster's nodes, sorted by name. It returns an error if
+// some are known to be missing, because a node that is left out of a MIX
+// becomes obsolete and loses what only it has learned. The list must therefore
+// contain this node and, after an outage of the coordination service, the nodes
+// from before, which register again.
+func (m *master) nodes(ctx context.Context) ([]coord.Identity, error) {
+	draining := m.server.Status.State().Draining
+	if draining {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, serviceTimeout)
+		defer cancel()
+	}
+	path := coord.NodesPath(m.Type, m.Name)
+	list, err := coord.FetchNodes(ctx, m.Coordinator, path)
+	if err != nil {
+		return nil, err
+	}
+	known, err := m.View.Nodes(ctx, path)
+	if err != nil {
+		return nil, err
+	}
+	if draining {
+		// This node cannot wait, and its own entry may have been deleted.
+		return union(list, append(slices.Clone(known), m.Self)), nil
+	}
+	if !slices.Contains(list, m.Self) {
+		return nil, membership.ErrUnregistered
+	}
+	missing := slices.DeleteFunc(slices.Clone(known), func(id coord.Identity) bool { return slices.Contains(list, id) })
+	m.mu.Lock()
+	begins := len(missing) > 0 && !m.waiting
+	m.waiting = len(missing) > 0
+	m.mu.Unlock()
+	if begins {
+		m.Log.Info("waiting for servers to be registered again", "servers", missing)
+	}
+	if len(missing) > 0 {
+		return nil, errMissing
+	}
+	return list, nil
+}
+
+// union returns the nodes in either list, sorted by name.
+func union(a, b []coord.Identity) []coord.Identity {
+	all := slices.Concat(a, b)
+	slices.SortFunc(all, func(x, y coord.Identity) int { return strings.Compare(x.String(), y.String()) })
+	return slices.Compact(all)
+}
+
+// Answering implements member.Master.
+func (m *master) Answering(ctx context.Context) (answering context.Context, stop func()) {
+	answering, cancel := context.WithCancel(ctx)
+	return answering, wait.Go(answering, func(ctx context.Context) {
+		defer cancel()
+		for {
+			limited, cancel := context.WithTimeout(ctx, serviceTimeout)
+			err := m.Coordinator.CheckSession(limited)
+			if cancel(); err != nil || !wait.Sleep(ctx, serviceTimeout) {
+				return
+			}
+		}
+	})
 }

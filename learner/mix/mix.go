@@ -12,10 +12,11 @@
 // exchanges rows with peers that it chooses. This works only for models that
 // consist of rows of a table.
 //
-// With etcd, the linear mixer also follows the cluster's manifest (follow.go), begins its epochs
-// (epoch.go) and makes commits (commit.go); see docs/architecture.md.
+// The linear mixer consists of a master, which holds the cluster's lock, rounds, which collect and
+// distribute diffs, and a participant, which answers other nodes. Package member says which models may
+// take part, and follows the cluster's manifest.
 //
-// Decisions are made by pure functions (schedule.go, syncstate.go, standing.go, fold.go,
+// Decisions are made by pure functions (schedule.go, origin.go, fold.go,
 // choose_peers.go). The other files carry them out with package rpc and package
 // coord. The messages have the original's format, so nodes of both
 // implementations can mix with each other. So do log lines that scripts look
@@ -182,11 +183,12 @@ type mixer struct {
 	replica   *replica.Replica
 	server    *member.Server
 	counter   *counter
+	backlog   backlog
 	history   history
 	transfers *transfers
 	versions  atomic.Uint64 // how often what the nodes have in common has changed
 
-	roundLock chan struct{} // holds a value during a round; only one runs at a time in this process
+	roundLock waitlock.Mutex // held during a round; only one runs at a time in this process
 	running   atomic.Bool
 	ctx       context.Context // of everything except calls from other nodes; ends with Stop
 	cancel    context.CancelFunc
@@ -202,7 +204,7 @@ func newMixer(s Settings, n Node) *mixer {
 	if n.Shared == nil {
 		n.Shared = new(changes.Model)
 	}
-	m := &mixer{Settings: s, Node: n, roundLock: make(chan struct{}, 1)}
+	m := &mixer{Settings: s, Node: n}
 	m.replica = replica.New(n.Engine, n.Model, n.Shared)
 	if m.server = n.Membership; m.server == nil {
 		store := manifest.Store{Coordinator: n.Coordinator, Type: n.Type, Name: n.Name}
@@ -227,12 +229,15 @@ func (m *mixer) Stop() {
 		m.cancel()
 		m.wg.Wait()
 		m.transfers.close()
-		m.roundLock <- struct{}{} // waits for the current round and prevents others
+		m.roundLock.Lock() // waits for the current round and prevents others
 	})
 }
 
 // Updated implements Mixer.
-func (m *mixer) Updated(examples int) { m.counter.updated(uint64(examples)) }
+func (m *mixer) Updated(examples int) {
+	m.backlog.add()
+	m.counter.updated(uint64(examples))
+}
 
 // Replaced implements Mixer.
 func (m *mixer) Replaced() { m.versions.Add(1) }
@@ -241,6 +246,7 @@ func (m *mixer) Replaced() { m.versions.Add(1) }
 func (m *mixer) Stats() Stats {
 	s := m.history.stats()
 	s.Unshared = m.counter.unshared()
+	s.Delay, s.Sustained = m.backlog.delays()
 	return s
 }
 
@@ -257,18 +263,6 @@ func (m *mixer) setActive(active bool) <-chan struct{} {
 }
 
 func (m *mixer) activePath() string { return coord.ActivePath(m.Type, m.Name, m.Self) }
-
-// lockRound waits for the round lock until ctx is done.
-func (m *mixer) lockRound(ctx context.Context) error {
-	select {
-	case m.roundLock <- struct{}{}:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-func (m *mixer) unlockRound() { <-m.roundLock }
 
 // read calls f with the model held for reading.
 func (m *mixer) read(f func()) {

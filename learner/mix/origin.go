@@ -1,12 +1,12 @@
 package mix
 
 import (
-	"math/rand/v2"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -35,9 +35,9 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 	return r.Append(b)
 }
 
-// readOrigin reads what appendOrigin has written, if anything.
-func (m *linear) readOrigin(args *mpack.Reader) (from origin) {
-	d, self := mpack.Decode(args), m.Self.String()
+// readOrigin reads what appendOrigin has written for a node, if anything.
+func readOrigin(args *mpack.Reader, node coord.Identity) (from origin) {
+	d, self := mpack.Decode(args), node.String()
 	for range d.Array() {
 		from.with = string(d.Raw()) == self || from.with
 	}
@@ -54,23 +54,10 @@ func (m *linear) readOrigin(args *mpack.Reader) (from origin) {
 	return from
 }
 
-// after returns the description of the model after a mixed diff was added. The model is locked.
-func (m *linear) after(from origin, verdict changes.Verdict) changes.Model {
-	if from.result != nil {
-		return from.result.Model
-	}
-	next := m.replica.Version()
-	next.Foreign = true
-	if verdict == changes.AddOwn {
-		next.Changes = next.Changes.Union(m.sentOwn)
-	}
-	return next
-}
-
 // newest returns the newest model that can be used, the nodes whose diffs belong to it, and those
 // without a description. It also returns nodes that have missed a MIX and keep no changes, because
 // they could not make them again: a part of their diffs may fit all the same.
-func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, a admission) (model changes.Model, current []coord.Identity) {
+func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, f filter) (model changes.Model, current []coord.Identity) {
 	model.Foreign = true      // which every other is newer than
 	nodes := map[uint64]int{} // by the name of their model
 	for _, id := range from {
@@ -78,7 +65,7 @@ func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, a 
 	}
 	for _, id := range from {
 		d, ok := described[id]
-		if !ok || !a.admits(d.Of) {
+		if !ok || f.Check(d.Of) != nil {
 			continue
 		}
 		newer := d.Of.Newer(model)
@@ -89,21 +76,18 @@ func newest(described map[coord.Identity]changes.Diff, from []coord.Identity, a 
 			model = d.Of
 		}
 	}
-	if !a.Legacy && !slices.ContainsFunc(belongingTo(from, described), func(d changes.Diff) bool { return a.admits(d.Of) }) {
+	if f.Strict() && !slices.ContainsFunc(belongingTo(from, described), func(d changes.Diff) bool { return f.Check(d.Of) == nil }) {
 		return model, nil
 	}
 	for _, id := range from {
 		d, ok := described[id]
 		forgets := len(d.Own) == 0 && d.Of.Clears == model.Clears
-		if !ok || forgets || d.Of.Same(model) && a.admits(d.Of) {
+		if !ok || forgets || d.Of.Same(model) && f.Check(d.Of) == nil {
 			current = append(current, id)
 		}
 	}
 	return model, current
 }
-
-// newName returns a name that no model has.
-func newName() uint64 { return 1 + rand.Uint64N(1<<63) }
 
 // belongingTo returns the descriptions of these nodes' diffs, of those that have one.
 func belongingTo(from []coord.Identity, described map[coord.Identity]changes.Diff) (diffs []changes.Diff) {
@@ -121,7 +105,7 @@ func describe(model changes.Model, diffs []changes.Diff, floor changes.Floor) *c
 	if len(diffs) == 0 {
 		return nil
 	}
-	r := changes.Mix(model, diffs, newName())
+	r := changes.Mix(model, diffs, member.NewName())
 	if r.Base.Foreign {
 		r.Clears, r.Changes = max(r.Clears, floor.Clears), r.Changes.Union(floor.Changes)
 	}

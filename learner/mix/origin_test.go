@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 )
 
 func TestNewest(t *testing.T) {
@@ -36,7 +37,7 @@ func TestNewest(t *testing.T) {
 			id := coord.Identity{Port: i + 1}
 			from, described[id] = append(from, id), d
 		}
-		model, current := newest(described, from, admission{Record: manifest.Record{Manifest: manifest.Manifest{Legacy: true, Floor: test.floor.Changes}}})
+		model, current := newest(described, from, membership.Unmanaged{Record: manifest.Manifest{Legacy: true, Floor: test.floor.Changes}})
 		var nodes []int
 		for _, id := range current {
 			nodes = append(nodes, id.Port)

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -294,15 +296,7 @@ func (t *transfers) expire() {
 }
 
 func (x *transfer) running() bool {
-	if x.done == nil {
-		return false
-	}
-	select {
-	case <-x.done:
-		return false
-	default:
-		return true
-	}
+	return x.done != nil && !wait.Closed(x.done)
 }
 
 // release releases the result, for which it waits if necessary.
@@ -366,10 +360,11 @@ func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method strin
 			if err := d.Err(); err != nil {
 				return nil, err
 			}
-			if result == nil {
-				result = &buffer{size: size}
-			}
-			if err := result.add(part); err != nil {
+			if result == nil && uint64(len(part)) <= size {
+				result = &buffer{size, slices.Clip(part)} // nothing else uses the reply
+			} else if result == nil {
+				return nil, errParts
+			} else if err := result.add(part); err != nil {
 				return nil, err
 			}
 			if result.complete() {
@@ -391,4 +386,26 @@ func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method strin
 			return nil, err
 		}
 	}
+}
+
+// fetch gets a diff or a model with its description, most of it not before turn is closed, unless that
+// is nil. From a node that has no calls in parts, it gets the original's reply, and parses that.
+func (t *transfers) fetch(ctx context.Context, pool *rpc.Pool, addr, method string, turn <-chan struct{}, parse func([]byte) ([]byte, error)) ([]byte, error) {
+	b, err := t.call(ctx, pool, addr, method, compactDiff, turn)
+	if !errors.Is(err, rpc.ErrMethodNotFound) {
+		return b, err
+	}
+	if turn != nil && !wait.For(ctx, turn) {
+		return nil, ctx.Err()
+	}
+	reply, err := pool.Call(ctx, addr, 0, method, ignored)
+	if err != nil {
+		return nil, err
+	}
+	// A node that was only starting has all methods now. Without its description, its changes would be
+	// missing from the version vector, and would count again when it replays them.
+	if b, err = t.call(ctx, pool, addr, method, compactDiff, nil); !errors.Is(err, rpc.ErrMethodNotFound) {
+		return b, err
+	}
+	return parse(reply)
 }

@@ -4,15 +4,16 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -63,7 +64,7 @@ func (m *push) Start(ctx context.Context) error {
 	if err := coord.CreateDirs(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name)); err != nil {
 		return err
 	}
-	m.server.Life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: errNotCurrent.Error()})
+	m.server.Life.Set(lifecycle.State{Phase: lifecycle.Joining, Reason: membership.ErrNotCurrent.Error()})
 	m.start(m.run)
 	return nil
 }
@@ -80,7 +81,7 @@ func (m *push) Drain(ctx context.Context) {
 	asking, cancel := context.WithTimeout(ctx, serviceTimeout)
 	defer cancel()
 	list, err := coord.FetchNodes(asking, m.Coordinator, coord.NodesPath(m.Type, m.Name))
-	if err == nil && slices.ContainsFunc(list, func(id coord.Identity) bool { return id != m.Self }) {
+	if err == nil && len(others(list, m.Self)) > 0 {
 		m.FinishUpdates(ctx)
 		if updates, _ := m.counter.state(); updates > 0 {
 			err = m.exchangeOnce(ctx)
@@ -101,13 +102,13 @@ func (m *push) Status(set func(key, value string)) {
 // run exchanges rows when that is due.
 func (m *push) run() {
 	first := true
-	wait := time.NewTimer(0)
-	defer wait.Stop()
+	timer := time.NewTimer(0)
+	defer timer.Stop()
 	for {
 		select {
 		case <-m.ctx.Done():
 			return
-		case <-wait.C:
+		case <-timer.C:
 		case <-m.counter.full:
 		}
 		if (first || m.counter.due()) && m.Coordinator.Session().Valid {
@@ -115,23 +116,20 @@ func (m *push) run() {
 			first = first && err != nil
 			if err != nil && m.ctx.Err() == nil {
 				m.Log.Warn("error in mix process: " + err.Error())
-				select { // do not retry at once because of updates
-				case <-m.ctx.Done():
-				case <-time.After(period):
-				}
+				wait.Sleep(m.ctx, period) // do not retry at once because of updates
 			}
 		}
-		wait.Reset(period)
+		timer.Reset(period)
 	}
 }
 
 // exchangeOnce makes a round as soon as no other is running.
 func (m *push) exchangeOnce(ctx context.Context) (err error) {
 	defer catch(&err)
-	if err := m.lockRound(ctx); err != nil {
+	if err := m.roundLock.LockContext(ctx); err != nil {
 		return err
 	}
-	defer m.unlockRound()
+	defer m.roundLock.Unlock()
 	return m.round(ctx)
 }
 
@@ -145,6 +143,7 @@ func (m *push) round(ctx context.Context) error {
 	m.counter.reset()
 	if len(list) == 0 || len(list) == 1 && list[0] == m.Self {
 		m.Log.InfoContext(activity.Routine, "no server exists, skipping mix")
+		m.backlog.clear()
 		return m.activate(ctx)
 	}
 	peers := m.peers(list, m.Self)
@@ -210,6 +209,7 @@ func (m *push) swap(ctx context.Context, addr string) (method string, pulled, pu
 	}
 	if _, err = ask("push", ours); err == nil {
 		pushed = len(ours)
+		m.backlog.shared()
 	}
 	// Use the peer's rows even if sending ours failed.
 	if failed := m.take(theirs, func() {}); failed == nil {

@@ -54,6 +54,7 @@ func (m *push) receive(rows []byte, working func()) error {
 		return err
 	}
 	m.counter.reset()
+	m.backlog.shared() // a peer pulls before it pushes
 	return nil
 }
 
@@ -96,6 +97,7 @@ func (m *push) lacking(argument []byte, working func()) ([]byte, error) {
 	m.Model.RLock()
 	defer m.Model.RUnlock()
 	working()
+	m.backlog.send()
 	b := mpack.AppendArrayHeader(nil, len(m.pushers))
 	for i, p := range m.pushers {
 		r := mpack.NewReader(parts[i])

@@ -281,12 +281,14 @@ func TestPushFaultsAndDrain(t *testing.T) {
 		t.Fatal(err)
 	}
 	a.add("c")
+	a.mixer.Updated(1)
 	a.mix(t)
-	if !b.has("a b c") {
-		t.Errorf("b has %v", b.table.rows)
+	if delay := a.mixer.Stats().Delay; !b.has("a b c") || delay != 0 {
+		t.Errorf("b has %v, and a reports a delay of %v", b.table.rows, delay)
 	}
 	a.add("d")
 	a.mixer.Updated(1)
+	poll.Until(t, "the update ages", func() bool { return a.mixer.Stats().Delay > 0 })
 	ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
 	defer cancel()
 	a.mixer.Drain(ctx)

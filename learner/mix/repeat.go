@@ -3,7 +3,6 @@ package mix
 import (
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Repeating returns functions that repeat what the linear mixer has done to an engine's model.
@@ -17,12 +16,7 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if err != nil {
 				return false, err
 			}
-			r := mpack.NewReader(b)
-			whole, err := r.Object()
-			if err != nil {
-				return false, err
-			}
-			parts, err := split(whole, len(mixables), errShape)
+			parts, err := split(b, len(mixables), errShape)
 			if err != nil {
 				return false, err
 			}

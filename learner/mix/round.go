@@ -1,6 +1,7 @@
 package mix
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,7 +14,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
@@ -22,167 +22,101 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// mix makes one MIX. This node is the master.
-func (m *linear) mix(ctx context.Context) error {
-	_, err := m.mixWith(ctx, nil)
-	return err
+// rounds collects, folds and distributes diffs. It knows nothing of membership: a plan says which nodes
+// and models take part.
+type rounds struct {
+	typ       string // of the cluster
+	mixables  []engine.Mixable
+	transfers *transfers
+	newPool   func() *rpc.Pool
+	encoder   encoder
+	history   *history
+	log       *slog.Logger
+	routine   func(text string) // logs what happens in every round
 }
 
-// outcome is what the master knows of a round.
+// filter selects the models whose diffs a round may use.
+type filter interface {
+	// Check returns why a model must not be used, or nil.
+	Check(v changes.Model) error
+	// Strict reports whether at least one diff must be of a usable model.
+	Strict() bool
+	// Floor returns what every usable model contains.
+	Floor() changes.Floor
+}
+
+// plan is what a round is given.
+type plan struct {
+	filter
+	nodes   []coord.Identity
+	certain func(context.Context) error // returns an error unless this node is still the master
+	// seal may add to the description of the result, and returns the calls that this carries. It may be nil.
+	seal func(outcome) []engine.Change
+}
+
+// outcome is what a round has sent.
 type outcome struct {
-	admission                  // as read before it
-	from      []coord.Identity // the nodes whose diffs are in the result
-	result    *changes.Result  // nil if no diff was described
-	carries   bool             // whether the result has calls
-}
-
-// mixWith makes a MIX. If there is a marker, it is part of a commit, and the result contains that.
-func (m *linear) mixWith(ctx context.Context, marker changes.Set) (outcome, error) {
-	list, err := m.nodes(ctx)
-	if err != nil {
-		return outcome{}, err
-	}
-	m.routine("got ZooKeeper lock, starting mix")
-	defer m.counter.led(time.Now())
-	o, err := m.round(ctx, list, marker)
-	m.history.led(err)
-	var vs []uint64
-	m.read(func() { vs = modelVersions(m.mixables) })
-	m.routine(".... mix done. versions" + versions(vs))
-	return o, err
-}
-
-// routine logs what happens in every round. With prompt sharing there can be one
-// every second.
-func (m *linear) routine(text string) {
-	level := slog.LevelInfo
-	if m.Prompt {
-		level = slog.LevelDebug
-	}
-	m.Log.Log(activity.Routine, level, text)
+	from   []coord.Identity // the nodes whose diffs are in the result
+	diffs  []changes.Diff   // the descriptions of these diffs, as far as they have one
+	result *changes.Result  // nil if no diff was described
 }
 
 var (
-	errNoDiff       = errors.New("mix fails (all get_diffs fail)")
-	errUnregistered = errors.New("this server is not registered at present")
-	errMissing      = errors.New("servers are not registered again yet")
-	errOlder        = errors.New("it belongs to an older model")
+	errNoDiff = errors.New("mix fails (all get_diffs fail)")
+	errOlder  = errors.New("it belongs to an older model")
 )
 
-// nodes returns the cluster's nodes, sorted by name. It returns an error if
-// some are known to be missing, because a node that is left out of a MIX
-// becomes obsolete and loses what only it has learned. The list must therefore
-// contain this node and, after an outage of the coordination service, the nodes
-// from before, which register again.
-func (m *linear) nodes(ctx context.Context) ([]coord.Identity, error) {
-	draining := m.state().draining
-	if draining {
-		var cancel context.CancelFunc
-		ctx, cancel = context.WithTimeout(ctx, serviceTimeout)
-		defer cancel()
-	}
-	path := coord.NodesPath(m.Type, m.Name)
-	list, err := coord.FetchNodes(ctx, m.Coordinator, path)
-	if err != nil {
-		return nil, err
-	}
-	known, err := m.View.Nodes(ctx, path)
-	if err != nil {
-		return nil, err
-	}
-	if draining {
-		// This node cannot wait, and its own entry may have been deleted.
-		return union(list, append(slices.Clone(known), m.Self)), nil
-	}
-	if !slices.Contains(list, m.Self) {
-		return nil, errUnregistered
-	}
-	missing := slices.DeleteFunc(slices.Clone(known), func(id coord.Identity) bool { return slices.Contains(list, id) })
-	m.mu.Lock()
-	begins := len(missing) > 0 && !m.waiting
-	m.waiting = len(missing) > 0
-	m.mu.Unlock()
-	if begins {
-		m.Log.Info("waiting for servers to be registered again", "servers", missing)
-	}
-	if len(missing) > 0 {
-		return nil, errMissing
-	}
-	return list, nil
-}
-
-// union returns the nodes in either list, sorted by name.
-func union(a, b []coord.Identity) []coord.Identity {
-	all := slices.Concat(a, b)
-	slices.SortFunc(all, func(x, y coord.Identity) int { return strings.Compare(x.String(), y.String()) })
-	return slices.Compact(all)
-}
-
-// round collects the nodes' diffs, folds them, and sends the result to all
-// nodes. Failures of single nodes are only logged; an error means that the
-// round was abandoned.
-func (m *linear) round(ctx context.Context, list []coord.Identity, marker changes.Set) (o outcome, err error) {
+// run makes a round. Failures of single nodes are only logged; an error means that the round was abandoned.
+func (r *rounds) run(ctx context.Context, p plan) (o outcome, err error) {
 	start := time.Now()
-	if err := m.certain(ctx); err != nil {
-		return o, err
-	}
-	if o.admission, err = m.readAdmission(ctx); err != nil {
-		return o, err
-	}
 	described := map[coord.Identity]changes.Diff{}
-	mixed, from, model := m.collect(ctx, list, described, o.admission)
-	if err := m.certain(ctx); err != nil {
+	mixed, from, model := r.collect(ctx, p.nodes, described, p.filter)
+	if err := p.certain(ctx); err != nil {
 		return o, err
 	}
 	if mixed == nil {
-		return o, unusable(described, o.admission)
+		return o, unusable(described, p.filter)
 	}
-	diffs := belongingTo(from, described)
+	o.from, o.diffs = from, belongingTo(from, described)
 	var calls []engine.Change
-	if o.from, o.result = from, describe(model, diffs, o.LegacyFloor()); o.result != nil && marker != nil {
-		o.result.Changes, calls = o.result.Changes.Union(marker), m.passengers(o, list)
+	if o.result = describe(model, o.diffs, p.Floor()); o.result != nil && p.seal != nil {
+		calls = p.seal(o)
 	}
 	origin := appendOrigin(nil, from, o.result)
-	if o.carries = len(calls) > 0; o.carries {
+	if len(calls) > 0 {
 		origin = replica.AppendCalls(origin, calls)
 	}
-	result := m.newResult(mixed, origin, len(described) > 0, len(described) < len(list))
-	m.distribute(ctx, list, described, result)
-	if len(diffs) == len(list) && marker == nil {
-		m.raise(ctx, o.admission, diffs)
-	}
-	m.routine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
-		len(list), time.Since(start).Seconds(), max(len(result.compact), result.size)))
-	return o, m.certain(ctx)
+	sent := newResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
+	r.distribute(ctx, p.nodes, described, sent)
+	r.routine(fmt.Sprintf("mixed with %d servers in %g secs, %d bytes (serialized data) has been put.",
+		len(p.nodes), time.Since(start).Seconds(), max(len(sent.compact), sent.size)))
+	return o, nil
 }
 
-// unusable returns why none of these diffs can be used.
-func unusable(described map[coord.Identity]changes.Diff, a admission) error {
-	err := errNoDiff
+// unusable returns why none of these diffs can be used. It matches all of the filter's reasons.
+func unusable(described map[coord.Identity]changes.Diff, f filter) error {
+	var reasons []error
 	for _, d := range described {
-		if !a.Legacy && d.Of.Clears != a.Epoch.Number {
-			return errEpoch
-		}
-		if !a.admits(d.Of) {
-			err = errFloor
+		if err := f.Check(d.Of); err != nil && !slices.Contains(reasons, err) {
+			reasons = append(reasons, err)
 		}
 	}
-	return err
+	return cmp.Or(errors.Join(reasons...), errNoDiff)
 }
 
 // collect gets the nodes' diffs and folds the valid ones that belong to the newest model. It
 // returns the nodes that sent these, and the model. mixed is nil if there are none. collect also
 // adds the descriptions of diffs; nodes that send one can receive the compact format.
-func (m *linear) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, a admission) (mixed *accumulator, from []coord.Identity, model changes.Model) {
-	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return m.diffs(ctx, nodes, described) }
+func (r *rounds) collect(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, f filter) (mixed *accumulator, from []coord.Identity, model changes.Model) {
+	get := func(nodes []coord.Identity) iter.Seq2[[]byte, error] { return r.diffs(ctx, nodes, described) }
 	reject := func(id coord.Identity, err error) {
-		m.history.leftOut()
-		m.Log.Warn("the diff of " + id.Addr() + " is left out : " + err.Error())
+		r.history.leftOut()
+		r.log.Warn("the diff of " + id.Addr() + " is left out : " + err.Error())
 	}
 	for {
-		mixed, from = fold(m.mixables, list, get, reject)
+		mixed, from = fold(r.mixables, list, get, reject)
 		var current []coord.Identity
-		model, current = newest(described, from, a)
+		model, current = newest(described, from, f)
 		if len(current) == len(from) {
 			break
 		}
@@ -194,7 +128,7 @@ func (m *linear) collect(ctx context.Context, list []coord.Identity, described m
 		list = current
 	}
 	if len(from) > 0 {
-		m.routine("success to get_diff from " + addresses(from))
+		r.routine("success to get_diff from " + addresses(from))
 	}
 	return mixed, from, model
 }
@@ -206,10 +140,10 @@ const diffsAhead = 1
 // make their diffs at once, but send most of them one after another. The connections are new:
 // while the master waits for slow nodes, the others could close connections that are reused
 // as idle.
-func (m *linear) diffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
+func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
-		pool := m.newPool()
+		pool := r.newPool()
 		var calls sync.WaitGroup
 		defer func() {
 			cancel()
@@ -224,7 +158,7 @@ func (m *linear) diffs(ctx context.Context, nodes []coord.Identity, described ma
 		for i, id := range nodes {
 			answers[i], turns[i] = make(chan answer, 1), make(chan struct{})
 			calls.Go(func() {
-				diff, err := m.getDiffFrom(ctx, pool, id.Addr(), turns[i])
+				diff, err := r.getDiffFrom(ctx, pool, id.Addr(), turns[i])
 				answers[i] <- answer{diff, err}
 			})
 		}
@@ -244,11 +178,11 @@ func (m *linear) diffs(ctx context.Context, nodes []coord.Identity, described ma
 				}
 			}
 			if a.err == nil {
-				a.err = finite.Scan(m.Type, a.diff)
+				a.err = finite.Scan(r.typ, a.diff)
 			}
 			if a.err != nil {
-				m.history.leftOut()
-				m.Log.Warn("get_diff failed at " + id.Addr() + " : " + a.err.Error())
+				r.history.leftOut()
+				r.log.Warn("get_diff failed at " + id.Addr() + " : " + a.err.Error())
 				a.diff = nil
 			}
 			if !yield(a.diff, a.err) {
@@ -259,22 +193,11 @@ func (m *linear) diffs(ctx context.Context, nodes []coord.Identity, described ma
 }
 
 // getDiffFrom gets the diff of one node, most of it not before its turn.
-func (m *linear) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
-	diff, err := m.transfers.call(ctx, pool, addr, "get_diff", compactDiff, turn)
-	if !errors.Is(err, rpc.ErrMethodNotFound) {
-		return diff, err
-	}
-	select {
-	case <-turn:
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
-	reply, err := pool.Call(ctx, addr, 0, "get_diff", ignored)
-	if err != nil {
-		return nil, err
-	}
-	r := mpack.NewReader(reply)
-	return r.Raw()
+func (r *rounds) getDiffFrom(ctx context.Context, pool *rpc.Pool, addr string, turn <-chan struct{}) ([]byte, error) {
+	return r.transfers.fetch(ctx, pool, addr, "get_diff", turn, func(reply []byte) ([]byte, error) {
+		raw := mpack.NewReader(reply)
+		return raw.Raw()
+	})
 }
 
 // result is a mixed diff as it is sent to all nodes, from the same memory.
@@ -287,9 +210,9 @@ type result struct {
 
 // newResult encodes a mixed diff and its origin in the compact format, in the original's, or in
 // both.
-func (m *linear) newResult(mixed *accumulator, origin []byte, compact, original bool) (r result) {
+func newResult(e encoder, mixed *accumulator, origin []byte, compact, original bool) (r result) {
 	if compact {
-		r.compact = m.compress(append(mixed.append(nil, true), origin...))
+		r.compact = e.compress(append(mixed.append(nil, true), origin...))
 	}
 	if original {
 		const header = 6 // the most bytes before the diff
@@ -306,67 +229,57 @@ func (m *linear) newResult(mixed *accumulator, origin []byte, compact, original 
 
 // distribute sends a mixed diff to all nodes, including those that did not
 // contribute: their models must stay up to date.
-func (m *linear) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, r result) {
-	pool := m.newPool()
+func (r *rounds) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent result) {
+	pool := r.newPool()
 	defer pool.Close()
 	errs := make([]error, len(list))
 	var calls sync.WaitGroup
 	for i, id := range list {
 		_, compact := described[id]
-		calls.Go(func() { errs[i] = m.putDiffTo(ctx, pool, id.Addr(), compact, r) })
+		calls.Go(func() { errs[i] = r.putDiffTo(ctx, pool, id.Addr(), compact, sent) })
 	}
 	calls.Wait()
 	var received []coord.Identity
 	for i, id := range list {
 		if errs[i] != nil {
-			m.Log.Warn("put_diff failed at " + id.Addr() + " : " + errs[i].Error())
+			r.log.Warn("put_diff failed at " + id.Addr() + " : " + errs[i].Error())
 			continue
 		}
 		received = append(received, id)
 	}
 	if len(received) > 0 {
-		m.routine("success to put_diff to " + addresses(received))
+		r.routine("success to put_diff to " + addresses(received))
 	}
 }
 
 // putDiffTo sends a mixed diff to one node.
-func (m *linear) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, r result) error {
+func (r *rounds) putDiffTo(ctx context.Context, pool *rpc.Pool, addr string, compact bool, sent result) error {
 	if compact {
-		_, err := m.transfers.call(ctx, pool, addr, "put_diff", r.compact, nil)
+		_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.compact, nil)
 		return err
 	}
-	_, err := m.transfers.call(ctx, pool, addr, "put_diff", r.parts, nil)
+	_, err := r.transfers.call(ctx, pool, addr, "put_diff", sent.parts, nil)
 	switch {
 	case !errors.Is(err, rpc.ErrMethodNotFound):
 		return err
-	case r.size > math.MaxUint32:
-		return tooLarge(r.size)
+	case sent.size > math.MaxUint32:
+		return tooLarge(sent.size)
 	}
-	_, err = pool.CallBody(ctx, addr, 0, "put_diff", nil, r.params)
+	_, err = pool.CallBody(ctx, addr, 0, "put_diff", nil, sent.params)
 	return err
 }
 
 // versions formats versions for the log: [0th, 1st, 2nd].
 func versions(vs []uint64) string {
-	var b strings.Builder
+	list := make([]string, len(vs))
 	for i, v := range vs {
-		if i > 0 {
-			b.WriteString(", ")
-		}
 		suffix := "th"
-		if tens := v / 10 % 10; tens != 1 {
-			switch v % 10 {
-			case 1:
-				suffix = "st"
-			case 2:
-				suffix = "nd"
-			case 3:
-				suffix = "rd"
-			}
+		if v/10%10 != 1 && v%10 < 4 {
+			suffix = []string{"th", "st", "nd", "rd"}[v%10]
 		}
-		fmt.Fprintf(&b, "%d%s", v, suffix)
+		list[i] = fmt.Sprint(v, suffix)
 	}
-	return "[" + b.String() + "]"
+	return "[" + strings.Join(list, ", ") + "]"
 }
 
 // addresses formats nodes for the log: [ip:port, ip:port].

@@ -82,7 +82,7 @@ type steps struct {
 
 // mix makes a MIX as linear does, but without a network.
 func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
-	m := &linear{encoder: newEncoder()}
+	m := newEncoder(nil)
 	all := newAccumulator(models[0])
 	for _, model := range models {
 		var sent []byte
@@ -102,9 +102,9 @@ func (s *steps) mix(b *testing.B, models [][]engine.Mixable) {
 		})
 	}
 	var result []byte
-	s.encodes += used(func() { result = m.newResult(all, nil, true, false).compact })
+	s.encodes += used(func() { result = newResult(m, all, nil, true, false).compact })
 	s.results += float64(len(result))
-	s.originals += float64(m.newResult(all, nil, false, true).size)
+	s.originals += float64(newResult(m, all, nil, false, true).size)
 	for _, model := range models {
 		s.applies += used(func() {
 			received, err := expand(result)

@@ -4,7 +4,6 @@ import (
 	"flag"
 	"fmt"
 	"math"
-	"os"
 	"strings"
 	"testing"
 )
@@ -72,15 +71,23 @@ func (c *cluster) delay() float64 {
 	}
 }
 
-// TestScaling simulates clusters with up to 1,000 servers in virtual time. It compares the
-// largest ones in which updates arrive in time with those in docs/performance.md.
+// TestScaling simulates clusters with up to 1,000 servers in virtual time, and finds the largest ones in which
+// updates arrive in time on average. docs/performance.md quotes it. It leaves out clients and the coordination
+// service, and real rounds of up to 32 servers need up to half more CPU time.
 func TestScaling(t *testing.T) {
-	page, err := os.ReadFile("../../docs/performance.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if table := largestClusters(10) + largestClusters(1); !strings.Contains(string(page), table) {
-		t.Errorf("docs/performance.md does not have this table:\n%s", table)
+	// Gbit/s, texts per second and server, and the servers for a second and for a minute
+	const want = `
+| 10 | 0.1 | 300 | 1000 |
+| 10 | 1 | 300 | 1000 |
+| 10 | 10 | 50 | 200 |
+| 10 | 100 | 7 | 30 |
+| 1 | 0.1 | 200 | 500 |
+| 1 | 1 | 100 | 300 |
+| 1 | 10 | 30 | 150 |
+| 1 | 100 | 7 | 30 |
+`
+	if table := "\n" + largestClusters(10) + largestClusters(1); table != want {
+		t.Errorf("the largest clusters are%s", table)
 	}
 	if *gbits > 0 {
 		t.Log("\n" + largestClusters(*gbits))

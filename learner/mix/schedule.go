@@ -3,6 +3,8 @@ package mix
 import (
 	"sync"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // period is the interval at which a mixer checks whether a MIX is due.
@@ -53,7 +55,7 @@ func (c *counter) updated(examples uint64) {
 	}
 	c.mu.Unlock()
 	if full {
-		signal(c.full)
+		c.wake()
 	}
 }
 
@@ -157,7 +159,7 @@ const (
 	// roundGap is the minimum time between the starts of two rounds, unless the model is young.
 	roundGap = time.Second
 
-	// roundShare limits the time spent on rounds to 1/roundShare.
+	// roundShare limits the time spent on rounds to 1/roundShare, as far as maxDelay allows.
 	roundShare = 5
 
 	// headStart is how much earlier than the others the node that led the last
@@ -179,7 +181,10 @@ func (p pace) wait(now time.Time, young bool) time.Duration {
 	if p.began.IsZero() {
 		return 0
 	}
-	gap := roundShare * p.took
+	// An update that just missed the last round waits for the gap and for the next round, which may
+	// be slower. However slow rounds are, a third of the time is left without one.
+	latest := maxDelay - time.Second - p.took*5/4
+	gap := min(roundShare*p.took, max(latest, p.took*3/2))
 	if !young {
 		gap = max(gap, roundGap)
 	}
@@ -188,3 +193,6 @@ func (p pace) wait(now time.Time, young bool) time.Duration {
 	}
 	return gap - now.Sub(p.began)
 }
+
+// wake makes the mixer check at once what is due.
+func (c *counter) wake() { wait.Wake(c.full) }

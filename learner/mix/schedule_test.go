@@ -47,11 +47,23 @@ func TestPace(t *testing.T) {
 		{"no round yet", pace{}, 0},
 		{"at most once a second", pace{ago(300 * time.Millisecond), 10 * time.Millisecond, true}, 700 * time.Millisecond},
 		{"others wait a little longer", pace{ago(300 * time.Millisecond), 10 * time.Millisecond, false}, 800 * time.Millisecond},
-		{"a fifth of the time", pace{ago(5 * time.Second), 2 * time.Second, true}, 5 * time.Second},
-		{"overdue", pace{ago(time.Minute), 2 * time.Second, true}, -50 * time.Second},
+		{"a fifth of the time", pace{ago(2 * time.Second), time.Second, true}, 3 * time.Second},
+		{"overdue", pace{ago(time.Minute), time.Second, true}, -55 * time.Second},
+		{"in time for the next round to end", pace{ago(5 * time.Second), 2 * time.Second, true}, 1500 * time.Millisecond},
+		{"a pause after a round that is too slow", pace{ago(20 * time.Second), 20 * time.Second, true}, 10 * time.Second},
 	} {
 		if got := test.pace.wait(now, false); got != test.want {
 			t.Errorf("%s: %v, want %v", test.name, got, test.want)
+		}
+	}
+}
+
+// An update that just misses a round is shared in time, unless rounds take four seconds or more.
+func TestPaceBoundsDelay(t *testing.T) {
+	now := time.Now()
+	for took := time.Millisecond; took < 3900*time.Millisecond; took += 10 * time.Millisecond {
+		if delay := (pace{began: now, took: took}).wait(now, false) + took; delay > maxDelay {
+			t.Errorf("rounds of %v delay an update by %v", took, delay)
 		}
 	}
 }

@@ -87,8 +87,7 @@ func (e *Error) Diagnostic() string {
 
 // Detailed adds the cause to the text of an *Error that has one.
 func Detailed(err error) error {
-	var file *Error
-	if errors.As(err, &file) && file.Cause != nil {
+	if file, ok := errors.AsType[*Error](err); ok && file.Cause != nil {
 		return fmt.Errorf("%w: %w", err, file.Cause)
 	}
 	return err
@@ -145,8 +144,11 @@ func (f *File) Check(typ, text string, cfg *config.Value) error {
 	if err != nil {
 		return &Error{Text: err.Error(), Cause: err}
 	}
-	// Whether answers are evaluated makes no difference to the model.
-	if !config.Equal(edition.Implicit(saved).Without("evaluate"), edition.Implicit(cfg).Without("evaluate")) {
+	// Whether answers are evaluated, and how long they wait for labels, makes no difference to the model.
+	essential := func(c *config.Value) *config.Value {
+		return edition.Implicit(c).Without("evaluate").Without("label_timeout")
+	}
+	if !config.Equal(essential(saved), essential(cfg)) {
 		return failure("server config mismatched: %s, expected %s", f.System.Config, text)
 	}
 	return nil

@@ -11,6 +11,8 @@ import (
 	"runtime/metrics"
 	"slices"
 	"sync"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Copies are the packed copies of one model. Its fields must not be changed after the
@@ -53,9 +55,7 @@ func (c *Copies) Get(ctx context.Context) (*Copy, error) {
 		case p != nil:
 			released = p.packed
 		}
-		select {
-		case <-released:
-		case <-ctx.Done():
+		if !wait.For(ctx, released) {
 			if p != nil {
 				p.Release()
 			}
@@ -99,14 +99,7 @@ func (c *Copies) find() (p *Copy, own bool, released chan struct{}) {
 	return p, true, nil
 }
 
-func (p *Copy) complete() bool {
-	select {
-	case <-p.packed:
-		return true
-	default:
-		return false
-	}
-}
+func (p *Copy) complete() bool { return wait.Closed(p.packed) }
 
 // pack makes the copy. The model cannot change between the time at which it is locked
 // and the end, so calls during that time can use the copy.

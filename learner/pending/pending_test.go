@@ -39,28 +39,8 @@ func TestStore(t *testing.T) {
 	}
 	id = s.Add(nil, nil)
 	s.Clear()
-	if _, err := s.Take(id); err == nil || s.bytes != 0 {
-		t.Errorf("after Clear there are %d bytes, %v", s.bytes, err)
-	}
-}
-
-// Neither many nor large entries exhaust the memory.
-func TestLimits(t *testing.T) {
-	s := New("a", time.Now)
-	first := s.Add(nil, nil)
-	for range maxCount - 1 {
-		s.Add(nil, nil)
-	}
-	if _, err := s.Take(first); err != nil {
-		t.Error(err)
-	}
-	second := s.Add(nil, nil)
-	large := make([]byte, maxBytes/4)
-	for range 4 {
-		s.Add(large, nil)
-	}
-	if _, err := s.Take(second); err == nil || s.bytes > maxBytes || len(s.entries) != 3 || s.byAge.Len() != 3 {
-		t.Errorf("%d entries of %d bytes, %v", len(s.entries), s.bytes, err)
+	if _, err := s.Take(id); err == nil {
+		t.Error("an entry is returned after Clear")
 	}
 }
 

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/points"
 )
 
 // converter makes feature vectors of data, and data of vectors.
@@ -26,9 +27,7 @@ type converter interface {
 type items struct{}
 
 const (
-	// itemSuffix ends the names of features. With the form of a string rule's suffix, the index
-	// leaves their values unscaled, whatever the item's name is.
-	itemSuffix = "@item#bin/bin"
+	itemSuffix = points.ItemSuffix
 	maxItems   = 1 << 17 // in a datum
 )
 

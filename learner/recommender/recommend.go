@@ -85,13 +85,38 @@ func (r Recommender) recommend(out []byte, c *call) ([]byte, error) {
 // appendRecommendations appends [[item, score]…] for the vector of a call.
 func (r Recommender) appendRecommendations(out []byte, c *call, self int) []byte {
 	c.taste.consult(r.users(), &c.vector, self)
-	list := c.taste.recommend(c.cut.size)
+	list := c.taste.recommend(c.cut.size, c.filter)
 	out = mpack.AppendArrayHeader(out, len(list))
 	for _, x := range list {
 		out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), itemName(r.users().Name(x.item)))
 		out = mpack.AppendFloat64(out, x.score)
 	}
 	return out
+}
+
+// featureRemover is the part of a similar.Index that has the original features.
+type featureRemover interface {
+	RemoveFeature(column *points.Column, name string) (found bool, err error)
+}
+
+// readItem reads the name of an item as the id of a call. Other methods fail before the journal gets it.
+func (r Recommender) readItem(args *mpack.Reader, c *call) error {
+	if !r.hasItems() {
+		return errNoItems
+	}
+	return readID(args, c)
+}
+
+// deleteItem removes the item with the id of a call from all users.
+func (r Recommender) deleteItem(out []byte, c *call) ([]byte, error) {
+	for _, part := range r.Model.Parts {
+		if originals, ok := part.(featureRemover); ok {
+			r.Model.Begin(c.Call)
+			found, err := originals.RemoveFeature(r.users(), string(c.id)+itemSuffix)
+			return mpack.AppendBool(out, found), err
+		}
+	}
+	return nil, errNoItems
 }
 
 // completeRatings returns the vector of a call with the expected ratings of further items.

@@ -76,6 +76,7 @@ type call struct {
 	datum         datum.Datum
 	vector, other fv.Vector
 	cut           cut
+	filter        filter
 	search        similar.Search
 	taste         taste
 }
@@ -85,12 +86,17 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 	return r.AddHandlers(map[string]engine.Handler{
 		"update_row":                       engine.Handle(r.update, readID, r.readUpdate),
 		"clear_row":                        engine.Handle(r.clearRow, readID),
+		"delete_item":                      engine.Handle(r.deleteItem, r.readItem),
 		"clear":                            r.Clear,
 		"decode_row":                       engine.Handle(r.decode, readID),
 		"complete_row_from_id":             engine.Handle(r.completeRow, readID),
 		"complete_row_from_datum":          engine.Handle(r.complete, r.readDatum),
 		"recommend_from_id":                engine.Handle(r.recommendToRow, readID, readSize),
+		"recommend_from_id_among":          engine.Handle(r.recommendToRow, readID, readSize, readFilter(true)),
+		"recommend_from_id_except":         engine.Handle(r.recommendToRow, readID, readSize, readFilter(false)),
 		"recommend_from_datum":             engine.Handle(r.recommend, r.readDatum, readSize),
+		"recommend_from_datum_among":       engine.Handle(r.recommend, r.readDatum, readSize, readFilter(true)),
+		"recommend_from_datum_except":      engine.Handle(r.recommend, r.readDatum, readSize, readFilter(false)),
 		"similar_row_from_id":              engine.Handle(r.similarToRow, readID, readSize),
 		"similar_row_from_id_and_score":    engine.Handle(r.similarToRow, readID, readScore),
 		"similar_row_from_id_and_rate":     engine.Handle(r.similarToRow, readID, readRate),

@@ -15,32 +15,37 @@ import (
 // filtering). It reads only the index, which all servers of a cluster have. Its memory is reusable.
 type taste struct {
 	rows      *points.Column
-	neighbors []topk.Match // with their cosines, which are above 0
-	votes     []vote       // by item
-	voted     []uint32     // the items whose votes are not zero
+	neighbors neighbors
+	votes     []vote   // by item
+	voted     []uint32 // the items whose votes are not zero
+	evidence  int      // the votes for items that the user lacks, except for the first of each
 }
 
 // vote is what the neighbors say about an item.
 type vote struct {
 	sum, weight float64
 	own         bool // whether the user has the item
+	listed      bool // whether the filter names it
 }
 
 // These constants were chosen on MovieLens, Last.fm and a grocery store's baskets.
 const (
-	maxNeighbors = 256
+	minNeighbors = 256
 	// rarity is the power of an item's frequency by which its score is divided.
 	rarity = 0.2
 	// shrinkage is the number of average neighbors that are assumed to give an item their mean rating.
 	shrinkage = 2
 )
 
+// minEvidence makes up for neighbors that have few further items, or none, as most buyers of a bestseller do.
+const minEvidence = 4096
+
 // consult finds the neighbors of a user's items. self is the user's row, or -1.
 func (t *taste) consult(rows *points.Column, user *fv.Vector, self int) {
 	for _, item := range t.voted {
 		t.votes[item] = vote{}
 	}
-	t.rows, t.voted, t.neighbors = rows, t.voted[:0], t.neighbors[:0]
+	t.rows, t.voted, t.evidence = rows, t.voted[:0], 0
 	if n := rows.Features(); len(t.votes) < n {
 		t.votes = make([]vote, n+n/8)
 	}
@@ -49,14 +54,7 @@ func (t *taste) consult(rows *points.Column, user *fv.Vector, self int) {
 			t.vote(item).own = true
 		}
 	}
-	if len(t.voted) == 0 {
-		return
-	}
-	const noise = 1e-9 // in the cosine of rows without common items
-	t.neighbors = slices.DeleteFunc(rows.Nearest(user, maxNeighbors+1, t.neighbors), func(m topk.Match) bool {
-		return m.Row == self || m.Score < noise
-	})
-	t.neighbors = t.neighbors[:min(len(t.neighbors), maxNeighbors)]
+	t.neighbors.find(rows, user, self)
 }
 
 // vote returns the vote for an item, which the caller must change.
@@ -67,34 +65,56 @@ func (t *taste) vote(item uint32) *vote {
 	return &t.votes[item]
 }
 
+// cast adds a neighbor's rating of an item.
+func (t *taste) cast(item uint32, weight, x float64) {
+	v := t.vote(item)
+	if !v.own && v.weight > 0 {
+		t.evidence++
+	}
+	v.sum += weight * x
+	v.weight += weight
+}
+
+// enough reports whether the votes of some neighbors suffice.
+func (t *taste) enough(neighbors int) bool {
+	return neighbors >= minNeighbors && t.evidence >= minEvidence
+}
+
 // recommendation is an item with its score.
 type recommendation struct {
 	item  uint32
 	score float64
 }
 
-// recommend returns the best items that the user does not have. Those that no neighbor has get the
-// score 0 and are ordered by their frequency. Items that the neighbors dislike are left out.
-func (t *taste) recommend(size int) []recommendation {
-	total := 0.0
-	for _, m := range t.neighbors {
+// recommend returns the best items that the user does not have and a filter admits. Those that no neighbor
+// has get the score 0 and are ordered by their frequency. Items that the neighbors dislike are left out.
+func (t *taste) recommend(size int, f filter) []recommendation {
+	for name := range f.features {
+		if item, ok := t.rows.Feature(name); ok {
+			t.vote(item).listed = true
+		}
+	}
+	admitted := func(item uint32) bool { return !t.votes[item].own && t.votes[item].listed == f.allows }
+	total, liked := 0.0, 0
+	t.neighbors.visit(func(n int) bool { return t.enough(n) && liked >= size }, func(m topk.Match) {
 		weight := m.Score * m.Score * m.Score
 		total += weight
 		for item, x := range t.rows.Values(m.Row) {
-			v := t.vote(item)
-			v.sum += weight * x
-			v.weight += weight
+			if x > 0 && t.votes[item].weight == 0 && admitted(item) {
+				liked++
+			}
+			t.cast(item, weight, x)
 		}
-	}
+	})
 	best := selection{size: size, compare: t.compare}
 	for _, item := range t.voted {
-		if v := t.votes[item]; !v.own && v.sum > 0 {
-			best.add(recommendation{item, v.sum / total / math.Pow(float64(t.rows.Frequency(item)), rarity)})
+		if sum := t.votes[item].sum; sum > 0 && admitted(item) {
+			best.add(recommendation{item, sum / total / math.Pow(float64(t.rows.Frequency(item)), rarity)})
 		}
 	}
 	if len(best.list) < size {
 		for item := range uint32(t.rows.Features()) {
-			if t.votes[item] == (vote{}) && t.rows.Frequency(item) > 0 {
+			if t.votes[item].weight == 0 && t.rows.Frequency(item) > 0 && admitted(item) {
 				best.add(recommendation{item, 0})
 			}
 		}
@@ -146,7 +166,7 @@ func (t *taste) complete(user *fv.Vector) {
 		}
 	}
 	mean, total := sum/n, 0.0
-	for _, m := range t.neighbors {
+	neighbors := t.neighbors.visit(t.enough, func(m topk.Match) {
 		sum, n = 0, 0
 		for _, x := range t.rows.Values(m.Row) {
 			note(x)
@@ -154,12 +174,10 @@ func (t *taste) complete(user *fv.Vector) {
 		weight := m.Score * m.Score
 		total += weight
 		for item, x := range t.rows.Values(m.Row) {
-			v := t.vote(item)
-			v.sum += weight * (x - sum/n)
-			v.weight += weight
+			t.cast(item, weight, x-sum/n)
 		}
-	}
-	prior := shrinkage * total / float64(len(t.neighbors))
+	})
+	prior := shrinkage * total / float64(neighbors)
 	for _, item := range t.voted {
 		if v := t.votes[item]; !v.own {
 			user.AppendString(t.rows.Name(item), min(max(mean+v.sum/(v.weight+prior), lowest), highest))

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -50,8 +51,13 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	timeout, cfg, err := waiting.ReadTimeout(cfg)
+	if err != nil {
+		return nil, err
+	}
+	store := waiting.New(env.ID, env.Now, timeout, false)
 	if stacked.Wanted(cfg) {
-		return newStacked(cfg, evaluate, env)
+		return newStacked(cfg, evaluate, store, env)
 	}
 	options, cfg, err := fv.ReadOptions(cfg, env.RemoteConfig)
 	if err != nil {
@@ -70,13 +76,16 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := Regression{Engine: e, pending: pending.New(env.ID, env.Now)}
+	r := Regression{Engine: e, pending: (*pending.Store)(store)}
 	if evaluate {
 		r.quality = evaluation.NewValues(env)
 		e.Model.evaluateWith(r.quality)
 	}
 	return r, nil
 }
+
+// Waiting returns the predictions that wait for their labels.
+func (e Regression) Waiting() *waiting.Store { return (*waiting.Store)(e.pending) }
 
 // Handlers implements engine.Engine.
 func (e Regression) Handlers() map[string]engine.Handler {

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
-	"github.com/jubatus/jubatus-go/learner/pending"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -23,7 +23,7 @@ type stackedEngine struct {
 	handlers     rows.Handlers[float64, stacked.Scratch]
 }
 
-func newStacked(cfg *config.Value, evaluate bool, env engine.Env) (engine.Engine, error) {
+func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
 	options, err := stacked.Configure(cfg, env, func(*config.Reader) {})
 	if err != nil {
 		return nil, err
@@ -33,9 +33,12 @@ func newStacked(cfg *config.Value, evaluate bool, env engine.Env) (engine.Engine
 	if e.Parts, e.mixables = (engine.Parts{e.model}), e.model.Mixables(); evaluate {
 		e.quality = evaluation.NewValues(env)
 	}
-	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, readTarget, pending.New(env.ID, env.Now)
+	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, readTarget, store
 	return e, nil
 }
+
+// Waiting implements waiting.Engine.
+func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 
 // Handlers implements engine.Engine.
 func (e *stackedEngine) Handlers() map[string]engine.Handler {
@@ -130,11 +133,21 @@ func (e *stackedEngine) getEvaluation(out []byte) ([]byte, error) {
 // Quality implements engine.Evaluated.
 func (e *stackedEngine) Quality() []engine.Figure { return e.quality.Quality() }
 
+// Bound makes the model stay within some bytes, and returns the function that reports why it cannot.
+func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
+	e.handlers.Limit = bytes
+	e.model.SetLimit(bytes)
+	return e.model.Overflow
+}
+
 // Settle ends the training with a table. It needs exclusive access.
 func (e *stackedEngine) Settle() { e.model.Settle() }
 
 // Status implements engine.Engine.
 func (e *stackedEngine) Status(set func(key, value string)) { e.model.Status(set) }
+
+// PacksArrays reports that copying the model is cheaper than replaying its journal.
+func (*stackedEngine) PacksArrays() {}
 
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }

@@ -24,6 +24,8 @@ var anomalyService = &Service{
 			args{{"row", "datum", "The datum."}}, outlier),
 		collected("get_anomalies", "Returns the latest rows that had the score of an anomaly when they were learned.",
 			nil, result{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
+		query("get_example", "Returns the latest learned datum with a score below 1, to show what usual data look like.",
+			nil, result{"row", "datum", "The datum without its ignored values; empty except with tails of edition 3."}),
 		allRows,
 		getColumns,
 		listRows, getRows, putRows,

@@ -1,8 +1,12 @@
 package service
 
 var (
-	itemCount   = entry{"size", "uint32", "The largest number of items to return."}
-	recommended = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only frequent."}
+	userID        = entry{"id", "string", "The id of the user's row; an unknown user gets the most frequent items."}
+	userItems     = entry{"row", "datum", "The user's items."}
+	allowedItems  = entry{"items", "[string]", "The items that may be returned, such as those in stock."}
+	excludedItems = entry{"items", "[string]", "The items that must not be returned."}
+	itemCount     = entry{"size", "uint32", "The largest number of items to return."}
+	recommended   = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only frequent."}
 )
 
 var recommenderService = &Service{
@@ -14,9 +18,19 @@ var recommenderService = &Service{
 		keyedLearn("update_row", 2, "Adds a row, or replaces the given values of one.", args{rowID, rowData}, done, AllAnd),
 		clearMethod("Deletes all rows."),
 		keyed("recommend_from_id", 2, "Returns the best items that a user does not have; needs the method items.",
-			args{{"id", "string", "The id of the user's row; an unknown user gets the most frequent items."}, itemCount}, recommended),
+			args{userID, itemCount}, recommended),
+		keyed("recommend_from_id_among", 2, "Returns the best of some items, like recommend_from_id.",
+			args{userID, itemCount, allowedItems}, recommended),
+		keyed("recommend_from_id_except", 2, "Returns the best items except for some, like recommend_from_id.",
+			args{userID, itemCount, excludedItems}, recommended),
 		query("recommend_from_datum", "Returns the best further items for a user with some items; needs the method items.",
-			args{{"row", "datum", "The user's items."}, itemCount}, recommended),
+			args{userItems, itemCount}, recommended),
+		query("recommend_from_datum_among", "Returns the best of some items, like recommend_from_datum.",
+			args{userItems, itemCount, allowedItems}, recommended),
+		query("recommend_from_datum_except", "Returns the best items except for some, like recommend_from_datum.",
+			args{userItems, itemCount, excludedItems}, recommended),
+		deleting(committed("delete_item", "Removes an item from all users; needs the method items.",
+			args{{"item", "string", "The item's name."}}, result{"deleted", "bool", "Whether any user had it."}, AllOr)),
 		keyed("complete_row_from_id", 2, "Returns a row with the values it lacks filled in from similar rows.",
 			args{rowID}, result{"row", "datum", "The completed data."}),
 		query("complete_row_from_datum", "Returns a datum with the values it lacks filled in from similar rows.",

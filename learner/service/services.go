@@ -16,7 +16,7 @@ var (
 	getColumns = query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
 		result{"columns", "[column]", "The columns in the order of their keys."})
 	clearRow     = deleting(keyedLearn("clear_row", 2, "Deletes a row.", args{rowID}, done, AllAnd))
-	predictionID = entry{"id", "string", "The id that predict returned, which is valid once and for an hour."}
+	predictionID = entry{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )
 
 // The methods with which servers compare the original data of their rows.

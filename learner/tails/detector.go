@@ -1,18 +1,21 @@
 package tails
 
 import (
+	"fmt"
 	"math"
+	"slices"
 	"strconv"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Detector is what is normal in edition 2. Unlike a Model, it reads data by their columns, and
+// Detector is what is normal from edition 2 on. Unlike a Model, it reads data by their columns, and
 // the strings of a datum name the series of its numbers. Methods that change it need exclusive
 // access; the others may be called concurrently.
 type Detector struct {
@@ -21,6 +24,7 @@ type Detector struct {
 	keys    *table[profile] // of numbers and strings; allData stands for all rows
 	values  *table[float64] // how many data had a string value
 	sample  sample
+	third   bool // whether it has at least edition 3
 
 	node    uint64  // makes the random numbers of nodes different
 	rescale float64 // the number of rows from which the scales in the sample are outdated
@@ -31,6 +35,7 @@ type Detector struct {
 func NewDetector(node string, c *columns.Table) *Detector {
 	return &Detector{
 		columns: c,
+		third:   c.Edition >= edition.Third,
 		series:  newTable(maxSeries, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
 		keys:    newTable(maxKeys, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
 		values:  newValues(),
@@ -47,9 +52,12 @@ func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 	if err != nil {
 		return 0, err
 	}
+	if m.third && s.cells.Data > 0 && !m.knows(o, s) {
+		return 0, errUnknown
+	}
 	score := 0.0
 	if o.inSeries() {
-		p := o.reading(now)
+		p := o.reading(now, m.third)
 		for i := range o.numbers {
 			n := &o.numbers[i]
 			parts := m.series.parts(s.id(o.seriesOf(n)))
@@ -71,10 +79,13 @@ func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 	if err != nil {
 		return 0, err
 	}
+	if m.third && len(o.numbers)+len(o.elements)+len(o.strings) == 0 {
+		return 0, columns.ErrUnknown
+	}
 	m.columns.Learn(&s.cells)
 	score := 0.0
 	if o.inSeries() {
-		p := o.reading(now)
+		p := o.reading(now, m.third)
 		for i := range o.numbers {
 			n := &o.numbers[i]
 			parts := m.series.update(s.id(o.seriesOf(n)))
@@ -86,7 +97,21 @@ func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 		score = max(score, m.learnRow(o, s))
 	}
 	m.learnStrings(o, s)
+	if m.third && score < 1 {
+		m.columns.Example.Keep(&s.cells)
+	}
 	return score, nil
+}
+
+var errUnknown = fmt.Errorf("%w. A time alone does not count, and a number of a series needs the keys that it was learned with", columns.ErrUnknown)
+
+// knows reports whether there is anything to compare a datum with: a series of it, or rows with one of its keys.
+func (m *Detector) knows(o *observation, s *Scratch) bool {
+	inRows := func(key id) bool { return o.isRow() && occurrences(m.keys.parts(s.id(key))) > 0 }
+	return slices.ContainsFunc(o.numbers, func(n number) bool {
+		return o.inSeries() && m.series.Find(s.id(o.seriesOf(&n))) >= 0 || inRows(n.key)
+	}) || slices.ContainsFunc(o.elements, func(n number) bool { return inRows(n.key) }) ||
+		slices.ContainsFunc(o.strings, func(c category) bool { return !c.identifier && inRows(c.key) })
 }
 
 // Route returns the key for the ring by which the nodes of a cluster find the one that learns a
@@ -112,6 +137,7 @@ func (m *Detector) Route(d *datum.Datum, s *Scratch) ([]byte, error) {
 // Clear forgets everything.
 func (m *Detector) Clear() {
 	m.columns.Clear()
+	m.columns.Example = nil
 	m.series.clear()
 	m.keys.clear()
 	m.values.clear()
@@ -140,7 +166,7 @@ func (m *Detector) Mixables() []engine.Mixable {
 	return []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable(), m.columns}
 }
 
-// Pack appends the model: [series, keys, values, sample, columns].
+// Pack appends the model: [series, keys, values, sample, columns], and from edition 3 on the example.
 func (m *Detector) Pack(b []byte) []byte { return m.parts().Pack(b) }
 
 // Unpack reads what Pack wrote.
@@ -149,7 +175,11 @@ func (m *Detector) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 }
 
 func (m *Detector) parts() engine.Parts {
-	return engine.Parts{m.series, m.keys, m.values, m.samplePart(), m.columns}
+	parts := engine.Parts{m.series, m.keys, m.values, m.samplePart(), m.columns}
+	if m.third {
+		parts = append(parts, &m.columns.Example)
+	}
+	return parts
 }
 
 func (m *Detector) samplePart() samplePart { return samplePart{&m.sample, m.scaleSample} }

@@ -7,13 +7,18 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// appendStream appends [points, glitches, pause, peak, [first number…], [its hour…], levels, [tail…]].
+// appendStream appends [points, glitches, pause, peak, [first number…], [its hour…], levels, [tail…]], and the
+// fields of edition 3 unless they are zero: [restarts, calm points, latest time, late points, period, regularity, intervals].
 func appendStream(b []byte, s stream) []byte {
 	t := s.track
 	if t == nil {
 		t = &track{}
 	}
-	b = mpack.AppendArrayHeader(b, 8)
+	fields := 8
+	if t.restarts > 0 || t.calm > 0 || t.pace.latest != 0 || t.pace.period > 0 {
+		fields++
+	}
+	b = mpack.AppendArrayHeader(b, fields)
 	for _, x := range [...]float64{t.count, t.glitches, t.pause} {
 		b = appendCount(b, x)
 	}
@@ -26,11 +31,17 @@ func appendStream(b []byte, s stream) []byte {
 	for v := range s.odd {
 		b = appendTail(b, &s.odd[v])
 	}
-	return b
+	if fields == 8 {
+		return b
+	}
+	b = appendCount(appendCount(mpack.AppendArrayHeader(b, 7), t.restarts), t.calm)
+	b = appendCount(mpack.AppendFloat64(b, t.pace.latest), t.pace.late)
+	return appendTail(mpack.AppendFloat64(mpack.AppendFloat64(b, t.pace.period), t.pace.regular), &t.pace.intervals)
 }
 
 func readStream(d *mpack.Decoder) stream {
-	d.ArrayOf(8)
+	fields := d.Array()
+	check(d, 8, 9, float64(fields))
 	t := &track{count: readCount(d), glitches: readCount(d), pause: readCount(d), peak: d.Float64(), first: readFirst(d)}
 	t.firstHours = mpack.List(d, func(d *mpack.Decoder) uint8 {
 		hour := d.Uint32()
@@ -47,6 +58,13 @@ func readStream(d *mpack.Decoder) stream {
 	d.ArrayOf(views)
 	for v := range s.odd {
 		s.odd[v] = readTail(d)
+	}
+	if fields > 8 {
+		d.ArrayOf(7)
+		t.restarts, t.calm, t.pace = readCount(d), readCount(d), pace{d.Float64(), readCount(d), d.Float64(), d.Float64(), readTail(d)}
+		check(d, -math.MaxFloat64, math.MaxFloat64, t.pace.latest)
+		check(d, t.pace.regular*1e-10, math.MaxFloat64, t.pace.period)
+		check(d, 0, 2, t.pace.regular)
 	}
 	return s
 }

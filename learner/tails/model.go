@@ -5,7 +5,7 @@
 // A number may be the next point of a series. A datum with several values is compared
 // with a sample of earlier ones, and each of its numbers and strings with those under
 // the same key. [Model] does this for configurations of edition 1, and [Detector] for
-// those of edition 2.
+// those of later editions.
 package tails
 
 import (

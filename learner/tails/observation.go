@@ -69,8 +69,11 @@ func (o *observation) isRow() bool {
 }
 
 // reading returns what all points of the datum have in common.
-func (o *observation) reading(arrival time.Time) reading {
-	p := reading{hour: hourOf(arrival)}
+func (o *observation) reading(arrival time.Time, third bool) reading {
+	p := reading{hour: hourOf(arrival), restarts: third}
+	if third {
+		p.time = o.time
+	}
 	if o.timed {
 		p.hour = hourOf(time.Unix(int64(math.Floor(o.time)), 0))
 	}

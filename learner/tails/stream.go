@@ -25,6 +25,11 @@ type track struct {
 	firstHours []uint8
 
 	levels
+
+	// The rest is zero before edition 3.
+	restarts float64 // how often the series has begun again; count and the tails are those since then
+	calm     float64 // grows with each point that varies far less than the remembered ones
+	pace     pace
 }
 
 // escalation is how many times farther from the mean than all points since an alarm a point
@@ -36,13 +41,28 @@ const escalation = 2
 func mergeStreams(a, b stream) stream {
 	s := stream{track: longer(a.track, b.track)}
 	for v := range s.odd {
-		s.odd[v] = mergeTails(a.odd[v], b.odd[v])
+		s.odd[v] = mergeTails(*a.tail(v, s.track), *b.tail(v, s.track))
 	}
 	return s
 }
 
+var noTail tail
+
+// tail returns that of a view, which is empty if the series has begun again since, as a track shows.
+func (s *stream) tail(view int, t *track) *tail {
+	if s.track != nil && s.track.restarts != t.restarts {
+		return &noTail
+	}
+	return &s.odd[view]
+}
+
+// tails returns those of a view in all parts.
+func (t *track) tails(view int, p *shared.Parts[stream]) [3]*tail {
+	return [3]*tail{p[0].tail(view, t), p[1].tail(view, t), p[2].tail(view, t)}
+}
+
 func longer(a, b *track) *track {
-	if a == nil || b != nil && b.count >= a.count {
+	if a == nil || b != nil && (b.restarts > a.restarts || b.restarts == a.restarts && b.count >= a.count) {
 		return b
 	}
 	return a
@@ -55,7 +75,7 @@ func trackOf(p *shared.Parts[stream]) *track {
 // established reports whether a series has enough points for reliable scores.
 func established(p *shared.Parts[stream]) bool {
 	t := trackOf(p)
-	return t != nil && t.count >= few
+	return t != nil && (t.count >= few || t.restarts > 0)
 }
 
 // reading is the next number of a series.
@@ -65,17 +85,30 @@ type reading struct {
 	// handicap is subtracted from its score, because the highest score of a datum with several
 	// points is high by chance.
 	handicap float64
+
+	restarts bool    // whether the series can begin again
+	time     float64 // in seconds since 1970; 0 if gaps do not count
+}
+
+// gapScore returns the score of the time since the last point of a series. A pause has no effect on it.
+func (t *track) gapScore(at reading) float64 {
+	if at.time == 0 {
+		return 0
+	}
+	return t.pace.score(at.time)
 }
 
 // scorePoint returns the score of the next number of a series.
 func scorePoint(p *shared.Parts[stream], at reading, s *Scratch) float64 {
 	t := trackOf(p)
-	if t == nil || t.count < warmUp {
+	if t == nil {
 		return 0
+	} else if t.count < warmUp {
+		return t.gapScore(at)
 	}
 	next := *t
 	odd := next.advance(at.number, at.hour)
-	return next.report(max(weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size)
+	return max(next.report(max(t.weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size), t.gapScore(at))
 }
 
 // learnPoint learns the next number of a series, and returns the score that it had before. It
@@ -85,22 +118,46 @@ func learnPoint(p *shared.Parts[stream], at reading, s *Scratch) float64 {
 	if t := trackOf(p); t == nil {
 		own.track = &track{}
 	} else if t != own.track {
-		own.track = t.clone()
+		*own = mergeStreams(*own, stream{track: t.clone()})
 	}
 	t := own.track
+	score := t.gapScore(at)
+	if at.time != 0 {
+		t.pace.learn(at.time)
+	}
 	if t.count < warmUp {
 		own.collect(at.number, at.hour)
-		return 0
+		return score
 	}
 	odd := t.advance(at.number, at.hour)
-	score := t.report(max(weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size)
+	score = max(score, t.report(max(t.weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size))
+	if score >= Alarm && t.pause == 0 { // after a gap, other numbers belong to the same anomaly
+		t.pause, t.peak = rest, odd[outlier].size
+	}
 	own.record(&odd)
+	if at.restarts && t.hasCalmed(odd[jump], s.sum(t.tails(jump, p))) {
+		*own = stream{track: &track{restarts: t.restarts + 1, pace: t.pace}}
+	}
 	return score
+}
+
+// hasCalmed counts a jump, and reports whether the remembered ones would hide anomalies, as after a change of the
+// unit: because their extreme ones have been four times as large as nearly all of the last 2,000.
+func (t *track) hasCalmed(odd oddness, jumps tail) bool {
+	fourfold := math.Inf(-1)
+	if odd.size > 0 {
+		fourfold = odd.log + 2
+	}
+	if t.calm++; jumps.above(fourfold) < extreme*float64(jumps.n) {
+		t.calm = max(t.calm-1/extreme, 0)
+	}
+	return t.calm >= 2*long
 }
 
 func (t *track) clone() *track {
 	c := *t
 	c.first, c.firstHours = slices.Clone(t.first), slices.Clone(t.firstHours)
+	c.pace.intervals.bins = slices.Clone(t.pace.intervals.bins)
 	return &c
 }
 
@@ -159,10 +216,10 @@ func (l *levels) view(x float64, hour int) (odd [views]oddness) {
 }
 
 // weighViews returns the highest score of a point in any view.
-func weighViews(odd *[views]oddness, p *shared.Parts[stream], s *Scratch) float64 {
+func (t *track) weighViews(odd *[views]oddness, p *shared.Parts[stream], s *Scratch) float64 {
 	var highest verdict
 	for v := range odd {
-		highest.weigh(odd[v], [3]*tail{&p[0].odd[v], &p[1].odd[v], &p[2].odd[v]}, s)
+		highest.weigh(odd[v], t.tails(v, p), s)
 	}
 	return highest.score()
 }

@@ -86,6 +86,13 @@ func (s Anomaly) GetAnomalies(ctx context.Context) (anomalies map[string]Outlier
 	return call(ctx, s.Common, "get_anomalies", always, s.encoder(0), func(d *decoder) map[string]Outlier { return decodeMap(d, (*decoder).outlier) })
 }
 
+// GetExample returns the latest learned datum with a score below 1, to show what usual data look like.
+//
+//   - row: the datum without its ignored values; empty except with tails of edition 3
+func (s Anomaly) GetExample(ctx context.Context) (row Datum, err error) {
+	return call(ctx, s.Common, "get_example", always, s.encoder(0), (*decoder).datum)
+}
+
 // GetAllRows returns the ids of all rows.
 //
 //   - ids: the ids

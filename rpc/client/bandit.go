@@ -41,6 +41,18 @@ func (s Bandit) Choose(ctx context.Context, data Datum) (choice Choice, err erro
 	return call(ctx, s.Common, "choose", ifNotSent, e, (*decoder).choice)
 }
 
+// ChooseAmong chooses like choose, but among the arms that are available.
+//
+//   - data: the context
+//   - armIds: the available arms, which must be registered
+//   - choice: the arm and the id for the method reward
+func (s Bandit) ChooseAmong(ctx context.Context, data Datum, armIds ...string) (choice Choice, err error) {
+	e := s.encoder(2)
+	e.datum(data)
+	encodeList(e, armIds, (*encoder).string)
+	return call(ctx, s.Common, "choose_among", ifNotSent, e, (*decoder).choice)
+}
+
 // Reward reports the reward of a choice, and learns from it.
 //
 //   - id: the id that choose returned, which is valid once, by default for ten minutes

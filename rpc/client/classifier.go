@@ -45,7 +45,7 @@ func (s Classifier) Predict(ctx context.Context, data Datum) (prediction LabelPr
 
 // Label sets the right label of a datum given to predict: scores the answer, then learns.
 //
-//   - id: the id that predict returned, which is valid once and for an hour
+//   - id: the id that predict returned, which is valid once, by default for an hour
 //   - label: the right label
 //   - right: whether the answer was right
 func (s Classifier) Label(ctx context.Context, id string, label string) (right bool, err error) {

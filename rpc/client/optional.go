@@ -28,7 +28,7 @@ func (s Classifier) PredictWithProbability(ctx context.Context, data Datum) (pre
 	return prediction, probability, err
 }
 
-// GetDropped returns for each column how many values its declaration has dropped. It is empty unless
+// GetDropped returns for each column how many values its declaration or the memory limit has dropped. It is empty unless
 // the model counts them, as the method adaptive of edition 3 does.
 func (s Classifier) GetDropped(ctx context.Context) (map[string]uint64, error) { return s.dropped(ctx) }
 

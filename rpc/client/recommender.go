@@ -50,6 +50,34 @@ func (s Recommender) RecommendFromID(ctx context.Context, id string, size int) (
 	return call(ctx, s.Common, "recommend_from_id", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
 }
 
+// RecommendFromIDAmong returns the best of some items, like RecommendFromID.
+//
+//   - id: the id of the user's row; an unknown user gets the most frequent items
+//   - size: the largest number of items to return
+//   - items: the items that may be returned, such as those in stock
+//   - result: the items and their scores, the best first; 0 for those that are only frequent
+func (s Recommender) RecommendFromIDAmong(ctx context.Context, id string, size int, items ...string) (result []RowScore, err error) {
+	e := s.encoder(3)
+	e.string(id)
+	e.integer(size)
+	encodeList(e, items, (*encoder).string)
+	return call(ctx, s.Common, "recommend_from_id_among", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
+}
+
+// RecommendFromIDExcept returns the best items except for some, like RecommendFromID.
+//
+//   - id: the id of the user's row; an unknown user gets the most frequent items
+//   - size: the largest number of items to return
+//   - items: the items that must not be returned
+//   - result: the items and their scores, the best first; 0 for those that are only frequent
+func (s Recommender) RecommendFromIDExcept(ctx context.Context, id string, size int, items ...string) (result []RowScore, err error) {
+	e := s.encoder(3)
+	e.string(id)
+	e.integer(size)
+	encodeList(e, items, (*encoder).string)
+	return call(ctx, s.Common, "recommend_from_id_except", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
+}
+
 // RecommendFromDatum returns the best further items for a user with some items; needs the method items.
 //
 //   - row: the user's items
@@ -60,6 +88,44 @@ func (s Recommender) RecommendFromDatum(ctx context.Context, row Datum, size int
 	e.datum(row)
 	e.integer(size)
 	return call(ctx, s.Common, "recommend_from_datum", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
+}
+
+// RecommendFromDatumAmong returns the best of some items, like RecommendFromDatum.
+//
+//   - row: the user's items
+//   - size: the largest number of items to return
+//   - items: the items that may be returned, such as those in stock
+//   - result: the items and their scores, the best first; 0 for those that are only frequent
+func (s Recommender) RecommendFromDatumAmong(ctx context.Context, row Datum, size int, items ...string) (result []RowScore, err error) {
+	e := s.encoder(3)
+	e.datum(row)
+	e.integer(size)
+	encodeList(e, items, (*encoder).string)
+	return call(ctx, s.Common, "recommend_from_datum_among", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
+}
+
+// RecommendFromDatumExcept returns the best items except for some, like RecommendFromDatum.
+//
+//   - row: the user's items
+//   - size: the largest number of items to return
+//   - items: the items that must not be returned
+//   - result: the items and their scores, the best first; 0 for those that are only frequent
+func (s Recommender) RecommendFromDatumExcept(ctx context.Context, row Datum, size int, items ...string) (result []RowScore, err error) {
+	e := s.encoder(3)
+	e.datum(row)
+	e.integer(size)
+	encodeList(e, items, (*encoder).string)
+	return call(ctx, s.Common, "recommend_from_datum_except", always, e, func(d *decoder) []RowScore { return decodeList(d, (*decoder).rowScore) })
+}
+
+// DeleteItem removes an item from all users; needs the method items.
+//
+//   - item: the item's name
+//   - deleted: whether any user had it
+func (s Recommender) DeleteItem(ctx context.Context, item string) (deleted bool, err error) {
+	e := s.encoder(1)
+	e.string(item)
+	return call(ctx, s.Common, "delete_item", ifNotSent, e, (*decoder).Bool)
 }
 
 // CompleteRowFromID returns a row with the values it lacks filled in from similar rows.

@@ -43,7 +43,7 @@ func (s Regression) Predict(ctx context.Context, data Datum) (prediction ValuePr
 
 // Label sets the right value of a datum given to predict: scores the prediction, then learns.
 //
-//   - id: the id that predict returned, which is valid once and for an hour
+//   - id: the id that predict returned, which is valid once, by default for an hour
 //   - label: the right value
 //   - difference: the right value minus the predicted one
 func (s Regression) Label(ctx context.Context, id string, label float64) (difference float64, err error) {

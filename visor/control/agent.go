@@ -51,8 +51,7 @@ func (a agent) children(ctx context.Context) ([]visor.Child, error) {
 	ctx, cancel := context.WithTimeout(ctx, askTimeout)
 	defer cancel()
 	result, err := a.client.CallArgs(ctx, visor.MethodList)
-	var remote *rpc.RemoteError
-	if errors.As(err, &remote) {
+	if _, ok := errors.AsType[*rpc.RemoteError](err); ok {
 		return nil, nil
 	}
 	if err != nil {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/visor"
 )
@@ -224,9 +225,6 @@ func (c *Control) awaitEnd(ctx context.Context, id coord.Identity) error {
 		if err != nil {
 			return nil //nolint:nilerr // the port is closed
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(pollPeriod):
-		}
+		wait.Sleep(ctx, pollPeriod)
 	}
 }

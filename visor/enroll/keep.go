@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -209,29 +210,23 @@ func (s *Service) getKey(ctx context.Context, c coord.Coordinator, path string) 
 func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 	retry := min(firstRetry, s.Lifetime/20)
 	early := rand.N(s.Lifetime / 12)
-	wait := time.Duration(0)
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(wait):
-		}
+	for pause := time.Duration(0); wait.Sleep(ctx, pause); {
 		leaf := s.Certs.Certificate()
 		lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
-		wait = time.Until(leaf.NotAfter) - s.Lifetime/3 - early
-		if wait > 0 && cert.CheckTime(leaf, time.Now()) == nil && !slices.ContainsFunc(s.addresses(), lacks) {
-			wait = min(wait, maxWait)
+		pause = time.Until(leaf.NotAfter) - s.Lifetime/3 - early
+		if pause > 0 && cert.CheckTime(leaf, time.Now()) == nil && !slices.ContainsFunc(s.addresses(), lacks) {
+			pause = min(pause, maxWait)
 			continue
 		}
 		if err := s.renew(ctx, c); err != nil {
 			if ctx.Err() == nil {
 				s.Log.Warn("cannot renew this machine's certificate yet", "expires", s.Certs.Certificate().NotAfter, "error", err)
 			}
-			wait = jitter(retry)
+			pause = jitter(retry)
 			retry = min(2*retry, lastRetry)
 			continue
 		}
-		retry, wait = min(firstRetry, s.Lifetime/20), 2*time.Second // until the folder is read again
+		retry, pause = min(firstRetry, s.Lifetime/20), 2*time.Second // until the folder is read again
 	}
 }
 

@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"net"
-	"os"
 	"os/signal"
 	"slices"
 	"strings"
@@ -16,10 +15,10 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -81,8 +80,7 @@ func action(c *cli.Context) error {
 	}
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	file, ok := c.App.ErrWriter.(*os.File)
-	b := bench{settings: s, client: connection.Client(), diag: c.App.ErrWriter, progress: c.Bool("progress") || ok && term.IsTerminal(int(file.Fd()))}
+	b := bench{settings: s, client: connection.Client(), diag: c.App.ErrWriter, progress: c.Bool("progress") || progress.IsTerminal(c.App.ErrWriter)}
 	p, err := b.run(ctx)
 	if err != nil {
 		return fail(err, exit.Code(err))

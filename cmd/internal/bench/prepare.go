@@ -119,8 +119,7 @@ func (b *bench) probe(ctx context.Context, client *rpc.Client, w *workload) erro
 	for i, method := range w.methods {
 		first := slices.IndexFunc(w.calls, func(c encoded) bool { return c.method == i })
 		_, err := client.Call(ctx, method, w.calls[first].params)
-		var remote *rpc.RemoteError
-		if errors.As(err, &remote) {
+		if remote, ok := errors.AsType[*rpc.RemoteError](err); ok {
 			return &probeError{method, remote}
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", method, err)

@@ -94,8 +94,7 @@ func (r *recorder) end(now time.Time) {
 
 // describe returns the kind of an error.
 func describe(err error) string {
-	var lost *rpc.CallError
-	if errors.As(err, &lost) && lost.Cause != nil && errors.Is(err, rpc.ErrConnect) {
+	if lost, ok := errors.AsType[*rpc.CallError](err); ok && lost.Cause != nil && errors.Is(err, rpc.ErrConnect) {
 		return lost.Error() + ": " + lost.Cause.Error()
 	}
 	return activity.Visible(err.Error(), 200)

@@ -68,8 +68,7 @@ func (r request) readsOnly() bool {
 func split(line []byte) ([][]byte, error) {
 	var values []json.RawMessage
 	if err := json.Unmarshal(line, &values); err != nil {
-		var syntax *json.SyntaxError
-		if errors.As(err, &syntax) {
+		if _, ok := errors.AsType[*json.SyntaxError](err); ok {
 			return nil, fmt.Errorf("not JSON: %w", err)
 		}
 		return nil, errors.New("not a JSON array")

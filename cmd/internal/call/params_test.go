@@ -16,6 +16,7 @@ func TestParams(t *testing.T) {
 	}{
 		{method: "train", line: `[["spam", {"a": 1}]]`, want: `["",[["spam",[[],[["a",1.0]],[]]]]]`},
 		{method: "train", line: `[[2, {"a": 1}]]`, want: `["",[[2.0,[[],[["a",1.0]],[]]]]]`},
+		{method: "label", line: `["id", 2]`, want: `["","id",2.0]`},
 		{method: "push", line: `["a", 1]`, want: `["","a",1.0]`},
 		{method: "push", line: `[{"key": "a", "value": 1}]`, want: `["","a",1.0]`},
 		{method: "push", line: `[["a", {"x": 1}]]`, want: `["",[["a",[[],[["x",1.0]],[]]]]]`},

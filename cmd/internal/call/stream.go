@@ -15,7 +15,9 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -185,10 +187,7 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 			s.absent = err
 			return nil, err
 		}
-		select {
-		case <-time.After(pause):
-		case <-s.stopped.Done():
-		}
+		wait.Sleep(s.stopped, pause)
 		s.send(l)
 	}
 }
@@ -202,5 +201,5 @@ func (s *stream) repeatable(err error) bool {
 func (s *stream) printRate() {
 	s.reported = time.Now()
 	rate := float64(s.calls) / time.Since(s.started).Seconds()
-	fmt.Fprintf(s.diag, "jubatus call: %d calls, %.0f per second\n", s.calls, rate)
+	fmt.Fprintf(progress.Writer(s.diag), "jubatus call: %d calls, %.0f per second\n", s.calls, rate)
 }

@@ -75,6 +75,22 @@ func labels() io.Reader {
 	return strings.NewReader(b.String())
 }
 
+// What a stream writes to a pipe does not depend on how long it takes.
+func TestSlowStreamIsSilentInAPipe(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		c, pipe := &counter{T: t}, new(strings.Builder)
+		c.start()
+		defer c.Close()
+		s := &stream{
+			request: request{addr: "127.0.0.1:9199", method: "set_label", named: true}, client: rpc.ClientOptions{Dial: nettest.Dialer(t)},
+			in: io.MultiReader(labels(), labels()), out: io.Discard, diag: pipe,
+		}
+		if err := s.run(t.Context()); err != nil || pipe.Len() > 0 || time.Since(s.started) < reportEvery {
+			t.Errorf("after %v, it has written %q, and returns %v", time.Since(s.started), pipe, err)
+		}
+	})
+}
+
 func TestStreamWaitsForItsServer(t *testing.T) {
 	code, out, executed := simulate(t, "set_label", labels, func(c *counter, _ *stream) {
 		for range 3 {

@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // pollPeriod is the interval for checking whether a change is complete.
@@ -291,10 +292,7 @@ func (r *run) serving() *member.Survey {
 		if s.Ensemble != nil || time.Now().After(deadline) || r.ctx.Err() != nil {
 			return s
 		}
-		select {
-		case <-r.ctx.Done():
-		case <-time.After(pollPeriod):
-		}
+		wait.Sleep(r.ctx, pollPeriod)
 	}
 }
 
@@ -315,10 +313,8 @@ func (r *run) change(add, remove []member.Slot) error {
 		case time.Now().After(deadline):
 			return errors.New("not complete yet, but it continues by itself: " + missing)
 		}
-		select {
-		case <-r.ctx.Done():
+		if !wait.Sleep(r.ctx, pollPeriod) {
 			return r.ctx.Err()
-		case <-time.After(pollPeriod):
 		}
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // rebuildLimit is how long a command waits for the processes that are running to form a new ensemble.
@@ -26,10 +27,8 @@ func (r *run) rebuild(prepare func() (slot string, err error)) error {
 			text = "the cluster continues with the new data. The members are " + strings.Join(now.Ensemble.Wanted, ",")
 			break
 		}
-		select {
-		case <-r.ctx.Done():
+		if !wait.Sleep(r.ctx, pollPeriod) {
 			return r.ctx.Err()
-		case <-time.After(pollPeriod):
 		}
 	}
 	_, err = fmt.Fprintln(r.out, text)

@@ -9,10 +9,9 @@ import (
 	"os"
 	"time"
 
-	"golang.org/x/term"
-
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
@@ -32,10 +31,7 @@ type Tool struct {
 }
 
 // Interactive reports whether the output is a terminal.
-func (t Tool) Interactive() bool {
-	f, ok := t.Stdout.(*os.File)
-	return ok && term.IsTerminal(int(f.Fd()))
-}
+func (t Tool) Interactive() bool { return progress.IsTerminal(t.Stdout) }
 
 // UsageError reports an error in a command line that could be parsed, and
 // returns the exit code.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // fleet contains the processes of a cluster, which run this program.
@@ -155,10 +156,8 @@ func (f *fleet) awaitReady(ctx context.Context, addr string) error {
 		if err := f.broken(); err != nil {
 			return err
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, pollPeriod) {
 			return fmt.Errorf("%s does not become active: %w", addr, ctx.Err())
-		case <-time.After(pollPeriod):
 		}
 	}
 }

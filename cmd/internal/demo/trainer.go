@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -101,10 +102,8 @@ func (t *trainer) stream(ctx context.Context) error {
 	pace := time.NewTicker(5 * time.Millisecond)
 	defer pace.Stop()
 	for _, e := range examples {
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, pace.C) {
 			return ctx.Err()
-		case <-pace.C:
 		}
 		if _, err := classifier.Train(ctx, e); err != nil {
 			return err

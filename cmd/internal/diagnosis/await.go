@@ -9,9 +9,11 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -31,7 +33,7 @@ var ErrContinues = errors.New("The change continues; see jubatus model list and 
 type Waiter struct {
 	Coordinator coord.Coordinator
 	Network     fleet.Network
-	Progress    io.Writer
+	Progress    io.Writer // for warnings and, if it is a terminal, for what a command waits for
 }
 
 // Until calls look until that returns an error or no state, or ctx ends. It reports the state from time to
@@ -50,13 +52,10 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 		if thorough && ctx.Err() == nil {
 			if report = time.Now().Add(reportPeriod); state != reported {
 				reported = state
-				fmt.Fprintln(w.Progress, state)
+				fmt.Fprintln(progress.Writer(w.Progress), state)
 			}
 		}
-		select {
-		case <-ctx.Done():
-		case <-time.After(awaitPeriod):
-		}
+		wait.Sleep(ctx, awaitPeriod)
 	}
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return fmt.Errorf("interrupted. %w", ErrContinues)

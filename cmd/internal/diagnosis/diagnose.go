@@ -54,6 +54,8 @@ func diagnose(clusters []Observation) (findings []finding) {
 			what, do = o.diagnoseRelease(s.Identity.Addr())
 			add(s.Identity.Addr(), what, do)
 		}
+		what, do := o.diagnoseDelay()
+		add("", what, do)
 		for _, id := range o.manifest.Away(o.registered) {
 			what, do := o.diagnoseAway(id)
 			add(o.manifest.Roster[id].Address, what, do)

@@ -63,6 +63,7 @@ func TestDiagnose(t *testing.T) {
 		noDisk change = func(o *Observation) { o.manifest.Roster["b"] = manifest.Member{Address: addrB} }
 	)
 	joining, stuck := set("lifecycle", "joining"), set("lifecycle_reason", "start one server with --accept_loss")
+	prompt, late := set("interval_sec", "1"), set("unshared_age", "14.2")
 	const forgetB = "jubatus cluster forget 'classifier/my spam' b"
 	type want struct{ what, do string }
 	for name, test := range map[string]struct {
@@ -71,6 +72,18 @@ func TestDiagnose(t *testing.T) {
 	}{
 		"healthy":                 {},
 		"only a configuration":    {[]change{legacy, noServers, oldProxy}, nil},
+		"shared in time":          {[]change{prompt, set("unshared_age", "9.9"), set("mix_delay", "9")}, nil},
+		"long interval":           {[]change{set("interval_sec", "60"), set("unshared_age", "65")}, nil},
+		"long interval, exceeded": {[]change{set("interval_sec", "60"), set("unshared_age", "75")}, []want{{"at most 70 s", "logs"}}},
+		"no interval":             {[]change{set("interval_sec", "0"), late}, nil},
+		"not shared":              {[]change{prompt, late}, []want{{"14 s or longer on " + addrB, "logs"}}},
+		"slow rounds": {
+			[]change{prompt, set("unshared_age", "1"), set("mix_delay", "15"), set("mix_duration", "6")}, []want{{"a MIX takes 6.0 s", "more CPU"}},
+		},
+		"waiting for a server": {
+			[]change{prompt, late, func(o *Observation) { o.answers[addrA] = answer{err: errors.New("timeout")} }},
+			[]want{{"does not answer", "see its log"}, {"14 s", "problem of " + addrA}},
+		},
 		"empty roster":            {[]change{noServers}, nil},
 		"away":                    {[]change{unregistered, silent}, []want{{"the server b, last at " + addrB + ", is away", forgetB}}},
 		"away, address reused":    {[]change{unregistered, set("server_id", "c")}, []want{{"is away", forgetB}}},

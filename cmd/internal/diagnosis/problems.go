@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // settleTime is how long a server must have a problem before it is reported. Servers that start
@@ -49,10 +50,8 @@ func lasting(ctx context.Context, search func(context.Context) ([]finding, error
 	deadline := time.Now().Add(settleTime)
 	findings, err := search(ctx)
 	for err == nil && len(findings) > 0 && time.Now().Before(deadline) {
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, pollPeriod) {
 			return nil, ctx.Err()
-		case <-time.After(pollPeriod):
 		}
 		var later []finding
 		later, err = search(ctx)

@@ -70,7 +70,7 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 	if chosen || slices.Contains(offers, d.Slot) && now.Voters > 0 { // removing it also withdraws its offer
 		return false, s.Change(ctx, slots(successor(now, d.Slot, staying, offers)), slots([]string{d.Slot}))
 	}
-	if slices.ContainsFunc(now.Members, func(m member.Member) bool { return m.Address == d.Slot }) {
+	if moving(s, d.Slot) {
 		return false, nil
 	}
 	if d.Gone {
@@ -80,6 +80,16 @@ func (e Ensemble) Release(ctx context.Context, c coord.Coordinator, d wanted.Dep
 	return slices.ContainsFunc(staying, func(m wanted.Machine) bool {
 		return slices.ContainsFunc(issuers, func(id coord.Identity) bool { return id.Addr() == m.Agent })
 	}), err
+}
+
+// moving reports whether a slot that is no longer wanted still has a member, or a successor does not vote yet.
+// It does not wait for machines that are down.
+func moving(s *member.Survey, slot string) bool {
+	members := s.Ensemble.Members
+	return slices.ContainsFunc(members, func(m member.Member) bool { return m.Address == slot }) ||
+		slices.ContainsFunc(s.Ensemble.Wanted, func(w string) bool {
+			return s.Answers[w] != nil && !slices.ContainsFunc(members, func(m member.Member) bool { return m.Address == w && !m.Learner })
+		})
 }
 
 // successor returns the slot that replaces a wanted one, if any can. It prefers the learner, which has the data.

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"context"
+	"io"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
@@ -28,7 +29,7 @@ func (t *Transfer) Save(ctx context.Context, s manifest.Store, hold, path string
 	servers := t.Servers(s.Coordinator)
 	defer servers.Close()
 	servers.Hold = hold
-	return servers.SaveOnly(ctx, backup.Cluster{Type: s.Type, Name: s.Name}, path)
+	return servers.SaveOnly(ctx, backup.Cluster{Type: s.Type, Name: s.Name}, path, io.Discard)
 }
 
 // Load implements wanted.Transfer.

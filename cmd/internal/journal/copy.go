@@ -161,8 +161,7 @@ func (s *state) copyFrom(checkpoints []checkpoint.Info, to string, until, resume
 		l.Append(r.content)
 		return l.Commit()
 	})
-	var damaged *damage
-	if errors.As(err, &damaged) && resume.zero() && until.number > 0 && until.number <= damaged.Number {
+	if damaged, ok := errors.AsType[*damage](err); ok && resume.zero() && until.number > 0 && until.number <= damaged.Number {
 		err, stopped = nil, until.number // only later records are damaged
 	}
 	if err = errors.Join(err, l.Close()); err != nil {

@@ -20,3 +20,10 @@ func TestCreateWaitsForTheFirstMachine(t *testing.T) {
 		s.check(<-created)
 	})
 }
+
+func TestInvalidConfigurationNamesItsCause(t *testing.T) {
+	_, err := check("classifier", []byte(`{"edition": 3, "method": "adaptive", "label_timeout": "7d"}`), "week.json")
+	if want := "week.json: invalid configuration: Float is expected, but String is given. (.label_timeout)"; err == nil || err.Error() != want {
+		t.Errorf("got %v, want %s", err, want)
+	}
+}

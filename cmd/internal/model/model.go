@@ -14,12 +14,12 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -192,7 +192,7 @@ func (r *run) confirm(question string) error {
 	case answer = <-answers:
 	case <-r.ctx.Done():
 	}
-	if f, ok := r.cli.App.Reader.(*os.File); !ok || !term.IsTerminal(int(f.Fd())) {
+	if !progress.IsTerminal(r.cli.App.Reader) {
 		fmt.Fprintln(r.cli.App.ErrWriter)
 	}
 	if answer != "y" && answer != "yes" {

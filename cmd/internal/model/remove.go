@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
@@ -224,14 +225,20 @@ func (r *run) obstacles(ctx context.Context, names []string) (text string) {
 func (r *run) awaitRemoval(m machine) error {
 	ctx, cancel := r.waiting()
 	defer cancel()
-	obstacles := ""
+	self, drained, obstacles := r.network.Certs != nil && m.Name == r.network.Self(), false, ""
 	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(thorough bool) (string, error) {
 		record, err := wanted.Read(ctx, r.c)
-		if err != nil {
+		switch {
+		case err == nil:
+		case !self || !r.network.Certs.Revoked(m.Name) && !strings.Contains(err.Error(), "tls: bad certificate"):
 			return err.Error(), nil
+		case drained: // the agents have taken the last steps between two looks
+			return "", nil
+		default:
+			return "", errors.New("this machine has lost its access. On another one, jubatus machine list shows whether its removal is complete")
 		}
 		d, leaves := record.Leaving[m.Name]
-		if m.Name == r.network.Self() && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
+		if drained = drained || d.Drained; self && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
 			return "", nil
 		}
 		if leaves {

@@ -1,13 +1,26 @@
 package model
 
 import (
+	"context"
+	"errors"
+	"flag"
+	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -23,6 +36,56 @@ func TestRemovedMachineHasNoMember(t *testing.T) {
 	}
 	if s.certs = s.certs[:1]; len(s.machines()) != 1 {
 		t.Error("a revoked machine that still has its member is not listed")
+	}
+}
+
+// refusing is a coordinator whose members refuse the certificate after one reading.
+type refusing struct {
+	coord.Coordinator
+	refusal error
+	read    bool
+}
+
+func (c *refusing) Get(ctx context.Context, path string) (coord.Node, error) {
+	if c.read {
+		return coord.Node{}, c.refusal
+	}
+	c.read = true
+	return c.Coordinator.Get(ctx, path)
+}
+
+// The command on the leaving machine ends when that loses its access, even if it has missed the step before.
+func TestMachineRemovesItself(t *testing.T) {
+	for _, tt := range []struct {
+		name, refusal, revoked string
+		drained                bool
+		want                   string
+	}{
+		{"members refuse it", "remote error: tls: bad certificate", "", true, "<nil>"},
+		{"its agent knows", "broken pipe", "m2", true, "<nil>"},
+		{"it may still have data", "broken pipe", "m2", false, "this machine has lost its access"},
+		{"it is only cut off", "broken pipe", "", true, "the machine m2 is not removed yet"},
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			c, certs := coordtest.NewFake().Open(), certtest.New(t).Node(t, "m2")
+			defer c.Close()
+			err := errors.Join(os.WriteFile(filepath.Join(certs.Dir(), cert.RevokedFile), []byte(tt.revoked), 0o600),
+				wanted.Update(t.Context(), c, func(r *wanted.Record) error {
+					r.Leaving["m2"] = wanted.Departure{Drained: tt.drained}
+					return nil
+				}))
+			if err != nil {
+				t.Fatal(err)
+			}
+			time.Sleep(time.Minute) // until the folder is read again
+			r := &run{
+				ctx: t.Context(), cli: cli.NewContext(&cli.App{}, flag.NewFlagSet("", flag.PanicOnError), nil),
+				c: &refusing{Coordinator: c, refusal: errors.New(tt.refusal)}, network: fleet.Network{Certs: certs},
+			}
+			if err := r.awaitRemoval(machine{Name: "m2"}); !strings.HasPrefix(fmt.Sprint(err), tt.want) {
+				t.Errorf("%s: %v", tt.name, err)
+			}
+		})
 	}
 }
 

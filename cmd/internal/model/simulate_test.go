@@ -130,7 +130,7 @@ func (s *schedule) file(text string) string {
 func (s *schedule) save(name, path string) error {
 	servers := s.network.Servers(s.admin)
 	defer servers.Close()
-	return servers.SaveOnly(s.ctx, backup.Cluster{Type: s.engine.Type, Name: name}, path)
+	return servers.SaveOnly(s.ctx, backup.Cluster{Type: s.engine.Type, Name: name}, path, io.Discard)
 }
 
 func (s *schedule) call(name string) ledgertest.Call {

@@ -72,8 +72,7 @@ func (s *Set) Bool(long string, short byte, about string) *bool {
 
 // Int declares an option with a 32-bit number. valid may be nil.
 func (s *Set) Int(long string, short byte, about string, fallback int, valid func(int) bool) *int {
-	v := new(int)
-	*v = fallback
+	v := new(fallback)
 	s.flags = append(s.flags, &flag{
 		long: long, short: short, about: about, kind: "int", fallback: strconv.Itoa(fallback),
 		set: func(text string) bool {
@@ -100,8 +99,7 @@ func Min(low int) func(int) bool { return Range(low, math.MaxInt32) }
 // String declares an option with a string value. If there are choices, the
 // value must be one of them.
 func (s *Set) String(long string, short byte, about, fallback string, choices ...string) *string {
-	v := new(string)
-	*v = fallback
+	v := new(fallback)
 	s.flags = append(s.flags, &flag{
 		long: long, short: short, about: about, kind: "string", fallback: fallback,
 		set: func(text string) bool {

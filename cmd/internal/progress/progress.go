@@ -28,8 +28,7 @@ type Bar struct {
 
 // New shows a bar for a number of steps, or only their count if it is 0.
 func New(out io.Writer, what string, whole int) *Bar {
-	file, ok := out.(*os.File)
-	b := &Bar{out: out, what: what, whole: whole, live: ok && term.IsTerminal(int(file.Fd()))}
+	b := &Bar{out: out, what: what, whole: whole, live: IsTerminal(out)}
 	b.Set(0)
 	return b
 }
@@ -72,4 +71,19 @@ func (b *Bar) String() string {
 	full := min(b.done*width/b.whole, width)
 	return fmt.Sprintf("%s [%s%s] %d of %d", b.what,
 		strings.Repeat("#", full), strings.Repeat(".", width-full), b.done, max(b.whole, b.done))
+}
+
+// Writer returns where to write lines that depend on how long a task takes: to out if that is a
+// terminal, and otherwise nowhere.
+func Writer(out io.Writer) io.Writer {
+	if IsTerminal(out) {
+		return out
+	}
+	return io.Discard
+}
+
+// IsTerminal reports whether a reader or a writer is a terminal.
+func IsTerminal(stream any) bool {
+	file, ok := stream.(*os.File)
+	return ok && term.IsTerminal(int(file.Fd()))
 }

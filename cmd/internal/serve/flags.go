@@ -60,33 +60,19 @@ func (f *flags) declareClusterTimeouts(o *option.Set) {
 	f.interconnectTimeout = o.Int("interconnect_timeout", 'I', "interconnect time out between servers (sec)", 10, nil)
 }
 
-// declareLast declares the last options of servers and proxies.
+// declareLast declares the last options of all programs.
 func (f *flags) declareLast(o *option.Set) {
 	f.version = o.Bool("version", 'v', "version")
 	f.coordination = coordination.Declare(o)
-	f.declareHTTP(o)
-	f.declareAccess(o)
-	f.declareLogOutput(o)
-	f.declareMemory(o)
-	f.declareAdvertise(o)
-}
-
-func (f *flags) declareAdvertise(o *option.Set) {
-	f.advertise = o.String("advertise", 0, "name or address at which others reach this process, if it does not listen there, as behind published ports", "")
-}
-
-func (f *flags) declareHTTP(o *option.Set) {
 	f.noHTTP = o.Bool("no_http", 0, "do not answer HTTP on the port")
 	f.httpHosts = o.String("http_hosts", 0, "further names of this machine in URLs: host,...", "")
 	f.httpOrigins = o.String("http_origins", 0, "web pages that may make calls: https://host:port,...", "")
-}
-
-// declareLogOutput declares the options that replace a log configuration, and the one
-// for permissions. Unlike declareLog, it is called last.
-func (f *flags) declareLogOutput(o *option.Set) {
+	f.declareAccess(o)
 	f.logFormat = o.String("log_format", 0, "format of log lines: text or json", string(logging.Text), string(logging.Text), string(logging.JSON))
 	f.logFile = o.String("log_file", 0, "file to log to, with rotation (instead of stdout)", "")
 	f.fileMode = o.String("file_mode", 0, "permissions of new models and logs, in octal", "0600")
+	f.declareMemory(o)
+	f.advertise = o.String("advertise", 0, "name or address at which others reach this process, if it does not listen there, as behind published ports", "")
 }
 
 // mode returns the permissions of new files.

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/visor"
 )
@@ -81,10 +82,7 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 			err = r.gateway(c, table, bind, func() { report(nil) }).Run(ctx)
 		}
 		report(err)
-		select {
-		case <-ctx.Done():
-		case <-time.After(gatewayPause):
-		}
+		wait.Sleep(ctx, gatewayPause)
 	}
 }
 

@@ -24,7 +24,7 @@ func (f *flags) declareMemory(o *option.Set) {
 // declareModelLimits declares the options that limit what clients can use of a server.
 func (r *server) declareModelLimits(o *option.Set) {
 	r.callTimeout = o.Int("call_timeout", 0, "time out of a call that converts data or searches (sec); 0: none", 60, option.Min(0))
-	r.maxModel = o.String("max_model", 0, "size of the model in memory above which it learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster", "")
+	r.maxModel = o.String("max_model", 0, "size of the model in memory at which it drops features or learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster", "")
 	r.maxModels = o.Int("max_models", 0, "maximum number of saved models; 0: no limit", saves.DefaultMax, option.Min(0))
 }
 

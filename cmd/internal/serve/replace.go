@@ -8,6 +8,7 @@ import (
 
 	configs "github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -53,10 +54,8 @@ func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
 			r.logger.Warn(reason)
 			r.report(waiting, reason)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Second) {
 			return ctx.Err()
-		case <-time.After(time.Second):
 		}
 	}
 }

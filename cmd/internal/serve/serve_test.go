@@ -56,7 +56,7 @@ options:
       --max_connections         maximum number of connections; one address may have half of them (int [=10000])
       --advertise               name or address at which others reach this process, if it does not listen there, as behind published ports (string [=])
       --call_timeout            time out of a call that converts data or searches (sec); 0: none (int [=60])
-      --max_model               size of the model in memory above which it learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster (string [=])
+      --max_model               size of the model in memory at which it drops features or learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster (string [=])
       --max_models              maximum number of saved models; 0: no limit (int [=1000])
       --state                   directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default (string [=])
       --sync                    what answered calls survive with a state directory: process (kill -9), second or always (power failures) (string [=process])

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/visor"
@@ -74,13 +75,7 @@ func (v Visor) declare() *agent {
 	r.leave = o.Bool("leave-children", 0, "leave processes running when the agent is stopped")
 	r.stateDir = o.String("state_dir", 0, "directory to note the processes in", "")
 	r.allow = o.String("allow", 0, "directories that jubactl may choose for models, logs and log configurations: dir,...", "")
-	r.version = o.Bool("version", 'v', "version")
-	r.coordination = coordination.Declare(o)
-	r.declareHTTP(o)
-	r.declareAccess(o)
-	r.declareLogOutput(o)
-	r.declareMemory(o)
-	r.declareAdvertise(o)
+	r.declareLast(o)
 	seconds := 10
 	r.zookeeperTimeout, r.interconnectTimeout = &seconds, &seconds
 	return r
@@ -191,10 +186,8 @@ func (r *agent) openWithRetry(ctx context.Context) (coord.Coordinator, error) {
 		}
 		r.logger.Warn("cannot connect yet: " + err.Error())
 		r.report(waiting, err.Error())
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, connectPause) {
 			return nil, ctx.Err()
-		case <-time.After(connectPause):
 		}
 	}
 }

@@ -1,8 +1,10 @@
 package starter
 
 import (
+	"errors"
 	"fmt"
 	"log/slog"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -19,6 +21,9 @@ func Check(typ string, text []byte) (*config.Value, error) {
 	v, err := config.Parse(text)
 	if err == nil {
 		_, err = factory(v, engine.Env{Now: time.Now, Log: slog.New(slog.DiscardHandler), RemoteConfig: true})
+	}
+	if c, ok := errors.AsType[*config.Error](err); ok && len(c.Messages) > 0 { // which servers only log
+		err = fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))
 	}
 	return v, err
 }

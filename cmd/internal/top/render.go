@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -106,7 +107,7 @@ func render(v *overview.View, width, height int) []line {
 		{{plain, detail}},
 		{},
 		{{dim, fmt.Sprintf("%-*s %7s %7s %7s %6s %*s %6s %4s", addr, strings.Trim(v.Type+"/"+v.Name, "/"),
-			"CALLS/S", "P50", "P99", "MODEL", bar+7, "UNSHARED", "MEMORY", "CPU")}},
+			"CALLS/S", "P50", "P99", "DELAY", bar+7, "UNSHARED", "MEMORY", "CPU")}},
 	}
 	most := uint64(1)
 	for _, p := range v.Processes {
@@ -130,7 +131,7 @@ func render(v *overview.View, width, height int) []line {
 
 // row shows a process.
 func row(v *overview.View, p *overview.Process, addr, bar int, most uint64) line {
-	name := part{plain, fmt.Sprintf("%-*s", addr, first(clean(p.Addr), addr))}
+	name := part{plain, fmt.Sprintf("%-*s", addr, display.Cut(p.Addr, addr))}
 	if p.State == overview.Away {
 		return line{{red, name.text}, {red, " no answer for " + span(v.Now-p.Since) + ": " + p.Error}}
 	}
@@ -149,11 +150,11 @@ func row(v *overview.View, p *overview.Process, addr, bar int, most uint64) line
 	case !p.Active:
 		return append(l, part{yellow, fmt.Sprintf(" %-*s", 6+1+bar+7, " not ready")}, part{plain, load})
 	}
-	model := "-"
-	if p.Mixed > 0 {
-		model = span(v.Now - p.Mixed)
+	delay := "-"
+	if p.Delay > 0 {
+		delay = span(p.Delay)
 	}
-	return append(l, part{plain, fmt.Sprintf(" %6s ", model)}, part{blue, gauge(float64(p.Unshared)/float64(most), bar)},
+	return append(l, part{plain, fmt.Sprintf(" %6s ", delay)}, part{blue, gauge(float64(p.Unshared)/float64(most), bar)},
 		part{plain, fmt.Sprintf(" %6s", count(p.Unshared))}, part{plain, load})
 }
 

@@ -104,14 +104,14 @@ func TestRenderFits(t *testing.T) {
 // In 80 columns, nothing of the table is cut off.
 func TestRenderTable(t *testing.T) {
 	p := server("255.255.255.255:65535", overview.Up)
-	p.Calls, p.P50, p.P99, p.CPU, p.Memory, p.Unshared, p.Mixed = 12345, 0.0123, 0.456, 0.12, 183e6, 213, 991
+	p.Calls, p.P50, p.P99, p.CPU, p.Memory, p.Unshared, p.Delay = 12345, 0.0123, 0.456, 0.12, 183e6, 213, 9
 	other := server("10.0.0.1:9199", overview.Up)
 	other.Unshared = 426
 	lines := render(&overview.View{
 		Now: 1000, Cluster: activity.Cluster{Type: "classifier", Name: "news"}, Processes: []overview.Process{p, other},
 	}, 80, 24)
 	for i, want := range map[int]string{
-		3: "classifier/news       CALLS/S     P50     P99  MODEL        UNSHARED MEMORY  CPU",
+		3: "classifier/news       CALLS/S     P50     P99  DELAY        UNSHARED MEMORY  CPU",
 		4: "255.255.255.255:65535   12345   12 ms  456 ms    9 s ████        213 183 MB  12%",
 		5: "10.0.0.1:9199               0       -       -      - ████████    426   0 kB   0%",
 	} {

@@ -10,6 +10,7 @@ import (
 
 	"golang.org/x/term"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
@@ -113,9 +114,6 @@ func (s source) keepFollowing(ctx context.Context, views chan<- *overview.View, 
 		case failures <- err:
 		case <-ctx.Done():
 		}
-		select {
-		case <-time.After(retry):
-		case <-ctx.Done():
-		}
+		wait.Sleep(ctx, retry)
 	}
 }

@@ -28,7 +28,8 @@ cluster, and shows it until you press q. If standard output is not a terminal, i
 prints one table.
 
 UNSHARED is the number of examples that a server has learned since the last MIX.
-MODEL is the time since then. Calls, times and CPU are those of the last ten seconds.`,
+DELAY is the age of its oldest update that is not shared yet. Calls, times and CPU are
+those of the last ten seconds.`,
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "once", Usage: "print one table"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json; json is printed once"},

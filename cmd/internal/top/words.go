@@ -5,14 +5,6 @@ import (
 	"strings"
 )
 
-// first returns at most n characters of a text.
-func first(text string, n int) string {
-	if r := []rune(text); len(r) > n {
-		return string(r[:n-1]) + "…"
-	}
-	return text
-}
-
 // gauge returns a bar of a width, filled to a share.
 func gauge(share float64, width int) string {
 	eighths := int(min(max(share, 0), 1)*float64(width)*8 + 0.5)

@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -75,10 +76,8 @@ func (r *run) gather(ctx context.Context, mayFound bool) error {
 			told = reason
 			fmt.Fprintln(r.stderr, "waiting: "+reason)
 		}
-		select {
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, gatherPause) {
 			return errors.New("stopped while waiting: " + reason)
-		case <-time.After(gatherPause):
 		}
 	}
 }

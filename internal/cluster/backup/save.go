@@ -52,11 +52,14 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	return nil
 }
 
-// SaveOnly writes an archive with the model of one cluster, and without a database.
-func (s *Servers) SaveOnly(ctx context.Context, c Cluster, name string) error {
+// SaveOnly writes an archive with the model of one cluster, and without a database. It reports to w like Save.
+func (s *Servers) SaveOnly(ctx context.Context, c Cluster, name string, w io.Writer) error {
 	noDatabase := func(path string) error { return os.WriteFile(path, nil, 0o600) }
 	return Save(name, noDatabase, func(to *Writer) error {
-		_, err := s.save(ctx, c, to)
+		saved, err := s.save(ctx, c, to)
+		if err == nil {
+			_, err = io.WriteString(w, activity.VisibleLines(saved.report(), 1000))
+		}
 		return err
 	})
 }
@@ -65,15 +68,7 @@ func (s *Servers) SaveOnly(ctx context.Context, c Cluster, name string) error {
 func (s *Servers) Export(ctx context.Context, c Cluster, name string, w io.Writer) error {
 	parts := fmt.Sprintf("%s.%d.tar", name, os.Getpid())
 	defer os.Remove(parts) //nolint:errcheck // it may not exist
-	noDatabase := func(path string) error { return os.WriteFile(path, nil, 0o600) }
-	err := Save(parts, noDatabase, func(to *Writer) error {
-		saved, err := s.save(ctx, c, to)
-		if err == nil {
-			_, err = io.WriteString(w, activity.VisibleLines(saved.report(), 1000))
-		}
-		return err
-	})
-	if err != nil {
+	if err := s.SaveOnly(ctx, c, parts, w); err != nil {
 		return err
 	}
 	a, err := Open(parts)

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
@@ -125,9 +126,7 @@ func retry(ctx context.Context, attempt func() error) error {
 		if err == nil || errors.As(err, new(finalError)) || n >= leastAttempts && time.Since(began) > retryLimit {
 			return err
 		}
-		select {
-		case <-time.After(time.Second):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, time.Second) {
 			return ctx.Err()
 		}
 	}

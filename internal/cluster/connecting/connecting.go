@@ -7,6 +7,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Coordinator behaves like a client whose service does not answer, until Attach is called.
@@ -27,25 +28,13 @@ func (c *Coordinator) Attach(client coord.Coordinator) {
 }
 
 // Attached reports whether there is a client.
-func (c *Coordinator) Attached() bool {
-	select {
-	case <-c.attached:
-		return true
-	default:
-		return false
-	}
-}
+func (c *Coordinator) Attached() bool { return wait.Closed(c.attached) }
 
 func (c *Coordinator) await(ctx context.Context) error {
-	if c.Attached() {
+	if c.Attached() || wait.For(ctx, c.attached) {
 		return nil
 	}
-	select {
-	case <-c.attached:
-		return nil
-	case <-ctx.Done():
-		return fmt.Errorf("the coordination service has not been reached yet: %w", ctx.Err())
-	}
+	return fmt.Errorf("the coordination service has not been reached yet: %w", ctx.Err())
 }
 
 // Get implements coord.Coordinator.
@@ -129,19 +118,8 @@ func (c *Coordinator) forward(ctx context.Context, subscribe func() <-chan struc
 	}
 	to := make(chan struct{}, 1)
 	go func() {
-		if c.await(ctx) != nil {
-			return
-		}
-		for from := subscribe(); ; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-from:
-			}
-			select {
-			case to <- struct{}{}:
-			default:
-			}
+		if c.await(ctx) == nil {
+			wait.Each(ctx, subscribe(), func() { wait.Wake(to) })
 		}
 	}()
 	return to

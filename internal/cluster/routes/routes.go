@@ -22,6 +22,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -114,17 +115,19 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 	wake := make(chan struct{}, 1)
 	var watches sync.WaitGroup
 	defer watches.Wait()
-	watches.Go(func() { forward(ctx, t.Coordinator.SessionChanges(ctx), wake) })
+	follow := func(changes <-chan struct{}) {
+		watches.Go(func() { wait.Each(ctx, changes, func() { wait.Wake(wake) }) })
+	}
+	follow(t.Coordinator.SessionChanges(ctx))
 	for _, s := range service.Services() {
-		watches.Go(func() { forward(ctx, t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)), wake) })
+		follow(t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)))
 	}
 	var offline time.Time // when there was last no session
 	for listed := false; ctx.Err() == nil; {
 		session, before := t.Coordinator.Session(), t.known.Models
 		switch {
-		case session.Valid && t.read(ctx, !listed) == nil:
+		case session.Valid && t.read(ctx, !listed, time.Since(offline) < session.Timeout) == nil:
 			listed = true
-			t.reconnect(time.Since(offline) < session.Timeout)
 			t.save()
 		case !session.Valid || t.surveyed.Load() != nil:
 			listed, offline = false, time.Now()
@@ -136,21 +139,6 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		case <-wake:
 			listed = false
 		case <-time.After(period):
-		}
-	}
-}
-
-// forward passes notifications on until ctx is done.
-func forward(ctx context.Context, from <-chan struct{}, to chan<- struct{}) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-from:
-		}
-		select {
-		case to <- struct{}{}:
-		default:
 		}
 	}
 }
@@ -170,12 +158,13 @@ func changed(before, now []model) (all []activity.Cluster) {
 }
 
 // read updates the record from the view, which follows each model from then on. With list, it lists
-// the models first.
-func (t *Table) read(ctx context.Context, list bool) error {
+// the models first. recent is for reconnect.
+func (t *Table) read(ctx context.Context, list, recent bool) error {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
+	all, _ := t.Models.List() // an earlier call has listed them, unless list is set
 	if list {
-		var all []activity.Cluster
+		all = nil
 		for _, s := range service.Services() {
 			names, err := t.Coordinator.Children(ctx, coord.ConfigTypePath(s.Type))
 			if err != nil {
@@ -185,11 +174,6 @@ func (t *Table) read(ctx context.Context, list bool) error {
 				all = append(all, activity.Cluster{Type: s.Type, Name: name})
 			}
 		}
-		t.Models.Set(all)
-	}
-	all, err := t.Models.List()
-	if err != nil {
-		return err
 	}
 	var next record
 	for _, m := range all {
@@ -215,6 +199,10 @@ func (t *Table) read(ctx context.Context, list bool) error {
 		}
 	}
 	t.known = next
+	t.reconnect(recent)
+	if list { // only now, or calls would find a model without its servers
+		t.Models.Set(all)
+	}
 	return nil
 }
 

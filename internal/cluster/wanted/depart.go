@@ -120,7 +120,7 @@ func (p *planner) remove(ctx context.Context, r Record, name string, staying []M
 	if next.Released, next.Obstacle = released, ""; err != nil {
 		next.Obstacle = err.Error()
 	}
-	// A command on the machine itself reads that it is released before it loses its access.
+	// A command on the machine itself can read that it is released before it loses its access.
 	done := d.Released && released && len(r.Uses(name)) == 0
 	if done && d.Gone {
 		if done, err = p.forgotten(ctx, r, d, staying); err != nil {

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/format"
 )
 
@@ -220,7 +221,7 @@ func Update(ctx context.Context, c coord.Coordinator, change func(*Record) error
 				_, err = c.Create(ctx, Path, text, coord.Persistent)
 			}
 		}
-		if !errors.Is(err, coord.ErrChanged) && !errors.Is(err, coord.ErrUncertain) && !errors.Is(err, coord.ErrExists) {
+		if !manifest.Conflict(err) {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // This file loads the sources that a machine has. While the manifest has a hold, no update is
@@ -37,7 +38,7 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator) {
 	defer k.Transfer.Close()
 	failed := map[string]time.Time{} // by the id of a model
 	var used []string                // files
-	for swept := time.Now(); sleep(ctx, sourcePeriod); {
+	for swept := time.Now(); wait.Sleep(ctx, sourcePeriod); {
 		r := k.record.Load()
 		if r == nil || !c.Session().Valid {
 			continue
@@ -65,16 +66,6 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator) {
 			k.Files.sweep(files, used)
 			used, swept = files, time.Now()
 		}
-	}
-}
-
-// sleep reports whether a time has passed before ctx was done.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
 	}
 }
 
@@ -201,7 +192,7 @@ func (k *Keeper) awaitHold(ctx context.Context, s manifest.Store, hold string) e
 	for _, server := range registered {
 		addr := server.Identity.Addr()
 		for has, failed := k.Transfer.Hold(ctx, addr, s.Name); failed != nil || has != hold; has, failed = k.Transfer.Hold(ctx, addr, s.Name) {
-			if failed != nil || !sleep(ctx, sourcePeriod/5) {
+			if failed != nil || !wait.Sleep(ctx, sourcePeriod/5) {
 				return errors.Join(fmt.Errorf("the server %s has not confirmed the hold", addr), failed)
 			}
 		}

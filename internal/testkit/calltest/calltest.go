@@ -65,7 +65,7 @@ func New(typ string, seed uint64) *Source {
 	x := &Source{random: rand.New(rand.NewPCG(seed, 1)), service: s}
 	for i := range s.Methods {
 		switch m := &s.Methods[i]; {
-		case m.Name == "get_evaluation" || m.Name == "get_anomalies" || m.Name == "predict" || m.Name == "choose" ||
+		case m.Name == "get_evaluation" || m.Name == "get_anomalies" || m.Name == "predict" || m.Result.Name == "choice" ||
 			m.Routing == service.Issuer || m.Role == service.Node:
 			// Evaluations, the latest anomalies, predictions and open choices are not part of the model.
 		case m.Role == service.Read:

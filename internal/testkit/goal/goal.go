@@ -22,13 +22,13 @@ func Measuring(t testing.TB) bool {
 // Time reports a duration that should be at most limit.
 func Time(t testing.TB, what string, got, limit time.Duration) {
 	t.Helper()
-	report(t, what, got.Round(10*time.Microsecond).String(), limit.String(), got <= limit)
+	report(t, what, got.Round(10*time.Microsecond).String(), "at most "+limit.String(), got <= limit)
 }
 
 // Share reports a fraction, such as that of a core's time, that should be at most limit.
 func Share(t testing.TB, what string, got, limit float64) {
 	t.Helper()
-	report(t, what, fmt.Sprintf("%.2f %%", 100*got), fmt.Sprintf("%g %%", 100*limit), got <= limit)
+	report(t, what, fmt.Sprintf("%.2f %%", 100*got), fmt.Sprintf("at most %g %%", 100*limit), got <= limit)
 }
 
 // Ratio reports how many times as long as base another function takes, which should be at most
@@ -54,7 +54,18 @@ func Ratio(t testing.TB, what string, steps int, base, other func(step int), lim
 func Median(t testing.TB, what string, ratios []float64, limit float64) {
 	t.Helper()
 	got := slices.Sorted(slices.Values(ratios))[len(ratios)/2]
-	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint(limit), got <= limit)
+	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint("at most ", limit), got <= limit)
+}
+
+// AtLeast reports a ratio that should be at least limit.
+func AtLeast(t testing.TB, what string, got, limit float64) {
+	t.Helper()
+	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint("at least ", limit), got >= limit)
+}
+
+// Figure prints a ratio that has no goal among those that have one.
+func Figure(what string, got float64) {
+	fmt.Printf("\ngoal %-6s %10.2f  %-14s %s\n", "none", got, "", what)
 }
 
 // report logs a figure in a test. In a benchmark, it prints the figure beside its
@@ -71,5 +82,5 @@ func report(t testing.TB, what, got, limit string, met bool) {
 		t.Fail()
 	}
 	// The name of a benchmark may have been printed without a newline.
-	fmt.Printf("\ngoal %-6s %10s  at most %-6s %s\n", verdict, got, limit, what)
+	fmt.Printf("\ngoal %-6s %10s  %-14s %s\n", verdict, got, limit, what)
 }

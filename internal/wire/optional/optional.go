@@ -17,7 +17,7 @@ var fields = map[string][]service.Field{
 	}},
 	"column": {{
 		Name: "dropped", Type: &service.Type{Kind: service.Uint64, Name: "uint64"},
-		Doc: "How many values the declaration has dropped; only in classifiers and regressions of edition 3.",
+		Doc: "How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3.",
 	}},
 }
 

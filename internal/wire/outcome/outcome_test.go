@@ -23,7 +23,7 @@ func TestUnknown(t *testing.T) {
 }
 
 func TestPythonKnowsTheTexts(t *testing.T) {
-	source, err := os.ReadFile("../../rpc/python/jubatus/common/client.py")
+	source, err := os.ReadFile("../../../rpc/python/jubatus/common/client.py")
 	if err != nil {
 		t.Fatal(err)
 	}

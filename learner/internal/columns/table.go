@@ -13,6 +13,7 @@ import (
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/shared"
 )
 
@@ -21,6 +22,9 @@ type Table struct {
 	// Unscaled can be set before the table is used. It then does not learn the scales of numbers,
 	// which is most of the cost of learning them.
 	Unscaled bool
+	// Edition and Example belong to an anomaly detector that uses the table, and its lock guards them.
+	Edition edition.Edition
+	Example Example
 
 	declared Declared
 	literal  bool

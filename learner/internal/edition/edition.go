@@ -70,6 +70,24 @@ func Outdated(cfg *config.Value) string {
 	return ""
 }
 
+// NoRules is the message for a converter that is Ruleless.
+const NoRules = `the converter has no rule, so data have no features and nothing is learned; ` +
+	`use "converter": "auto", or add string_rules, num_rules or binary_rules (docs/converter.md)`
+
+// Ruleless reports whether a converter is an object from which no feature can result. Filters and
+// combinations make none by themselves. The third edition refuses it.
+func Ruleless(converter *config.Value) bool {
+	if converter == nil || converter.Kind != config.Object {
+		return false
+	}
+	for _, name := range []string{"auto", "string_rules", "num_rules", "binary_rules"} {
+		if v, ok := converter.Member(name); ok && (v.Bool || len(v.Elems) > 0) {
+			return false
+		}
+	}
+	return true
+}
+
 // text returns the string that is a member of an object, or "".
 func text(object *config.Value, name string) string {
 	if v, ok := object.Member(name); ok {

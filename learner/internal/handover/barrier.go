@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -111,9 +112,7 @@ func (h *Handover) await(ctx context.Context, wanted func(*manifest.Placement) b
 		if p := h.Member.Placement(); wanted(p) {
 			return p, nil
 		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
+		if !wait.For(ctx, changed) {
 			return nil, ctx.Err()
 		}
 	}
@@ -169,9 +168,7 @@ func (f *fence) reservation(version uint64) (bool, time.Time) {
 // await waits for the updates from before a version, and for a pass from before a layout.
 func (f *fence) await(ctx context.Context, version, layout uint64) error {
 	for pause := time.Millisecond; f.busy(version, layout); pause = min(2*pause, 50*time.Millisecond) {
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if !wait.Sleep(ctx, pause) {
 			return ctx.Err()
 		}
 	}

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/metrics"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // pass is one comparison with other members, under one layout. Its context carries it to the engine's calls.
@@ -115,13 +115,10 @@ func moved(before, now *manifest.Placement) bool {
 func (d *driver) begin(ctx context.Context, x *pass) (_ context.Context, end func()) {
 	ctx, cancel := context.WithCancel(withPass(ctx, x))
 	d.fence.setPass(x.Ring.Version)
-	var watching sync.WaitGroup
-	watching.Go(func() {
+	stop := wait.Go(ctx, func(ctx context.Context) {
 		defer cancel()
 		for changed := d.Member.Changed(); !moved(x.Placement, d.Member.Placement()); changed = d.Member.Changed() {
-			select {
-			case <-changed:
-			case <-ctx.Done():
+			if !wait.For(ctx, changed) {
 				return
 			}
 		}
@@ -130,8 +127,7 @@ func (d *driver) begin(ctx context.Context, x *pass) (_ context.Context, end fun
 		cancel()
 	}
 	return ctx, func() {
-		cancel()
-		watching.Wait()
+		stop()
 		d.fence.setPass(0)
 	}
 }
@@ -185,10 +181,9 @@ func (h *Handover) Metrics(set metrics.Set) {
 	if p == nil {
 		return
 	}
-	flag := map[bool]float64{true: 1}
 	progress, owner := p.Ring.Progress[h.Member.Server().ID]
 	set(ringVersion, float64(p.Ring.Version))
-	set(ringIncomplete, flag[owner && h.Copies > 1 && progress.Collected < p.Ring.Layout().Since])
-	set(ringCollecting, flag[h.collecting.Load()])
+	set(ringIncomplete, metrics.Flag(owner && h.Copies > 1 && progress.Collected < p.Ring.Layout().Since))
+	set(ringCollecting, metrics.Flag(h.collecting.Load()))
 	set(ringReceived, float64(h.received.Load()))
 }

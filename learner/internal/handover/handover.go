@@ -9,12 +9,12 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 )
@@ -84,24 +84,13 @@ func (h *Handover) Missed() {
 	h.signal()
 }
 
-func (h *Handover) signal() {
-	select {
-	case h.wake <- struct{}{}:
-	default:
-	}
-}
+func (h *Handover) signal() { wait.Wake(h.wake) }
 
 // Start follows the ring until stop is called.
 func (h *Handover) Start() (stop func()) {
-	ctx, cancel := context.WithCancel(context.Background())
 	d := &driver{Handover: h, id: h.Member.Server().ID, away: map[string]time.Time{}}
 	d.outsider = !h.Member.Placement().Has(d.id)
-	var running sync.WaitGroup
-	running.Go(func() { d.run(ctx) })
-	return func() {
-		cancel()
-		running.Wait()
-	}
+	return wait.Go(context.Background(), d.run)
 }
 
 // driver is the state of the goroutine that follows the ring.

@@ -6,6 +6,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Phase is a part of a server's life.
@@ -205,9 +207,7 @@ func (l *Lifecycle) Until(ctx context.Context, wanted func(*State) bool) *State 
 		if wanted(s) {
 			return s
 		}
-		select {
-		case <-s.next:
-		case <-ctx.Done():
+		if !wait.For(ctx, s.next) {
 			return l.State()
 		}
 	}

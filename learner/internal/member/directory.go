@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 )
 
 // Rank is how well a state directory suits a server.
@@ -22,14 +23,9 @@ const (
 	Enrolled             // it is in the roster
 )
 
-// belongs reports whether the card is of the cluster with a manifest, in a service. A manifest
-// that has replaced a legacy record, for example after a restore, has the service's id, until a
-// member of the earlier cluster rebuilds it with the earlier id.
+// belongs reports whether the card is of the cluster with a manifest, in a service.
 func (c card) belongs(m manifest.Manifest, service string) bool {
-	if m.Legacy || m.Cluster == service || m.Restored > 0 && c.cached.Cluster == service {
-		return c.Service == service || !m.Legacy && c.cached.Cluster == m.Cluster
-	}
-	return c.cached.Cluster == m.Cluster
+	return membership.Belongs(c.cached, c.Service, m, service)
 }
 
 // Connect reads the ids of the cluster, so that state directories can be ranked. It returns an
@@ -60,7 +56,7 @@ func (m *Member) accepts(c card, service string) error {
 		return nil
 	}
 	return fmt.Errorf("the state directory %s cannot be used: %w. Start with another directory. "+
-		"To use its model in this cluster, write it to a file with jubatus journal --output, and load that with jubatus cluster load", m.Dir, ErrForeign)
+		"To use its model in this cluster, write it to a file with jubatus journal --output, and load that with jubatus cluster load", m.Dir, membership.ErrForeign)
 }
 
 // Service returns what coord.ID has returned.

@@ -1,12 +1,14 @@
-// Package member owns a server's identity, which is that of its state directory, and its copy of
-// the cluster's manifest. Every manifest that the server reads or writes passes through it, and is
-// cached on disk before the server acts on it.
+// Package member executes the rules of package membership for one server.
+//
+// Member owns the server's identity, which is that of its state directory, and its copy of the
+// cluster's manifest. Every manifest that the server reads or writes passes through it, and is cached
+// on disk before the server acts on it. Status owns the state machine, Floor admits models for a
+// master, and a Protocol follows the manifest, begins epochs and makes commits.
 package member
 
 import (
 	"context"
 	"crypto/rand"
-	"errors"
 	"fmt"
 	"log/slog"
 	"path/filepath"
@@ -18,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
 )
 
 // Options describe a server.
@@ -102,9 +105,6 @@ func (m *Member) Serving() bool {
 	return m.card.serving()
 }
 
-// ErrForeign is the error for a manifest of another cluster than that of the server's model.
-var ErrForeign = errors.New("its model belongs to another cluster with the same name")
-
 // Read returns the present manifest. If the coordination service has gone back in time, it first
 // stores what the cached one knows better.
 func (m *Member) Read(ctx context.Context) (manifest.Record, error) {
@@ -124,10 +124,11 @@ func (m *Member) read(ctx context.Context) (manifest.Record, error) {
 		m.mu.Lock()
 		own := m.card
 		m.mu.Unlock()
-		if !own.cached.Legacy && !r.Legacy && !own.belongs(r.Manifest, own.Service) {
-			return r, ErrForeign
+		next, behind, err := membership.Reconcile(r.Manifest, own.cached, own.Service)
+		if err != nil {
+			return r, err
 		}
-		if next, behind := r.Recover(own.cached); behind {
+		if behind {
 			if r, err = m.Store.Replace(ctx, r, next); manifest.Conflict(err) {
 				continue
 			} else if err != nil {

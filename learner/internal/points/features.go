@@ -15,6 +15,10 @@ const (
 	word                 // KEY$word of the converter auto: weighted by its rarity
 )
 
+// ItemSuffix ends the features that are a recommender's items. With the form of a string rule's suffix,
+// it makes them plain, whatever the item's name is.
+const ItemSuffix = "@item#bin/bin"
+
 // kindOf returns the kind of a feature, and for a word also its key.
 func kindOf(name []byte) (k kind, key []byte) {
 	key, text, isString := bytes.Cut(name, []byte("$"))

@@ -3,6 +3,8 @@ package points
 import (
 	"errors"
 	"math"
+	"strconv"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/cells"
@@ -15,10 +17,16 @@ import (
 //
 // Features are numbered in the order of the names, and each standardized number has a first value.
 // There are up to two indexes: the present one, and one that is being built.
+//
+// An item that no row has is named by its number, so that a removed user leaves no names. The numbers
+// stay, because cells depend on them.
 func (c *Column) Pack(b []byte) []byte {
 	b = mpack.AppendArrayHeader(b, 5)
 	b = mpack.AppendArrayHeader(b, len(c.features.list))
-	for _, name := range c.features.names.Names() {
+	for i, name := range c.features.names.Names() {
+		if c.features.list[i].rows == 0 && strings.HasSuffix(name, ItemSuffix) {
+			name = strconv.Itoa(i)
+		}
 		b = mpack.AppendRaw(b, name)
 	}
 	b = mpack.AppendArrayHeader(b, c.Len())

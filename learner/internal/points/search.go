@@ -67,8 +67,9 @@ type search struct {
 	builder builder
 	vectors [2]vector // of the query, and of the rounded one
 	query   point
-	rounded point   // the query for rows with a block, so that it is rounded as they were
-	dense   []int16 // the codes of its block by feature; zeros between searches
+	rounded point     // the query for rows with a block, so that it is rounded as they were
+	dense   []int16   // the codes of its block by feature; zeros between searches
+	values  []float64 // like dense, for the original values
 	row     point
 
 	cells    cells.Search

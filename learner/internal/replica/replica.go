@@ -56,6 +56,9 @@ func (r *Replica) Replace(commit func(), v changes.Model) {
 	if commit != nil {
 		commit()
 	}
+	if e, ok := r.Engine.(interface{ NewEpoch() }); ok && v.Clears != r.version.Clears {
+		e.NewEpoch() // it has missed a clear or a load
+	}
 	*r.version = v
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/pending"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -27,7 +27,8 @@ const (
 type Handlers[H, S any] struct {
 	Declarations Declarations
 	Head         func(r *mpack.Reader) (H, error)
-	Pending      *pending.Store
+	Pending      *waiting.Store
+	Limit        uint64 // of rows that are learned
 
 	pool sync.Pool // of *batch[H, S]
 }
@@ -88,7 +89,7 @@ func (h *Handlers[H, S]) Train(learn func(head H, row *Row, s *S) error) engine.
 				break
 			}
 			call.Part(list[:end], m, n)
-			if err := b.learn(call, m, learn); err != nil {
+			if err := b.learn(call, m, h.limit(call), learn); err != nil {
 				return err
 			}
 			done += m
@@ -100,11 +101,17 @@ func (h *Handlers[H, S]) Train(learn func(head H, row *Row, s *S) error) engine.
 	})
 }
 
-func (b *batch[H, S]) learn(call *engine.Call, n int, learn func(head H, row *Row, s *S) error) error {
+// limit returns that for the next change of a call. The journal records it, because the next server may have another.
+func (h *Handlers[H, S]) limit(call *engine.Call) uint64 {
+	limit, _ := call.Number(func() (uint64, error) { return h.Limit, nil }) // a record without one has none
+	return limit
+}
+
+func (b *batch[H, S]) learn(call *engine.Call, n int, limit uint64, learn func(head H, row *Row, s *S) error) error {
 	call.Acquire()
 	defer call.Unlock()
 	for i := range n {
-		if b.rows[i].Weight > 0 {
+		if b.rows[i].Limit = limit; b.rows[i].Weight > 0 {
 			if err := learn(b.heads[i], &b.rows[i], &b.scratch); err != nil {
 				return err
 			}
@@ -285,7 +292,7 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 		if err != nil {
 			return err
 		}
-		var entry pending.Entry // the journal records it, because it is gone when the call is replayed
+		var entry waiting.Entry // the journal records it, because it is gone when the call is replayed
 		if entry.Data, err = call.Bytes(func() (_ []byte, err error) { entry, err = h.Pending.Take(id); return entry.Data, err }); err != nil {
 			return err
 		}
@@ -296,6 +303,7 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 		if err := b.read(call, &data, 0); err != nil {
 			return err
 		}
+		b.rows[0].Limit = h.limit(call)
 		call.Acquire()
 		out, err := learn(call.Out, head, entry.Answer, &b.rows[0], &b.scratch)
 		if err == nil {

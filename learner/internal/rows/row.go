@@ -25,6 +25,7 @@ type Row struct {
 	Weight  float64 // of the example; 1 unless a column states it
 	Print   uint64  // a hash of the values
 	Encoded []byte  // the datum
+	Limit   uint64  // the bytes that the model may have while it learns the row; 0 means any
 
 	badWeight error    // matters only if the row is learned
 	strings   [][]byte // the members of sets, and the digits of long integers

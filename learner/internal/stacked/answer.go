@@ -37,6 +37,9 @@ func (m *Model) answer(row *rows.Row, s *Scratch, learns bool) error {
 	if err := m.catalog.resolve(row); err != nil {
 		return err
 	}
+	if learns {
+		s.features.admission = m.admission(row)
+	}
 	s.features.set(m, row, learns)
 	s.Unknown = !s.features.known && m.rows() > 0
 	m.scoreLinear(s)

@@ -18,13 +18,14 @@ import (
 
 // tally counts the values of a column: by their kinds, of which cell.Ignored are the dropped ones, and
 // at the following indexes.
-type tally [crowdedAt + 1]float64
+type tally [lostAt + 1]float64
 
 const (
 	dataAt      = cell.Unknown    // the rows with a value that was learned
 	fractionsAt = cell.Weight     // numbers that were no integers
 	codesAt     = fractionsAt + 1 // numbers that were strings
 	crowdedAt   = codesAt + 1     // categories that found no room among the frequent values
+	lostAt      = crowdedAt + 1   // values that were not admitted as features, and features that were evicted
 )
 
 // extent is the range of a column's numbers and times, and that of its vectors' sizes.
@@ -78,6 +79,8 @@ type catalog struct {
 	frequent *shared.Table[columns.Frequent]
 	stamp    uint64 // differs for each catalog, so that keys can cache their columns
 	counted  uint64 // rows
+	limit    uint64 // of the current row
+	strays   int    // its values whose keys are not too long, but found no room
 }
 
 var stamps atomic.Uint64
@@ -89,15 +92,12 @@ func newCatalog(frequent *shared.Table[columns.Frequent]) catalog {
 // maxKey is the length of the longest key that is recorded.
 const maxKey = 256
 
-// hasRoom reports whether a key can become a column.
-func (t *catalog) hasRoom(key string) bool {
-	return len(t.columns) < cell.MaxColumns && len(key) <= maxKey
-}
-
 // knows reports whether the model has learned from a key, or cannot tell.
-func (t *catalog) knows(key *rows.Key) bool {
-	c := t.find(key)
-	return c != nil && c.tally[dataAt] > 0 || c == nil && !t.hasRoom(key.Name)
+func (m *Model) knows(key *rows.Key) bool {
+	if c := m.catalog.find(key); c != nil {
+		return c.tally[dataAt] > 0
+	}
+	return len(key.Name) > maxKey || m.totals.all[strayAt] > 0
 }
 
 // find returns the column of a key, or nil.
@@ -150,7 +150,10 @@ func (t *catalog) check(x *rows.Cell) error {
 // count counts a value of the current row. It returns its column, or nil if there is no room for it.
 func (t *catalog) count(key *rows.Key, kind cell.Kind) *column {
 	if key.Stamp != t.stamp && t.lookUp(key) == nil {
-		if !t.hasRoom(key.Name) {
+		if !t.hasRoom(key.Name, t.limit) {
+			if len(key.Name) <= maxKey {
+				t.strays++
+			}
 			return nil
 		}
 		key.Column, key.Stamp = t.enter(key.Name), t.stamp
@@ -286,7 +289,7 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 		b = mpack.AppendUint(mpack.AppendBool(b, declared), uint64(c.tally[dataAt]))
 		b = mpack.AppendFloat64(mpack.AppendFloat64(b, c.low), c.high)
 		b = frequent.Append(mpack.AppendUint(b, uint64(c.longest)))
-		b = mpack.AppendUint(b, uint64(c.tally[cell.Ignored]))
+		b = mpack.AppendUint(b, uint64(c.tally[cell.Ignored]+c.tally[lostAt]))
 	}
 	return b
 }

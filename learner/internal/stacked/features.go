@@ -32,6 +32,9 @@ type features struct {
 	row   *rows.Row
 	adds  bool // whether unknown features are added to the model
 
+	admission admission
+	skipped   []*rows.Key // of the unknown features that were not admitted
+
 	vectors [2]linear.Vector // the second is for a regression's logarithm
 	inputs  deep.Inputs
 	origins []*rows.Key // of the categories
@@ -45,7 +48,7 @@ type features struct {
 // set sets the features of a resolved row. The slots of its categories are loaded while the numbers are computed.
 func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	f.model, f.row, f.adds, f.known = m, row, adds, false
-	f.numbers, f.origins = f.numbers[:0], f.origins[:0]
+	f.numbers, f.origins, f.skipped = f.numbers[:0], f.origins[:0], f.skipped[:0]
 	f.inputs.Reset()
 	first, second := &f.vectors[0], &f.vectors[1]
 	first.Reset()
@@ -59,6 +62,7 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	f.addNumbers()
 	f.addProducts()
 	shared := len(first.IDs) // from here on, both models have the same values
+	first.Counted = shared
 	f.addCategories()
 	for _, i := range f.special {
 		f.addSpecial(&row.Numbers[i])
@@ -68,14 +72,14 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 		if x.Kind == cell.Vector {
 			f.addVector(x)
 		}
-		f.known = f.known || x.Kind != cell.Ignored && m.catalog.knows(x.Key)
+		f.known = f.known || x.Kind != cell.Ignored && m.knows(x.Key)
 	}
 	// The constant grows with the first rows. Otherwise the order of a few examples would count more than their values.
 	constant := constantValue * min(m.rows()/50, 1)
 	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
 		constant /= 4
 	}
-	first.Append(f.feature(0, "constant", "", nil), float32(constant))
+	first.Append(f.essential(0, "constant", ""), float32(constant))
 	first.Words = first.Pad()
 	for i := range row.Cells {
 		if x := &row.Cells[i]; x.Kind != cell.Vector && x.From < x.To {
@@ -102,7 +106,7 @@ func (f *features) addCategories() {
 	for i := 0; i < len(ids) && !complete; i++ {
 		x, id := &list[i], ids[i]
 		if id == 0 && f.adds {
-			id = f.feature(x.Hash, x.Key.Name, "$", x.Text)
+			id = f.feature(x.Hash, x.Key, "$", x.Text)
 		} else if m.network != nil {
 			f.addInput(id, x.Key, x.Hash)
 		}
@@ -114,7 +118,7 @@ func (f *features) addCategories() {
 		v.IDs, v.Values = v.IDs[:end], v.Values[:end]
 	}
 	for i := 0; i < len(list) && !f.known; i++ {
-		f.known = m.catalog.knows(list[i].Key)
+		f.known = m.knows(list[i].Key)
 	}
 }
 
@@ -129,14 +133,14 @@ func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
 func (f *features) addSpecial(n *rows.Number) {
 	t := &f.model.catalog
 	c := t.find(n.Key)
-	f.known = f.known || t.knows(n.Key)
+	f.known = f.known || f.model.knows(n.Key)
 	if n.Time {
 		f.addClock(n)
 		return
 	}
-	if c == nil && !t.hasRoom(n.Key.Name) { // without a shape, it can only be compressed
+	if c == nil && !(f.adds && t.hasRoom(n.Key.Name, f.row.Limit)) { // without a shape, it can only be compressed
 		size := math.Copysign(min(math.Log1p(math.Abs(n.X)), furthest), n.X)
-		f.vectors[0].Append(f.feature(derived(n.Key, scoreFeature), n.Key.Name, suffixes[scoreFeature], nil), float32(size*numberValue))
+		f.vectors[0].Append(f.feature(derived(n.Key, scoreFeature), n.Key, suffixes[scoreFeature], nil), float32(size*numberValue))
 	}
 	if n.Coded || c != nil && c.coded() && !n.Key.Declared() && n.X == math.Trunc(n.X) {
 		digits := f.row.Digits(n)
@@ -147,12 +151,24 @@ func (f *features) addSpecial(n *rows.Number) {
 // maxName is the number of bytes of a key, and of a value, in the name of a feature.
 const maxName = maxKey
 
-// feature returns the number of a feature, or 0.
-func (f *features) feature(hash uint64, key, infix string, value []byte) uint32 {
+// feature returns the number of a feature that needs admission, or 0.
+func (f *features) feature(hash uint64, key *rows.Key, infix string, value []byte) uint32 {
 	if id := f.model.linear.Index().Find(hash); id != 0 || !f.adds {
 		return id
 	}
-	return f.add(hash, key, infix, value)
+	if !f.admission.admits(hash) {
+		f.skipped = append(f.skipped, key)
+		return 0
+	}
+	return f.add(hash, key.Name, infix, value)
+}
+
+// essential is like feature for one that is always admitted.
+func (f *features) essential(hash uint64, key, infix string) uint32 {
+	if id := f.model.linear.Index().Find(hash); id != 0 || !f.adds {
+		return id
+	}
+	return f.add(hash, key, infix, nil)
 }
 
 func (f *features) add(hash uint64, key, infix string, value []byte) uint32 {
@@ -161,7 +177,7 @@ func (f *features) add(hash uint64, key, infix string, value []byte) uint32 {
 
 // addCategory adds a category that is derived from a number. The network gets it if input is set.
 func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value []byte, input bool) {
-	id := f.feature(hash, key.Name, infix, value)
+	id := f.feature(hash, key, infix, value)
 	if f.vectors[0].Append(id, categoryValue); input && f.model.network != nil {
 		f.addInput(id, key, hash)
 	}
@@ -185,8 +201,8 @@ func (f *features) addClock(x *rows.Number) {
 	f.addCategory(x.Key, derived(x.Key, month+int(t.Month())), "@month$", append(memory[:0], t.Month().String()...), true)
 	// Neighboring hours learn from each other through these.
 	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
-	f.vectors[0].Append(f.feature(derived(x.Key, waves), x.Key.Name, "@hour_sin", nil), float32(sin*categoryValue))
-	f.vectors[0].Append(f.feature(derived(x.Key, waves+1), x.Key.Name, "@hour_cos", nil), float32(cos*categoryValue))
+	f.vectors[0].Append(f.feature(derived(x.Key, waves), x.Key, "@hour_sin", nil), float32(sin*categoryValue))
+	f.vectors[0].Append(f.feature(derived(x.Key, waves+1), x.Key, "@hour_cos", nil), float32(cos*categoryValue))
 }
 
 // addVector adds the elements of a vector. All vectors of a column are scaled by the same factor.
@@ -197,7 +213,7 @@ func (f *features) addVector(x *rows.Cell) {
 	}
 	for _, e := range f.row.Elements[x.From:x.To] {
 		if e.Value != 0 && typical > 0 {
-			f.vectors[0].Append(f.feature(derived(e.Key, numericFeatures), e.Key.Name, suffixes[scoreFeature], nil), float32(e.Value/typical*vectorLength))
+			f.vectors[0].Append(f.feature(derived(e.Key, numericFeatures), e.Key, suffixes[scoreFeature], nil), float32(e.Value/typical*vectorLength))
 		}
 	}
 }
@@ -218,7 +234,7 @@ func (f *features) addWords(x *rows.Cell) {
 			m.linear.Index().Prefetch(f.hashes)
 		}
 		w := &f.row.Words[i]
-		id := f.feature(w.Hash, x.Key.Name, "$", w.Text)
+		id := f.feature(w.Hash, x.Key, "$", w.Text)
 		count := m.linear.Count(id)
 		value := max(all-logOf(count+1), 0)
 		if w.Count > 1 {

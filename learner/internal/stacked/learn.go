@@ -116,7 +116,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	t, all := &m.catalog, &m.totals.all
 	all[rowsAt]++
 	all[clockAt]++
-	t.counted++
+	t.counted, t.limit, t.strays = t.counted+1, x.Limit, 0
 	before, change := len(t.columns), shape.Unchanged
 	t.countCategories(x.Categories, x.sampled)
 	placed := s.features.numbers
@@ -146,7 +146,8 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	for i := range x.Cells {
 		change = max(change, m.observeCell(&x.Cells[i], x))
 	}
-	if change == shape.Restarted {
+	all[strayAt] += float64(t.strays)
+	if m.skip(s.features.skipped); change == shape.Restarted {
 		m.forget()
 	}
 	return change != shape.Unchanged || len(t.columns) > before
@@ -191,7 +192,7 @@ func (m *Model) forget() {
 	}
 }
 
-// finish gives a row to the network.
+// finish gives a row to the network, and makes room for further ones.
 func (m *Model) finish(x *example, s *Scratch, truth deep.Truth) {
 	if !x.repeated {
 		if m.surprise.add(x.surprise) {
@@ -200,6 +201,9 @@ func (m *Model) finish(x *example, s *Scratch, truth deep.Truth) {
 		if s.context, truth.Weight = m.context(), x.weight; m.handles(s) {
 			m.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
 		}
+	}
+	if !m.options.Shared {
+		m.evict(m.cutoff(x.Limit))
 	}
 	m.settled = uint32(m.linear.Index().Len())
 }

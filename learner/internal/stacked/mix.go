@@ -15,6 +15,8 @@ import (
 // diff is what one node, or all, have learned since the last MIX.
 type diff struct {
 	version uint64
+	nodes   uint32
+	cutoff  linear.Rank // of the eviction that a node has proposed, or 0
 	totals  [totalsSize]float64
 	labels  labels
 	columns []columnDiff
@@ -31,9 +33,12 @@ type columnDiff struct {
 	shape shape.Diff
 }
 
-// append appends [version, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network].
+// append appends [version, nodes, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network].
 func (x *diff) append(b []byte) []byte {
-	b = x.labels.append(flat.Append(mpack.AppendUint(mpack.AppendArrayHeader(b, 8), x.version), x.totals[:]))
+	const others = 1 << 18 // bytes, usually
+	b = slices.Grow(b, x.linear.Size()+x.network.Size()+others*min(x.linear.Size()/others, 1))
+	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendArrayHeader(b, 10), x.version), uint64(x.nodes))
+	b = x.labels.append(flat.Append(mpack.AppendUint(b, uint64(x.cutoff)), x.totals[:]))
 	b = mpack.AppendArrayHeader(b, len(x.columns))
 	for i := range x.columns {
 		c := &x.columns[i]
@@ -47,8 +52,8 @@ func (x *diff) append(b []byte) []byte {
 
 func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 	d := mpack.Decode(r)
-	d.ArrayOf(8)
-	x := &diff{version: d.Uint64(), totals: readTotals(d), labels: o.readLabels(d)}
+	d.ArrayOf(10)
+	x := &diff{version: d.Uint64(), nodes: d.Uint32(), cutoff: linear.Rank(d.Uint32()), totals: readTotals(d), labels: o.readLabels(d)}
 	x.columns = mpack.List(d, func(d *mpack.Decoder) columnDiff {
 		d.ArrayOf(4)
 		return columnDiff{d.String(), readTally(d), readExtent(d), shape.ReadDiff(d)}
@@ -68,6 +73,9 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 // Mixables returns what MIX exchanges: the model, and the frequent values of its columns.
 func (m *Model) Mixables() []engine.Mixable { return []engine.Mixable{m, m.frequent} }
 
+// Dense reports that diffs are not worth compressing.
+func (m *Model) Dense() {}
+
 // Version implements engine.Mixable.
 func (m *Model) Version() uint64 { return m.version }
 
@@ -83,7 +91,7 @@ func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettle
 // Diff implements engine.Mixable.
 func (m *Model) Diff(b []byte) []byte {
 	m.waiting, m.deleted, m.totals.sent = true, nil, m.totals.all
-	x := diff{version: m.version, totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
+	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
 	if add(x.totals[:], m.totals.common[:], -1); x.totals[rowsAt] > 0 {
 		x.target = m.target.Diff()
 	}
@@ -149,7 +157,10 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 	numbers := m.admit(&result.labels)
 	// The weights of a single label are its odds against the next one, which nodes must agree on first.
 	if m.regression || result.linear.Wide() || len(result.labels.order) > 1 {
-		m.linear.Put(result.linear, numbers, included)
+		m.linear.Put(result.linear, numbers, included, func() {
+			m.evict(result.cutoff)
+			m.growth = growth{max(float64(result.nodes)-1, 0), float64(m.linear.Bytes())}
+		})
 	}
 	if m.network != nil {
 		m.network.Put(result.network, numbers, included)
@@ -207,12 +218,13 @@ func (f *fold) Add(r *mpack.Reader) error {
 		*f = *newFold(f.options, x.version)
 	}
 	sum := &f.sum
+	sum.nodes, sum.cutoff = sum.nodes+x.nodes, max(sum.cutoff, x.cutoff)
 	clock := max(sum.totals[clockAt], x.totals[clockAt])
 	add(sum.totals[:], x.totals[:], 1)
 	if sum.totals[clockAt] = clock; x.totals[rowsAt] > 0 {
 		sum.stack.approach(&x.stack, x.totals[rowsAt]/sum.totals[rowsAt])
 	}
-	sum.target.Add(x.target)
+	sum.target.Add(x.target, true)
 	for _, c := range x.columns {
 		i, ok := f.columns[c.key]
 		if !ok {
@@ -221,7 +233,7 @@ func (f *fold) Add(r *mpack.Reader) error {
 		}
 		add(sum.columns[i].tally[:], c.tally[:], 1)
 		sum.columns[i].merge(c.extent)
-		sum.columns[i].shape.Add(c.shape)
+		sum.columns[i].shape.Add(c.shape, false)
 	}
 	var numbers []int
 	if !f.options.Regression {

@@ -66,6 +66,9 @@ type Model struct {
 	frequent   *shared.Table[columns.Frequent]
 	state
 
+	limit    uint64 // in bytes, or 0. Rows are learned with their own, which a journal records
+	evicting bool   // whether the log says so
+
 	version uint64
 	waiting bool     // whether the next result of a MIX has the last diff
 	deleted []string // the labels that the last diff had, but the model has no longer
@@ -81,6 +84,7 @@ type state struct {
 	network *deep.Network // nil for none
 	stack   stack
 	settled uint32 // the highest feature that an earlier row had
+	growth  growth
 
 	surprise surprise
 	repeats  repeats
@@ -94,6 +98,9 @@ const (
 	numbersAt // in columns with shapes
 	weightsAt // their logarithms
 	clockAt   // rows, of which a MIX adds only those of the busiest node
+	strayAt   // values for whose columns there was no room
+	skippedAt // values that were not admitted as features
+	evictedAt // features
 	totalsSize
 )
 
@@ -112,10 +119,12 @@ func (m *Model) empty() state {
 	return s
 }
 
-// Clear forgets everything but the version.
+// Clear forgets everything but the version and the number of peers.
 func (m *Model) Clear() {
 	m.frequent.Clear()
+	peers := m.growth.peers
 	m.state, m.waiting = m.empty(), false
+	m.growth.peers = peers
 }
 
 // models returns the number of linear models. A regression also predicts the logarithm of its target.
@@ -201,7 +210,7 @@ func (m *Model) Status(set func(key, value string)) {
 	set("num_classes", strconv.Itoa(classes))
 	set("num_columns", strconv.Itoa(len(m.catalog.columns)))
 	set("max_columns", strconv.Itoa(cell.MaxColumns))
-	if m.options.Shared {
+	if m.memoryStatus(set); m.options.Shared {
 		set("num_features_diff", strconv.Itoa(m.linear.Unshared()))
 		set("model_version", strconv.FormatUint(m.version, 10))
 	}

@@ -79,7 +79,7 @@ func (f *features) id(n *number, which int) uint32 {
 }
 
 func (f *features) lookUp(n *number, which int) uint32 {
-	id := f.feature(derived(n.Key, which), n.Key.Name, suffixes[min(which, knotFeature)], nil)
+	id := f.essential(derived(n.Key, which), n.Key.Name, suffixes[min(which, knotFeature)])
 	if f.adds {
 		n.column.features[which] = id
 	}

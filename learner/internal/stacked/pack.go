@@ -20,7 +20,8 @@ func (m *Model) Pack(b []byte) []byte {
 	if !m.options.Shared {
 		common = m.totals.all
 	}
-	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 12), version)
+	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 13), version)
+	b = flat.Append(b, []float64{m.growth.peers, m.growth.mixed})
 	b = m.labels.append(flat.Append(flat.Append(b, m.totals.all[:]), common[:]))
 	t := &m.catalog
 	b = mpack.AppendArrayHeader(b, len(t.columns))
@@ -49,8 +50,13 @@ func (m *Model) Pack(b []byte) []byte {
 // since the last MIX. The next one has that, too, and does not count it again.
 func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
 	o, s, d, common := &m.options, m.empty(), mpack.Decode(r), from == engine.FromPeer
-	d.ArrayOf(12)
+	d.ArrayOf(13)
 	version := d.Uint64()
+	var grown [2]float64
+	flat.Fill(d, grown[:], largestCount)
+	if flat.Require(d, grown[0] >= 0 && grown[0] <= math.MaxUint32) && o.Shared {
+		s.growth = growth{grown[0], grown[1]}
+	}
 	if s.totals.all, s.totals.common = readTotals(d), readTotals(d); common {
 		s.totals.all = s.totals.common
 	}

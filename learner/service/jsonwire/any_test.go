@@ -6,8 +6,9 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/vmihailenco/msgpack/v5"
+
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Converting a value to MessagePack and back does not change it.

@@ -16,12 +16,17 @@ import (
 // the argument itself if it has one, and otherwise an object with a member for
 // each argument or an array of them. Errors are of type *Error.
 func AppendArgs(out []byte, m *service.Method, body []byte) ([]byte, error) {
-	return AppendArgsWithin(out, m, body, nil)
+	return appendArgs(out, m, body, settings{})
 }
 
-// AppendArgsWithin is like AppendArgs. As large arguments grow, it calls reserve with the number
-// of further bytes that it needs, unless that is nil, and fails with its error.
+// AppendArgsWithin is like AppendArgs for a server, which also accepts integers for strings. As large
+// arguments grow, it calls reserve with the number of further bytes that it needs, unless that is nil, and
+// fails with its error.
 func AppendArgsWithin(out []byte, m *service.Method, body []byte, reserve func(n int) error) ([]byte, error) {
+	return appendArgs(out, m, body, settings{reserve: reserve, integers: true})
+}
+
+func appendArgs(out []byte, m *service.Method, body []byte, s settings) ([]byte, error) {
 	if only(body) {
 		if len(m.Args) == 0 {
 			return out, nil
@@ -29,14 +34,14 @@ func AppendArgsWithin(out []byte, m *service.Method, body []byte, reserve func(n
 		return out, missing(m, nil)
 	}
 	if len(m.Args) == 1 {
-		return appendArg(out, &m.Args[0], body, reserve)
+		return appendArg(out, &m.Args[0], body, s)
 	}
 	c, err := newCursor(out, body)
 	if err != nil {
 		return out, withArgs(err, m)
 	}
 	defer c.release()
-	c.reserve = reserve
+	c.settings = s
 	switch b := c.next(); {
 	case len(m.Args) == 0:
 		if b = body[c.pos]; (b == '{' || b == '[') && c.enter() == nil && !c.more() || b == 'n' {
@@ -58,17 +63,17 @@ func AppendArgsWithin(out []byte, m *service.Method, body []byte, reserve func(n
 
 // AppendArg converts one argument from JSON and appends it.
 func AppendArg(out []byte, f *service.Field, text []byte) ([]byte, error) {
-	return appendArg(out, f, text, nil)
+	return appendArg(out, f, text, settings{})
 }
 
-func appendArg(out []byte, f *service.Field, text []byte, reserve func(n int) error) ([]byte, error) {
+func appendArg(out []byte, f *service.Field, text []byte, s settings) ([]byte, error) {
 	if flat, ok := appendFlat(out, f.Type, text); ok {
 		return flat, nil
 	}
 	c, err := newCursor(out, text)
 	if err == nil {
 		defer c.release()
-		c.reserve = reserve
+		c.settings = s
 		err = c.value(f.Type)
 	}
 	if err != nil {
@@ -96,7 +101,7 @@ func AppendQuery(out []byte, m *service.Method, query url.Values) ([]byte, error
 			out = mpack.AppendRaw(out, query.Get(f.Name))
 		default:
 			var err error
-			if out, err = AppendArg(out, f, []byte(query.Get(f.Name))); err != nil {
+			if out, err = appendArg(out, f, []byte(query.Get(f.Name)), settings{integers: true}); err != nil {
 				return out, err
 			}
 		}

@@ -54,6 +54,9 @@ func TestArgs(t *testing.T) {
 		{"classifier.train", `[["spam"]]`, `[["spam"]]`},
 		{"classifier.train", `[["spam", [[["k","v"]],[["x",1]]], 7]]`, `[["spam",[[["k","v"]],[["x",1.0]]]]]`},
 		{"classifier.train", `[]`, `[]`},
+		{"classifier.train", `[[7, {}], {"label": -921282716561251189, "data": {}}]`, `[["7",[[],[],[]]],["-921282716561251189",[[],[],[]]]]`},
+		{"classifier.train", `[7, {}]`, `[["7",[[],[],[]]]]`},
+		{"classifier.label", `["id", 0]`, `"id" "0"`},
 		{"classifier.classify", `{"text": "lunch"}`, `[[[["text","lunch"]],[],[]]]`},
 		{"classifier.classify", `[{"text": "lunch"}]`, `[[[["text","lunch"]],[],[]]]`},
 		{"classifier.classify", `[[["text","lunch"]]]`, `[[[["text","lunch"]]]]`},
@@ -80,7 +83,7 @@ func TestArgs(t *testing.T) {
 		{"graph.get_centrality", `{"node_id": "1", "centrality_type": 0}`, `"1" 0 [[],[]]`},
 	}
 	for _, test := range tests {
-		got, err := jsonwire.AppendArgs(nil, method(t, test.method), []byte(test.body))
+		got, err := jsonwire.AppendArgsWithin(nil, method(t, test.method), []byte(test.body), nil)
 		if err != nil {
 			t.Errorf("%s %s: %v", test.method, test.body, err)
 			continue
@@ -106,6 +109,8 @@ func TestArgsErrors(t *testing.T) {
 		{"classifier.train", `["spam", 5]`, `data.data: got a number instead of datum`},
 		{"classifier.train", `[{"label": "a", "text": "b"}]`, `data[0]: there is no member "text" at line 1, column 17`},
 		{"classifier.train", `[{"label": "a"}]`, `data[0]: the member "data" is missing`},
+		{"classifier.train", `[[1.0, {}]]`, `data[0].label: got a number instead of string`},
+		{"classifier.predict", `[[["price", 9]]]`, `got a number instead of string`},
 		{"classifier.get_labels", `1`, `the method has no arguments`},
 		{"stat.push", `"a"`, `the method has 2 arguments at line 1, column 1; expected key string, value double, such as {"key": "key", "value": 0.5}`},
 		{"stat.push", `{"key": "a"}`, `the member "value" is missing`},
@@ -116,7 +121,7 @@ func TestArgsErrors(t *testing.T) {
 		{"recommender.similar_row_from_id", `["a", -1]`, `size: -1 is out of range for uint32`},
 	}
 	for _, test := range tests {
-		got, err := jsonwire.AppendArgs(nil, method(t, test.method), []byte(test.body))
+		got, err := jsonwire.AppendArgsWithin(nil, method(t, test.method), []byte(test.body), nil)
 		if err == nil {
 			t.Errorf("%s %s became %s", test.method, test.body, shown(t, got))
 		} else if !strings.Contains(err.Error(), test.want) {

@@ -25,8 +25,16 @@ type cursor struct {
 	strs, nums []byte // the encoded pairs of a flat datum
 	general    bool   // whether flat data are converted like all others, for tests
 
-	reserve  func(n int) error // nil if memory is not limited
-	reserved int               // the size of out and values for which it has been called
+	settings
+	reserved int // the size of out and values for which reserve has been called
+}
+
+// settings are those of a conversion.
+type settings struct {
+	reserve func(n int) error // nil if memory is not limited
+	// integers is whether these can stand for strings. A client that tries the methods of several services
+	// must not allow that: it tells a regression's train from a classifier's by the number.
+	integers bool
 }
 
 // reserveStep is how much the output may grow between two calls of reserve.

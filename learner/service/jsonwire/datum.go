@@ -164,7 +164,10 @@ func (c *cursor) pairList(value *service.Type) error {
 
 // pairElement converts a key or a value of the wire's form.
 func (c *cursor) pairElement(t *service.Type) error {
-	if c.next(); t.Kind != service.Double || !c.number() {
+	if c.number() && t.Kind == service.String { // it belongs into another list
+		return c.mismatch(t)
+	}
+	if t.Kind != service.Double || !c.number() {
 		return c.value(t)
 	}
 	start := c.pos

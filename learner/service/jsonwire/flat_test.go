@@ -38,7 +38,7 @@ func compareWithGeneral(t *testing.T, text []byte) {
 		record := func(i int) func(int) error {
 			return func(n int) error { reserved[i] = append(reserved[i], n); return nil }
 		}
-		got, err := appendArg([]byte{1}, f, text, record(0))
+		got, err := appendArg([]byte{1}, f, text, settings{reserve: record(0)})
 		want, wantErr := appendGeneral([]byte{1}, f, text, record(1))
 		if !bytes.Equal(got, want) || fmt.Sprint(err) != fmt.Sprint(wantErr) || !slices.Equal(reserved[0], reserved[1]) {
 			t.Errorf("%s %.200q: got %.200x, %v, %v; want %.200x, %v, %v", typ, text, got, err, reserved[0], want, wantErr, reserved[1])
@@ -87,6 +87,8 @@ func BenchmarkFlat(b *testing.B) {
 			}
 		})
 	}
-	run("flat", appendArg)
+	run("flat", func(out []byte, f *service.Field, text []byte, reserve func(int) error) ([]byte, error) {
+		return appendArg(out, f, text, settings{reserve: reserve})
+	})
 	run("general", appendGeneral)
 }

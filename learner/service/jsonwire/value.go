@@ -1,6 +1,7 @@
 package jsonwire
 
 import (
+	"bytes"
 	"fmt"
 	"math"
 	"strconv"
@@ -18,7 +19,7 @@ func (c *cursor) value(t *service.Type) error {
 	b := c.next()
 	switch t.Kind {
 	case service.String:
-		return c.raw(t)
+		return c.name(t)
 	case service.Bool:
 		if b != 't' && b != 'f' {
 			return c.mismatch(t)
@@ -38,6 +39,18 @@ func (c *cursor) value(t *service.Type) error {
 	default:
 		return c.structure(t)
 	}
+}
+
+// name converts a label, id or key. An integer stands for its digits. Other numbers have several spellings.
+func (c *cursor) name(t *service.Type) error {
+	if start := c.pos; c.integers && c.number() {
+		if text := c.tokenBytes(); !bytes.ContainsAny(text, ".eE") {
+			c.out = mpack.AppendRaw(c.out, text)
+			return nil
+		}
+		c.pos = start
+	}
+	return c.raw(t)
 }
 
 // raw converts a string, or marked bytes.

@@ -8,19 +8,32 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Pack appends [{id: {feature number: value}}, feature numbers].
+// Pack appends [{id: {feature number: value}}, feature numbers]. It leaves out the names that
+// only removed rows had.
 func (s *Store) Pack(b []byte) []byte {
+	numbers := make([]uint32, s.features.Len()) // first 1 for those in use
+	for _, row := range s.rows {
+		for _, e := range row {
+			numbers[e.Feature] = 1
+		}
+	}
+	var names []string
+	for feature, name := range s.features.Names() {
+		if numbers[feature] == 1 {
+			numbers[feature], names = uint32(len(names)), append(names, name)
+		}
+	}
 	b = mpack.AppendArrayHeader(b, 2)
 	b = mpack.AppendMapHeader(b, len(s.rows))
 	for id, row := range s.rows {
 		b = mpack.AppendRaw(b, id)
 		b = mpack.AppendMapHeader(b, len(row))
 		for _, e := range row {
-			b = mpack.AppendUint(b, uint64(e.Feature))
+			b = mpack.AppendUint(b, uint64(numbers[e.Feature]))
 			b = mpack.AppendFloat64(b, e.Value)
 		}
 	}
-	return s.features.Pack(b)
+	return numbering.Pack(b, names)
 }
 
 // Unpack reads what Pack wrote, without changing the store, and returns a

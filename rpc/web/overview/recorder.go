@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -47,10 +48,8 @@ func (r *recorder) run(ctx context.Context) {
 	defer tick.Stop()
 	for {
 		r.sample()
-		select {
-		case <-ctx.Done():
+		if !wait.For(ctx, tick.C) {
 			return
-		case <-tick.C:
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -167,10 +168,7 @@ func (w *watch) run() {
 			}
 			close(w.first)
 		}
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, tick.C)
 	}
 }
 
@@ -270,10 +268,7 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 		if first {
 			close(known)
 		}
-		select {
-		case <-next:
-		case <-ctx.Done():
-		}
+		wait.For(ctx, next)
 	}
 }
 

@@ -22,7 +22,7 @@ function row(p, c, lanes) {
     away ? none() : h('span', {class: 'r', role: 'cell'}, whole(p.calls), h('small', {class: 'only'}, 'calls/s')),
     away || !p.calls ? none() : h('span', {class: 'r', role: 'cell'}, milliseconds(p.p50), h('small', null, `p99 ${milliseconds(p.p99)}`)),
     h('div', {class: 'lane', role: 'cell'}, shares ? lane(p, c, lanes) : speed(p, c)),
-    shares && p.version ? h('span', {class: 'r', role: 'cell'}, `MIX ${whole(p.version)}`, h('small', null, `${span(c.now - p.mixed)} ago`)) : h('span', {role: 'cell'}),
+    shares && p.version ? h('span', {class: 'r', role: 'cell'}, `MIX ${whole(p.version)}`, h('small', null, p.delay >= 1 ? `${span(p.delay)} unshared` : `${span(c.now - p.mixed)} ago`)) : h('span', {role: 'cell'}),
     away ? none() : h('span', {class: 'r', role: 'cell'}, size(p.memory), h('small', null, `${Math.round(100 * p.cpu)} % CPU`)));
 }
 

@@ -4,8 +4,8 @@ import {ask, method} from './server.js';
 const most = 40; // fields
 
 // model has the learned columns, of which there are none in edition 1, and the method's name. The
-// method items has no columns, but a most frequent item.
-export const model = {columns: [], method: '', items: []};
+// method items has no columns, but a most frequent item. An anomaly detector may have a usual datum.
+export const model = {columns: [], method: '', items: [], example: {}};
 
 // describe asks the server for these. The page also works without them.
 export async function describe() {
@@ -14,6 +14,7 @@ export async function describe() {
     model.method = config.method ?? '';
     if (model.method === 'items') model.items = await ask('recommend_from_datum', {row: {}, size: 1});
     else if (config.edition >= 2 && method('get_columns')) model.columns = (await ask('get_columns')).filter(c => c.count > 0);
+    if (method('get_example')) model.example = await ask('get_example').catch(() => ({})); // older servers lack it
   } catch {
     model.columns = [];
   }
@@ -31,6 +32,8 @@ function example({kind, min, max, values}) {
 // text stays empty, because the server answers while it is written.
 export function fields() {
   if (model.items.length) return model.items.map(item => ({name: item.id, value: '1', type: 'number'}));
+  const usual = Object.entries(model.example).sort().map(([name, x]) => ({name, value: String(x), type: Number.isFinite(x) ? 'number' : 'text'}));
+  if (usual.length) return usual;
   const all = model.columns.filter(c => c.kind !== 'vector' && c.kind !== 'binary').sort((a, b) => b.count - a.count).slice(0, most);
   const long = all.find(c => c.kind === 'text' || c.key === 'text' && c.kind === 'category');
   return all.map(c => ({name: c.key, value: c === long ? '' : example(c), type: c.kind === 'number' ? 'number' : 'text', long: c === long}));

@@ -33,9 +33,9 @@ type file struct {
 	text, packed []byte // as it is, and with gzip
 }
 
-// needless matches the indentation and the comment lines of JavaScript, which browsers do not need.
-// Errors keep their line numbers.
-var needless = regexp.MustCompile(`(?m)^ *(?://.*)?`)
+// needless matches the indentation and the comments of JavaScript and CSS, which browsers do not
+// need. Errors keep their line numbers.
+var needless = regexp.MustCompile(`(?m)^ *(?://.*|/\*[^*\n]*\*/)?|([;,{]) +// .*`)
 
 // load reads and compresses all files once, when the first browser asks.
 var load = sync.OnceValue(func() map[string]file {
@@ -49,8 +49,8 @@ var load = sync.OnceValue(func() map[string]file {
 		if err != nil {
 			panic(err) // likewise
 		}
-		if path.Ext(e.Name()) == ".js" {
-			text = needless.ReplaceAll(text, nil)
+		if ext := path.Ext(e.Name()); ext == ".js" || ext == ".css" {
+			text = needless.ReplaceAll(text, []byte("$1"))
 		}
 		var packed bytes.Buffer
 		z := gzip.NewWriter(&packed)

@@ -5,7 +5,7 @@ import {server, method, call, ask, evaluation} from './server.js';
 import {engine, values, body} from './engines.js';
 import {answer, hideMore} from './answer.js';
 import {program} from './code.js';
-import {reasons, marked, unknown} from './why.js';
+import {reasons, marked, unknown, unknownKeys} from './why.js';
 import {sets} from './sets.js';
 import {model, describe, fields, unlearned} from './columns.js';
 import * as form from './form.js';
@@ -87,7 +87,8 @@ async function query() {
     changed();
     if (labels) await explain(data, result[0], signal);
   } catch (e) {
-    if (!signal.aborted) box.problem = e.message;
+    if (unknownKeys(e)) [answered, box.problem] = [{datum: data, unknown: unknownKeys(e)}, ''];
+    else if (!signal.aborted) box.problem = e.message;
   }
   changed();
 }

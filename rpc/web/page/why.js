@@ -10,9 +10,12 @@ export async function unknown(datum, signal) {
     const parts = all.flatMap(one => [...one.features, ...one.neighbors]).filter(part => part.value !== 0);
     return parts.length && parts.every(part => ['constant', 'prior'].includes(part.key)) ? 'None of these values has been taught.' : '';
   } catch (e) {
-    return e.message.includes('no key of the datum is known') ? 'None of these fields has been taught.' : '';
+    return unknownKeys(e);
   }
 }
+
+// unknownKeys says so if an error is that the server knows no key of a datum.
+export const unknownKeys = e => (e.message.includes('no key of the datum is known') ? 'None of these fields has been taught.' : '');
 
 // reasons returns by how much each word of a text speaks for a label.
 export async function reasons(datum, key, label, signal) {

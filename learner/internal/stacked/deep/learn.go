@@ -50,10 +50,11 @@ func (n *Network) train(p *Pass, c *Context) {
 	age := max(n.rows-float64(n.ring.added-n.trained)+1, 1)
 	n.trained++
 	n.own.trained++
-	replays := int(min(max(300/math.Sqrt(age), 2), 12))
-	if n.shared { // MIX averages the progress of nodes instead of adding it
-		replays *= 2
+	haste := min(300/math.Sqrt(age), 12)
+	if n.shared && age < longest { // MIX averages the progress of nodes instead of adding it, which a young network lacks
+		haste *= 2
 	}
+	replays := max(int(haste), 2)
 	for i := range replays + 1 {
 		row := available - 1
 		// Replays draw rows by their weights, and a step of their own would count all alike.

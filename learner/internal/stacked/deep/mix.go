@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The result of a MIX replaces the weights of every node. A node then learns those of its rows again that
+// The result of a MIX is added to the weights that all nodes had after the one before, and replaces those of every node. A node then learns those of its rows again that
 // the result lacks, so each row counts once.
 
 // progress counts the rows that have arrived, and those that the weights have learned.
@@ -23,21 +23,21 @@ type exchange struct {
 	sentRows uint64
 }
 
-// Diff is the network of a node or the result of a MIX. It has weights only if they have changed.
+// Diff is the network of a node or the result of a MIX. It has only what has changed.
 type Diff struct {
-	weights
+	delta
 	rows float64
 	own  progress
 }
 
-// Diff returns the node's diff, which is valid until the network changes. It changes nothing that queries read.
+// Diff returns the node's diff. It changes nothing that queries read.
 func (n *Network) Diff(c *Context) *Diff {
 	n.sent, n.sentRows = n.own, n.trained
 	d := &Diff{rows: n.rows, own: n.own}
 	if n.own == (progress{}) && n.Unsettled() {
-		d.weights, d.own.trained = n.settled(c), 1
+		d.delta, d.own.trained = n.settled(c).since(&n.base), 1
 	} else if n.own.trained > 0 {
-		d.weights = n.weights
+		d.delta = n.since(&n.base)
 	}
 	return d
 }
@@ -54,9 +54,10 @@ const (
 func (n *Network) Unsettled() bool { return n.settling > 0 && len(n.ring.examples) > 0 }
 
 // settled returns a copy of the weights that has replayed the ring.
-func (n *Network) settled(c *Context) weights {
+func (n *Network) settled(c *Context) *weights {
 	const parts, most = 16, 4096
-	w, rows := n.clone(), len(n.ring.examples)
+	w, rows := new(weights), len(n.ring.examples)
+	w.set(&n.weights)
 	var p Pass
 	for part := range uint64(parts) {
 		for i := range uint64(min(rows, most)/parts + 1) {
@@ -81,7 +82,9 @@ func (n *Network) Put(result *Diff, numbers []int, included bool) {
 	}
 	if result.own.trained > 0 {
 		result.relabel(numbers)
-		n.weights, n.trained, n.own.trained = result.weights, n.mixed, 0
+		n.base.advance(&result.delta)
+		n.set(&n.base)
+		n.trained, n.own.trained = n.mixed, 0
 	}
 	n.rows = result.rows + n.own.seen
 }
@@ -90,7 +93,7 @@ func (n *Network) Put(result *Diff, numbers []int, included bool) {
 type Fold struct {
 	before  float64 // the rows of earlier MIXes
 	sum     progress
-	average weights
+	average mean
 	busiest Diff
 }
 
@@ -99,10 +102,10 @@ func (f *Fold) Add(d *Diff, numbers []int) {
 	f.before = max(f.before, d.rows-d.own.seen)
 	f.sum = progress{f.sum.seen + d.own.seen, f.sum.trained + d.own.trained}
 	if d.relabel(numbers); d.own.trained > 0 {
-		f.average.approach(&d.weights, float32(d.own.trained/f.sum.trained))
+		f.average.add(&d.delta, d.own.trained)
 	}
 	if d.own.trained > f.busiest.own.trained {
-		f.busiest = *d
+		f.busiest = Diff{delta{d.decay, d.keys, append(f.busiest.steps[:0], d.steps...)}, d.rows, d.own}
 	}
 }
 
@@ -110,38 +113,71 @@ func (f *Fold) Add(d *Diff, numbers []int) {
 // their units different meanings, and their average would be worse than each. The result then has the
 // weights of the busiest node.
 func (f *Fold) Result() *Diff {
-	result := &Diff{f.average, f.before + f.sum.seen, f.sum}
-	if f.sum.trained > 1000+4*f.before {
-		result.weights = f.busiest.weights
+	result := &Diff{f.busiest.delta, f.before + f.sum.seen, f.sum}
+	if f.sum.trained <= 1000+4*f.before {
+		result.delta = f.average.result()
 	}
 	return result
 }
 
-// Append appends [[rows, seen, trained], weights].
+// appendCounts appends an array with rows, seen and trained.
+func appendCounts(b []byte, rows float64, own progress) []byte {
+	return flat.Append(b, []float64{rows, own.seen, own.trained})
+}
+
+func readCounts(d *mpack.Decoder) (rows float64, own progress) {
+	var counts [3]float64
+	flat.Fill(d, counts[:], 1e18)
+	flat.Require(d, min(counts[0], counts[1]) >= 0 && (counts[2] == 0 || counts[2] >= 1))
+	return counts[0], progress{counts[1], counts[2]}
+}
+
+// Append appends [counts, delta].
 func (d *Diff) Append(b []byte) []byte {
-	return d.weights.append(flat.Append(mpack.AppendArrayHeader(b, 2), []float64{d.rows, d.own.seen, d.own.trained}))
+	return d.delta.append(appendCounts(mpack.AppendArrayHeader(b, 2), d.rows, d.own))
+}
+
+// Size returns about how many bytes Append appends. d may be nil.
+func (d *Diff) Size() int {
+	if d == nil {
+		return 0
+	}
+	return 4*len(d.keys) + len(d.steps)
 }
 
 // ReadDiff reads what Diff.Append wrote for at most some labels.
 func ReadDiff(d *mpack.Decoder, labels int) *Diff {
-	var counts [3]float64
 	d.ArrayOf(2)
-	flat.Fill(d, counts[:], 1e18)
-	flat.Require(d, min(counts[0], counts[1], counts[2]) >= 0)
-	return &Diff{readWeights(d, labels), counts[0], progress{counts[1], counts[2]}}
+	rows, own := readCounts(d)
+	return &Diff{readDelta(d, labels), rows, own}
 }
 
-// Pack appends the network like a diff with all weights. The rows of the ring are not part of a model.
-func (n *Network) Pack(b []byte) []byte { return (&Diff{n.weights, n.rows, n.own}).Append(b) }
-
-// Unpack reads what Pack wrote. With common, it leaves out the rows since the last MIX. The weights still
-// include their steps, which the next MIX replaces.
-func Unpack(d *mpack.Decoder, labels int, shared, common bool) *Network {
-	all := ReadDiff(d, labels)
-	if common {
-		all.rows, all.own = max(all.rows-all.own.seen, 0), progress{}
+// Pack appends [counts, weights] and, if these have changed since the last MIX, their decay and what they
+// were. The rows of the ring are not part of a model.
+func (n *Network) Pack(b []byte) []byte {
+	if !n.shared || n.own.trained == 0 {
+		return n.weights.append(appendCounts(mpack.AppendArrayHeader(b, 2), n.rows, n.own))
 	}
-	return &Network{shared: shared, weights: all.weights, rows: all.rows, own: all.own}
+	b = n.weights.append(appendCounts(mpack.AppendArrayHeader(b, 4), n.rows, n.own))
+	return n.base.append(flat.Append(b, n.decayed[:]))
+}
+
+// Unpack reads what Pack wrote. With common, it leaves out what has been learned since the last MIX.
+func Unpack(d *mpack.Decoder, labels int, shared, common bool) *Network {
+	n, parts := New(shared), d.Array()
+	n.rows, n.own = readCounts(d)
+	if n.weights = readWeights(d, labels); parts == 4 {
+		n.decayed, n.base = readDecay(d), readWeights(d, labels)
+	} else if flat.Require(d, parts == 2) && shared {
+		n.base.set(&n.weights)
+	}
+	if !shared {
+		n.base = weights{}
+	} else if common {
+		n.set(&n.base)
+		n.rows, n.own = max(n.rows-n.own.seen, 0), progress{}
+	}
+	return n
 }
 
 // AppendState appends what checkpoints have besides the model: [ring, [trained, mixed, unsettled, settling]].

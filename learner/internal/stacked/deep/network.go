@@ -22,6 +22,7 @@ const (
 type Network struct {
 	shared bool
 	weights
+	base weights  // after the last MIX
 	rows float64  // that all nodes have given to it
 	own  progress // since the last MIX
 	local
@@ -188,8 +189,10 @@ func (w *weights) propagate(p *Pass, c *Context, which int) {
 
 // DeleteLabel forgets a label and its rows.
 func (n *Network) DeleteLabel(label int) {
-	if label < len(n.outputs) {
-		n.outputs[label] = layers.Row{}
+	for _, outputs := range [...][]layers.Row{n.outputs, n.base.outputs} {
+		if label < len(outputs) {
+			outputs[label] = layers.Row{}
+		}
 	}
 	n.ring.erase(label)
 }

@@ -24,6 +24,7 @@ type weights struct {
 	slots   []uint16     // like rows
 	places  []uint16     // by slot: the index of its row plus 1, or 0
 	outputs []layers.Row // by label; a regression has two
+	decayed decay        // since the last MIX
 }
 
 // initial returns the first weights of a slot, which are the same on all servers.
@@ -46,6 +47,9 @@ func (w *weights) use(slot uint16) *layers.Row {
 		}
 	}
 	if w.places[slot] == 0 {
+		if n := len(w.rows); n == cap(w.rows) { // append would copy them more often
+			w.rows = append(make([]layers.Row, 0, min(2*n+layers.Width, slots)), w.rows...)
+		}
 		w.rows, w.slots = append(w.rows, initial(slot)), append(w.slots, slot)
 		w.places[slot] = uint16(len(w.rows))
 	}
@@ -60,8 +64,9 @@ func (w *weights) output(label int) *layers.Row {
 	return &w.outputs[label]
 }
 
-func (w *weights) clone() weights {
-	return weights{slices.Clone(w.rows), slices.Clone(w.slots), slices.Clone(w.places), slices.Clone(w.outputs)}
+// set makes the weights a copy of others.
+func (w *weights) set(other *weights) {
+	*w = weights{append(slices.Grow(w.rows[:0], cap(other.rows)), other.rows...), slices.Clone(other.slots), slices.Clone(other.places), slices.Clone(other.outputs), other.decayed}
 }
 
 // each calls a function for all rows.
@@ -77,37 +82,7 @@ func (w *weights) each(do func(r *layers.Row)) {
 func (w *weights) decay(periods, share float64) {
 	factor := float32(1 - periods*period*layers.Rate/1000)
 	w.each(func(r *layers.Row) { r.Decay(factor, float32(min(share, 1))) })
-}
-
-// relabel gives the outputs other labels: those in numbers, where -1 means none. nil keeps them.
-func (w *weights) relabel(numbers []int) {
-	if numbers == nil {
-		return
-	}
-	old := w.outputs
-	w.outputs = nil
-	for i, label := range numbers[:min(len(numbers), len(old))] {
-		if label >= 0 {
-			*w.output(label) = old[i]
-		}
-	}
-}
-
-// approach moves all weights towards others by a share. Rows that one side lacks have their first weights.
-func (w *weights) approach(other *weights, share float32) {
-	for _, slot := range other.slots {
-		w.use(slot)
-	}
-	for i, slot := range w.slots {
-		if other.places != nil && other.places[slot] != 0 {
-			w.rows[i].Approach(other.use(slot), share)
-		} else {
-			w.rows[i].Approach(new(initial(slot)), share)
-		}
-	}
-	for label := range max(len(w.outputs), len(other.outputs)) {
-		w.output(label).Approach(other.output(label), share)
-	}
+	w.decayed.add(float64(factor), min(share, 1))
 }
 
 // append appends [slots, [their row…], [the row of each output…]].

@@ -5,6 +5,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+	"slices"
+	"unsafe"
 
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -17,19 +19,38 @@ type Number interface {
 // ErrInvalid is the error for numbers that no model can have.
 var ErrInvalid = errors.New("its numbers are not valid")
 
+var bigEndian = binary.NativeEndian.Uint16([]byte{0, 1}) == 1
+
+// memory returns the bytes of an array.
+func memory[T Number](list []T) []byte {
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(list))), len(list)*int(unsafe.Sizeof(T(0))))
+}
+
+// reorder converts numbers between the machine's order of bytes and little-endian.
+func reorder[T Number](b []byte) {
+	for size := int(unsafe.Sizeof(T(0))); bigEndian && len(b) > 0; b = b[size:] {
+		slices.Reverse(b[:size])
+	}
+}
+
 // Append appends an array.
 func Append[T Number](b []byte, list []T) []byte {
-	b, _ = binary.Append(mpack.AppendRawHeader(b, len(list)*binary.Size(T(0))), binary.LittleEndian, list) // T has a fixed size
-	return b
+	return AppendPart(mpack.AppendRawHeader(b, len(memory(list))), list)
+}
+
+// AppendPart appends some numbers of an array whose header has been appended.
+func AppendPart[T Number](b []byte, list []T) []byte {
+	all := append(b, memory(list)...)
+	reorder[T](all[len(b):])
+	return all
 }
 
 // Read reads what Append wrote.
 func Read[T Number](d *mpack.Decoder) []T {
-	raw, size := d.Raw(), binary.Size(T(0))
-	list := make([]T, len(raw)/size)
-	if _, err := binary.Decode(raw, binary.LittleEndian, list); err != nil || len(raw)%size != 0 {
-		d.Fail(ErrInvalid)
-	}
+	raw := d.Raw()
+	list := make([]T, len(raw)/int(unsafe.Sizeof(T(0))))
+	Require(d, copy(memory(list), raw) == len(raw))
+	reorder[T](memory(list))
 	return list
 }
 
@@ -58,4 +79,22 @@ func Require(d *mpack.Decoder, condition bool) bool {
 		d.Fail(ErrInvalid)
 	}
 	return d.Err() == nil
+}
+
+// Pair is two numbers as bfloat16, which has the range of float32 and 8 significant bits.
+type Pair uint32
+
+// NewPair rounds two numbers.
+func NewPair(a, b float32) Pair {
+	return Pair((math.Float32bits(a)+1<<15)&0xffff0000 | (math.Float32bits(b)+1<<15)>>16)
+}
+
+// Numbers reverses NewPair.
+func (p Pair) Numbers() (a, b float32) {
+	return math.Float32frombits(uint32(p) & 0xffff0000), math.Float32frombits(uint32(p) << 16)
+}
+
+// Excess is 0 if the absolute values of both numbers are below 2 to the power of an exponent, and so not NaN.
+func (p Pair) Excess(exponent uint32) uint32 {
+	return (uint32(p)&0x7f807f80 + (129-exponent)*0x00800080) & 0x80008000
 }

@@ -3,6 +3,8 @@ package linear
 import (
 	"math"
 	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/internal/rows"
 )
 
 const (
@@ -14,19 +16,25 @@ const (
 	valueRate = 0.5
 )
 
-// begin counts the words of a vector, and records that its features are about to change.
-func (m *Models) begin(model int, v *Vector) {
+// begin counts the features of a vector, and records that they are about to change.
+func (m *Models) begin(model int, v *Vector, clock float64) {
 	if model > 0 { // the first one has had the same features
 		return
 	}
 	if m.changes != nil {
 		m.changes.touch(&m.weights, v.IDs)
 	}
-	for _, id := range v.IDs[v.Words:] {
-		if id != 0 {
-			m.tables[0].rows[id][countAt]++
+	// A float32 cannot count ones beyond 2²⁴, so large counts only take a sample of the examples.
+	const exact, sampleBits = 1 << 20, 10
+	all, sampled := m.tables[0].rows, uint64(clock)*rows.Spread>>(64-sampleBits) == 0
+	for _, id := range v.IDs[v.Counted:] {
+		if count := &all[id][countAt]; *count < exact {
+			*count++
+		} else if sampled {
+			*count += 1 << sampleBits
 		}
 	}
+	all[0][countAt] = 0
 }
 
 // pace sets the gains and the rates of a vector for a squared gradient, and returns how much a step of 1
@@ -44,7 +52,7 @@ func (v *Vector) pace(t *table, square float64, prior float32) float64 {
 // LearnValue makes a step on the squared loss of a model whose current score is off below the target.
 // The models of a regression must learn in their order.
 func (m *Models) LearnValue(model int, v *Vector, off, weight, clock float64) {
-	m.begin(model, v)
+	m.begin(model, v, clock)
 	t := &m.tables[model]
 	if total := v.pace(t, weight*off*off, prior); total > 0 {
 		step := off * min(weight*-math.Expm1(-valueRate*total), 1) / total
@@ -55,7 +63,7 @@ func (m *Models) LearnValue(model int, v *Vector, off, weight, clock float64) {
 // LearnLabel makes a step on the log loss. p has the probabilities of the labels by the current weights, of
 // which that at the index right is the right one. A single label competes with the next one to come.
 func (m *Models) LearnLabel(v *Vector, labels []int, p []float64, right int, weight, clock float64) {
-	m.begin(0, v)
+	m.begin(0, v, clock)
 	t, missed := &m.tables[0], 1-p[right]
 	if missed < 1e-5 {
 		return

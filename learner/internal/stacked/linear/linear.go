@@ -9,8 +9,9 @@ import "slices"
 // Methods that change them need exclusive access; the others may be called concurrently.
 type Models struct {
 	weights
-	labels  int      // the highest number that a label has had, plus 1
-	changes *changes // nil unless the models take part in MIX
+	labels  int       // the highest number that a label has had, plus 1
+	changes *changes  // nil unless the models take part in MIX
+	faded   []float32 // by feature, as far as the last eviction has had them: the part of the count that is too old to matter
 }
 
 // weights are tables with their index. They are models, or differences between models.
@@ -29,9 +30,6 @@ func newWeights(tables int, wide bool) weights {
 }
 
 func (w *weights) wide() bool { return w.tables[0].wide }
-
-// adopt returns the number of a feature of another index, and adds it if necessary.
-func (w *weights) adopt(other *Index, id uint32) uint32 { return w.reserve(w.index.adopt(other, id)) }
 
 // reserve adds the rows for a feature, and returns it.
 func (w *weights) reserve(id uint32) uint32 {
@@ -58,13 +56,13 @@ func (m *Models) Add(hash uint64, key, infix string, value []byte) uint32 {
 	return m.reserve(m.index.Add(hash, key, infix, value))
 }
 
-// Count returns how many examples had a word.
+// Count returns how many examples had a feature that is not permanent.
 func (m *Models) Count(id uint32) float32 { return m.tables[0].rows[id][countAt] }
 
 // Size returns about how many weights there are.
 func (m *Models) Size() int {
 	if t := &m.tables[0]; t.wide {
-		return (len(t.cells) - t.garbage) / 2
+		return t.used / 2
 	}
 	return len(m.tables) * m.index.Len()
 }
@@ -111,9 +109,10 @@ func (m *Models) DeleteLabel(label int) {
 // Vector is the features of a row, with reusable memory. The zero value is empty.
 type Vector struct {
 	// IDs and Values have the features that are no words, and from Words on the words. Both parts are padded.
-	IDs    []uint32
-	Values []float32
-	Words  int
+	// The features before Counted are permanent: they are never evicted.
+	IDs            []uint32
+	Values         []float32
+	Counted, Words int
 
 	gains, rates, sums []float32
 	runs               []run

@@ -1,13 +1,5 @@
 package linear
 
-import (
-	"slices"
-	"unsafe"
-
-	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
-)
-
 // row is the state of a feature.
 type row [4]float32
 
@@ -16,7 +8,7 @@ const (
 	squaresAt = iota // the sum of squared gradients
 	weightAt
 	lagAt   // the average of all past weights is the weight less lag/clock
-	countAt // the examples that had the feature, if it is a word
+	countAt // the examples that had the feature; 0 if it is permanent
 )
 
 // table has the weights of features by their numbers.
@@ -29,6 +21,7 @@ type table struct {
 	wide    bool
 	spans   []span // by feature
 	cells   []float32
+	used    int // numbers in cells, without the spare capacity of spans
 	garbage int // numbers in cells that belong to no span
 }
 
@@ -42,11 +35,24 @@ type span struct {
 
 const denseStep = 4
 
+// reset removes all features, and keeps their memory.
+func (t *table) reset() {
+	*t = table{rows: t.rows[:0], wide: t.wide, spans: t.spans[:0], cells: t.cells[:0]}
+	t.grow(1)
+}
+
+// expect makes room for n more features with some numbers in their cells. further is as for spacious.
+func (t *table) expect(n, numbers, further int) {
+	if t.rows = spacious(t.rows, n, further); t.wide {
+		t.spans, t.cells = spacious(t.spans, n, further), spacious(t.cells, numbers+numbers/4, further)
+	}
+}
+
 // grow adds empty features until there are n.
 func (t *table) grow(n int) {
 	for len(t.rows) < n {
 		if t.rows = append(roomy(t.rows, 1), row{}); t.wide {
-			t.spans = append(t.spans, span{})
+			t.spans = append(roomy(t.spans, 1), span{})
 		}
 	}
 }
@@ -101,8 +107,11 @@ func (t *table) add(id uint32, label, labels int, weight, lag float32) {
 	}
 }
 
-// cell returns the weight and the lag of a feature for one of some labels, and adds them if necessary. Cells
-// are dense while at least about a quarter of them are in use, which bounds their memory.
+// fitsDense reports whether a feature with cells for some of all labels gets dense ones. At least about a
+// quarter of these are then in use, which bounds their memory.
+func fitsDense(used, labels int) bool { return labels <= 4*(used+2) }
+
+// cell returns the weight and the lag of a feature for one of some labels, and adds them if necessary.
 func (t *table) cell(id uint32, label, labels int) *[2]float32 {
 	s, cells := t.spans[id], t.of(id)
 	used := len(cells) / 3
@@ -116,7 +125,7 @@ func (t *table) cell(id uint32, label, labels int) *[2]float32 {
 			return (*[2]float32)(cells[i+1:])
 		}
 	}
-	dense := labels <= 4*(used+2)
+	dense := fitsDense(used, labels)
 	if dense || s.dense {
 		t.convert(id, dense, labels)
 	}
@@ -138,7 +147,7 @@ func (t *table) convert(id uint32, dense bool, labels int) {
 			old = append(old, float32(label), weight, lag)
 		}
 	})
-	t.spans[id].n, t.spans[id].dense = 0, dense
+	t.empty(id, dense)
 	if !dense {
 		copy(t.resize(id, uint32(len(old))), old)
 		return
@@ -147,6 +156,12 @@ func (t *table) convert(id uint32, dense bool, labels int) {
 	for i := 0; i < len(old); i += 3 {
 		copy(cells[2*int(old[i]):], old[i+1:i+3])
 	}
+}
+
+// empty removes the cells of a feature, whose next ones are dense or sparse.
+func (t *table) empty(id uint32, dense bool) {
+	t.resize(id, 0)
+	t.spans[id].dense = dense
 }
 
 // resize changes the length of a feature's cells and returns them. New numbers are 0.
@@ -164,7 +179,7 @@ func (t *table) resize(id, n uint32) []float32 {
 	}
 	cells := t.cells[s.at:][:n]
 	clear(cells[min(s.n, n):])
-	s.n = n
+	t.used, s.n = t.used+int(n)-int(s.n), n
 	return cells
 }
 
@@ -187,10 +202,25 @@ func (t *table) erase(label int) {
 		}
 		for i := 0; i < len(cells) && !s.dense; i += 3 {
 			if int(cells[i]) == label {
-				s.n = uint32(i + copy(cells[i:], cells[i+3:]))
+				t.resize(uint32(id), uint32(i+copy(cells[i:], cells[i+3:])))
 				break
 			}
 		}
+	}
+}
+
+// retain is like Index.retain.
+func (t *table) retain(ids []uint32) {
+	t.used, t.garbage = 0, len(t.cells)
+	for i, id := range ids {
+		if t.rows[i+1] = t.rows[id]; t.wide {
+			s := t.spans[id]
+			t.spans[i+1], t.used, t.garbage = s, t.used+int(s.n), t.garbage-int(s.cap)
+		}
+	}
+	if t.rows = t.rows[:len(ids)+1]; t.wide {
+		t.spans = t.spans[:len(ids)+1]
+		t.compact()
 	}
 }
 
@@ -198,102 +228,7 @@ func (t *table) erase(label int) {
 func (t *table) set(id uint32, other *table, from uint32) {
 	t.grow(int(id) + 1)
 	if t.rows[id] = other.rows[from]; t.wide {
-		t.spans[id].n, t.spans[id].dense = 0, other.spans[from].dense
+		t.empty(id, other.spans[from].dense)
 		copy(t.resize(id, other.spans[from].n), other.of(from))
 	}
-}
-
-// merge adds a feature of another table, times a factor. The count is added or subtracted whole. numbers
-// has the own label for each of the other table, or -1, and is nil if they are the same.
-func (t *table) merge(id uint32, other *table, from uint32, factor float32, numbers []int, labels int) {
-	t.grow(int(id) + 1)
-	r, add := &t.rows[id], other.rows[from]
-	if factor < 0 {
-		add[countAt] = -add[countAt]
-	}
-	r[squaresAt], r[countAt] = max(r[squaresAt]+float32(factor*add[squaresAt]), 0), max(r[countAt]+add[countAt], 0)
-	if !t.wide && numbers == nil {
-		t.add(id, 1, labels, factor*add[weightAt], factor*add[lagAt])
-		return
-	}
-	other.each(from, func(label int, weight, lag float32) {
-		if numbers == nil {
-			t.add(id, label, labels, factor*weight, factor*lag)
-		} else if label < len(numbers) && numbers[label] >= 0 {
-			t.add(id, numbers[label], labels, factor*weight, factor*lag)
-		}
-	})
-}
-
-// scale multiplies all of a feature but its count.
-func (t *table) scale(id uint32, factor float32) {
-	for i := range countAt {
-		t.rows[id][i] *= factor
-	}
-	if !t.wide {
-		return
-	}
-	for i, cells := 0, t.of(id); i < len(cells); i++ {
-		if t.spans[id].dense || i%3 > 0 {
-			cells[i] *= factor
-		}
-	}
-}
-
-// append appends [rows] or, if the table is wide, [rows, lengths, cells]. The length of a feature's
-// cells is doubled, and 1 is added if they are dense.
-func (t *table) append(b []byte) []byte {
-	numbers := unsafe.Slice((*float32)(unsafe.Pointer(unsafe.SliceData(t.rows))), len(row{})*len(t.rows))
-	if !t.wide {
-		return flat.Append(mpack.AppendArrayHeader(b, 1), numbers)
-	}
-	lengths, cells := make([]uint32, len(t.spans)), make([]float32, 0, len(t.cells)-t.garbage)
-	for id, s := range t.spans {
-		if lengths[id], cells = 2*s.n, append(cells, t.of(uint32(id))...); s.dense {
-			lengths[id]++
-		}
-	}
-	return flat.Append(flat.Append(flat.Append(mpack.AppendArrayHeader(b, 3), numbers), lengths), cells)
-}
-
-// readTable reads what append wrote for n features and some labels.
-func readTable(d *mpack.Decoder, n, labels int) (t table) {
-	const largest = 1e25 // so that no score overflows
-	parts := d.Array()
-	numbers := flat.Within[float32](d, largest)
-	if !flat.Require(d, len(numbers) == len(row{})*n && (parts == 3 || parts == 1 && labels <= 2)) {
-		return table{}
-	}
-	t.rows = unsafe.Slice((*row)(unsafe.Pointer(unsafe.SliceData(numbers))), n)
-	flat.Require(d, !slices.ContainsFunc(t.rows, func(r row) bool { return r[squaresAt] < 0 || r[countAt] < 0 }))
-	if parts == 1 {
-		return t
-	}
-	lengths, at := flat.Read[uint32](d), uint64(0)
-	t.wide, t.cells, t.spans = true, flat.Within[float32](d, largest), make([]span, len(lengths))
-	for id, length := range lengths {
-		t.spans[id] = span{at, length / 2, length / 2, length%2 == 1}
-		if at += uint64(length / 2); !flat.Require(d, at <= uint64(len(t.cells)) && t.valid(uint32(id), labels)) {
-			break
-		}
-	}
-	if !flat.Require(d, len(lengths) == n) {
-		return table{}
-	}
-	return t
-}
-
-// valid reports whether a feature has only cells for some labels.
-func (t *table) valid(id uint32, labels int) bool {
-	cells := t.of(id)
-	if t.spans[id].dense {
-		return len(cells)%(2*denseStep) == 0 && len(cells)/2 < labels+denseStep &&
-			!slices.ContainsFunc(cells[min(2*labels, len(cells)):], func(x float32) bool { return x != 0 })
-	}
-	for i := 0; i < len(cells); i += 3 {
-		if !(0 <= cells[i] && cells[i] < float32(labels)) {
-			return false
-		}
-	}
-	return len(cells)%3 == 0
 }

@@ -27,18 +27,29 @@ func (t *Tracker) Diff() Diff {
 	return d
 }
 
-// Add merges the diff of another node. Those of an earlier generation do not count.
-func (d *Diff) Add(other Diff) {
+// Add merges the diff of another node. Those of an earlier generation do not count. targets is as in Tracker.
+func (d *Diff) Add(other Diff, targets bool) {
 	switch {
 	case !other.known || other.generation < d.generation:
 	case !d.known || other.generation > d.generation:
 		*d = other
 	default:
 		d.rebuilt, d.least, d.most = d.rebuilt || other.rebuilt, min(d.least, other.least), max(d.most, other.most)
-		d.entries = append(d.entries, other.entries...)
-		slices.SortFunc(d.entries, compareEntries)
-		d.entries = d.entries[:min(len(d.entries), targetSample)]
+		d.entries = mergeEntries(d.entries, other.entries, sampleSize(targets))
 	}
+}
+
+// mergeEntries returns the first n of two sorted lists.
+func mergeEntries(a, b []entry, n int) []entry {
+	all := make([]entry, min(len(a)+len(b), n))
+	for i := range all {
+		if len(b) == 0 || len(a) > 0 && compareEntries(a[0], b[0]) <= 0 {
+			all[i], a = a[0], a[1:]
+		} else {
+			all[i], b = b[0], b[1:]
+		}
+	}
+	return all
 }
 
 // Put adds the result of a MIX, and reports whether the shape has restarted. settled reports whether

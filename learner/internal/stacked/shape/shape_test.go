@@ -92,7 +92,7 @@ func TestMix(t *testing.T) {
 		for i := range nodes {
 			diff := nodes[i].Diff()
 			encoded := mpack.NewReader(diff.Append(nil))
-			sum.Add(ReadDiff(mpack.Decode(&encoded)))
+			sum.Add(ReadDiff(mpack.Decode(&encoded)), false)
 		}
 		for i := range nodes {
 			if nodes[i].Put(sum, true); nodes[i].Shape != nodes[0].Shape || math.Abs(nodes[i].Raw.Mean/want-1) > 0.05 {

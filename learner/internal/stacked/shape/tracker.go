@@ -9,8 +9,10 @@ import (
 // The number of values from which a shape is derived. Rare large targets matter, so they must be among them.
 const inputSample, targetSample = 512, 4096
 
-func (t *Tracker) size() int {
-	if t.Targets {
+func (t *Tracker) size() int { return sampleSize(t.Targets) }
+
+func sampleSize(targets bool) int {
+	if targets {
 		return targetSample
 	}
 	return inputSample

@@ -107,6 +107,15 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_anomalies", [], TMap(TString(), TUserDef(Outlier)), [])
 
+    def get_example(self) -> Datum:
+        """Returns the latest learned datum with a score below 1, to show what usual data look like.
+
+        Returns:
+            The datum without its ignored values; empty except with tails of edition 3.
+        """
+        return self.jubatus_client.call(
+            "get_example", [], TDatum(), [])
+
     def get_all_rows(self) -> List[str]:
         """Returns the ids of all rows.
 

@@ -51,6 +51,19 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "choose", [data], TUserDef(Choice), [TDatum()])
 
+    def choose_among(self, data: DatumLike, arm_ids: Many[str]) -> Choice:
+        """Chooses like choose, but among the arms that are available.
+
+        Args:
+            data: The context.
+            arm_ids: The available arms, which must be registered.
+
+        Returns:
+            The arm and the id for the method reward.
+        """
+        return self.jubatus_client.call(
+            "choose_among", [data, arm_ids], TUserDef(Choice), [TDatum(), TList(TString())])
+
     def reward(self, id: str, reward: float) -> bool:
         """Reports the reward of a choice, and learns from it.
 

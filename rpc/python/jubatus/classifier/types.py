@@ -120,7 +120,7 @@ class Column(Struct):
         max: The largest number, or the latest time in Unix seconds.
         length: The number of elements of the longest vector.
         values: The most frequent categories or elements of sets, the most frequent one first.
-        dropped: How many values the declaration has dropped; only in classifiers and regressions of edition 3. Otherwise None.
+        dropped: How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3. Otherwise None.
     """
 
     NAME = "column"

@@ -62,6 +62,34 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_id", [id, size], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
 
+    def recommend_from_id_among(self, id: str, size: int, items: Many[str]) -> List[IdWithScore]:
+        """Returns the best of some items, like recommend_from_id.
+
+        Args:
+            id: The id of the user's row; an unknown user gets the most frequent items.
+            size: The largest number of items to return.
+            items: The items that may be returned, such as those in stock.
+
+        Returns:
+            The items and their scores, the best first; 0 for those that are only frequent.
+        """
+        return self.jubatus_client.call(
+            "recommend_from_id_among", [id, size, items], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4), TList(TString())])
+
+    def recommend_from_id_except(self, id: str, size: int, items: Many[str]) -> List[IdWithScore]:
+        """Returns the best items except for some, like recommend_from_id.
+
+        Args:
+            id: The id of the user's row; an unknown user gets the most frequent items.
+            size: The largest number of items to return.
+            items: The items that must not be returned.
+
+        Returns:
+            The items and their scores, the best first; 0 for those that are only frequent.
+        """
+        return self.jubatus_client.call(
+            "recommend_from_id_except", [id, size, items], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4), TList(TString())])
+
     def recommend_from_datum(self, row: DatumLike, size: int) -> List[IdWithScore]:
         """Returns the best further items for a user with some items; needs the method items.
 
@@ -74,6 +102,46 @@ class Recommender(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "recommend_from_datum", [row, size], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4)])
+
+    def recommend_from_datum_among(self, row: DatumLike, size: int, items: Many[str]) -> List[IdWithScore]:
+        """Returns the best of some items, like recommend_from_datum.
+
+        Args:
+            row: The user's items.
+            size: The largest number of items to return.
+            items: The items that may be returned, such as those in stock.
+
+        Returns:
+            The items and their scores, the best first; 0 for those that are only frequent.
+        """
+        return self.jubatus_client.call(
+            "recommend_from_datum_among", [row, size, items], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4), TList(TString())])
+
+    def recommend_from_datum_except(self, row: DatumLike, size: int, items: Many[str]) -> List[IdWithScore]:
+        """Returns the best items except for some, like recommend_from_datum.
+
+        Args:
+            row: The user's items.
+            size: The largest number of items to return.
+            items: The items that must not be returned.
+
+        Returns:
+            The items and their scores, the best first; 0 for those that are only frequent.
+        """
+        return self.jubatus_client.call(
+            "recommend_from_datum_except", [row, size, items], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4), TList(TString())])
+
+    def delete_item(self, item: str) -> bool:
+        """Removes an item from all users; needs the method items.
+
+        Args:
+            item: The item's name.
+
+        Returns:
+            Whether any user had it.
+        """
+        return self.jubatus_client.call(
+            "delete_item", [item], TBool(), [TString()])
 
     def complete_row_from_id(self, id: str) -> Datum:
         """Returns a row with the values it lacks filled in from similar rows.

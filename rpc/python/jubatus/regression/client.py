@@ -55,7 +55,7 @@ class Regression(jubatus.common.ClientBase):
         """Sets the right value of a datum given to predict: scores the prediction, then learns.
 
         Args:
-            id: The id that predict returned, which is valid once and for an hour.
+            id: The id that predict returned, which is valid once, by default for an hour.
             label: The right value.
 
         Returns:

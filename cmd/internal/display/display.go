@@ -1,0 +1,124 @@
+// Package display formats texts, numbers and warnings for a terminal.
+package display
+
+import (
+	"bytes"
+	"encoding/json"
+	"fmt"
+	"io"
+	"strconv"
+	"strings"
+
+	"golang.org/x/text/width"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// Quote quotes a text for the shell if it needs that.
+func Quote(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool {
+		return !(r == '.' || r == '/' || r == ':' || r == '-' || r == '_' || '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z')
+	}) && text != "" {
+		return text
+	}
+	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
+}
+
+// Table writes lines with aligned columns.
+func Table(w io.Writer, lines [][]string) {
+	widths := make([]int, len(lines[0]))
+	for _, line := range lines {
+		for i, cell := range line {
+			widths[i] = max(widths[i], columns(cell))
+		}
+	}
+	for _, line := range lines {
+		var b strings.Builder
+		for i, cell := range line {
+			b.WriteString("  " + cell + strings.Repeat(" ", widths[i]-columns(cell)))
+		}
+		fmt.Fprintln(w, strings.TrimRight(b.String(), " "))
+	}
+}
+
+// columns returns the width of a text in a terminal.
+func columns(text string) (n int) {
+	for _, r := range text {
+		if k := width.LookupRune(r).Kind(); k == width.EastAsianWide || k == width.EastAsianFullwidth {
+			n++
+		}
+		n++
+	}
+	return n
+}
+
+// Cut returns at most n characters of a text from a file, in one line and without
+// characters that control a terminal.
+func Cut(text string, n int) string {
+	text = activity.Visible(strings.ToValidUTF8(text[:min(len(text), 4*n+4)], ""), 8*n+8)
+	if r := []rune(text); len(r) > n {
+		return string(r[:n-1]) + "…"
+	}
+	return text
+}
+
+// Count formats a number of rows.
+func Count(n int) string {
+	digits := fmt.Sprint(n)
+	for i := len(digits) - 3; i > 0; i -= 3 {
+		digits = digits[:i] + "," + digits[i:]
+	}
+	return digits
+}
+
+// Number returns the shortest text for a number.
+func Number(x float64) string { return string(cell.AppendNumber(nil, x)) }
+
+// Round returns a number with six digits.
+func Round(x float64) float64 {
+	rounded, err := strconv.ParseFloat(strconv.FormatFloat(x, 'g', 6, 64), 64)
+	if err != nil { // the largest numbers can become infinite
+		return x
+	}
+	return rounded
+}
+
+// MaxWarnings limits the warnings of one kind, and the names in a warning.
+const MaxWarnings = 10
+
+// Warn writes warnings about a file.
+func Warn(w io.Writer, file string, warnings ...string) {
+	for _, text := range warnings {
+		fmt.Fprintf(w, "warning: %s: %s\n", Cut(file, 200), activity.Visible(text, 2000))
+	}
+}
+
+// Likewise ends a warning that applies to more places.
+func Likewise(more int) string {
+	if more == 0 {
+		return ""
+	}
+	return fmt.Sprintf("; also %s more", Count(more))
+}
+
+// Some lists the first names.
+func Some(names []string) string {
+	var quoted []string
+	for _, name := range names[:min(len(names), MaxWarnings)] {
+		quoted = append(quoted, fmt.Sprintf("%q", Cut(name, 40)))
+	}
+	if more := len(names) - MaxWarnings; more > 0 {
+		quoted = append(quoted, fmt.Sprintf("and %s more", Count(more)))
+	}
+	return strings.Join(quoted, ", ")
+}
+
+// JSON returns a string or a finite number in JSON.
+func JSON(v any) string {
+	var b bytes.Buffer
+	e := json.NewEncoder(&b)
+	e.SetEscapeHTML(false)
+	e.Encode(v) //nolint:errcheck // into memory
+	return strings.TrimSuffix(b.String(), "\n")
+}

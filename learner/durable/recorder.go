@@ -1,0 +1,229 @@
+package durable
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/journal"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// recorder writes the journal, and knows whether that leads from a checkpoint to the present model.
+type recorder struct {
+	*Options
+	replica *replica.Replica
+	gate    gate
+	calls   atomic.Uint64 // the number of the last one; the first is random, so that each is unique
+
+	// Set by open.
+	journal *journal.Log
+	runs    []run  // the earlier ones
+	begin   uint64 // the first change of this run
+
+	// Guarded by Model.
+	head    []byte // memory of record
+	clock   clock
+	since   uint64 // the first change after the model was cleared last
+	updated uint64 // the record after the last call of this run
+
+	sent     atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
+	imported atomic.Bool // see Imported
+	// detours counts the changes of the model to which the journal does not lead from the checkpoint before.
+	detours atomic.Uint64
+	// incomplete is set if adopt has failed: the model is not what the journal leads to, so there are
+	// no checkpoints until another model replaces it.
+	incomplete atomic.Bool
+	unsaved    atomic.Pointer[error] // see setUnsaved
+}
+
+// open continues the journal of a restored model with the record next.
+func (r *recorder) open(next uint64, sent, imported bool) (err error) {
+	r.begin = next
+	r.sent.Store(sent)
+	r.imported.Store(imported)
+	r.calls.Store(rand.Uint64())
+	if r.runs, err = runsBefore(r.Dir, next); err == nil {
+		r.journal, err = journal.Open(r.Dir, next, r.Sync)
+	}
+	return err
+}
+
+// Begin is called before a call that may change the model. If it returns nil, End must follow.
+func (r *recorder) Begin(call Pauser) error {
+	if err := r.journal.Err(); err != nil { // also if the gate is shut
+		return notExecuted(err)
+	}
+	err := r.gate.enter(call)
+	if err == nil {
+		if err = r.failure(); err == nil {
+			return nil
+		}
+		err = notExecuted(err)
+	}
+	r.gate.leave()
+	return err
+}
+
+func refuse(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
+
+func notExecuted(err error) error { return fmt.Errorf("%w%s", refuse(err), service.NotExecuted) }
+
+// failure returns why changes cannot be recorded, or nil.
+func (r *recorder) failure() error {
+	if p := r.unsaved.Load(); p != nil {
+		return *p
+	}
+	return r.journal.Err()
+}
+
+// setUnsaved refuses changes, because neither a checkpoint nor the journal has the present model, and
+// returns the error for them. If reason is nil, it accepts them again.
+func (r *recorder) setUnsaved(reason error) error {
+	if reason == nil {
+		r.unsaved.Store(nil)
+		return nil
+	}
+	err := fmt.Errorf("the present model is not in the state directory yet: %w", reason)
+	r.unsaved.Store(&err)
+	return err
+}
+
+// mustSave reports whether a checkpoint is needed because the journal does not lead to the
+// present model: another one was loaded, or records may have been lost.
+func (r *recorder) mustSave() bool { return r.unsaved.Load() != nil || r.journal.Broken() }
+
+// NextCall returns a number that identifies a call.
+func (r *recorder) NextCall() uint64 { return max(r.calls.Add(1), 1) }
+
+// End is called after a call for which Begin was called. Its reply must not be sent before
+// Commit has been called.
+func (r *recorder) End() { r.gate.leave() }
+
+// Changed implements engine.Recorder.
+func (r *recorder) Changed(c engine.Change) {
+	if c.Method == clearing {
+		r.replica.Cleared(r.replica.NextEpoch())
+		r.recordClear(c, false)
+	} else {
+		r.record(c)
+	}
+	if c.Method != "" { // so the model is locked
+		r.updated = r.journal.Stats().Next
+	}
+}
+
+// record appends a change to the journal.
+func (r *recorder) record(c engine.Change) {
+	if c.Method == "" { // the model is not locked
+		c.Time = r.Now().UnixNano()
+		r.journal.Append(appendHead(nil, &c), c.Args)
+		return
+	}
+	if c.Time == 0 {
+		c.Time = r.clock.read(r.Now, r.journal.Committed())
+	}
+	r.head = appendHead(r.head[:0], &c)
+	r.journal.Append(r.head, c.Args, c.Outside)
+}
+
+// Sent records that the server has sent its diff for a MIX. The model is locked for reading.
+func (r *recorder) Sent() {
+	r.sent.Store(true)
+	if r.failure() != nil {
+		r.detours.Add(1)
+		return
+	}
+	r.journal.Append(appendHead(nil, &engine.Change{Method: getDiff, Time: r.Now().UnixNano()}))
+}
+
+// Mixed records that the result of a MIX was added to the model. with reports whether it has what
+// this server sent last, and before is the description of the model before that. The model is locked.
+func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
+	r.Committed(result, with, before, nil)
+}
+
+// Committed is like Mixed for a result that has carried calls. Their changes are in the same record,
+// because the model's version claims them.
+func (r *recorder) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
+	r.sent.Store(false)
+	if r.failure() != nil { // the results would fill the memory until the disk has space
+		r.detours.Add(1)
+		return
+	}
+	b := mpack.AppendBool(mpack.AppendArrayHeader(nil, 3), with)
+	if b = r.Shared.Append(before.Append(b)); len(calls) > 0 {
+		b = replica.AppendCalls(b, calls)
+	}
+	r.record(engine.Change{Method: putDiff, Args: result, Outside: b})
+}
+
+// Between implements engine.Recorder.
+func (r *recorder) Between() { r.gate.between() }
+
+// clock returns the times of changes. Those that are committed together share one, because
+// reading the system's clock takes as long as the rest of Changed for a short call.
+type clock struct {
+	time  int64
+	reads int // that are left for time
+}
+
+func (c *clock) read(now func() time.Time, committed bool) int64 {
+	if committed || c.reads == 0 {
+		c.time, c.reads = now().UnixNano(), 32
+	}
+	c.reads--
+	return c.time
+}
+
+// Commit returns when all changes are as safe as Options.Sync demands.
+func (r *recorder) Commit() error {
+	if err := r.journal.Commit(); err != nil {
+		return refuse(err)
+	}
+	return nil
+}
+
+// longestPause is how long Pause waits for calls to end.
+const longestPause = 500 * time.Millisecond
+
+// Pause waits until no call is changing the model, so that the model has exactly the changes
+// that Own returns, and keeps others from it until resume is called. Otherwise, data could be
+// counted already that are learned later. If a call takes too long, Pause returns all the same.
+func (r *recorder) Pause(ctx context.Context) (resume func()) {
+	ctx, cancel := context.WithTimeout(ctx, longestPause)
+	defer cancel()
+	if err := r.gate.shut(ctx, true); err != nil {
+		return func() {}
+	}
+	return r.gate.open
+}
+
+// cut begins a segment of the journal for a checkpoint. last is the number of the one before. The gate is shut.
+func (r *recorder) cut(last uint64) (x checkpointed, err error) {
+	start := time.Now()
+	if r.journal.Stats().Next == last {
+		r.record(engine.Change{}) // so that the new checkpoint gets another number
+	}
+	r.Model.RLock()
+	x.next, err = r.journal.Cut()
+	x.name, x.detours = r.Shared.Name, r.noteCut()
+	r.Model.RUnlock()
+	x.written, x.paused = r.journal.Stats().Bytes, time.Since(start)
+	return x, err
+}
+
+// noteCut is called where a checkpoint begins, and returns the detours that it contains. It does
+// not record what was sent for a MIX, so the result of that cannot be replayed after it.
+func (r *recorder) noteCut() uint64 {
+	if r.sent.Load() {
+		return r.detours.Add(1) - 1
+	}
+	return r.detours.Load()
+}

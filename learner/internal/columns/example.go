@@ -1,0 +1,38 @@
+package columns
+
+import (
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Example is an encoded datum that a model has learned, without its ignored values. It is empty if there is none.
+type Example []byte
+
+// Keep replaces the example with a row, unless that is large or has an array.
+func (e *Example) Keep(r *Row) {
+	const most = 100 // values, and bytes in each
+	for i := range r.Cells {
+		if c := &r.Cells[i]; i >= most || len(c.Text) > most || c.Kind == cell.Vector || c.Kind == cell.Set {
+			return
+		}
+	}
+	*e = r.Datum().Append((*e)[:0])
+}
+
+// Pack implements engine.Part: the datum, which may have no values.
+func (e *Example) Pack(b []byte) []byte {
+	if len(*e) == 0 {
+		return new(datum.Datum).Append(b)
+	}
+	return append(b, *e...)
+}
+
+// Unpack implements engine.Part.
+func (e *Example) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err error) {
+	var d datum.Datum
+	err = d.Decode(r)
+	encoded := d.Append(nil)
+	return func() { *e = encoded }, err
+}

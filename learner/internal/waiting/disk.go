@@ -1,0 +1,255 @@
+package waiting
+
+import (
+	"cmp"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+)
+
+// Limits of the entries on disk.
+const (
+	maxDisk    = 2 << 30
+	maxRecords = 5_000_000 // because a bandit has the keys of its open choices in memory
+	diskShare  = 4         // they take at most this fraction of the space that others leave: 1/4
+	maxSegment = 16 << 20
+	// A segment has at most this fraction of the limit and of the timeout, since it is deleted as a whole.
+	segmentShare = 16
+	// retryPause is how long entries stay in memory after the disk has refused one.
+	retryPause = time.Second
+)
+
+// disk keeps entries in a log of segments. They survive the end of the process, and a power loss once the
+// operating system has written them. The zero value has no directory, and refuses entries.
+type disk struct {
+	dir      string
+	log      *slog.Logger
+	segments []*segment // the oldest first
+	active   *segment   // the last one, while it takes records
+	position int64      // where the next segment starts
+	waiting  int
+	bytes    int64 // of all records that pop has not passed
+	limit    int64
+	front    head  // of the first segment's next record, or zero
+	refused  int64 // the time of the last failure to add, unless a success has followed
+	buffer   []byte
+}
+
+func (d *disk) open(dir string, log *slog.Logger) error {
+	d.dir, d.log = dir, log
+	entries, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	for _, entry := range entries { // in the order of their positions
+		start, err := strconv.ParseUint(entry.Name(), 16, 62)
+		if err != nil || entry.Name() != fileName(int64(start)) {
+			continue
+		}
+		s := &segment{start: int64(start)}
+		if s.file, err = os.OpenFile(filepath.Join(dir, entry.Name()), os.O_RDWR, 0); err != nil {
+			return err
+		}
+		d.segments = append(d.segments, s)
+		if err := s.load(); err != nil {
+			return fmt.Errorf("%s: %w", s.file.Name(), err)
+		}
+		d.position, d.waiting, d.bytes = s.end, d.waiting+s.waiting, d.bytes+s.end-s.next
+		d.release(s)
+	}
+	d.measure()
+	return nil
+}
+
+func fileName(position int64) string { return fmt.Sprintf("%016x", position) }
+
+func (d *disk) close() (err error) {
+	for _, s := range d.segments {
+		err = errors.Join(err, s.file.Sync(), s.file.Close())
+	}
+	*d = disk{}
+	return err
+}
+
+// measure adapts the limit to the free space, so that entries give way to the journal.
+func (d *disk) measure() {
+	if d.limit = maxDisk; d.dir == "" {
+		return
+	}
+	if free, total, err := files.Space(filepath.Dir(d.dir)); err == nil && total > 0 {
+		d.limit = min(maxDisk, (free+d.bytes)/diskShare)
+	}
+}
+
+// add returns the key of a new record, or false if the entry must be kept elsewhere.
+func (d *disk) add(e Entry, now int64, timeout time.Duration) (key Key, ok bool) {
+	if d.dir == "" || d.refused != 0 && now-d.refused < int64(retryPause) {
+		return key, false
+	}
+	record, secret := appendRecord(d.buffer[:0], e, now)
+	if cap(record) <= 64<<10 {
+		d.buffer = record
+	}
+	var err error
+	if s := d.active; s == nil || s.end-s.start >= min(maxSegment, d.limit/segmentShare) || now-s.first > int64(timeout)/segmentShare {
+		err = d.roll(now)
+	}
+	s, size := d.active, int64(len(record))
+	if err == nil && size > d.limit/2 {
+		err = errors.New("the disk is almost full")
+	} else if err == nil {
+		if _, err = s.file.WriteAt(record, s.end-s.start); err != nil {
+			d.seal() // a shorter record would leave a part of this one
+		}
+	}
+	if err != nil {
+		if d.refused == 0 {
+			d.log.Warn("new predictions wait in memory, and a restart loses them: " + err.Error())
+		}
+		d.refused = now
+		return key, false
+	}
+	key = recordKey(s.end, secret)
+	s.end, s.last, s.waiting = s.end+size, max(s.last, now), s.waiting+1
+	d.position, d.bytes, d.waiting, d.refused = s.end, d.bytes+size, d.waiting+1, 0
+	return key, true
+}
+
+// seal ends the active segment, if there is one.
+func (d *disk) seal() {
+	if s := d.active; s != nil {
+		d.active = nil
+		d.release(s)
+	}
+}
+
+// roll begins a segment.
+func (d *disk) roll(now int64) error {
+	d.seal()
+	d.measure()
+	if err := os.Mkdir(d.dir, 0o700); err != nil && !errors.Is(err, os.ErrExist) {
+		return err
+	}
+	f, err := os.OpenFile(filepath.Join(d.dir, fileName(d.position)), os.O_RDWR|os.O_CREATE|os.O_TRUNC, files.Private)
+	if err != nil {
+		return err
+	}
+	end := d.position + int64(len(magic))
+	d.active = &segment{file: f, start: d.position, next: end, end: end, first: now}
+	d.segments, d.position = append(d.segments, d.active), end
+	if _, err = f.WriteString(magic); err != nil {
+		d.seal()
+	}
+	return err
+}
+
+// release removes a segment that is of no further use.
+func (d *disk) release(s *segment) {
+	if s.waiting == 0 && s != d.active {
+		d.remove(s)
+	}
+}
+
+func (d *disk) remove(s *segment) {
+	if err := errors.Join(s.file.Close(), os.Remove(s.file.Name())); err != nil {
+		d.log.Warn("predictions that no longer wait stay on the disk: " + err.Error())
+	}
+	d.segments = slices.DeleteFunc(d.segments, func(other *segment) bool { return other == s })
+	if d.waiting, d.bytes, d.front = d.waiting-s.waiting, d.bytes-(s.end-s.next), (head{}); s == d.active {
+		d.active = nil
+	}
+}
+
+func (d *disk) clear() {
+	for len(d.segments) > 0 {
+		d.remove(d.segments[0])
+	}
+}
+
+// advance is like Store.advance.
+func (d *disk) advance(key Key, oldest int64, to state) (Entry, bool) {
+	position := int64(binary.BigEndian.Uint64(key[:]))
+	i, _ := slices.BinarySearchFunc(d.segments, position, func(s *segment, p int64) int { return cmp.Compare(s.end-1, p) })
+	if i == len(d.segments) || position < d.segments[i].next {
+		return Entry{}, false
+	}
+	s := d.segments[i]
+	h, ok := s.head(position)
+	if !ok || recordKey(position, h.secret) != key || h.state == taken || h.at <= oldest {
+		return Entry{}, false
+	}
+	e, ok := s.entry(position, h)
+	if !ok || to > h.state && !d.mark(s, position, to) {
+		return Entry{}, false
+	}
+	d.release(s)
+	return e, true
+}
+
+// mark changes the state of a record that is not taken.
+func (d *disk) mark(s *segment, position int64, to state) (ok bool) {
+	if _, err := s.file.WriteAt([]byte{byte(to)}, position-s.start); err != nil {
+		d.log.Warn("a prediction cannot be used, because it could then be used again: " + err.Error())
+		return false
+	}
+	if to == taken {
+		s.waiting, d.waiting = s.waiting-1, d.waiting-1
+	}
+	return true
+}
+
+func (d *disk) full() bool { return d.bytes > d.limit || d.waiting > maxRecords }
+
+// drop removes the segments that are from before a time or beyond the limit.
+func (d *disk) drop(oldest int64, lost *losses) {
+	for len(d.segments) > 0 && (d.segments[0].last <= oldest || d.full()) {
+		lost.add(d.segments[0].waiting, d.segments[0].last <= oldest)
+		d.remove(d.segments[0])
+	}
+}
+
+// pop is like memory.pop.
+func (d *disk) pop(oldest int64) (e Entry, at int64, ok bool) {
+	for len(d.segments) > 0 && (d.front.state == 0 || d.front.at <= oldest || d.full()) {
+		s := d.segments[0]
+		position := s.next
+		h, valid := s.head(position)
+		if !valid { // also at the end
+			d.remove(s)
+			continue
+		}
+		if d.front = h; h.at > oldest && !d.full() {
+			break
+		}
+		s.next, d.bytes, d.front = position+h.size(), d.bytes-h.size(), head{}
+		if h.state != taken {
+			if e, ok = s.entry(position, h); d.mark(s, position, taken) && ok {
+				return e, h.at, true
+			}
+		}
+	}
+	return Entry{}, 0, false
+}
+
+// each passes the entries that wait to a function, the oldest first.
+func (d *disk) each(yield func(Key, Entry)) {
+	for _, s := range d.segments {
+		position := s.next
+		for h, valid := s.head(position); valid; h, valid = s.head(position) {
+			if h.state != taken {
+				if e, intact := s.entry(position, h); intact {
+					yield(recordKey(position, h.secret), e)
+				}
+			}
+			position += h.size()
+		}
+	}
+}

@@ -1,0 +1,127 @@
+package waiting
+
+import (
+	"bufio"
+	"bytes"
+	"crypto/rand"
+	"encoding/binary"
+	"errors"
+	"hash/crc32"
+	"io"
+	"os"
+)
+
+// A segment is a file with magic and then records. docs/internals/formats.md describes them.
+const (
+	magic    = "jubawait\x01"
+	headSize = 29
+)
+
+var (
+	castagnoli = crc32.MakeTable(crc32.Castagnoli)
+	errVersion = errors.New("it was written by a later version")
+)
+
+// head is what precedes the datum and the answer in a record. Only the state changes later.
+type head struct {
+	state        state
+	checksum     uint32 // of all that follows it in the record
+	secret       uint64
+	at           int64
+	data, answer uint32 // their lengths
+}
+
+func (h head) size() int64 { return headSize + int64(h.data) + int64(h.answer) }
+
+// readHead decodes the head of a record that may have some bytes.
+func readHead(b []byte, room int64) (h head, valid bool) {
+	le := binary.LittleEndian
+	h = head{state(b[0]), le.Uint32(b[1:]), le.Uint64(b[5:]), int64(le.Uint64(b[13:])), le.Uint32(b[21:]), le.Uint32(b[25:])}
+	return h, h.state >= fresh && h.state <= taken && h.size() <= room
+}
+
+// appendRecord appends a fresh record with a random secret.
+func appendRecord(b []byte, e Entry, now int64) (record []byte, secret uint64) {
+	le, start := binary.LittleEndian, len(b)
+	b = append(b, byte(fresh), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)
+	rand.Read(b[start+5:]) //nolint:errcheck // it never fails
+	b = le.AppendUint32(le.AppendUint32(le.AppendUint64(b, uint64(now)), uint32(len(e.Data))), uint32(len(e.Answer)))
+	b = append(append(b, e.Data...), e.Answer...)
+	le.PutUint32(b[start+1:], crc32.Checksum(b[start+5:], castagnoli))
+	return b, le.Uint64(b[start+5:])
+}
+
+// recordKey returns the key of a record. It has the position, so entries on disk need no memory.
+func recordKey(position int64, secret uint64) (k Key) {
+	binary.BigEndian.PutUint64(k[:], uint64(position))
+	binary.BigEndian.PutUint64(k[8:], secret)
+	return k
+}
+
+// segment is a part of the log. Positions count the bytes of all segments that there have been.
+type segment struct {
+	file        *os.File
+	start, end  int64 // positions
+	next        int64 // the position of the first record that pop has not passed
+	first, last int64 // the times of its oldest and its newest record
+	waiting     int   // records that are not taken
+}
+
+// load reads the heads of a file, up to the first one that a power loss has damaged.
+func (s *segment) load() error {
+	info, err := s.file.Stat()
+	if err != nil {
+		return err
+	}
+	s.next = s.start + int64(len(magic))
+	s.end = s.next
+	r := bufio.NewReaderSize(s.file, 64<<10)
+	b, err := r.Peek(len(magic))
+	if string(b) != magic {
+		if err == nil && bytes.HasPrefix(b, []byte(magic[:len(magic)-1])) && b[len(b)-1] != 0 {
+			return errVersion
+		}
+		return ignoreEOF(err)
+	}
+	for skip := int64(len(magic)); ; s.end += skip {
+		if _, err = r.Discard(int(skip)); err == nil {
+			b, err = r.Peek(headSize)
+		}
+		if err != nil {
+			return ignoreEOF(err)
+		}
+		h, valid := readHead(b, s.start+info.Size()-s.end)
+		if !valid {
+			return nil
+		}
+		if skip, s.last = h.size(), max(s.last, h.at); h.state != taken {
+			s.waiting++
+		}
+	}
+}
+
+func ignoreEOF(err error) error {
+	if errors.Is(err, io.EOF) {
+		return nil
+	}
+	return err
+}
+
+// head reads the head at a position.
+func (s *segment) head(position int64) (h head, valid bool) {
+	var b [headSize]byte
+	if _, err := s.file.ReadAt(b[:], position-s.start); err != nil {
+		return h, false
+	}
+	return readHead(b[:], s.end-position)
+}
+
+// entry reads the record with a head.
+func (s *segment) entry(position int64, h head) (e Entry, intact bool) {
+	b := make([]byte, h.size())
+	if _, err := s.file.ReadAt(b, position-s.start); err != nil || crc32.Checksum(b[5:], castagnoli) != h.checksum {
+		return Entry{}, false
+	}
+	b = b[headSize:]
+	return Entry{b[:h.data:h.data], b[h.data:], h.state == settled}, true
+}

@@ -1,0 +1,72 @@
+package mix
+
+import (
+	"slices"
+	"sync"
+	"time"
+)
+
+// maxDelay is the time within which a node should share an update.
+const maxDelay = 10 * time.Second
+
+// backlog measures how long a node's updates wait until they are shared.
+type backlog struct {
+	mu     sync.Mutex
+	oldest time.Time // of the updates that are not shared; zero if there is none
+	unsent time.Time // likewise, of those after the last call of send
+
+	waited [3]time.Duration // by the oldest updates of the latest rounds; one stall can delay two rounds
+	ended  time.Time        // the latest of these rounds
+}
+
+// add records an update.
+func (b *backlog) add() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if b.unsent.IsZero() {
+		b.unsent = time.Now()
+	}
+	if b.oldest.IsZero() {
+		b.oldest = b.unsent
+	}
+}
+
+// send records that a round has all updates so far. It may still fail.
+func (b *backlog) send() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.unsent = time.Time{}
+}
+
+// shared records that the updates before the last call of send are shared.
+func (b *backlog) shared() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	if !b.oldest.Equal(b.unsent) {
+		b.ended = time.Now()
+		b.waited = [...]time.Duration{b.ended.Sub(b.oldest), b.waited[0], b.waited[1]}
+		b.oldest = b.unsent
+	}
+}
+
+// clear records that nothing is left to share.
+func (b *backlog) clear() {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.oldest, b.unsent = time.Time{}, time.Time{}
+}
+
+// delays returns the age of the oldest update that is not shared, and the delay that each of the latest
+// rounds has reached. The latter is 0 once the node has had nothing to share for a while.
+func (b *backlog) delays() (age, sustained time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	idle := time.Since(b.ended)
+	if !b.oldest.IsZero() {
+		age, idle = time.Since(b.oldest), b.oldest.Sub(b.ended)
+	}
+	if idle > maxDelay {
+		return age, 0
+	}
+	return age, slices.Min(b.waited[:])
+}

@@ -1,0 +1,139 @@
+package mix
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// versionError is the error for a model from a cluster with another protocol.
+type versionError struct{ got uint64 }
+
+func (e *versionError) Error() string {
+	return fmt.Sprintf("MIX protocol version mismatch detected, going down; expected %d, got %d", protocol, e.got)
+}
+
+// catchUp copies the model of another node, if there is one, and mixes to find
+// out whether that model is the latest. This node is the master.
+func (m *linear) catchUp(ctx context.Context) error {
+	err := m.adopt(ctx)
+	if !errors.Is(err, membership.ErrFloor) {
+		return err
+	}
+	if err := m.server.Floor.Lower(ctx); err != nil {
+		return err
+	}
+	return m.adopt(ctx)
+}
+
+// adopt is catchUp with the present floor.
+func (m *linear) adopt(ctx context.Context) error {
+	if !m.server.Status.State().Stuck {
+		m.Log.Info("start to get model from other server")
+	}
+	list, err := m.master.nodes(ctx)
+	if err != nil {
+		return err
+	}
+	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
+	if err != nil {
+		return err
+	}
+	from := donors(list, actives, m.Self, rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64())))
+	if len(from) == 0 {
+		if err := m.server.Floor.Start(ctx); err != nil {
+			return err
+		}
+		m.Log.Info("no other server available, I become active")
+		m.server.Status.Report(membership.Alone)
+		return m.mix(ctx)
+	}
+	below, failure := 0, errors.New("no server has a model to give")
+	for _, donor := range from {
+		if err := m.master.certain(ctx); err != nil {
+			return err
+		}
+		err := m.transfer(ctx, donor)
+		if err == nil || errors.Is(err, membership.ErrNotNewer) {
+			return m.mix(ctx)
+		}
+		switch version, mismatch := errors.AsType[*versionError](err); {
+		case mismatch:
+			m.Log.Error(version.Error())
+			m.cancel()
+			m.Shutdown()
+			return err
+		case errors.Is(err, membership.ErrFloor):
+			below++
+		case errors.Is(err, membership.ErrEpoch):
+			failure = err
+		default:
+			m.Log.Warn(fmt.Sprintf("get_model failed (%v): %s", err, donor.Addr()))
+		}
+	}
+	if below == len(from) {
+		return membership.ErrFloor
+	}
+	return failure
+}
+
+// transfer replaces this node's model with that of another node.
+func (m *linear) transfer(ctx context.Context, from coord.Identity) (err error) {
+	defer catch(&err)
+	pool := m.newPool()
+	defer pool.Close()
+	model, err := m.transfers.fetch(ctx, pool, from.Addr(), "get_model", nil, parseModel)
+	if err != nil {
+		return err
+	}
+	m.Log.Info(fmt.Sprintf("got model(serialized data) %d from server[%s] ", len(model), from.Addr()))
+	described, model, err := readModel(model)
+	if err != nil {
+		return err
+	}
+	r := mpack.NewReader(model)
+	commit, err := m.Engine.Unpack(&r, engine.FromPeer)
+	if err != nil {
+		return err
+	}
+	return m.participant.take(ctx, described, commit)
+}
+
+// parseModel returns the model in a result of get_model.
+func parseModel(result []byte) ([]byte, error) {
+	r := mpack.NewReader(result)
+	if err := r.Tuple(2); err != nil {
+		return nil, err
+	}
+	version, err := r.Uint64()
+	if err != nil {
+		return nil, err
+	}
+	if version != protocol {
+		return nil, &versionError{version}
+	}
+	return r.Raw()
+}
+
+// donors returns the nodes from which a node can copy a model, in the order in
+// which to try them: first the active ones, which have the latest model, then
+// the others, both in random order.
+func donors(nodes, actives []coord.Identity, self coord.Identity, random *rand.Rand) []coord.Identity {
+	all := others(nodes, self)
+	random.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	rank := func(id coord.Identity) int {
+		if slices.Contains(actives, id) {
+			return 0
+		}
+		return 1
+	}
+	slices.SortStableFunc(all, func(a, b coord.Identity) int { return rank(a) - rank(b) })
+	return all
+}

@@ -1,0 +1,336 @@
+package mix
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/packed"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// participant is a node's side of other masters' rounds and its own: it gives diffs and models, and
+// takes results and models.
+type participant struct {
+	*mixer
+	mixables []engine.Mixable
+	journal  replica.Journal
+	encoder  encoder
+	copies   packed.Copies // for other nodes
+
+	// What was sent since the last result; guarded by exchange.
+	sent    []uint64    // the ids of the diffs
+	sentOwn changes.Set // this node's changes that the model has together with the last one
+}
+
+var errConfigNotSet = errors.New("config_not_set")
+
+func newParticipant(m *mixer) *participant {
+	p := &participant{mixer: m, mixables: m.Engine.Mixables(), journal: replica.Memory(m.replica), encoder: newEncoder(m.Engine.Mixables())}
+	if m.State != nil {
+		p.journal = m.State
+	}
+	// A copy without what this node has learned since the last MIX is good enough, because
+	// this node will share that.
+	p.copies = packed.Copies{
+		Model: m.Model, Pack: func(b []byte) []byte { return m.Engine.Pack(m.replica.Version().Append(mpack.AppendNil(b))) },
+		Max: 2, Stamp: m.versions.Load,
+	}
+	return p
+}
+
+// serve registers the methods for other nodes. A node that waits for others must still answer them, so
+// these do not wait for a thread.
+func (p *participant) serve() {
+	services := map[string]*service{
+		"get_diff": {do: func(format []byte, working func()) (payload, error) {
+			compact := bytes.Equal(format, compactDiff)
+			b, err := p.diff(compact, working)
+			if compact && err == nil {
+				b = p.encoder.compress(b)
+			}
+			return payload{bytes: b}, err
+		}},
+		"put_diff": {do: func(result []byte, working func()) (payload, error) {
+			b, err := expand(result)
+			if err != nil {
+				return payload{}, err
+			}
+			r := mpack.NewReader(b)
+			diff, err := r.Object()
+			if err != nil {
+				return payload{}, err
+			}
+			return payload{}, p.receive(diff, result, readOrigin(&r, p.Self), working)
+		}},
+		"get_model": {do: func(format []byte, working func()) (payload, error) {
+			return p.model(p.ctx, bytes.Equal(format, compactDiff), working)
+		}},
+		"load_model": {do: p.loadModel},
+	}
+	for name, handle := range p.server.Protocol.Methods() {
+		services[name] = &service{do: func(argument []byte, working func()) (payload, error) {
+			b, err := handle(argument, working)
+			return payload{bytes: b}, err
+		}}
+	}
+	if p.server.Member.Epochs {
+		services["sync_model"] = &service{do: p.syncModel}
+		services["stage_model"].long.Store(true)
+		services["sync_model"].long.Store(true)
+	}
+	services["get_model"].long.Store(true)
+	p.transfers.serve(p.Server, services) // first; see transfers.fetch
+	p.Server.HandleUnbounded("get_diff", p.getDiff)
+	p.Server.HandleUnbounded("put_diff", p.putDiff)
+	p.Server.HandleUnbounded("get_model", p.getModel)
+}
+
+// ready returns an error while this node must not take part in a MIX.
+func (p *participant) ready() error {
+	if err := p.server.Status.State().Barred; err != nil || p.Ready == nil {
+		return err
+	}
+	return p.Ready()
+}
+
+// getDiff handles the method get_diff, which ignores its argument and returns the diff in a raw.
+func (p *participant) getDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	if err := integer(req); err != nil {
+		return nil, err
+	}
+	diff, err := p.diff(false, func() {})
+	if err != nil {
+		return nil, err
+	}
+	return appendRaw(out, diff)
+}
+
+// maxSent limits the number of ids in participant.sent: a client can call get_diff without a MIX.
+const maxSent = 64
+
+// diff returns what this node has learned since the last MIX.
+func (p *participant) diff(compact bool, working func()) (b []byte, err error) {
+	if len(p.mixables) == 0 {
+		return nil, errConfigNotSet
+	}
+	began := time.Now()
+	p.exchange.Lock()
+	defer p.exchange.Unlock()
+	if err := p.ready(); err != nil {
+		return nil, err
+	}
+	defer p.journal.Pause(p.ctx)()
+	p.read(func() {
+		working()
+		p.counter.send(began)
+		p.backlog.send()
+		p.journal.Sent()
+		d := changes.Diff{ID: rand.Uint64(), Of: p.replica.Version(), Own: p.journal.Own(), Kept: p.journal.Kept()}
+		p.sent, p.sentOwn = append(p.sent[max(0, len(p.sent)-maxSent):], d.ID), d.Own
+		if compact {
+			b = d.Append(mpack.AppendNil(nil))
+		}
+		b = diff(p.mixables, b, compact)
+	})
+	return b, nil
+}
+
+// putDiff handles the method put_diff. Nodes of this implementation send two more
+// arguments, which the original ignores; see origin.
+func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	args, _, err := arguments(req, 1)
+	if err != nil {
+		return nil, err
+	}
+	diff, err := args.Raw()
+	if err != nil {
+		return nil, err
+	}
+	if err := p.receive(diff, diff, readOrigin(&args, p.Self), func() {}); err != nil {
+		return nil, err
+	}
+	return mpack.AppendUint(out, 0), nil
+}
+
+// receive adds a mixed diff to the model. message is what expand has returned it from, or the same.
+func (p *participant) receive(diff, message []byte, from origin, working func()) error {
+	if len(p.mixables) == 0 {
+		return errConfigNotSet
+	}
+	if err := p.ready(); err != nil {
+		return err
+	}
+	parts, err := split(diff, len(p.mixables), errShape)
+	if err != nil {
+		return err
+	}
+	t, vs, err := p.put(diff, message, parts, from, working)
+	if errors.Is(err, errRepeated) {
+		return nil
+	}
+	if err != nil {
+		p.Log.Warn(fmt.Sprintf("put_diff with %d bytes failed: %v", len(message), err))
+		return err
+	}
+	p.routine(fmt.Sprintf("put_diff with %d bytes finished %s versions %s", len(message), verdict(t), versions(vs)))
+	p.journal.Commit() //nolint:errcheck // the state reports it, and others have the result, too
+	// The caller expects the list of active nodes to be up to date, but must
+	// not wait for an unresponsive service.
+	select {
+	case <-t.Listed:
+	case <-p.ctx.Done():
+	case <-time.After(time.Second):
+	}
+	return nil
+}
+
+// errRepeated is the error for a mixed diff that the model has already, or that is older than
+// the last time when the model was cleared.
+var errRepeated = errors.New("the model has this diff already")
+
+// put applies a mixed diff, unless it does not fit the model.
+func (p *participant) put(diff, message []byte, parts [][]byte, from origin, working func()) (t member.Transition, vs []uint64, err error) {
+	p.exchange.Lock()
+	defer p.exchange.Unlock()
+	var accepted, touched, again bool
+	var verdict changes.Verdict
+	p.change(func() {
+		working()
+		switch verdict = p.judge(from); verdict {
+		case changes.Ignore:
+			err = errRepeated
+		case changes.Add:
+			requeue(p.mixables)
+			fallthrough
+		case changes.AddOwn:
+			was := p.replica.Version()
+			p.replica.Mix(p.after(from, verdict), func() bool {
+				accepted, touched, err = put(p.mixables, parts)
+				return touched
+			})
+			if accepted {
+				outcomes, made := p.replica.Execute(from.calls)
+				p.journal.Committed(message, verdict == changes.AddOwn, was, made)
+				p.server.Protocol.Executed(p.replica.Version().Name, outcomes)
+			}
+		}
+		vs, again = modelVersions(p.mixables), accepted && slices.ContainsFunc(p.mixables, unsettled)
+	})
+	if err != nil && !touched {
+		return t, nil, err
+	}
+	p.sent = nil
+	examples, took := p.counter.mixed(verdict == changes.AddOwn)
+	if verdict == changes.AddOwn {
+		p.backlog.shared()
+	}
+	p.history.took(Round{
+		ID: crc32.Checksum(diff, castagnoli), At: time.Now(), Took: took,
+		Bytes: len(message), Version: slices.Max(vs), Examples: examples,
+	})
+	event := membership.Rejected
+	if accepted && err == nil {
+		event = membership.Accepted
+	}
+	if t = p.server.Status.Report(event); err != nil || touched && !accepted { // a part is missing
+		t.Listed = p.server.Status.Report(membership.Damaged).Listed
+	}
+	if again && !t.After.Draining {
+		p.counter.updated(0)
+	}
+	return t, vs, err
+}
+
+// unsettled reports whether a mixable would gain from another MIX without further updates.
+func unsettled(m engine.Mixable) bool {
+	s, ok := m.(interface{ Unsettled() bool })
+	return ok && s.Unsettled()
+}
+
+// judge decides what to do with a mixed diff. The model is locked.
+func (p *participant) judge(from origin) changes.Verdict {
+	verdict := changes.Add
+	if from.result != nil {
+		verdict = p.replica.Version().Judge(*from.result, p.sent)
+	}
+	if verdict == changes.Add && from.with { // the diff was sent without a description
+		verdict = changes.AddOwn
+	}
+	return verdict
+}
+
+// after returns the description of the model after a mixed diff was added. The model is locked.
+func (p *participant) after(from origin, verdict changes.Verdict) changes.Model {
+	if from.result != nil {
+		return from.result.Model
+	}
+	next := p.replica.Version()
+	next.Foreign = true
+	if verdict == changes.AddOwn {
+		next.Changes = next.Changes.Union(p.sentOwn)
+	}
+	return next
+}
+
+// syncModel handles the method sync_model, which is the receipt for a commit. put_diff also
+// succeeds if it has refused a result.
+func (p *participant) syncModel(argument []byte, working func()) (payload, error) {
+	var want changes.Model
+	r := mpack.NewReader(argument)
+	d := mpack.Decode(&r)
+	if want.Read(d); d.Err() != nil {
+		return payload{}, d.Err()
+	}
+	if err := p.ready(); err != nil {
+		return payload{}, err
+	}
+	p.exchange.Lock()
+	defer p.exchange.Unlock()
+	if own := p.replica.Current(); !p.server.Status.State().Current || own.Name != want.Name || own.Clears != want.Clears {
+		return payload{}, errors.New("it has another model")
+	}
+	working()
+	return payload{}, p.journal.Flush(p.ctx)
+}
+
+// verdict returns the log line for the effect of a diff.
+func verdict(t member.Transition) string {
+	switch {
+	case !t.Before.Current && t.After.Current:
+		return "I got latest model. So I become active."
+	case t.Before.Current && t.After.Current:
+		return "my model is still up to date."
+	case t.Before.Current:
+		return "I'm obsolete. I become inactive."
+	default:
+		return "my model is still obsolete."
+	}
+}
+
+// change calls f with the model locked for writing. If f panics, the model may
+// be inconsistent and must be copied from another node.
+func (p *participant) change(f func()) {
+	complete := false
+	defer func() {
+		if !complete {
+			p.Log.Error("the model may have changed only in part: " + verdict(p.server.Status.Report(membership.Damaged)))
+		}
+	}()
+	p.Model.Lock()
+	defer p.Model.Unlock()
+	f()
+	p.versions.Add(1)
+	complete = true
+}

@@ -1,0 +1,163 @@
+package mix
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file has the methods by which a participant gives and takes whole models.
+
+// getModel handles the method get_model, which ignores its argument and returns [1, model in a raw].
+// 1 is the version of the protocol.
+func (p *participant) getModel(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	if err := integer(req); err != nil {
+		return nil, err
+	}
+	model, err := p.model(ctx, false, func() {})
+	if err != nil {
+		return nil, err
+	}
+	req.Attach(model.bytes, model.release)
+	if len(model.bytes) > math.MaxUint32 {
+		return nil, tooLarge(len(model.bytes))
+	}
+	out = mpack.AppendArrayHeader(out, 2)
+	out = mpack.AppendUint(out, protocol)
+	return mpack.AppendRawHeader(out, len(model.bytes)), nil
+}
+
+// copyTimeout is how long a node waits for a copy of the model that other nodes hold or that
+// is being made for them.
+const copyTimeout = time.Minute
+
+// model returns a packed copy of the model, with or without its description. Several nodes can
+// receive the same one.
+func (p *participant) model(ctx context.Context, described bool, working func()) (payload, error) {
+	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
+		return payload{}, err
+	}
+	p.read(working)
+	ctx, cancel := context.WithTimeout(ctx, copyTimeout)
+	defer cancel()
+	model, err := p.copies.Get(ctx)
+	if err != nil {
+		return payload{}, fmt.Errorf("waiting for a copy of the model: %w", err)
+	}
+	b := model.Bytes
+	if !described {
+		if _, b, err = readModel(b); err != nil {
+			model.Release()
+			return payload{}, err
+		}
+	}
+	p.Log.Info(fmt.Sprintf("sending learning-model. size = %d", len(b)))
+	return payload{b, model.Release}, nil
+}
+
+// take replaces the model by calling commit, if the floor allows that. If the new one has a description,
+// this node's changes that it lacks are made again, as far as the node keeps them.
+func (p *participant) take(ctx context.Context, described *changes.Model, commit func()) error {
+	p.exchange.Lock()
+	defer p.exchange.Unlock()
+	if err := p.server.Floor.Adopt(ctx, described); err != nil {
+		return err
+	}
+	replaced := false
+	replace := func() {
+		p.change(func() {
+			if replaced = true; described == nil {
+				described = &changes.Model{Changes: p.journal.Own(), Foreign: true}
+			}
+			p.replica.Replace(commit, *described)
+		})
+	}
+	p.sent = nil
+	p.counter.reset()
+	// Until all is replayed, the model is none of the cluster's.
+	p.server.Status.Report(membership.Copying)
+	replayed, err := p.journal.Take(ctx, replace)
+	if replayed > 0 {
+		p.Log.Info(fmt.Sprintf("replayed %d changes that the model of the other server lacks", replayed))
+		p.Updated(replayed)
+	} else if replaced && err == nil {
+		p.backlog.clear()
+	}
+	if err != nil && replaced { // the model lacks changes, so it must not take part in a MIX
+		p.change(func() { p.replica.Invalidate(member.NewName()) })
+	}
+	if err != nil {
+		return err
+	}
+	p.server.Status.Report(membership.Copied)
+	return nil
+}
+
+// reset forgets what a replaced model had not shared. The caller holds exchange.
+func (p *participant) reset() {
+	p.sent = nil
+	p.counter.reset()
+	p.backlog.clear()
+	p.versions.Add(1)
+}
+
+// loadModel handles the method load_model.
+func (p *participant) loadModel(argument []byte, working func()) (payload, error) {
+	r := mpack.NewReader(argument)
+	d := mpack.Decode(&r)
+	var as changes.Model
+	if as.Read(d); d.Err() != nil {
+		return payload{}, d.Err()
+	}
+	working()
+	alone := false
+	err := p.server.Protocol.LoadBackup(cmp.Or(as.Name, member.NewName()), r.Rest(), func() (err error) {
+		alone = true
+		as, err = p.loadGeneration(as, r.Rest())
+		return err
+	})
+	if !alone {
+		as = p.replica.Current()
+	}
+	return payload{bytes: as.Append(nil)}, err
+}
+
+// loadGeneration is the method load_model without a manifest. It returns the model's version.
+func (p *participant) loadGeneration(as changes.Model, file []byte) (changes.Model, error) {
+	p.exchange.Lock()
+	defer p.exchange.Unlock()
+	var failed error
+	err := p.Load(file, func(before changes.Model) changes.Model {
+		failed = settle(p.mixables)
+		as.Clears, as.Changes = max(as.Clears, before.Clears+1), before.Changes
+		return as
+	})
+	if err = cmp.Or(err, failed); err == nil && p.State != nil {
+		err = p.server.Floor.Exclude(p.ctx, as.Clears)
+	}
+	return as, err
+}
+
+// settle makes everything that a model contains common to all nodes, which load the same: they would
+// share it several times otherwise. The model is locked for writing.
+func settle(mixables []engine.Mixable) error {
+	all := newAccumulator(mixables)
+	if _, err := all.add(diff(mixables, nil, false)); err != nil {
+		return err
+	}
+	parts, err := split(all.append(nil, false), len(mixables), errShape)
+	if err == nil {
+		_, _, err = put(mixables, parts)
+	}
+	return err
+}

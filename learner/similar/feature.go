@@ -1,0 +1,68 @@
+package similar
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/storage/signature"
+	"github.com/jubatus/jubatus-go/learner/storage/sparse"
+)
+
+// RemoveFeature removes a plain feature from all rows, which column has, and reports whether any had
+// it. All nodes call it, after Index.Begin. An unlearner does not notice it.
+//
+// In a cluster, the original value becomes 0, which overrides the copy of a node that is away.
+func (p originalsPart) RemoveFeature(column *points.Column, name string) (found bool, err error) {
+	var v fv.Vector
+	changed := map[string]bool{}
+	for _, key := range slices.Collect(p.IDs) {
+		id := []byte(key)
+		row, _ := p.Row(id)
+		at := slices.IndexFunc(row, func(e sparse.Entry) bool { return p.Name(e.Feature) == name })
+		if v.Reset(); at < 0 || p.env.Peers != nil && row[at].Value == 0 {
+			continue
+		}
+		if p.env.Peers != nil {
+			v.AppendString(name, 0)
+		} else {
+			for _, e := range slices.Concat(row[:at], row[at+1:]) {
+				v.AppendString(p.Name(e.Feature), e.Value)
+			}
+			p.Remove(id)
+		}
+		p.Merge(id, &v)
+		changed[key] = true
+	}
+	// Without a recorded ring, the call is not part of a MIX, and one that is under way can bring the
+	// feature back. So the nodes with the original data share these rows again.
+	shares := p.env.Peers != nil && owning.Recorded(p.env.Peers) == nil
+	for row := 0; row < column.Len() && err == nil; row++ {
+		if !without(&v, column, row, name) {
+			continue
+		}
+		if id := p.rows.ID(row); shares && changed[string(id)] {
+			err = p.rows.Set(id, &signature.Query{Vector: &v})
+		} else {
+			column.Set(row, &v)
+		}
+		found = true
+	}
+	return found, err
+}
+
+// without reports whether a row has a feature, and if so, sets v to its other features.
+func without(v *fv.Vector, column *points.Column, row int, name string) (has bool) {
+	for f := range column.Values(row) {
+		has = has || column.Name(f) == name
+	}
+	if v.Reset(); has {
+		for f, x := range column.Values(row) {
+			if column.Name(f) != name {
+				v.AppendString(column.Name(f), x)
+			}
+		}
+	}
+	return has
+}
