@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/jubactl"
 	"github.com/jubatus/jubatus-go/cmd/internal/learn"
 	"github.com/jubatus/jubatus-go/cmd/internal/model"
+	"github.com/jubatus/jubatus-go/cmd/internal/predict"
 	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/cmd/internal/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
@@ -45,7 +46,7 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	r := &registry{called: called, stdout: stdout, stderr: stderr, mains: make(map[string]program)}
 	r.add(first, demo.Command())
 	r.add(first, learn.Command(called))
-	r.add(first, learn.PredictCommand())
+	r.add(first, predict.Command())
 	r.add(first, serve.Command())
 	r.add(first, running.StatusCommand())
 	r.add(first, running.StopCommand())

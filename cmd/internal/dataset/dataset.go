@@ -59,6 +59,12 @@ type Options struct {
 	Names   []string // that some of its columns probably have
 	Missing []string // the marks for missing values; nil for the usual ones
 
+	// For Vowpal Wabbit text, in which a is a:1. Learned has the columns of a model, with true for numbers and
+	// false for texts; they decide whether a feature is a number or a word. Unless the model is to learn
+	// the rows, which Learns says, the rows have no influence on that.
+	Learned map[string]bool
+	Learns  bool
+
 	// For tables.
 	Header       string // "yes" or "no" says whether the first line has the names of the columns
 	Sheet        string // of a workbook
@@ -115,6 +121,8 @@ type Reader struct {
 	general     []string // notes that are not about a line
 	next        func() (Row, error)
 	categorical map[int32]bool
+	sparse      *sparseRow  // nil for other formats
+	chain       *chain      // nil for a single file
 	buffered    func() bool // whether next has a row without reading; may be nil
 }
 
@@ -196,10 +204,20 @@ func (d *Reader) Categorical(column int) bool { return d.categorical[int32(colum
 func (d *Reader) Separator() byte { return d.separatedBy }
 
 // Offset returns how much of the file has been read, in bytes.
-func (d *Reader) Offset() int64 { return d.lines.input.offset }
+func (d *Reader) Offset() int64 {
+	if d.chain != nil {
+		return d.chain.read + d.lines.input.offset
+	}
+	return d.lines.input.offset
+}
 
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
-func (d *Reader) Notes() []string { return slices.Concat(d.general, d.notes.texts()) }
+func (d *Reader) Notes() []string {
+	if d.chain != nil {
+		return d.chain.notesSoFar()
+	}
+	return slices.Concat(d.general, d.notes.texts())
+}
 
 var errEmpty = errors.New("the file is empty")
 

@@ -14,6 +14,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/google/go-cmp/cmp"
+
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 

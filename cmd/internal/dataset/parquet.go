@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
+	"github.com/parquet-go/parquet-go/format"
 )
 
 // columnar reads the rows of a Parquet file. Nested values have the names that they have in a datum.
@@ -50,7 +52,7 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("read: %w", err)
 	}
-	file, err := parquet.OpenFile(source, size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true))
+	file, err := parquet.OpenFile(source, size, parquet.SkipPageIndex(true), parquet.SkipBloomFilters(true), tolerantCodecs())
 	if err != nil {
 		return fmt.Errorf("not a Parquet file: %w", err)
 	}
@@ -60,6 +62,24 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 		c.fields = len(d.names)
 	}
 	return err
+}
+
+// tolerantCodec also decodes no bytes at all, which a page of version 2 may have if all its values are null.
+type tolerantCodec struct{ compress.Codec }
+
+func (c tolerantCodec) Decode(dst, src []byte) ([]byte, error) {
+	if len(src) == 0 {
+		return dst[:0], nil
+	}
+	return c.Codec.Decode(dst, src)
+}
+
+func tolerantCodecs() parquet.FileOption {
+	var all []compress.Codec
+	for _, code := range []format.CompressionCodec{format.Snappy, format.Gzip, format.Brotli, format.Lz4, format.Zstd, format.Lz4Raw} {
+		all = append(all, tolerantCodec{parquet.LookupCompressionCodec(code)})
+	}
+	return parquet.FileCompressionCodecs(all...)
 }
 
 // addLeaves prepares to read the columns of a file, and names those that have one value in a row.

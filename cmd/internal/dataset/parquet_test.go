@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
 )
 
@@ -155,5 +156,29 @@ func TestParquetStatesTypes(t *testing.T) {
 	}
 	if !r.Categorical(0) || r.Categorical(1) {
 		t.Errorf("categorical: %t and %t", r.Categorical(0), r.Categorical(1))
+	}
+}
+
+// omittingCodec compresses no values to no bytes, as Spark does.
+type omittingCodec struct{ compress.Codec }
+
+func (c omittingCodec) Encode(dst, src []byte) ([]byte, error) {
+	if len(src) == 0 {
+		return dst[:0], nil
+	}
+	return c.Codec.Encode(dst, src)
+}
+
+func TestPageWithoutBytes(t *testing.T) {
+	type row struct {
+		A int32    `parquet:"a"`
+		B *float64 `parquet:"b"`
+	}
+	for _, codec := range []compress.Codec{&parquet.Snappy, &parquet.Gzip, &parquet.Brotli, &parquet.Zstd, &parquet.Lz4Raw} {
+		var b bytes.Buffer
+		if err := parquet.Write(&b, []row{{A: 1}, {A: 2}}, parquet.Compression(omittingCodec{codec}), parquet.DataPageVersion(2)); err != nil {
+			t.Fatal(err)
+		}
+		expect(t, bytes.NewReader(b.Bytes()), Options{}, "a=1\na=2\n")
 	}
 }

@@ -5,9 +5,8 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"strconv"
 	"strings"
-
-	"github.com/xuri/excelize/v2"
 )
 
 // sheet is the cells of a sheet, up to the last row that has any.
@@ -15,6 +14,8 @@ type sheet struct {
 	rows  [][]sheetCell
 	width int          // of the longest row
 	omit  map[int]bool // the numbers of the rows with totals
+
+	cells, bytes int // in rows
 }
 
 // maxCells limits the cells that a sheet holds in memory, including empty ones before others.
@@ -31,11 +32,8 @@ func (b book) sheet(index int, n *notes) (*sheet, error) {
 	if part == "" {
 		return s, nil
 	}
-	if err := s.load(b, b.GetSheetName(index)); err != nil {
+	if err := s.load(b, part, n); err != nil {
 		return nil, err
-	}
-	if err := s.interpret(b, part, n); err != nil {
-		return nil, fmt.Errorf("the file is damaged: %w", err)
 	}
 	for _, line := range b.totalRows(part) {
 		s.omit[line] = true
@@ -47,45 +45,43 @@ func (b book) sheet(index int, n *notes) (*sheet, error) {
 	return s, nil
 }
 
-// load reads the stored values.
-func (s *sheet) load(b book, name string) error {
-	rows, err := b.Rows(name)
-	if err != nil {
-		return err
+// put stores the text of a cell, and returns the cell.
+func (s *sheet) put(tag cellTag) (*sheetCell, error) {
+	s.rows = append(s.rows, make([][]sheetCell, max(tag.row-len(s.rows), 0))...)
+	row := &s.rows[tag.row-1]
+	more := max(tag.column-len(*row), 0)
+	s.cells, s.bytes, s.width = s.cells+more, s.bytes+len(tag.text), max(s.width, tag.column)
+	if s.cells > maxCells || s.bytes+len(s.rows)*s.width > maxWorkbook/4 {
+		return nil, errWorkbook
 	}
-	defer rows.Close()
-	for size, cells := 0, 0; rows.Next(); {
-		values, err := rows.Columns(excelize.Options{RawCellValue: true})
-		if err != nil {
-			return atLine(len(s.rows)+1, err)
-		}
-		if cells += len(values); cells > maxCells {
-			return errWorkbook
-		}
-		row := make([]sheetCell, len(values))
-		for i, value := range values {
-			row[i].text, size = value, size+len(value)
-		}
-		if s.rows, s.width = append(s.rows, row), max(s.width, len(row)); size+len(s.rows)*s.width > maxWorkbook/4 {
-			return errWorkbook
-		}
-	}
-	return rows.Error()
+	*row = append(*row, make([]sheetCell, more)...)
+	(*row)[tag.column-1] = sheetCell{text: tag.text}
+	return &(*row)[tag.column-1], nil
 }
 
-// interpret converts the stored values by the types and the formats of their cells, and adds notes
+// load reads the stored values, converts them by the types and the formats of their cells, and adds notes
 // about formulas that were never calculated.
-func (s *sheet) interpret(b book, part string, n *notes) error {
+func (s *sheet) load(b book, part string, n *notes) error {
 	formats, from1904 := b.formats(), b.WorkBook.WorkbookPr != nil && b.WorkBook.WorkbookPr.Date1904
 	calculation, _ := b.GetCalcProps()
 	// XlsxWriter stores 0 for every formula, and asks for a calculation when the workbook is opened.
 	placeholders := calculation.FullCalcOnLoad != nil && *calculation.FullCalcOnLoad
 	var zeros notes
-	err := scanCells(b.decoder(part), func(tag cellTag) {
-		if tag.row < 1 || tag.row > len(s.rows) || tag.column > len(s.rows[tag.row-1]) {
-			return
+	err := scanCells(b.decoder(part), func(tag cellTag) error {
+		if tag.typ == "s" && tag.text != "" {
+			i, err := strconv.Atoi(strings.TrimSpace(tag.text))
+			if err != nil || i < 0 || i >= len(b.strings) {
+				return fmt.Errorf("the file is damaged: a cell refers to the string %q, which it lacks", short(tag.text))
+			}
+			tag.text = b.strings[i]
 		}
-		c := &s.rows[tag.row-1][tag.column-1]
+		if tag.text == "" && !tag.formula {
+			return nil
+		}
+		c, err := s.put(tag)
+		if err != nil {
+			return err
+		}
 		switch {
 		case !tag.formula:
 		case c.text == "" && !(tag.typ == "str" && tag.value):
@@ -110,6 +106,7 @@ func (s *sheet) interpret(b book, part string, n *notes) error {
 		case "s", "str", "inlineStr":
 			c.kind = String
 		}
+		return nil
 	})
 	if placeholders {
 		*n = append(*n, zeros...)

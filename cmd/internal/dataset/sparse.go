@@ -1,7 +1,9 @@
 package dataset
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"strconv"
 	"strings"
 
@@ -11,7 +13,8 @@ import (
 // openSparse reads formats with a row in each line.
 func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Options) {
 	d.named, d.names = true, []string{"label"}
-	row := sparseRow{Reader: d}
+	row := newSparseRow(d, o)
+	d.sparse = row
 	d.next = func() (Row, error) {
 		for {
 			line, err := d.lines.read()
@@ -22,7 +25,7 @@ func (d *Reader) openSparse(parse func(line string, row *sparseRow) error, o Opt
 				continue
 			}
 			row.values, row.tag = row.values[:0], ""
-			switch err := parse(line, &row); {
+			switch err := parse(line, row); {
 			case err == nil && row.tag != "" && !o.NoFields:
 				return Row{Line: d.lines.number, Values: row.finish(), Fields: []string{row.tag}}, nil
 			case err == nil:
@@ -44,6 +47,15 @@ type sparseRow struct {
 	values []Value
 	places []int32    // by column: 1 + the index of its value, or 0
 	words  [][]string // by index of a value; empty for a number
+
+	learned  map[string]bool   // as in Options
+	learns   bool              // whether a feature that has had a value is a number from then on
+	valued   map[string]bool   // these features
+	prefixes map[string]string // of the features of each namespace with words, by its column
+}
+
+func newSparseRow(d *Reader, o Options) *sparseRow {
+	return &sparseRow{Reader: d, learned: o.Learned, learns: o.Learns || o.Learned == nil, valued: map[string]bool{}, prefixes: map[string]string{}}
 }
 
 // place returns the index of the value of a column, which it adds if the row has none.
@@ -165,8 +177,7 @@ func (d *Reader) vw(line string, row *sparseRow) error {
 	return nil
 }
 
-// namespace adds the features of a namespace. Those without a value become the words of a text,
-// unless they are scaled.
+// namespace adds the features of a namespace.
 func (r *sparseRow) namespace(part string) (err error) {
 	features := strings.Fields(part)
 	name, prefix, scale := "text", "", 1.0
@@ -185,14 +196,75 @@ func (r *sparseRow) namespace(part string) (err error) {
 		feature, value, pair := strings.Cut(features[i], ":")
 		switch x, ok := float(value); {
 		case ok:
-			err = r.add(prefix+feature, x*scale)
+			err = r.addValued(name, prefix, feature, x*scale)
 		case scale != 1:
-			err = r.add(prefix+features[i], scale)
+			err = r.addValued(name, prefix, features[i], scale)
 		case pair:
 			err = r.addWord(prefix+feature, value)
 		default:
-			err = r.addWord(name, feature)
+			err = r.addBare(name, prefix, feature)
 		}
 	}
 	return err
+}
+
+// addBare adds a feature without a value: as a word of its namespace's text, or as 1 if it is a number elsewhere.
+func (r *sparseRow) addBare(text, prefix, feature string) error {
+	if r.valued[prefix+feature] || r.learned[prefix+feature] {
+		return r.add(prefix+feature, 1)
+	}
+	if _, ok := r.prefixes[text]; !ok {
+		r.prefixes[strings.Clone(text)] = prefix
+	}
+	return r.addWord(text, feature)
+}
+
+// maxRepeats is the largest value of a feature that stands for a repeated word.
+const maxRepeats = 100
+
+// addValued adds a feature with a value. For a model that has learned words instead, that is how often the word occurs.
+func (r *sparseRow) addValued(text, prefix, feature string, x float64) (err error) {
+	name := prefix + feature
+	number, known := r.learned[text]
+	count := x == 1 || !r.learns && x >= 0 && x <= maxRepeats && x == math.Trunc(x)
+	if known && !number && count && !r.learned[name] && !r.valued[name] {
+		for ; x > 0 && err == nil; x-- {
+			err = r.addBare(text, prefix, feature)
+		}
+		return err
+	}
+	if r.learns && !r.valued[name] {
+		r.valued[strings.Clone(name)] = true
+	}
+	return r.add(name, x)
+}
+
+// Revisable reports whether Revise may change a row.
+func (d *Reader) Revisable() bool {
+	return d.sparse != nil && len(d.sparse.valued) > 0 && len(d.sparse.prefixes) > 0
+}
+
+// Revise returns the values of an earlier row of Vowpal Wabbit text, in which the words that later rows have given
+// a value are numbers. They are valid until the next call of Revise or Read.
+func (d *Reader) Revise(values []Value) (_ []Value, err error) {
+	r := d.sparse
+	r.values = r.values[:0]
+	for _, v := range values {
+		switch name := d.names[v.Column]; {
+		case v.Column == 0:
+			r.values = append(r.values, v)
+		case v.Kind == Number:
+			err = cmp.Or(err, r.add(name, v.Number))
+		default:
+			prefix, namespace := r.prefixes[name]
+			for word := range strings.FieldsSeq(v.Text) {
+				if namespace {
+					err = cmp.Or(err, r.addBare(name, prefix, word))
+				} else {
+					err = cmp.Or(err, r.addWord(name, word))
+				}
+			}
+		}
+	}
+	return r.finish(), err
 }

@@ -41,11 +41,15 @@ func (d *Reader) openWorkbook(o Options) (err error) {
 	if o.Sheet != "" && !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, o.Sheet) }) {
 		return fmt.Errorf("there is no sheet %q; the sheets are %q", o.Sheet, names)
 	}
+	b := book{File: file}
+	if b.strings, err = readStrings(b.decoder(b.stringsPart())); err != nil {
+		return err
+	}
 	for i, name := range names {
 		if visible, _ := file.GetSheetVisible(name); !strings.EqualFold(name, o.Sheet) && (o.Sheet != "" || !visible) {
 			continue
 		}
-		s, err := book{file}.sheet(i, &d.notes)
+		s, err := b.sheet(i, &d.notes)
 		if err != nil {
 			return err
 		}
@@ -61,7 +65,10 @@ func (d *Reader) openWorkbook(o Options) (err error) {
 }
 
 // book reads the parts of a workbook that excelize does not offer without loading all cells of a sheet.
-type book struct{ *excelize.File }
+type book struct {
+	*excelize.File
+	strings []string // that cells share
+}
 
 // part returns the content of a file in the archive, or nil.
 func (b book) part(name string) []byte {
@@ -108,6 +115,18 @@ func (b book) sheetPart(index int) string {
 		return b.related(workbook, "worksheet")[b.WorkBook.Sheets.Sheet[index].ID]
 	}
 	return ""
+}
+
+// stringsPart returns the name of the part with the shared strings.
+func (b book) stringsPart() string {
+	for _, workbook := range b.related("", "officeDocument") {
+		for _, name := range b.related(workbook, "sharedStrings") {
+			if b.part(name) != nil {
+				return name
+			}
+		}
+	}
+	return "xl/sharedStrings.xml" // excelize corrects the case of this name
 }
 
 // totalRows returns the numbers of the rows in which the tables of a sheet have their totals.

@@ -154,3 +154,25 @@ func TestLinesOfSheetsAreRows(t *testing.T) {
 	book := sheetOf(t, []any{"two\nlines"}, []any{"a", "b"}, []any{"x\ny", 1}, []any{"a", "b"}, []any{"z", 2})
 	expect(t, saved(t, book), Options{Skip: 1}, "a=x\ny b=1\na=z b=2\n! line 4: "+string(headerAgain)+"\n")
 }
+
+// A cell is read whatever its spelling, or is an error with its line.
+func TestSpellingsOfCells(t *testing.T) {
+	const usual = `<c r="A3"><v>7</v></c>`
+	file := func(cell string) io.Reader {
+		return saved(t, sheetOf(t, []any{"n", "w"}, []any{5, "x"}, []any{7}), usual, cell, "<t>x</t>", "<r><t>a_x0009_</t></r><r><t>b</t></r><rPh><t>c</t></rPh>")
+	}
+	for cell, want := range map[string]string{
+		`<c r="A3" s=""><v>8</v></c>`:                                        "n=8",
+		`<c r="" s=" 0 " t=""><v> 8 </v></c>`:                                "n=8",
+		`<c r="A3" s="99"><v>8</v></c>`:                                      "n=8",
+		`<c r="B3" s="" t="s"><v>0</v></c><c r="A3"><v>8</v></c>`:            "n=8 w=n",
+		`<c s=""/><c t="inlineStr"><is><t>y</t><rPh><t>z</t></rPh></is></c>`: "w=y",
+	} {
+		expect(t, file(cell), Options{Header: "yes"}, "n=5 w=a\tb\n"+want+"\n")
+	}
+	for _, cell := range []string{`<c s="x"><v>8</v></c>`, `<c t="s"><v>99</v></c>`, `<c t="s"><v>x</v></c>`, `<c r="3"><v>8</v></c>`, `<c><v>8&</v></c>`} {
+		if _, err := render(file(cell), Options{}); err == nil || !strings.Contains(err.Error(), "line 3: ") {
+			t.Errorf("%s: %v", cell, err)
+		}
+	}
+}

@@ -32,25 +32,3 @@ func TestPredictAppliesFactor(t *testing.T) {
 		}
 	}
 }
-
-func TestMeanFactor(t *testing.T) {
-	for _, test := range []struct {
-		factors []string
-		want    float64
-		warning string
-	}{
-		{[]string{"2.5"}, 2.5, ""},
-		{[]string{"2", "2.125"}, 2.0625, ""},
-		{[]string{"3", "1"}, 2, "from 1 to 3"},
-		{[]string{""}, 1, "too old"},
-		{[]string{"2", ""}, 2, "too old"},
-	} {
-		status := map[string]map[string]string{}
-		for i, x := range test.factors {
-			status[strconv.Itoa(i)] = map[string]string{"probability_factor": x}
-		}
-		if got, warning := meanFactor(status); got != test.want || !strings.Contains(warning, test.warning) || (warning == "") != (test.warning == "") {
-			t.Errorf("%q: %v, %q", test.factors, got, warning)
-		}
-	}
-}

@@ -4,18 +4,22 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/report"
+	"github.com/jubatus/jubatus-go/cmd/internal/training"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// outputs are the files of a run: PREFIX.json, PREFIX.jubatus and PREFIX.svg.
-type outputs struct{ prefix string }
-
+// The files of a run are its prefix with these extensions.
 const (
 	configFile = ".json"
 	modelFile  = ".jubatus"
@@ -25,30 +29,25 @@ const (
 	svgMark = `id="jubatus-learn"`
 )
 
-// outputs returns the files to write. It fails if they exist and are not from an
-// earlier run.
-func (r *run) outputs() (outputs, error) {
-	o := outputs{r.settings.out}
-	if o.prefix == "" {
-		o.prefix = prefix(r.file)
-	}
-	if _, err := os.Stat(filepath.Dir(o.prefix)); err != nil {
-		return o, err
+// checkFiles fails if the files to write exist and are not from an earlier run.
+func (r *run) checkFiles() error {
+	if _, err := os.Stat(filepath.Dir(r.prefix)); err != nil {
+		return err
 	}
 	for _, kind := range []string{modelFile, configFile, curveFile} {
-		path := filepath.Clean(o.prefix + kind)
-		switch ours, err := o.ours(kind); {
+		path := filepath.Clean(r.prefix + kind)
+		switch ours, err := r.ours(kind); {
 		case r.addr != "" && kind != curveFile: // the server keeps these
-		case path == filepath.Clean(r.file) || path == filepath.Clean(r.test):
-			return o, fmt.Errorf("%s would be replaced, which is to be read. --out sets another name", path)
+		case slices.ContainsFunc(r.files, func(file string) bool { return path == filepath.Clean(file) }) || path == filepath.Clean(r.test):
+			return fmt.Errorf("%s would be replaced, which is to be read. --out sets another name", path)
 		case path == filepath.Clean(r.config): // remains the same
 		case err != nil:
-			return o, err
+			return err
 		case !ours && !r.force:
-			return o, fmt.Errorf("%s exists and is not from an earlier run. --force replaces it, and --out sets another name", path)
+			return fmt.Errorf("%s exists and is not from an earlier run. --force replaces it, and --out sets another name", path)
 		}
 	}
-	return o, nil
+	return nil
 }
 
 // prefix returns the start of the names of the files for an input file.
@@ -56,7 +55,7 @@ func prefix(file string) string {
 	name := strings.TrimSuffix(filepath.Base(file), ".gz")
 	name = strings.TrimSuffix(name, filepath.Ext(name))
 	switch {
-	case file == "-" || name == "":
+	case file == "-" || strings.Trim(name, "./") == "":
 		return "model"
 	case filepath.Base(file) == name+configFile:
 		return name + "-model" // the input is not the configuration
@@ -66,8 +65,8 @@ func prefix(file string) string {
 }
 
 // ours reports whether a file is absent or was written by this command.
-func (o outputs) ours(kind string) (bool, error) {
-	text, err := os.ReadFile(o.prefix + kind)
+func (r *run) ours(kind string) (bool, error) {
+	text, err := os.ReadFile(r.prefix + kind)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
 		return true, nil
@@ -76,34 +75,78 @@ func (o outputs) ours(kind string) (bool, error) {
 	case kind == curveFile:
 		return strings.Contains(string(text), svgMark), nil
 	}
-	model, err := modelfile.Read(o.prefix + modelFile)
+	model, err := modelfile.Read(r.prefix + modelFile)
 	if err != nil || !strings.HasPrefix(model.System.ID+" ", modelID+" ") {
 		return false, nil // whatever is wrong with it
 	}
 	return kind == modelFile || model.System.Config == string(text), nil
 }
 
-// id returns the id of a model's file, which says how good the model is. The page of a server shows that.
-func (t *trial) id() string {
-	model, baseline := t.score().results()
+// idOf returns the id of a model's file, which says how good the model is. The page of a server shows that.
+func idOf(t *training.Trial) string {
+	if t.Learned == nil {
+		return modelID
+	}
+	model, baseline := t.Score().Results()
 	figure, tested := "accuracy", 0
-	if model.typ == "regression" {
+	if t.Model.Type == "regression" {
 		figure = "rmse"
 	}
-	if t.tested != nil {
-		tested = t.tested.rows
+	if t.Tested != nil {
+		tested = t.Tested.Rows
 	}
-	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, figure, model.main, baseline.main, t.learned.rows, tested)
+	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, figure, model.Main, baseline.Main, t.Learned.Rows, tested)
 }
 
 // save writes the model and its configuration.
-func (o outputs) save(ctx context.Context, m *model, id string, config []byte) error {
-	paths, err := m.Classifier("").Save(ctx, id) // which all types have
+func (r *run) save(ctx context.Context, p *report.Report, t *training.Trial) error {
+	paths, err := t.Model.Classifier("").Save(ctx, idOf(t)+ratings.IDSuffix(r.ratings.User)) // which all types have
 	if err != nil {
 		return err
 	}
 	for _, path := range paths {
-		err = errors.Join(err, os.Rename(path, o.prefix+modelFile))
+		err = errors.Join(err, os.Rename(path, r.prefix+modelFile))
 	}
-	return errors.Join(err, files.Replace(o.prefix+configFile, config))
+	p.Files = append(p.Files, r.prefix+modelFile, r.prefix+configFile)
+	return errors.Join(err, files.Replace(r.prefix+configFile, t.Config))
+}
+
+// next shows the files and the commands to go on with.
+func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
+	what := map[string]string{modelFile: "the model", configFile: "its configuration", curveFile: "the learning curve"}
+	if best.Method != "" {
+		what[modelFile] += ", " + best.Method
+	}
+	fmt.Fprintln(w)
+	for _, file := range p.Files {
+		fmt.Fprintf(w, "%s: %s\n", display.Cut(file, 200), what[filepath.Ext(file)])
+	}
+	addr, path, model := "localhost:9199", "/v1/", display.Quote(r.addr)
+	if r.addr == "" {
+		model = display.Quote(p.Files[0])
+	} else if addr = r.addr; r.name != "" {
+		path, model = path+r.name+"/", model+" --name "+display.Quote(r.name)
+	}
+	fmt.Fprintf(w, "\nAdd the answers to the rows of a file:\n\n  %s %s FILE\n\n", r.called("predict"), model)
+	if r.addr == "" {
+		fmt.Fprintf(w, "Start a server with the model:\n\n  %s %s\n", r.called("serve"), model)
+	} else {
+		fmt.Fprintf(w, "The server's page shows what it does: http://%s/\n", addr)
+	}
+	if request := r.Rows.FirstRequest; request != "" {
+		method := map[string]string{"classifier": "classify", "regression": "estimate", "anomaly": "calc_score", "clustering": "get_nearest_cluster",
+			recommender: "recommend_from_id"}[p.Type]
+		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", display.Quote(addr+path+method), display.Quote(request))
+	}
+}
+
+// draw writes the learning curve.
+func (r *run) draw(p *report.Report, t *training.Trial) error {
+	path := r.prefix + curveFile
+	title := filepath.Base(r.file) + ": " + p.Label
+	if t.Method != "" {
+		title += ", " + t.Method
+	}
+	p.Files = append(p.Files, path)
+	return files.Replace(path, []byte(t.Learned.SVG(title)))
 }

@@ -2,6 +2,7 @@ package learn
 
 import (
 	"fmt"
+	"io"
 	"math"
 	"os"
 	"strconv"
@@ -11,6 +12,10 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/xuri/excelize/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/table"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -79,28 +84,31 @@ func TestPredictFollowsModelBeyondGuesses(t *testing.T) {
 	for _, path := range paths {
 		got, _ := predicted(t, "tariff,country\npro,DE\n1,FR\n1,DE\n-,DE\n", path, "-")
 		for i, x := range later {
-			want, err := (&model{Client: m, typ: "classifier"}).answers(t.Context(), []example{{data: x.Data}})
+			want, err := (&estimator.Model{Client: m, Type: "classifier"}).Answers(t.Context(), []examples.Example{{Data: x.Data}})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if p, _ := strconv.ParseFloat(got[i+1][3], 64); got[i+1][2] != x.Label || math.Abs(p-want[0].share) > 1e-5 {
-				t.Errorf("%q, want %s with %v", got[i+1], x.Label, want[0].share)
+			if p, _ := strconv.ParseFloat(got[i+1][3], 64); got[i+1][2] != x.Label || math.Abs(p-want[0].Share) > 1e-5 {
+				t.Errorf("%q, want %s with %v", got[i+1], x.Label, want[0].Share)
 			}
 		}
 	}
 
 	// In a file for this server, neither a constant column nor a name is left out.
-	known, err := (&model{Client: m, typ: "classifier"}).knowledge(t.Context())
+	known, err := (&estimator.Model{Client: m, Type: "classifier"}).Knowledge(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	rows := read(t, "tariff,country,y\npro,FR,c\n"+strings.Repeat("1,FR,d\n2,FR,a\n", 30))
-	s, err := newSchema(rows, choices{label: "y", kinds: true, guessing: true})
+	text := "tariff,country,y\npro,FR,c\n" + strings.Repeat("1,FR,d\n2,FR,a\n", 30)
+	file, err := table.Open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, table.Ahead{Bytes: table.Memory}, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
-	known.continueWith(s, ',')
-	if got := fmt.Sprint((&converter{schema: s, table: rows}).convert(rows.ahead.at(0), nil).data); got != "map[country:FR tariff:pro]" {
+	rows, err := examples.ForTraining(file, known, examples.Choices{Label: "y"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(rows.LabeledInMemory()[0].Data); got != "map[country:FR tariff:pro]" {
 		t.Errorf("the server gets %s", got)
 	}
 }
@@ -145,30 +153,5 @@ func TestStatedTypes(t *testing.T) {
 	for file, config := range map[string]string{"amounts.jsonl": "3.conf", "strings.parquet": "2.conf"} {
 		p := outcomes(t, "", file, "--label", "y", "--config", config, "--out", "m")
 		expect(t, strings.Join(p.Warnings, "\n"), "read as numbers. If these are codes, add --text store")
-	}
-}
-
-// A sample misses no column that has a few values, and no label.
-func TestSample(t *testing.T) {
-	const rows = sampleFrom + 1
-	table := read(t, repeat("i,n,flag,rare,same,user,visit,key,y", rows, func(i int) string {
-		flag, rare, y := 0, "", i%10
-		if i == 777 {
-			flag, rare, y = 1, "x", 10
-		}
-		return fmt.Sprintf("%d,%d,%d,%s,5,u%d,v%d,k%d,%d", i, i%10, flag, rare, i*i%30011, i/2, i, y)
-	}))
-	want := choices{label: "y", kinds: true, guessing: true}
-	s, err := newSchema(table, want)
-	if err != nil {
-		t.Fatal(err)
-	}
-	var got []string
-	for _, c := range s.columns {
-		got = append(got, c.Use+c.Why)
-	}
-	if text := strings.Join(got, ", "); text != "left outrow number, number, number, text, left outalways the same, text, text, left outall different, label" ||
-		s.typ != "regression" || s.columns[1].Values != "0 to 9" || examined(table, want) != sampleSize || examined(table, choices{}) != rows {
-		t.Errorf("%s with %+v", s.typ, s.columns)
 	}
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/predict"
+	"github.com/jubatus/jubatus-go/cmd/internal/score"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -29,7 +31,7 @@ func executeAny(stdin string, args ...string) (code int, stdout, stderr string) 
 	var out, diag bytes.Buffer
 	app := &cli.App{
 		Name: "jubatus", Reader: strings.NewReader(stdin), Writer: &out, ErrWriter: &diag,
-		Commands:       []*cli.Command{Command(func(name string) string { return "jubatus " + name }), PredictCommand()},
+		Commands:       []*cli.Command{Command(func(name string) string { return "jubatus " + name }), predict.Command()},
 		ExitErrHandler: func(*cli.Context, error) {},
 	}
 	err := app.Run(append([]string{"jubatus"}, args...))
@@ -81,7 +83,7 @@ type published struct {
 		Method                  string
 		Learned, Baseline, Test figures
 		Error                   string
-		Labels                  []labelResult
+		Labels                  []score.LabelResult
 	}
 }
 
@@ -169,8 +171,11 @@ func TestOverwrite(t *testing.T) {
 func TestMisuse(t *testing.T) {
 	folder(t, map[string]string{"a.csv": "a,b\n1,x\n2,y\n"})
 	for _, test := range []struct{ args, want string }{
-		{"", "one FILE is needed"},
-		{"a.csv b.csv", "one FILE is needed"},
+		{"", "a FILE is needed"},
+		{"a.csv absent.csv", "open absent.csv: no such file"},
+		{"a.csv -", "standard input cannot be combined"},
+		{"a.csv --from a.csv", "a.csv is not a model file"},
+		{"a.csv --from m.jubatus --linear", "--from cannot be combined"},
 		{"a.csv", "which column is to be predicted? The columns are a, b"},
 		{"b.csv --label b", "open b.csv: no such file"},
 		{"a.csv --lable b", "there is no option --lable"},
@@ -251,30 +256,6 @@ func TestServedAsLearned(t *testing.T) {
 	}
 }
 
-// Only a missing method and the refusal of edition 1 mean that a server has no columns.
-func TestServerHasColumns(t *testing.T) {
-	for _, x := range []struct {
-		typ, config string
-		want        bool
-	}{
-		{"classifier", `{"edition":2,"method":"adaptive"}`, true},
-		{"regression", `{"method":"adaptive"}`, false},
-		{"stat", `{"window_size":8}`, false},
-	} {
-		m, err := openModel(x.typ, x.config, t.TempDir())
-		if err != nil {
-			t.Fatal(err)
-		}
-		if _, got, err := m.columns(t.Context()); got != x.want || err != nil {
-			t.Errorf("%s: %t, %v", x.config, got, err)
-		}
-		m.Close()
-		if _, _, err := m.columns(t.Context()); err == nil {
-			t.Errorf("%s: no error from a closed model", x.config)
-		}
-	}
-}
-
 // Arrays in JSON are declared as a whole, and the printed request has all of a vector.
 func TestArrays(t *testing.T) {
 	var rows string
@@ -290,4 +271,14 @@ func TestArrays(t *testing.T) {
 	if err != nil || !strings.Contains(string(config), `"tags": {"kind": "set", "guessed": true}`) || !strings.Contains(string(config), `"v": {"kind": "vector", "guessed": true}`) {
 		t.Errorf("configuration %s, %v", config, err)
 	}
+}
+
+// repeat returns a header and n lines, which f returns.
+func repeat(header string, n int, f func(i int) string) string {
+	var b strings.Builder
+	b.WriteString(header + "\n")
+	for i := range n {
+		b.WriteString(f(i) + "\n")
+	}
+	return b.String()
 }

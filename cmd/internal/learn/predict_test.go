@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/score"
 	"github.com/jubatus/jubatus-go/docs"
 )
 
@@ -76,7 +77,7 @@ func TestPredictAsTested(t *testing.T) {
 	}
 	accuracy := p.Results[0].Test.Accuracy
 	if got := strings.Join(records[0], " "); got != "id price region at paid label prediction probability" || len(records) != 301 ||
-		float64(right)/300 != accuracy || !strings.HasPrefix(stderr, "Right: "+write("classifier", accuracy)) {
+		float64(right)/300 != accuracy || !strings.HasPrefix(stderr, "Right: "+score.Format("classifier", accuracy)) {
 		t.Errorf("%d of %d rows with %s are right, but %v in the test\n%s", right, len(records)-1, got, accuracy, stderr)
 	}
 }
@@ -122,17 +123,6 @@ func TestPredictMisuse(t *testing.T) {
 	} {
 		if code, _, stderr := executeAny("", strings.Fields("predict "+args)...); code != 1 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: code %d, %s; want %s", args, code, stderr, want)
-		}
-	}
-}
-
-func TestFormulas(t *testing.T) {
-	for field, want := range map[string]bool{
-		"=1+1": true, "+A1": true, "-1+cmd|x": true, "@SUM(A1)": true, "\t=1": true, "＝1": true,
-		"": false, "a=b": false, "-1.5e3": false, "-$1,200": false, "-": false, "é": false,
-	} {
-		if isFormula(field) != want {
-			t.Errorf("%q: want %t", field, want)
 		}
 	}
 }
@@ -217,17 +207,5 @@ func TestWarnings(t *testing.T) {
 	}
 	if config, err := os.ReadFile("points.json"); err != nil || !strings.Contains(string(config), `"y": {"kind": "ignored", "target": true}`) {
 		t.Errorf("%s, %v", config, err)
-	}
-}
-
-func TestLabelResults(t *testing.T) {
-	s := newScore("classifier")
-	for _, pair := range strings.Fields("aa aa ab ba cb") {
-		s.add(truth{label: pair[:1]}, answer{label: pair[1:]})
-	}
-	var b strings.Builder
-	s.writeLabels(&b)
-	if want := "  a      3     66.7 %  66.7 %\n  b      1     0.0 %   0.0 %\n  c      1     0.0 %   never answered\n"; !strings.HasSuffix(b.String(), want) {
-		t.Errorf("got\n%swant\n%s", b.String(), want)
 	}
 }

@@ -1,0 +1,263 @@
+package dataset
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/url"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// Part is one of several files that are read as one table.
+type Part struct {
+	Path      string
+	partition [][2]string // the names and values of further columns, from folders such as year=2024
+	before    int         // the lines of the earlier parts; set when it is opened
+}
+
+var digits = regexp.MustCompile(`\d+`)
+
+// Parts returns the Parquet files in and below a directory, in the order of their names and the numbers in
+// these. Names that begin with . or _ are left out, as Spark and pyarrow do.
+func Parts(dir string) (all []Part, err error) {
+	if _, err := os.Stat(filepath.Join(dir, "_delta_log")); err == nil {
+		return nil, fmt.Errorf("%s is a table of Delta Lake, whose files also have deleted rows; export it first", dir)
+	}
+	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
+		part := Part{Path: filepath.Join(dir, name)}
+		switch hidden := name != "." && strings.ContainsAny(filepath.Base(name)[:1], "._"); {
+		case hidden && e.IsDir():
+			return fs.SkipDir
+		case err != nil || hidden || e.IsDir() || !isParquet(part.Path):
+			return err
+		}
+		for folder := range strings.SplitSeq(filepath.Dir(name), "/") {
+			if key, value, ok := strings.Cut(folder, "="); ok {
+				part.partition = append(part.partition, [2]string{unescape(key), strings.TrimPrefix(unescape(value), "__HIVE_DEFAULT_PARTITION__")})
+			}
+		}
+		all = append(all, part)
+		return nil
+	})
+	if err == nil && len(all) == 0 {
+		err = fmt.Errorf("%s is a directory without Parquet files; name other files one by one, as in %s", dir, filepath.Join(dir, "*.csv"))
+	}
+	padded := map[string]string{}
+	for _, p := range all {
+		padded[p.Path] = digits.ReplaceAllStringFunc(p.Path, func(n string) string { return fmt.Sprintf("%020s", n) })
+	}
+	slices.SortStableFunc(all, func(a, b Part) int { return cmp.Compare(padded[a.Path], padded[b.Path]) })
+	return all, err
+}
+
+func unescape(text string) string {
+	plain, _ := url.PathUnescape(text)
+	return cmp.Or(plain, text)
+}
+
+// isParquet reports whether a file has the extension or the start of Parquet. Hive writes no extension.
+func isParquet(path string) bool {
+	if info, err := os.Stat(path); filepath.Ext(path) == ".parquet" || err != nil || !info.Mode().IsRegular() {
+		return filepath.Ext(path) == ".parquet"
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return true // so that the error is reported
+	}
+	defer f.Close()
+	start, _ := io.ReadAll(io.LimitReader(f, 4))
+	return string(start) == "PAR1"
+}
+
+// chain reads several files one after the other, and matches their columns by name. The lines of its
+// rows count on through all files.
+type chain struct {
+	*Reader
+	ctx     context.Context
+	options Options
+	parts   []Part
+	opened  int      // parts, of which the last is the current one
+	file    *os.File // of that
+	current *Reader
+	columns []int32  // of the chain, by those of the current part
+	first   []string // the names of the first part when it was opened
+	line    int      // of the latest row
+	read    int64    // the bytes of the earlier parts
+	remarks []string // the notes of these
+}
+
+// OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
+func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
+	o.Lazy = false // a plain line has the columns of its own file
+	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
+	c := &chain{Reader: d, ctx: ctx, options: o, parts: parts}
+	d.chain, d.next = c, c.next
+	if err := c.open(); err != nil {
+		c.Close()
+		return nil, nil, fmt.Errorf("%s: %w", parts[0].Path, err)
+	}
+	return d, c, nil
+}
+
+// Close closes the current file.
+func (c *chain) Close() error { return c.file.Close() }
+
+// open proceeds to the next part.
+func (c *chain) open() (err error) {
+	if c.current != nil {
+		c.read, c.remarks = c.read+c.current.Offset(), c.notesSoFar()
+		c.Close()
+	}
+	part, o := &c.parts[c.opened], c.options
+	c.opened, c.current, c.columns, part.before = c.opened+1, nil, nil, c.line
+	if c.file, err = os.Open(part.Path); err != nil {
+		return err
+	}
+	if o.Name = part.Path; c.named {
+		o.Names = c.first
+	}
+	r, err := Open(c.ctx, c.file, o)
+	if err != nil {
+		return err
+	}
+	if c.current, c.lines = r, r.lines; c.opened == 1 {
+		c.format, c.named, c.separatedBy, c.first = r.format, r.named, r.separatedBy, slices.Clone(r.names)
+	}
+	if r.sparse != nil && c.sparse == nil {
+		c.names, c.sparse = []string{"label"}, newSparseRow(c.Reader, o)
+	}
+	return c.compare(part.Path, r)
+}
+
+// compare checks that a part fits the first one.
+func (c *chain) compare(path string, r *Reader) error {
+	first := c.parts[0].Path
+	switch {
+	case r.format != c.format && (r.format.Sparse() || c.format.Sparse()):
+		return fmt.Errorf("it has the format %s, but %s has %s", r.format, first, c.format)
+	case r.sparse != nil:
+		r.sparse.valued, r.sparse.prefixes = c.sparse.valued, c.sparse.prefixes
+	case r.named && !c.named, !r.named && len(r.names) != len(c.first):
+		return fmt.Errorf("its columns cannot be matched with those of %s, because one of the files has no names for them; see --header", first)
+	case !r.named && c.named:
+		c.remarks = append(c.remarks, fmt.Sprintf("%s: has no names for its columns, so it gets those of %s", path, first))
+	case r.format != JSON && c.format != JSON:
+		if differing := slices.Concat(without(c.first, r.names), without(r.names, c.first)); len(differing) > 0 {
+			c.remarks = append(c.remarks, fmt.Sprintf("%s: only this file or only %s has these columns, which count as missing in the other: %s",
+				path, first, display.Some(differing)))
+		}
+	}
+	return nil
+}
+
+// without returns the names that are not among others.
+func without(names, others []string) []string {
+	others = slices.Sorted(slices.Values(others))
+	return slices.DeleteFunc(slices.Clone(names), func(name string) bool {
+		_, found := slices.BinarySearch(others, name)
+		return found
+	})
+}
+
+// next implements Reader.Read.
+func (c *chain) next() (Row, error) {
+	row, err := c.current.Read()
+	for errors.Is(err, io.EOF) {
+		if c.opened == len(c.parts) {
+			return row, err
+		}
+		if err = c.open(); err == nil {
+			row, err = c.current.Read()
+		}
+	}
+	part := &c.parts[c.opened-1]
+	if err == nil {
+		err = c.adapt(&row, part)
+	}
+	if err != nil {
+		return Row{}, fmt.Errorf("%s: %w", part.Path, err)
+	}
+	return row, nil
+}
+
+// adapt gives a row of the current part the line and the columns of the chain. Its Fields must be those of a table.
+func (c *chain) adapt(row *Row, part *Part) (err error) {
+	r := c.current
+	for i := len(c.columns); i < len(r.names); i++ {
+		name, id := r.names[i], int32(0)
+		if !r.named {
+			name = c.first[i]
+		}
+		if i > 0 || r.sparse == nil { // a feature can have the name of the label
+			if id, err = c.column(name); err != nil {
+				return err
+			}
+		}
+		c.columns, c.categorical[id] = append(c.columns, id), c.categorical[id] || r.Categorical(i)
+	}
+	for i := range row.Values {
+		row.Values[i].Column = c.columns[row.Values[i].Column]
+	}
+	for _, p := range part.partition {
+		id, err := c.column(p[0])
+		if err != nil {
+			return err
+		}
+		if _, stored := r.ids[p[0]]; !stored && !c.spelling.IsMissing(p[1]) {
+			row.Values = append(row.Values, Value{Text: p[1], Column: id})
+		}
+	}
+	if fields := row.Fields; fields != nil {
+		row.Fields = make([]string, len(c.names))
+		for _, v := range row.Values {
+			row.Fields[v.Column] = scalar(v).field()
+		}
+		for i, field := range fields {
+			row.Fields[c.columns[i]] = field
+		}
+	}
+	c.line = part.before + row.Line
+	row.Line = c.line
+	return nil
+}
+
+// notesSoFar returns the first notes about the parts that have been opened.
+func (c *chain) notesSoFar() []string {
+	const most = 20
+	all := slices.Clone(c.remarks)
+	if c.current != nil {
+		for _, note := range c.current.Notes() {
+			all = append(all, c.parts[c.opened-1].Path+": "+note)
+		}
+	}
+	return all[:min(len(all), most)]
+}
+
+// Locate returns the file that has the Line of a row, and its line there. The file is empty if there is only one.
+func (d *Reader) Locate(line int) (file string, own int) {
+	if d.chain == nil {
+		return "", line
+	}
+	parts := d.chain.parts[:d.chain.opened]
+	i, _ := slices.BinarySearchFunc(parts, line, func(p Part, line int) int { return cmp.Compare(p.before, line) })
+	part := parts[max(i-1, 0)]
+	return part.Path, line - part.before
+}
+
+// Where names the Line of a row in a message.
+func (d *Reader) Where(line int) string {
+	if file, line := d.Locate(line); file != "" {
+		return fmt.Sprintf("%s: line %d", file, line)
+	}
+	return fmt.Sprint("line ", line)
+}

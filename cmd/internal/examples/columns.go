@@ -1,0 +1,132 @@
+package examples
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// What a column is used as.
+const (
+	asLabel  = "label"
+	AsNumber = "number"
+	asText   = "text"
+	AsTime   = "time"
+	asWeight = "weight"
+	leftOut  = "left out"
+	// asItComes is for a column that the first rows do not have.
+	asItComes = "as it comes"
+)
+
+// Why a column can be left out.
+const (
+	allDifferent  = "all different" // texts of one word
+	alwaysTheSame = "always the same"
+	empty         = "empty"
+)
+
+// Column is a column and how its values are read.
+type Column struct {
+	Name    string  `json:"name"`
+	Use     string  `json:"use"`
+	Why     string  `json:"why,omitempty"` // it is left out
+	Values  string  `json:"values"`        // their range or number
+	Example string  `json:"example"`
+	Other   int     `json:"not_numbers,omitempty"` // values in a column of numbers that are none
+	Missing float64 `json:"missing"`               // the share of the rows without a value
+
+	spelling cell.Spelling
+	forced   bool // whether the user or a model has chosen the use
+	guessed  bool // whether a guessing model also learns values that do not fit it
+
+	keepsZeros bool // whether a 0 that is written in a sparse format is sent
+	rare       bool // whether the model learns it from a sparse format, without zeros, so that none is sent in any format
+}
+
+// many is the number of values from which on it is no chance that all are different.
+const many = 20
+
+// newColumn decides how to use a column. The use is empty unless the user has chosen it. With keep,
+// it is not left out for being empty or constant.
+func newColumn(name, use string, s *stats, keep bool) Column {
+	c := Column{Name: name, Use: use, Example: s.example, spelling: s.spelling, forced: use != "", guessed: use == ""}
+	if c.Use == "" {
+		if c.Use = asText; s.isNumber() {
+			c.Use = AsNumber
+		}
+		switch why := s.useless(c.Use); {
+		case keep && why == empty:
+			c.Use = asItComes
+		case why != "" && !(keep && why == alwaysTheSame):
+			c.Use, c.Why = leftOut, why
+		case c.Use == AsNumber && s.isCodes():
+			c.Use = asText
+		}
+	}
+	switch {
+	case s.present == 0:
+	case c.Use == AsNumber || c.Use == asWeight || c.Use == leftOut && s.isNumber():
+		c.Values, c.Other = s.numbers.String(), s.others()
+	default:
+		c.Values = s.different()
+	}
+	return c
+}
+
+// different says how many different values there are.
+func (s *stats) different() string {
+	if len(s.seen) == maxSeen {
+		return "at least " + display.Count(maxSeen) + " different"
+	}
+	return display.Count(len(s.seen)) + " different"
+}
+
+// useless returns why a column cannot help to predict anything, or "".
+func (s *stats) useless(use string) string {
+	number, numbers, rows := use == AsNumber, s.numbers, s.rows
+	unique := s.present >= many && len(s.seen) == min(s.present, maxSeen) && !(s.guessing && s.repeats > maxSeen/100)
+	switch {
+	case s.present == 0:
+		return empty
+	case s.present == rows && rows > 1 && (number && numbers.low == numbers.high || numbers.n == 0 && len(s.seen) == 1):
+		return alwaysTheSame
+	case number && !numbers.fraction && s.present >= many && s.steps == s.present-1:
+		return "row number"
+	case number && !numbers.fraction && unique && s.id:
+		return "id"
+	case !number && unique && !s.words:
+		return allDifferent
+	default:
+		return ""
+	}
+}
+
+// isID reports whether a column's name says that its values are ids.
+func isID(name string) bool {
+	name = strings.ToLower(name)
+	return slices.Contains([]string{"id", "uuid", "index", "row", "unnamed: 0"}, name) || strings.HasSuffix(name, "_id") || strings.HasSuffix(name, " id")
+}
+
+// maxLabels is how many different integers are labels rather than numbers.
+const maxLabels = 10
+
+// chooseType decides what to train for a label, and says why, and what to do if that
+// is wrong.
+func chooseType(s *stats) (typ, why, other string) {
+	switch {
+	case !s.isNumber():
+		return "classifier", "is text", ""
+	case !s.numbers.fraction && s.others() == 0 && len(s.seen) <= maxLabels:
+		if len(s.seen) > 2 {
+			other = " To estimate the number instead, add --type regression."
+		}
+		return "classifier", fmt.Sprintf("has only %d different numbers", len(s.seen)), other
+	case s.isCodes() && (s.categorical || !s.numbers.fraction):
+		return "classifier", "has numbers that are stored like names", " To estimate the number instead, add --type regression."
+	default:
+		return "regression", "is a number", ""
+	}
+}

@@ -1,0 +1,150 @@
+package examples
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/unicode/norm"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// problems counts the values that do not fit their columns.
+type problems []problem
+
+type problem struct {
+	column      *Column
+	count, line int
+	example     string // in that line
+	kept        bool   // whether the model gets the values all the same
+}
+
+// add counts a value.
+func (p *problems) add(c *Column, line int, value string, kept bool) {
+	i := slices.IndexFunc(*p, func(x problem) bool { return x.column == c })
+	if i < 0 && len(*p) < display.MaxWarnings {
+		i, *p = len(*p), append(*p, problem{column: c, line: line, example: display.Cut(value, 40), kept: kept})
+	}
+	if i >= 0 {
+		(*p)[i].count++
+	}
+}
+
+// Warnings returns what was unusual about the rows since the last Reset.
+func (c *Converter) Warnings() (all []string) {
+	if !c.HeldOut { // otherwise the notes belong to the other table
+		all = slices.Concat(c.Notes(), c.doubts)
+	}
+	for _, x := range c.bad {
+		kind, result := "number", "counts as missing"
+		if x.column.Use == AsTime {
+			kind = "time"
+		}
+		if x.kept {
+			result = "counts as text"
+		}
+		all = append(all, fmt.Sprintf("%s: %q in the column %q is no %s, and %s%s",
+			c.Where(x.line), x.example, display.Cut(x.column.Name, 40), kind, result, display.Likewise(x.count-1)))
+	}
+	return all
+}
+
+// otherDate matches the beginning of a date that is not written as in ISO 8601.
+var otherDate = regexp.MustCompile(`^(\d\d?[-./]\d\d?[-./]\d\d(\d\d)?|\d{4}[./]\d\d?[./]\d\d?|(\d\d?[-. ]+\pL{3,9}|\pL{3,9}\.? \d\d?)[-., ]+\d{4})($|[ ,T])`)
+
+// guesses returns warnings about the decimal marks that had to be guessed, and about dates that are taken for texts.
+func (s *schema) guesses() []string {
+	all := s.guessedMarks()
+	for i, stats := range s.stats {
+		if c := &s.Columns[i]; !c.forced && i != s.Label && otherDate.MatchString(stats.example) && len(all) < display.MaxWarnings {
+			all = append(all, fmt.Sprintf("dates such as %q in the column %q are taken for texts. Write them as 2024-05-31 for the model to learn from their times, or confirm it with --text",
+				display.Cut(stats.example, 40), display.Cut(c.Name, 40)))
+		}
+	}
+	return all
+}
+
+// storedAsStrings returns warnings about the columns that are read as numbers, although the file has strings.
+func (s *schema) storedAsStrings() (all []string) {
+	for i, c := range s.Columns {
+		numbers := c.Use == AsNumber && !c.forced || i == s.Label && s.Type == "regression" && s.Reason != ""
+		if numbers && (s.stats[i].isStrings() || s.stats[i].categorical) && len(all) < display.MaxWarnings {
+			all = append(all, fmt.Sprintf("the column %q is stored as strings or categories, but read as numbers. If these are codes, add --text %s",
+				display.Cut(c.Name, 40), display.Quote(display.Cut(c.Name, 200))))
+		}
+	}
+	return all
+}
+
+// guessedMarks returns warnings about the decimal marks that had to be guessed.
+func (s *schema) guessedMarks() (all []string) {
+	for i, stats := range s.stats {
+		if column := &s.Columns[i]; stats.ambiguous != "" && stats.isNumber() && column.Use != leftOut && column.Use != asText && len(all) < display.MaxWarnings {
+			x, _ := column.spelling.Number([]byte(stats.ambiguous))
+			all = append(all, fmt.Sprintf("%s in the column %q is read as %s. --decimal point or --decimal comma decides", stats.ambiguous, display.Cut(column.Name, 40), display.Number(x)))
+		}
+	}
+	return all
+}
+
+// Mismatches returns warnings about the columns that only the schema has, or only the table.
+func (c *Converter) Mismatches() []string {
+	if c.Format().Sparse() {
+		return nil
+	}
+	present, extra := map[int]bool{}, []string(nil)
+	for id, name := range c.Names() {
+		if present[c.index(int32(id))] = true; c.index(int32(id)) == unknown && cell.Base(name) == len(name) {
+			extra = append(extra, name)
+		}
+	}
+	var lacking []string
+	for i, column := range c.Columns {
+		if !present[i] && column.Use != leftOut && i != c.Label && i != c.weight && cell.Base(column.Name) == len(column.Name) {
+			lacking = append(lacking, column.Name)
+		}
+	}
+	return columnWarnings(lacking, extra)
+}
+
+// columnWarnings describes the learned columns that a file lacks, and its extra ones.
+func columnWarnings(lacking, extra []string) (all []string) {
+	if len(lacking) > 0 {
+		all = append(all, "the file lacks columns that the model has learned: "+display.Some(lacking))
+	}
+	if len(extra) > 0 {
+		all = append(all, "these columns never occurred in training, and have no effect: "+display.Some(extra))
+	}
+	return all
+}
+
+// spellings returns a warning for each group of labels that differ only in case, Unicode form or a final point.
+func spellings(rows map[string]int) (all []string) {
+	groups := map[string][]string{}
+	for _, label := range slices.Sorted(maps.Keys(rows)) {
+		key := strings.TrimSuffix(fold(label), ".")
+		groups[key] = append(groups[key], label)
+	}
+	for _, key := range slices.Sorted(maps.Keys(groups)) {
+		if len(groups[key]) == 1 || len(all) == display.MaxWarnings {
+			continue
+		}
+		var named []string
+		for _, label := range groups[key][:min(len(groups[key]), display.MaxWarnings)] {
+			form := ""
+			if !norm.NFC.IsNormalString(label) {
+				form = ", with decomposed characters"
+			}
+			named = append(named, fmt.Sprintf("%q (%s×%s)", display.Cut(label, 40), display.Count(rows[label]), form))
+		}
+		all = append(all, "these labels are learned as different ones, but differ only in their spelling: "+strings.Join(named, ", "))
+	}
+	return all
+}
+
+// fold returns a text without differences of case and Unicode form.
+func fold(text string) string { return strings.ToLower(norm.NFKC.String(text)) }
