@@ -107,13 +107,14 @@ func (c *containers) awaitModel(t *testing.T) {
 	}, nodes...)
 }
 
+// TestContainers does not run in parallel. All containers together get the CPU share of one cgroup, while with
+// autogroup scheduling, each server that an agent of another test has started gets as much on its own.
 func TestContainers(t *testing.T) {
 	need.System(t)
 	need.Tools(t, "podman", "buildah", "runc", "iptables", "mkdir", "rm")
 	if os.Geteuid() != 0 {
 		need.Missing(t, "containers with memory limits need root")
 	}
-	t.Parallel()
 	if !ownNetwork(t) {
 		return
 	}
