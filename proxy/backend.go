@@ -263,16 +263,13 @@ func (s *backends) recovered(b *backend, answers bool) {
 // probeUntilHealthy probes a server until it answers, a call shows that it is
 // healthy, or no call would use it.
 func (s *backends) probeUntilHealthy(b *backend) {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	for n := 0; ; n++ {
-		wait.For(s.ctx, timer.C)
 		pause, over := s.nextProbe(b)
 		if over {
 			return
 		}
 		if pause > 0 {
-			timer.Reset(pause)
+			wait.Sleep(s.ctx, pause)
 			n--
 			continue
 		}
@@ -281,7 +278,6 @@ func (s *backends) probeUntilHealthy(b *backend) {
 		if b.flight.endProbe(s.clock.now(), err == nil) {
 			s.recovered(b, false)
 			n = -1
-			timer.Reset(0)
 			continue
 		}
 		b.mu.Lock()
@@ -289,7 +285,7 @@ func (s *backends) probeUntilHealthy(b *backend) {
 			s.worsen(b, unreachable)
 		}
 		b.mu.Unlock()
-		timer.Reset(probePause(n))
+		wait.Sleep(s.ctx, probePause(n))
 	}
 }
 

@@ -168,8 +168,6 @@ func (a *Agent) Run(ctx context.Context) error {
 
 // loop executes the plan until ctx is done and all children have ended.
 func (a *Agent) loop(ctx context.Context, joined chan error) error {
-	timer := time.NewTimer(0)
-	defer timer.Stop()
 	done := ctx.Done()
 	for {
 		a.act(a.plan.tick(time.Now()))
@@ -180,8 +178,7 @@ func (a *Agent) loop(ctx context.Context, joined chan error) error {
 		}
 		var due <-chan time.Time
 		if next := a.plan.next(); !next.IsZero() {
-			timer.Reset(time.Until(next))
-			due = timer.C
+			due = time.After(time.Until(next))
 		}
 		select {
 		case <-due:

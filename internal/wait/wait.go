@@ -18,7 +18,12 @@ func For[T any](ctx context.Context, ch <-chan T) bool {
 }
 
 // Sleep reports whether a time has passed before ctx was done.
-func Sleep(ctx context.Context, d time.Duration) bool { return For(ctx, time.After(d)) }
+func Sleep(ctx context.Context, d time.Duration) bool {
+	if d <= 0 { // with Go 1.26, timers that are due at once can crash the race detector under testing/synctest
+		return ctx.Err() == nil
+	}
+	return For(ctx, time.After(d))
+}
 
 // Closed reports whether a channel on which nothing is sent has been closed. It does not wait.
 func Closed(ch <-chan struct{}) bool {

@@ -102,15 +102,7 @@ func (m *push) Status(set func(key, value string)) {
 // run exchanges rows when that is due.
 func (m *push) run() {
 	first := true
-	timer := time.NewTimer(0)
-	defer timer.Stop()
-	for {
-		select {
-		case <-m.ctx.Done():
-			return
-		case <-timer.C:
-		case <-m.counter.full:
-		}
+	for m.ctx.Err() == nil {
 		if (first || m.counter.due()) && m.Coordinator.Session().Valid {
 			err := m.exchangeOnce(m.ctx)
 			first = first && err != nil
@@ -119,7 +111,11 @@ func (m *push) run() {
 				wait.Sleep(m.ctx, period) // do not retry at once because of updates
 			}
 		}
-		timer.Reset(period)
+		select {
+		case <-m.ctx.Done():
+		case <-time.After(period):
+		case <-m.counter.full:
+		}
 	}
 }
 
