@@ -86,10 +86,27 @@ func (s *Survey) Change(ctx context.Context, add, remove []Slot) error {
 	})
 }
 
-// write calls f with one voter after the other, until one accepts its calls.
-// Without certificates, that is the one on this machine.
+// write calls f with one voter after the other, until one accepts its calls. Without certificates, that is
+// the one on this machine. It may have missed the survey, as during an election, so voters are asked again.
 func (s *Survey) write(ctx context.Context, f func(ctx context.Context, c *changer) error) error {
+	const surveys, pause = 5, 500 * time.Millisecond
 	voters := majority(s.Answers, s.Ensemble.ID)
+	err := s.writeThrough(ctx, voters, f)
+	for n := 1; status.Code(err) == codes.PermissionDenied; n++ {
+		if len(voters) >= len(s.Ensemble.voters()) || n == surveys || ctx.Err() != nil {
+			return fmt.Errorf("members accept changes only from their own machines: run this on one of %s", String(voters))
+		}
+		time.Sleep(pause)
+		late := slices.DeleteFunc(majority(Ask(ctx, s.certs, s.Asked), s.Ensemble.ID), func(v Slot) bool { return slices.Contains(voters, v) })
+		if voters = append(voters, late...); len(late) > 0 {
+			err = s.writeThrough(ctx, late, f)
+		}
+	}
+	return err
+}
+
+// writeThrough calls f with each of some voters, until one is available and permits it.
+func (s *Survey) writeThrough(ctx context.Context, voters []Slot, f func(ctx context.Context, c *changer) error) error {
 	err := errNoMajority
 	for _, slot := range voters {
 		c, failed := connectTo(s.certs, slot)
@@ -103,9 +120,6 @@ func (s *Survey) write(ctx context.Context, f func(ctx context.Context, c *chang
 		if code := status.Code(err); code != codes.PermissionDenied && code != codes.Unavailable {
 			return err
 		}
-	}
-	if status.Code(err) == codes.PermissionDenied {
-		err = fmt.Errorf("members accept changes only from their own machines: run this on one of %s", String(voters))
 	}
 	return err
 }

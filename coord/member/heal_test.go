@@ -232,6 +232,7 @@ func TestChangeMembers(t *testing.T) {
 		t.Fatal(err)
 	}
 	m.settled(m.slots[:3]...)
+	reachesLateVoter(t, m.survey(nil, 0, 1, 2))
 	if err := m.survey(nil, 0, 1, 2).Change(t.Context(), m.slots[3:], m.slots[:1]); err != nil { // replace
 		t.Fatal(err)
 	}
