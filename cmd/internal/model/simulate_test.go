@@ -56,9 +56,10 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// Random pairs of commands run at once and are interrupted, and keepers crash, while clients update and read.
-// Afterwards, some order of the commands must explain the cluster. A seed fixes the commands and their
-// times, but not the order of goroutines. A failure prints them (lines with **) among the processes' logs.
+// Random pairs of commands run at once and are interrupted, keepers crash and machines are lost, while clients
+// update and read. Afterwards, some order of the commands must explain the cluster. A seed fixes the commands
+// and their times, but not the order of goroutines. A failure prints them (lines with **) among the processes' logs.
+// Commands that change the members of the coordination service are simulated in coord/member.
 func TestCommandsInterfere(t *testing.T) {
 	n := uint64(2 * len(ledgertest.Engines))
 	switch {
@@ -107,7 +108,7 @@ func newSchedule(t *testing.T, seed uint64) *schedule {
 		s.check(main.Update(s.call("main")))
 	}
 	s.ledgers, s.archive = map[string]*ledgertest.Ledger{"main": main, "copy": main.Fork(saved)}, filepath.Join(s.root, "backup")
-	s.check(s.save("main", s.archive))
+	s.check(s.save(s.ctx, "main", s.archive))
 	s.check(s.command(s.ctx, "model", "export", "main", s.archive+".jubatus"))
 	s.restore = s.service.Snapshot(func(path string, n *coord.Node) {
 		if coord.IsFloor(path) {
@@ -127,10 +128,10 @@ func (s *schedule) file(text string) string {
 	return path
 }
 
-func (s *schedule) save(name, path string) error {
+func (s *schedule) save(ctx context.Context, name, path string) error {
 	servers := s.network.Servers(s.admin)
 	defer servers.Close()
-	return servers.SaveOnly(s.ctx, backup.Cluster{Type: s.engine.Type, Name: name}, path, io.Discard)
+	return servers.SaveOnly(ctx, backup.Cluster{Type: s.engine.Type, Name: name}, path, io.Discard)
 }
 
 func (s *schedule) call(name string) ledgertest.Call {
@@ -175,7 +176,7 @@ func (s *schedule) typed(a action, args ...string) *action {
 // choose returns a random command.
 func (s *schedule) choose(hosts []*simHost) *action {
 	h := hosts[s.random.IntN(len(hosts))]
-	switch s.random.IntN(12) {
+	switch s.random.IntN(14) {
 	case 0, 1:
 		n := 1 + s.random.IntN(4)
 		return s.typed(action{servers: n}, "model", "scale", "main", fmt.Sprint(n))
@@ -198,7 +199,11 @@ func (s *schedule) choose(hosts []*simHost) *action {
 			servers: 2, config: s.engine.Config, copy: "is gone", replaces: []string{"main", "copy"},
 		}
 	case 9:
-		return &action{text: "cluster backup", run: func(context.Context) error { return s.save("main", filepath.Join(s.root, rand.Text())) }}
+		return &action{text: "cluster backup", run: func(ctx context.Context) error { return s.save(ctx, "main", filepath.Join(s.root, rand.Text())) }}
+	case 10:
+		return s.typed(action{}, "model", "export", "main", filepath.Join(s.root, rand.Text()))
+	case 11:
+		return s.typed(action{}, "machine", "remove", "--cancel", h.ip)
 	}
 	return s.typed(action{removes: h}, "machine", "remove", "--yes", h.ip)
 }
@@ -269,7 +274,13 @@ func (s *schedule) lengths() map[string]int {
 // round runs two commands under load, lets the cluster settle, and checks it.
 func (s *schedule) round() {
 	hosts := slices.DeleteFunc(slices.Clone(s.hosts), func(h *simHost) bool { return s.removed(h.name) })
-	before, lengths, actions := s.outcome(), s.lengths(), []*action{s.choose(hosts), s.choose(hosts)}
+	lost := s.loseHost(hosts)
+	running := slices.DeleteFunc(slices.Clone(hosts), func(h *simHost) bool { return h == lost })
+	before, lengths, actions := s.outcome(), s.lengths(), []*action{s.choose(running), s.choose(running)}
+	giveUp := func() {}
+	if lost != nil {
+		actions[0], giveUp = s.chooseForLost(lost), s.giveUpLater(lost)
+	}
 	stop := s.clients()
 	defer stop()
 	var commands sync.WaitGroup
@@ -299,6 +310,7 @@ func (s *schedule) round() {
 		}
 	}
 	commands.Wait()
+	giveUp()
 	s.settle()
 	stop()
 	for _, h := range hosts {
@@ -391,7 +403,7 @@ func (s *schedule) count(name string, earlier int, actions []*action) {
 		l.Drop(saved, l.Len())
 		return
 	}
-	s.check(s.save(name, filepath.Join(s.root, "check"))) // which makes the servers mix
+	s.check(s.save(s.ctx, name, filepath.Join(s.root, "check"))) // which makes the servers mix
 	wrong, err := l.Wrong(s.call(name), 0, l.Len())
 	s.check(err)
 	end := saved + len(wrong)
