@@ -51,6 +51,9 @@ func (n *Node) restore(ctx context.Context) error {
 	if err := n.journal.Open(ctx); err != nil || n.durable == nil || n.waiting() == nil {
 		return err
 	}
+	if n.cluster != nil {
+		n.waiting().SetMember(n.cluster.member.Server().ID)
+	}
 	err := n.waiting().Open(filepath.Join(n.opts.State, "waiting"), n.log)
 	if e, ok := n.engine.(waiting.Resumer); ok && err == nil {
 		e.Resume()

@@ -33,6 +33,7 @@ type call struct {
 	// placement is set if the call is routed by the manifest. It may then take several rounds.
 	placement *manifest.Placement
 	rounds    *rounds // nil during a first round that goes to healthy owners only
+	relocated bool    // the roster has been consulted for its issuer
 
 	attempts []attempt
 	first    [4]attempt // memory for attempts
@@ -78,12 +79,14 @@ func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply,
 		c.begin(ctx, req.Batch)
 		return
 	}
+	c.params = append(c.params[:0], req.Params...)
 	if err := c.route(ctx, req.Batch, name, key); err != nil {
+		if !c.relocate(nil, err) {
+			reply.Fail(req.Batch, err)
+		}
 		c.release()
-		reply.Fail(req.Batch, err)
 		return
 	}
-	c.params = append(c.params[:0], req.Params...)
 	c.sendAll(req.Batch)
 }
 
@@ -114,9 +117,9 @@ func (c *call) route(ctx context.Context, b *rpc.Batch, name, key []byte) error 
 		}
 		c.addReplicas(key)
 	case service.Issuer:
-		server := issuer(c.cluster.actives(ctx, b), string(key))
-		if server == nil {
-			return errNoIssuer(name, key)
+		server, err := findIssuer(c.cluster.name, c.cluster.actives(ctx, b), c.cluster.roster.Load(), key)
+		if err != nil {
+			return err
 		}
 		c.add(server)
 	}
@@ -366,7 +369,11 @@ func (c *call) respond(b *rpc.Batch) {
 	}
 	if len(c.failures) > 0 && !c.failuresTolerable() {
 		c.logFailures()
-		c.reply.Fail(b, c.qualify(clientError(mainFailure(c.failures))))
+		failure := mainFailure(c.failures)
+		rejected := isRemote(failure) && !notExecuted(failure) && !c.touched() // by a server that is ready
+		if err := c.qualify(clientError(failure)); !rejected || !c.relocate(c.attempts[0].server, err) {
+			c.reply.Fail(b, err)
+		}
 		return
 	}
 	var memory [8][]byte
@@ -434,12 +441,20 @@ func (c *call) logFailures() {
 	log.WarnContext(activity.Lines, text, "method", c.m.Name)
 }
 
+// continuation returns a call that takes over the reply, because attempts of this one may not have ended.
+func (c *call) continuation() *call {
+	next := c.p.calls.Get().(*call)
+	next.m, next.method, next.reply, next.conn, next.cluster, next.deadline = c.m, c.method, c.reply, c.conn, c.cluster, c.deadline
+	next.params, next.key = append(next.params[:0], c.params...), append(next.key[:0], c.key...)
+	return next
+}
+
 // release makes c available for another call.
 func (c *call) release() {
 	if cap(c.params) > maxKept {
 		c.params = nil
 	}
-	c.reply, c.cluster, c.ring, c.placement, c.rounds = nil, nil, nil, nil, nil
+	c.reply, c.cluster, c.ring, c.placement, c.rounds, c.relocated = nil, nil, nil, nil, nil, false
 	clear(c.first[:min(c.used, len(c.first))])
 	clear(c.failures)
 	clear(c.tried)

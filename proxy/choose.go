@@ -3,21 +3,7 @@ package proxy
 import (
 	"math/rand/v2"
 	"slices"
-
-	"github.com/jubatus/jubatus-go/learner/pending"
 )
-
-// issuer returns the server that issued an id, or nil if it is not active. Ids
-// come from clients, so only servers of the cluster are called.
-func issuer(actives []*backend, id string) *backend {
-	name, _ := pending.Issuer(id)
-	for _, b := range actives {
-		if b.id.String() == name {
-			return b
-		}
-	}
-	return nil
-}
 
 // chooseRandom returns the less loaded of two random servers that have not been tried, or
 // nil if all have. Healthy ones take precedence.

@@ -36,6 +36,8 @@ type cluster struct {
 	last      atomic.Pointer[activeServers]
 	ringKnown atomic.Bool
 
+	roster atomic.Pointer[manifest.Placement] // for finding issuers; nil until one was not found
+
 	placement atomic.Pointer[manifest.Placement] // nil until a server has refused a call as outdated
 	asking    waitlock.Mutex                     // held while a server is asked for it
 	asked     time.Time                          // when it was last asked for without a refusal; guarded by asking

@@ -2,7 +2,6 @@ package proxy
 
 import (
 	"errors"
-	"fmt"
 	"strconv"
 	"strings"
 	"syscall"
@@ -10,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -25,15 +23,6 @@ var (
 
 func errNoServer(name []byte) error {
 	return errors.New("no server found: " + string(name))
-}
-
-func errNoIssuer(name, id []byte) error {
-	server, ok := pending.Issuer(string(id[:min(len(id), 256)]))
-	if !ok {
-		return fmt.Errorf("%q is not an id of predict or choose", id[:min(len(id), 64)])
-	}
-	return fmt.Errorf("the server that made this prediction or choice, %s, is not active in the cluster %s: "+
-		"try again if it is restarting. If it has left the cluster, the datum is gone, and only train can learn it", server, name)
 }
 
 func errNoRing(key []byte) error {

@@ -86,9 +86,7 @@ func (c *call) carryOn() bool {
 		c.failures = append(c.failures[:0], decisive...)
 		return false
 	}
-	next := c.p.calls.Get().(*call) // attempts of this one may not have ended
-	next.m, next.method, next.reply, next.conn, next.cluster, next.deadline = c.m, c.method, c.reply, c.conn, c.cluster, c.deadline
-	next.params, next.key = append(next.params[:0], c.params...), append(next.key[:0], c.key...)
+	next := c.continuation()
 	if next.placement, next.rounds = c.placement, r; !c.p.spawn(next.next) {
 		next.fail(rpc.ErrClosed)
 	}

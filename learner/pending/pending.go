@@ -5,6 +5,7 @@ package pending
 import (
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 )
 
@@ -34,7 +35,10 @@ func NewExpiring(server string, now func() time.Time, wait time.Duration) *Store
 }
 
 // Issuer returns the name of the server that issued an id.
-func Issuer(id string) (server string, ok bool) { return waiting.Issuer(id) }
+func Issuer(id string) (server string, ok bool) {
+	from, ok := issuer.Of(id)
+	return from.Address, ok
+}
 
 // Add keeps copies of a datum and its answer, and returns their id, which cannot
 // be guessed.

@@ -8,10 +8,10 @@ import (
 	"fmt"
 	"log/slog"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -60,12 +60,12 @@ type Entry struct {
 
 // Store keeps entries in memory or, after Open, on disk. It may be used concurrently.
 type Store struct {
-	server  string
 	now     func() time.Time
 	timeout time.Duration
 	keeps   bool // whether expired entries stay until Expired returns them
 
 	mu     sync.Mutex
+	server issuer.Server
 	memory memory // also has what the disk has refused
 	disk   disk
 	lost   losses
@@ -88,7 +88,7 @@ func (l *losses) add(n int, overdue bool) {
 // New returns an empty store. Its ids begin with the name of the server, such as 10.0.0.1_9199. With keeps, the
 // store drops nothing by itself: the caller must call Expired after each Add.
 func New(server string, now func() time.Time, timeout time.Duration, keeps bool) *Store {
-	return &Store{server: server, now: now, timeout: timeout, keeps: keeps}
+	return &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps}
 }
 
 // Key is the part of an id that a store reads. The server's name does not matter, since a server may restart
@@ -97,7 +97,7 @@ type Key [16]byte
 
 // KeyOf returns the key of an id, which is zero if that is not valid.
 func KeyOf(id string) (k Key) {
-	if text := id[strings.LastIndexByte(id, '-')+1:]; len(text) == 2*len(k) {
+	if text := issuer.Key(id); len(text) == 2*len(k) {
 		if _, err := hex.Decode(k[:], []byte(text)); err == nil {
 			return k
 		}
@@ -105,10 +105,11 @@ func KeyOf(id string) (k Key) {
 	return Key{}
 }
 
-// Issuer returns the name of the server that issued an id.
-func Issuer(id string) (server string, ok bool) {
-	i := strings.LastIndexByte(id, '-')
-	return id[:max(i, 0)], i > 0
+// SetMember makes further ids contain the server's id in the roster, by which proxies find it at a later address.
+func (s *Store) SetMember(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.server.Member = id
 }
 
 // Open continues with the entries in a directory, and keeps further ones there. It must be called after the
@@ -142,7 +143,7 @@ func (s *Store) Add(data, answer []byte) (id string) {
 		key = s.memory.add(e, now)
 	}
 	s.drop(now - int64(s.timeout))
-	return s.server + "-" + hex.EncodeToString(key[:])
+	return s.server.ID(hex.EncodeToString(key[:]))
 }
 
 // state is what has happened to an entry.

@@ -1,0 +1,36 @@
+// Package issuer encodes the ids of predictions and choices, which name the server that keeps their data.
+//
+// An id is ADDRESS-KEY or ADDRESS-MEMBER.KEY. Released proxies take all before the last hyphen as the address.
+package issuer
+
+import "strings"
+
+// Server is the issuer of an id.
+type Server struct {
+	Address string // at the time of issue, such as 10.0.0.1_9199
+	Member  string // its id in the roster; empty unless it has a state directory in a cluster
+}
+
+// ID returns the id for a key, which has neither hyphens nor dots.
+func (s Server) ID(key string) string {
+	if s.Member == "" {
+		return s.Address + "-" + key
+	}
+	return s.Address + "-" + s.Member + "." + key
+}
+
+// Of returns the issuer of an id, or false if that names none.
+func Of(id string) (s Server, ok bool) {
+	i := strings.LastIndexByte(id, '-')
+	if i <= 0 {
+		return Server{}, false
+	}
+	if member, _, found := strings.Cut(id[i+1:], "."); found {
+		s.Member = member
+	}
+	s.Address = id[:i]
+	return s, true
+}
+
+// Key returns the key of an id.
+func Key(id string) string { return id[strings.LastIndexAny(id, "-.")+1:] }
