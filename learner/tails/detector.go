@@ -7,6 +7,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
@@ -55,7 +56,7 @@ func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 	if m.third && s.cells.Data > 0 && !m.knows(o, s) {
 		return 0, errUnknown
 	}
-	score := 0.0
+	score, _ := m.novelty(o, s)
 	if o.inSeries() {
 		p := o.reading(now, m.third)
 		for i := range o.numbers {
@@ -82,8 +83,11 @@ func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 	if m.third && len(o.numbers)+len(o.elements)+len(o.strings) == 0 {
 		return 0, columns.ErrUnknown
 	}
+	score, novel := m.novelty(o, s)
+	if novel {
+		m.keys.own(allData).novel++
+	}
 	m.columns.Learn(&s.cells)
-	score := 0.0
 	if o.inSeries() {
 		p := o.reading(now, m.third)
 		for i := range o.numbers {
@@ -104,6 +108,20 @@ func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 }
 
 var errUnknown = fmt.Errorf("%w. A time alone does not count, and a number of a series needs the keys that it was learned with", columns.ErrUnknown)
+
+// novelty reports whether the model has learned data, but none with a key of this datum, apart from times and
+// identifiers. The score is then how rare such data have been: a renamed key is an anomaly unless new keys are usual.
+func (m *Detector) novelty(o *observation, s *Scratch) (score float64, novel bool) {
+	for i := range s.cells.Cells {
+		if c := &s.cells.Cells[i]; c.Kind == cell.Number && c.Mostly == cell.Number {
+			return 0, false
+		}
+	}
+	if s.cells.Data == 0 || len(o.numbers)+len(o.elements)+o.categories == 0 || m.knows(o, s) {
+		return 0, false
+	}
+	return max(math.Log10(rarity(s.cells.Data, novelties(m.keys.parts(allData)))), 0), true
+}
 
 // knows reports whether there is anything to compare a datum with: a series of it, or rows with one of its keys.
 func (m *Detector) knows(o *observation, s *Scratch) bool {

@@ -69,28 +69,48 @@ func readStream(d *mpack.Decoder) stream {
 	return s
 }
 
-// appendProfile appends [values, new strings, numbers, mean, squares, glitches, [first number…], tail].
+// appendProfile appends [values, new strings, summary…, tail], and the fields of edition 3 unless they are
+// zero: [restarts, windows, summary of the window…].
 func appendProfile(b []byte, p profile) []byte {
-	b = mpack.AppendArrayHeader(b, 8)
-	for _, x := range [...]float64{p.count, p.novel, p.numbers.n} {
-		b = appendCount(b, x)
+	fields := 8
+	if p.restarts+p.window.index+p.window.numbers.n+p.window.numbers.glitches > 0 {
+		fields++
 	}
-	b = mpack.AppendFloat64(mpack.AppendFloat64(b, p.numbers.mean), p.numbers.squares)
-	b = appendFirst(appendCount(b, p.numbers.glitches), p.numbers.first)
-	return appendTail(b, &p.odd)
+	b = appendCount(appendCount(mpack.AppendArrayHeader(b, fields), p.count), p.novel)
+	b = appendTail(appendSummary(b, &p.numbers), &p.odd)
+	if fields == 8 {
+		return b
+	}
+	b = appendCount(appendCount(mpack.AppendArrayHeader(b, 7), p.restarts), p.window.index)
+	return appendSummary(b, &p.window.numbers)
 }
 
 func readProfile(d *mpack.Decoder) profile {
-	d.ArrayOf(8)
-	p := profile{readCount(d), readCount(d), summary{readCount(d), d.Float64(), d.Float64(), readCount(d), readFirst(d)}, readTail(d)}
-	s := &p.numbers
+	fields := d.Array()
+	check(d, 8, 9, float64(fields))
+	p := profile{count: readCount(d), novel: readCount(d), numbers: readSummary(d), odd: readTail(d)}
+	if fields > 8 {
+		d.ArrayOf(7)
+		p.restarts, p.window = readCount(d), window{readCount(d), readSummary(d)}
+	}
+	return p
+}
+
+// appendSummary appends five fields: numbers, mean, squares, glitches, [first number…].
+func appendSummary(b []byte, s *summary) []byte {
+	b = mpack.AppendFloat64(mpack.AppendFloat64(appendCount(b, s.n), s.mean), s.squares)
+	return appendFirst(appendCount(b, s.glitches), s.first)
+}
+
+func readSummary(d *mpack.Decoder) summary {
+	s := summary{readCount(d), d.Float64(), d.Float64(), readCount(d), readFirst(d)}
 	check(d, -2*finite.Limit, 2*finite.Limit, s.mean)
 	check(d, 0, 2*memory, s.n)
 	check(d, 0, 16*finite.Limit*finite.Limit*s.n, s.squares)
 	if len(s.first) > 0 && s.n != float64(len(s.first)) {
 		d.Fail(errInvalid)
 	}
-	return p
+	return s
 }
 
 // appendFirst appends the numbers that wait for the end of the warm-up.

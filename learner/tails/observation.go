@@ -133,7 +133,7 @@ func (m *Detector) observeString(key, text []byte, s *Scratch) {
 	}
 	p := m.keys.parts(s.id(c.key))
 	c.count, c.of = m.count(c.value, s), occurrences(p)
-	c.identifier = !c.names() && p[0].novel+p[1].novel+p[2].novel > c.of/2
+	c.identifier = !c.names() && novelties(p) > c.of/2
 	if c.names() {
 		o.name, o.named = o.name.and(c.value), true
 	}

@@ -10,24 +10,63 @@ import (
 // profile is what a Detector knows about the values under a key.
 type profile struct {
 	count   float64 // all values ever
-	novel   float64 // the strings among them that had not occurred before
+	novel   float64 // the strings among them that had not occurred before; for allData, the data without a known key
 	numbers summary
 	odd     tail
+
+	// The rest is zero before edition 3.
+	restarts float64 // how often the key has begun again; numbers and odd are those since then
+	window   window
 }
 
 func mergeProfiles(a, b profile) profile {
-	return profile{addCounts(a.count, b.count), addCounts(a.novel, b.novel), mergeSummaries(a.numbers, b.numbers), mergeTails(a.odd, b.odd)}
+	a.catchUp(b.restarts)
+	b.catchUp(a.restarts)
+	return profile{
+		addCounts(a.count, b.count), addCounts(a.novel, b.novel), mergeSummaries(a.numbers, b.numbers), mergeTails(a.odd, b.odd),
+		a.restarts, mergeWindows(a.window, b.window),
+	}
+}
+
+// catchUp drops what the profile has learned before a restart.
+func (p *profile) catchUp(restarts float64) {
+	if p.restarts < restarts {
+		p.restarts, p.numbers, p.odd = restarts, summary{}, tail{}
+	}
 }
 
 func occurrences(p *shared.Parts[profile]) float64 { return p[0].count + p[1].count + p[2].count }
 
-func tailsOf(p *shared.Parts[profile]) [3]*tail { return [3]*tail{&p[0].odd, &p[1].odd, &p[2].odd} }
+func novelties(p *shared.Parts[profile]) float64 { return p[0].novel + p[1].novel + p[2].novel }
+
+func restartsOf(p *shared.Parts[profile]) float64 {
+	return max(p[0].restarts, p[1].restarts, p[2].restarts)
+}
+
+var noProfile profile
+
+// sinceRestart returns the parts of a profile, with empty ones for those from before its last restart.
+func sinceRestart(p *shared.Parts[profile]) (parts [3]*profile) {
+	last := restartsOf(p)
+	for i := range parts {
+		if parts[i] = &p[i]; p[i].restarts < last {
+			parts[i] = &noProfile
+		}
+	}
+	return parts
+}
+
+func tailsOf(p *shared.Parts[profile]) [3]*tail {
+	parts := sinceRestart(p)
+	return [3]*tail{&parts[0].odd, &parts[1].odd, &parts[2].odd}
+}
 
 func numbersOf(p *shared.Parts[profile]) summary {
 	if p[0].count+p[1].count == 0 { // as on a standalone server
 		return p[2].numbers
 	}
-	return mergeSummaries(mergeSummaries(p[0].numbers, p[1].numbers), p[2].numbers)
+	parts := sinceRestart(p)
+	return mergeSummaries(mergeSummaries(parts[0].numbers, parts[1].numbers), parts[2].numbers)
 }
 
 // summary has the mean and the deviation of at least the last memory numbers, without glitches.

@@ -68,9 +68,14 @@ func (m *Detector) learnRow(o *observation, s *Scratch) float64 {
 		for i := range list {
 			p := m.keys.update(s.id(list[i].key))
 			numbers, own := numbersOf(p), &p[2]
+			own.catchUp(restartsOf(p))
 			own.count++
 			if own.numbers.add(list[i].value, numbers) {
 				own.odd.record(list[i].odd)
+			}
+			// A series follows its own unit, and its key may have several series of different sizes.
+			if m.third && !list[i].established && follow(p, list[i].value, numbers.bounds()) {
+				m.rescale = 0
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package tails
 import (
 	"errors"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"testing"
@@ -30,7 +31,7 @@ func at(minutes float64, r *rand.Rand) *datum.Datum {
 
 // After the numbers of a series have changed their size, it soon finds spikes again, without many false alarms.
 func TestChangeOfUnit(t *testing.T) {
-	for _, name := range []string{"series", "named series", "named row"} {
+	for _, name := range []string{"series", "named series", "named row", "constant row", "noisy row"} {
 		for _, factor := range []float64{1e-6, 0.01, 0.1, 100} {
 			m, r, alarms := third(t, "node"), seeded(1), 0
 			for range 6000 {
@@ -40,12 +41,70 @@ func TestChangeOfUnit(t *testing.T) {
 				if m.add(shapes[name](factor*(5000+200*r.NormFloat64()), r)) >= Alarm {
 					alarms++
 				}
+				if i == rest && !m.s.observation.inSeries() { // only a series pauses after an alarm
+					alarms = min(alarms, 1)
+				}
 				if score := m.score(shapes[name](factor*9000, r)); (i == 2300 || i == 2999) && score < subdued {
 					t.Errorf("%s times %v: a spike has the score %.1f after %d points", name, factor, score, i)
 				}
 			}
 			if alarms == 0 || alarms > 20 {
 				t.Errorf("%s times %v: %d alarms", name, factor, alarms)
+			}
+		}
+	}
+}
+
+// Numbers whose distribution stays the same keep their history, however uneven they are.
+func TestSteadyKeysDoNotRestart(t *testing.T) {
+	m, r := third(t, "node"), seeded(1)
+	for i := range 12_000 {
+		m.add(of("amount", math.Exp(1.5*r.NormFloat64()), "flag", r.IntN(700)/699, "count", r.IntN(30)/29*r.IntN(100), "wave", math.Sin(float64(i)/200)))
+	}
+	for _, key := range []string{"amount", "flag", "count", "wave"} {
+		p := m.keys.parts(m.s.id(hash(numberKey, []byte(key), nil)))
+		if restartsOf(p) > 0 || windowOf(p).index < 10 {
+			t.Errorf("%s has restarted %v times in %v windows", key, restartsOf(p), windowOf(p).index)
+		}
+	}
+}
+
+// Nodes fill a window together, and what a key has forgotten does not come back from a node that was away.
+func TestKeyRestartsInMix(t *testing.T) {
+	a, b, away, loaded, r, row := third(t, "a"), third(t, "b"), third(t, "c"), third(t, "d"), seeded(1), shapes["noisy row"]
+	for i := range 3000 {
+		factor := map[bool]float64{true: 100, false: 1}[i < 1700]
+		for _, m := range []*tested{a, b} {
+			m.add(row(factor*(50+2*r.NormFloat64()), r))
+		}
+		if i < 500 {
+			away.add(row(5000+200*r.NormFloat64(), r))
+		}
+		if i%7 == 0 {
+			mix(t, a, b)
+		}
+	}
+	if err := loaded.load(a.Pack(nil), engine.FromFile); err != nil {
+		t.Fatal(err)
+	}
+	mix(t, a, b, away)
+	for i, m := range []*tested{a, b, loaded} {
+		if spike, usual := m.score(row(90, r)), m.score(row(51, r)); spike < Alarm || usual > 2 {
+			t.Errorf("detector %d scores a spike as %.1f, and a usual row as %.1f", i, spike, usual)
+		}
+	}
+}
+
+// Learning a datum without a known key raises an alarm, unless such data are usual.
+func TestNewKeysAreScored(t *testing.T) {
+	for _, m := range []*tested{plain(t), third(t, "node")} {
+		for i := range 1999 {
+			m.add(of("cpu", i%7))
+		}
+		for i := range 100 {
+			want := math.Log10(float64(2000+i) / float64(1+i))
+			if got, err := m.Learn(of(fmt.Sprint("CPU", i), 3), start, &m.s); err != nil || got != want {
+				t.Fatalf("new key %d has the score %v, %v, want %v", i, got, err, want)
 			}
 		}
 	}
