@@ -86,9 +86,10 @@ func TestPageKnowsTheModel(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	browser := browse(t)
-	var readings []any
+	var readings, examples []any
 	for i := range 200 { // the middle of their range is unusual
 		readings = append(readings, map[string]any{"load": cmp.Or(map[int]int{50: 1000}[i], 20+i*7%11), "host": "web1", "day": "2024-05-01"})
+		examples = append(examples, []any{"idle", readings[i]})
 	}
 	for _, test := range []struct {
 		typ, method string
@@ -98,6 +99,7 @@ func TestPageKnowsTheModel(t *testing.T) {
 		unknown     string // after the first field was renamed
 	}{
 		{"anomaly", "add_bulk", readings, "day=2024-05-01 host=web1 load=27", []string{"This is like the others", "3: one in a thousand"}, "Outlier score"},
+		{"classifier", "train", examples, "day=2024-05-01 host=web1 load=25", []string{"idle"}, "idle"},
 		{"recommender", "update_row", []any{"ann", map[string]any{"alien": 5, "dune": 4}}, "alien=1", []string{"Recommended dune"}, "No user has these items"},
 	} {
 		config, _ := docs.Starter(test.typ)

@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
@@ -111,6 +112,7 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 		"set_label":      engine.Do1(c.Model.setLabel),
 		"delete_label":   engine.Do1(c.Model.deleteLabel),
 		"get_columns":    engine.Append0(c.Converter.AppendColumns),
+		"get_example":    columns.ExampleHandler(c.Converter.State()),
 		"get_evaluation": engine.Append0(c.getEvaluation),
 		"clear":          c.clear,
 	}

@@ -73,6 +73,7 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"set_label":      engine.Do1(e.setLabel),
 		"delete_label":   engine.Do1(e.deleteLabel),
 		"get_columns":    columns.Handler(e.model.AppendColumns),
+		"get_example":    engine.Append0(e.model.AppendMedians),
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          engine.Do0(e.clear),
 	}

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -236,6 +237,28 @@ func TestRowsFindThemselves(t *testing.T) {
 			if own, ok := scores[fmt.Sprint(i)]; !ok || own < best-1e-6 {
 				t.Errorf("row %d has the score %v for its own data, and the best one has %v", i, own, best)
 			}
+		}
+	})
+}
+
+// A long tail does not move the typical value of a column.
+func TestExampleHasMedians(t *testing.T) {
+	inEdition2(t, []string{"classifier", "regression"}, func(t *testing.T, typ, config string, r *rand.Rand) {
+		e := node(t, typ, config)
+		for i, n := range r.Perm(9) {
+			var d data.Datum
+			d.AddNum("amount", 0.5+float64(int(1)<<n))
+			d.AddString("shop", "north")
+			e.learn(t, typ, i, &d)
+		}
+		var want data.Datum
+		searches := regexp.MustCompile(`"method":"(NN|cosine|euclidean)"`).MatchString(config)
+		standardizes := !strings.Contains(config, `"converter":{`) || strings.Contains(config, `"standard"`)
+		if standardizes && !searches { // the others keep no sample of their numbers
+			want.AddNum("amount", 16.5)
+		}
+		if got := e.must(t, "get_example"); !bytes.Equal(got, want.Append(nil)) {
+			t.Errorf("the example is %s", mpack.AppendText(nil, got))
 		}
 	})
 }

@@ -15,6 +15,9 @@ type columnsState struct {
 	columns *columns.Table
 }
 
+// AppendMedians answers get_example for columns.ExampleHandler.
+func (s columnsState) AppendMedians(b []byte) []byte { return s.columns.AppendMedians(b) }
+
 // Version implements engine.Mixable.
 func (s columnsState) Version() uint64 { return s.weights.Version() }
 

@@ -96,6 +96,7 @@ func (e Regression) Handlers() map[string]engine.Handler {
 		"label":          vectors.LearnLater(e.pending, readTarget, e.Converter.ConvertUpdate, e.learnLater),
 		"explain":        vectors.AskOne(e.Converter.Convert, e.explain),
 		"get_columns":    engine.Append0(e.Converter.AppendColumns),
+		"get_example":    columns.ExampleHandler(e.Converter.State()),
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          e.clear,
 	}

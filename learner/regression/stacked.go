@@ -53,6 +53,7 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"label":          h.Label(e.learnLater),
 		"explain":        h.AskOne(e.explain),
 		"get_columns":    columns.Handler(e.model.AppendColumns),
+		"get_example":    engine.Append0(e.model.AppendMedians),
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          engine.Do0(e.clear),
 	}

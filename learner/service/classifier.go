@@ -22,7 +22,7 @@ var classifierService = &Service{
 			result{"explanations", "[label_explanation]", "The labels, the best first."}),
 		evaluated("Returns how good the answers were: every example is classified before it is learned.",
 			"classifier_evaluation"),
-		getColumns,
+		getColumns, getExample,
 		query("get_labels", "Returns all labels and how often each was trained.", nil,
 			result{"labels", "{string: uint64}", "The number of examples of each label."}),
 		committed("set_label", "Adds a label without an example.",

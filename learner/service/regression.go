@@ -22,7 +22,7 @@ var regressionService = &Service{
 			result{"explanation", "value_explanation", "The value and its parts."}),
 		evaluated("Returns how good the predictions were: every example is predicted before it is learned.",
 			"regression_evaluation"),
-		getColumns,
+		getColumns, getExample,
 		clearMethod("Deletes everything learned."),
 	},
 }

@@ -15,6 +15,8 @@ var (
 	allRows    = query("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
 	getColumns = query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
 		result{"columns", "[column]", "The columns in the order of their keys."})
+	getExample = query("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
+		nil, result{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
 	clearRow     = deleting(keyedLearn("clear_row", 2, "Deletes a row.", args{rowID}, done, AllAnd))
 	predictionID = entry{"id", "string", "The id that predict returned, which is valid once, by default for an hour."}
 )

@@ -79,6 +79,13 @@ func (s Classifier) GetColumns(ctx context.Context) (columns []Column, err error
 	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
 }
 
+// GetExample returns the approximate median of each column of numbers, to show what usual data look like.
+//
+//   - row: the medians; empty in edition 1, and if the model does not standardize numbers
+func (s Classifier) GetExample(ctx context.Context) (row Datum, err error) {
+	return call(ctx, s.Common, "get_example", always, s.encoder(0), (*decoder).datum)
+}
+
 // GetLabels returns all labels and how often each was trained.
 //
 //   - labels: the number of examples of each label

@@ -77,6 +77,13 @@ func (s Regression) GetColumns(ctx context.Context) (columns []Column, err error
 	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
 }
 
+// GetExample returns the approximate median of each column of numbers, to show what usual data look like.
+//
+//   - row: the medians; empty in edition 1, and if the model does not standardize numbers
+func (s Regression) GetExample(ctx context.Context) (row Datum, err error) {
+	return call(ctx, s.Common, "get_example", always, s.encoder(0), (*decoder).datum)
+}
+
 // Clear deletes everything learned.
 func (s Regression) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))

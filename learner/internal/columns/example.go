@@ -1,6 +1,8 @@
 package columns
 
 import (
+	"slices"
+
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -35,4 +37,25 @@ func (e *Example) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err e
 	err = d.Decode(r)
 	encoded := d.Append(nil)
 	return func() { *e = encoded }, err
+}
+
+// ExampleHandler returns the handler of get_example for the state of a converter. Without columns, its datum is empty.
+func ExampleHandler(state engine.Mixable) engine.Handler {
+	if s, ok := state.(interface{ AppendMedians([]byte) []byte }); ok {
+		return engine.Append0(s.AppendMedians)
+	}
+	return engine.Append0(new(datum.Datum).Append)
+}
+
+// AppendMedians appends a datum that has the median of the sample for each column of numbers.
+func (t *Table) AppendMedians(b []byte) []byte {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	var d datum.Datum
+	for _, key := range slices.Sorted(slices.Values(t.summaries.IDs())) {
+		if v := t.view(t.find([]byte(key))); v.mostly == cell.Number && len(v.sample) > 0 {
+			d.AddNum(key, v.scale.median)
+		}
+	}
+	return d.Append(b)
 }

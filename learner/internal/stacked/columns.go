@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/deep"
@@ -292,4 +293,18 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 		b = mpack.AppendUint(b, uint64(c.tally[cell.Ignored]+c.tally[lostAt]))
 	}
 	return b
+}
+
+// AppendMedians appends the answer of get_example: a datum with the median of each column of numbers.
+func (m *Model) AppendMedians(b []byte) []byte {
+	var d datum.Datum
+	t := &m.catalog
+	for _, key := range slices.Sorted(slices.Values(t.keys)) {
+		if c := &t.columns[t.numbers[key]]; c.numeric >= 0 && c.kind() == cell.Number {
+			if median, ok := t.numeric[c.numeric].Median(); ok {
+				d.AddNum(key, median)
+			}
+		}
+	}
+	return d.Append(b)
 }

@@ -4,7 +4,7 @@ import {ask, method} from './server.js';
 const most = 40; // fields
 
 // model has the learned columns, of which there are none in edition 1, and the method's name. The
-// method items has no columns, but a most frequent item. An anomaly detector may have a usual datum.
+// method items has no columns, but a most frequent item. example has medians, a center, or a usual datum of tails.
 export const model = {columns: [], method: '', items: [], example: {}};
 
 // describe asks the server for these. The page also works without them.
@@ -15,25 +15,27 @@ export async function describe() {
     if (model.method === 'items') model.items = await ask('recommend_from_datum', {row: {}, size: 1});
     else if (config.edition >= 2 && method('get_columns')) model.columns = (await ask('get_columns')).filter(c => c.count > 0);
     if (method('get_example')) model.example = await ask('get_example').catch(() => ({})); // older servers lack it
+    if (method('get_k_center') && await ask('get_revision')) [model.example = {}] = await ask('get_k_center').catch(() => []); // dbscan has none
   } catch {
     model.columns = [];
   }
 }
 
 // example returns a value of a column, or nothing if the model keeps none.
-function example({kind, min, max, values}) {
+function example({key, kind, min, max, values}) {
   if (kind === 'time') return new Date(max * 1000).toISOString().replace(/(T00:00:00)?\.000Z$/, '');
   if (kind !== 'number') return values[0]?.value ?? '';
   const middle = (min + max) / 2;
-  return String(Number.isInteger(min) && Number.isInteger(max) ? Math.round(middle) : Number(middle.toPrecision(4)));
+  const x = [model.example[key], min % 1 || max % 1 ? middle : Math.round(middle)].find(Number.isFinite);
+  return String(x % 1 ? +x.toPrecision(4) : x);
 }
 
 // fields returns one for each of the most frequent columns, with an example. A single
 // text stays empty, because the server answers while it is written.
 export function fields() {
   if (model.items.length) return model.items.map(item => ({name: item.id, value: '1', type: 'number'}));
-  const usual = Object.entries(model.example).sort().map(([name, x]) => ({name, value: String(x), type: Number.isFinite(x) ? 'number' : 'text'}));
-  if (usual.length) return usual;
+  const usual = Object.entries(model.example).sort().map(([name, x]) => ({name, value: `${x}`, type: Number.isFinite(x) ? 'number' : 'text'}));
+  if (usual.length && model.method === 'tails') return usual;
   const all = model.columns.filter(c => c.kind !== 'vector' && c.kind !== 'binary').sort((a, b) => b.count - a.count).slice(0, most);
   const long = all.find(c => c.kind === 'text' || c.key === 'text' && c.kind === 'category');
   return all.map(c => ({name: c.key, value: c === long ? '' : example(c), type: c.kind === 'number' ? 'number' : 'text', long: c === long}));

@@ -144,6 +144,14 @@ func (t *Tracker) stale() bool {
 	return false
 }
 
+// Median returns the middle number of the sample, or false if that is empty.
+func (t *Tracker) Median() (float64, bool) {
+	if len(t.sample) == 0 {
+		return 0, false
+	}
+	return t.distribution().sorted[len(t.sample)/2], true
+}
+
 func (t *Tracker) distribution() distribution {
 	values := make([]float64, len(t.sample))
 	for i, e := range t.sample {

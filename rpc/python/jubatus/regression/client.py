@@ -94,6 +94,15 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_columns", [True], TList(TUserDef(Column)), [TBool()])
 
+    def get_example(self) -> Datum:
+        """Returns the approximate median of each column of numbers, to show what usual data look like.
+
+        Returns:
+            The medians; empty in edition 1, and if the model does not standardize numbers.
+        """
+        return self.jubatus_client.call(
+            "get_example", [], TDatum(), [])
+
     def clear(self) -> bool:
         """Deletes everything learned.
 
