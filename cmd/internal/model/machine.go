@@ -151,6 +151,19 @@ func (s site) member(m machine) (slot, role string) {
 	return m.slot, "none"
 }
 
+// slotAt returns the wanted slot with an address or a host, or "".
+func (s site) slotAt(address string) string {
+	if s.survey.Ensemble == nil || address == "" {
+		return ""
+	}
+	for _, slot := range s.survey.Ensemble.Wanted {
+		if addr, _, _ := strings.Cut(slot, "/"); slot == address || host(addr) == address {
+			return slot
+		}
+	}
+	return ""
+}
+
 func host(addr string) string {
 	h, _, _ := net.SplitHostPort(addr) // nothing matches an invalid one
 	return h

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -12,10 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/visor"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -82,6 +79,10 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 		if len(all) == 0 && s.certificate(arg, true) != nil {
 			return s, m, fmt.Errorf("the machine %s %w", arg, errRemoved)
 		}
+		if slot := s.slotAt(arg); len(all) == 0 && slot != "" {
+			return s, m, fmt.Errorf("no machine has the address %s now, but a member of the coordination service is left there: "+
+				"jubatus cluster remove %s", arg, shell.Quote(slot))
+		}
 		if len(all) == 0 {
 			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
 		}
@@ -114,7 +115,11 @@ func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question stri
 	}
 	if d.Gone {
 		losses, err := r.losses(s, m.Name, d)
-		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses, m.Name, m.Address), err
+		if err != nil {
+			return "", err
+		}
+		more, err := r.checkUnmanaged(s, m.Name, d)
+		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses+more, m.Name, m.Address), err
 	}
 	children, err := r.children(m)
 	if err != nil {
@@ -125,6 +130,9 @@ func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question stri
 			return "", fmt.Errorf("the machine runs a server of %s/%s, which was not created with jubatus model, and cannot move by itself: "+
 				"export it, and create a model --from the file. Or start others with jubactl, and stop this one with SIGTERM", c.Type, c.Name)
 		}
+	}
+	if _, err := r.checkUnmanaged(s, m.Name, d); err != nil {
+		return "", err
 	}
 	if len(s.record.Staying(s.connected)) <= 3 {
 		question = "Fewer than three machines remain, so the cluster does not survive every failure of one. To avoid that, add a machine first.\n"
@@ -146,40 +154,6 @@ func checkStaying(record wanted.Record, connected []wanted.Machine, name string)
 		return fmt.Errorf("the other machines have no room for %s: first add a machine, or use jubatus model scale", backup.Count(servers))
 	}
 	return wanted.CheckReleases(connected)
-}
-
-// losses describes what is lost with a machine that is gone. It returns an error if that is a whole model.
-func (r *run) losses(s site, machine string, d wanted.Departure) (text string, err error) {
-	replaced := slices.ContainsFunc(s.connected, func(c wanted.Machine) bool { return c.Name != machine && host(c.Agent) == d.Host })
-	for _, name := range slices.Sorted(maps.Keys(s.record.Models)) {
-		m := s.record.Models[name]
-		store := manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}
-		registered, err := store.Registered(r.ctx)
-		if err != nil {
-			return "", err
-		}
-		now, err := store.Read(r.ctx)
-		if err != nil {
-			return "", err
-		}
-		// The sessions of its servers can outlast that of the machine.
-		registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == d.Host })
-		ids, all := d.Members(now.Manifest, registered)
-		table, _ := service.Lookup(m.Type)
-		switch {
-		case m.Deleted:
-		case m.Source != nil && m.Source.Machine == machine && !m.Source.Export && !m.Source.Replace:
-			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or give the model up with jubatus model delete %[1]s", name)
-		case all:
-			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
-				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%[1]s", name, m.Type)
-		case len(ids) > 0 && (m.Fixed() || len(ids) > 1 && table != nil && table.Divided):
-			text += name + " loses the data that only this machine has.\n"
-		case len(ids) > 0:
-			text += name + " loses the updates that this machine has not shared.\n"
-		}
-	}
-	return text, nil
 }
 
 // recordRemoval records a departure, unless too few machines would stay by now.

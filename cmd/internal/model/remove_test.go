@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
@@ -131,4 +132,46 @@ func TestLossesOfRegisteredServers(t *testing.T) {
 			t.Errorf("with another machine at the address, got %q, %v", text, err)
 		}
 	})
+}
+
+// A machine stays while its disk has a stopped model that no agent would move.
+func TestRemovalKeepsStoppedModels(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		s := newSchedule(t, 1)
+		s.check(coord.Prepare(s.ctx, s.admin, "weight", "w"))
+		s.check(coord.CreateDirs(s.ctx, s.admin, coord.ConfigPath("weight", "w")))
+		keepOn := func(hosts ...string) {
+			m := manifest.Manifest{Cluster: "c", Roster: map[string]manifest.Member{}}
+			for i, host := range hosts {
+				m.Roster[fmt.Sprint("S", i)] = manifest.Member{Address: host + ":9199", Disk: true}
+			}
+			_, err := manifest.Store{Coordinator: s.admin, Type: "weight", Name: "w"}.Update(s.ctx,
+				func(manifest.Manifest, manifest.Servers) (manifest.Manifest, error) { return m, nil })
+			s.check(err)
+		}
+		refuses := func(text string, args ...string) {
+			t.Helper()
+			if err := s.command(s.ctx, append([]string{"machine", "remove", "--yes"}, args...)...); !strings.Contains(fmt.Sprint(err), text) {
+				t.Errorf("%v: %v, want an error with %q", args, err, text)
+			}
+		}
+		keepOn("127.0.0.4")
+		refuses("jubatus cluster forget weight/w S0", "m4")
+		s.hosts[2].stop()
+		time.Sleep(time.Second)
+		refuses("the only copy of weight/w", "--gone", "m4")
+		keepOn("127.0.0.4", "127.0.0.3")
+		s.check(s.command(s.ctx, "machine", "remove", "--yes", "--gone", "m4"))
+		s.check(s.command(s.ctx, "machine", "remove", "--yes", "m2"))
+	})
+}
+
+// The member that a machine has left at its earlier address is found, although no machine has it.
+func TestSlotWithoutMachine(t *testing.T) {
+	s := site{survey: &member.Survey{Ensemble: &member.Ensemble{Wanted: []string{"10.0.0.1:2379"}}}}
+	for address, want := range map[string]string{"10.0.0.1": "10.0.0.1:2379", "10.0.0.1:2379": "10.0.0.1:2379", "10.0.0.2": "", "": ""} {
+		if got := s.slotAt(address); got != want {
+			t.Errorf("%q: got %q, want %q", address, got, want)
+		}
+	}
 }

@@ -1,0 +1,89 @@
+package model
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// This file finds the data that the removal of a machine would lose.
+
+// losses describes what is lost with a machine that is gone. It returns an error if that is a whole model.
+func (r *run) losses(s site, machine string, d wanted.Departure) (text string, err error) {
+	for _, name := range slices.Sorted(maps.Keys(s.record.Models)) {
+		m := s.record.Models[name]
+		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name})
+		if err != nil {
+			return "", err
+		}
+		table, _ := service.Lookup(m.Type)
+		switch {
+		case m.Deleted:
+		case m.Source != nil && m.Source.Machine == machine && !m.Source.Export && !m.Source.Replace:
+			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or give the model up with jubatus model delete %[1]s", name)
+		case all:
+			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
+				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%[1]s", name, m.Type)
+		case len(ids) > 0 && (m.Fixed() || len(ids) > 1 && table != nil && table.Divided):
+			text += name + " loses the data that only this machine has.\n"
+		case len(ids) > 0:
+			text += name + " loses the updates that this machine has not shared.\n"
+		}
+	}
+	return text, nil
+}
+
+// checkUnmanaged is like losses for the models that were not created with "jubatus model". No agent moves their
+// data, so any of them is an error unless the machine is gone.
+func (r *run) checkUnmanaged(s site, machine string, d wanted.Departure) (text string, err error) {
+	configs, err := coord.ListConfigs(r.ctx, r.c)
+	if err != nil {
+		return "", err
+	}
+	for _, c := range configs {
+		if s.record.Has(c.Type, c.Name) {
+			continue
+		}
+		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: c.Type, Name: c.Name})
+		name := shell.Quote(c.Type + "/" + c.Name)
+		forget := "jubatus cluster forget " + name + " " + strings.Join(ids, " ")
+		switch {
+		case err != nil:
+			return "", err
+		case len(ids) == 0:
+		case !d.Gone:
+			return "", fmt.Errorf("the machine's disk has data of %s, which was not created with jubatus model, and cannot move by itself: "+
+				"run its servers there and elsewhere, and then stop those there with SIGTERM. To give the data up: %s", name, forget)
+		case all:
+			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with "+
+				"jubatus cluster forget --accept_loss %[1]s", name)
+		default:
+			text += name + " loses the data that only this machine has. Afterwards, run: " + forget + "\n"
+		}
+	}
+	return text, nil
+}
+
+// membersOn returns the ids of a model's servers whose state directories are on a machine, and whether it has no others.
+func (r *run) membersOn(s site, machine string, d wanted.Departure, store manifest.Store) (ids []string, all bool, err error) {
+	registered, err := store.Registered(r.ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	now, err := store.Read(r.ctx)
+	if err != nil {
+		return nil, false, err
+	}
+	// The sessions of its servers can outlast that of the machine.
+	replaced := slices.ContainsFunc(s.connected, func(c wanted.Machine) bool { return c.Name != machine && host(c.Agent) == d.Host })
+	registered = slices.DeleteFunc(registered, func(s manifest.Server) bool { return !replaced && s.Identity.Host == d.Host })
+	ids, all = d.Members(now.Manifest, registered)
+	return ids, all, nil
+}
