@@ -42,7 +42,7 @@ func (b *harness) restart() {
 	for _, s := range b.disk.segments {
 		s.file.Close()
 	}
-	b.Store = New(b.server+"1", b.now, b.timeout, b.keeps)
+	b.Store = New(b.server.Address+"1", b.now, b.timeout, b.keeps)
 	if err := b.Open(b.dir, slog.New(slog.NewTextHandler(&b.log, nil))); err != nil {
 		b.t.Fatal(err)
 	}
