@@ -108,15 +108,23 @@ func (n *Node) stopping() error {
 
 // refusal returns the error for a call that a state does not admit.
 func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {
-	switch {
+	switch progress := n.replaying(s); {
 	case s.Phase >= lifecycle.Draining:
 		return errLeaving
-	case s.Phase == lifecycle.Restoring && n.journal.Ready() != nil:
-		return refusedError(n.journal.Ready().Error())
+	case progress != nil:
+		return refusedError(progress.Error())
 	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
 		return errLeaving // proxies of release e1f43a6 may send these calls, and retry no other error
 	}
 	return refusedError(service.NotReady + ": " + cmp.Or(s.Reason, "it answers only queries until it reaches the coordination service"))
+}
+
+// replaying returns the progress of the journal's replay as an error, or nil. The replay can end at any time.
+func (n *Node) replaying(s *lifecycle.State) error {
+	if s.Phase != lifecycle.Restoring {
+		return nil
+	}
+	return n.journal.Ready()
 }
 
 // prepared reports whether the node has its engine, its journal and its mixer.
@@ -126,9 +134,9 @@ func (n *Node) prepared() bool { return n.life.State().Phase > lifecycle.Startin
 // answers them.
 func (n *Node) ready() error {
 	s := n.life.State()
-	switch {
-	case s.Phase == lifecycle.Restoring && n.journal.Ready() != nil:
-		return n.journal.Ready()
+	switch progress := n.replaying(s); {
+	case progress != nil:
+		return progress
 	case s.Phase != lifecycle.Serving:
 		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
 	case n.held():

@@ -1,0 +1,31 @@
+package learner
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// endingReplay is a journal whose replay ends after it has reported its progress once.
+type endingReplay struct {
+	replica.Journal
+	progress error
+}
+
+func (j *endingReplay) Ready() (err error) {
+	err, j.progress = j.progress, nil
+	return err
+}
+
+func TestRefusalAtTheEndOfReplay(t *testing.T) {
+	n := &Node{journal: &endingReplay{progress: errors.New(service.Restoring)}}
+	for _, want := range []string{service.Restoring, service.NotReady} {
+		if err := n.refusal(&service.Method{}, &lifecycle.State{Phase: lifecycle.Restoring}); !strings.HasPrefix(err.Error(), want) {
+			t.Errorf("got %q, want %q", err, want)
+		}
+	}
+}
