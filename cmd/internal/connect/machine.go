@@ -2,6 +2,7 @@ package connect
 
 import (
 	"context"
+	"crypto/tls"
 	"net"
 	"slices"
 	"strconv"
@@ -10,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
 // lookLimit is how long a tool looks for an address in this machine's cluster.
@@ -27,9 +29,9 @@ func ownCertificates(ctx context.Context, addr string) string {
 	if host == m.Address && port == strconv.Itoa(m.Gateway()) { // which needs no coordination service
 		return m.TLS()
 	}
-	ctx, cancel := context.WithTimeout(ctx, lookLimit)
+	look, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()
-	ips, err := net.DefaultResolver.LookupHost(ctx, host)
+	ips, err := net.DefaultResolver.LookupHost(look, host)
 	if err != nil || slices.ContainsFunc(ips, func(ip string) bool { return net.ParseIP(ip).IsLoopback() }) {
 		return ""
 	}
@@ -37,16 +39,32 @@ func ownCertificates(ctx context.Context, addr string) string {
 	if err != nil {
 		return ""
 	}
-	c, err := coordination.Open(ctx, coordination.Options{Location: l, SessionTimeout: lookLimit})
-	if err != nil {
-		return ""
-	}
-	defer c.Close() //nolint:errcheck // the session expires
-	processes, err := coord.Processes(ctx, c)
-	if err != nil || !slices.ContainsFunc(processes, func(p activity.Process) bool {
+	processes, err := listProcesses(look, l)
+	if err != nil && certified(ctx, l.TLS, addr) || slices.ContainsFunc(processes, func(p activity.Process) bool {
 		return p.Addr == addr || slices.ContainsFunc(ips, func(ip string) bool { return p.Addr == net.JoinHostPort(ip, port) })
 	}) {
-		return ""
+		return m.TLS()
 	}
-	return m.TLS()
+	return ""
+}
+
+func listProcesses(ctx context.Context, l coordination.Location) ([]activity.Process, error) {
+	c, err := coordination.Open(ctx, coordination.Options{Location: l, SessionTimeout: lookLimit})
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close() //nolint:errcheck // the session expires
+	return coord.Processes(ctx, c)
+}
+
+// certified reports whether the process at an address presents a certificate of the cluster. Servers without TLS
+// log the attempt as an error, so it is only made if the coordination service does not answer.
+func certified(ctx context.Context, certs *cert.Folder, addr string) bool {
+	const handshakeLimit = 10 * time.Second
+	dialer := tls.Dialer{NetDialer: &net.Dialer{Timeout: handshakeLimit}, Config: certs.Client()}
+	conn, err := dialer.DialContext(ctx, "tcp", addr)
+	if err == nil {
+		conn.Close()
+	}
+	return err == nil
 }
