@@ -42,7 +42,7 @@ func TestEvaluationOfCluster(t *testing.T) {
 			right++
 		}
 	}
-	if _, err := proxy.Label(t.Context(), "127.0.0.1_1-7f", "label0"); err == nil || !strings.Contains(err.Error(), "is not active in the cluster") {
+	if _, err := proxy.Label(t.Context(), "127.0.0.1_1-7f", "label0"); err == nil || !strings.Contains(err.Error(), "has left the cluster") {
 		t.Errorf("the id of another server: %v", err)
 	}
 	all, err := proxy.GetEvaluation(t.Context())

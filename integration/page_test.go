@@ -99,7 +99,7 @@ func TestPageKnowsTheModel(t *testing.T) {
 		unknown     string // after the first field was renamed
 	}{
 		{"anomaly", "add_bulk", readings, "day=2024-05-01 host=web1 load=27", []string{"This is like the others", "3: one in a thousand"}, "Outlier score"},
-		{"classifier", "train", examples, "day=2024-05-01 host=web1 load=25", []string{"idle"}, "idle"},
+		{"classifier", "train", examples, "day=2024-05-01 host=web1 load=25", []string{"It has learned one label: idle"}, "idle"},
 		{"recommender", "update_row", []any{"ann", map[string]any{"alien": 5, "dune": 4}}, "alien=1", []string{"Recommended dune"}, "No user has these items"},
 	} {
 		config, _ := docs.Starter(test.typ)
