@@ -56,8 +56,10 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			n.drain.changes.Add(1)
 			defer n.drain.changes.Add(-1)
 		}
-		if holdable && n.held() {
-			return nil, errHeld
+		if holdable {
+			if err := n.held(kind); err != nil {
+				return nil, err
+			}
 		}
 		if counted { // first, so that the last MIX waits for the call or the call sees that it is too late
 			n.drain.updates.Add(1)
@@ -79,6 +81,7 @@ const (
 	errLeaving = refusedError(service.Leaving)
 	errHeld    = refusedError(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
 
+	errReplacing = refusedError(service.NotReady + manifest.Replacing)
 	errMisrouted = refusedError(service.NotReady + ": it serves another model now")
 )
 
@@ -95,8 +98,19 @@ func misrouted(req *rpc.Request, typ, own string) bool {
 	return d.Err() == nil && string(name) != own && string(name) != typ+"/"+own // the handler reports invalid arguments
 }
 
-// held reports whether the cluster's manifest keeps the node from executing the calls of clients.
-func (n *Node) held() bool { return n.cluster != nil && n.cluster.member.Placement().Hold != "" }
+// held returns an error if the cluster's manifest keeps the node from executing a client's call.
+func (n *Node) held(kind lifecycle.Call) error {
+	if n.cluster == nil {
+		return nil
+	}
+	switch p := n.cluster.member.Placement(); {
+	case p.Hold == "", p.Replacing && kind == lifecycle.Query && !n.service.Divided:
+		return nil
+	case p.Replacing:
+		return errReplacing
+	}
+	return errHeld
+}
 
 // stopping returns the error for the calls that arrive while the node closes its connections.
 func (n *Node) stopping() error {
@@ -111,6 +125,8 @@ func (n *Node) refusal(m *service.Method, s *lifecycle.State) error {
 	switch progress := n.replaying(s); {
 	case s.Phase >= lifecycle.Draining:
 		return errLeaving
+	case progress == nil && s.Phase > lifecycle.Restoring && n.held(lifecycle.Update) == errReplacing:
+		return errReplacing
 	case progress != nil:
 		return refusedError(progress.Error())
 	case s.Phase > lifecycle.Restoring && n.cluster.member.Cached().Legacy && (m.Routing == service.Hashed || n.life.Hurried()):
@@ -139,7 +155,7 @@ func (n *Node) ready() error {
 		return progress
 	case s.Phase != lifecycle.Serving:
 		return fmt.Errorf("%s: %s", service.NotReady, s.Reason)
-	case n.held():
+	case n.held(lifecycle.Update) != nil:
 		return errHeld
 	case n.cluster != nil && !s.Cached && !n.cluster.mixer.Active():
 		return errors.New(service.NotReady + ": it is not among the active servers of its cluster yet")

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/connecting"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/handover"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
@@ -143,7 +144,7 @@ func (c *cluster) config(ctx context.Context, own string) (text, path string, er
 func (c *cluster) attach(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
-		Find: n.files.find, Unpack: n.unpack, Protocol: member.Unmanaged{},
+		Find: n.files.find, Unpack: n.unpack, Keep: c.keepVersion, Protocol: member.Unmanaged{},
 	}
 	if c.entersRingLate() {
 		server.Ring = c.ringEntries()
@@ -160,6 +161,16 @@ func (c *cluster) attach(n *Node) (err error) {
 	})
 	c.membership = server
 	return err
+}
+
+// keepVersion is member.Server.Keep. A model is also replaced without a version, because clear and load must work
+// while servers are away, and each server sets its model aside.
+func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
+	if keep := c.Versions.Keep; keep != nil {
+		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch}); err != nil {
+			c.Log.Warn(fmt.Sprintf("no version was kept before %s: %v", cause, err))
+		}
+	}
 }
 
 // entersRingLate reports whether the node enters the ring only when it serves. Those that own data

@@ -153,10 +153,14 @@ func (n *Node) adopt(f *modelfile.File, path string, replaced func(before change
 	if err != nil {
 		return err
 	}
-	return n.journal.Replace(context.Background(), len(f.User), func() {
+	replace := func() {
 		commit()
 		n.replica.Replace(nil, replaced(n.replica.Version()))
-	})
+	}
+	if n.history.keeps() {
+		return n.history.load(len(f.User), replace)
+	}
+	return n.journal.Replace(context.Background(), len(f.User), replace)
 }
 
 // unpack checks and decodes the model in a file. commit replaces the present one, which is locked.

@@ -65,10 +65,14 @@ func (n *Node) bindMethods() error {
 			continue
 		}
 		switch local := n.keep(m, h); {
+		case m.Name == "clear" && n.history != nil:
+			*n.handlers[m.Name] = n.history.beforeClear(local)
 		case m.Name == "clear":
 			*n.handlers[m.Name] = n.clearCluster(m, local)
 		case m.Commits && n.cluster != nil:
 			*n.handlers[m.Name] = n.broadcast(m, local)
+		case m.Routing == service.Issuer:
+			*n.handlers[m.Name] = n.withDatum(n.owning(m, local))
 		default:
 			*n.handlers[m.Name] = n.owning(m, local)
 		}
@@ -93,14 +97,14 @@ func (n *Node) protocol() member.Protocol {
 	return n.cluster.membership.Protocol
 }
 
-// clearCluster returns the handler of the method clear. It begins an epoch if the cluster has a
+// clearCluster returns the handler of the method clear in a cluster. It begins an epoch if there is a
 // manifest, and otherwise calls alone.
 func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 	unlocked := *m
 	unlocked.Lock, unlocked.Counts = service.None, false
 	envelope := n.handler(&unlocked, func(*engine.Call) error { return nil })
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		if n.cluster == nil || !n.cluster.member.Epochs {
+		if !n.cluster.member.Epochs {
 			return alone(ctx, req, out)
 		}
 		if _, err := envelope(ctx, req, out); err != nil {
@@ -162,7 +166,7 @@ func (n *Node) callsPeers() bool {
 // handler returns the RPC handler of a method, which decodes the envelope of a
 // call and passes it to the engine's handler.
 func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
-	grows := m.Grows()
+	grows, count := m.Grows(), n.tally.counter(m)
 	return func(ctx context.Context, req *rpc.Request, out []byte) (_ []byte, err error) {
 		if grows {
 			if err := n.growth.refuse(); err != nil {
@@ -200,6 +204,11 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 			n.scratch.Release(reserved)
 			if m.Role != service.Read && !grows {
 				n.growth.shrunk.Store(true)
+			}
+			if count != nil && m.Counts && err == nil {
+				count(max(c.Learned, 1))
+			} else if count != nil {
+				count(c.Learned)
 			}
 			if (m.Counts || c.Learned > 0) && !mpack.IsCast(err) {
 				n.updated(max(c.Learned, 1))

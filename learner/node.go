@@ -59,6 +59,8 @@ type Node struct {
 
 	reported atomic.Pointer[report] // the last one
 
+	tally   *tally
+	history *history // nil in a cluster
 	files   modelFiles
 	drain   drain
 	growth  growth

@@ -54,6 +54,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -107,6 +108,8 @@ type Options struct {
 	// Checkpoint calls durable.Store.Repeat for the directory and a node with the given id, in
 	// a process of its own. If it is nil, calls wait while large models are copied.
 	Checkpoint func(ctx context.Context, dir, id string) error
+
+	Versions versions.Options
 
 	// Connect connects to the coordination service of the node's cluster. It fails
 	// if the service cannot be reached within the session timeout. If it is nil, the
@@ -168,7 +171,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}
 	opts.Log = opts.Overview.Logger(opts.Log)
 	opts.Program = filepath.Base(opts.Program)
-	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New()}
+	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newTally()}
 	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
 		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.engine.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
@@ -180,6 +183,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}
 	n.server = n.newServer()
 	n.registerMethods()
+	n.handleVersions()
 	site := web.Options{
 		Settings: opts.HTTP, Service: s, Name: opts.Name,
 		Program: opts.Program, Version: version.Program, Addr: opts.Addr, Log: opts.Log,

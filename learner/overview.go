@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
@@ -22,6 +23,7 @@ func (n *Node) newOverview() *overview.Node {
 		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = true },
 		Unshared: n.learned.Load,
 	}
+	o.Versions = func(context.Context, activity.Cluster) []versions.Version { return versions.Public(n.storedVersions()) }
 	if n.cluster != nil {
 		o.Members = n.cluster.members
 		o.Figures = func(_ context.Context, f *activity.Figures) {

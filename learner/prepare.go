@@ -238,7 +238,7 @@ func (n *Node) build(text, source string, remote bool) error {
 }
 
 func (n *Node) newEngine(cfg *config.Value, remote bool) (engine.Engine, error) {
-	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted}
+	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: n.log, RemoteConfig: remote, Predicted: n.opts.Predicted, VersionBefore: n.versionBefore}
 	if n.cluster != nil {
 		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, n.cluster
 		env.Clears = func() uint64 { return n.common.Clears }

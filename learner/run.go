@@ -5,12 +5,14 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"path/filepath"
 	"sync"
 	"syscall"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 )
@@ -33,6 +35,9 @@ func (n *Node) Run(ctx context.Context) error {
 	r := &run{Node: n, serving: func() {}}
 	if n.opts.Serving != nil {
 		r.serving = sync.OnceFunc(n.opts.Serving)
+	}
+	if store := n.opts.Versions.Store; store != "" {
+		defer files.OnFull(filepath.Dir(n.opts.State), store.Reclaim)() // a default directory can move within its folder
 	}
 	start := r.startAlone
 	if n.cluster != nil {
@@ -69,6 +74,11 @@ func (r *run) startAlone(ctx context.Context) error {
 	if err := r.restore(ctx); err != nil {
 		return err
 	}
+	stop, err := r.history.start(ctx)
+	if err != nil {
+		return err
+	}
+	r.stops = append(r.stops, stop)
 	r.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	r.log.Info(r.opts.Program + " RPC server startup")
 	return nil

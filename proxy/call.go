@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -22,7 +23,7 @@ type call struct {
 	p        *Proxy
 	m        *service.Method
 	method   int // its number
-	reply    *rpc.Reply
+	reply    replier
 	cluster  *cluster
 	ring     *coord.Ring // of a hashed call
 	params   []byte
@@ -62,7 +63,21 @@ type attempt struct {
 	late     bool          // another attempt has been made because of it
 }
 
-// forward starts a call. model is nil unless this is a gateway.
+// replier receives the outcome of a call. *rpc.Reply implements it.
+type replier interface {
+	Send(b *rpc.Batch, result []byte)
+	Fail(b *rpc.Batch, err error)
+}
+
+// request is what a call sends, and until when.
+type request struct {
+	m           served
+	params, key []byte // as in address
+	conn        uint64
+	deadline    time.Time
+}
+
+// forward starts the call of a client. model is nil unless this is a gateway.
 func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply, m served, model *catalog.Model) {
 	name, key, err := address(m.Method, req.Params)
 	if err != nil {
@@ -70,33 +85,45 @@ func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply,
 		return
 	}
 	p.requests.Add(1)
-	c := p.calls.Get().(*call)
-	c.m, c.method, c.reply, c.conn = m.Method, m.number, reply, req.Conn
-	c.cluster, c.deadline = p.cluster(name, model), time.Now().Add(p.opt.InterconnectTimeout)
-	c.key, c.attempts = append(c.key[:0], key...), c.first[:0]
-	if c.placement = c.cluster.placementFor(m.Method); c.placement != nil {
-		c.params = stamped(c.params[:0], req.Params, c.placement.Stamp)
-		c.begin(ctx, req.Batch)
+	if model != nil {
+		name = name[len(name)-len(model.Name):] // without the type
+	}
+	if pair := p.pairs.Find(m.of.Type, name); pair != nil {
+		p.forwardPair(ctx, req, reply, m, pair, key)
 		return
 	}
-	c.params = append(c.params[:0], req.Params...)
-	if err := c.route(ctx, req.Batch, name, key); err != nil {
+	p.start(ctx, req.Batch, request{m, req.Params, key, req.Conn, time.Now().Add(p.opt.InterconnectTimeout)}, p.cluster(name, model), reply)
+}
+
+// start sends a request to a cluster.
+func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r request, to *cluster, reply replier) {
+	c := p.calls.Get().(*call)
+	c.m, c.method, c.reply, c.conn = r.m.Method, r.m.number, reply, r.conn
+	c.cluster, c.deadline = to, r.deadline
+	c.key, c.attempts = append(c.key[:0], r.key...), c.first[:0]
+	if c.placement = c.cluster.placementFor(c.m); c.placement != nil {
+		c.params = stamped(c.params[:0], r.params, c.placement.Stamp)
+		c.begin(ctx, b)
+		return
+	}
+	c.params = append(c.params[:0], r.params...)
+	if err := c.route(ctx, b, r.key); err != nil {
 		if !c.relocate(nil, err) {
-			reply.Fail(req.Batch, err)
+			reply.Fail(b, err)
 		}
 		c.release()
 		return
 	}
-	c.sendAll(req.Batch)
+	c.sendAll(b)
 }
 
 // route chooses the servers of a call that does not depend on the manifest.
-func (c *call) route(ctx context.Context, b *rpc.Batch, name, key []byte) error {
+func (c *call) route(ctx context.Context, b *rpc.Batch, key []byte) error {
 	switch c.m.Routing {
 	case service.Random:
 		actives := c.cluster.actives(ctx, b)
 		if len(actives) == 0 {
-			return errNoServer(name)
+			return errNoServer([]byte(c.cluster.name))
 		}
 		server := chooseRandom(actives, nil)
 		if !c.reads() && server.readOnly() {
@@ -108,7 +135,7 @@ func (c *call) route(ctx context.Context, b *rpc.Batch, name, key []byte) error 
 			c.add(server)
 		}
 		if len(c.attempts) == 0 {
-			return errNoServer(name)
+			return errNoServer([]byte(c.cluster.name))
 		}
 	case service.Hashed:
 		c.ring = c.cluster.ring(ctx, b)
@@ -228,11 +255,23 @@ func (c *call) HandleResponse(b *rpc.Batch, i int, result []byte, err error) {
 		c.finish(i, b, result, nil)
 		return
 	}
-	if c.retry(i, err) {
+	// Another server may answer a query, but an update must not go past the owner of its key.
+	if waits := replacing(err); (!waits || c.reads()) && c.retry(i, err) {
 		c.send(i, b)
-		return
+	} else if !waits || !c.sendLater(i) {
+		c.finish(i, b, nil, err)
 	}
-	c.finish(i, b, nil, err)
+}
+
+// replacePause is the time between the attempts of a call while its model is being replaced.
+const replacePause = 50 * time.Millisecond
+
+// sendLater makes the i-th attempt again after a pause, and reports whether there is time for that.
+func (c *call) sendLater(i int) bool {
+	return time.Until(c.deadline) > c.p.opt.InterconnectTimeout/10 && c.p.spawn(func() {
+		wait.Sleep(c.p.ctx, replacePause)
+		c.send(i, nil)
+	})
 }
 
 // retry handles the failure of the i-th attempt. It reports whether the attempt
@@ -424,6 +463,9 @@ func (c *call) failuresTolerable() bool {
 }
 
 func (c *call) logFailures() {
+	if _, counted := c.reply.(copyInFlight); counted {
+		return
+	}
 	const maxLogged = 900 // characters of an error
 	log := c.p.log
 	text := fmt.Sprintf("rpc_error with %d server(s)", len(c.failures))

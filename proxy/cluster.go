@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -68,6 +69,12 @@ func (p *Proxy) cluster(name []byte, model *catalog.Model) (c *cluster) {
 		typ, s, key = model.Service.Type, model.Name, model.Key
 	}
 	return &cluster{p: p, name: s, key: key, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s)}
+}
+
+// named returns the cluster with a type and a name.
+func (p *Proxy) named(typ, name string) *cluster {
+	table, _ := service.Lookup(typ) // of a method that is being forwarded
+	return p.cluster(nil, &catalog.Model{Service: table, Name: name, Key: typ + "/" + name})
 }
 
 // keep lets further calls use the same cluster.

@@ -10,6 +10,10 @@
 // proxy's own get_proxy_status. A gateway is a proxy for all types: it finds the type of
 // a call by the cluster's name, or by a name of the form TYPE/NAME.
 //
+// A model of "jubatus up" can have a challenger, which gets a copy of each update
+// after the client has its answer. Calls wait while a rollback or a load replaces
+// their model.
+//
 // # Servers that fail
 //
 // A proxy notices that a server has failed some seconds before the

@@ -114,6 +114,9 @@ func notExecuted(err error) bool {
 // outdated reports whether a server has refused a call because it has a later manifest.
 func outdated(err error) bool { return remoteText(err) == manifest.ErrOutdated.Error() }
 
+// replacing reports whether a server has refused a call because a load or a rollback is in progress.
+func replacing(err error) bool { return remoteText(err) == service.NotReady+manifest.Replacing }
+
 // notLearning reports whether a call has failed because its server cannot record updates.
 func notLearning(err error) bool { return strings.HasPrefix(remoteText(err), service.NotLearning) }
 

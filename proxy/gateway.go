@@ -109,13 +109,14 @@ func routesOf(opt Options) *routes.Table {
 func (p *Proxy) modelsUpdated(changed []activity.Cluster) {
 	p.mu.Lock()
 	for key := range p.clusters {
-		if _, err := p.models.Find([]byte(key)); err != nil {
+		if _, err := p.routes.Clusters.Find([]byte(key)); err != nil {
 			delete(p.clusters, key)
 		}
 	}
 	p.mu.Unlock()
+	p.mirrors.sweep()
 	for _, one := range changed {
-		if m, err := p.models.Find([]byte(one.Type + "/" + one.Name)); err == nil && m.Service.Ring {
+		if m, err := p.routes.Clusters.Find([]byte(one.Type + "/" + one.Name)); err == nil && m.Service.Ring {
 			p.spawn(func() { p.cluster(nil, m).refresh(p.ctx, nil, nil) })
 		}
 	}

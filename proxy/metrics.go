@@ -34,6 +34,7 @@ func (p *Proxy) metrics() metrics.Collector {
 		for c, n := range p.backends.conditions() {
 			set(servers, float64(n), condition(c).String())
 		}
+		p.mirrors.metrics(set)
 		session(set)
 	}
 }

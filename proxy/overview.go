@@ -3,9 +3,11 @@ package proxy
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
 )
 
@@ -26,8 +28,19 @@ func (p *Proxy) newOverview() *overview.Node {
 		source = p.routes.View
 	}
 	if view, ok := source.(*coord.View); ok {
-		o.Members = view.Members
-		o.Clusters = func(ctx context.Context) ([]activity.Cluster, error) { return view.Clusters(ctx, p.typ) }
+		o.Members = func(ctx context.Context, of activity.Cluster) ([]activity.Process, error) {
+			if name, is := strings.CutSuffix(of.Name, wanted.ChallengerSuffix); is {
+				if pair := p.pairs.Find(of.Type, []byte(name)); pair != nil && pair.Trial != "" {
+					return view.Members(ctx, activity.Cluster{Type: of.Type, Name: pair.Challenger})
+				}
+				return nil, overview.ErrNoCluster
+			}
+			return view.Members(ctx, p.pairs.Current(of))
+		}
+		o.Clusters = func(ctx context.Context) ([]activity.Cluster, error) {
+			all, err := view.Clusters(ctx, p.typ)
+			return p.pairs.Models(all), err
+		}
 	}
 	if p.models != nil {
 		o.Clusters = func(context.Context) ([]activity.Cluster, error) { return p.models.List() }

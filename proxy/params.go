@@ -42,3 +42,13 @@ func stamped(out, params []byte, stamp manifest.Stamp) []byte {
 	}
 	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, n), name), r.Rest()...)
 }
+
+// renamed returns a copy of valid params with the name of another cluster.
+func renamed(params []byte, name string) []byte {
+	r := mpack.NewReader(params)
+	d := mpack.Decode(&r)
+	n := d.Array()
+	d.Skip()
+	out := make([]byte, 0, len(params)+len(name)+8)
+	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, n), name), r.Rest()...)
+}

@@ -75,7 +75,9 @@ type Proxy struct {
 	methods  []served
 	models   *catalog.Catalog // nil unless this is a gateway
 	routes   *routes.Table    // likewise
-	leaving  atomic.Bool      // it still answers, but is not ready
+	pairs    *routes.Pairs
+	mirrors  mirrors
+	leaving  atomic.Bool // it still answers, but is not ready
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
@@ -112,11 +114,12 @@ func New(opt Options) *Proxy {
 	opt.Log = opt.Overview.Logger(opt.Log)
 	p := &Proxy{opt: opt, log: opt.Log, clusters: make(map[string]*cluster), methods: methodsOf(opt.Service)}
 	if opt.Service != nil {
-		p.typ = opt.Service.Type
+		p.typ, p.pairs = opt.Service.Type, new(routes.Pairs)
 	} else {
 		p.routes = routesOf(opt)
-		p.typ, p.models, p.opt.View = activity.Gateway, &p.routes.Models, p.routes
+		p.typ, p.models, p.pairs, p.opt.View = activity.Gateway, &p.routes.Models, &p.routes.Pairs, p.routes
 	}
+	p.mirrors.p, p.mirrors.all = p, map[target]*mirror{}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.calls.New = func() any { return &call{p: p} }
 	p.id.Store(&coord.Identity{Host: opt.Addr, Port: opt.Port})
@@ -194,7 +197,10 @@ func (p *Proxy) Serve(l net.Listener) error {
 
 // Shutdown stops accepting calls and waits until pending calls have ended or
 // ctx is done.
-func (p *Proxy) Shutdown(ctx context.Context) { p.server.Shutdown(ctx) } //nolint:errcheck // it has ended, one way or the other
+func (p *Proxy) Shutdown(ctx context.Context) {
+	p.server.Shutdown(ctx) //nolint:errcheck // it has ended, one way or the other
+	p.mirrors.flush(ctx)
+}
 
 // Close stops the proxy at once.
 func (p *Proxy) Close() {

@@ -191,7 +191,7 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 // sendByView routes the call without a manifest, which its cluster does not have after all.
 func (c *call) sendByView(ctx context.Context) {
 	c.params, c.attempts = stamped(nil, c.params, manifest.Stamp{}), c.first[:0]
-	if err := c.route(ctx, nil, []byte(c.cluster.name), c.key); err != nil {
+	if err := c.route(ctx, nil, c.key); err != nil {
 		c.fail(err)
 		return
 	}

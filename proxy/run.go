@@ -23,6 +23,12 @@ const grace = 2 * time.Second
 // coordinator nor the view.
 func (p *Proxy) Run(ctx context.Context) error {
 	defer p.Close()
+	if c := p.opt.Coordinator; c != nil && p.routes == nil && p.opt.Access.Certs != nil { // only "jubatus up" has challengers
+		first, cancel := context.WithTimeout(ctx, p.opt.InterconnectTimeout)
+		_ = p.pairs.Read(first, c) // Follow tries again
+		cancel()
+		p.spawn(func() { p.pairs.Follow(p.ctx, c) })
+	}
 	l, err := p.listen()
 	if err != nil {
 		return err

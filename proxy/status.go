@@ -36,7 +36,9 @@ func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, e
 		"request_count":        strconv.FormatUint(p.requests.Load(), 10),
 		"forward_count":        strconv.FormatUint(p.forwarded.Load(), 10),
 	})
-	p.server.Status(func(key, value string) { status[key] = value })
+	set := func(key, value string) { status[key] = value }
+	p.server.Status(set)
+	p.mirrors.status(set)
 	if certs := o.Access.Certs; certs != nil {
 		status["certificate_expires"] = number(certs.Certificate().NotAfter.Unix())
 	}

@@ -39,6 +39,9 @@ func path(dir string, next uint64, kind string) string {
 	return filepath.Join(dir, fmt.Sprintf(prefix+"%016d%s", next, kind))
 }
 
+// ModelPath returns the path of a checkpoint's model file.
+func ModelPath(dir string, next uint64) string { return path(dir, next, models) }
+
 // Write writes a checkpoint that contains all records before next. When it returns nil, the
 // checkpoint is on disk. If it fails or the process stops, there is none.
 func Write(dir string, next uint64, system modelfile.System, packed, rest []byte) error {

@@ -118,6 +118,20 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 	}
 }
 
+// Examples returns the number of examples of all labels.
+func (c Classifier) Examples() uint64 { return sumCounts(c.Model.labels(nil)) }
+
+// sumCounts adds up a result of get_labels.
+func sumCounts(labels []byte) (sum uint64) {
+	r := mpack.NewReader(labels)
+	d := mpack.Decode(&r)
+	for range d.Map() {
+		d.Skip()
+		sum += d.Uint64()
+	}
+	return sum
+}
+
 func (c Classifier) clear(call *engine.Call) error {
 	if err := c.Clear(call); err != nil {
 		return err

@@ -210,6 +210,9 @@ func (e *stackedEngine) getEvaluation(out []byte) ([]byte, error) {
 // Quality implements engine.Evaluated.
 func (e *stackedEngine) Quality() []engine.Figure { return e.quality.Quality() }
 
+// Examples returns the number of examples of all labels.
+func (e *stackedEngine) Examples() uint64 { return sumCounts(e.counts.AppendAll(nil)) }
+
 // Bound makes the model stay within some bytes, and returns the function that reports why it cannot.
 func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 	e.handlers.Limit = bytes

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
@@ -22,8 +23,9 @@ type checkpointer struct {
 	last    atomic.Pointer[checkpointed]
 	copied  atomic.Int64 // memory of the copy of the model that is being written
 
-	cancel context.CancelFunc // ends the worker
-	worker sync.WaitGroup
+	cancel   context.CancelFunc // ends the worker
+	worker   sync.WaitGroup
+	requests chan chan<- error // for a checkpoint now; each receives the result
 }
 
 // checkpointed describes the last checkpoint.
@@ -96,6 +98,8 @@ func (c *checkpointer) work(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
+		case result := <-c.requests:
+			result <- c.requested(ctx)
 		case now := <-tick.C:
 			if now.Before(retry) || !c.wanted(now) {
 				continue
@@ -108,6 +112,42 @@ func (c *checkpointer) work(ctx context.Context) {
 			}
 		}
 	}
+}
+
+// Snapshot returns the path of a checkpoint's model file that has all changes before the call. The file exists until
+// two later checkpoints are written. Calls wait only as long as for any checkpoint. The store is open.
+func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
+	result := make(chan error, 1)
+	select {
+	case c.requests <- result:
+	case <-ctx.Done():
+	}
+	select {
+	case err = <-result:
+		return checkpoint.ModelPath(c.Dir, c.last.Load().next), err
+	case <-ctx.Done():
+		return "", ctx.Err()
+	}
+}
+
+// requested writes the checkpoint for Snapshot.
+func (c *checkpointer) requested(ctx context.Context) error {
+	if !c.current() {
+		if err := c.next(ctx); err != nil {
+			return err
+		}
+	}
+	if c.rec.incomplete.Load() {
+		return errIncomplete
+	}
+	return nil
+}
+
+var errIncomplete = errors.New("the model lacks changes of this server")
+
+// current reports whether the last checkpoint has the present model.
+func (c *checkpointer) current() bool {
+	return !c.rec.mustSave() && c.rec.journal.Stats().Next == c.last.Load().next && !c.mixed() && !c.detoured()
 }
 
 // wanted reports whether a checkpoint should be written now.
@@ -135,7 +175,7 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 		return nil
 	case c.rec.mustSave():
 		return c.rec.gate.exclude(ctx, c.save)
-	case c.rec.journal.Stats().Next == c.last.Load().next && !c.mixed() && !c.detoured():
+	case c.current():
 		return nil
 	}
 	m, err := c.checkMemory()
@@ -143,7 +183,9 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 		return err
 	}
 	var s snapshot
-	if err := c.quiesce(ctx, func() (err error) { s, err = c.copy(m); return err }); err != nil {
+	defer c.copied.Store(0)
+	b := c.buffer(m)
+	if err := c.quiesce(ctx, func() (err error) { s, err = c.copy(m, b); return err }); err != nil {
 		return err
 	}
 	return c.write(s)
@@ -174,12 +216,21 @@ func (c *checkpointer) exclude(ctx context.Context, do func() error) error {
 // model locked, and writes a checkpoint: the journal does not lead to the new model. If that
 // fails, the server learns nothing until it works.
 func (c *checkpointer) Replace(ctx context.Context, size int, commit func()) error {
+	return c.ReplaceAfter(ctx, size, func() error { return nil }, commit)
+}
+
+// ReplaceAfter is like Replace, but first calls before, whose error prevents the replacement. No call
+// changes the model between the two.
+func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func() error, commit func()) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if err := saves.CheckSpace(c.Dir, int64(size)); err != nil {
 		return err
 	}
 	return c.rec.gate.exclude(ctx, func() error {
+		if err := before(); err != nil {
+			return err
+		}
 		c.rec.replace(commit)
 		return c.save()
 	})
@@ -208,7 +259,7 @@ func (c *checkpointer) take(ctx context.Context, adopt func() error) error {
 		}
 		var m memory
 		if m, failed = c.checkMemory(); failed == nil {
-			s, failed = c.copy(m) // now, because no clients call this server yet
+			s, failed = c.copy(m, c.buffer(m)) // now, because no clients call this server yet
 		}
 		return nil
 	})
@@ -220,7 +271,7 @@ func (c *checkpointer) Flush(ctx context.Context) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if c.rec.incomplete.Load() {
-		return errors.New("the model lacks changes of this server")
+		return errIncomplete
 	}
 	if needed {
 		if err := c.checkpoint(ctx); err != nil {

@@ -55,6 +55,9 @@ func (r *recorder) open(next uint64, sent, imported bool) (err error) {
 	return err
 }
 
+// Fresh reports whether the directory had no record when it was opened.
+func (r *recorder) Fresh() bool { return r.begin <= 1 }
+
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *recorder) Begin(call Pauser) error {
 	if err := r.journal.Err(); err != nil { // also if the gate is shut

@@ -29,6 +29,9 @@ type Env struct {
 	// the example: the label, or the value. Slow methods evaluate only some. The model is locked.
 	Predicted func(label string, value float64)
 
+	// VersionBefore, if set, returns the number of the model's last version that is not from after a time, or 0.
+	VersionBefore func(time.Time) uint64
+
 	// Clears returns how often the cluster's model was cleared or replaced (shared lock). It may be nil.
 	Clears func() uint64
 

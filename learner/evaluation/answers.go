@@ -88,7 +88,7 @@ func (a *Answers) Add(label []byte, x Answer) (explain bool) {
 	a.count(v)
 	a.add(one)
 	if change := a.detect(badness); change != nil {
-		a.warn("the classifier has become worse: %.3g of the latest %d answers were right, %.3g of the %d before",
+		a.warn(change, "the classifier has become worse: %.3g of the latest %d answers were right, %.3g of the %d before",
 			1-change.after, change.latest, 1-change.before, change.examples)
 	}
 	return !x.Right && a.mistakes.due(a.now)

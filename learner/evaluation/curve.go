@@ -74,6 +74,20 @@ func (c *curve) list(now func() time.Time) []point {
 	return list
 }
 
+// when returns the earliest known time by which all but some of the latest examples had arrived.
+func (c *curve) when(latest uint64, now time.Time) time.Time {
+	for _, p := range slices.Backward(c.points) {
+		if p.until != 0 {
+			now = time.Unix(0, p.until)
+		}
+		if p.examples > latest {
+			break
+		}
+		latest -= p.examples
+	}
+	return now
+}
+
 // mark adds a drift to the last point.
 func (c *curve) mark() { c.points[len(c.points)-1].drifts++ }
 

@@ -72,6 +72,7 @@ type progress struct {
 	now       func() time.Time
 	log       *slog.Logger
 	predicted func(label string, value float64) // may be nil
+	version   func(time.Time) uint64            // as engine.Env.VersionBefore; may be nil
 	total     sums
 	curve     curve
 	detector  detector
@@ -81,7 +82,7 @@ type progress struct {
 }
 
 func newProgress(env engine.Env) progress {
-	return progress{now: env.Now, log: env.Log, predicted: env.Predicted}
+	return progress{now: env.Now, log: env.Log, predicted: env.Predicted, version: env.VersionBefore}
 }
 
 // add records an example.
@@ -107,15 +108,25 @@ func (p *progress) detect(badness float64) *change {
 }
 
 // warn logs a drift, but not more often than once a second.
-func (p *progress) warn(format string, figures ...any) {
-	if at := p.now(); p.log != nil && at.Sub(p.warned).Abs() >= time.Second {
-		p.warned = at
-		p.log.Warn(fmt.Sprintf(format, figures...))
+func (p *progress) warn(c *change, format string, figures ...any) {
+	at := p.now()
+	if p.log == nil || at.Sub(p.warned).Abs() < time.Second {
+		return
 	}
+	p.warned = at
+	text := fmt.Sprintf(format, figures...)
+	if p.version != nil { // the detector knows only roughly where the change has begun
+		if n := p.version(p.curve.when(uint64(c.latest/2), at)); n > 0 {
+			text += fmt.Sprintf("; the last version before that is %d", n)
+		}
+	}
+	p.log.Warn(text)
 }
 
 // clear forgets everything.
-func (p *progress) clear() { *p = progress{now: p.now, log: p.log, predicted: p.predicted} }
+func (p *progress) clear() {
+	*p = progress{now: p.now, log: p.log, predicted: p.predicted, version: p.version}
+}
 
 // quality returns the figures that all engines have.
 func (p *progress) quality() []engine.Figure {

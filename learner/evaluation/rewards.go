@@ -70,7 +70,7 @@ func (r *Rewards) compare(reward float64) {
 	if change := r.detect(r.scale.of(-reward)); change != nil {
 		r.scale, r.detector = scale{}, detector{}
 		s := r.last(min(change.latest, many))
-		r.warn("the bandit has become worse: the mean of the latest %d rewards is %.3g", s.examples, s.mean(s.first))
+		r.warn(change, "the bandit has become worse: the mean of the latest %d rewards is %.3g", s.examples, s.mean(s.first))
 	}
 }
 

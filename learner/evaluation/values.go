@@ -46,7 +46,7 @@ func (v *Values) Add(target, estimate float64) (explain bool) {
 	if change := v.detect(2*v.scale.of(one.first) - 1); change != nil {
 		v.scale, v.detector = scale{}, detector{}
 		s := v.last(min(change.latest, many))
-		v.warn("the regression has become worse: the mean error of the latest %d estimates is %.3g",
+		v.warn(change, "the regression has become worse: the mean error of the latest %d estimates is %.3g",
 			s.examples, s.mean(s.first))
 	}
 	// The mean changes slowly, and computing it takes time.

@@ -173,6 +173,9 @@ func (l *Log) Broken() bool {
 // has failed.
 func (l *Log) write(sync bool) error {
 	err := l.tryWrite()
+	for l.broken == nil && (errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT)) && files.Reclaim(l.dir) {
+		err = l.tryWrite()
+	}
 	if err == nil && sync && l.dirty {
 		l.dirty = false
 		l.broken = l.syncFile(l.file, l.header())

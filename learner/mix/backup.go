@@ -79,6 +79,12 @@ func (c *Client) Model(ctx context.Context, addr string) ([]byte, error) {
 	return model, supported(err)
 }
 
+// Checkpoint is like Model, but the node writes a checkpoint and sends that, so that its calls hardly wait.
+func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
+	model, err := c.transfers.call(ctx, c.pool, addr, "get_checkpoint", nil, nil)
+	return model, supported(err)
+}
+
 // NewGeneration describes a model that replaces that of a whole cluster. It is newer than all that
 // any server of the cluster has had, even if it is away: models are cleared less often than once in
 // a microsecond.

@@ -77,7 +77,8 @@ func (p *participant) serve() {
 		"get_model": {do: func(format []byte, working func()) (payload, error) {
 			return p.model(p.ctx, bytes.Equal(format, compactDiff), working)
 		}},
-		"load_model": {do: p.loadModel},
+		"load_model":     {do: p.loadModel},
+		"get_checkpoint": {do: p.getCheckpoint},
 	}
 	for name, handle := range p.server.Protocol.Methods() {
 		services[name] = &service{do: func(argument []byte, working func()) (payload, error) {
@@ -91,6 +92,7 @@ func (p *participant) serve() {
 		services["sync_model"].long.Store(true)
 	}
 	services["get_model"].long.Store(true)
+	services["get_checkpoint"].long.Store(true)
 	p.transfers.serve(p.Server, services) // first; see transfers.fetch
 	p.Server.HandleUnbounded("get_diff", p.getDiff)
 	p.Server.HandleUnbounded("put_diff", p.putDiff)

@@ -30,6 +30,7 @@ import (
 //	get_diff           "compact"                                    nil, changes.Diff, diff
 //	put_diff           diff, [included node…], changes.Result       nothing
 //	get_model          "compact"                                    nil, changes.Model, model
+//	get_checkpoint     nothing                                      model
 //	load_model         changes.Model, model file                    changes.Model
 //	get_pull_argument  nothing                                      argument of pull
 //	pull               argument of pull                             rows

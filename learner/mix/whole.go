@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -63,6 +64,27 @@ func (p *participant) model(ctx context.Context, described bool, working func())
 	}
 	p.Log.Info(fmt.Sprintf("sending learning-model. size = %d", len(b)))
 	return payload{b, model.Release}, nil
+}
+
+// getCheckpoint handles the method get_checkpoint. It takes longer than get_model, but calls hardly wait for it.
+func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
+	if p.State == nil {
+		return p.model(p.ctx, false, working)
+	}
+	if err := errors.Join(p.journal.Ready(), p.server.Status.State().Barred); err != nil {
+		return payload{}, err
+	}
+	working()
+	path, err := p.State.Snapshot(p.ctx)
+	if err != nil {
+		return payload{}, err
+	}
+	f, err := modelfile.Read(path)
+	if err != nil {
+		return payload{}, modelfile.Detailed(err)
+	}
+	model, err := f.Model()
+	return payload{bytes: model.Rest()}, err
 }
 
 // take replaces the model by calling commit, if the floor allows that. If the new one has a description,

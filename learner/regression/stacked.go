@@ -150,5 +150,8 @@ func (e *stackedEngine) Status(set func(key, value string)) { e.model.Status(set
 // PacksArrays reports that copying the model is cheaper than replaying its journal.
 func (*stackedEngine) PacksArrays() {}
 
+// Examples returns the number of learned rows.
+func (e *stackedEngine) Examples() uint64 { return e.model.Examples() }
+
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }

@@ -140,6 +140,8 @@ func (s *Service) RoleOf(method string) Role {
 		return Read
 	case "missed_updates": // from proxies
 		return Write
+	case "list_versions", "read_version", "keep_version", "restore_version": // from "jubatus model"
+		return Admin
 	}
 	return Node
 }

@@ -15,6 +15,7 @@
 //	GET  /targets                       the processes of all clusters, for Prometheus
 //	GET  /cluster                       all processes of the cluster
 //	GET  /evaluation                    how good the answers of the cluster are
+//	GET  /history                       the versions of the model, and the evaluation of its challenger
 //	GET  /openapi.json                  the methods in OpenAPI 3.1
 //	GET  /client/python                 the Python client as a zip file
 //
@@ -142,6 +143,7 @@ func (s *site) routes() http.Handler {
 	if s.Overview != nil {
 		mux.HandleFunc("GET /cluster", s.cluster)
 		mux.HandleFunc("GET /evaluation", s.evaluation)
+		mux.HandleFunc("GET /history", s.history)
 	}
 	mux.Handle("GET /metrics", s.metrics())
 	if s.Processes != nil {

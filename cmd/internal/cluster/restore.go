@@ -94,11 +94,14 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		// If these machines have only lost their coordination service, their servers have later models.
 		repair := record.Authority == r.config.TLS.Cluster() && now.Ensemble == nil && !r.cli.Bool("force")
 		for _, c := range a.Clusters() {
-			if record.Has(c.Type, c.Name) && !repair && !r.cli.Bool("no_models") {
-				configs[c.Name] = string(get(coord.ConfigPath(c.Type, c.Name)))
+			if key := record.Cluster(c.Type, c.Name); record.Has(c.Type, key) && !repair && !r.cli.Bool("no_models") {
+				configs[key] = string(get(coord.ConfigPath(c.Type, key)))
 			}
 		}
-		restored = record.Restore(configs, source)
+		restored = map[string]wanted.Model{}
+		for key, m := range record.Restore(configs, source) {
+			restored[record.Name(m.Type, key)] = m
+		}
 		return record.Text(), nil
 	})
 	if err != nil || len(restored) == 0 || now.Ensemble == nil {

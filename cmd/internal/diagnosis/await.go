@@ -70,7 +70,7 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 		if err != nil {
 			return err.Error(), nil
 		}
-		if len(all) == 0 || all[0].Model.ID != m.ID || all[0].Model.Deleted {
+		if all = only(all, m.ID); len(all) == 0 || all[0].Model.Deleted {
 			return "", ErrDeleted
 		}
 		switch now := all[0].Model; {
@@ -101,7 +101,7 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 		if err != nil {
 			return err.Error(), nil
 		}
-		if len(all) == 0 || all[0].Model.ID != id {
+		if all = only(all, id); len(all) == 0 {
 			return "", ErrDeleted
 		}
 		o := all[0]
@@ -134,12 +134,15 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 
 // answers returns an error if a gateway answers with one for a model. Those that cannot be reached do not count.
 func (w Waiter) answers(ctx context.Context, o Observation) error {
+	if o.Model.Challenger {
+		return nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, recordLimit)
 	defer cancel()
 	gateways, err := coord.FetchNodes(ctx, w.Coordinator, coord.ProxiesPath(activity.Gateway))
 	for _, id := range gateways {
 		ctx, cancel := context.WithTimeout(ctx, time.Second)
-		_, err := w.Network.Call(ctx, id.Addr(), "get_status", o.Cluster.String())
+		_, err := w.Network.Call(ctx, id.Addr(), "get_status", o.Cluster.Type+"/"+o.Name)
 		if cancel(); errors.As(err, new(*rpc.RemoteError)) {
 			return fmt.Errorf("%s: %w", id.Addr(), err)
 		}

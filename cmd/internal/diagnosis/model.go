@@ -147,6 +147,7 @@ func Problem(ctx context.Context, c coord.Coordinator, network Network, of activ
 	ctx, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
 	defer cancel()
 	all, err := Observe(ctx, c, network, of.Name)
+	all = slices.DeleteFunc(all, func(o Observation) bool { return o.Name != of.Name })
 	if err != nil || len(all) != 1 || all[0].Model.Type != of.Type || all[0].State() == Ready {
 		return ""
 	}

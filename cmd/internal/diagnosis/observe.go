@@ -27,6 +27,7 @@ const (
 // Observation is the state of one cluster's servers.
 type Observation struct {
 	Cluster backup.Cluster
+	Name    string       // that users know; see wanted.Record.Name
 	Model   wanted.Model // zero if the cluster is no wanted model
 
 	machines []wanted.Machine
@@ -57,7 +58,7 @@ type Network interface {
 }
 
 // Observe returns the state of the wanted models and of all other clusters with a configuration, by name
-// and type. If name is not empty, it leaves out those with another one. It calls all their servers and
+// and type. If name is not empty, it leaves out all but that model and its challenger. It calls all their servers and
 // agents concurrently, unless the network is nil.
 func Observe(ctx context.Context, c coord.Coordinator, network Network, name string) ([]Observation, error) {
 	listing, cancel := context.WithTimeout(ctx, recordLimit)
@@ -79,7 +80,7 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 		if all[i], err = readRecords(ctx, manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}); err != nil {
 			return nil, err
 		}
-		if record.Has(cluster.Type, cluster.Name) {
+		if all[i].Name = record.Name(cluster.Type, cluster.Name); record.Has(cluster.Type, cluster.Name) {
 			all[i].Model, all[i].machines, all[i].leaving = record.Models[cluster.Name], machines, record.Leaving
 		}
 	}
@@ -89,10 +90,20 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 	return all, nil
 }
 
+// only returns the observation of the model with an id, or none.
+func only(all []Observation, id string) []Observation {
+	return slices.DeleteFunc(all, func(o Observation) bool { return o.Model.ID != id })
+}
+
 // list returns the clusters that Observe describes.
 func list(ctx context.Context, c coord.Coordinator, record wanted.Record, name string) (all []backup.Cluster, err error) {
-	if m, ok := record.Models[name]; ok {
-		return []backup.Cluster{{Type: m.Type, Name: name}}, nil
+	for _, cluster := range wanted.Clusters(name) {
+		if m, ok := record.Models[cluster]; ok {
+			all = append(all, backup.Cluster{Type: m.Type, Name: cluster})
+		}
+	}
+	if len(all) > 0 {
+		return all, nil
 	}
 	configs, err := coord.ListConfigs(ctx, c)
 	for _, config := range configs {

@@ -18,7 +18,7 @@ func (n Network) RecordLoad(ctx context.Context, c coord.Coordinator, a *backup.
 		return nil, err
 	}
 	machines, err := wanted.Machines(ctx, c)
-	clusters = slices.DeleteFunc(slices.Clone(clusters), func(c backup.Cluster) bool { return !before.Has(c.Type, c.Name) })
+	clusters = slices.DeleteFunc(slices.Clone(clusters), func(c backup.Cluster) bool { return !before.Has(c.Type, before.Cluster(c.Type, c.Name)) })
 	if err != nil || len(clusters) == 0 || len(machines) == 0 || wanted.CheckReleases(machines) != nil {
 		return nil, err
 	}
@@ -34,15 +34,16 @@ func (n Network) RecordLoad(ctx context.Context, c coord.Coordinator, a *backup.
 	models := map[backup.Cluster]wanted.Model{}
 	return models, wanted.Change(ctx, c, func(r *wanted.Record) error {
 		for _, cluster := range clusters {
-			m := r.Models[cluster.Name]
+			key := before.Cluster(cluster.Type, cluster.Name)
+			m := r.Models[key]
 			own := func(s *wanted.Source) bool { return s != nil && s.File == source.File }
 			switch {
 			case own(m.Source), own(m.Loaded):
-			case m.ID != before.Models[cluster.Name].ID || m.Paused() || m.Source != nil:
+			case m.ID != before.Models[key].ID || m.Challenger != before.Models[key].Challenger || m.Paused() || m.Source != nil:
 				return fmt.Errorf("nothing was loaded, because another change of %s is not complete yet; see jubatus model list", cluster.Name)
 			default:
 				m.Source = source
-				r.Models[cluster.Name] = m
+				r.Models[key] = m
 			}
 			m.Source = source
 			models[cluster] = m

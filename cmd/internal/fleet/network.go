@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -30,8 +31,11 @@ func (n Network) Self() string {
 	return n.Certs.Certificate().Subject.CommonName
 }
 
-func (n Network) client(addr string) *rpc.Client {
-	return rpc.NewClient(addr, rpc.ClientOptions{Timeout: callLimit, TLS: n.Certs.Client, Dial: n.Dial})
+func (n Network) client(addr string) *rpc.Client { return n.Client(addr, callLimit) }
+
+// Client returns a client whose calls have a time limit. The caller must close it.
+func (n Network) Client(addr string, limit time.Duration) *rpc.Client {
+	return rpc.NewClient(addr, rpc.ClientOptions{Timeout: limit, ConnectTimeout: callLimit, TLS: n.Certs.Client, Dial: n.Dial})
 }
 
 // Call makes one call on a connection of its own.
@@ -43,7 +47,16 @@ func (n Network) Call(ctx context.Context, addr, method string, args ...any) ([]
 
 // Status returns the status of a server of the cluster with a name.
 func (n Network) Status(ctx context.Context, addr, name string) (map[string]string, error) {
-	result, err := n.Call(ctx, addr, "get_status", name)
+	return n.status(ctx, addr, "get_status", name)
+}
+
+// ProxyStatus returns the status of a proxy.
+func (n Network) ProxyStatus(ctx context.Context, addr string) (map[string]string, error) {
+	return n.status(ctx, addr, "get_proxy_status", "")
+}
+
+func (n Network) status(ctx context.Context, addr, method, name string) (map[string]string, error) {
+	result, err := n.Call(ctx, addr, method, name)
 	if err != nil {
 		return nil, err
 	}

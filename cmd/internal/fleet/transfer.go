@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // Transfer implements wanted.Transfer.
@@ -26,10 +27,20 @@ func (t *Transfer) Hold(ctx context.Context, addr, name string) (string, error) 
 
 // Save implements wanted.Transfer.
 func (t *Transfer) Save(ctx context.Context, s manifest.Store, hold, path string) error {
+	c, err := modelOf(ctx, s)
+	if err != nil {
+		return err
+	}
 	servers := t.Servers(s.Coordinator)
 	defer servers.Close()
 	servers.Hold = hold
-	return servers.SaveOnly(ctx, backup.Cluster{Type: s.Type, Name: s.Name}, path, io.Discard)
+	return servers.SaveOnly(ctx, c, path, io.Discard)
+}
+
+// modelOf returns the name that backups have for the model of a cluster. It does not change while there is a source.
+func modelOf(ctx context.Context, s manifest.Store) (backup.Cluster, error) {
+	r, err := wanted.Read(ctx, s.Coordinator)
+	return backup.Cluster{Type: s.Type, Name: r.Name(s.Type, s.Name)}, err
 }
 
 // Load implements wanted.Transfer.
@@ -41,7 +52,11 @@ func (t *Transfer) Load(ctx context.Context, s manifest.Store, hold, path string
 		}
 		t.path = path
 	}
-	servers, c := t.Servers(s.Coordinator), backup.Cluster{Type: s.Type, Name: s.Name}
+	c, err := modelOf(ctx, s)
+	if err != nil {
+		return err
+	}
+	servers := t.Servers(s.Coordinator)
 	defer servers.Close()
 	servers.Hold = hold
 	advance := func(ctx context.Context) error { return t.AdvanceIDs(ctx, s.Coordinator) }

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 )
 
@@ -27,15 +28,8 @@ func parsePoint(text string, now time.Time) (point, error) {
 	if n, err := strconv.ParseUint(text, 10, 64); err == nil && n > 0 {
 		return point{number: n}, nil
 	}
-	for _, layout := range []string{time.RFC3339, time.DateTime, "2006-01-02 15:04", time.DateOnly} {
-		if t, err := time.ParseInLocation(layout, text, now.Location()); err == nil {
-			return point{time: t}, nil
-		}
-	}
-	for _, layout := range []string{time.TimeOnly, "15:04"} {
-		if t, err := time.Parse(layout, text); err == nil {
-			return point{time: time.Date(now.Year(), now.Month(), now.Day(), t.Hour(), t.Minute(), t.Second(), t.Nanosecond(), now.Location())}, nil
-		}
+	if t, ok := option.ParseTime(text, now); ok {
+		return point{time: t}, nil
 	}
 	return point{}, errors.New(`a point is the number of a record or a time, such as "` + now.Format(time.DateTime) + `" or ` + now.Format("15:04"))
 }

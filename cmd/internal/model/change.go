@@ -7,16 +7,16 @@ import (
 	"fmt"
 	"os"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 )
@@ -89,8 +89,9 @@ func (r *run) withServers(f func(*backup.Servers) error) error {
 	return f(s)
 }
 
+// scale also applies to the challenger, so that both evaluate the same number of examples.
 func (r *run) scale() error {
-	m, err := r.find()
+	m, err := r.findCurrent()
 	if err != nil {
 		return err
 	}
@@ -105,8 +106,12 @@ func (r *run) scale() error {
 	_, machines, err := r.machines()
 	if err == nil {
 		err = r.change(m, func(record wanted.Record, now *wanted.Model) (err error) {
+			if other, ok := record.Models[wanted.Rival(r.cluster)]; ok {
+				other.Servers = n
+				record.Models[wanted.Rival(r.cluster)] = other
+			}
 			if n > now.Servers || n < 1 {
-				err = checkRoom(record, name, n, machines)
+				err = checkRoom(record, r.cluster, n, machines)
 			}
 			now.Servers = n
 			return err
@@ -133,26 +138,42 @@ func (r *run) awaitServers(m wanted.Model) error {
 }
 
 func (r *run) update() error {
-	name, file := r.args[0], r.cli.String("config")
+	file, keep := r.cli.String("config"), r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for")
 	m, err := r.find()
-	if err != nil {
+	switch {
+	case err != nil:
 		return err
-	}
-	if file == "" {
-		return errors.New("--config FILE is needed; jubaconfig -c read prints the present configuration")
+	case file == "" && keep:
+		return r.setPolicy()
+	case file == "":
+		return errors.New("--config FILE is needed, or --keep_every or --keep_for; the method get_config returns the present configuration")
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
 		return err
 	}
 	next, err := check(m.Type, text, file)
+	if err == nil {
+		err = settled(r.args[0], m)
+	}
+	if err == nil && m.Challenger {
+		err = cannotChallenge(m.Type, string(text))
+	}
+	if err == nil && keep { // first, so that it applies to the version before the change
+		if err = r.setPolicy(); err == nil {
+			m.Versions.Policy, err = r.policy(m.Versions.Policy)
+		}
+	}
 	if err != nil {
 		return err
 	}
-	if m.Paused() || m.Source != nil {
-		return fmt.Errorf("the last change of %s is not complete yet; see jubatus model list", name)
-	}
-	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, name)
+	return r.updateConfig(m, text, next)
+}
+
+// updateConfig gives a model a valid configuration.
+func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) error {
+	name := r.args[0]
+	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
 	if err != nil {
 		return err
 	}
@@ -170,13 +191,25 @@ func (r *run) update() error {
 	if kept {
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
 	} else {
-		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n%s", name, advice(name))
+		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
+		if !m.Versions.Keeps() {
+			r.printf("%s", advice(name))
+		}
 	}
 	if r.cli.Bool("dry_run") {
 		return nil
 	}
 	if !kept {
 		err = r.confirm("Change the configuration?")
+	}
+	if err == nil && m.Versions.Keeps() {
+		// An update is also the repair of a model whose servers do not start.
+		if failed := r.keepBefore(versions.Update); failed != nil {
+			fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(failed.Error(), 1000))
+			if err = r.ctx.Err(); err == nil && !kept {
+				err = r.confirm("Change the configuration all the same?")
+			}
+		}
 	}
 	if err == nil {
 		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
@@ -210,12 +243,12 @@ func (r *run) checkConfig(m wanted.Model, text string) error {
 
 // replaceConfig gives a model its next configuration, if it still has the one that the user has agreed to replace.
 func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string) error {
-	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.args[0])
+	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
 	switch present := cmp.Or(m.NextConfig, string(stored)); {
 	case err != nil, present == text:
 		return err
 	case present != before.Config || m.NextConfig != "" || m.Source != nil:
-		return errors.New("nothing was changed, because another command has changed the model meanwhile")
+		return errOvertaken
 	case m.Fallback != nil: // the present configuration has never worked
 		before = wanted.Fallback{Config: m.Fallback.Config, Keeps: m.Fallback.Keeps && before.Keeps}
 	}
@@ -240,7 +273,7 @@ func (r *run) awaitConfig(m wanted.Model, text string) error {
 	if err != nil {
 		return err
 	}
-	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, name); err != nil || string(stored) != text {
+	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster); err != nil || string(stored) != text {
 		return cmp.Or(err, overtaken)
 	}
 	r.printf("%s answers, with the new configuration\n", name)
@@ -249,53 +282,39 @@ func (r *run) awaitConfig(m wanted.Model, text string) error {
 
 func advice(name string) string { return "To keep a copy first: jubatus model export " + name + "\n" }
 
-// export also works for clusters of jubactl, which can be named as TYPE/NAME.
-func (r *run) export() error {
-	c, err := backup.ParseCluster(r.args[0])
-	if err != nil {
-		c.Name = r.args[0]
-		if m, failed := r.find(); failed == nil {
-			c.Type = m.Type
-		} else if c.Type, err = r.configuredAs(c.Name); c.Type == "" {
-			return cmp.Or(err, failed)
-		}
-	}
-	file := append(r.args, c.Name+".jubatus")[1]
-	if _, err := os.Stat(file); err == nil && len(r.args) == 1 {
-		return fmt.Errorf("%s exists: to replace it, name it as FILE", file)
-	}
-	var report strings.Builder
-	err = stream.Write(r.ctx, file, func(path string) error {
-		return r.withServers(func(s *backup.Servers) error { return s.Export(r.ctx, c, path, &report) })
-	})
-	if err != nil {
-		return err
-	}
-	out := r.cli.App.Writer
-	if stream.Is(file) {
-		out = r.cli.App.ErrWriter
-	}
-	fmt.Fprintf(out, "%ssaved %s, for jubatus serve, predict and model create --from\n", report.String(), stream.Name(file))
-	return nil
-}
+func (r *run) delete() error { return r.deleteModels(true) }
 
-func (r *run) delete() error {
+// deleteModels deletes the challenger in the first argument, or the current model with its challenger.
+func (r *run) deleteModels(ask bool) error {
 	name := r.args[0]
 	m, err := r.find()
+	if err == nil && ask {
+		err = r.confirm(advice(name) + "Delete " + name + " and all that it has learned?")
+	}
 	if err != nil {
 		return err
 	}
-	if err := r.confirm(advice(name) + "Delete " + name + " and all that it has learned?"); err != nil {
+	ids := []string{m.ID}
+	err = r.change(m, func(record wanted.Record, now *wanted.Model) error {
+		if m.Challenger && !now.Challenger {
+			return errOvertaken
+		}
+		if other, ok := record.Models[wanted.Rival(r.cluster)]; ok && !m.Challenger {
+			other.Deleted, ids = true, append(ids, other.ID)
+			record.Models[wanted.Rival(r.cluster)] = other
+		}
+		now.Deleted = true
+		return nil
+	})
+	if err != nil && !errors.Is(err, diagnosis.ErrDeleted) {
 		return err
 	}
-	err = r.change(m, func(_ wanted.Record, now *wanted.Model) error { now.Deleted = true; return nil })
-	if err == nil || errors.Is(err, diagnosis.ErrDeleted) {
-		ctx, cancel := r.waiting()
-		defer cancel()
-		err = r.waiter().Model(ctx, name, m.ID, nil)
-	}
-	if !errors.Is(err, diagnosis.ErrDeleted) {
-		return cmp.Or(err, fmt.Errorf("a restore has brought %s back meanwhile", name))
+	ctx, cancel := r.waiting()
+	defer cancel()
+	for _, id := range ids {
+		if err := r.waiter().Model(ctx, name, id, nil); !errors.Is(err, diagnosis.ErrDeleted) {
+			return cmp.Or(err, fmt.Errorf("a restore has brought %s back meanwhile", name))
+		}
 	}
 	r.printf("deleted %s\n", name)
 	return nil

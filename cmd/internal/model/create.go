@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -34,7 +35,11 @@ func (r *run) create() error {
 	if !validName(name) {
 		return fmt.Errorf("%q cannot be a name: it has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit", name)
 	}
-	m, content, err := r.newModel()
+	m, content, err := r.newModel(r.cli.String("type"))
+	if err != nil {
+		return err
+	}
+	policy, err := r.policy(versions.Default)
 	if err != nil {
 		return err
 	}
@@ -48,30 +53,19 @@ func (r *run) create() error {
 	if m.Servers = r.cli.Int("servers"); !r.cli.IsSet("servers") {
 		m.Servers = min(len(before.Staying(machines)), usualServers)
 	}
-	taken, err := r.configuredAs(name)
-	if err != nil {
-		return err
+	switch outdated := wanted.CheckReleases(machines); {
+	case !policy.Keeps():
+	case outdated == nil:
+		m.Versions = wanted.Versions{ID: versions.NewID(name), Policy: policy}
+	case r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for"):
+		return outdated
+	default:
+		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
 	}
-	add := func(record *wanted.Record) error {
-		switch other := record.Models[name]; {
-		case other.ID == m.ID:
-			return nil
-		case other.Deleted:
-			return fmt.Errorf("%s is still being deleted", name)
-		case other.ID != "" || taken != "":
-			return fmt.Errorf("there is a %s model with the name %s already", cmp.Or(other.Type, taken), name)
-		}
-		record.Models[name] = m
-		return cmp.Or(checkRoom(*record, name, m.Servers, machines), record.CheckSource(m.Source))
-	}
-	if content != nil {
-		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
-			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(content))
-		}
-	}
-	if err == nil {
-		err = wanted.Change(r.ctx, r.c, add)
-	}
+	r.cluster = name
+	err = r.add(&m, content, func(record wanted.Record, _ []wanted.Machine) error {
+		return available(record, name, wanted.Rival(name))
+	})
 	if err == nil {
 		err = r.awaitServers(m)
 	}
@@ -81,9 +75,54 @@ func (r *run) create() error {
 	return err
 }
 
-// newModel returns the model that the options describe, without servers, and the content of its first file.
-func (r *run) newModel() (m wanted.Model, content []byte, err error) {
-	m = wanted.Model{ID: rand.Text(), Type: r.cli.String("type")}
+// available returns an error if the record has a cluster of a name.
+func available(record wanted.Record, name, cluster string) error {
+	switch other := record.Models[cluster]; {
+	case other.Deleted:
+		return fmt.Errorf("%s is still being deleted", record.Name(other.Type, cluster))
+	case other.ID != "":
+		return fmt.Errorf("there is a %s model with the name %s already", other.Type, name)
+	}
+	return nil
+}
+
+// add records a new model for the run's cluster, unless check fails. content is that of its first file, or nil.
+func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []wanted.Machine) error) error {
+	before, machines, err := r.machines()
+	if err != nil {
+		return err
+	}
+	taken, err := r.configuredAs(r.cluster)
+	if err != nil {
+		return err
+	}
+	add := func(record *wanted.Record) error {
+		if record.Models[r.cluster].ID == m.ID {
+			return nil
+		}
+		if err := cmp.Or(check(*record, machines), available(*record, r.args[0], r.cluster)); err != nil {
+			return err
+		}
+		if taken != "" {
+			return fmt.Errorf("there is a %s model with the name %s already", taken, r.cluster)
+		}
+		record.Models[r.cluster] = *m
+		return cmp.Or(checkRoom(*record, r.cluster, m.Servers, machines), record.CheckSource(m.Source))
+	}
+	if content != nil {
+		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
+			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(content))
+		}
+	}
+	if err == nil {
+		err = wanted.Change(r.ctx, r.c, add)
+	}
+	return err
+}
+
+// newModel returns the model that the options describe, without servers, and the content of its first file. typ may be empty.
+func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
+	m = wanted.Model{ID: rand.Text(), Type: typ}
 	file, from := r.cli.String("config"), r.cli.String("from")
 	text, _ := docs.Starter(m.Type)
 	switch {

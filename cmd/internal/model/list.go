@@ -44,7 +44,7 @@ func (r *run) list() error {
 	}
 	all := []status{}
 	for _, o := range observed {
-		s := status{Name: o.Cluster.Name, Type: o.Cluster.Type, Wanted: o.Model.Servers, Servers: []string{}, State: o.State()}
+		s := status{Name: o.Name, Type: o.Cluster.Type, Wanted: o.Model.Servers, Servers: []string{}, State: o.State()}
 		if o.Model.ID == "" {
 			s.State = "not created with jubatus model"
 		}

@@ -17,9 +17,10 @@ import (
 
 // losses describes what is lost with a machine that is gone. It returns an error if that is a whole model.
 func (r *run) losses(s site, machine string, d wanted.Departure) (text string, err error) {
-	for _, name := range slices.Sorted(maps.Keys(s.record.Models)) {
-		m := s.record.Models[name]
-		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name})
+	for _, cluster := range slices.Sorted(maps.Keys(s.record.Models)) {
+		m := s.record.Models[cluster]
+		name := s.record.Name(m.Type, cluster)
+		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: m.Type, Name: cluster})
 		if err != nil {
 			return "", err
 		}
@@ -30,7 +31,7 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or give the model up with jubatus model delete %[1]s", name)
 		case all:
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
-				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%[1]s", name, m.Type)
+				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%s", name, m.Type, cluster)
 		case len(ids) > 0 && (m.Fixed() || len(ids) > 1 && table != nil && table.Divided):
 			text += name + " loses the data that only this machine has.\n"
 		case len(ids) > 0:

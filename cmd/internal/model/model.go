@@ -15,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	tools "github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
@@ -25,32 +26,49 @@ import (
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
 	wait := waitFlag()
-	yes := &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask before a model is lost"}
+	yes := &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask before a model is lost or replaced"}
+	from := &cli.StringFlag{Name: "from", Usage: "a model `FILE` to begin with, as from jubatus learn, or - for standard input"}
+	token := &cli.StringFlag{Name: "token", Usage: "`TOKEN` for a server at HOST:PORT; default: " + tools.TokenVariable}
 	return &cli.Command{
-		Name: "model", Usage: "create, list, scale, update, export and delete the models of a cluster",
+		Name: "model", Usage: "create, change and delete the models of a cluster, roll them back, and try new ones",
 		Description: "The machines of \"jubatus up\" start the servers of a model, and keep them running. Each machine\n" +
 			"serves all models, at http://localhost:9197/v1/NAME/METHOD.",
 		Subcommands: []*cli.Command{
-			command("create", "create a model, and wait until it answers", "NAME", (*run).create, wait,
+			command("create", "create a model, and wait until it answers", "NAME", (*run).create, append([]cli.Flag{wait,
 				&cli.StringFlag{Name: "type", Usage: "one of " + starter.Types()},
 				&cli.IntFlag{Name: "servers", Usage: "how many servers it has", DefaultText: "one for each machine, at most 3"},
-				&cli.StringFlag{Name: "config", Usage: "`FILE` with its configuration; default: that of jubatus config TYPE"},
-				&cli.StringFlag{Name: "from", Usage: "a model `FILE` to begin with, as from jubatus learn, or - for standard input"}),
+				&cli.StringFlag{Name: "config", Usage: "`FILE` with its configuration; default: that of jubatus config TYPE"}, from},
+				keepFlags()...)...),
 			command("list", "list the models with their servers", "", (*run).list, formatFlag()),
 			command("scale", "change the number of a model's servers", "NAME N", (*run).scale, wait),
-			command("update", "change a model's configuration, which restarts its servers", "NAME", (*run).update, wait, yes,
-				&cli.StringFlag{Name: "config", Usage: "`FILE` with the new configuration"},
-				&cli.BoolFlag{Name: "dry_run", Usage: "only say whether the model would be kept"}),
-			command("export", "write a model to a file, a pipe or -; by default to NAME.jubatus", "NAME [FILE]", (*run).export),
-			command("delete", "delete a model and its data", "NAME", (*run).delete, wait, yes),
+			command("update", "change a model's configuration, which restarts its servers, or which versions it keeps", "NAME", (*run).update,
+				append([]cli.Flag{wait, yes,
+					&cli.StringFlag{Name: "config", Usage: "`FILE` with the new configuration"},
+					&cli.BoolFlag{Name: "dry_run", Usage: "only say whether the model would be kept"}},
+					keepFlags()...)...),
+			command("history", "list the versions of a model", modelOrServer, (*run).history, formatFlag(), token),
+			command("rollback", "go back to a version, while calls continue", modelOrServer, (*run).rollback, wait, yes, token,
+				&cli.StringFlag{Name: "to", Usage: "the `VERSION`, or a time such as 14:00 or 2h (ago), which means the last version until then"}),
+			command("export", "write a model to a file, a pipe or -; by default to NAME.jubatus", modelOrServer+" [FILE]", (*run).export, token,
+				&cli.StringFlag{Name: "at", Usage: "a `VERSION` or a time as for rollback, instead of the present model"}),
+			command("try", "start a challenger, which learns from copies of a model's updates", "NAME", (*run).try, wait, yes, from,
+				&cli.StringFlag{Name: "config", Usage: "`FILE` with the challenger's configuration"},
+				&cli.BoolFlag{Name: "stop", Usage: "delete the challenger"}),
+			command("compare", "say whether a model or its challenger is better on the latest examples", "NAME", (*run).compare, formatFlag()),
+			command("promote", "let the challenger answer; the earlier model becomes the challenger", "NAME", (*run).promote, wait, yes),
+			command("delete", "delete a model with its data, versions and challenger", "NAME", (*run).delete, wait, yes),
 		},
 	}
 }
+
+// modelOrServer is the first argument of the commands that also work for a server of "jubatus serve".
+const modelOrServer = "NAME|HOST:PORT"
 
 func waitFlag() cli.Flag {
 	return &cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait for the change. It continues after that"}
@@ -64,6 +82,8 @@ type run struct {
 	network fleet.Network
 	c       coord.Coordinator
 	survey  func(context.Context) *member.Survey
+	cluster string      // of the model that find has returned; see wanted.Record.Name
+	server  *rpc.Client // replaces the cluster if the first argument is an address
 }
 
 // connect connects a run to its cluster while it calls do. Simulations replace it.
@@ -112,6 +132,11 @@ func command(name, usage, arguments string, do func(*run) error, flags ...cli.Fl
 				return errors.New(strings.TrimSpace("usage: jubatus " + c.Lineage()[1].Command.Name + " " + name + " [OPTION...] " + arguments))
 			}
 			r := &run{ctx: c.Context, cli: c, args: args}
+			if strings.HasPrefix(arguments, modelOrServer) {
+				if addr, ok := address(args[0]); ok {
+					return connectServer(r, addr, func() error { return do(r) })
+				}
+			}
 			return connect(r, func() error { return do(r) })
 		}),
 	}
@@ -123,14 +148,29 @@ func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.cli.App.Writer,
 func (r *run) find() (wanted.Model, error) {
 	name := r.args[0]
 	record, err := wanted.Read(r.ctx, r.c)
-	if m, ok := record.Models[name]; err != nil || ok && !m.Deleted {
+	r.cluster, _ = record.Find(name)
+	if m, ok := record.Models[r.cluster]; err != nil || ok && !m.Deleted {
 		return m, err
+	}
+	if base, is := strings.CutSuffix(name, wanted.ChallengerSuffix); is {
+		return wanted.Model{}, noChallenger(base)
 	}
 	if typ, err := r.configuredAs(name); err != nil || typ == "" || record.Has(typ, name) {
 		return wanted.Model{}, errors.Join(err, fmt.Errorf("there is no model %q; jubatus model list shows their names", name))
 	}
 	return wanted.Model{}, fmt.Errorf("%s was not created with jubatus model: use jubaconfig and jubactl, or export it and create another one --from the file", name)
 }
+
+// findCurrent is like find, but refuses a challenger.
+func (r *run) findCurrent() (wanted.Model, error) {
+	m, err := r.find()
+	if err == nil && m.Challenger {
+		err = fmt.Errorf("this does not apply to a challenger: name the model, %s", wanted.Base(r.cluster))
+	}
+	return m, err
+}
+
+var errOvertaken = errors.New("nothing was changed, because another command has changed the model meanwhile")
 
 // configuredAs returns a type that has a configuration with a name, or "".
 func (r *run) configuredAs(name string) (string, error) {
@@ -144,12 +184,12 @@ func (r *run) configuredAs(name string) (string, error) {
 // change changes a model that find has returned.
 func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) error) error {
 	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
-		now := record.Models[r.args[0]]
+		now := record.Models[r.cluster]
 		if now.ID != m.ID || now.Deleted {
 			return diagnosis.ErrDeleted
 		}
 		err := change(*record, &now)
-		record.Models[r.args[0]] = now
+		record.Models[r.cluster] = now
 		return err
 	})
 }

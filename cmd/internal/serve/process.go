@@ -313,7 +313,7 @@ func (p *process) overview() overview.Settings {
 		s.Ensemble = p.location.Ensemble
 	}
 	if p.up != nil {
-		s.Problem = p.problem
+		s.Problem, s.Versions = p.problem, p.versions
 	}
 	return s
 }

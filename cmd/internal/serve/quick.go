@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	configs "github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
@@ -48,6 +49,8 @@ It also takes the options of the original's servers: see jubatus jubaclassifier 
 		Flags: []cli.Flag{ // for the help text
 			&cli.IntFlag{Name: "port", Value: 9199, Usage: "the `PORT` to listen on"},
 			&cli.BoolFlag{Name: "fresh", Usage: "put aside what the server has learned, and start again"},
+			&cli.StringFlag{Name: "keep_every", Usage: "`TIME` between versions of a model that changes, such as 10m; new models: 1h"},
+			&cli.StringFlag{Name: "keep_for", Usage: "`TIME` for which versions are kept, such as 30d, or 0 for none; new models: 7d"},
 			&cli.BoolFlag{Name: "daemon", Usage: "continue in the background"},
 		},
 		SkipFlagParsing: true,
@@ -182,6 +185,9 @@ func (s subject) prepare(given *server, fresh bool) (defaults []string, h home, 
 		if !has(o[0]) {
 			defaults = append(defaults, "--"+o[0], o[1])
 		}
+	}
+	if _, continues := storedConfig(s.typ, state); !continues && state != noState && !has("keep_every") && !has("keep_for") {
+		defaults = append(defaults, "--keep_for", versions.Default.For.String())
 	}
 	if *given.daemon && !has("log_file") && !has("log_config") {
 		defaults = append(defaults, "--log_file", filepath.Join(h.path, "log"))

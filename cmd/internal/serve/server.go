@@ -47,6 +47,7 @@ type server struct {
 	maxModel                   *string
 	modelSize                  int64 // the maximum
 	state, sync                *string
+	keepEvery, keepFor         *string
 	acceptLoss, replaceConfig  *bool
 	stateDir                   string // the state directory that is used; empty if there is none
 	defaultDir                 bool   // whether that is the default
@@ -83,6 +84,7 @@ func (s Server) declare() *server {
 	r.declareLast(o)
 	r.declareModelLimits(o)
 	r.declareState(o)
+	r.declareVersions(o)
 	r.replaceConfig = o.Bool("replace_config", 0, "if the cluster has another configuration than configpath, wait until no server uses it, and replace it")
 	return r
 }
@@ -183,6 +185,7 @@ func (r *server) node() (*learner.Node, error) {
 		// A test reads from the cluster but does not join it.
 		o.Connect = r.connect
 	}
+	r.addVersions(&o)
 	return learner.New(o, r.factory)
 }
 
@@ -229,6 +232,9 @@ func (r *server) check() error {
 		}
 	}
 	if err := r.settleState(); err != nil {
+		return err
+	}
+	if err := r.checkVersions(); err != nil {
 		return err
 	}
 	if err := resolve(r.dataDir); err != nil {

@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
@@ -91,9 +92,12 @@ func (r *agent) extend(o *visor.Options) {
 		Lifetime: r.up.Lifetime,
 		Log:      r.logger,
 	})
+	machine, network := r.certs.Certificate().Subject.CommonName, fleet.Network{Certs: r.certs}
+	histories := &history.Agent{Machine: machine, Store: versionsIn(*r.coordination.Dir), Sources: r.up.Sources, Network: network, Log: r.logger}
 	o.Roles, o.Handle = enroll.Roles, func(s *rpc.Server) {
 		service.Handle(s)
 		fleet.Handle(s, r.up.Sources)
+		histories.Handle(s)
 	}
 	started := make(chan error, 1)
 	awaitGateway := r.withGateway(o, started)
@@ -112,14 +116,14 @@ func (r *agent) extend(o *visor.Options) {
 	models.adoptShared()
 	o.Wanted = &wanted.Keeper{
 		Machine: wanted.Machine{
-			Name: r.certs.Certificate().Subject.CommonName, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(),
+			Name: machine, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(),
 			Joined: r.up.Joined, Release: version.Program, Slot: *r.coordination.Slot,
 		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
 		Erase: models.erase, Saves: models,
 		Disks: func(typ, name string) []string { return fleet.Disks(stateFolder(*r.coordination.Dir, typ, name)) },
-		Files: r.up.Sources, Ensemble: fleet.Ensemble{Certs: r.certs},
-		Transfer: &fleet.Transfer{Network: fleet.Network{Certs: r.certs}, AdvanceIDs: fleet.Ensemble{Certs: r.certs}.AdvanceIDs},
+		Files: r.up.Sources, Ensemble: fleet.Ensemble{Certs: r.certs}, History: histories,
+		Transfer: &fleet.Transfer{Network: network, AdvanceIDs: fleet.Ensemble{Certs: r.certs}.AdvanceIDs},
 		DataDir:  r.up.Models, Options: r.up.ServerOptions,
 	}
 	o.Registered = nil

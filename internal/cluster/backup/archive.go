@@ -34,7 +34,7 @@ const (
 	extension    = ".jubatus"
 )
 
-// Cluster is the type and the name of a cluster.
+// Cluster is the type and the name of a cluster. A wanted model has the name that users know; see wanted.Record.Name.
 type Cluster struct{ Type, Name string }
 
 func (c Cluster) String() string { return c.Type + "/" + c.Name }

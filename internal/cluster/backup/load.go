@@ -96,8 +96,12 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	if err != nil {
 		return 0, err
 	}
+	located, err := s.locate(ctx, c)
+	if err != nil {
+		return 0, err
+	}
 	// While this process has the lock, no MIX combines old and new models.
-	lock := coord.NewLock(s.coordinator, coord.MasterLockPath(c.Type, c.Name))
+	lock := coord.NewLock(s.coordinator, coord.MasterLockPath(c.Type, located.Name))
 	lock.AwaitSession = true
 	if _, err := lock.Lock(ctx, coord.NoLimit); errors.Is(err, coord.ErrNoNode) {
 		return 0, ErrNoServers

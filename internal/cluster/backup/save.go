@@ -24,9 +24,13 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	if err != nil {
 		return err
 	}
+	record, err := s.names(ctx)
+	if err != nil {
+		return err
+	}
 	var all []Cluster
 	for _, c := range configs {
-		all = append(all, Cluster{c.Type, c.Name})
+		all = append(all, Cluster{c.Type, record.Name(c.Type, c.Name)})
 	}
 	for _, c := range named {
 		if !slices.Contains(all, c) {
@@ -144,8 +148,12 @@ func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Se
 	if err := s.mix(ctx, before); err != nil {
 		return err
 	}
+	get := s.Copy
+	if get == nil {
+		get = s.client.Model
+	}
 	for _, server := range from {
-		model, err := s.client.Model(ctx, server.Identity.Addr())
+		model, err := get(ctx, server.Identity.Addr())
 		if errors.Is(err, mix.ErrMixer) {
 			return finalf("%w. Save it with jubactl -c save", err)
 		}

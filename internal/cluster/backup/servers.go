@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -21,6 +22,8 @@ type Servers struct {
 
 	// Hold is the one that a cluster's manifest must have, so that only its agent saves and loads the model.
 	Hold string
+	// Copy, unless it is nil, gets the model of a server for a backup, after the servers have shared their updates.
+	Copy func(ctx context.Context, addr string) ([]byte, error)
 }
 
 // client is a mix.Client.
@@ -50,8 +53,28 @@ func Count(servers int) string {
 
 var errHeld = errors.New("its data are being loaded or moved; see jubatus model list")
 
-// read returns the state of a cluster. Its configuration is empty if it has none.
-func (s *Servers) read(ctx context.Context, c Cluster) (now state, err error) {
+// names returns the record that says which cluster has the model with a name. A damaged one must not prevent a backup.
+func (s *Servers) names(ctx context.Context) (wanted.Record, error) {
+	node, err := s.coordinator.Get(ctx, wanted.Path)
+	if errors.Is(err, coord.ErrNoNode) {
+		err = nil
+	}
+	record, _ := wanted.Parse(node.Data)
+	return record, err
+}
+
+// locate returns the name that a model has in the coordination tree.
+func (s *Servers) locate(ctx context.Context, model Cluster) (Cluster, error) {
+	record, err := s.names(ctx)
+	return Cluster{model.Type, record.Cluster(model.Type, model.Name)}, err
+}
+
+// read returns the state of a model's cluster. Its configuration is empty if it has none.
+func (s *Servers) read(ctx context.Context, model Cluster) (now state, err error) {
+	c, err := s.locate(ctx, model)
+	if err != nil {
+		return now, err
+	}
 	store := manifest.Store{Coordinator: s.coordinator, Type: c.Type, Name: c.Name}
 	record, err := store.Read(ctx)
 	if err != nil {
@@ -60,7 +83,7 @@ func (s *Servers) read(ctx context.Context, c Cluster) (now state, err error) {
 	if record.Hold != s.Hold {
 		return now, errHeld
 	}
-	now = state{Cluster: c, manifest: record.Manifest}
+	now = state{Cluster: model, manifest: record.Manifest}
 	if now.registered, err = store.Registered(ctx); err != nil {
 		return now, err
 	}

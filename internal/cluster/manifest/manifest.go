@@ -39,6 +39,9 @@ type Manifest struct {
 	// Hold names the file that an agent is loading into the servers, or writing from them. Until that
 	// agent clears it, they execute no calls of clients.
 	Hold string `json:"hold,omitempty"`
+	// Replacing is set with a Hold under which the servers exchange one whole model for another. Proxies then let
+	// calls wait, and servers that each have all of the model answer queries.
+	Replacing bool `json:"replacing,omitempty"`
 
 	// Roster has the servers that have been admitted and have not left, by their ids.
 	Roster map[string]Member `json:"roster"`
@@ -50,6 +53,9 @@ type Manifest struct {
 	// one has a revision that can be compared with Restored.
 	Restores uint64 `json:"restores,omitempty"`
 }
+
+// Replacing ends the error for a call that a server refuses because of Manifest.Replacing.
+const Replacing = ": its model is being replaced; see jubatus model list"
 
 // Epoch is the time between two replacements of a cluster's model.
 type Epoch struct {

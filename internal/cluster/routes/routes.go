@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -41,7 +42,9 @@ type Table struct {
 	Agent       string // the address of this machine's agent, or empty
 	Log         *slog.Logger
 
-	Models catalog.Catalog
+	Models   catalog.Catalog // that clients call
+	Clusters catalog.Catalog // of these, and of challengers
+	Pairs    Pairs
 
 	surveyed atomic.Pointer[surveyed] // nil while the view has the routes of all models
 
@@ -52,8 +55,9 @@ type Table struct {
 
 // record is the content of the file.
 type record struct {
-	Models []model  `json:"models"`
-	Agents []string `json:"agents"` // also those that have stopped; the most recently seen first
+	Models []model       `json:"models"`
+	Pairs  []wanted.Pair `json:"pairs,omitempty"`
+	Agents []string      `json:"agents"` // also those that have stopped; the most recently seen first
 }
 
 // model is a model with the servers that were last active.
@@ -119,6 +123,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		watches.Go(func() { wait.Each(ctx, changes, func() { wait.Wake(wake) }) })
 	}
 	follow(t.Coordinator.SessionChanges(ctx))
+	follow(t.Coordinator.Watch(ctx, wanted.Path))
 	for _, s := range service.Services() {
 		follow(t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)))
 	}
@@ -162,7 +167,7 @@ func changed(before, now []model) (all []activity.Cluster) {
 func (t *Table) read(ctx context.Context, list, recent bool) error {
 	ctx, cancel := context.WithTimeout(ctx, readLimit)
 	defer cancel()
-	all, _ := t.Models.List() // an earlier call has listed them, unless list is set
+	all, _ := t.Clusters.List() // an earlier call has listed them, unless list is set
 	if list {
 		all = nil
 		for _, s := range service.Services() {
@@ -174,8 +179,11 @@ func (t *Table) read(ctx context.Context, list, recent bool) error {
 				all = append(all, activity.Cluster{Type: s.Type, Name: name})
 			}
 		}
+		if err := t.Pairs.Read(ctx, t.Coordinator); err != nil { // last, because a challenger is recorded before its configuration
+			return err
+		}
 	}
-	var next record
+	next := record{Pairs: t.Pairs.All()}
 	for _, m := range all {
 		servers, err := t.View.Nodes(ctx, coord.ActivesPath(m.Type, m.Name))
 		if s, _ := service.Lookup(m.Type); err == nil && s.Ring {
@@ -201,7 +209,8 @@ func (t *Table) read(ctx context.Context, list, recent bool) error {
 	t.known = next
 	t.reconnect(recent)
 	if list { // only now, or calls would find a model without its servers
-		t.Models.Set(all)
+		t.Clusters.Set(all)
+		t.Models.Set(t.Pairs.Models(all))
 	}
 	return nil
 }
@@ -236,6 +245,7 @@ func (t *Table) load() {
 		t.known = record{}
 		t.Log.Warn("the gateway's recorded routes cannot be read: " + err.Error())
 	}
+	t.Pairs.Set(t.known.Pairs)
 }
 
 // save writes the file if the record has changed. After a failure, as on a full disk, the next change

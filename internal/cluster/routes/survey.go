@@ -96,7 +96,8 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 		all = append(all, m.Cluster)
 	}
 	t.surveyed.Store(s)
-	t.Models.SetPartial(all)
+	t.Clusters.SetPartial(all)
+	t.Models.SetPartial(t.Pairs.Models(all))
 }
 
 // decide returns the servers of the known models and of those that were found, and why the gateway is

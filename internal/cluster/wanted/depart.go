@@ -62,6 +62,9 @@ func (r *round) reportDrained(ctx context.Context, record Record) error {
 		return nil
 	}
 	for model, m := range record.Models { // without the cache, which may not know yet that a server has failed to leave
+		if m.Versions.ID != "" && r.History != nil && r.History.Holds(m.Versions.ID) { // until the model's machines have them
+			return nil
+		}
 		now, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: model}.Read(ctx)
 		if err != nil || slices.ContainsFunc(r.Disks(m.Type, model), now.Has) {
 			return err

@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
 // Agent runs the servers of a machine.
@@ -45,6 +46,7 @@ type Keeper struct {
 	Files    Files    // the sources that this machine has
 	Transfer Transfer // which loads and writes them
 	Ensemble Ensemble
+	History  History // may be nil
 
 	// DataDir and Options are for the command lines of the servers.
 	DataDir string
@@ -52,7 +54,28 @@ type Keeper struct {
 
 	Saves Saves // replaces DataDir, which only earlier releases use
 
-	record atomic.Pointer[Record] // the last one that was read
+	record   atomic.Pointer[Record]    // the last one that was read
+	machines atomic.Pointer[[]Machine] // likewise; set first
+}
+
+// History keeps the versions of models on a machine.
+type History interface {
+	// Run keeps those that are due, and copies those of other machines, until ctx is done. cached returns a nil
+	// record until that has been read.
+	Run(ctx context.Context, c coord.Coordinator, cached func() (*Record, []Machine))
+	// Keep returns when a version has the present model of a name.
+	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error)
+	// Holds reports whether the machine has versions of a history.
+	Holds(id string) bool
+	// Erase deletes them.
+	Erase(id string) error
+}
+
+func (k *Keeper) cached() (*Record, []Machine) {
+	if r := k.record.Load(); r != nil {
+		return r, *k.machines.Load()
+	}
+	return nil, nil
 }
 
 // Has reports whether a cluster is a wanted model, as far as known. Any goroutine may call it.
@@ -61,7 +84,7 @@ func (k *Keeper) Has(typ, name string) bool {
 		return false
 	}
 	r := k.record.Load()
-	return r != nil && r.Has(typ, name)
+	return r != nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name)))
 }
 
 const (
@@ -86,6 +109,9 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	var loading sync.WaitGroup // beside the rounds, because it can take minutes
 	defer loading.Wait()
 	loading.Go(func() { k.runSources(ctx, c) })
+	if k.History != nil {
+		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
+	}
 
 	r := &round{Keeper: k, c: c, view: view, agent: agent, ids: map[string]generation{}}
 	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
@@ -122,9 +148,8 @@ type round struct {
 	agent   Agent
 	planner *planner
 
-	current  bool // whether the record and the machines have been read since they have changed
-	machines []Machine
-	ids      map[string]generation // by the name of a model
+	current bool                  // whether the record and the machines have been read since they have changed
+	ids     map[string]generation // by the name of a model
 }
 
 // generation is the last model that had a name. A machine can miss that one was deleted or restored.
@@ -143,13 +168,15 @@ func (r *round) run(ctx context.Context) error {
 	defer cancel()
 	if !r.current {
 		record, err := Read(ctx, r.c)
-		if err == nil {
-			r.machines, err = Machines(ctx, r.c)
+		if err != nil {
+			return err
 		}
+		machines, err := Machines(ctx, r.c)
 		if err != nil {
 			return err
 		}
 		r.current = true
+		r.machines.Store(&machines)
 		r.record.Store(&record)
 		r.claimSaves(record)
 		r.planner.rosters.retain(record)
@@ -162,8 +189,8 @@ func (r *round) run(ctx context.Context) error {
 			}
 		}
 	}
-	record := *r.record.Load()
-	return errors.Join(r.direct(ctx, record), r.planner.plan(ctx, record, r.machines, time.Now()))
+	record, machines := r.cached()
+	return errors.Join(r.direct(ctx, *record), r.planner.plan(ctx, *record, machines, time.Now()))
 }
 
 // claimSaves makes sure that no model finds the saves of another one.
@@ -197,7 +224,7 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		var failed error
 		switch step.Verb {
 		case Erase:
-			failed = r.erase(ctx, step)
+			failed = r.erase(ctx, step, record.Models[step.Name].Versions.ID)
 		case Revert:
 			failed = r.revert(ctx, record.Models[step.Name], own[slices.IndexFunc(own, func(s Server) bool { return s.ID == step.ID })])
 		default:
@@ -210,8 +237,13 @@ func (r *round) direct(ctx context.Context, record Record) error {
 	return err
 }
 
-// erase deletes a model's data on this machine, and records that.
-func (r *round) erase(ctx context.Context, s Step) error {
+// erase deletes a model's data on this machine, and records that. history is the id of its versions, or empty.
+func (r *round) erase(ctx context.Context, s Step, history string) error {
+	if history != "" && r.History != nil {
+		if err := r.History.Erase(history); err != nil {
+			return err
+		}
+	}
 	if err := r.Erase(s.Type, s.Name); err != nil {
 		return err
 	}

@@ -126,7 +126,7 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		}
 	}
 	if placed, _ := f.placed(m); c.active > 0 && c.active >= placed {
-		m.Fallback = nil
+		m.Fallback, m.Receives = nil, m.Receives || m.Challenger && m.Source == nil
 	}
 	if machine := exporter(m, f, c); machine != "" {
 		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}

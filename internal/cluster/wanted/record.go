@@ -19,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/format"
 )
 
@@ -28,8 +29,8 @@ const (
 	// machinesPath has an ephemeral node with a Machine for each connected one.
 	machinesPath = coord.Root + "/machines"
 
-	// version is that of the record's format. Release 1.3.0 would drop a source or a departure when it
-	// changes the record, so only one without them is written in its version, which is 1.
+	// version is that of the record's format. Release 1.3.0 would drop sources, departures, versions and
+	// challengers when it changes the record, so only one without them is written in its version, which is 1.
 	version = 2
 
 	// MaxServers is how many servers a machine can run.
@@ -42,7 +43,7 @@ type Record struct {
 	// Authority is the name of the cluster that has the machines. After a backup was restored to a
 	// new cluster, it is another one.
 	Authority string           `json:"authority,omitempty"`
-	Models    map[string]Model `json:"models"` // by name
+	Models    map[string]Model `json:"models"` // by cluster; see names.go
 	// Leaving has the machines that are being removed, by name.
 	Leaving map[string]Departure `json:"leaving,omitempty"`
 }
@@ -81,6 +82,20 @@ type Model struct {
 	Loaded *Source `json:"loaded,omitempty"`
 	// Deleted is set until the servers have ended and their data are deleted.
 	Deleted bool `json:"deleted,omitempty"`
+
+	// Challenger is set if the other cluster of its name answers the clients. A challenger Receives copies of their
+	// updates from the time at which its servers were first active.
+	Challenger bool `json:"challenger,omitempty"`
+	Receives   bool `json:"receives,omitempty"`
+	// Versions is zero for a challenger, and for a model that has never kept any.
+	Versions Versions `json:"versions,omitzero"`
+}
+
+// Versions describes the history of a name. Each machine with a server of the model has all of it.
+type Versions struct {
+	ID string `json:"id"`
+	versions.Policy
+	Last uint64 `json:"last,omitempty"` // the highest number that a version has had
 }
 
 // Fallback is the configuration to which a model returns if its servers do not start.
@@ -99,6 +114,9 @@ type Source struct {
 	Replace bool   `json:"replace,omitempty"`
 	Begun   bool   `json:"begun,omitempty"`
 	Epoch   uint64 `json:"epoch,omitempty"`
+	// Version is the number of the one to which a rollback goes. Its Config is set if the model has another one.
+	Version uint64 `json:"version,omitempty"`
+	Config  string `json:"config,omitempty"`
 
 	Error string `json:"error,omitempty"` // of the last attempt
 }
@@ -120,7 +138,7 @@ func (r Record) Staying(all []Machine) []Machine {
 	return slices.DeleteFunc(slices.Clone(all), func(m Machine) bool { _, leaves := r.Leaving[m.Name]; return leaves })
 }
 
-// Restore prepares the record of a backup. The models of which it gets the stored configuration, by name, begin
+// Restore prepares the record of a backup. The models of which it gets the stored configuration, by cluster, begin
 // again with a source. It returns these.
 func (r Record) Restore(configs map[string]string, source Source) map[string]Model {
 	clear(r.Leaving)
@@ -130,6 +148,7 @@ func (r Record) Restore(configs map[string]string, source Source) map[string]Mod
 			m = Model{
 				ID: m.ID, Type: m.Type, Servers: m.Servers, Machines: m.Machines,
 				Restored: source.File, NextConfig: cmp.Or(config, m.NextConfig), Source: &source,
+				Challenger: m.Challenger, Versions: m.Versions,
 			}
 			r.Models[name], restored[name] = m, m
 		}
@@ -151,7 +170,7 @@ func (r Record) CheckSource(s *Source) error {
 // Refuse returns an error if a cluster is a wanted model, which other tools must not start, stop or configure.
 func Refuse(ctx context.Context, c coord.Coordinator, typ, name string) error {
 	r, err := Read(ctx, c)
-	if err == nil && r.Has(typ, name) {
+	if err == nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name))) {
 		err = fmt.Errorf("%s was created with \"jubatus model\": use its commands scale, update and delete", name)
 	}
 	return err
@@ -191,7 +210,8 @@ func Parse(text []byte) (Record, error) {
 // Text returns the record as JSON, in the earliest version that can express it.
 func (r Record) Text() []byte {
 	r.Version = 1
-	if len(r.Leaving) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(r.Models)), func(m Model) bool { return m.Source != nil }) {
+	later := func(m Model) bool { return m.Source != nil || m.Versions.ID != "" }
+	if len(r.Leaving) > 0 || len(r.Pairs()) > 0 || slices.ContainsFunc(slices.Collect(maps.Values(r.Models)), later) {
 		r.Version = version
 	}
 	text, _ := json.MarshalIndent(r, "", "  ") // it has only strings, integers and flags
@@ -262,7 +282,7 @@ func Machines(ctx context.Context, c coord.Coordinator) (all []Machine, err erro
 	return all, err
 }
 
-// CheckReleases returns an error if a machine would refuse a record with a source or a departure.
+// CheckReleases returns an error if a machine would refuse a record of the present version.
 func CheckReleases(machines []Machine) error {
 	for _, m := range machines {
 		if m.Release == "" {

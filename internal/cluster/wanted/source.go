@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -91,15 +92,27 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 		}
 	}
 	if begins {
-		if err := setHold(ctx, s, "", file); err != nil {
+		if err := setHold(ctx, s, "", file, true); err != nil {
 			return err
 		}
 		return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number })
 	}
 	var failed error
 	if now.Hold == file {
-		if failed = k.Transfer.Load(ctx, s, file, k.Files.Path(file)); failed == nil {
-			err = setHold(ctx, s, file, "")
+		if m.Source.Replace && now.Epoch.Number == m.Source.Epoch {
+			failed = k.keepReplaced(ctx, s, m)
+		}
+		if failed == nil && m.Source.Config != "" { // the model begins again, with the version's configuration
+			return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+				m.NextConfig, m.Fallback, m.Rejected = m.Source.Config, nil, ""
+				m.Source = &Source{File: file, Machine: m.Source.Machine, Version: m.Source.Version}
+			})
+		}
+		if failed == nil {
+			failed = k.Transfer.Load(ctx, s, file, k.Files.Path(file))
+		}
+		if failed == nil {
+			err = setHold(ctx, s, file, "", false)
 		} else if !m.Source.Replace || ctx.Err() != nil {
 			return failed
 		} else if undone, err := abandon(ctx, s, m.Source); !undone {
@@ -115,10 +128,32 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.end(failed) })
 }
 
+// keepReplaced keeps a version of a model that is on hold, so that it has every acknowledged update. Only a rollback
+// fails without one: a load may be the repair of a model that cannot be saved.
+func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model) error {
+	if k.History == nil || !m.Versions.Keeps() {
+		return nil
+	}
+	r := versions.Request{Cause: versions.Load, Hold: m.Source.File}
+	if m.Source.Version != 0 {
+		r.Cause = versions.Rollback
+	}
+	err := k.awaitHold(ctx, s, r.Hold)
+	if err == nil {
+		_, err = k.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
+	}
+	if err != nil && (r.Cause == versions.Rollback || ctx.Err() != nil) {
+		return fmt.Errorf("nothing was changed, because the present model cannot be kept: %w", err)
+	} else if err != nil {
+		k.Log.Warn(fmt.Sprintf("no version of %s was kept before the load: %v", Base(s.Name), err))
+	}
+	return nil
+}
+
 // end removes a model's source. failed is why it has not been loaded, or nil.
 func (m *Model) end(failed error) {
-	if m.Source.Replace {
-		if m.Loaded = (&Source{File: m.Source.File}); failed != nil {
+	if m.Source.Replace || m.Source.Version != 0 {
+		if m.Loaded = (&Source{File: m.Source.File, Version: m.Source.Version}); failed != nil {
 			m.Loaded.Error = failed.Error()
 		}
 	}
@@ -130,7 +165,7 @@ func abandon(ctx context.Context, s manifest.Store, source *Source) (undone bool
 	_, err = s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		undone = source.Export || source.Replace && (!source.Begun || m.Epoch.Number == source.Epoch)
 		if undone && m.Hold == source.File {
-			m.Hold = ""
+			m.Hold, m.Replacing = "", false
 		}
 		return m, nil
 	})
@@ -156,7 +191,7 @@ func (k *Keeper) export(ctx context.Context, s manifest.Store, m Model) error {
 	file := m.Source.File
 	err := k.Files.create()
 	if err == nil {
-		err = setHold(ctx, s, "", file)
+		err = setHold(ctx, s, "", file, false)
 	}
 	if err == nil {
 		err = k.awaitHold(ctx, s, file)
@@ -165,7 +200,7 @@ func (k *Keeper) export(ctx context.Context, s manifest.Store, m Model) error {
 		err = k.Transfer.Save(ctx, s, file, k.Files.Path(file))
 	}
 	if err != nil { // the model answers until the next attempt
-		return errors.Join(err, setHold(ctx, s, file, ""))
+		return errors.Join(err, setHold(ctx, s, file, "", false))
 	}
 	return changeSource(ctx, s.Coordinator, s.Name, m, func(r *Record, m *Model) {
 		m.Source.Export, m.Source.Error = false, ""
@@ -174,10 +209,10 @@ func (k *Keeper) export(ctx context.Context, s manifest.Store, m Model) error {
 }
 
 // setHold replaces the manifest's hold, if it is the expected one.
-func setHold(ctx context.Context, s manifest.Store, from, to string) error {
+func setHold(ctx context.Context, s manifest.Store, from, to string, replacing bool) error {
 	_, err := s.Update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
 		if m.Hold == from {
-			m.Hold = to
+			m.Hold, m.Replacing = to, replacing
 		}
 		return m, nil
 	})

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -64,6 +65,15 @@ func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch) er
 	return err
 }
 
+// keep calls Server.Keep, unless that is nil.
+func (r replacer) keep(ctx context.Context, cause string, epoch uint64) {
+	if r.Keep != nil {
+		r.Keep(ctx, cause, epoch)
+	}
+}
+
+func exists(path string) bool { _, err := os.Stat(path); return err == nil }
+
 // Clear implements Protocol.
 func (r replacer) Clear(ctx context.Context, alone func() error) error {
 	if done, err := r.follower.ifLegacy(alone); done {
@@ -71,6 +81,7 @@ func (r replacer) Clear(ctx context.Context, alone func() error) error {
 	}
 	before, err := r.presentEpoch(ctx)
 	if err == nil {
+		r.keep(ctx, "clear", before)
 		err = r.begin(ctx, before, manifest.Epoch{Cause: "clear"})
 	}
 	if err != nil {
@@ -87,6 +98,9 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 	before, err := r.presentEpoch(ctx)
 	if err != nil {
 		return err
+	}
+	if path, err := r.Find(id); err == nil && exists(path) {
+		r.keep(ctx, "load", before)
 	}
 	cause := "load " + id
 	// The lock keeps servers from mixing or adopting before all have loaded their files.

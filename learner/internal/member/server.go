@@ -34,6 +34,9 @@ type Server struct {
 	Find func(id string) (path string, err error)
 	// Unpack checks and decodes a model. commit replaces the present one, which is locked.
 	Unpack func(f *modelfile.File, source string) (commit func(), err error)
+	// Keep is called before clear or load ends an epoch, and returns when the model is kept as a version, if it
+	// has versions. cause is the method.
+	Keep func(ctx context.Context, cause string, epoch uint64)
 
 	Protocol Protocol
 	Status   *Status

@@ -198,6 +198,9 @@ func (m *Model) AppendColumns(b []byte) []byte {
 	return m.catalog.appendList(b, m.options.Declarations)
 }
 
+// Examples returns the number of learned rows.
+func (m *Model) Examples() uint64 { return uint64(m.rows()) }
+
 // Status reports the keys of get_status.
 func (m *Model) Status(set func(key, value string)) {
 	set("storage", "adaptive")

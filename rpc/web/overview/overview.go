@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -36,6 +37,8 @@ type Settings struct {
 	Ensemble func(context.Context) *activity.Ensemble
 	// Problem returns why a cluster is not as it should be, or "". It may take seconds, and may be nil.
 	Problem func(context.Context, activity.Cluster) string
+	// Versions returns those of a model in ascending order. It may take seconds, and may be nil.
+	Versions func(context.Context, activity.Cluster) []versions.Version
 }
 
 // Logger returns the logger that the process must use. It sets s.Log if that is

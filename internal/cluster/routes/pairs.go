@@ -1,0 +1,84 @@
+package routes
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// Pairs has the names whose calls do not simply go to the cluster with the name. The zero value has none. Its
+// methods may be called concurrently.
+type Pairs struct{ all atomic.Pointer[[]wanted.Pair] }
+
+// All returns the pairs. The caller must not change them.
+func (p *Pairs) All() []wanted.Pair {
+	if all := p.all.Load(); all != nil {
+		return *all
+	}
+	return nil
+}
+
+// Set replaces the pairs.
+func (p *Pairs) Set(all []wanted.Pair) { p.all.Store(&all) }
+
+// Find returns the pair of a name, or nil.
+func (p *Pairs) Find(typ string, name []byte) *wanted.Pair {
+	all := p.All()
+	for i := range all {
+		if all[i].Name == string(name) && all[i].Type == typ {
+			return &all[i]
+		}
+	}
+	return nil
+}
+
+// Current returns the cluster that answers the calls for a model.
+func (p *Pairs) Current(model activity.Cluster) activity.Cluster {
+	if pair := p.Find(model.Type, []byte(model.Name)); pair != nil {
+		model.Name = pair.Current
+	}
+	return model
+}
+
+// Models returns what clients can call of some clusters: no challengers, and the others by their names.
+func (p *Pairs) Models(clusters []activity.Cluster) (models []activity.Cluster) {
+	all := p.All()
+	for _, c := range clusters {
+		i := slices.IndexFunc(all, func(p wanted.Pair) bool { return p.Type == c.Type && (p.Current == c.Name || p.Challenger == c.Name) })
+		if i < 0 {
+			models = append(models, c)
+		} else if all[i].Current == c.Name {
+			models = append(models, activity.Cluster{Type: c.Type, Name: all[i].Name})
+		}
+	}
+	return models
+}
+
+// Read reads the pairs from the record of wanted models. They stay as they are if that is damaged, or has a later format.
+func (p *Pairs) Read(ctx context.Context, c coord.Coordinator) error {
+	node, err := c.Get(ctx, wanted.Path)
+	if err != nil && !errors.Is(err, coord.ErrNoNode) {
+		return err
+	}
+	if record, err := wanted.Parse(node.Data); err == nil {
+		p.Set(record.Pairs())
+	}
+	return nil
+}
+
+// Follow reads the pairs after each change until ctx is done, for a proxy without a Table.
+func (p *Pairs) Follow(ctx context.Context, c coord.Coordinator) {
+	for changes := c.Watch(ctx, wanted.Path); ctx.Err() == nil; {
+		if p.Read(ctx, c) != nil {
+			wait.Sleep(ctx, period)
+		} else {
+			wait.For(ctx, changes)
+		}
+	}
+}

@@ -1,0 +1,113 @@
+package versions
+
+import "math"
+
+// This file decides whether a model has changed since its last version, and how many examples it has.
+
+// Report is what a server says about its model.
+type Report struct {
+	Run    string `json:"run"` // random, and another one after each start
+	Tally  Tally  `json:"tally"`
+	Epoch  uint64 `json:"epoch"`
+	Config string `json:"config"`
+	// Fresh is set if the server has begun this run with an empty state directory and no model file.
+	Fresh bool `json:"fresh,omitempty"`
+	// Examples is nil unless the model counts them.
+	Examples *uint64            `json:"examples,omitempty"`
+	Quality  map[string]float64 `json:"quality,omitempty"`
+}
+
+// Tally counts what a server has executed in a run.
+type Tally struct {
+	Changes uint64 `json:"changes"` // calls that may have changed the model
+	// The examples of calls that go to one server, to the two owners of a key, and to all servers.
+	Single uint64 `json:"single,omitempty"`
+	Owned  uint64 `json:"owned,omitempty"`
+	Shared uint64 `json:"shared,omitempty"`
+}
+
+// State is what all servers of a model have reported.
+type State struct {
+	Epoch    uint64           `json:"epoch"`
+	Config   string           `json:"config"`
+	Runs     map[string]Tally `json:"runs"`
+	Examples *uint64          `json:"examples,omitempty"`
+
+	fresh bool
+}
+
+// stateOf combines at least one report.
+func stateOf(reports []Report) State {
+	first := reports[0]
+	s := State{Epoch: first.Epoch, Config: first.Config, Runs: map[string]Tally{}, Examples: first.Examples, fresh: first.Epoch == 0}
+	for _, r := range reports {
+		s.Runs[r.Run], s.fresh = r.Tally, s.fresh && r.Fresh
+	}
+	return s
+}
+
+// changed reports whether the model may differ from its last version, which is nil if there is none.
+// After a restart, an equal number of examples counts as no change, unless the answer must be certain.
+func (s State) changed(last *Entry, certain bool) bool {
+	var before State
+	if last != nil {
+		before = last.State
+	}
+	for run, t := range s.Runs {
+		if t.Changes != before.Runs[run].Changes {
+			return true
+		}
+	}
+	switch {
+	case last == nil && s.Examples != nil:
+		return *s.Examples > 0
+	case last == nil:
+		return !s.fresh
+	case s.Epoch != before.Epoch || s.Config != before.Config:
+		return true
+	case s.Examples != nil && !certain:
+		return *s.Examples != last.Examples
+	}
+	for run := range before.Runs { // a run that has ended may have learned more
+		if _, continues := s.Runs[run]; !continues {
+			return true
+		}
+	}
+	return false
+}
+
+// examples returns the model's own count, or adds the tallies since the last version to that version's. base is
+// the count with which the present epoch has begun.
+func (s State) examples(last *Entry, base uint64) uint64 {
+	if s.Examples != nil {
+		return *s.Examples
+	}
+	var before State
+	if last != nil {
+		if before = last.State; before.Epoch == s.Epoch {
+			base = last.Examples
+		}
+	}
+	servers, sum := float64(len(s.Runs)), 0.0
+	for run, t := range s.Runs {
+		was := before.Runs[run]
+		sum += float64(t.Single-was.Single) + float64(t.Owned-was.Owned)/min(servers, 2) + float64(t.Shared-was.Shared)/servers
+	}
+	return base + uint64(math.Round(sum))
+}
+
+// quality returns the means of the servers' figures, or nil.
+func quality(reports []Report) map[string]float64 {
+	var means map[string]float64
+	servers := map[string]float64{}
+	for _, r := range reports {
+		for name, value := range r.Quality {
+			if means == nil {
+				means = map[string]float64{}
+			}
+			servers[name]++
+			means[name] += (value - means[name]) / servers[name]
+		}
+	}
+	return means
+}

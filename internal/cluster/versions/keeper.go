@@ -1,0 +1,131 @@
+package versions
+
+import (
+	"context"
+	"errors"
+	"os"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/waitlock"
+)
+
+// Model is a model of which versions are kept.
+type Model interface {
+	// Reports returns those of all its servers, which are at least one.
+	Reports(ctx context.Context) ([]Report, error)
+	// Save writes it to a file. It calls room with the size before it uses that much of the disk. It returns the
+	// examples that a server has counted since all have shared their updates, or nil.
+	Save(ctx context.Context, path string, room func(size int64) error) (examples *uint64, err error)
+	// Base returns the examples with which the present epoch has begun, as far as that is known.
+	Base(ctx context.Context, known []Entry) uint64
+	// Number returns a number above some other one that no version has had.
+	Number(ctx context.Context, above uint64) (uint64, error)
+}
+
+// Keeper adds versions to one history.
+type Keeper struct {
+	Store Store
+	ID    string
+
+	turn waitlock.Mutex // held from Begin to its end
+
+	mu        sync.Mutex
+	interrupt context.CancelFunc // of the last scheduled turn
+	commands  int                // that have or await the turn
+	next      time.Time          // see Due
+}
+
+// Tick is the time between two calls of Due.
+const Tick = 250 * time.Millisecond
+
+// probePeriod is the longest time between two looks at a model whose next version is due.
+const probePeriod = time.Minute
+
+// Due reports whether it is time to look for a change. The first look is a while after the first call.
+func (k *Keeper) Due(p Policy, now time.Time) bool {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	pause := min(p.Every, probePeriod)
+	if k.next.IsZero() || k.next.Sub(now) > pause { // the policy has changed, or the clock
+		k.next = now.Add(pause)
+	}
+	if !p.Keeps() || now.Before(k.next) {
+		return false
+	}
+	k.next = now.Add(pause)
+	all := k.Store.List(k.ID)
+	// A version has the time of its end, which would otherwise delay each next one by a whole pause.
+	return len(all) == 0 || now.Sub(all[len(all)-1].Time).Abs() >= p.Every-pause/2
+}
+
+// ErrInterrupted is the error of a scheduled version that has given way to a command.
+var ErrInterrupted = errors.New("a command keeps a version instead")
+
+// Begin waits for the turn to call Keep. Calls of clients may be waiting for a command, so that interrupts a
+// scheduled turn, by canceling its context.
+func (k *Keeper) Begin(ctx context.Context, cause string) (_ context.Context, end func(), err error) {
+	ctx, cancel := context.WithCancelCause(ctx)
+	k.mu.Lock()
+	switch {
+	case cause != Scheduled:
+		if k.commands++; k.interrupt != nil {
+			k.interrupt()
+		}
+	case k.commands > 0:
+		cancel(ErrInterrupted)
+	default:
+		k.interrupt = func() { cancel(ErrInterrupted) }
+	}
+	k.mu.Unlock()
+	leave := func() {
+		cancel(nil)
+		k.mu.Lock()
+		defer k.mu.Unlock()
+		if cause != Scheduled {
+			k.commands--
+		}
+	}
+	if ctx.Err() != nil || k.turn.LockContext(ctx) != nil {
+		defer leave()
+		return ctx, nil, context.Cause(ctx)
+	}
+	return ctx, func() { k.turn.Unlock(); leave() }, nil
+}
+
+// Keep adds a version unless the model is as in the last one. It returns the version that has the model, which is
+// zero for one that has never learned anything, and whether it is new. The caller has the turn.
+func (k *Keeper) Keep(ctx context.Context, m Model, cause string) (e Entry, added bool, err error) {
+	defer func() {
+		if err != nil && ctx.Err() != nil {
+			err = context.Cause(ctx)
+		}
+	}()
+	reports, err := m.Reports(ctx) // first, so that they count no change that the file lacks
+	if err != nil {
+		return e, false, err
+	}
+	known, now := k.Store.List(k.ID), stateOf(reports)
+	var last *Entry
+	if len(known) > 0 {
+		last = &known[len(known)-1]
+		e = *last
+	}
+	if !now.changed(last, cause != Scheduled) {
+		return e, false, nil
+	}
+	err = k.Store.Add(k.ID, func(path string) (_ Entry, err error) {
+		if now.Examples, err = m.Save(ctx, path, func(size int64) error { return k.Store.makeRoom(k.ID, size) }); err != nil {
+			return e, err
+		}
+		info, err := os.Stat(path)
+		if err != nil {
+			return e, err
+		}
+		v := Version{Time: time.Now(), Examples: now.examples(last, m.Base(ctx, known)), Size: info.Size(), Quality: quality(reports), Cause: cause}
+		v.Number, err = m.Number(ctx, e.Number)
+		e = Entry{Version: v, State: now}
+		return e, err
+	})
+	return e, err == nil, err
+}

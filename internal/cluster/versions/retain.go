@@ -1,0 +1,94 @@
+package versions
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"time"
+)
+
+// This file decides which versions stay.
+
+// tier is how many versions stay at one interval, and the factor by which the next interval is longer.
+const tier = 24
+
+// Retain returns those of some ascending entries that the policy keeps.
+//
+// A version stands for the model until the next one, so its age counts from then, and the last one never expires.
+// The latest ones of the schedule and of commands all stay. Each earlier one stays if it was the model at a multiple
+// of the interval for its age. With the default policy, that is an hour during the first day, and then a day.
+func (p Policy) Retain(entries []Entry, now time.Time) (kept []Entry) {
+	if !p.Keeps() {
+		return nil
+	}
+	later := map[bool]int{} // by whether they were scheduled
+	until := now
+	for i, e := range slices.Backward(entries) {
+		age, scheduled := now.Sub(until), e.Cause == Scheduled
+		step := p.interval(age)
+		if i == len(entries)-1 || age < p.For && (later[scheduled] < tier || until.Truncate(step).After(e.Time)) {
+			kept = append(kept, e)
+		}
+		later[scheduled]++
+		until = e.Time
+	}
+	slices.Reverse(kept)
+	return kept
+}
+
+// interval returns the time between the versions of an age.
+func (p Policy) interval(age time.Duration) time.Duration {
+	step := max(p.Every, time.Second)
+	for age/tier >= step {
+		step *= tier
+	}
+	return step
+}
+
+// Disk is the size of a disk, and its free bytes. Some file systems have no size.
+type Disk struct{ Free, Total int64 }
+
+// share is the part of a disk that versions may use.
+const share = 5
+
+// reserve returns the bytes that versions leave free: more than saves and checkpoints do, and room for the next
+// checkpoints of a model of some size.
+func (d Disk) reserve(model int64) int64 { return min(d.Total/10, 2<<30) + 2*model }
+
+// fit returns the entries that a disk has room for, by history. stored is the size of the versions on it.
+// Each history keeps its last version before any keeps a second, and so on.
+func fit(histories map[string][]Entry, d Disk, stored int64) map[string][]Entry {
+	if d.Total == 0 {
+		return histories
+	}
+	room := min(d.Total/share, stored+d.Free-d.reserve(0))
+	ids := slices.SortedFunc(maps.Keys(histories), func(a, b string) int {
+		return cmp.Or(cmp.Compare(lastSize(histories[a]), lastSize(histories[b])), cmp.Compare(a, b))
+	})
+	kept, used := map[string][]Entry{}, int64(0)
+	for rank := 1; len(ids) > 0; rank++ {
+		ids = slices.DeleteFunc(ids, func(id string) (complete bool) {
+			all := histories[id]
+			if rank > len(all) {
+				return true
+			}
+			next, left := all[len(all)-rank:], room
+			if rank == 1 { // the largest model so far
+				left = min(room, stored+d.Free-d.reserve(next[0].Size))
+			}
+			if used+next[0].Size > left {
+				return true
+			}
+			kept[id], used, room = next, used+next[0].Size, left
+			return false
+		})
+	}
+	return kept
+}
+
+func lastSize(entries []Entry) int64 {
+	if len(entries) == 0 {
+		return 0
+	}
+	return entries[len(entries)-1].Size
+}

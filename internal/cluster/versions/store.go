@@ -1,0 +1,257 @@
+package versions
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"log/slog"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// Store is a directory with a folder for each history, which is the versions of one model. Version 7 is the file
+// 7.data, and exists once its Entry is in 7.json. Several processes may read and delete versions.
+type Store string
+
+const (
+	format = 1 // of an Entry
+
+	dataFile, entryFile = ".data", ".json"
+	maxEntry            = 16 << 20 // bytes
+)
+
+// checkID returns an error unless a text can be the name of a history's folder.
+func checkID(id string) error {
+	if id == "" || id[0] == '.' || strings.ContainsAny(id, "/\x00") {
+		return fmt.Errorf("%.100q is not the id of a history", id)
+	}
+	return nil
+}
+
+func (s Store) folder(id string) string { return filepath.Join(string(s), id) }
+
+func (s Store) file(id string, number uint64, kind string) string {
+	return filepath.Join(s.folder(id), strconv.FormatUint(number, 10)+kind)
+}
+
+// Path returns the path of a version's backup or model file.
+func (s Store) Path(id string, number uint64) string { return s.file(id, number, dataFile) }
+
+// Histories returns the ids of all histories.
+func (s Store) Histories() (ids []string) {
+	folders, _ := os.ReadDir(string(s)) // it is created with the first version
+	for _, f := range folders {
+		if f.IsDir() {
+			ids = append(ids, f.Name())
+		}
+	}
+	return ids
+}
+
+// NewID returns the id of a new history for the model with a name.
+func NewID(name string) string { return name + "@" + rand.Text() }
+
+// Of returns the versions of the model with a name. If an earlier model with the name has left some, the history
+// with the latest version counts.
+func (s Store) Of(name string) (latest []Entry) {
+	for _, id := range s.Histories() {
+		if !strings.HasPrefix(id, name+"@") {
+			continue
+		}
+		if all := s.List(id); len(all) > 0 && (latest == nil || all[len(all)-1].Time.After(latest[len(latest)-1].Time)) {
+			latest = all
+		}
+	}
+	return latest
+}
+
+// List returns the versions of a history in ascending order. It leaves out damaged ones, and those of a later format.
+func (s Store) List(id string) []Entry {
+	var all []Entry
+	names, _ := fs.Glob(os.DirFS(s.folder(id)), "*"+entryFile) // the pattern is valid
+	for _, name := range names {
+		var e Entry
+		text, err := files.Read(filepath.Join(s.folder(id), name), maxEntry)
+		if err != nil || json.Unmarshal(text, &e) != nil || e.Format != format {
+			continue
+		}
+		if info, err := os.Stat(s.Path(id, e.Number)); err == nil && info.Size() == e.Size {
+			all = append(all, e)
+		}
+	}
+	return Merge(all)
+}
+
+// Add adds a version. write must create the file at a path durably, and return its entry.
+func (s Store) Add(id string, write func(path string) (Entry, error)) error {
+	if err := errors.Join(checkID(id), files.MkdirAll(s.folder(id))); err != nil {
+		return err
+	}
+	temporary, err := os.MkdirTemp(s.folder(id), "new")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(temporary) //nolint:errcheck // a later Sweep does it
+	path := filepath.Join(temporary, "version")
+	e, err := write(path)
+	if err != nil {
+		return err
+	}
+	e.Format = format
+	text, err := json.Marshal(e)
+	if err == nil {
+		err = os.Rename(path, s.Path(id, e.Number))
+	}
+	if err == nil {
+		err = files.Replace(s.file(id, e.Number, entryFile), text)
+	}
+	if err != nil {
+		return errors.Join(err, s.remove(id, e.Number))
+	}
+	return errors.Join(files.SyncDir(string(s)), files.SyncDir(filepath.Dir(string(s))))
+}
+
+// remove deletes a version, unless it is gone.
+func (s Store) remove(id string, number uint64) (err error) {
+	for _, kind := range []string{entryFile, dataFile} {
+		if failed := os.Remove(s.file(id, number, kind)); !errors.Is(failed, fs.ErrNotExist) {
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// Erase deletes a history.
+func (s Store) Erase(id string) error {
+	if err := checkID(id); err != nil {
+		return err
+	}
+	return os.RemoveAll(s.folder(id))
+}
+
+// Sweep deletes what Add has left in a process that was killed. No Add may be running.
+func (s Store) Sweep() {
+	for _, id := range s.Histories() {
+		all, _ := os.ReadDir(s.folder(id)) // then it has nothing to delete
+		for _, f := range all {
+			path := filepath.Join(s.folder(id), f.Name())
+			_, missing := os.Stat(strings.TrimSuffix(path, dataFile) + entryFile)
+			if filepath.Ext(path) != entryFile && errors.Is(missing, fs.ErrNotExist) {
+				_ = os.RemoveAll(path) // it only uses space
+			}
+		}
+	}
+}
+
+// Reclaim deletes the oldest version, and reports whether there was one.
+func (s Store) Reclaim() bool {
+	var oldest *Entry
+	var of string
+	for _, id := range s.Histories() {
+		if all := s.List(id); len(all) > 0 && (oldest == nil || all[0].Time.Before(oldest.Time)) {
+			oldest, of = &all[0], id
+		}
+	}
+	return oldest != nil && s.remove(of, oldest.Number) == nil
+}
+
+func (s Store) disk() (d Disk, err error) {
+	if d.Free, d.Total, err = files.Space(string(s)); errors.Is(err, fs.ErrNotExist) {
+		d.Free, d.Total, err = files.Space(filepath.Dir(string(s)))
+	}
+	return d, err
+}
+
+// plan returns the stored versions, and those that would fit the disk after a change of one history's.
+func (s Store) plan(id string, change func(stored []Entry) []Entry) (stored, fitting map[string][]Entry, err error) {
+	d, err := s.disk()
+	if err != nil {
+		return nil, nil, err
+	}
+	stored, size := map[string][]Entry{}, int64(0)
+	for _, other := range s.Histories() {
+		stored[other] = s.List(other)
+		for _, e := range stored[other] {
+			size += e.Size
+		}
+	}
+	wanted := maps.Clone(stored)
+	if change != nil {
+		wanted[id] = change(stored[id])
+	}
+	return stored, fit(wanted, d, size), nil
+}
+
+// keepOnly deletes the stored versions that are not among some others, and returns their number.
+func (s Store) keepOnly(stored, kept map[string][]Entry) (deleted int, err error) {
+	for id, all := range stored {
+		for _, e := range all {
+			if _, stays := Find(kept[id], e.Number); !stays {
+				deleted, err = deleted+1, errors.Join(err, s.remove(id, e.Number))
+			}
+		}
+	}
+	return deleted, err
+}
+
+// Arrange deletes the versions of a history that a policy does not keep, and makes room for the entries that others
+// have. It returns those of them that are to be added, the latest first.
+func (s Store) Arrange(id string, p Policy, others []Entry) (missing []Entry, err error) {
+	stored, fitting, err := s.plan(id, func(own []Entry) []Entry { return p.Retain(Merge(own, others), time.Now()) })
+	if err != nil {
+		return nil, err
+	}
+	for _, e := range slices.Backward(fitting[id]) {
+		if _, has := Find(stored[id], e.Number); !has {
+			missing = append(missing, e)
+		}
+	}
+	_, err = s.keepOnly(stored, fitting)
+	return missing, err
+}
+
+// makeRoom deletes earlier versions as far as a new one of some size needs that. If it cannot fit, nothing is deleted.
+func (s Store) makeRoom(id string, size int64) error {
+	stored, fitting, err := s.plan(id, func(own []Entry) []Entry { return append(slices.Clip(own), Entry{Version: Version{Size: size}}) })
+	if err == nil && len(fitting[id]) == 0 {
+		err = fmt.Errorf("the disk of %s has no room for a version of %d MB: versions use at most a fifth of it, and leave space for the journal", s, size>>20)
+	}
+	if err == nil {
+		_, err = s.keepOnly(stored, fitting)
+	}
+	return err
+}
+
+// Guard makes versions give way to other files until ctx is done. It looks at the disk every second, and at the
+// versions once a minute or when the free space has fallen by a tenth.
+func (s Store) Guard(ctx context.Context, log *slog.Logger) {
+	var free int64
+	for checked := time.Now(); wait.Sleep(ctx, time.Second); {
+		d, err := s.disk()
+		if err != nil || free > 0 && d.Free >= free-free/10 && time.Since(checked) < time.Minute {
+			continue
+		}
+		free, checked = d.Free, time.Now()
+		deleted := 0
+		stored, fitting, err := s.plan("", nil)
+		if err == nil {
+			deleted, err = s.keepOnly(stored, fitting)
+		}
+		if err != nil {
+			log.Warn("versions cannot be deleted: " + err.Error())
+		} else if deleted > 0 {
+			log.Warn(fmt.Sprintf("the disk of %s is getting full, so the oldest versions were deleted: %d", s, deleted))
+		}
+	}
+}

@@ -1,0 +1,26 @@
+package files
+
+import (
+	"path/filepath"
+	"strings"
+	"sync"
+)
+
+// reclaimers has the functions of OnFull, each with its directory.
+var reclaimers sync.Map
+
+// OnFull registers a function that frees some space for the files in a directory by deleting less important ones,
+// and reports whether it has. It is used until cancel is called.
+func OnFull(dir string, free func() bool) (cancel func()) {
+	reclaimers.Store(&free, filepath.Clean(dir)+string(filepath.Separator))
+	return func() { reclaimers.Delete(&free) }
+}
+
+// Reclaim is called when the disk has no space for a path. It reports whether another attempt may succeed.
+func Reclaim(path string) (freed bool) {
+	reclaimers.Range(func(free, dir any) bool {
+		freed = strings.HasPrefix(filepath.Clean(path)+string(filepath.Separator), dir.(string)) && (*free.(*func() bool))()
+		return !freed
+	})
+	return freed
+}

@@ -1,0 +1,71 @@
+package learner
+
+import (
+	"context"
+	"crypto/rand"
+	"sync/atomic"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// tally counts the calls of this run, from which package versions concludes whether the model has changed.
+type tally struct {
+	run                            string
+	changes, single, owned, shared atomic.Uint64 // as in versions.Tally
+}
+
+func newTally() *tally { return &tally{run: rand.Text()} }
+
+// counter returns the function that counts a call of a method with its examples, or nil if the method only reads
+// the model or replaces it.
+func (t *tally) counter(m *service.Method) func(examples int) {
+	to := &t.single
+	switch {
+	case m.Role != service.Write && m.Role != service.Node || m.Lock == service.Analysis:
+		return nil
+	case m.Role == service.Node || m.Deletes || m.Commits:
+		return func(int) { t.changes.Add(1) }
+	case m.Routing == service.Broadcast:
+		to = &t.shared
+	case m.Copies > 1:
+		to = &t.owned
+	}
+	return func(examples int) {
+		to.Add(uint64(examples))
+		t.changes.Add(1)
+	}
+}
+
+// counted is an engine whose model knows from how many examples it has learned. The model is locked for reading.
+type counted interface{ Examples() uint64 }
+
+// qualityFigures are those of engine.Evaluated that a version records.
+var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true}
+
+// reportModel handles versions.MethodReport.
+func (n *Node) reportModel(context.Context, versions.Request) (r versions.Report, err error) {
+	if !n.prepared() {
+		return r, n.ready()
+	}
+	if err := n.journal.Ready(); err != nil {
+		return r, err
+	}
+	t := n.tally
+	r = versions.Report{
+		Run: t.run, Tally: versions.Tally{Changes: t.changes.Load(), Single: t.single.Load(), Owned: t.owned.Load(), Shared: t.shared.Load()},
+		Config: n.configText, Fresh: n.durable != nil && n.durable.Fresh(), Quality: map[string]float64{},
+	}
+	for _, f := range n.report().quality {
+		if qualityFigures[f.Name] {
+			r.Quality[f.Name] = f.Value
+		}
+	}
+	n.model.RLock()
+	defer n.model.RUnlock()
+	if e, ok := n.engine.(counted); ok {
+		r.Examples = new(e.Examples())
+	}
+	r.Epoch = n.common.Clears
+	return r, nil
+}
