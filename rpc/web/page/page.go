@@ -37,6 +37,27 @@ type file struct {
 // need. Errors keep their line numbers.
 var needless = regexp.MustCompile(`(?m)^ *(?://.*|/\*[^*\n]*\*/)?|([;,{]) +// .*`)
 
+// blanks matches, for each type of file, either text that must stay as it is, or punctuation with
+// blanks that mean nothing. In JavaScript, a line stays as it is from its first template, regular
+// expression or division on, because finding their ends needs a parser. So do the further lines
+// of that template.
+var blanks = map[string]*regexp.Regexp{
+	".js":  regexp.MustCompile(`(` + quoted + "|`[^`\n]*\n[^`]*`|[`/].*" + `)| *(=>|[,:;={}()?|&]) *`),
+	".css": regexp.MustCompile(`(` + quoted + `)| *([,;{}]) *|(:) +`),
+}
+
+// quoted matches a string.
+const quoted = `'(?:\\.|[^'\\\n])*'|"(?:\\.|[^"\\\n])*"`
+
+// shorten removes what browsers do not need from a file.
+func shorten(name string, text []byte) []byte {
+	pattern, ok := blanks[path.Ext(name)]
+	if !ok {
+		return text
+	}
+	return pattern.ReplaceAll(needless.ReplaceAll(text, []byte("$1")), []byte("$1$2$3"))
+}
+
 // load reads and compresses all files once, when the first browser asks.
 var load = sync.OnceValue(func() map[string]file {
 	entries, err := files.ReadDir(".")
@@ -49,9 +70,7 @@ var load = sync.OnceValue(func() map[string]file {
 		if err != nil {
 			panic(err) // likewise
 		}
-		if ext := path.Ext(e.Name()); ext == ".js" || ext == ".css" {
-			text = needless.ReplaceAll(text, []byte("$1"))
-		}
+		text = shorten(e.Name(), text)
 		var packed bytes.Buffer
 		z := gzip.NewWriter(&packed)
 		z.Write(text) //nolint:errcheck // a buffer accepts everything

@@ -39,6 +39,41 @@ func TestReferences(t *testing.T) {
 	}
 }
 
+func TestShorten(t *testing.T) {
+	for _, c := range []struct{ name, text, want string }{
+		{"a.js", "  const f = (a, b) => a ? {b: 1} : b || c; // why\n\n  f();", "const f=(a,b)=>a?{b:1}:b||c;\n\nf();"},
+		{"a.js", `f('a, b', "c: 'd", 'it\'s = ', e)`, `f('a, b',"c: 'd",'it\'s = ',e)`},
+		{"a.js", "f(a, `b, ${c ? `d, e` : ''}: f`);\ng(a, b)", "f(a,`b, ${c ? `d, e` : ''}: f`);\ng(a,b)"},
+		{"a.js", "f(a, `b, c\nd, e\nf, g`, h)", "f(a,`b, c\nd, e\nf, g`,h)"},
+		{"a.js", "f(a, /', (b) /, 'c, d')", "f(a,/', (b) /, 'c, d')"},
+		{"a.js", "return a - -b + +c", "return a - -b + +c"},
+		{"a.css", `a :is(b, c) { top: calc(1px + 2%); content: "d, e: f"; }`, `a :is(b,c){top:calc(1px + 2%);content:"d, e: f";}`},
+		{"a.css", "@media (a: 1px) and (b: 2px) { /* c */", "@media (a:1px) and (b:2px){/* c */"},
+		{"a.html", "  <p>a, b</p>", "  <p>a, b</p>"},
+	} {
+		if got := string(shorten(c.name, []byte(c.text))); got != c.want {
+			t.Errorf("%s: %s becomes %s, want %s", c.name, c.text, got, c.want)
+		}
+	}
+}
+
+// shorten takes no line of a long template for code.
+func TestLongTemplates(t *testing.T) {
+	for name, f := range load() {
+		source, err := files.ReadFile(name)
+		if err != nil {
+			t.Fatal(err)
+		}
+		inside := false
+		for line := range strings.Lines(string(source)) {
+			if text, _, _ := strings.Cut(line, "`"); inside && !strings.Contains(string(f.text), "\n"+text) {
+				t.Errorf("%s: this line of a template has changed: %s", name, line)
+			}
+			inside = inside != (strings.Count(line, "`")%2 == 1)
+		}
+	}
+}
+
 func TestServe(t *testing.T) {
 	get := func(name string, header http.Header) (*http.Response, bool) {
 		r := httptest.NewRequest(http.MethodGet, "/page/"+name, nil)
