@@ -3,6 +3,7 @@
 import {h, changed} from './draw.js';
 import {server, method, ask, evaluation} from './server.js';
 import {curve} from './curve.js';
+import {past, recall, before, rollback, legend} from './history.js';
 import {matrix} from './matrix.js';
 import {feature} from './why.js';
 import {measured} from './measured.js';
@@ -24,11 +25,14 @@ let data, content, facts = {}, problem = '', opened = -1;
 let state = '', learned = 0, asked = 0;
 
 // refresh asks again if the servers have learned something since. It is called with
-// every event of the cluster, so that a page costs nothing while nothing happens.
+// every event of the cluster, so that a page costs little while nothing happens.
 async function refresh() {
   const now = Date.now(), next = String(server.cluster?.processes.map(p => [p.addr, p.version, p.unshared]));
   if (next !== state) [state, learned] = [next, now];
-  if (server.lost || asked > learned + settle || now - asked < every) return;
+  if (server.lost || now - asked < every) return;
+  const idle = asked > learned + settle;
+  if (method('get_evaluation')) recall(idle ? now - learned : 0);
+  if (idle) return;
   asked = now;
   try {
     content = await contents()?.load();
@@ -117,9 +121,10 @@ function mistakes() {
     }));
 }
 
-function drifts() {
+function drifts(version) {
   const found = data.curve.filter(p => p.drifts);
-  return found.length ? h('p', {class: 'read'}, `The data changed ${found.length === 1 ? 'once' : `${found.length} times`}, most recently at ${clock(found.at(-1).until, false)}: the orange ${found.length === 1 ? 'line' : 'lines'}.`) : null;
+  return found.length ? h('p', {class: 'read changed'}, `The data changed ${found.length === 1 ? 'once' : `${found.length} times`}, most recently at ${clock(found.at(-1).until, false)}: the orange ${found.length === 1 ? 'line' : 'lines'}.`,
+    version && rollback(version)) : null;
 }
 
 export function view() {
@@ -137,7 +142,8 @@ function quality() {
   if (count < enough) {
     return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `${unit === 'reward' ? 'Register' : 'Teach'} ${enough} ${unit}s first.${count ? ` So far, there ${count === 1 ? 'is' : 'are'} ${plural(count, unit)}.` : ''}`)];
   }
-  return [lead(kind), curve(data.curve, {...kind, guess: data.labels ? guess() : null, unit: `${unit}s`}), drifts(),
+  const named = before(data.curve), plot = curve(data.curve, {...kind, ...past, named, guess: data.labels ? guess() : null, unit: `${unit}s`});
+  return [lead(kind), plot, plot && legend(kind, enough), drifts(named),
     file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),
     data.labels || data.mistakes ? h('div', {class: data.labels ? 'split' : ''}, data.labels && matrix(data), data.mistakes && mistakes()) : null];
 }
