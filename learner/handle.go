@@ -205,7 +205,7 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 			if m.Role != service.Read && !grows {
 				n.growth.shrunk.Store(true)
 			}
-			if count != nil && m.Counts && err == nil {
+			if count != nil && (m.Counts || n.service.IDs) && err == nil { // a new node or edge is an example, too
 				count(max(c.Learned, 1))
 			} else if count != nil {
 				count(c.Learned)

@@ -118,7 +118,8 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 	}
 	if owner, ok := m.owner(); ok && owner.Name == a.Machine && !m.Paused() && m.Source == nil && h.Due(m.Versions.Policy, time.Now()) {
 		worked = true
-		if _, failed := a.keep(ctx, c, versions.Request{ID: m.Versions.ID}); failed != nil && !errors.Is(failed, versions.ErrInterrupted) {
+		_, failed := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
+		if failed != nil && !errors.Is(failed, versions.ErrInterrupted) && !errors.Is(failed, errNone) {
 			err = fmt.Errorf("no version of %s was kept: %w", m.Name, failed)
 		}
 	}

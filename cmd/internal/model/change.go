@@ -296,9 +296,6 @@ func (r *run) deleteModels(ask bool) error {
 	}
 	ids := []string{m.ID}
 	err = r.change(m, func(record wanted.Record, now *wanted.Model) error {
-		if m.Challenger && !now.Challenger {
-			return errOvertaken
-		}
 		if other, ok := record.Models[wanted.Rival(r.cluster)]; ok && !m.Challenger {
 			other.Deleted, ids = true, append(ids, other.ID)
 			record.Models[wanted.Rival(r.cluster)] = other

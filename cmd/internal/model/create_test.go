@@ -12,7 +12,7 @@ import (
 func TestCreateWaitsForTheFirstMachine(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		e := ledgertest.Engines[0]
-		s, created := &schedule{world: newWorld(t, e.Type)}, make(chan error)
+		s, created := &schedule{world: newWorld(t)}, make(chan error)
 		config := s.file(e.Config)
 		go func() { created <- s.command(s.ctx, "model", "create", "main", "--type", e.Type, "--config", config) }()
 		time.Sleep(time.Second)

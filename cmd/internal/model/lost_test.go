@@ -40,7 +40,8 @@ func (s *schedule) chooseForLost(h *simHost) *action {
 		return s.typed(action{removes: h}, "machine", "remove", "--yes", "--gone", h.ip)
 	}
 	return &action{text: "cluster forget on " + h.name, run: func(ctx context.Context) error {
-		store := manifest.Store{Coordinator: slow{s.admin}, Type: s.engine.Type, Name: "main"}
+		_, pair := s.pair()
+		store := manifest.Store{Coordinator: slow{s.admin}, Type: s.engine.Type, Name: pair.Current}
 		_, err := store.Update(ctx, func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
 			ids, _ := wanted.Departure{Host: h.ip}.Members(m, registered)
 			for _, id := range ids {

@@ -181,12 +181,15 @@ func (r *run) configuredAs(name string) (string, error) {
 	return "", err
 }
 
-// change changes a model that find has returned.
+// change changes a model that find has returned, unless a promotion has changed its role.
 func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) error) error {
 	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
 		now := record.Models[r.cluster]
 		if now.ID != m.ID || now.Deleted {
 			return diagnosis.ErrDeleted
+		}
+		if now.Challenger != m.Challenger {
+			return errOvertaken
 		}
 		err := change(*record, &now)
 		record.Models[r.cluster] = now

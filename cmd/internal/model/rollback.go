@@ -3,7 +3,6 @@ package model
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/history"
 	"github.com/jubatus/jubatus-go/coord"
@@ -79,23 +78,11 @@ func (c current) rollBack(to versions.Entry) (replaced versions.Version, err err
 	if earlier != "" {
 		err = c.waiter().Model(ctx, name, m.ID, nil)
 	}
-	after, _ := c.agents().Find(c.ctx, name) // without it, the user only misses a hint
-	return replacedBy(after.Entries(), to.Number, c.found.Versions.Last), err
-}
-
-// replacedBy returns the version that has the model from before a rollback. last was the latest one before the command.
-func replacedBy(all []versions.Entry, target, last uint64) versions.Version {
-	i := slices.IndexFunc(all, func(e versions.Entry) bool { return e.Number > last && e.Cause == versions.Rollback })
-	if i < 0 { // the model had not changed since a scheduled version
-		before, _ := versions.Find(all, last)
-		for _, e := range all {
-			if e.Number >= last && e.State.Epoch == before.State.Epoch && e.Number != target {
-				before = e
-			}
-		}
-		return before.Version
+	after, _ := wanted.Read(c.ctx, c.c) // without it, the user only misses a hint
+	if loaded := after.Models[c.cluster].Loaded; loaded != nil && loaded.File == m.Source.File {
+		replaced.Number = loaded.Undo
 	}
-	return all[i].Version
+	return replaced, err
 }
 
 // setSource gives a model the source of a rollback, if it is as the user has seen it.
@@ -108,7 +95,7 @@ func (c current) setSource(r wanted.Record, m *wanted.Model, source *wanted.Sour
 	if err != nil {
 		return err
 	}
-	if settled(c.args[0], *m) != nil || m.Versions.ID != c.model.Versions.ID || !m.Versions.Keeps() || string(stored) != string(config) {
+	if settled(c.args[0], *m) != nil || !m.Versions.Keeps() || string(stored) != string(config) {
 		return errOvertaken
 	}
 	m.Source = source
@@ -158,9 +145,6 @@ func (r *run) setPolicy() error {
 	}
 	if id := versions.NewID(r.args[0]); err == nil && !r.cli.Bool("dry_run") {
 		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
-			if now.Challenger {
-				return errOvertaken
-			}
 			if now.Versions.ID != "" || policy.Keeps() {
 				now.Versions.ID, now.Versions.Policy = cmp.Or(now.Versions.ID, id), policy
 			}

@@ -22,14 +22,17 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/history"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 var schedules = flag.Uint64("schedules", 0, "how many schedules of commands to run; by default two for each engine")
@@ -84,25 +87,26 @@ func TestCommandsInterfere(t *testing.T) {
 // saved is the number of updates in the backup, and so in every model.
 const saved = 6
 
-// schedule has the model "main", and at times "copy", which begins with the backup of that.
+// schedule has the model "main", and at times "copy" and a challenger, which begin with the backup of that.
 type schedule struct {
 	*world
 	random  *seeded.Rand
 	engine  ledgertest.Engine
 	ledgers map[string]*ledgertest.Ledger
 	archive string // of main; beside it is the model file
+	version string // the number of the one that has the same updates
 	restore func() // replaces the coordination service's data with those of the backup
 	source  wanted.Source
 }
 
 func newSchedule(t *testing.T, seed uint64) *schedule {
 	e := ledgertest.Engines[(seed+6)%uint64(len(ledgertest.Engines))] // stat is first
-	s := &schedule{world: newWorld(t, e.Type), random: seeded.New(seeded.NewPCG(seed, 1)), engine: e}
+	s := &schedule{world: newWorld(t), random: seeded.New(seeded.NewPCG(seed, 1)), engine: e}
 	for range 3 {
 		s.addHost()
 	}
 	time.Sleep(time.Second)
-	s.check(s.command(s.ctx, "model", "create", "main", "--type", e.Type, "--servers", "2", "--config", s.file(e.Config)))
+	s.check(s.command(s.ctx, "model", "create", "main", "--type", e.Type, "--servers", "2", "--config", s.file(e.Config), "--keep_every", "20s"))
 	main := &ledgertest.Ledger{Engine: e}
 	for range saved {
 		s.check(main.Update(s.call("main")))
@@ -110,6 +114,9 @@ func newSchedule(t *testing.T, seed uint64) *schedule {
 	s.ledgers, s.archive = map[string]*ledgertest.Ledger{"main": main, "copy": main.Fork(saved)}, filepath.Join(s.root, "backup")
 	s.check(s.save(s.ctx, "main", s.archive))
 	s.check(s.command(s.ctx, "model", "export", "main", s.archive+".jubatus"))
+	first, err := history.Client{Coordinator: s.admin, Network: s.network}.Keep(s.ctx, "main", versions.Request{Cause: versions.Export})
+	s.check(err)
+	s.version = fmt.Sprint(first.Number)
 	s.restore = s.service.Snapshot(func(path string, n *coord.Node) {
 		if coord.IsFloor(path) {
 			n.Data = nil
@@ -163,6 +170,7 @@ type action struct {
 	copy     string   // "exists", "is gone", or empty if it stays
 	replaces []string // the models that lose their later updates
 	removes  *simHost
+	effect   func(*outcome) // on the challenger; may be nil
 
 	err  error
 	seen map[string]int // the lengths of the ledgers when it returned
@@ -176,7 +184,7 @@ func (s *schedule) typed(a action, args ...string) *action {
 // choose returns a random command.
 func (s *schedule) choose(hosts []*simHost) *action {
 	h := hosts[s.random.IntN(len(hosts))]
-	switch s.random.IntN(14) {
+	switch s.random.IntN(22) {
 	case 0, 1:
 		n := 1 + s.random.IntN(4)
 		return s.typed(action{servers: n}, "model", "scale", "main", fmt.Sprint(n))
@@ -196,7 +204,7 @@ func (s *schedule) choose(hosts []*simHost) *action {
 	case 8:
 		return &action{
 			text: "cluster restore on " + h.name, run: func(ctx context.Context) error { return s.restoreOn(ctx, h) },
-			servers: 2, config: s.engine.Config, copy: "is gone", replaces: []string{"main", "copy"},
+			servers: 2, config: s.engine.Config, copy: "is gone", replaces: []string{"main", "copy"}, effect: noChallenge,
 		}
 	case 9:
 		return &action{text: "cluster backup", run: func(ctx context.Context) error { return s.save(ctx, "main", filepath.Join(s.root, rand.Text())) }}
@@ -204,8 +212,36 @@ func (s *schedule) choose(hosts []*simHost) *action {
 		return s.typed(action{}, "model", "export", "main", filepath.Join(s.root, rand.Text()))
 	case 11:
 		return s.typed(action{}, "machine", "remove", "--cancel", h.ip)
+	case 12, 13:
+		return s.typed(action{config: s.engine.Config, replaces: []string{"main"}}, "model", "rollback", "main", "--to", s.version, "--yes")
+	case 14:
+		return s.typed(action{}, "model", "export", "main", "--at", s.version, filepath.Join(s.root, rand.Text()))
+	case 15, 16, 17, 18, 19:
+		if cannotChallenge(s.engine.Type, s.engine.Config) != nil {
+			return s.choose(hosts)
+		}
+		return s.chooseForChallenger()
 	}
 	return s.typed(action{removes: h}, "machine", "remove", "--yes", h.ip)
+}
+
+func noChallenge(o *outcome) { o.challenger = "" }
+
+// chooseForChallenger returns a command that is likely to apply.
+func (s *schedule) chooseForChallenger() *action {
+	switch n := s.random.IntN(6); {
+	case n == 0:
+		return s.typed(action{effect: noChallenge}, "model", "try", "main", "--stop")
+	case n == 1 || n < 5 && s.outcome().challenger == "":
+		start := func(o *outcome) { o.challenger = cmp.Or(o.challenger, s.engine.Config) }
+		return s.typed(action{effect: start}, "model", "try", "main", "--from", s.archive+".jubatus")
+	}
+	exchange := func(o *outcome) {
+		if o.challenger != "" {
+			o.config, o.challenger = o.challenger, o.config
+		}
+	}
+	return s.typed(action{effect: exchange}, "model", "promote", "main", "--yes")
 }
 
 func (s *schedule) waiter() diagnosis.Waiter {
@@ -257,14 +293,27 @@ func (s *schedule) restoreOn(ctx context.Context, h *simHost) error {
 type outcome struct {
 	servers      int
 	config, copy string
+	challenger   string // its configuration; empty if there is none
 }
 
 func (s *schedule) outcome() outcome {
-	r, err := wanted.Read(s.ctx, s.admin)
-	s.check(err)
-	config, err := coord.ReadConfig(s.ctx, s.admin, s.engine.Type, "main")
-	s.check(err)
-	return outcome{r.Models["main"].Servers, string(config), map[bool]string{true: "exists", false: "is gone"}[r.Has(s.engine.Type, "copy")]}
+	r, pair := s.pair()
+	o := outcome{servers: r.Models[pair.Current].Servers, copy: map[bool]string{true: "exists", false: "is gone"}[r.Has(s.engine.Type, "copy")]}
+	for cluster, to := range map[string]*string{pair.Current: &o.config, pair.Challenger: &o.challenger} {
+		if cluster != "" {
+			config, err := coord.ReadConfig(s.ctx, s.admin, s.engine.Type, cluster)
+			s.check(err)
+			*to = string(config)
+		}
+	}
+	return o
+}
+
+func (w *world) pair() (wanted.Record, wanted.Pair) {
+	r, err := wanted.Read(w.ctx, w.admin)
+	w.check(err)
+	pair, _ := r.Pair("main")
+	return r, pair
 }
 
 func (s *schedule) lengths() map[string]int {
@@ -277,6 +326,7 @@ func (s *schedule) round() {
 	lost := s.loseHost(hosts)
 	running := slices.DeleteFunc(slices.Clone(hosts), func(h *simHost) bool { return h == lost })
 	before, lengths, actions := s.outcome(), s.lengths(), []*action{s.choose(running), s.choose(running)}
+	_, pair := s.pair()
 	giveUp := func() {}
 	if lost != nil {
 		actions[0], giveUp = s.chooseForLost(lost), s.giveUpLater(lost)
@@ -320,9 +370,32 @@ func (s *schedule) round() {
 	}
 	s.settle()
 	s.explain(before, actions)
+	// A challenger lacks the updates from before it, so a model that has answered as one is reset.
+	// TestPromotion counts the updates of challengers.
+	_, now := s.pair()
+	promoted := slices.ContainsFunc(actions, func(a *action) bool { return strings.Contains(a.text, "promote") && a.err == nil })
+	if promoted || now.Current != pair.Current {
+		s.check(s.load(s.ctx))
+		s.ledgers["main"].Drop(saved, s.ledgers["main"].Len())
+		actions, lengths["main"] = append(actions, &action{replaces: []string{"main"}, seen: s.lengths()}), saved
+	}
 	for name := range s.ledgers {
 		s.count(name, lengths[name], actions)
 	}
+	s.checkVersions()
+}
+
+// checkVersions demands that every machine of main has the first version, and that no other machine has any.
+func (s *schedule) checkVersions() {
+	s.t.Helper()
+	poll.Within(s.t, time.Minute, "the versions are on the model's machines", func() bool {
+		r, pair := s.pair()
+		m := r.Models[pair.Current]
+		return !slices.ContainsFunc(s.hosts, func(h *simHost) bool {
+			has := slices.ContainsFunc(h.versions.Store.List(m.Versions.ID), func(e versions.Entry) bool { return fmt.Sprint(e.Number) == s.version })
+			return !s.removed(h.name) && has != (m.Machines[h.name] > 0)
+		})
+	})
 }
 
 // pause returns a time between milliseconds and seconds.
@@ -386,7 +459,10 @@ func (s *schedule) explain(before outcome, actions []*action) {
 		o := before
 		for _, x := range order {
 			config := map[bool]string{true: x.config}[!strings.Contains(x.config, unstartable)]
-			o = outcome{cmp.Or(x.servers, o.servers), cmp.Or(config, o.config), cmp.Or(x.copy, o.copy)}
+			o = outcome{cmp.Or(x.servers, o.servers), cmp.Or(config, o.config), cmp.Or(x.copy, o.copy), o.challenger}
+			if x.effect != nil {
+				x.effect(&o)
+			}
 		}
 		if o == now && !slices.ContainsFunc(actions, func(x *action) bool { return x.err == nil && !slices.Contains(order, x) }) {
 			return

@@ -16,7 +16,11 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/history"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
@@ -24,7 +28,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/mix"
-	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -34,7 +37,7 @@ import (
 
 const proxyAddr = "127.0.0.1:900"
 
-// world has real keepers, servers and a proxy, with a simulated clock, network and coordination service.
+// world has real keepers, servers and a gateway, with a simulated clock, network and coordination service.
 type world struct {
 	t       *testing.T
 	root    string
@@ -51,7 +54,7 @@ type world struct {
 	history []string
 }
 
-func newWorld(t *testing.T, typ string) *world {
+func newWorld(t *testing.T) *world {
 	ctx, cancel := context.WithCancel(context.Background())
 	w := &world{t: t, root: t.TempDir(), service: coordtest.NewFake(), ctx: ctx, began: time.Now()}
 	if dir, err := os.MkdirTemp("/dev/shm", "jubatus-sim"); err == nil { // servers sync often
@@ -64,8 +67,9 @@ func newWorld(t *testing.T, typ string) *world {
 		return dial(ctx, "127.0.0.1"+addr[strings.IndexByte(addr, ':'):])
 	}
 	w.admin = w.service.Open()
-	view, table := coord.NewView(w.admin, w.logger("proxy")), must(service.Lookup(typ))
-	p := proxy.New(proxy.Options{Service: table, View: view, Addr: "127.0.0.1", Port: 900, Threads: 1, Dial: w.network.Dial, Log: w.logger("proxy")})
+	view, presence := coord.NewView(w.admin, w.logger("proxy")), coord.NewPresence(w.admin, w.logger("proxy"))
+	presence.Keep(coord.ProxyPath(activity.Gateway, coord.Identity{Host: "127.0.0.1", Port: 900}), []byte(manifest.ProxyEntry))
+	p := proxy.New(proxy.Options{Coordinator: w.admin, View: view, Addr: "127.0.0.1", Port: 900, Threads: 1, Dial: w.network.Dial, Log: w.logger("proxy")})
 	l := nettest.Listen(t, 900)
 	w.running.Go(func() { p.Serve(l) }) //nolint:errcheck // it ends with Close
 	t.Cleanup(func() {
@@ -75,6 +79,7 @@ func newWorld(t *testing.T, typ string) *world {
 		cancel()
 		p.Close()
 		w.running.Wait()
+		presence.Close(ctx)
 		view.Close()
 		w.admin.Close()
 	})
@@ -146,6 +151,7 @@ type simHost struct {
 	port          int
 	stop          context.CancelFunc // ends the machine
 	crash         chan struct{}      // restarts its keeper
+	versions      *history.Agent
 
 	mu      sync.Mutex
 	servers []*simServer
@@ -169,6 +175,11 @@ func (w *world) addHost() {
 	h.stop = stop
 	agent := rpc.NewServer(rpc.Options{Logger: w.logger(h.name)})
 	fleet.Handle(agent, h.files())
+	w.check(os.MkdirAll(h.dir, 0o700))
+	h.versions = &history.Agent{
+		Machine: h.name, Store: versions.Store(filepath.Join(h.dir, "versions")), Sources: h.files(), Network: w.network, Log: w.logger(h.name),
+	}
+	h.versions.Handle(agent)
 	agent.Handle(visor.MethodList, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		return mpack.AppendArrayHeader(out, 0), nil
 	})
@@ -220,7 +231,7 @@ func (h *simHost) keep(ctx context.Context) {
 		Machine: wanted.Machine{Name: h.name, Agent: fmt.Sprint(h.ip, ":", h.port), Release: "1.4.0"}, Removed: h.removed, Log: log,
 		Erase: func(typ, name string) error { return os.RemoveAll(h.folder(typ, name)) },
 		Disks: func(typ, name string) []string { return fleet.Disks(h.folder(typ, name)) },
-		Files: h.files(), Ensemble: h.world,
+		Files: h.files(), Ensemble: h.world, History: h.versions,
 		Transfer: &fleet.Transfer{Network: h.network, AdvanceIDs: h.advanceIDs},
 	}).Run(ctx, c, view, h)
 }
@@ -274,7 +285,7 @@ const unstartable = "0.13"
 
 // start starts a server. The caller holds the lock.
 func (h *simHost) start(typ, name string, fails bool) error {
-	port := h.port + map[string]int{"main": 1, "copy": 10}[name] // like an agent, which keeps ports for their models
+	port := h.port + map[string]int{"main": 1, "main@2": 7, "copy": 14}[name] // like an agent, which keeps ports for their models
 	for slices.ContainsFunc(h.servers, func(s *simServer) bool { return s.port == port }) {
 		port++
 	}
@@ -290,6 +301,9 @@ func (h *simHost) start(typ, name string, fails bool) error {
 		State: filepath.Join(h.folder(typ, name), id), DefaultState: true, DrainTimeout: 13 * time.Second, Log: h.logger(id),
 		Coordinator: "fake", Connect: func(context.Context) (coord.Coordinator, error) { return session, nil },
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10},
+		Versions: versions.Options{Store: h.versions.Store, Name: wanted.Base(name), Keep: func(ctx context.Context, r versions.Request) error {
+			return history.Client{Coordinator: session, Network: h.network}.KeepCluster(ctx, typ, name, r)
+		}},
 	}, must(engines.Lookup(typ)))
 	if err != nil {
 		return err

@@ -1,7 +1,5 @@
 package versions
 
-import "math"
-
 // This file decides whether a model has changed since its last version, and how many examples it has.
 
 // Report is what a server says about its model.
@@ -24,6 +22,15 @@ type Tally struct {
 	Single uint64 `json:"single,omitempty"`
 	Owned  uint64 `json:"owned,omitempty"`
 	Shared uint64 `json:"shared,omitempty"`
+}
+
+func (t Tally) plus(o Tally) Tally {
+	return Tally{t.Changes + o.Changes, t.Single + o.Single, t.Owned + o.Owned, t.Shared + o.Shared}
+}
+
+// examples returns how many different ones the sum of some servers' tallies has.
+func (t Tally) examples(servers uint64) uint64 {
+	return t.Single + t.Owned/min(servers, 2) + t.Shared/servers
 }
 
 // State is what all servers of a model have reported.
@@ -88,12 +95,12 @@ func (s State) examples(last *Entry, base uint64) uint64 {
 			base = last.Examples
 		}
 	}
-	servers, sum := float64(len(s.Runs)), 0.0
+	var now, was Tally
 	for run, t := range s.Runs {
-		was := before.Runs[run]
-		sum += float64(t.Single-was.Single) + float64(t.Owned-was.Owned)/min(servers, 2) + float64(t.Shared-was.Shared)/servers
+		now, was = now.plus(t), was.plus(before.Runs[run])
 	}
-	return base + uint64(math.Round(sum))
+	servers := uint64(len(s.Runs))
+	return base + now.examples(servers) - was.examples(servers)
 }
 
 // quality returns the means of the servers' figures, or nil.

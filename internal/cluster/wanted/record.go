@@ -115,8 +115,10 @@ type Source struct {
 	Begun   bool   `json:"begun,omitempty"`
 	Epoch   uint64 `json:"epoch,omitempty"`
 	// Version is the number of the one to which a rollback goes. Its Config is set if the model has another one.
+	// Undo is the version that has the replaced model.
 	Version uint64 `json:"version,omitempty"`
 	Config  string `json:"config,omitempty"`
+	Undo    uint64 `json:"undo,omitempty"`
 
 	Error string `json:"error,omitempty"` // of the last attempt
 }

@@ -98,14 +98,15 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 		return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number })
 	}
 	var failed error
+	undo := m.Source.Undo
 	if now.Hold == file {
 		if m.Source.Replace && now.Epoch.Number == m.Source.Epoch {
-			failed = k.keepReplaced(ctx, s, m)
+			undo, failed = k.keepReplaced(ctx, s, m)
 		}
 		if failed == nil && m.Source.Config != "" { // the model begins again, with the version's configuration
 			return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
 				m.NextConfig, m.Fallback, m.Rejected = m.Source.Config, nil, ""
-				m.Source = &Source{File: file, Machine: m.Source.Machine, Version: m.Source.Version}
+				m.Source = &Source{File: file, Machine: m.Source.Machine, Version: m.Source.Version, Undo: undo}
 			})
 		}
 		if failed == nil {
@@ -125,35 +126,35 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 		return err
 	}
 	_ = k.awaitHold(ctx, s, "") // a server that does not answer reads the manifest before it serves
-	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.end(failed) })
+	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.Source.Undo = undo; m.end(failed) })
 }
 
 // keepReplaced keeps a version of a model that is on hold, so that it has every acknowledged update. Only a rollback
 // fails without one: a load may be the repair of a model that cannot be saved.
-func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model) error {
+func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model) (version uint64, err error) {
 	if k.History == nil || !m.Versions.Keeps() {
-		return nil
+		return 0, nil
 	}
 	r := versions.Request{Cause: versions.Load, Hold: m.Source.File}
 	if m.Source.Version != 0 {
 		r.Cause = versions.Rollback
 	}
-	err := k.awaitHold(ctx, s, r.Hold)
-	if err == nil {
-		_, err = k.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
+	var kept versions.Version
+	if err = k.awaitHold(ctx, s, r.Hold); err == nil {
+		kept, err = k.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
 	}
 	if err != nil && (r.Cause == versions.Rollback || ctx.Err() != nil) {
-		return fmt.Errorf("nothing was changed, because the present model cannot be kept: %w", err)
+		return 0, fmt.Errorf("nothing was changed, because the present model cannot be kept: %w", err)
 	} else if err != nil {
 		k.Log.Warn(fmt.Sprintf("no version of %s was kept before the load: %v", Base(s.Name), err))
 	}
-	return nil
+	return kept.Number, nil
 }
 
 // end removes a model's source. failed is why it has not been loaded, or nil.
 func (m *Model) end(failed error) {
 	if m.Source.Replace || m.Source.Version != 0 {
-		if m.Loaded = (&Source{File: m.Source.File, Version: m.Source.Version}); failed != nil {
+		if m.Loaded = (&Source{File: m.Source.File, Version: m.Source.Version, Undo: m.Source.Undo}); failed != nil {
 			m.Loaded.Error = failed.Error()
 		}
 	}
