@@ -19,7 +19,7 @@ import (
 )
 
 // quickServer runs jubatus serve, and waits for its welcome.
-func quickServer(t *testing.T, args ...string) *server {
+func quickServer(t testing.TB, args ...string) *server {
 	t.Helper()
 	s := &server{addr: porttest.Addr(t)}
 	_, port, _ := strings.Cut(s.addr, ":")

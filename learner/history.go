@@ -23,9 +23,8 @@ type history struct {
 	n      *Node
 	keeper versions.Keeper
 
-	// These are set before the node serves. Afterwards, the keeper's turn guards settings.Last and restored.
+	// settings are set before the node serves. Afterwards, the keeper's turn guards all but the policy, which is constant.
 	settings versions.Standalone
-	restored struct{ epoch, examples uint64 } // of the last rollback
 }
 
 // standaloneID is that of a standalone node's only history.
@@ -33,8 +32,8 @@ const standaloneID = "model"
 
 // handleVersions registers the methods for versions.
 func (n *Node) handleVersions() {
-	versions.Handle(n.server, versions.MethodReport, n.reportModel)
 	if n.cluster != nil {
+		versions.Handle(n.server, versions.MethodReport, n.reportModel)
 		return
 	}
 	h := &history{n: n, keeper: versions.Keeper{Store: n.opts.Versions.Store, ID: standaloneID}}
@@ -157,6 +156,23 @@ func (h *history) keepBefore(ctx context.Context, cause string) {
 	}
 }
 
+// replaced records that the model has been replaced by one with some examples. The caller has the turn.
+func (h *history) replaced(examples uint64) {
+	h.settings.Epoch, h.settings.Base = h.settings.Epoch+1, examples
+	_ = h.keeper.Store.Record(h.settings) // the next version records it, too
+}
+
+// replace is like Journal.Replace for a model with some examples, but first calls keep while updates wait. The caller
+// has the turn.
+func (h *history) replace(ctx context.Context, size int, examples uint64, keep func() error, commit func()) error {
+	committed := false
+	err := h.n.durable.ReplaceAfter(ctx, size, keep, func() { commit(); committed = true })
+	if committed { // even if it is not on disk yet
+		h.replaced(examples)
+	}
+	return err
+}
+
 // beforeClear returns a handler that keeps a version, and then calls that of the method clear.
 func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
@@ -165,7 +181,9 @@ func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 		}
 		err = h.during(ctx, versions.Clear, func(keeping context.Context) (err error) {
 			h.keepBefore(keeping, versions.Clear)
-			result, err = clear(ctx, req, out)
+			if result, err = clear(ctx, req, out); err == nil {
+				h.replaced(0)
+			}
 			return err
 		})
 		return result, err
@@ -175,7 +193,7 @@ func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 // load is like Journal.Replace, and keeps a version with all updates before that.
 func (h *history) load(size int, commit func()) error {
 	return h.during(context.Background(), versions.Load, func(ctx context.Context) error {
-		return h.n.durable.ReplaceAfter(ctx, size, func() error { h.keepBefore(ctx, versions.Load); return nil }, commit)
+		return h.replace(ctx, size, 0, func() error { h.keepBefore(ctx, versions.Load); return nil }, commit)
 	})
 }
 
@@ -207,10 +225,9 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (replaced ve
 			}
 			return nil
 		}
-		return n.durable.ReplaceAfter(ctx, len(f.User), keep, func() {
+		return h.replace(ctx, len(f.User), target.Examples, keep, func() {
 			commit()
 			n.replica.Replace(nil, changes.Model.Cleared(n.replica.Version()))
-			h.restored.epoch, h.restored.examples = n.replica.Version().Clears, target.Examples
 			n.growth.shrunk.Store(true)
 		})
 	})
@@ -220,6 +237,7 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (replaced ve
 // Reports implements versions.Model, like the next methods.
 func (h *history) Reports(ctx context.Context) ([]versions.Report, error) {
 	r, err := h.n.reportModel(ctx, versions.Request{})
+	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.n.opts.ModelPath == ""
 	return []versions.Report{r}, err
 }
 
@@ -242,12 +260,7 @@ func (h *history) Save(ctx context.Context, path string, room func(int64) error)
 	return r.Examples, modelfile.Detailed(modelfile.Write(path, files.Private, system, model.Bytes))
 }
 
-func (h *history) Base(context.Context, []versions.Entry) uint64 {
-	if h.n.replica.Current().Clears == h.restored.epoch {
-		return h.restored.examples
-	}
-	return 0
-}
+func (h *history) Base(context.Context, []versions.Entry) uint64 { return h.settings.Base }
 
 func (h *history) Number(_ context.Context, above uint64) (uint64, error) {
 	h.settings.Last = max(h.settings.Last, above) + 1

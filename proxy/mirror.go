@@ -2,6 +2,7 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -12,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -76,24 +78,49 @@ func (m *mirror) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		sent := copyInFlight{m, int64(len(u.params))}
-		_, key, err := address(u.m.Method, u.params)
-		if err != nil || !time.Now().Before(u.deadline) {
-			sent.Fail(nil, err)
-			continue
-		}
-		m.p.start(ctx, nil, request{u.m, u.params, key, 0, u.deadline}, m.p.named(m.typ, m.cluster), sent)
+		m.send(ctx, u)
 	}
+}
+
+// send starts a copy that has its place in the window. It waits while the cluster has no healthy server, so that
+// a restart misses nothing.
+func (m *mirror) send(ctx context.Context, u *update) {
+	sent := copyInFlight{m, u}
+	_, key, err := address(u.m.Method, u.params)
+	for err == nil && time.Now().Before(u.deadline) {
+		to := m.p.named(m.typ, m.cluster)
+		if slices.ContainsFunc(to.actives(ctx, nil), func(b *backend) bool { return b.state() == healthy }) {
+			m.p.start(ctx, nil, request{u.m, u.params, key, 0, u.deadline}, to, sent)
+			return
+		}
+		if !wait.Sleep(ctx, replacePause) {
+			break
+		}
+	}
+	sent.end(false)
 }
 
 // copyInFlight is the replier of a copy.
 type copyInFlight struct {
-	m    *mirror
-	size int64
+	m *mirror
+	u *update
 }
 
-func (c copyInFlight) Send(*rpc.Batch, []byte) { <-c.m.window; c.m.end(c.size, true) }
-func (c copyInFlight) Fail(*rpc.Batch, error)  { <-c.m.window; c.m.end(c.size, false) }
+func (c copyInFlight) end(executed bool) {
+	<-c.m.window
+	c.m.end(int64(len(c.u.params)), executed)
+}
+
+func (c copyInFlight) Send(*rpc.Batch, []byte) { c.end(true) }
+
+// Fail sends a copy again that has not reached a server, unless its order matters.
+func (c copyInFlight) Fail(_ *rpc.Batch, err error) {
+	p := c.m.p
+	again := func() { wait.Sleep(p.ctx, replacePause); c.m.send(p.ctx, c.u) }
+	if !errors.Is(err, errConnect) || c.u.m.Routing != service.Random || !p.spawn(again) {
+		c.end(false)
+	}
+}
 
 // mirrors has the mirrors of a proxy. Both clusters of a pair keep theirs through promotions.
 type mirrors struct {

@@ -35,7 +35,7 @@ func (n Network) client(addr string) *rpc.Client { return n.Client(addr, callLim
 
 // Client returns a client whose calls have a time limit. The caller must close it.
 func (n Network) Client(addr string, limit time.Duration) *rpc.Client {
-	return rpc.NewClient(addr, rpc.ClientOptions{Timeout: limit, ConnectTimeout: callLimit, TLS: n.Certs.Client, Dial: n.Dial})
+	return rpc.NewClient(addr, rpc.ClientOptions{Timeout: limit, TLS: n.Certs.Client, Dial: n.Dial})
 }
 
 // Call makes one call on a connection of its own.

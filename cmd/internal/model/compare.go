@@ -96,7 +96,7 @@ func (c comparison) summary() string {
 }
 
 func missedText(n uint64) string {
-	return fmt.Sprintf("The challenger has missed %d calls that the current model has learned from.\n", n)
+	return fmt.Sprintf("Calls that the challenger has missed: %d.\n", n)
 }
 
 // statusLimit is how long a server or a proxy may take to report.

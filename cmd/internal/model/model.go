@@ -132,10 +132,12 @@ func command(name, usage, arguments string, do func(*run) error, flags ...cli.Fl
 				return errors.New(strings.TrimSpace("usage: jubatus " + c.Lineage()[1].Command.Name + " " + name + " [OPTION...] " + arguments))
 			}
 			r := &run{ctx: c.Context, cli: c, args: args}
-			if strings.HasPrefix(arguments, modelOrServer) {
-				if addr, ok := address(args[0]); ok {
-					return connectServer(r, addr, func() error { return do(r) })
-				}
+			switch addr, ok := address(append(args, "")[0]); {
+			case ok && strings.HasPrefix(arguments, modelOrServer):
+				return connectServer(r, addr, func() error { return do(r) })
+			case ok && (name == "try" || name == "compare" || name == "promote"):
+				return errors.New("a challenger needs the gateway of \"jubatus up\", which also runs on one machine. " +
+					"To move a server's model there: jubatus model export " + addr + " FILE, and jubatus model create NAME --from FILE")
 			}
 			return connect(r, func() error { return do(r) })
 		}),

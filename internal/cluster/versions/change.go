@@ -8,7 +8,7 @@ type Report struct {
 	Tally  Tally  `json:"tally"`
 	Epoch  uint64 `json:"epoch"`
 	Config string `json:"config"`
-	// Fresh is set if the server has begun this run with an empty state directory and no model file.
+	// Fresh is set if the server has begun this run with an empty model and an empty state directory.
 	Fresh bool `json:"fresh,omitempty"`
 	// Examples is nil unless the model counts them.
 	Examples *uint64            `json:"examples,omitempty"`

@@ -17,7 +17,7 @@ import (
 // The methods for versions. Each has a Request as JSON in a raw for its argument, and all but MethodRead return
 // JSON in a raw.
 const (
-	MethodReport = "report_model"  // of servers; returns a Report
+	MethodReport = "report_model"  // of servers in a cluster; returns a Report
 	MethodList   = "list_versions" // of agents and standalone servers, like the next two; returns a Listing
 	MethodRead   = "read_version"  // returns a part of its file, which is empty at the end
 	MethodKeep   = "keep_version"  // returns the Version that has the present model

@@ -32,6 +32,9 @@ type Standalone struct {
 	Format uint64 `json:"format"`
 	Policy
 	Last uint64 `json:"last"` // the highest number that a version has had
+	// Epoch counts the replacements of the model, of which the last has begun with Base examples.
+	Epoch uint64 `json:"epoch,omitempty"`
+	Base  uint64 `json:"base,omitempty"`
 }
 
 func (s Store) policyFile() string { return filepath.Join(string(s), "policy.json") }

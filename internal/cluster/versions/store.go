@@ -1,6 +1,7 @@
 package versions
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -81,21 +82,37 @@ func (s Store) List(id string) []Entry {
 	var all []Entry
 	names, _ := fs.Glob(os.DirFS(s.folder(id)), "*"+entryFile) // the pattern is valid
 	for _, name := range names {
-		var e Entry
-		text, err := files.Read(filepath.Join(s.folder(id), name), maxEntry)
-		if err != nil || json.Unmarshal(text, &e) != nil || e.Format != format {
-			continue
-		}
-		if info, err := os.Stat(s.Path(id, e.Number)); err == nil && info.Size() == e.Size {
+		if e, err := s.read(id, name); err == nil {
 			all = append(all, e)
 		}
 	}
 	return Merge(all)
 }
 
+var errIncomplete = errors.New("the file of the version is incomplete")
+
+// read reads the file with an entry.
+func (s Store) read(id, name string) (e Entry, err error) {
+	text, err := files.Read(filepath.Join(s.folder(id), name), maxEntry)
+	if err == nil {
+		err = json.Unmarshal(text, &e)
+	}
+	if err != nil || e.Format != format {
+		return e, cmp.Or(err, errors.ErrUnsupported)
+	}
+	info, err := os.Stat(s.Path(id, e.Number))
+	if err == nil && info.Size() != e.Size {
+		err = errIncomplete
+	}
+	return e, err
+}
+
 // Add adds a version. write must create the file at a path durably, and return its entry.
 func (s Store) Add(id string, write func(path string) (Entry, error)) error {
-	if err := errors.Join(checkID(id), files.MkdirAll(s.folder(id))); err != nil {
+	if err := checkID(id); err != nil {
+		return err
+	}
+	if err := files.MkdirAll(s.folder(id)); err != nil {
 		return err
 	}
 	temporary, err := os.MkdirTemp(s.folder(id), "new")
@@ -140,15 +157,14 @@ func (s Store) Erase(id string) error {
 	return os.RemoveAll(s.folder(id))
 }
 
-// Sweep deletes what Add has left in a process that was killed. No Add may be running.
+// Sweep deletes what a killed process has left of a version, and versions whose file is incomplete. No Add may be running.
 func (s Store) Sweep() {
 	for _, id := range s.Histories() {
 		all, _ := os.ReadDir(s.folder(id)) // then it has nothing to delete
 		for _, f := range all {
-			path := filepath.Join(s.folder(id), f.Name())
-			_, missing := os.Stat(strings.TrimSuffix(path, dataFile) + entryFile)
-			if filepath.Ext(path) != entryFile && errors.Is(missing, fs.ErrNotExist) {
-				_ = os.RemoveAll(path) // it only uses space
+			name := strings.TrimSuffix(strings.TrimSuffix(f.Name(), dataFile), entryFile)
+			if _, err := s.read(id, name+entryFile); errors.Is(err, fs.ErrNotExist) || errors.Is(err, errIncomplete) {
+				_ = os.RemoveAll(filepath.Join(s.folder(id), f.Name())) // it only uses space
 			}
 		}
 	}
