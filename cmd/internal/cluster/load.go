@@ -148,7 +148,7 @@ func (r *run) loadAll(clusters []backup.Cluster, load func(backup.Cluster) (int,
 		}
 	}
 	if len(failed) < len(clusters) {
-		_, err = fmt.Fprintln(r.out, "servers keep their earlier models in previous-TIME in their state directories; jubatus journal --output makes files of them, which this command loads")
+		_, err = fmt.Fprintln(r.out, "jubatus model rollback undoes this for models that keep versions. Other servers have their earlier models in previous-TIME in their state directories")
 	}
 	return failed, cmp.Or(err, r.ctx.Err())
 }

@@ -104,7 +104,7 @@ func quality(figures map[string]float64) string {
 	return "-"
 }
 
-// choose returns the version that the value of an option selects: its number, a time, or how long ago.
+// choose returns the version that the value of an option selects: its number, "last", a time, or how long ago.
 func choose(all []versions.Entry, flag, text string, now time.Time) (versions.Entry, error) {
 	if number, err := strconv.ParseUint(text, 10, 64); err == nil {
 		e, ok := versions.Find(all, number)
@@ -113,17 +113,20 @@ func choose(all []versions.Entry, flag, text string, now time.Time) (versions.En
 		}
 		return e, nil
 	}
+	if text == "last" && len(all) > 0 {
+		return all[len(all)-1], nil
+	}
 	t, ok := option.ParseTime(text, now)
 	if ago, err := versions.ParseDuration(text); err == nil {
 		t, ok = now.Add(-ago), true
 	}
 	e, found := versions.At(all, t)
 	switch {
-	case !ok:
-		return e, fmt.Errorf(`--%s is the number of a version, a time such as "%s" or %s, or how long ago, such as 2h`,
-			flag, now.Format(time.DateTime), now.Format("15:04"))
 	case len(all) == 0:
 		return e, errors.New("there is no version yet")
+	case !ok:
+		return e, fmt.Errorf(`--%s is the number of a version, last, a time such as "%s" or %s, or how long ago, such as 2h`,
+			flag, now.Format(time.DateTime), now.Format("15:04"))
 	case t.After(now.Add(time.Minute)):
 		return e, fmt.Errorf("%s is in the future; a time without a date means today", t.Format(time.DateTime))
 	case !found:

@@ -285,7 +285,7 @@ func TestChoose(t *testing.T) {
 		all = append(all, versions.Entry{Version: versions.Version{Number: uint64(4 + i), Time: now.Add(-ago)}})
 	}
 	for text, want := range map[string]string{
-		"5": "5", "14:30": "6", "14:00": "5", "14:00:01": "6", timeOf(all[2].Version): "6", "2h": "5", "1d": "4", "2026-03-05": "4",
+		"5": "5", "last": "6", "14:30": "6", "14:00": "5", "14:00:01": "6", timeOf(all[2].Version): "6", "2h": "5", "1d": "4", "2026-03-05": "4",
 		all[1].Time.UTC().Format(time.RFC3339Nano): "5", "2026-03-05T12:00:00": "5",
 		"3": "there is no version 3", "2026-03-01": "the first is 4", "18:00": "in the future", "yesterday": "such as 2h", "-1h": "such as 2h",
 	} {

@@ -54,7 +54,7 @@ func Command() *cli.Command {
 					keepFlags()...)...),
 			command("history", "list the versions of a model", modelOrServer, (*run).history, formatFlag(), token),
 			command("rollback", "go back to a version, while calls continue", modelOrServer, (*run).rollback, wait, yes, token,
-				&cli.StringFlag{Name: "to", Usage: "the `VERSION`, or a time such as 14:00 or 2h (ago), which means the last version until then"}),
+				&cli.StringFlag{Name: "to", Usage: "the `VERSION`, last, or a time such as 14:00 or 2h (ago) for the last version until then"}),
 			command("export", "write a model to a file, a pipe or -; by default to NAME.jubatus", modelOrServer+" [FILE]", (*run).export, token,
 				&cli.StringFlag{Name: "at", Usage: "a `VERSION` or a time as for rollback, instead of the present model"}),
 			command("try", "start a challenger, which learns from copies of a model's updates", "NAME", (*run).try, wait, yes, from,
