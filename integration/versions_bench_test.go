@@ -81,7 +81,7 @@ func BenchmarkGoalVersionPause(b *testing.B) {
 			}
 			s.stop(b)
 
-			s = quickServer(b, file, "--keep_every", "10s")
+			s = quickServer(b, file, "--keep_every", "10s", "--timeout", "0")
 			measure(b, "standalone", s.addr, s.addr)
 			s.stop(b)
 

@@ -82,8 +82,8 @@ type run struct {
 	network fleet.Network
 	c       coord.Coordinator
 	survey  func(context.Context) *member.Survey
-	cluster string      // of the model that find has returned; see wanted.Record.Name
-	server  *rpc.Client // replaces the cluster if the first argument is an address
+	cluster string             // of the model that find has returned; see wanted.Record.Name
+	server  func() *rpc.Client // replaces the cluster if the first argument is an address
 }
 
 // connect connects a run to its cluster while it calls do. Simulations replace it.

@@ -36,8 +36,7 @@ func connectServer(r *run, addr string, do func() error) error {
 	defer stop()
 	client := o.Client()
 	client.Timeout, client.ConnectTimeout = history.Limit, fleet.RequestLimit
-	r.server = rpc.NewClient(addr, client)
-	defer r.server.Close()
+	r.server = func() *rpc.Client { return rpc.NewClient(addr, client) }
 	switch err := do(); {
 	case errors.Is(err, rpc.ErrMethodNotFound):
 		return fmt.Errorf("%s is not a server of jubatus serve of this release. For a model of a cluster, give its name", addr)
@@ -48,6 +47,13 @@ func connectServer(r *run, addr string, do func() error) error {
 	}
 }
 
+// callServer makes a call on a connection of its own, because the server closes one while the user thinks.
+func callServer[T any](r *run, method string, request versions.Request) (T, error) {
+	c := r.server()
+	defer c.Close()
+	return versions.Call[T](r.ctx, c, method, request)
+}
+
 // standalone is the model of a standalone server. It implements versioned.
 type standalone struct {
 	*run
@@ -55,13 +61,13 @@ type standalone struct {
 }
 
 func (r *run) openStandalone() (standalone, error) {
-	l, err := versions.Call[versions.Listing](r.ctx, r.server, versions.MethodList, versions.Request{})
+	l, err := callServer[versions.Listing](r, versions.MethodList, versions.Request{})
 	return standalone{r, l}, err
 }
 
 // presentStandalone returns a version that has the present model.
 func (r *run) presentStandalone() (versioned, versions.Version, error) {
-	v, err := versions.Call[versions.Version](r.ctx, r.server, versions.MethodKeep, versions.Request{})
+	v, err := callServer[versions.Version](r, versions.MethodKeep, versions.Request{})
 	if err == nil && v.Number == 0 {
 		err = errors.New("the model has not learned anything yet")
 	}
@@ -75,12 +81,14 @@ func (s standalone) entries() ([]versions.Entry, versions.Policy) {
 func (standalone) howToKeep() string { return "To keep them, start it with --keep_for 7d" }
 
 func (s standalone) download(v versions.Version, path string) error {
-	return versions.Download(s.ctx, s.server, "", v, path)
+	c := s.server()
+	defer c.Close()
+	return versions.Download(s.ctx, c, "", v, path)
 }
 
 func (s standalone) rollBack(to versions.Entry) (versions.Version, error) {
 	if err := s.confirmRollback(to.Version, ""); err != nil {
 		return versions.Version{}, err
 	}
-	return versions.Call[versions.Version](s.ctx, s.server, versions.MethodRollback, versions.Request{Number: to.Number})
+	return callServer[versions.Version](s.run, versions.MethodRollback, versions.Request{Number: to.Number})
 }
