@@ -36,8 +36,8 @@ func newTrainer(b *testing.B, addr string) trainer {
 	return c
 }
 
-// The longest update while versions of a model of 200 MB are kept. Edition 3 copies its arrays, and the other
-// methods replay their journal in a child process.
+// The longest update while versions of a model of 200 MB are kept. A child process replays the journal
+// for them, because a plain copy of that much memory can take longer than the goal.
 func BenchmarkGoalVersionPause(b *testing.B) {
 	const size = 200e6
 	for _, method := range []struct {

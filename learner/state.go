@@ -38,9 +38,8 @@ func (n *Node) newStore() *durable.Store {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
 		}
 	}
-	// Another process has to replay the journal, which costs as much as learning did.
-	_, flat := n.engine.(interface{ PacksArrays() })
-	if write := n.opts.Checkpoint; write != nil && !flat && (n.cluster == nil || o.Floor != nil) {
+	_, o.Arrays = n.engine.(interface{ PacksArrays() })
+	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Floor != nil) {
 		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.id()) }
 	}
 	return durable.New(o)

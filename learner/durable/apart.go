@@ -30,14 +30,14 @@ func (c *checkpointer) apart() string { return filepath.Join(c.Dir, "next") }
 
 var errLoaded = errors.New("another model was loaded")
 
-// next writes a checkpoint, in another process if the model is large.
-func (c *checkpointer) next(ctx context.Context) error {
+// next writes a checkpoint. With child, another process does that if the model is large.
+func (c *checkpointer) next(ctx context.Context, child bool) error {
 	last := c.last.Load()
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
 		return err // before calls wait, or another process starts
 	}
-	c.awaitMix(ctx)                                                                   // or the other process may find nothing to replay before that MIX
-	if c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign { // the original's models have no names
+	c.awaitMix(ctx)                                                                            // or the other process may find nothing to replay before that MIX
+	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign { // the original's models have no names
 		if written, m := c.rec.journal.Stats().Bytes, measureMemory(); c.last.Load().repeatable(written, m) {
 			err := c.repeatApart(ctx, last, m)
 			switch {

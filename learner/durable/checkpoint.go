@@ -27,38 +27,19 @@ type snapshot struct {
 	model, state []byte // state is what the model lacks
 }
 
-// buffer returns memory for a copy of the model. It writes to each page that the copy is likely to need, because the
-// system takes longer to provide these than the copy does, and calls wait for that.
-func (c *checkpointer) buffer(m memory) []byte {
-	last, written := c.last.Load(), c.rec.journal.Stats().Bytes
-	b := c.reserve(written, m)
-	likely := b[:min(last.expect(written, m), int64(cap(b)))]
-	for i, page := 0, os.Getpagesize(); i < len(likely); i += page {
-		likely[i] = 0
-	}
-	return b
-}
-
-// reserve is like buffer, but leaves the memory untouched.
-func (c *checkpointer) reserve(written int64, m memory) []byte {
-	room := cmp.Or(c.last.Load(), &checkpointed{}).room(written, m)
-	c.copied.Store(room)
-	return make([]byte, 0, room)
-}
-
-// copy begins a segment of the journal, and copies the model to a buffer. The gate is shut.
-func (c *checkpointer) copy(m memory, b []byte) (snapshot, error) {
+// copy begins a segment of the journal, and copies the model. The gate is shut.
+func (c *checkpointer) copy(m memory) (snapshot, error) {
 	x, err := c.rec.cut(c.last.Load().next)
 	if err != nil {
 		return snapshot{}, err
 	}
 	x.used = m.used
-	return c.pack(x, b)
+	return c.pack(x, m)
 }
 
 // pack returns a copy of the model, which must be passed to write. The gate is shut, but MIX can
 // change the model at any time.
-func (c *checkpointer) pack(x checkpointed, b []byte) (s snapshot, err error) {
+func (c *checkpointer) pack(x checkpointed, m memory) (s snapshot, err error) {
 	s = snapshot{checkpointed: x, start: time.Now()}
 	defer func() {
 		if p := recover(); p != nil { // the server can continue without checkpoints
@@ -66,6 +47,9 @@ func (c *checkpointer) pack(x checkpointed, b []byte) (s snapshot, err error) {
 		}
 		c.copied.Store(int64(cap(s.model)))
 	}()
+	room := cmp.Or(c.last.Load(), &checkpointed{}).room(x.written, m)
+	c.copied.Store(room)
+	b := make([]byte, 0, room)
 	c.Model.RLock()
 	defer c.Model.RUnlock()
 	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.since}
@@ -117,7 +101,7 @@ func (c *checkpointer) finish(x checkpointed) {
 // that the records before and after it are never repeated together. The gate is shut.
 func (c *checkpointer) save() error {
 	stats := c.rec.journal.Stats()
-	s, err := c.pack(checkpointed{next: stats.Next + 1, written: stats.Bytes, detours: c.rec.noteCut()}, c.reserve(stats.Bytes, lastMemory()))
+	s, err := c.pack(checkpointed{next: stats.Next + 1, written: stats.Bytes, detours: c.rec.noteCut()}, lastMemory())
 	if err == nil {
 		err = c.write(s)
 	}
@@ -130,7 +114,7 @@ func (c *checkpointer) save() error {
 // packTo writes a checkpoint of the present model, which has all changes before next. Nothing
 // else uses the store.
 func (c *checkpointer) packTo(next uint64) error {
-	s, err := c.pack(checkpointed{next: next, growth: 1}, c.reserve(0, lastMemory()))
+	s, err := c.pack(checkpointed{next: next, growth: 1}, lastMemory())
 	if err != nil {
 		return err
 	}

@@ -104,7 +104,7 @@ func (c *checkpointer) work(ctx context.Context) {
 			if now.Before(retry) || !c.wanted(now) {
 				continue
 			}
-			if err := c.next(ctx); err != nil && ctx.Err() == nil {
+			if err := c.next(ctx, !c.Arrays); err != nil && ctx.Err() == nil {
 				c.Log.Error("no checkpoint was written: " + err.Error())
 				if retry = now.Add(retryPeriod); errors.Is(err, errMemory) {
 					retry = now.Add(memoryPeriod)
@@ -115,7 +115,8 @@ func (c *checkpointer) work(ctx context.Context) {
 }
 
 // Snapshot returns the path of a checkpoint's model file that has all changes before the call. The file exists until
-// two later checkpoints are written. Calls wait only as long as for any checkpoint. The store is open.
+// two later checkpoints are written. Another process writes that of a large model, so calls hardly wait.
+// The store is open.
 func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 	result := make(chan error, 1)
 	select {
@@ -133,7 +134,7 @@ func (c *checkpointer) Snapshot(ctx context.Context) (path string, err error) {
 // requested writes the checkpoint for Snapshot.
 func (c *checkpointer) requested(ctx context.Context) error {
 	if !c.current() {
-		if err := c.next(ctx); err != nil {
+		if err := c.next(ctx, true); err != nil {
 			return err
 		}
 	}
@@ -183,9 +184,7 @@ func (c *checkpointer) checkpoint(ctx context.Context) error {
 		return err
 	}
 	var s snapshot
-	defer c.copied.Store(0)
-	b := c.buffer(m)
-	if err := c.quiesce(ctx, func() (err error) { s, err = c.copy(m, b); return err }); err != nil {
+	if err := c.quiesce(ctx, func() (err error) { s, err = c.copy(m); return err }); err != nil {
 		return err
 	}
 	return c.write(s)
@@ -259,7 +258,7 @@ func (c *checkpointer) take(ctx context.Context, adopt func() error) error {
 		}
 		var m memory
 		if m, failed = c.checkMemory(); failed == nil {
-			s, failed = c.copy(m, c.buffer(m)) // now, because no clients call this server yet
+			s, failed = c.copy(m) // now, because no clients call this server yet
 		}
 		return nil
 	})

@@ -85,6 +85,8 @@ type Options struct {
 	// Checkpoint calls Repeat for another Store with the directory dir, in a process of its
 	// own. If it is nil, calls wait while large models are copied.
 	Checkpoint func(ctx context.Context, dir string) error
+	// Arrays is set if copying the model costs much less than replaying the journal. Only Snapshot then uses Checkpoint.
+	Arrays bool
 }
 
 // Store is the state directory of a server. Its methods may be called concurrently.
