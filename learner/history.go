@@ -245,6 +245,9 @@ func (h *history) Reports(ctx context.Context) ([]versions.Report, error) {
 func (h *history) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
 	n := h.n
 	r, err := n.reportModel(ctx, versions.Request{})
+	if err == nil {
+		err = n.durable.CheckMemory()
+	}
 	if err != nil {
 		return nil, err
 	}

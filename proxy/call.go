@@ -69,8 +69,8 @@ type replier interface {
 	Fail(b *rpc.Batch, err error)
 }
 
-// request is what a call sends, and until when.
-type request struct {
+// outgoing is what a call sends, and until when.
+type outgoing struct {
 	m           served
 	params, key []byte // as in address
 	conn        uint64
@@ -92,11 +92,11 @@ func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply,
 		p.forwardPair(ctx, req, reply, m, pair, key)
 		return
 	}
-	p.start(ctx, req.Batch, request{m, req.Params, key, req.Conn, time.Now().Add(p.opt.InterconnectTimeout)}, p.cluster(name, model), reply)
+	p.start(ctx, req.Batch, outgoing{m, req.Params, key, req.Conn, time.Now().Add(p.opt.InterconnectTimeout)}, p.cluster(name, model), reply)
 }
 
-// start sends a request to a cluster.
-func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r request, to *cluster, reply replier) {
+// start sends a call to a cluster.
+func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) {
 	c := p.calls.Get().(*call)
 	c.m, c.method, c.reply, c.conn = r.m.Method, r.m.number, reply, r.conn
 	c.cluster, c.deadline = to, r.deadline

@@ -38,7 +38,7 @@ func (p *Proxy) forwardPair(ctx context.Context, req *rpc.Request, reply replier
 	if answers != pair.Name {
 		params = renamed(params, answers)
 	}
-	p.start(ctx, req.Batch, request{m, params, key, req.Conn, time.Now().Add(p.opt.InterconnectTimeout)}, p.named(pair.Type, answers), reply)
+	p.start(ctx, req.Batch, outgoing{m, params, key, req.Conn, time.Now().Add(p.opt.InterconnectTimeout)}, p.named(pair.Type, answers), reply)
 }
 
 // issued reports whether an active server of a cluster has issued an id.

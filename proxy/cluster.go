@@ -73,8 +73,16 @@ func (p *Proxy) cluster(name []byte, model *catalog.Model) (c *cluster) {
 
 // named returns the cluster with a type and a name.
 func (p *Proxy) named(typ, name string) *cluster {
+	var memory [128]byte
+	key := append(append(append(memory[:0], typ...), '/'), name...)
+	p.mu.RLock()
+	c := p.clusters[string(key)]
+	p.mu.RUnlock()
+	if c != nil {
+		return c
+	}
 	table, _ := service.Lookup(typ) // of a method that is being forwarded
-	return p.cluster(nil, &catalog.Model{Service: table, Name: name, Key: typ + "/" + name})
+	return p.cluster(nil, &catalog.Model{Service: table, Name: name, Key: string(key)})
 }
 
 // keep lets further calls use the same cluster.

@@ -90,7 +90,7 @@ func (m *mirror) send(ctx context.Context, u *update) {
 	for err == nil && time.Now().Before(u.deadline) {
 		to := m.p.named(m.typ, m.cluster)
 		if slices.ContainsFunc(to.actives(ctx, nil), func(b *backend) bool { return b.state() == healthy }) {
-			m.p.start(ctx, nil, request{u.m, u.params, key, 0, u.deadline}, to, sent)
+			m.p.start(ctx, nil, outgoing{u.m, u.params, key, 0, u.deadline}, to, sent)
 			return
 		}
 		if !wait.Sleep(ctx, replacePause) {

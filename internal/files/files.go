@@ -140,6 +140,23 @@ func Read(path string, max int64) ([]byte, error) {
 	return read(f, max, 0)
 }
 
+// Map returns the content of a file that is not empty and never changes. It is valid until release is called.
+func Map(path string) (content []byte, release func(), err error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err == nil {
+		content, err = unix.Mmap(int(f.Fd()), 0, int(info.Size()), unix.PROT_READ, unix.MAP_SHARED)
+	}
+	if err != nil {
+		return nil, nil, fmt.Errorf("map %s: %w", path, err)
+	}
+	return content, func() { _ = unix.Munmap(content) }, nil // it only fails for other addresses
+}
+
 // ReadPublic is like Read, but only for files that all users of the machine can read.
 func ReadPublic(path string, max int64) ([]byte, error) {
 	path, err := filepath.Abs(path)

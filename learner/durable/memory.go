@@ -99,6 +99,12 @@ func (c *checkpointed) room(written int64, m memory) int64 {
 	return max(min(size+size/16, m.limit-m.used), 0)
 }
 
+// CheckMemory returns an error if a copy of the model may not fit into the memory.
+func (c *checkpointer) CheckMemory() error {
+	_, err := c.checkMemory()
+	return err
+}
+
 // checkMemory measures the memory, and returns an errMemory if a copy of the model may not fit. Otherwise, it
 // makes sure that the copy does not come on top of memory that the runtime has not returned to the system yet.
 func (c *checkpointer) checkMemory() (memory, error) {

@@ -64,6 +64,7 @@ const (
 type payload struct {
 	bytes   []byte
 	release func()
+	mapped  bool // whether the bytes cannot even be read after release
 }
 
 // service is a method that other nodes call with an argument of any size.
@@ -238,7 +239,9 @@ func (t *transfers) answer(req *rpc.Request, id uint64, x *transfer, size uint64
 		return nil, x.err
 	}
 	part := x.rest[:min(uint64(len(x.rest)), uint64(t.size), size)]
-	x.rest = x.rest[len(part):]
+	if x.rest = x.rest[len(part):]; x.result.mapped { // the transfer may expire while the part is being sent
+		part = slices.Clone(part)
+	}
 	out = mpack.AppendUint(mpack.AppendArrayHeader(out, 2), uint64(len(x.result.bytes)))
 	sent := func() {}
 	if len(x.rest) == 0 {

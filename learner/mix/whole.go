@@ -8,6 +8,7 @@ import (
 	"math"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
@@ -63,7 +64,7 @@ func (p *participant) model(ctx context.Context, described bool, working func())
 		}
 	}
 	p.Log.Info(fmt.Sprintf("sending learning-model. size = %d", len(b)))
-	return payload{b, model.Release}, nil
+	return payload{bytes: b, release: model.Release}, nil
 }
 
 // getCheckpoint handles the method get_checkpoint. It takes longer than get_model, but calls hardly wait for it.
@@ -79,12 +80,20 @@ func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if err != nil {
 		return payload{}, err
 	}
-	f, err := modelfile.Read(path)
+	content, release, err := files.Map(path) // a copy in the heap would count as a part of the model
 	if err != nil {
+		return payload{}, err
+	}
+	var model mpack.Reader
+	f, err := modelfile.Parse(content)
+	if err == nil {
+		model, err = f.Model()
+	}
+	if err != nil {
+		release()
 		return payload{}, modelfile.Detailed(err)
 	}
-	model, err := f.Model()
-	return payload{bytes: model.Rest()}, err
+	return payload{bytes: model.Rest(), release: release, mapped: true}, nil
 }
 
 // take replaces the model by calling commit, if the floor allows that. If the new one has a description,

@@ -6,6 +6,7 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -13,7 +14,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -66,6 +66,7 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 	defer running.Wait()
 	running.Go(func() { a.Store.Guard(ctx, a.Log) })
 	workers := map[string]*worker{} // by history
+	var orphans map[string]time.Time
 	for swept := (time.Time{}); wait.Sleep(ctx, versions.Tick); {
 		record, machines := cached()
 		if record == nil || !c.Session().Valid {
@@ -86,7 +87,7 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 		maps.DeleteFunc(workers, func(id string, _ *worker) bool { _, ok := models[id]; return !ok })
 		if time.Since(swept) >= time.Hour {
 			swept = time.Now()
-			a.eraseOrphans(models)
+			orphans = a.eraseOrphans(models, orphans)
 		}
 	}
 }
@@ -131,17 +132,20 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 	}
 }
 
-// orphanAge is how long a history stays that no model has. The machine was absent when the model was deleted, or
-// a restore has removed the model and may be undone.
-var orphanAge = versions.Default.For
-
-func (a *Agent) eraseOrphans(models map[string]Model) {
+// eraseOrphans deletes the histories that no model has had for the default time of versions. The machine was absent
+// when the model was deleted, or a restore has removed the model and may be undone. before has the result of the last
+// call, which is since when each history is an orphan.
+func (a *Agent) eraseOrphans(models map[string]Model, before map[string]time.Time) map[string]time.Time {
+	since := map[string]time.Time{}
 	for _, id := range a.Store.Histories() {
-		young := slices.ContainsFunc(a.Store.List(id), func(e versions.Entry) bool { return time.Since(e.Time) < orphanAge })
-		if _, used := models[id]; !used && !young {
+		if _, used := models[id]; used {
+			continue
+		}
+		if since[id] = cmp.Or(before[id], time.Now()); time.Since(since[id]) >= versions.Default.For {
 			_ = a.Erase(id) // the next attempt is in an hour
 		}
 	}
+	return since
 }
 
 // Keep implements wanted.History.

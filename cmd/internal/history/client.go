@@ -13,6 +13,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 const (
@@ -40,14 +42,31 @@ func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v ve
 	if errors.Is(err, errNone) || err == nil && !m.Versions.Keeps() {
 		return v, nil
 	}
-	owner, ok := m.owner()
-	if err == nil && !ok {
-		err = errors.New("no machine with a server of the model is running")
-	}
-	if r.ID = m.Versions.ID; err != nil {
+	if err != nil {
 		return v, err
 	}
-	return call[versions.Version](ctx, c.Network, owner.Agent, versions.MethodKeep, r)
+	r.ID, err = m.Versions.ID, errors.New("no machine with a server of the model is running")
+	for _, holder := range m.holders() { // the owner first
+		if v, err = c.keepOn(ctx, holder.Agent, r); err == nil || errors.As(err, new(*rpc.RemoteError)) {
+			break
+		}
+	}
+	return v, err
+}
+
+// keepOn asks an agent for a version, and waits for as long as that answers other calls.
+func (c Client) keepOn(ctx context.Context, agent string, r versions.Request) (versions.Version, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer wait.Go(ctx, func(ctx context.Context) {
+		for err := error(nil); err == nil && wait.Sleep(ctx, listLimit); {
+			limited, done := context.WithTimeout(ctx, fleet.RequestLimit)
+			_, err = call[versions.Listing](limited, c.Network, agent, versions.MethodList, versions.Request{ID: r.ID})
+			done()
+		}
+		cancel()
+	})()
+	return call[versions.Version](ctx, c.Network, agent, versions.MethodKeep, r)
 }
 
 // KeepCluster is Keep for a server. It does nothing unless its cluster has the current model of a name.

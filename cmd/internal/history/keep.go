@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
@@ -96,7 +97,20 @@ func (s *servers) report(ctx context.Context, addr string) (versions.Report, err
 	return r, err
 }
 
-func (s *servers) Reports(ctx context.Context) (all []versions.Report, err error) {
+// sessionLimit is how long a server that was killed may still be registered.
+const sessionLimit = 15 * time.Second
+
+// Reports waits for a command until the servers that do not answer have lost their sessions.
+func (s *servers) Reports(ctx context.Context) ([]versions.Report, error) {
+	for end := time.Now().Add(sessionLimit); ; {
+		all, err := s.reports(ctx)
+		if err == nil || len(all) == 0 || s.request.Cause == versions.Scheduled || time.Now().After(end) || !wait.Sleep(ctx, time.Second) {
+			return all, err
+		}
+	}
+}
+
+func (s *servers) reports(ctx context.Context) (all []versions.Report, err error) {
 	registered, err := s.store().Registered(ctx)
 	if err == nil && len(registered) == 0 {
 		err = backup.ErrNoServers
