@@ -123,6 +123,7 @@ type Reader struct {
 	categorical map[int32]bool
 	sparse      *sparseRow  // nil for other formats
 	chain       *chain      // nil for a single file
+	messages    *objects    // nil unless the rows are from messages
 	buffered    func() bool // whether next has a row without reading; may be nil
 }
 

@@ -245,7 +245,9 @@ func (c *chain) notesSoFar() []string {
 
 // Locate returns the file that has the Line of a row, and its line there. The file is empty if there is only one.
 func (d *Reader) Locate(line int) (file string, own int) {
-	if d.chain == nil {
+	if d.messages != nil {
+		return locateMessage(line)
+	} else if d.chain == nil {
 		return "", line
 	}
 	parts := d.chain.parts[:d.chain.opened]
@@ -256,7 +258,9 @@ func (d *Reader) Locate(line int) (file string, own int) {
 
 // Where names the Line of a row in a message.
 func (d *Reader) Where(line int) string {
-	if file, line := d.Locate(line); file != "" {
+	if file, line := d.Locate(line); d.messages != nil {
+		return fmt.Sprint(file, " ", line)
+	} else if file != "" {
 		return fmt.Sprintf("%s: line %d", file, line)
 	}
 	return fmt.Sprint("line ", line)

@@ -93,7 +93,7 @@ func Dial(ctx context.Context, addr, name string, options ...client.Option) (*Mo
 	m := &Model{Client: client.New(limited{client.Dial(addr, options...).Transport()}), Remote: true, name: name}
 	status, err := m.Classifier(name).GetStatus(ctx) // which all types have
 	if err != nil && strings.Contains(err.Error(), "no server found") {
-		err = fmt.Errorf("%s is a proxy without servers of a cluster named %q; --name sets the name", addr, name)
+		err = fmt.Errorf("%s is %w of a cluster named %q; --name sets the name", addr, errNoServers, name)
 	}
 	for _, values := range status {
 		m.Type = values["type"]

@@ -105,8 +105,8 @@ func (c *Converter) column(id int32) *Column {
 	return &Column{Name: c.Names()[id], Use: asItComes, guessed: true}
 }
 
-// convert returns the example in a row.
-func (c *Converter) convert(row dataset.Row) Example {
+// Convert returns the example in a row.
+func (c *Converter) Convert(row dataset.Row) Example {
 	row.Values = slices.Clone(row.Values) // the next row reuses them
 	x := Example{Data: make(client.Datum, len(row.Values)), Row: row}
 	c.Encode(&x)
@@ -138,7 +138,7 @@ func (c *Converter) Batches(most int, process func([]Example) error) error {
 		if err != nil {
 			return cmp.Or(flush(), err)
 		}
-		x := c.convert(row)
+		x := c.Convert(row)
 		if x.Err != nil {
 			return cmp.Or(flush(), x.Err)
 		}
@@ -168,7 +168,7 @@ const maxRequest = 2000
 
 // request returns the data of a row as JSON in the order of its columns, or "" if that is long.
 func (c *Converter) request(row dataset.Row) string {
-	x := c.convert(row)
+	x := c.Convert(row)
 	var members []string
 	add := func(name string) {
 		if value, ok := x.Data[name]; ok {
@@ -197,7 +197,7 @@ const (
 // LabeledInMemory returns the examples in memory that have a label.
 func (c *Converter) LabeledInMemory() (all []Example) {
 	for _, row := range c.First.All {
-		if x := c.convert(row); x.Labeled {
+		if x := c.Convert(row); x.Labeled {
 			all = append(all, x)
 		}
 	}

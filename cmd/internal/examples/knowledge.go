@@ -76,6 +76,18 @@ func (k *Knowledge) Names() (all []string) {
 	return all
 }
 
+// Given returns the columns that the configuration declares as the label and as the weight. Either may be empty.
+func (k *Knowledge) Given() (label, weight string) {
+	for _, d := range k.declared {
+		if d.Target {
+			label = d.Key
+		} else if d.Kind == cell.Weight {
+			weight = d.Key
+		}
+	}
+	return label, weight
+}
+
 // target returns the index of the declared label, or -1.
 func (k *Knowledge) target() int {
 	return slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Target })
@@ -166,10 +178,14 @@ func (k *Knowledge) schema(t *table.Table, want Choices) (s *schema, warnings []
 	want.Undeclared = !k.Kinds
 	s.stats = gather(t, s.Label, want)
 	for i, key := range keys {
-		s.Columns = append(s.Columns, newColumn(key, uses[i], &s.stats[i], true))
+		c := newColumn(key, uses[i], &s.stats[i], true)
+		if t.Endless && c.Why != "" {
+			c.Use, c.Why = asItComes, ""
+		}
+		s.Columns = append(s.Columns, c)
 	}
 	if k.Kinds {
-		warnings, err = k.apply(s, t.Format().Sparse(), t.Separator())
+		warnings, err = k.apply(s, t, want.Strict)
 	} else {
 		s.listZeros(t.Format().Sparse())
 	}
@@ -259,8 +275,8 @@ func (k *Knowledge) lacking(s *schema, t *table.Table) []string {
 }
 
 // apply makes a schema read the columns as the model has learned them.
-func (k *Knowledge) apply(s *schema, sparse bool, separator byte) ([]string, error) {
-	find, present := k.byKey(), map[string]bool{}
+func (k *Knowledge) apply(s *schema, t *table.Table, strict bool) ([]string, error) {
+	find, present, sparse, separator := k.byKey(), map[string]bool{}, t.Format().Sparse(), t.Separator()
 	var extra, lacking, zeros []string
 	most := k.Examples()
 	for i := range s.Columns {
@@ -269,7 +285,10 @@ func (k *Knowledge) apply(s *schema, sparse bool, separator byte) ([]string, err
 		if i == s.Label || c.forced && c.Use == leftOut || sparse && i == 0 {
 			continue
 		}
-		if !ok && len(k.Columns) < cell.MaxColumns {
+		if !ok && t.Endless { // the model may learn the column later
+			c.Use = asItComes
+			continue
+		} else if !ok && len(k.Columns) < cell.MaxColumns {
 			c.Use, c.forced, extra = leftOut, true, append(extra, c.Name)
 			continue
 		}
@@ -291,7 +310,7 @@ func (k *Knowledge) apply(s *schema, sparse bool, separator byte) ([]string, err
 	switch s.zeros = k.zeros(); {
 	case sparse && !used && len(extra) > 0:
 		return []string{"no feature of the first rows occurred in training, so the answers mean little: " + display.Some(extra)}, nil
-	case sparse:
+	case sparse, t.Endless && (used || !strict):
 		return nil, nil
 	case !used:
 		return nil, fmt.Errorf("the file has none of the model's columns, which are %s. It has %s", display.Some(lacking), display.Some(s.names()))

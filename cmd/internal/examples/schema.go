@@ -48,6 +48,7 @@ type Choices struct {
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
 	guessing              bool   // whether it takes guessed kinds and weights, as in edition 3
 	continues             bool   // whether it has learned before
+	Strict                bool   // whether the first rows of an endless table must fit the model, like those of a file
 	Undeclared            bool   // whether its configuration cannot say which columns are rare
 }
 
@@ -81,15 +82,21 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	}
 	for i, name := range names {
 		// What has been constant so far may change later, and that is what anomalies are.
-		s.Columns = append(s.Columns, newColumn(name, uses[i], &s.stats[i], t.Paused || typ == "anomaly" || want.continues))
+		c := newColumn(name, uses[i], &s.stats[i], t.Paused || typ == "anomaly" || want.continues)
+		if t.Endless && c.Why != "" { // other consumers, with other first rows, must learn the same columns
+			c.Use, c.Why = asItComes, ""
+		}
+		s.Columns = append(s.Columns, c)
 	}
 	s.listZeros(t.Format().Sparse())
 	if want.kinds {
 		s.useKinds()
 	}
-	if s.keepSome(); !s.used() && s.Label == noLabel {
+	switch s.keepSome(); {
+	case s.used() || t.Endless:
+	case s.Label == noLabel:
 		return nil, errors.New("there is no column to learn from")
-	} else if !s.used() {
+	default:
 		return nil, fmt.Errorf("there is no column to predict %q from", names[s.Label])
 	}
 	if want.kinds {
@@ -165,13 +172,17 @@ func (s *schema) chosenUses(t *table.Table, want Choices) ([]string, error) {
 func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 	c := &s.Columns[s.Label]
 	c.Use, c.Why = asLabel, ""
-	if label.present == 0 {
+	if label.present == 0 && (!t.Endless || want.Strict) {
 		return fmt.Errorf("the column %q is empty", c.Name)
 	}
 	if c.forced && cmp.Or(want.Type, want.Server) == "regression" {
 		return fmt.Errorf("the column %q cannot be text, because a regression needs numbers", c.Name)
 	} else if c.forced {
 		want.Type = "classifier"
+	}
+	if t.Endless && !want.Strict {
+		s.Type = want.Server
+		return nil
 	}
 	if s.Type, s.Reason, s.Advice = chooseType(label); want.Type != "" {
 		s.Type, s.Reason = want.Type, ""

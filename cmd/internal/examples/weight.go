@@ -73,7 +73,7 @@ func (c *Column) weigh(t *table.Table, line int, v *dataset.Value) (float64, err
 
 // checkWeights returns the first error in the weights of the rows in memory, before any is learned.
 func (c *Converter) checkWeights() error {
-	if c.weight == noLabel {
+	if c.weight == noLabel || c.Endless {
 		return nil
 	}
 	for line, v := range c.First.Column(c.weight) {

@@ -24,6 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/report"
@@ -50,7 +51,12 @@ them test the model. The result is a model file, its configuration and a picture
 the learning curve. --type anomaly and --type clustering need no label, and a
 recommender needs --user and --item instead.
 
-Ctrl-C ends the input, and keeps what was learned.`,
+Ctrl-C ends the input, and keeps what was learned.
+
+FILE can be a Kafka topic of JSON objects, which is read to its present end. With
+--server, the command runs until it is stopped, and several share the partitions:
+
+   jubatus learn kafka://broker:9092/clicks --label clicked --server localhost:9197 --name ads`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
 			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering or recommender"},
@@ -73,7 +79,7 @@ Ctrl-C ends the input, and keeps what was learned.`,
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
-		}, table.Flags(), connect.Flags()),
+		}, table.Flags(), connect.Flags(), kafka.Flags()),
 		Action: option.Action(func(c *cli.Context, args []string) error { return action(c, args, called) }),
 	}
 }
@@ -82,7 +88,8 @@ Ctrl-C ends the input, and keeps what was learned.`,
 type run struct {
 	examples.Choices
 	files              []string
-	file               string // their name in messages
+	file               string       // their name in messages
+	topic              *kafka.Topic // instead of the files; may be nil
 	test, config, from string
 	addr, name         string // of a server or a cluster
 	prefix             string // of the files to write
@@ -119,10 +126,15 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	if err := r.parseRatings(c); err != nil {
 		return err
 	}
+	if r.topic, err = kafka.Parse(c, names, "server"); err != nil {
+		return err
+	}
 	format := c.String("format")
 	switch {
 	case len(names) == 0:
 		return errors.New("a FILE is needed, for example: jubatus learn iris.csv --label species")
+	case kafka.IsURL(r.test):
+		return errors.New("--test needs a FILE or a share such as 20%, not a topic")
 	case r.Type != "" && !slices.Contains(estimator.Types, r.Type):
 		return fmt.Errorf("--type is one of %s, not %q", strings.Join(estimator.Types, ", "), r.Type)
 	case r.from != "" && (r.addr != "" || r.config != "" || r.compare || r.linear || c.IsSet("clusters")):
@@ -147,12 +159,18 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return err
 	}
 	r.files, r.file = names, table.NameOf(names)
+	if r.topic != nil {
+		r.prefix = cmp.Or(r.prefix, r.topic.Name)
+	}
 	if r.prefix = cmp.Or(r.prefix, prefix(names[0])); format == "text" {
 		r.out = c.App.Writer
 	}
 	var stop func()
 	r.reading, stop = table.Interruptible(c.Context)
 	defer stop()
+	if r.topic != nil && r.addr != "" {
+		return r.consume(c, connection)
+	}
 	p, err := r.run(c.Context, connection)
 	if err == nil && format == "json" {
 		e := json.NewEncoder(c.App.Writer)
@@ -178,12 +196,8 @@ func (r *run) run(ctx context.Context, connection connect.Options) (_ *report.Re
 	}
 	if existing != nil {
 		defer existing.Close()
-		if r.Server = existing.Type; r.Type != "" && r.Type != existing.Type && existing.Remote {
-			return nil, fmt.Errorf("%s is a server of type %s", r.addr, existing.Type)
-		} else if r.Type != "" && r.Type != existing.Type {
-			return nil, fmt.Errorf("%s is a model of type %s", r.from, existing.Type)
-		} else if !existing.Remote {
-			r.Type = existing.Type
+		if err := r.adopt(existing); err != nil {
+			return nil, err
 		}
 	}
 	if err := r.checkFiles(); err != nil {
@@ -204,6 +218,26 @@ func (r *run) run(ctx context.Context, connection connect.Options) (_ *report.Re
 		return nil, fmt.Errorf("--test and --compare need labels, which the type %s does not have", typ)
 	}
 	return r.learn(ctx, existing)
+}
+
+// adopt sets the type to that of an existing model, or fails if the user has chosen another one.
+func (r *run) adopt(m *estimator.Model) error {
+	if r.Server = m.Type; r.Type != "" && r.Type != m.Type && m.Remote {
+		return fmt.Errorf("%s is a server of type %s", r.addr, m.Type)
+	} else if r.Type != "" && r.Type != m.Type {
+		return fmt.Errorf("%s is a model of type %s", r.from, m.Type)
+	} else if !m.Remote {
+		r.Type = m.Type
+	}
+	return nil
+}
+
+// open opens the table to learn from.
+func (r *run) open(input dataset.Options, first table.Ahead) (*table.Table, error) {
+	if r.topic != nil {
+		return r.topic.Open(r.reading, input, first, r.diag)
+	}
+	return table.OpenAll(r.reading, r.files, r.in, input, first, r.diag)
 }
 
 // knowledge returns what is known about the model before it learns.
@@ -258,7 +292,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
 		first.Pause = time.Second
 	}
-	t, err := table.OpenAll(r.reading, r.files, r.in, input, first, r.diag)
+	t, err := r.open(input, first)
 	if err != nil {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/examples"
@@ -23,6 +24,8 @@ import (
 )
 
 const recommender = "recommender"
+
+var errNoRatings = errors.New("a recommender needs --user COLUMN and --item COLUMN")
 
 // parseRatings reads the options of a recommender, which imply that type.
 func (r *run) parseRatings(c *cli.Context) error {
@@ -44,7 +47,7 @@ func (r *run) parseRatings(c *cli.Context) error {
 // learnRatings is learn for a recommender.
 func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *report.Report, err error) {
 	if r.ratings.User == "" || r.ratings.Item == "" {
-		return nil, errors.New("a recommender needs --user COLUMN and --item COLUMN")
+		return nil, errNoRatings
 	}
 	trial, err := r.recommenderTrial(ctx, existing)
 	if err != nil {
@@ -52,7 +55,7 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	} else if existing == nil {
 		defer trial.Model.Close()
 	}
-	rows, err := r.openRatings(r.files)
+	rows, err := r.openRatings(r.open)
 	if err != nil {
 		return nil, err
 	}
@@ -97,10 +100,10 @@ func (r *run) recommenderTrial(ctx context.Context, existing *estimator.Model) (
 	return t, err
 }
 
-func (r *run) openRatings(files []string) (*ratings.Reader, error) {
+func (r *run) openRatings(open func(dataset.Options, table.Ahead) (*table.Table, error)) (*ratings.Reader, error) {
 	input := r.input
 	input.Names = []string{r.ratings.User, r.ratings.Item}
-	t, err := table.OpenAll(r.reading, files, r.in, input, ratings.First, r.diag)
+	t, err := open(input, ratings.First)
 	if err != nil {
 		return nil, err
 	}
@@ -120,7 +123,9 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model client.R
 			return nil, fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
 		}
 	} else if r.test != "" {
-		tests, err := r.openRatings([]string{r.test})
+		tests, err := r.openRatings(func(input dataset.Options, first table.Ahead) (*table.Table, error) {
+			return table.Open(r.reading, r.test, r.in, input, first, r.diag)
+		})
 		if err == nil {
 			defer tests.Close()
 			r.Tests = examples.Unused(tests.Table)

@@ -155,12 +155,17 @@ func (o *output) writeObject(row dataset.Row, answers []any) {
 		}
 	}
 	for i, a := range answers {
-		if x, ok := a.(float64); ok && (math.IsNaN(x) || math.IsInf(x, 0)) {
-			a = nil
-		}
-		member(o.answers[i], display.JSON(a))
+		member(o.answers[i], answerLiteral(a))
 	}
 	o.text.WriteString("}\n") //nolint:errcheck // as above
+}
+
+// answerLiteral returns a string or a number in JSON.
+func answerLiteral(a any) string {
+	if x, ok := a.(float64); ok && (math.IsNaN(x) || math.IsInf(x, 0)) {
+		a = nil
+	}
+	return display.JSON(a)
 }
 
 // written returns the values of a row with the texts of their fields, including marks for missing values.

@@ -17,9 +17,11 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/score"
@@ -38,7 +40,12 @@ and - is standard input:
    jubatus predict iris.jubatus flowers.csv > answers.csv
 
 Each row is written with its answer as soon as it has arrived. If the file has the
-label, standard error shows how good the answers were.`,
+label, standard error shows how good the answers were.
+
+FILE can be a Kafka topic of JSON objects, which is read to its present end. With
+--to, the command runs until it is stopped, and several share the partitions:
+
+   jubatus predict localhost:9197 kafka://broker:9092/visits --name ads --to scores`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` with the right answers, if the model does not name it"},
 			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text: the label, or any for a model of edition 1; can be repeated"},
@@ -47,7 +54,8 @@ label, standard error shows how good the answers were.`,
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
-		}, table.Flags(), connect.Flags()),
+			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
+		}, table.Flags(), connect.Flags(), kafka.Flags()),
 		Action: option.Action(predict),
 	}
 }
@@ -65,22 +73,35 @@ func predict(c *cli.Context, args []string) error {
 	case format != "csv" && format != "json":
 		return fmt.Errorf("--format is csv or json, not %q; --input-format is for FILE", format)
 	}
-	m, err := locate(c, args[0])
+	choices := examples.Choices{Label: c.String("label"), Text: c.StringSlice("text"), Ignore: c.StringSlice("ignore"), Decimal: decimal}
+	topic, err := kafka.Parse(c, args[1:], "to")
+	switch {
+	case err != nil:
+		return err
+	case kafka.IsURL(args[0]):
+		return errors.New("the MODEL comes first, and then the topic")
+	case c.IsSet("to") && (topic == nil || c.String("to") == ""):
+		return errors.New("--to needs the name of a topic, and FILE must be a topic, such as kafka://localhost:9092/visits")
+	case c.IsSet("to"):
+		return consume(c, args[0], topic, input, choices)
+	}
+	open := func(ctx context.Context, input dataset.Options) (*table.Table, error) {
+		if topic != nil {
+			return topic.Open(ctx, input, firstToPredict, struct{ io.Writer }{c.App.ErrWriter}) // not a terminal, so without progress
+		}
+		return table.Open(ctx, args[1], c.App.Reader, input, firstToPredict, io.Discard)
+	}
+	m, err := locate(c.Context, c, args[0])
 	if err != nil {
 		return err
 	}
 	defer m.Close()
-	if m.Type == "recommender" {
-		return recommend(c, m.Recommender(c.String("name")), args[1], input)
-	} else if c.IsSet("user") || c.IsSet("top") {
-		return errors.New("--user and --top are for a recommender")
+	if choices.Type = m.Type; m.Type == "recommender" {
+		return recommend(c, m.Recommender(c.String("name")), open, input)
 	}
-	known, err := m.Knowledge(c.Context)
+	known, err := knowledge(c.Context, c, m)
 	if err != nil {
 		return err
-	}
-	if m.Type == "classifier" && len(known.Labels) == 0 || known.Kinds && known.Examples() == 0 {
-		return errors.New("the model has not learned anything yet")
 	}
 	if input.Names = append(known.Names(), c.String("label")); input.Missing == nil {
 		input.Missing = known.Missing()
@@ -88,12 +109,12 @@ func predict(c *cli.Context, args []string) error {
 	input.Learned = known.Learned()
 	reading, stop := table.Interruptible(c.Context)
 	defer stop()
-	t, err := table.Open(reading, args[1], c.App.Reader, input, firstToPredict, io.Discard)
+	t, err := open(reading, input)
 	if err != nil {
 		return err
 	}
 	defer t.Close()
-	rows, warnings, err := examples.ForPrediction(t, known, examples.Choices{Label: c.String("label"), Text: c.StringSlice("text"), Ignore: c.StringSlice("ignore"), Decimal: decimal, Type: m.Type})
+	rows, warnings, err := examples.ForPrediction(t, known, choices)
 	if err != nil {
 		return err
 	}
@@ -116,8 +137,20 @@ func predict(c *cli.Context, args []string) error {
 	return nil
 }
 
+// knowledge returns what a model other than a recommender knows. It fails if that has no answers.
+func knowledge(ctx context.Context, c *cli.Context, m *estimator.Model) (*examples.Knowledge, error) {
+	if c.IsSet("user") || c.IsSet("top") {
+		return nil, errors.New("--user and --top are for a recommender")
+	}
+	k, err := m.Knowledge(ctx)
+	if err == nil && (m.Type == "classifier" && len(k.Labels) == 0 || k.Kinds && k.Examples() == 0) {
+		err = estimator.ErrUntrained
+	}
+	return k, err
+}
+
 // locate opens a model file, or connects to a server.
-func locate(c *cli.Context, where string) (*estimator.Model, error) {
+func locate(ctx context.Context, c *cli.Context, where string) (*estimator.Model, error) {
 	_, err := os.Stat(where)
 	if isAddress := strings.Contains(where, ":") || where == "localhost"; !errors.Is(err, fs.ErrNotExist) || !isAddress {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -129,7 +162,7 @@ func locate(c *cli.Context, where string) (*estimator.Model, error) {
 	if err != nil {
 		return nil, err
 	}
-	return estimator.Dial(c.Context, estimator.WithPort(where), c.String("name"), connection.Apply)
+	return estimator.Dial(ctx, estimator.WithPort(where), c.String("name"), connection.Apply)
 }
 
 // prediction is one execution of the command.
@@ -151,11 +184,9 @@ func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	err := p.rows.Batches(examples.MaxBatch, func(batch []examples.Example) error {
 		done += len(batch)
 		bar.Set(done)
-		if p.model.Type == "classifier" && p.known.LogOdds && !p.known.Guessing {
-			warnings, err := p.model.Calibrate(ctx)
-			if p.warn(warnings...); err != nil {
-				return err
-			}
+		warnings, err := p.calibrate(ctx)
+		if p.warn(warnings...); err != nil {
+			return err
 		}
 		return cmp.Or(p.answer(ctx, batch), p.out.flush())
 	})
@@ -172,6 +203,14 @@ func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	fmt.Fprintf(p.diag, "This is for %s rows with a label.\n", display.Count(p.score.Rows))
 	p.score.WriteLabels(p.diag)
 	return nil
+}
+
+// calibrate reads the factor for the probabilities of a classifier that needs one.
+func (p *prediction) calibrate(ctx context.Context) (warnings []string, err error) {
+	if p.model.Type != "classifier" || !p.known.LogOdds || p.known.Guessing {
+		return nil, nil
+	}
+	return p.model.Calibrate(ctx)
 }
 
 // answer writes rows with their answers. If the model refuses one, it writes those before it.

@@ -2,14 +2,15 @@ package predict
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
-	"io"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/table"
@@ -20,48 +21,73 @@ import (
 const maxTop = 1000
 
 // recommend writes the rows of a file with the best items for their users.
-func recommend(c *cli.Context, model client.Recommender, file string, input dataset.Options) error {
-	top := c.Int("top")
-	if top < 1 || top > maxTop {
-		return fmt.Errorf("--top must be from 1 to %d", maxTop)
-	}
-	if some, err := model.RecommendFromDatum(c.Context, client.Datum{}, 1); err != nil || len(some) == 0 {
-		return cmp.Or(err, errors.New("the model has not learned anything yet"))
-	}
-	status, err := model.GetStatus(c.Context)
+func recommend(c *cli.Context, model client.Recommender, open func(context.Context, dataset.Options) (*table.Table, error), input dataset.Options) error {
+	name, answers, err := prepareItems(c.Context, c, model)
 	if err != nil {
 		return err
-	}
-	name := c.String("user")
-	for _, values := range status {
-		name = cmp.Or(name, ratings.UserColumn(values["last_loaded_id"]))
 	}
 	input.Names = []string{name}
 	reading, stop := table.Interruptible(c.Context)
 	defer stop()
-	t, err := table.Open(reading, file, c.App.Reader, input, firstToPredict, io.Discard)
+	t, err := open(reading, input)
 	if err != nil {
 		return err
 	}
 	defer t.Close()
-	column, err := examples.Find(t, name)
-	if err != nil && (c.IsSet("user") || len(t.Names()) > 1) {
-		return fmt.Errorf("%s: --user COLUMN must name the column with the users: %w", file, t.Explain(err))
-	}
-	answers := make([]string, top)
-	for i := range answers {
-		answers[i] = fmt.Sprint("item_", i+1)
+	column, err := userColumn(c, t, name)
+	if err != nil {
+		return err
 	}
 	out := newOutput(c.App.Writer, c.String("format"), examples.Unused(t), answers)
 	warnings, err := writeItems(c, model, t, column, out)
-	display.Warn(c.App.ErrWriter, file, append(warnings, append(t.Notes(), out.warnings()...)...)...)
+	display.Warn(c.App.ErrWriter, t.Name, append(warnings, append(t.Notes(), out.warnings()...)...)...)
 	if err = cmp.Or(err, out.flush()); err == nil && !errors.Is(t.Stopped, table.ErrInterrupted) {
 		err = t.Stopped
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w", file, err)
+		return fmt.Errorf("%s: %w", t.Name, err)
 	}
 	return nil
+}
+
+// prepareItems checks a recommender, and returns the name of the column with the users, if it is known, and the names of the answers.
+func prepareItems(ctx context.Context, c *cli.Context, model client.Recommender) (user string, answers []string, err error) {
+	top := c.Int("top")
+	if top < 1 || top > maxTop {
+		return "", nil, fmt.Errorf("--top must be from 1 to %d", maxTop)
+	}
+	if some, err := model.RecommendFromDatum(ctx, client.Datum{}, 1); err != nil || len(some) == 0 {
+		return "", nil, cmp.Or(err, estimator.ErrUntrained)
+	}
+	status, err := model.GetStatus(ctx)
+	user = c.String("user")
+	for _, values := range status {
+		user = cmp.Or(user, ratings.UserColumn(values["last_loaded_id"]))
+	}
+	for i := range top {
+		answers = append(answers, fmt.Sprint("item_", i+1))
+	}
+	return user, answers, err
+}
+
+// userColumn returns the column with a name, or else the only one.
+func userColumn(c *cli.Context, t *table.Table, name string) (int, error) {
+	column, err := examples.Find(t, name)
+	if err != nil && (c.IsSet("user") || len(t.Names()) > 1) {
+		return 0, fmt.Errorf("%s: --user COLUMN must name the column with the users: %w", t.Name, t.Explain(err))
+	}
+	return column, nil
+}
+
+// itemValues returns the names of some items, filled up to a number with empty ones.
+func itemValues(items []client.RowScore, n int) []any {
+	values := make([]any, n)
+	for i := range values {
+		if values[i] = ""; i < len(items) {
+			values[i] = items[i].ID
+		}
+	}
+	return values
 }
 
 // writeItems writes all rows. A column has their users.
@@ -78,13 +104,7 @@ func writeItems(c *cli.Context, model client.Recommender, t *table.Table, column
 		if len(items) > 0 && items[0].Score == 0 {
 			strangers, first = strangers+1, cmp.Or(first, row.Line)
 		}
-		values := make([]any, len(out.answers))
-		for i := range values {
-			if values[i] = ""; i < len(items) {
-				values[i] = items[i].ID
-			}
-		}
-		if out.write(row, values); t.Waits() {
+		if out.write(row, itemValues(items, len(out.answers))); t.Waits() {
 			if err := out.flush(); err != nil {
 				return nil, err
 			}

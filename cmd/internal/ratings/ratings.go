@@ -99,7 +99,7 @@ func (r *Reader) Sets(limit int, f func(Set) error) error {
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.Table.Name, err)
 		}
-		if err := r.read(row, s); err != nil {
+		if err := r.Add(row, s); err != nil {
 			return fmt.Errorf("%s: %s: %w", r.Table.Name, r.Where(row.Line), err)
 		}
 		if n++; limit > 0 && (n == limit || r.Waits()) {
@@ -115,8 +115,8 @@ func (r *Reader) Sets(limit int, f func(Set) error) error {
 	return f(s)
 }
 
-// read adds the rating in a row to a set.
-func (r *Reader) read(row dataset.Row, to Set) error {
+// Add adds the rating in a row to a set, or counts the row as skipped.
+func (r *Reader) Add(row dataset.Row, to Set) error {
 	user, item, v, rating := Name(row, r.user), Name(row, r.item), valueOf(row, r.rating), 1.0
 	if user == "" || item == "" || v == nil && r.rating >= 0 {
 		r.Skipped++

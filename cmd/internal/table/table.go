@@ -29,6 +29,7 @@ type Table struct {
 	Whole   bool            // whether First has all rows
 	HeldOut bool            // whether the rows were the last ones of another table
 	Paused  bool            // whether First may be short, because a pipe has not delivered more
+	Endless bool            // whether First is just one batch of a topic, which shows nothing about later rows
 	values  []dataset.Value // memory for those of a plain row
 	left    int             // rows of First that All has not yielded yet
 
@@ -85,6 +86,18 @@ func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Opt
 			return nil, err
 		}
 	}
+	return t.begin(err, first, diag)
+}
+
+// OpenMessages is like Open for the messages of a topic. Closing the table closes the closer.
+func OpenMessages(ctx context.Context, name string, source dataset.Messages, closer io.Closer, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
+	o.NoFields = !first.Fields
+	t := &Table{Reader: dataset.OpenMessages(source, o), Closer: closer, Name: name, ctx: ctx}
+	return t.begin(nil, first, diag)
+}
+
+// begin reads the first rows, unless opening the table has failed with an error.
+func (t *Table) begin(err error, first Ahead, diag io.Writer) (*Table, error) {
 	if err == nil {
 		bar := progress.New(diag, "reading rows", 0)
 		err = t.load(first, bar.Set)
@@ -150,7 +163,7 @@ func (t *Table) load(first Ahead, step func(rows int)) error {
 		t.Paused = first.Pause > 0 && t.Pipe() && (!t.Await(time.Until(end)) || time.Now().After(end))
 	}
 	if len(t.First) == 0 {
-		return t.Explain(errors.New("the file has no rows"))
+		return t.Explain(ErrNoRows)
 	}
 	for i := 0; i < len(t.First) && t.Revisable(); i++ {
 		row := t.First[i].unpack(t.values)
@@ -248,6 +261,9 @@ func (t *Table) HoldOut(share float64) *Table {
 	t.First = t.First[:cut]
 	return rest
 }
+
+// ErrNoRows is the error for opening an empty table.
+var ErrNoRows = errors.New("the file has no rows")
 
 // ErrInterrupted is why the rows end after a signal.
 var ErrInterrupted = errors.New("interrupted")

@@ -1,0 +1,113 @@
+package dataset
+
+import (
+	"bufio"
+	"bytes"
+	"errors"
+	"fmt"
+	"unicode/utf8"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// Message is the value of a record in a Kafka topic, and its position.
+type Message struct {
+	Text      []byte
+	Partition int32
+	Offset    int64
+}
+
+// Messages is a source of messages.
+type Messages interface {
+	// Next returns the next message, or io.EOF.
+	Next() (Message, error)
+	// Reject receives the reason why the latest message is not a row. An error ends the reading.
+	Reject(reason error) error
+}
+
+// OpenMessages starts to read messages, each of which is like a line of a JSON Lines file.
+func OpenMessages(source Messages, o Options) *Reader {
+	d := &Reader{lines: &lines{input: &input{}}, format: JSON, named: true, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}}
+	d.messages = &objects{Reader: d, bare: o.NoFields}
+	d.next = func() (Row, error) {
+		for {
+			m, err := source.Next()
+			if err != nil {
+				return Row{}, err
+			}
+			row, _, err := d.Parse(m)
+			if err == nil {
+				return row, nil
+			} else if err := source.Reject(err); err != nil {
+				return Row{}, err
+			}
+		}
+	}
+	return d
+}
+
+// The Line of a message's row has the partition in its low bits, and the offset above them.
+const partitionBits = 16
+
+// Parse returns the row of a message, and its object as valid JSON. The Reader must be from
+// OpenMessages. The Values of the row are valid until the next call.
+func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
+	o := d.messages
+	switch object = bytes.TrimSpace(m.Text); {
+	case len(object) > maxRecord:
+		return Row{}, nil, fmt.Errorf("the record has more than %d MB", maxRecord>>20)
+	case len(object) == 0 || o.decode(object) != nil:
+		if object, err = o.repair(m.Text); err != nil {
+			return Row{}, nil, err
+		}
+	}
+	o.line = int(m.Offset<<partitionBits|int64(m.Partition)) + 1
+	row, err = o.decoded(object)
+	return row, object, err
+}
+
+// AddColumn adds a column that later messages may have.
+func (d *Reader) AddColumn(name string) error {
+	_, err := d.column(name)
+	return err
+}
+
+// repair decodes a message with the deviations from JSON that a file may have, such as NaN.
+func (o *objects) repair(text []byte) (object []byte, err error) {
+	if err := checkEncoding(text); err != nil {
+		return nil, err
+	}
+	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), notes: new(notes)}, true
+	if c, err := o.values.skip(); err != nil || c != '{' || o.values.inArray {
+		return nil, errNoObject
+	}
+	if err := o.read(); errors.Is(err, errCutOff) {
+		return nil, errors.New("not JSON: the object has no end")
+	} else if err != nil {
+		return nil, err
+	}
+	if object, o.pending = o.pending[0], nil; !o.values.ended() {
+		return nil, errors.New("the record has more than one JSON object")
+	}
+	return object, o.decode(object)
+}
+
+// checkEncoding returns an error for a message in a binary encoding.
+func checkEncoding(text []byte) error {
+	const advice = "; only JSON objects can be read"
+	control := bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' })
+	switch {
+	case len(text) >= 5 && text[0] == 0:
+		return errors.New("the record begins with the id of a schema in a registry, so it is probably Avro or Protobuf" + advice)
+	case bytes.HasPrefix(text, []byte("Obj\x01")), bytes.HasPrefix(text, []byte("\xc3\x01")):
+		return errors.New("the record is Avro" + advice)
+	case (control || !utf8.Valid(text)) && !bytes.HasPrefix(bytes.TrimLeft(text, "\xef\xbb\xbf\x1e \t"), []byte("{")):
+		return errors.New("the record is binary, possibly Avro or Protobuf" + advice)
+	}
+	return nil
+}
+
+// locateMessage is Locate for the row of a message.
+func locateMessage(line int) (partition string, offset int) {
+	return fmt.Sprintf("partition %d, offset", (line-1)&(1<<partitionBits-1)), (line - 1) >> partitionBits
+}

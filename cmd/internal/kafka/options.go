@@ -1,0 +1,165 @@
+// Package kafka reads the rows of a table from a Kafka topic. Topic.Consume does that without end, as
+// a member of a consumer group, and commits an offset only after its record has been processed.
+// Topic.Open reads up to the present end, and commits nothing.
+package kafka
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+const scheme = "kafka://"
+
+// Flags returns the options for topics.
+func Flags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "group", Usage: "the `NAME` of Kafka's consumer group (default: jubatus-COMMAND-MODEL)"},
+		&cli.StringFlag{Name: "since", Usage: "start at the topic's records of this `TIME`, such as 2026-05-31T12:00:00Z, or 2h for two hours ago; a group does so only once"},
+		&cli.StringFlag{Name: "rejected", Usage: "the `TOPIC` for records that cannot be used (default: they are counted and logged)"},
+		&cli.StringFlag{Name: "port", Usage: "answer /healthz, /readyz and /metrics at `[HOST:]PORT` while consuming a topic"},
+		&cli.BoolFlag{Name: "kafka_tls", Usage: "connect to brokers with TLS, which the next three imply"},
+		&cli.StringFlag{Name: "kafka_ca", Usage: "`FILE` with the authority of the brokers' certificates (default: those of the system)"},
+		&cli.StringFlag{Name: "kafka_cert", Usage: "`FILE` with the client's certificate for brokers"},
+		&cli.StringFlag{Name: "kafka_key", Usage: "`FILE` with its key (default: that of --kafka_cert)"},
+		&cli.StringFlag{Name: "kafka_sasl", Usage: "the `MECHANISM` of SASL: plain, scram-sha-256 or scram-sha-512"},
+		&cli.StringFlag{Name: "kafka_user", Usage: "the `NAME` of its user"},
+		&cli.StringFlag{Name: "kafka_password_file", Usage: "`FILE` with its password; default: the value of " + passwordVariable},
+	}
+}
+
+// Topic is a topic, and the options for reading it.
+type Topic struct {
+	URL  string
+	Name string
+
+	brokers      []string
+	security     []kgo.Opt
+	group        string // may be empty
+	to, rejected string // topics; may be empty
+	listen       string // the address for health checks and metrics; may be empty
+	since        string // as the user wrote it; may be empty
+	sinceTime    time.Time
+}
+
+// Parse returns the topic among the inputs of a command, or nil if they are files. endless is the
+// option with which the command consumes the topic as a member of a group.
+func Parse(c *cli.Context, inputs []string, endless string) (*Topic, error) {
+	if !slices.ContainsFunc(inputs, IsURL) {
+		for _, f := range Flags() {
+			if name := f.Names()[0]; c.IsSet(name) {
+				return nil, fmt.Errorf("--%s is for a topic, such as kafka://localhost:9092/clicks", name)
+			}
+		}
+		return nil, nil
+	} else if len(inputs) > 1 {
+		return nil, errors.New("a topic cannot be combined with other topics or files")
+	}
+	t, err := parseURL(inputs[0])
+	if err != nil {
+		return nil, err
+	}
+	t.group, t.to, t.rejected, t.since = c.String("group"), c.String("to"), c.String("rejected"), c.String("since")
+	for _, name := range []string{"sheet", "header", "separator", "quotes", "skip", "bad-lines", "input-format"} {
+		if value := c.String(name); c.IsSet(name) && value != "json" && value != "skip" {
+			return nil, fmt.Errorf("--%s %s is not for a topic, whose records are JSON objects", name, value)
+		}
+	}
+	for _, name := range []string{"group", "port"} {
+		if c.IsSet(name) && c.String(endless) == "" {
+			return nil, fmt.Errorf("--%s needs --%s; without that, the topic is read once, up to its present end", name, endless)
+		}
+	}
+	if err := cmp.Or(t.checkOutput("to", t.to), t.checkOutput("rejected", t.rejected)); err != nil {
+		return nil, err
+	}
+	if t.listen, err = parsePort(c.String("port")); err != nil {
+		return nil, err
+	}
+	if t.sinceTime, err = parseSince(t.since, time.Now()); err != nil {
+		return nil, err
+	}
+	t.security, err = parseSecurity(c)
+	return t, err
+}
+
+// IsURL reports whether an argument names a topic.
+func IsURL(arg string) bool { return strings.HasPrefix(strings.ToLower(arg), scheme) }
+
+var (
+	topicName  = regexp.MustCompile(`^[\w.-]{1,249}$`)
+	brokerName = regexp.MustCompile(`^([\w.-]+|\[[\w:.%]+\])(:\d{1,5})?$`)
+)
+
+// parseURL reads kafka://BROKER,BROKER/TOPIC. Its errors do not quote the URL, which may have a password.
+func parseURL(url string) (*Topic, error) {
+	hosts, name, _ := strings.Cut(url[len(scheme):], "/")
+	t := &Topic{URL: url, Name: name, brokers: strings.Split(hosts, ",")}
+	switch {
+	case strings.ContainsAny(url, "@?"):
+		return nil, fmt.Errorf("the URL of a topic has no user, password or parameters; use --kafka_user, and %s or --kafka_password_file", passwordVariable)
+	case !topicName.MatchString(name) || slices.ContainsFunc(t.brokers, func(b string) bool { return !brokerName.MatchString(b) }):
+		return nil, errors.New("a topic is written kafka://HOST:PORT/TOPIC, with commas between several brokers")
+	}
+	return t, nil
+}
+
+// checkOutput checks the topic of an option, which may be empty.
+func (t *Topic) checkOutput(option, name string) error {
+	switch {
+	case name != "" && !topicName.MatchString(name):
+		return fmt.Errorf("--%s needs just the name of a topic, which is on the brokers of the input", option)
+	case name == t.Name:
+		return fmt.Errorf("--%s cannot be the topic that is read", option)
+	}
+	return nil
+}
+
+// parsePort returns the address for the value of --port, which may be empty.
+func parsePort(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	host, port, err := net.SplitHostPort(text)
+	if err != nil {
+		host, port = "", text
+	}
+	if n, err := strconv.ParseUint(port, 10, 16); err != nil || n == 0 {
+		return "", fmt.Errorf("--port is a port from 1 to 65535, or HOST:PORT, not %q", text)
+	}
+	return net.JoinHostPort(host, port), nil
+}
+
+// parseSince reads a time, or a duration before now. An empty text is the zero time.
+func parseSince(text string, now time.Time) (time.Time, error) {
+	if t, ok := cell.ParseTime([]byte(text)); ok || text == "" {
+		return t, nil
+	}
+	if d, err := time.ParseDuration(text); err == nil && d >= 0 && text != "0" {
+		return now.Add(-d), nil
+	}
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
+			return now.AddDate(0, 0, -int(n)), nil
+		}
+	}
+	return time.Time{}, fmt.Errorf("--since is a time such as 2026-05-31T12:00:00Z, or a duration such as 90m, 2h or 7d, not %q", text)
+}
+
+var notInGroups = regexp.MustCompile(`[^\w.-]`)
+
+// DefaultGroup names the consumer group after a command and a model, unless --group is set.
+func (t *Topic) DefaultGroup(command, model string) {
+	t.group = cmp.Or(t.group, "jubatus-"+command+"-"+notInGroups.ReplaceAllString(model, "_"))
+}

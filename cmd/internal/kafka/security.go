@@ -1,0 +1,112 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"os"
+	"strings"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/sasl"
+	"github.com/twmb/franz-go/pkg/sasl/plain"
+	"github.com/twmb/franz-go/pkg/sasl/scram"
+	"github.com/urfave/cli/v2"
+)
+
+// passwordVariable is the environment variable with the password for SASL. There is no option
+// for the password, because other users of the machine can see options.
+const passwordVariable = "JUBATUS_KAFKA_PASSWORD"
+
+// parseSecurity returns the client's options for TLS and SASL.
+func parseSecurity(c *cli.Context) (options []kgo.Opt, err error) {
+	if ca, cert, key := c.String("kafka_ca"), c.String("kafka_cert"), c.String("kafka_key"); c.Bool("kafka_tls") || ca+cert+key != "" {
+		config, err := tlsConfig(ca, cert, key)
+		if err != nil {
+			return nil, err
+		}
+		options = append(options, kgo.DialTLSConfig(config))
+	}
+	if name, user, file := c.String("kafka_sasl"), c.String("kafka_user"), c.String("kafka_password_file"); name+user+file != "" {
+		m, err := mechanism(name, user, file)
+		if err != nil {
+			return nil, err
+		}
+		options = append(options, kgo.SASL(m))
+	}
+	return options, nil
+}
+
+// tlsConfig returns a configuration with some files, each of which may be empty. The client's
+// certificate is read for each connection, so that it can be renewed.
+func tlsConfig(ca, cert, key string) (*tls.Config, error) {
+	config := &tls.Config{MinVersion: tls.VersionTLS12}
+	if ca != "" {
+		text, err := os.ReadFile(ca)
+		if err != nil {
+			return nil, fmt.Errorf("--kafka_ca: %w", err)
+		}
+		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
+			return nil, fmt.Errorf("--kafka_ca: %s has no certificate in PEM", ca)
+		}
+	}
+	if cert == "" && key != "" {
+		return nil, errors.New("--kafka_key needs --kafka_cert")
+	} else if cert == "" {
+		return config, nil
+	}
+	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
+		pair, err := tls.LoadX509KeyPair(cert, cmp.Or(key, cert))
+		if err != nil {
+			return nil, fmt.Errorf("--kafka_cert and --kafka_key: %w", err)
+		}
+		return &pair, nil
+	}
+	_, err := config.GetClientCertificate(nil)
+	return config, err
+}
+
+// mechanism returns one of SASL. The password is read for each connection, so that it can be changed.
+func mechanism(name, user, file string) (m sasl.Mechanism, err error) {
+	auth := func(context.Context) (scram.Auth, error) {
+		password, err := readPassword(file)
+		return scram.Auth{User: user, Pass: password}, err
+	}
+	switch strings.ToLower(name) {
+	case "plain":
+		m = plain.Plain(func(ctx context.Context) (plain.Auth, error) {
+			a, err := auth(ctx)
+			return plain.Auth{User: a.User, Pass: a.Pass}, err
+		})
+	case "scram-sha-256":
+		m = scram.Sha256(auth)
+	case "scram-sha-512":
+		m = scram.Sha512(auth)
+	default:
+		return nil, fmt.Errorf("--kafka_sasl must be plain, scram-sha-256 or scram-sha-512, not %q", name)
+	}
+	if user == "" {
+		return nil, errors.New("--kafka_sasl needs --kafka_user")
+	}
+	_, err = readPassword(file)
+	return m, err
+}
+
+// readPassword returns the password in a file or, without one, in the environment.
+func readPassword(file string) (string, error) {
+	password := os.Getenv(passwordVariable)
+	if file != "" {
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return "", fmt.Errorf("--kafka_password_file: %w", err)
+		}
+		password = strings.TrimRight(string(text), "\r\n")
+	}
+	if password == "" {
+		return "", fmt.Errorf("--kafka_sasl needs a password, in %s or in the file of --kafka_password_file", passwordVariable)
+	}
+	return password, nil
+}

@@ -1,0 +1,198 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"net"
+	"net/http"
+	"slices"
+	"strconv"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/collectors"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/internal/metrics"
+)
+
+var (
+	lagMetric = metrics.Gauge("jubatus_kafka_lag_records",
+		"Offsets between a consumer's position in a partition and its end.", "group", "topic", "partition")
+	processedMetric = metrics.Counter("jubatus_kafka_records_total",
+		"Records that a consumer has had learned or answered.", "group", "topic")
+	rejectedMetric = metrics.Counter("jubatus_kafka_rejected_records_total",
+		"Records that could not be read, or that the model has refused.", "group", "topic")
+	repeatedMetric = metrics.Counter("jubatus_kafka_repeated_records_total",
+		"Records that may have been processed twice, after a kill or a call with an unknown outcome.", "group", "topic")
+	readyMetric = metrics.Gauge("jubatus_kafka_ready",
+		"1 if a consumer is in its group, 0 if it is not, or waits for its server or the brokers.", "group", "topic")
+)
+
+// status is what a consumer reports about itself. It is safe for concurrent use.
+type status struct {
+	topic                         *Topic
+	log                           *slog.Logger
+	processed, rejected, repeated atomic.Int64
+
+	mu          sync.Mutex
+	next, end   offsets // of the assigned partitions; the end of a new one may be missing
+	joined      bool
+	paused      error // why the consumer waits
+	unreachable error // why the end is not known
+}
+
+func newStatus(t *Topic, log *slog.Logger) *status {
+	return &status{topic: t, log: log, next: offsets{}}
+}
+
+func (s *status) locked(f func()) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	f()
+}
+
+func (s *status) advance(p int32, offset int64) { s.locked(func() { s.next[p] = offset }) }
+func (s *status) forget(p int32)                { s.locked(func() { delete(s.next, p) }) }
+func (s *status) setJoined(joined bool)         { s.locked(func() { s.joined = joined }) }
+
+// setPaused records why the consumer waits, or with nil that it does not.
+func (s *status) setPaused(reason error) { s.report(&s.paused, reason, "paused", "continuing") }
+
+// report sets an error of the status, and logs when it begins and ends.
+func (s *status) report(field *error, err error, begins, ends string) {
+	var before error
+	s.locked(func() { before, *field = *field, err })
+	if err != nil && before == nil {
+		s.log.Warn(fmt.Sprintf("%s: %v", begins, err))
+	} else if err == nil && before != nil {
+		s.log.Info(ends)
+	}
+}
+
+// ready returns why the consumer cannot process records, or nil.
+func (s *status) ready() error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := cmp.Or(s.paused, s.unreachable); err != nil || s.joined {
+		return err
+	}
+	return errors.New("the consumer has not joined its group")
+}
+
+// lags returns the lag of each partition whose end is known.
+func (s *status) lags() offsets {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all := offsets{}
+	for p, next := range s.next {
+		if end, ok := s.end[p]; ok {
+			all[p] = max(end-next, 0)
+		}
+	}
+	return all
+}
+
+// totals describes the records so far.
+func (s *status) totals() string {
+	count := func(n *atomic.Int64) string { return display.Count(int(n.Load())) }
+	return fmt.Sprintf("%s records, %s rejected, up to %s repeated", count(&s.processed), count(&s.rejected), count(&s.repeated))
+}
+
+// watch starts to measure the lag, to show progress, and to answer at the address of --port.
+func (s *status) watch(b brokers, line *progress.Line) (stop func(), err error) {
+	var running sync.WaitGroup
+	server := &http.Server{Handler: s.handler(), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second, MaxHeaderBytes: 64 << 10}
+	if s.topic.listen != "" {
+		listener, err := net.Listen("tcp", s.topic.listen)
+		if err != nil {
+			return nil, fmt.Errorf("--port: %w", err)
+		}
+		running.Go(func() { server.Serve(listener) }) //nolint:errcheck // it ends when the server is closed
+	}
+	ctx, cancel := context.WithCancel(context.Background())
+	running.Go(func() {
+		for before, then := int64(0), time.Now(); sleep(ctx, time.Second); {
+			s.measure(ctx, b)
+			done, now := s.processed.Load(), time.Now()
+			line.Set(s.progress(float64(done-before) / now.Sub(then).Seconds()))
+			before, then = done, now
+		}
+	})
+	return func() {
+		cancel()
+		server.Close()
+		running.Wait()
+		line.Set("")
+	}, nil
+}
+
+// measure asks the brokers for the ends of the partitions.
+func (s *status) measure(ctx context.Context, b brokers) {
+	var partitions []int32
+	s.locked(func() { partitions = slices.Collect(maps.Keys(s.next)) })
+	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
+	defer cancel()
+	end, err := b.list(limited, partitions, stableEnd)
+	if err == nil {
+		s.locked(func() { s.end = end })
+	}
+	if ctx.Err() == nil {
+		s.report(&s.unreachable, err, "the brokers do not answer", "the brokers answer again")
+	}
+}
+
+// progress returns the text of the progress line.
+func (s *status) progress(rate float64) string {
+	lag := 0
+	for _, n := range s.lags() {
+		lag += int(n)
+	}
+	speed := display.Count(int(rate)) + "/s"
+	if s.ready() != nil {
+		speed = "waiting"
+	}
+	return fmt.Sprintf("%s; %s, lag %s", s.totals(), speed, display.Count(lag))
+}
+
+// handler answers health checks like a server, and requests for metrics.
+func (s *status) handler() http.Handler {
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), metrics.Collector(s.collect))
+	check := func(state string, condition func() error) http.HandlerFunc {
+		return func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Content-Type", "application/json")
+			var answer any = map[string]string{"status": state}
+			if err := condition(); err != nil {
+				w.WriteHeader(http.StatusServiceUnavailable)
+				answer = map[string]any{"error": map[string]string{"code": "not_ready", "message": err.Error()}}
+			}
+			json.NewEncoder(w).Encode(answer) //nolint:errcheck // the client has disconnected
+		}
+	}
+	mux := http.NewServeMux()
+	mux.Handle("GET /metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{}))
+	mux.Handle("GET /healthz", check("ok", func() error { return nil }))
+	mux.Handle("GET /readyz", check("ready", s.ready))
+	return mux
+}
+
+func (s *status) collect(set metrics.Set) {
+	group, topic := s.topic.group, s.topic.Name
+	set(processedMetric, float64(s.processed.Load()), group, topic)
+	set(rejectedMetric, float64(s.rejected.Load()), group, topic)
+	set(repeatedMetric, float64(s.repeated.Load()), group, topic)
+	set(readyMetric, metrics.Flag(s.ready() == nil), group, topic)
+	for p, lag := range s.lags() {
+		set(lagMetric, float64(lag), group, topic, strconv.Itoa(int(p)))
+	}
+}
