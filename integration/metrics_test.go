@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -122,8 +123,12 @@ func TestMonitoring(t *testing.T) {
 	m := startMonitored(t)
 	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
 
+	consumer := consume(t, kafkatest.Start(t).Topic(t, 1), "learn", "--label", "y", "--server", serve(t, "jubaclassifier", clusterConfig).addr)
+	consumer.await(t)
+	poll.Until(t, "the consumer knows its lag", func() bool { return strings.Contains(consumer.get(t, "/metrics"), "\njubatus_kafka_lag_records{") })
+
 	names := make(map[string]bool)
-	for _, s := range slices.Concat(m.standalone, clustered, newFleet(t, countingStat.typ, countingStat.config).servers) {
+	for _, s := range slices.Concat(m.standalone, clustered, []*server{consumer}, newFleet(t, countingStat.typ, countingStat.config).servers) {
 		text := s.get(t, "/metrics")
 		promtool(t, text, "check", "metrics")
 		for _, name := range samples.FindAllString(text, -1) {

@@ -99,7 +99,7 @@ func (c *Converter) column(id int32) *Column {
 	if index := c.index(id); index != unknown {
 		return &c.Columns[index]
 	}
-	if c.Separator() != 0 {
+	if c.Separator() != 0 || c.unlearned != nil && c.unlearned(c.Names()[id]) {
 		return &Column{Use: leftOut}
 	}
 	return &Column{Name: c.Names()[id], Use: asItComes, guessed: true}

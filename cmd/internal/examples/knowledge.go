@@ -277,6 +277,9 @@ func (k *Knowledge) lacking(s *schema, t *table.Table) []string {
 // apply makes a schema read the columns as the model has learned them.
 func (k *Knowledge) apply(s *schema, t *table.Table, strict bool) ([]string, error) {
 	find, present, sparse, separator := k.byKey(), map[string]bool{}, t.Format().Sparse(), t.Separator()
+	if t.Endless && len(k.Columns) < cell.MaxColumns {
+		s.unlearned = func(name string) bool { _, ok := find(name); return !ok }
+	}
 	var extra, lacking, zeros []string
 	most := k.Examples()
 	for i := range s.Columns {
@@ -285,10 +288,7 @@ func (k *Knowledge) apply(s *schema, t *table.Table, strict bool) ([]string, err
 		if i == s.Label || c.forced && c.Use == leftOut || sparse && i == 0 {
 			continue
 		}
-		if !ok && t.Endless { // the model may learn the column later
-			c.Use = asItComes
-			continue
-		} else if !ok && len(k.Columns) < cell.MaxColumns {
+		if !ok && len(k.Columns) < cell.MaxColumns {
 			c.Use, c.forced, extra = leftOut, true, append(extra, c.Name)
 			continue
 		}
@@ -310,8 +310,10 @@ func (k *Knowledge) apply(s *schema, t *table.Table, strict bool) ([]string, err
 	switch s.zeros = k.zeros(); {
 	case sparse && !used && len(extra) > 0:
 		return []string{"no feature of the first rows occurred in training, so the answers mean little: " + display.Some(extra)}, nil
-	case sparse, t.Endless && (used || !strict):
+	case sparse:
 		return nil, nil
+	case t.Endless && (used || !strict):
+		return columnWarnings(nil, extra), nil
 	case !used:
 		return nil, fmt.Errorf("the file has none of the model's columns, which are %s. It has %s", display.Some(lacking), display.Some(s.names()))
 	}

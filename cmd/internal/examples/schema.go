@@ -32,6 +32,8 @@ type schema struct {
 	weight   int  // the index of that column, or noLabel
 	guessing bool // as in Choices
 
+	unlearned func(name string) bool // reports whether to leave out a column that the first rows lack; may be nil
+
 	declarations []declared.Column // for configurations of edition 2
 }
 

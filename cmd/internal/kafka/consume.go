@@ -42,6 +42,7 @@ type Plan struct {
 	Required []string // columns without which a row is useless
 	Optional []string // further columns that the job refers to
 	Singly   bool     // whether a call takes only one row
+	Follows  bool     // whether Connect and Begin are repeated now and then, because the model gets new columns
 	Repeats  bool     // whether a call that is executed twice learns twice
 }
 
@@ -95,6 +96,7 @@ type consumer struct {
 	plan     Plan
 	rows     *table.Table // nil before the first record that can be read
 	names    int          // of its columns, when it was made
+	begun    time.Time    // when it was made
 	singly   int          // how many records to send one by one, after a call with several has failed
 	warnings int          // of the job, that have been logged
 }

@@ -33,14 +33,17 @@ type member struct {
 	mu      sync.Mutex
 	queue   []*kgo.Record // fetched and not processed
 	owned   map[int32]*partition
-	resumed bool  // whether the group had processed records before a partition was assigned
-	failure error // that ends the consumer
+	lost    map[int32]*partition // as they were when the member lost them, for example while the brokers were away
+	resumed bool                 // whether the group had processed records before a partition was assigned
+	failure error                // that ends the consumer
 	out     *output
 }
 
 // partition is the state of an assigned partition.
 type partition struct {
 	next        kgo.EpochOffset // of the first record that has not been processed
+	committed   int64           // the offset of its last commit
+	skip        int64           // records before this offset were processed before the partition was lost
 	active      bool            // whether its last commit has markActive
 	uncommitted int             // records that have been processed since the last commit
 }
@@ -49,7 +52,7 @@ type partition struct {
 func (m *member) join(t *Topic) (err error) {
 	m.mu.Lock() // the callbacks need the client
 	defer m.mu.Unlock()
-	m.owned = map[int32]*partition{}
+	m.owned, m.lost = map[int32]*partition{}, map[int32]*partition{}
 	m.brokers, err = t.client(
 		kgo.ConsumerGroup(t.group), kgo.ConsumeTopics(t.Name), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second), kgo.RebalanceTimeout(rebalanceTimeout),
@@ -93,13 +96,17 @@ func (m *member) assign(ctx context.Context, b brokers, commits map[int32]commit
 			m.failure = errOutOfRange{b.topic.Name, p, c.Offset}
 			return m.failure
 		}
-		if c.active() {
+		own := &partition{next: c.EpochOffset, committed: c.Offset, active: c.active()}
+		if old := m.lost[p]; old != nil && c.active() && (c.Offset == old.committed || c.Offset == old.next.Offset) { // no other member has continued
+			own, old.skip = old, old.next.Offset
+		} else if c.active() {
 			n := int(min(end[p]-c.Offset, maxBatch))
 			m.status.repeated.Add(int64(n))
 			m.log.Warn(fmt.Sprintf("the previous consumer of partition %d did not stop cleanly: up to %d records from offset %d may be repeated", p, n, c.Offset))
 		}
-		m.owned[p] = &partition{next: c.EpochOffset, active: c.active()}
-		m.status.advance(p, c.Offset)
+		delete(m.lost, p)
+		m.owned[p] = own
+		m.status.advance(p, own.next.Offset)
 	}
 	if len(numbers) > 0 {
 		m.log.Info(fmt.Sprintf("reading the partitions %v of %s in the group %s", slices.Sorted(maps.Keys(m.owned)), b.topic.Name, b.topic.group))
@@ -117,16 +124,16 @@ func (m *member) release(numbers []int32, inGroup bool) {
 	}
 	for _, p := range numbers {
 		if own := m.owned[p]; own != nil && own.uncommitted > 0 {
-			m.log.Warn(fmt.Sprintf("gave up partition %d without a commit, so %d records will be repeated: %v",
-				p, own.uncommitted, cmp.Or(err, errors.New("the group has removed this consumer"))))
+			m.log.Warn(fmt.Sprintf("gave up partition %d without a commit, so another consumer would repeat %d records: %v",
+				p, own.uncommitted, cmp.Or(err, errors.New("the group's session has ended"))))
+		}
+		if !inGroup || err != nil {
+			m.lost[p] = cmp.Or(m.owned[p], m.lost[p])
 		}
 		delete(m.owned, p)
 		m.status.forget(p)
 	}
 	m.queue = slices.DeleteFunc(m.queue, func(r *kgo.Record) bool { return m.owned[r.Partition] == nil })
-	if len(m.owned) == 0 { // the next owners produce these records again
-		m.out.pending = nil
-	}
 }
 
 // poll waits for records, and adds them to the queue.
@@ -135,7 +142,7 @@ func (m *member) poll(ctx context.Context) error {
 	defer m.AllowRebalance()
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	m.queue = fetches.Records()
+	m.queue = slices.DeleteFunc(fetches.Records(), func(r *kgo.Record) bool { return r.Offset < m.owned[r.Partition].skip })
 	for _, e := range fetches.Errors() {
 		_, inGroup := errors.AsType[*kgo.ErrGroupSession](e.Err)
 		_, truncated := errors.AsType[*kgo.ErrDataLoss](e.Err)
@@ -143,7 +150,10 @@ func (m *member) poll(ctx context.Context) error {
 		case ctx.Err() != nil || m.failure != nil:
 		case errors.Is(e.Err, kerr.OffsetOutOfRange) && own != nil:
 			m.failure = errOutOfRange{m.topic.Name, e.Partition, own.next.Offset}
-		case inGroup && !isPermanent(e.Err), truncated, kerr.IsRetriable(e.Err) && !isDamaged(e.Err): // the client continues
+		case truncated && own != nil: // the client continues where the log has diverged
+			own.skip = 0
+			m.log.Error(fmt.Sprintf("the brokers have lost records: %v", e.Err))
+		case inGroup && !isPermanent(e.Err), kerr.IsRetriable(e.Err) && !isDamaged(e.Err): // the client continues
 			m.log.Warn(fmt.Sprintf("read %s: %v", m.topic.Name, e.Err))
 		default:
 			m.failure = fmt.Errorf("read %s in the group %s: %w", m.topic.Name, m.topic.group, e.Err)
@@ -199,7 +209,8 @@ func (m *member) finish(numbers []int32, active bool) error {
 		return fmt.Errorf("commit offsets: %w", err)
 	}
 	for p := range wanted {
-		m.owned[p].active, m.owned[p].uncommitted = active, 0
+		own := m.owned[p]
+		own.committed, own.active, own.uncommitted = own.next.Offset, active, 0
 	}
 	return nil
 }

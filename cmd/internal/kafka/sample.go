@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
@@ -18,12 +19,21 @@ const (
 	maxNames = 1 << 16
 	// conclusive is the number of rows that show whether a column exists.
 	conclusive = 20
+	// followPeriod is how often a job that follows its model begins again.
+	followPeriod = 5 * time.Second
 )
 
-// begin gives the job the next batch as its first rows, if it has had none. Options that do not fit the
+// begin gives the job the next batch as its first rows, if it has had none or they are outdated. Options that do not fit the
 // first records of a new group are an error. Later, no record can stop the group.
 func (c *consumer) begin(ctx context.Context) error {
-	if c.rows != nil && len(c.rows.Names()) <= c.names+maxNames || len(c.queue) == 0 {
+	switch {
+	case len(c.queue) == 0:
+		return nil
+	case c.plan.Follows && time.Since(c.begun) > followPeriod:
+		if _, err := c.job.Connect(ctx); err != nil {
+			return pause{err, true}
+		}
+	case c.rows != nil && len(c.rows.Names()) <= c.names+maxNames:
 		return nil
 	}
 	first := sample(c.queue[:min(len(c.queue), maxBatch)])
@@ -47,7 +57,7 @@ func (c *consumer) begin(ctx context.Context) error {
 			return err
 		}
 	}
-	c.rows, c.names, c.warnings = t, len(t.Names()), 0
+	c.rows, c.names, c.begun = t, len(t.Names()), time.Now()
 	return c.job.Begin(t, strict)
 }
 

@@ -143,7 +143,9 @@ func (s *status) measure(ctx context.Context, b brokers) {
 	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
 	end, err := b.list(limited, partitions, stableEnd)
-	if err == nil {
+	if len(partitions) == 0 {
+		err = b.Ping(limited)
+	} else if err == nil {
 		s.locked(func() { s.end = end })
 	}
 	if ctx.Err() == nil {

@@ -66,7 +66,7 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 		p.Required = []string{a.user}
 	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
 		a.names, p.Optional = a.answerNames(), slices.Concat(a.choices.Text, a.choices.Ignore, []string{a.choices.Label})
-		if p.Input.Missing == nil {
+		if p.Follows = a.known.Kinds && a.model.Remote; p.Input.Missing == nil {
 			p.Input.Missing = a.known.Missing()
 		}
 	}

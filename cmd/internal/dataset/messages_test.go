@@ -1,0 +1,57 @@
+package dataset
+
+import (
+	"encoding/json"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// messageCases have the values of a message's row, or a part of its error.
+var messageCases = map[string]string{
+	`{"a": 1, "b": {"c": "x"}, "d": null}`: "b/c=x a=1",
+	"{\n \"a\": 1\n}\n":                    "a=1",
+	"\xef\xbb\xbf" + `{"a": NaN, "b": 2}`:  "b=2",
+	`{"a": "NA"}`:                          "",
+	"{\"a\": \"caf\xe9\"}":                 "a=café",
+	`{"rows": [{"a": 1}]}`:                 "rows[0]/a=1",
+	`{not json`:                            "error: not JSON",
+	`{"a": }`:                              "error: not JSON",
+	`[{"a": 1}]`:                           "error: not a JSON object",
+	`5`:                                    "error: not a JSON object",
+	`{"a": 1} {"a": 2}`:                    "error: the record has more than one",
+	"\x00\x00\x00\x00\x01\x00\x08\x01":     "error: the record begins with the id of a schema in a registry, so it is probably Avro or Protobuf",
+	"Obj\x01\x04":                          "error: the record is Avro",
+	"\x08\x96\x01\x12\x03abc":              "error: the record is binary, possibly Avro or Protobuf",
+}
+
+func TestParseMessage(t *testing.T) {
+	d := OpenMessages(nil, Options{})
+	for text, want := range messageCases {
+		row, _, err := d.Parse(Message{Text: []byte(text), Partition: 3, Offset: 70})
+		var values []string
+		for _, v := range row.Values {
+			if v.Kind == Number {
+				v.Text = fmt.Sprint(v.Number)
+			}
+			values = append(values, d.Names()[v.Column]+"="+v.Text)
+		}
+		if got := strings.Join(values, " "); err == nil && (got != want || d.Where(row.Line) != "partition 3, offset 70") {
+			t.Errorf("%q: got %q at %s, want %q", text, got, d.Where(row.Line), want)
+		} else if err != nil && (want == "" || !strings.HasPrefix("error: "+err.Error(), want)) {
+			t.Errorf("%q: got %v, want %q", text, err, want)
+		}
+	}
+}
+
+func FuzzParseMessage(f *testing.F) {
+	for text := range messageCases {
+		f.Add([]byte(text))
+	}
+	f.Fuzz(func(t *testing.T, text []byte) {
+		_, object, err := OpenMessages(nil, Options{}).Parse(Message{Text: text})
+		if err == nil && (!json.Valid(object) || object[0] != '{' || object[len(object)-1] != '}') {
+			t.Errorf("the object is %q", object)
+		}
+	})
+}

@@ -1,0 +1,360 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"net"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kfake"
+
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+)
+
+// kafkaBatch is how many records a consumer may repeat.
+const kafkaBatch = 500
+
+// kcat runs that program, which shares no code with the consumer, and returns the lines of its output.
+func kcat(t *testing.T, c *kafkatest.Cluster, input []string, args ...string) []string {
+	t.Helper()
+	need.Tools(t, "kcat")
+	cmd := exec.CommandContext(t.Context(), "kcat", append([]string{"-q", "-b", c.Addr, "-X", "message.max.bytes=20000000"}, args...)...)
+	var diag strings.Builder
+	cmd.Stdin, cmd.Stderr = strings.NewReader(strings.Join(input, "\n")), &diag
+	out, err := cmd.Output()
+	if err != nil {
+		t.Fatalf("kcat %q: %v\n%s", args, err, &diag)
+	}
+	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
+}
+
+// consume starts a command with a topic, in a group that has the topic's name.
+func consume(t testing.TB, topic *kafkatest.Topic, args ...string) *server {
+	s := &server{addr: porttest.Addr(t)}
+	s.process = launch(t, "jubatus", append(args, topic.URL, "--group", topic.Name, "--port", s.addr)...)
+	return s
+}
+
+func (p *process) awaitOutput(t testing.TB, text string) {
+	t.Helper()
+	poll.Until(t, "the output has "+text, func() bool { return strings.Contains(p.out.String(), text) })
+}
+
+func recommended(typ string) string {
+	config, _ := docs.Starter(typ)
+	return string(config)
+}
+
+func labelsAt(t *testing.T, s *server) (labels map[string]int) {
+	if err := json.Unmarshal([]byte(s.get(t, "/v1/get_labels")), &labels); err != nil {
+		t.Fatal(err)
+	}
+	return labels
+}
+
+// clickStream writes records to a topic for a classifier. The label changes with each write, so that
+// repeated records cannot hide lost ones.
+type clickStream struct {
+	cluster *kafkatest.Cluster
+	topic   *kafkatest.Topic
+	server  *server
+	labels  map[string]int
+	written int
+}
+
+func newClickStream(t *testing.T, c *kafkatest.Cluster) *clickStream {
+	return &clickStream{cluster: c, topic: c.Topic(t, 4), labels: map[string]int{},
+		server: serve(t, "jubaclassifier", clusterConfig, "--state", filepath.Join(t.TempDir(), "state"))}
+}
+
+func (s *clickStream) learner(t *testing.T) *server {
+	return consume(t, s.topic, "learn", "--label", "y", "--server", s.server.addr)
+}
+
+func (s *clickStream) write(t *testing.T, n int) {
+	label := fmt.Sprint("y", len(s.labels))
+	s.topic.Write(t, slices.Repeat([]string{`{"x": 1, "y": "` + label + `"}`}, n)...)
+	s.labels[label], s.written = n, s.written+n
+}
+
+// writeUntil writes records until a condition holds.
+func (s *clickStream) writeUntil(t *testing.T, what string, holds func() bool) {
+	t.Helper()
+	poll.Until(t, what, func() bool {
+		s.write(t, 40)
+		time.Sleep(20 * time.Millisecond) // which limits the number of labels
+		return holds()
+	})
+}
+
+// check waits until all records are committed. None must be lost, and at most a number repeated.
+func (s *clickStream) check(t *testing.T, mayRepeat int) {
+	t.Helper()
+	poll.Until(t, "all records are committed", func() bool { return s.cluster.Committed(t, s.topic.Name) == s.written })
+	learned, repeats := labelsAt(t, s.server), 0
+	for label, n := range s.labels {
+		if repeats += learned[label] - n; learned[label] < n {
+			t.Fatalf("%d of %d records with the label %s are learned", learned[label], n, label)
+		}
+	}
+	if repeats > mayRepeat {
+		t.Errorf("%d records are repeated, want at most %d", repeats, mayRepeat)
+	}
+}
+
+// freeze stops the server, and gives the consumer a call that it cannot complete.
+func (s *clickStream) freeze(t *testing.T, consumer *server) {
+	s.write(t, 40)
+	s.check(t, 0)
+	if err := s.server.Process.Signal(syscall.SIGSTOP); err != nil {
+		t.Fatal(err)
+	}
+	s.write(t, 4*kafkaBatch)
+	poll.Until(t, "the consumer sees the records", func() bool {
+		return strings.Contains(consumer.get(t, "/metrics"), fmt.Sprintf("%q} %d\n", s.topic.Name, kafkaBatch))
+	})
+}
+
+func TestKafkaRebalanceUnderLoad(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	s := newClickStream(t, kafkatest.Start(t))
+	reads := func(c *server) func() bool {
+		return func() bool { return strings.Contains(c.out.String(), "reading the partitions") }
+	}
+	first := s.learner(t)
+	s.writeUntil(t, "the first consumer reads", reads(first))
+	second := s.learner(t)
+	s.writeUntil(t, "the second consumer reads", reads(second))
+	s.write(t, 4*kafkaBatch)
+	first.stop(t)
+	s.writeUntil(t, "it reads all", func() bool { return strings.Contains(second.out.String(), "[0 1 2 3]") })
+	s.check(t, 0)
+	if second.stop(t); strings.Contains(first.out.String()+second.out.String(), "WARN") {
+		t.Error("a log has warnings")
+	}
+}
+
+func TestKafkaConsumerIsKilled(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	s := newClickStream(t, kafkatest.Start(t))
+	first := s.learner(t)
+	s.freeze(t, first)
+	first.Process.Kill()
+	first.exit(t)
+	s.server.Process.Signal(syscall.SIGCONT)
+	second := s.learner(t)
+	s.check(t, kafkaBatch)
+	second.awaitOutput(t, "did not stop cleanly: up to 500 records from offset 10 may be repeated")
+}
+
+func TestKafkaServerIsKilled(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	s := newClickStream(t, kafkatest.Start(t))
+	c := s.learner(t)
+	s.freeze(t, c)
+	s.server.Process.Kill()
+	s.server.exit(t)
+	c.awaitOutput(t, "paused")
+	c.awaitOutput(t, "may be repeated")
+	s.server.process = launch(t, "jubaclassifier", s.server.Args[1:]...)
+	s.check(t, kafkaBatch)
+	c.stop(t)
+}
+
+func TestKafkaBrokerRestarts(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	_, text, _ := net.SplitHostPort(porttest.Addr(t))
+	port, _ := strconv.Atoi(text)
+	options := []kfake.Opt{kfake.Ports(port), kfake.DataDir(t.TempDir())}
+	s := newClickStream(t, kafkatest.Imitate(t, options...))
+	c := s.learner(t)
+	s.freeze(t, c)
+	s.cluster.Fake.Close()
+	s.server.Process.Signal(syscall.SIGCONT)
+	c.awaitOutput(t, "the brokers do not answer")
+	s.cluster = kafkatest.Imitate(t, options...)
+	s.write(t, 40)
+	s.check(t, 0)
+	c.stop(t)
+}
+
+// A server that is full pauses the consumer.
+func TestKafkaServerIsFull(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	c := kafkatest.Start(t)
+	topic, s := c.Topic(t, 1), serve(t, "jubaclassifier", clusterConfig, "--max_model", "32MB")
+	consumer, n := consume(t, topic, "learn", "--label", "y", "--server", s.addr), 0
+	poll.Until(t, "the consumer pauses", func() bool {
+		if c.Committed(t, topic.Name) == n {
+			for range 10 {
+				n++
+				topic.Write(t, fmt.Sprintf(`{"y": "y%d", "%s": [%s1]}`, n%2, strings.Repeat("k", 200)+strconv.Itoa(n), strings.Repeat("1,", 1000)))
+			}
+		}
+		return strings.Contains(consumer.out.String(), "(--max_model)")
+	})
+	if consumer.stop(t); c.Committed(t, topic.Name) == n || !strings.Contains(consumer.out.String(), " 0 rejected, up to 0 repeated") {
+		t.Errorf("%d of %d records are committed", c.Committed(t, topic.Name), n)
+	}
+}
+
+// For each type, a topic teaches a server or a model file what a file does, and gets the same answers.
+func TestKafkaIsLikeAFile(t *testing.T) {
+	binary(t)
+	need.Tools(t, "kcat")
+	t.Parallel()
+	random := rand.New(rand.NewPCG(1, 2))
+	var rows, questions []string
+	for i := range 200 {
+		x, user := random.NormFloat64(), random.IntN(20)
+		rows = append(rows, fmt.Sprintf(`{"x": %.3f, "size": "%.2f", "user": "u%d", "item": "i%d", "y": %.3f, "good": "%v"}`, x, random.Float64(), user, user/5+random.IntN(5), 2*x, x > 0))
+		if i < 5 {
+			questions = append(questions, fmt.Sprintf(`{"id": "q%d", "x": %.3f, "size": "0.5", "user": "u%d", "new": 7}`, i, x, user))
+		}
+	}
+	for typ, options := range map[string][]string{
+		"classifier": {"--label", "good", "--ignore", "y", "--keep_order"}, "regression": {"--label", "y", "--keep_order"},
+		"anomaly": {"--type", "anomaly"}, "clustering": {"--type", "clustering"}, "recommender": {"--user", "user", "--item", "item"},
+	} {
+		t.Run(typ, func(t *testing.T) {
+			t.Parallel()
+			c, dir := kafkatest.Start(t), t.TempDir()
+			clicks, visits, scores := c.Topic(t, 1), c.Topic(t, 2), c.Topic(t, 2)
+			kcat(t, c, rows, "-P", "-t", clicks.Name)
+			var keyed, asking []string
+			for i, q := range questions {
+				keyed = append(keyed, fmt.Sprintf("q%d|%s", i, q))
+			}
+			kcat(t, c, append(keyed, "tombstone|"), "-P", "-Z", "-K", "|", "-t", visits.Name)
+			if typ == "recommender" {
+				asking = options[:2]
+			}
+			run := func(args ...string) string {
+				code, out, diag := result(t, "", "jubatus", args...)
+				if code != 0 {
+					t.Fatalf("%q: %s", args, diag)
+				}
+				return out
+			}
+			file, asked := writeFile(t, "clicks.jsonl", strings.Join(rows, "\n")), writeFile(t, "visits.jsonl", strings.Join(questions, "\n"))
+			answers := func(model, input string) map[string]map[string]any {
+				return byID(t, strings.Split(strings.TrimSpace(run(append([]string{"predict", model, input, "--format", "json"}, asking...)...)), "\n"))
+			}
+
+			run(append([]string{"learn", file, "--out", dir + "/file"}, options...)...)
+			run(append([]string{"learn", clicks.URL, "--out", dir + "/topic"}, options...)...)
+			if diff := cmp.Diff(answers(dir+"/file.jubatus", asked), answers(dir+"/topic.jubatus", visits.URL)); diff != "" {
+				t.Errorf("model files (-file +topic):\n%s", diff)
+			}
+
+			byFile, byTopic := serve(t, "juba"+typ, recommended(typ)), serve(t, "juba"+typ, recommended(typ))
+			run(append([]string{"learn", file, "--server", byFile.addr}, options...)...)
+			learner := consume(t, clicks, append([]string{"learn", "--server", byTopic.addr}, options...)...)
+			poll.Until(t, "all is learned", func() bool { return c.Committed(t, clicks.Name) == len(rows) })
+			learner.stop(t)
+			predictor := consume(t, visits, append([]string{"predict", byTopic.addr, "--to", scores.Name}, asking...)...)
+			poll.Until(t, "all is answered", func() bool { return c.Committed(t, visits.Name) == len(questions)+1 })
+			predictor.stop(t)
+			var values []string
+			for _, line := range kcat(t, c, nil, "-C", "-e", "-K", "|", "-t", scores.Name) {
+				key, value, _ := strings.Cut(line, "|")
+				if values = append(values, value); !strings.HasPrefix(value, `{"id": "`+key+`"`) {
+					t.Errorf("the answer %s has another key than its input", line)
+				}
+			}
+			if diff := cmp.Diff(answers(byFile.addr, asked), byID(t, values)); diff != "" || len(values) != len(questions) {
+				t.Errorf("%d answers of servers (-file +topic):\n%s", len(values), diff)
+			}
+		})
+	}
+}
+
+// A consumer that answers uses the columns that its model learns later.
+func TestKafkaFollowsTheModel(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	c, s := kafkatest.Start(t), serve(t, "jubaclassifier", recommended("classifier"))
+	visits, scores := c.Topic(t, 1), c.Topic(t, 1)
+	s.post(t, "/v1/train", `[["old", {"x": 1}]]`)
+	consume(t, visits, "predict", s.addr, "--to", scores.Name)
+	asked := 0
+	answers := func(label string) bool {
+		visits.Write(t, `{"word": "rare"}`)
+		asked++
+		return strings.Contains(string(scores.Read(t, asked)[asked-1].Value), `"prediction":"`+label)
+	}
+	if !answers("old") {
+		t.Fatal("the first answer is wrong")
+	}
+	s.post(t, "/v1/train", "["+strings.Repeat(`["new", {"word": "rare"}], ["old", {"word": "usual"}], ["old", {"x": 1}], `, 50)+`["old", {"x": 1}]]`)
+	poll.Until(t, "the answer depends on the new column", func() bool {
+		time.Sleep(200 * time.Millisecond)
+		return answers("new")
+	})
+}
+
+// byID decodes JSON objects, and returns them by their member id.
+func byID(t *testing.T, objects []string) map[string]map[string]any {
+	all := map[string]map[string]any{}
+	for _, text := range objects {
+		var object map[string]any
+		if err := json.Unmarshal([]byte(text), &object); err != nil {
+			t.Fatalf("%s: %v", text, err)
+		}
+		all[fmt.Sprint(object["id"])] = object
+	}
+	return all
+}
+
+// Records of 10 MB are learned, answered and rejected like small ones. No first record stops a consumer.
+func TestKafkaUnusualRecords(t *testing.T) {
+	binary(t)
+	need.Tools(t, "kcat")
+	t.Parallel()
+	c := kafkatest.Start(t)
+	topic := func() *kafkatest.Topic { return c.LimitedTopic(t, 1, 20<<20) }
+	clicks, rejected, visits, scores := topic(), topic(), topic(), topic()
+	s := serve(t, "jubaclassifier", `{"edition": 3, "method": "adaptive", "columns": {"w": "weight"}}`)
+	predictor := consume(t, visits, "predict", s.addr, "--to", scores.Name)
+	predictor.awaitOutput(t, "has not learned anything yet")
+	learner := consume(t, clicks, "learn", "--label", "y", "--ignore", "late", "--server", s.addr, "--rejected", rejected.Name)
+	large := `{"x": 1, "text": "` + strings.Repeat("a", 10<<20) + `"`
+	bad := []string{`{"x": 1}`, `{"y": "a", "w": -1}`, large}
+	for i, value := range bad {
+		clicks.Write(t, value)
+		poll.Until(t, "the record is committed", func() bool { return c.Committed(t, clicks.Name) == i+1 })
+	}
+	kcat(t, c, nil, "-P", "-t", clicks.Name, writeFile(t, "record", large+`, "y": "a"}`))
+	clicks.Write(t, `{"y": "b", "x": 2, "late": 1}`, `{"y": "c", "x": 3, "w": 0}`)
+	poll.Until(t, "all is committed", func() bool { return c.Committed(t, clicks.Name) == 6 })
+	learner.stop(t)
+	if labels := labelsAt(t, s); !maps.Equal(labels, map[string]int{"a": 1, "b": 1}) {
+		t.Errorf("the labels are %v", labels)
+	}
+	if got := kcat(t, c, nil, "-C", "-e", "-t", rejected.Name); !slices.Equal(got, bad) || strings.Contains(s.get(t, "/v1/get_columns"), "late") {
+		t.Errorf("rejected %.50q, and learned %.1000s", got, s.get(t, "/v1/get_columns"))
+	}
+	visits.Write(t, large+"}")
+	if got := kcat(t, c, nil, "-C", "-c", "1", "-t", scores.Name); !strings.HasPrefix(got[0], large+`,"prediction":`) {
+		t.Errorf("the answer ends with %s", got[0][max(len(got[0])-100, 0):])
+	}
+}

@@ -1,0 +1,171 @@
+// Package kafkatest provides Kafka brokers for tests: franz-go's imitation kfake, or the
+// cluster at the address in JUBATUS_TEST_KAFKA.
+package kafkatest
+
+import (
+	"context"
+	"crypto/rand"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kfake"
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+)
+
+// Cluster is some brokers, with a client.
+type Cluster struct {
+	Addr   string         // with commas between several brokers
+	Fake   *kfake.Cluster // nil for a real cluster
+	client *kgo.Client
+	limits sync.Map // of the topics, by name
+}
+
+// Start returns the cluster of JUBATUS_TEST_KAFKA, or else three new brokers.
+func Start(t testing.TB) *Cluster {
+	if addr := os.Getenv("JUBATUS_TEST_KAFKA"); addr != "" {
+		c := &Cluster{Addr: addr}
+		c.client = c.connect(t)
+		return c
+	}
+	return Imitate(t)
+}
+
+// Imitate starts new brokers, for a test that must configure or control them.
+func Imitate(t testing.TB, options ...kfake.Opt) *Cluster {
+	t.Helper()
+	fake, err := kfake.NewCluster(options...)
+	check(t, err)
+	t.Cleanup(fake.Close)
+	c := &Cluster{Addr: strings.Join(fake.ListenAddrs(), ","), Fake: fake}
+	c.client = c.connect(t)
+	return c
+}
+
+func (c *Cluster) connect(t testing.TB, options ...kgo.Opt) *kgo.Client {
+	client, err := kgo.NewClient(append(options, kgo.SeedBrokers(strings.Split(c.Addr, ",")...),
+		kgo.RecordPartitioner(kgo.ManualPartitioner()), kgo.ProducerBatchMaxBytesFn(c.batchBytes))...)
+	check(t, err)
+	t.Cleanup(client.Close)
+	return client
+}
+
+// batchBytes returns the limit of a topic's batches.
+func (c *Cluster) batchBytes(topic string) int32 {
+	if limit, ok := c.limits.Load(topic); ok {
+		return int32(limit.(int))
+	}
+	return 1_000_000
+}
+
+func check(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// Topic is a topic of a test.
+type Topic struct {
+	Name, URL  string
+	partitions int
+	cluster    *Cluster
+}
+
+// Topic creates a topic with a new name.
+func (c *Cluster) Topic(t testing.TB, partitions int) *Topic {
+	return c.LimitedTopic(t, partitions, 1<<20)
+}
+
+// LimitedTopic is like Topic with a limit for the bytes of a batch of records.
+func (c *Cluster) LimitedTopic(t testing.TB, partitions, limit int) *Topic {
+	t.Helper()
+	topic := kmsg.NewCreateTopicsRequestTopic()
+	topic.Topic, topic.NumPartitions, topic.ReplicationFactor = "test-"+rand.Text(), int32(partitions), -1
+	topic.Configs = []kmsg.CreateTopicsRequestTopicConfig{{Name: "max.message.bytes", Value: new(strconv.Itoa(limit))}}
+	c.limits.Store(topic.Topic, limit)
+	request := kmsg.NewPtrCreateTopicsRequest()
+	request.Topics = append(request.Topics, topic)
+	response, err := request.RequestWith(t.Context(), c.client)
+	check(t, err)
+	check(t, kerr.ErrorForCode(response.Topics[0].ErrorCode))
+	return &Topic{Name: topic.Topic, URL: "kafka://" + c.Addr + "/" + topic.Topic, partitions: partitions, cluster: c}
+}
+
+// Write writes records with some values to the partitions in turn.
+func (o *Topic) Write(t testing.TB, values ...string) {
+	t.Helper()
+	o.WriteRecords(t, o.records(values)...)
+}
+
+// WriteRecords writes records to their partitions.
+func (o *Topic) WriteRecords(t testing.TB, records ...*kgo.Record) {
+	t.Helper()
+	for _, r := range records {
+		r.Topic = o.Name
+	}
+	check(t, o.cluster.client.ProduceSync(t.Context(), records...).FirstErr())
+}
+
+func (o *Topic) records(values []string) (all []*kgo.Record) {
+	for i, value := range values {
+		all = append(all, &kgo.Record{Topic: o.Name, Partition: int32(i % o.partitions), Value: []byte(value)})
+	}
+	return all
+}
+
+// Begin is like Write in a new transaction, and returns the function that commits or aborts it.
+func (o *Topic) Begin(t testing.TB, values ...string) (end func(commit bool)) {
+	t.Helper()
+	client := o.cluster.connect(t, kgo.TransactionalID(rand.Text()))
+	check(t, client.BeginTransaction())
+	check(t, client.ProduceSync(t.Context(), o.records(values)...).FirstErr())
+	return func(commit bool) { check(t, client.EndTransaction(t.Context(), kgo.TransactionEndTry(commit))) }
+}
+
+// Read waits for at least n records, and returns those that it has received.
+func (o *Topic) Read(t testing.TB, n int) (all []*kgo.Record) {
+	t.Helper()
+	client := o.cluster.connect(t, kgo.ConsumeTopics(o.Name))
+	defer client.Close()
+	ctx, cancel := context.WithTimeout(t.Context(), poll.Limit)
+	defer cancel()
+	for len(all) < n {
+		fetches := client.PollFetches(ctx)
+		if all = append(all, fetches.Records()...); fetches.Err() != nil {
+			t.Fatalf("after %d of %d records: %v", len(all), n, fetches.Err())
+		}
+	}
+	return all
+}
+
+// Delete deletes the records before an offset in the first partition, as retention does.
+func (o *Topic) Delete(t testing.TB, before int64) {
+	t.Helper()
+	request := kmsg.NewPtrDeleteRecordsRequest()
+	request.Topics = []kmsg.DeleteRecordsRequestTopic{{Topic: o.Name, Partitions: []kmsg.DeleteRecordsRequestTopicPartition{{Offset: before}}}}
+	response, err := request.RequestWith(t.Context(), o.cluster.client)
+	check(t, err)
+	check(t, kerr.ErrorForCode(response.Topics[0].Partitions[0].ErrorCode))
+}
+
+// Committed returns the sum of a group's offsets in all its topics.
+func (c *Cluster) Committed(t testing.TB, group string) (sum int) {
+	t.Helper()
+	request := kmsg.NewPtrOffsetFetchRequest()
+	request.Group = group
+	response, err := request.RequestWith(t.Context(), c.client)
+	check(t, err)
+	for _, topic := range response.Topics {
+		for _, p := range topic.Partitions {
+			sum += int(max(p.Offset, 0))
+		}
+	}
+	return sum
+}
