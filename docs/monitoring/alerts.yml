@@ -197,3 +197,37 @@ groups:
           action: >-
             Look at what has changed in the data, and at the latest mistakes in get_evaluation. A server usually
             learns new data by itself; its accuracy shows whether it does.
+
+  - name: kafka
+    rules:
+      - alert: JubatusKafkaLag
+        expr: |
+          sum by (group, topic) (jubatus_kafka_lag_records) > 1000
+          and sum by (group, topic) (jubatus_kafka_lag_records) > 300 * sum by (group, topic) (rate(jubatus_kafka_records_total[5m]))
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group {{ $labels.group }} is {{ $value }} records behind in {{ $labels.topic }}, more than it processes in five minutes"
+          action: >-
+            Add consumers, up to the number of partitions, or servers if these are busy. Records that retention deletes
+            before they are read are lost.
+
+      - alert: JubatusKafkaPaused
+        expr: jubatus_kafka_ready == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The consumer {{ $labels.instance }} processes no records of {{ $labels.topic }}"
+          action: >-
+            Its log and /readyz say whether it waits for its server or for the brokers. It continues by itself.
+
+      - alert: JubatusKafkaRejects
+        expr: |
+          sum by (group, topic) (rate(jubatus_kafka_rejected_records_total[5m]))
+          > 0.01 * sum by (group, topic) (rate(jubatus_kafka_records_total[5m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group {{ $labels.group }} rejects more than 1 % of the records of {{ $labels.topic }}"
+          action: >-
+            The log has the reasons, as do the headers in the topic of --rejected. A producer may have changed its format.

@@ -183,3 +183,28 @@ tests:
       - {series: 'jubatus_quality_drifts_total', values: 0x10 1x20}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusDrift"}', value: 1}]}
+
+  - name: one group is far behind, and a fast one has the same lag
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_kafka_lag_records{group="slow"}', values: 5000x30}
+      - {series: 'jubatus_kafka_records_total{group="slow"}', values: 0+100x30}
+      - {series: 'jubatus_kafka_lag_records{group="fast"}', values: 5000x30}
+      - {series: 'jubatus_kafka_records_total{group="fast"}', values: 0+60000x30}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaLag"}', value: 1}]}
+
+  - name: a consumer waits
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_kafka_ready', values: 1x10 0x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaPaused"}', value: 1}]}
+
+  - name: a consumer rejects many records
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_kafka_records_total', values: 0+100x30}
+      - {series: 'jubatus_kafka_rejected_records_total', values: 0+5x30}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaRejects"}', value: 1}]}

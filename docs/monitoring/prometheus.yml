@@ -14,3 +14,6 @@ scrape_configs:
       # Any process will do. List those of several machines, so that one of them may be down.
       - url: http://127.0.0.1:9198/targets
       - url: http://127.0.0.1:9199/targets
+    # Consumers of Kafka are not in /targets. List the addresses of their option --port:
+    # static_configs:
+    #   - targets: [127.0.0.1:9196]

@@ -31,3 +31,19 @@ audit: ""
 
 nodeSelector: {}
 tolerations: []
+
+# Consumers of Kafka topics, by name. Each is a Deployment, with health checks and metrics on port 9196.
+consumers: {}
+#  clicks:
+#    # $(GATEWAY) is the address of this cluster.
+#    args: [learn, "kafka://kafka:9092/clicks", --label=clicked, "--server=$(GATEWAY)", --name=ads]
+#    replicas: 2
+#    # A Secret with the keys ca.crt and token, which "jubatus client" prints, or with the files of "jubatus cert issue".
+#    secret: ads-client
+#    # An optional Secret. Its key "password" is for SASL, and all keys are files, as in --kafka_ca=/secrets/kafka/ca.crt.
+#    kafkaSecret: kafka-client
+
+# For each consumer that has no key "resources".
+consumerResources:
+  requests: {cpu: 100m, memory: 128Mi}
+  limits: {memory: 512Mi}

@@ -7,6 +7,13 @@ app.kubernetes.io/name: jubatus
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 {{- end }}
 
+{{/* The labels of a consumer, given the root and its name. The services must not select it. */}}
+{{- define "jubatus.consumerLabels" -}}
+app.kubernetes.io/name: jubatus-consumer
+app.kubernetes.io/instance: {{ (first .).Release.Name | quote }}
+app.kubernetes.io/component: {{ last . | quote }}
+{{- end }}
+
 {{/* The domain in which each pod has a name. */}}
 {{- define "jubatus.domain" -}}
 {{ include "jubatus.name" . }}-nodes.{{ .Release.Namespace }}.svc.{{ .Values.clusterDomain }}
