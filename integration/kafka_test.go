@@ -325,6 +325,23 @@ func byID(t *testing.T, objects []string) map[string]map[string]any {
 	return all
 }
 
+// A vector of the wrong length makes a server stop in the middle of a call.
+func TestKafkaRefusedRecordRepeatsNothing(t *testing.T) {
+	binary(t)
+	t.Parallel()
+	c, s := kafkatest.Start(t), serve(t, "jubaclassifier", recommended("classifier"))
+	topic := c.Topic(t, 1)
+	vectors := func(n, length int) []string {
+		return slices.Repeat([]string{`{"y": "a", "v": [` + strings.Repeat("1, ", length-1) + "2]}"}, n)
+	}
+	topic.Write(t, slices.Concat(vectors(100, 40), vectors(1, 33), vectors(100, 40))...)
+	consumer := consume(t, topic, "learn", "--label", "y", "--type", "classifier", "--server", s.addr)
+	poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == 201 })
+	if consumer.stop(t); labelsAt(t, s)["a"] != 200 || !strings.Contains(consumer.out.String(), "200 processed, 1 rejected, up to 0 repeated") {
+		t.Errorf("the labels are %v", labelsAt(t, s))
+	}
+}
+
 // Records of 10 MB are learned, answered and rejected like small ones. No first record stops a consumer.
 func TestKafkaUnusualRecords(t *testing.T) {
 	binary(t)

@@ -8,6 +8,8 @@ import (
 	"io"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/examples"
@@ -96,6 +98,7 @@ type consumer struct {
 	plan     Plan
 	rows     *table.Table // nil before the first record that can be read
 	names    int          // of its columns, when it was made
+	accepted shapes       // of its rows
 	begun    time.Time    // when it was made
 	singly   int          // how many records to send one by one, after a call with several has failed
 	warnings int          // of the job, that have been logged
@@ -185,15 +188,7 @@ func (c *consumer) call(n int) (int, error) {
 	if c.plan.Singly || c.singly > 0 {
 		n = 1
 	}
-	records := c.queue[:fitting(c.queue, n, examples.MaxBatchBytes)]
-	reasons, added := make([]error, len(records)), make([]int, 0, len(records))
-	for i, r := range records {
-		if m, ok := messageOf(r); ok {
-			if reasons[i] = c.add(m); reasons[i] == nil {
-				added = append(added, i)
-			}
-		}
-	}
+	reasons, added, shape := c.add(c.queue[:fitting(c.queue, n, examples.MaxBatchBytes)])
 	var answers [][]byte
 	if len(added) > 0 {
 		var err error
@@ -202,34 +197,55 @@ func (c *consumer) call(n int) (int, error) {
 				return 0, err
 			}
 			reasons[added[0]], added, answers = err, nil, nil
+		} else if shape != 0 {
+			c.accepted[shape] = true
 		}
 	}
 	for i, answer := range answers {
-		c.out.answer(records[added[i]], answer)
+		c.out.answer(c.queue[added[i]], answer)
 	}
 	for i, reason := range reasons {
 		if reason != nil {
 			c.status.rejected.Add(1)
-			c.out.reject(records[i], reason)
+			c.out.reject(c.queue[i], reason)
 		}
 	}
 	c.status.processed.Add(int64(len(added)))
 	c.singly = max(c.singly-len(added), 0)
-	c.advance(len(records))
-	return len(records), nil
+	c.advance(len(reasons))
+	return len(reasons), nil
 }
 
-// add gives the row of a message to the job, or returns why it cannot be used.
-func (c *consumer) add(m dataset.Message) error {
-	if c.rows == nil {
-		_, _, err := dataset.OpenMessages(nil, c.plan.Input).Parse(m) // which fails, or begin would have made a table
-		return err
+// add gives the job the rows of the first records. It returns, for each of these records, why it is
+// rejected or nil; the indexes of those that the job has taken; and the shape of a single row if that is new.
+func (c *consumer) add(records []*kgo.Record) (reasons []error, added []int, shape uint64) {
+	rows := dataset.OpenMessages(nil, c.plan.Input) // without a table, no record can be read
+	if c.rows != nil {
+		rows = c.rows.Reader
 	}
-	row, object, err := c.rows.Parse(m)
-	if err != nil {
-		return err
+	reasons = make([]error, len(records))
+	for i, r := range records {
+		m, ok := messageOf(r)
+		if !ok {
+			continue
+		}
+		row, object, err := rows.Parse(m)
+		own := shapeOf(row, rows.Names())
+		alone := c.plan.Repeats && c.accepted.isNew(own)
+		if alone && len(added) > 0 {
+			return reasons[:i], added, 0
+		}
+		if err == nil {
+			err = c.job.Add(row, object)
+		}
+		if reasons[i] = err; err != nil {
+			continue
+		}
+		if added = append(added, i); alone {
+			return reasons[:i+1], added, own
+		}
 	}
-	return c.job.Add(row, object)
+	return reasons, added, 0
 }
 
 // failed decides what follows from the error of a call with n rows. Either the only row is rejected,

@@ -459,9 +459,11 @@ func TestEverNewKeysAreForgotten(t *testing.T) {
 			members = append(members, `"k`+strconv.Itoa(1000*n+i)+`": 1`)
 		}
 		c.queue = []*kgo.Record{{Value: []byte("{" + strings.Join(members, ",") + "}")}}
-		m, _ := messageOf(c.queue[0])
-		if err := errors.Join(c.begin(t.Context()), c.add(m)); err != nil || len(c.rows.Names()) > maxNames+2000 {
-			t.Fatalf("%d names, %v", len(c.rows.Names()), err)
+		if err := c.begin(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if reasons, added, _ := c.add(c.queue); len(added) != 1 || len(c.rows.Names()) > maxNames+2000 {
+			t.Fatalf("%d names, %v", len(c.rows.Names()), reasons)
 		}
 	}
 }

@@ -98,7 +98,7 @@ func Parse(c *cli.Context, inputs []string, endless string) (*Topic, error) {
 func IsURL(arg string) bool { return strings.HasPrefix(strings.ToLower(arg), scheme) }
 
 var (
-	topicName  = regexp.MustCompile(`^[\w.-]{1,249}$`)
+	topicName  = regexp.MustCompile(`^[\w.-]+$`)
 	brokerName = regexp.MustCompile(`^([\w.-]+|\[[\w:.%]+\])(:\d{1,5})?$`)
 )
 

@@ -57,7 +57,7 @@ func (c *consumer) begin(ctx context.Context) error {
 			return err
 		}
 	}
-	c.rows, c.names, c.begun = t, len(t.Names()), time.Now()
+	c.rows, c.names, c.accepted, c.begun = t, len(t.Names()), shapes{}, time.Now()
 	return c.job.Begin(t, strict)
 }
 

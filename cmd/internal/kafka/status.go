@@ -105,7 +105,7 @@ func (s *status) lags() offsets {
 // totals describes the records so far.
 func (s *status) totals() string {
 	count := func(n *atomic.Int64) string { return display.Count(int(n.Load())) }
-	return fmt.Sprintf("%s records, %s rejected, up to %s repeated", count(&s.processed), count(&s.rejected), count(&s.repeated))
+	return fmt.Sprintf("%s processed, %s rejected, up to %s repeated", count(&s.processed), count(&s.rejected), count(&s.repeated))
 }
 
 // watch starts to measure the lag, to show progress, and to answer at the address of --port.

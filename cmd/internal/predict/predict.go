@@ -192,9 +192,7 @@ func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	})
 	bar.Clear()
 	p.warn(append(p.rows.Warnings(), p.out.warnings()...)...)
-	if p.blank > 0 {
-		p.warn(fmt.Sprintf("%s: the model can use no value of the row, so its answer means little%s", p.rows.Where(p.firstBlank), display.Likewise(p.blank-1)))
-	}
+	p.warn(p.blankWarnings()...)
 	if err != nil || p.score.Rows == 0 {
 		return err
 	}
@@ -230,12 +228,25 @@ func (p *prediction) answer(ctx context.Context, batch []examples.Example) error
 		if x.Labeled {
 			p.score.Add(x.Truth, answers[i])
 		}
-		if len(x.Data) == 0 || p.model.Type == "anomaly" && math.IsNaN(answers[i].Value) {
-			p.firstBlank, p.blank = cmp.Or(p.firstBlank, x.Row.Line), p.blank+1
-		}
+		p.countBlank(x, answers[i])
 		p.out.write(x.Row, p.answerValues(answers[i]))
 	}
 	return nil
+}
+
+// countBlank counts an example if the model can use none of its values.
+func (p *prediction) countBlank(x *examples.Example, a estimator.Answer) {
+	if len(x.Data) == 0 || p.model.Type == "anomaly" && math.IsNaN(a.Value) {
+		p.firstBlank, p.blank = cmp.Or(p.firstBlank, x.Row.Line), p.blank+1
+	}
+}
+
+// blankWarnings describes these examples.
+func (p *prediction) blankWarnings() []string {
+	if p.blank == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: the model can use no value of the row, so its answer means little%s", p.rows.Where(p.firstBlank), display.Likewise(p.blank-1))}
 }
 
 // answerNames returns the names of the columns with the answers.

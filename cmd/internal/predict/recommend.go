@@ -73,7 +73,7 @@ func prepareItems(ctx context.Context, c *cli.Context, model client.Recommender)
 // userColumn returns the column with a name, or else the only one.
 func userColumn(c *cli.Context, t *table.Table, name string) (int, error) {
 	column, err := examples.Find(t, name)
-	if err != nil && (c.IsSet("user") || len(t.Names()) > 1) {
+	if err != nil && (c.IsSet("user") || len(t.Names()) > 1 || t.Endless && len(t.Names()) == 0) {
 		return 0, fmt.Errorf("%s: --user COLUMN must name the column with the users: %w", t.Name, t.Explain(err))
 	}
 	return column, nil

@@ -41,7 +41,7 @@ func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Opt
 type answerer struct {
 	prediction
 	cli      *cli.Context
-	where    string // the model is
+	where    string // the model's file or address
 	input    dataset.Options
 	choices  examples.Choices
 	names    []string // of the answers
@@ -128,13 +128,16 @@ func (a *answerer) Call(ctx context.Context) ([][]byte, error) {
 		if a.model.Type == "classifier" && answer == (estimator.Answer{}) { // it has been cleared
 			return nil, estimator.ErrUntrained
 		}
+		a.countBlank(&batch[i], answer)
 		objects[i] = withAnswers(objects[i], a.names, a.answerValues(answer))
 	}
 	return objects, nil
 }
 
 // Warnings implements kafka.Job.
-func (a *answerer) Warnings() []string { return slices.Concat(a.warnings, a.rows.Warnings()) }
+func (a *answerer) Warnings() []string {
+	return slices.Concat(a.warnings, a.rows.Warnings(), a.blankWarnings())
+}
 
 // withAnswers returns a JSON object with further members. A name that it has already gets the suffix _2.
 func withAnswers(object []byte, names []string, values []any) []byte {
