@@ -135,5 +135,11 @@ func (b brokers) tryRewind(ctx context.Context, log *slog.Logger) error {
 		return fmt.Errorf("move the group %s: %w", t.group, err)
 	}
 	log.Info(fmt.Sprintf("the group %s starts at the records since %s", t.group, t.sinceTime.UTC().Format(time.RFC3339)))
-	return nil
+	start, err := b.list(ctx, asked.Partitions, logStart)
+	for p, offset := range start {
+		if offset > 0 && offset == from[p] {
+			log.Warn(fmt.Sprintf("retention has deleted the records before offset %d of partition %d, which may include some since that time", offset, p))
+		}
+	}
+	return err
 }

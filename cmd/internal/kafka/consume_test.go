@@ -386,6 +386,7 @@ func TestDeletedOffset(t *testing.T) {
 	s.topic.Delete(t, 20)
 	s.start(t).ends(t, "no longer has the offset 10: retention")
 	r = s.start(t, since(time.Unix(0, 0)))
+	r.awaitLog(t, "retention has deleted the records before offset 20")
 	s.await(t, 20)
 	r.stop(t)
 	s.check(t, 20, 0)

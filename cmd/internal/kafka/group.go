@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
 	"maps"
+	"net"
 	"slices"
 	"sync"
 	"time"
@@ -54,7 +56,7 @@ func (m *member) join(t *Topic) (err error) {
 	defer m.mu.Unlock()
 	m.owned, m.lost = map[int32]*partition{}, map[int32]*partition{}
 	m.brokers, err = t.client(
-		kgo.ConsumerGroup(t.group), kgo.ConsumeTopics(t.Name), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
+		kgo.WithContext(m.work), kgo.ConsumerGroup(t.group), kgo.ConsumeTopics(t.Name), kgo.DisableAutoCommit(), kgo.BlockRebalanceOnPoll(),
 		kgo.SessionTimeout(sessionTimeout), kgo.HeartbeatInterval(time.Second), kgo.RebalanceTimeout(rebalanceTimeout),
 		// By default, the client delivers aborted records, and silently skips deleted ones. Without
 		// the markers of transactions, the position would not reach the end.
@@ -153,7 +155,7 @@ func (m *member) poll(ctx context.Context) error {
 		case truncated && own != nil: // the client continues where the log has diverged
 			own.skip = 0
 			m.log.Error(fmt.Sprintf("the brokers have lost records: %v", e.Err))
-		case inGroup && !isPermanent(e.Err), kerr.IsRetriable(e.Err) && !isDamaged(e.Err): // the client continues
+		case inGroup && !isPermanent(e.Err), isPassing(e.Err): // the client continues
 			m.log.Warn(fmt.Sprintf("read %s: %v", m.topic.Name, e.Err))
 		default:
 			m.failure = fmt.Errorf("read %s in the group %s: %w", m.topic.Name, m.topic.group, e.Err)
@@ -162,9 +164,11 @@ func (m *member) poll(ctx context.Context) error {
 	return m.failure
 }
 
-// isDamaged reports whether an error of a fetch means that the topic is gone or corrupt.
-func isDamaged(err error) bool {
-	return errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.UnknownTopicID) || errors.Is(err, kerr.CorruptMessage)
+// isPassing reports whether the client can overcome the error of a fetch. It cannot if the topic is gone or corrupt.
+func isPassing(err error) bool {
+	_, network := errors.AsType[net.Error](err)
+	damaged := errors.Is(err, kerr.UnknownTopicOrPartition) || errors.Is(err, kerr.UnknownTopicID) || errors.Is(err, kerr.CorruptMessage)
+	return network || errors.Is(err, io.EOF) || kerr.IsRetriable(err) && !damaged
 }
 
 // settle completes the last batch, and marks new partitions as active.
