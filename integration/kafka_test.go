@@ -198,6 +198,7 @@ func TestKafkaBrokerRestarts(t *testing.T) {
 
 // A server that is full pauses the consumer.
 func TestKafkaServerIsFull(t *testing.T) {
+	need.NoRace(t, longScenario)
 	binary(t)
 	t.Parallel()
 	c := kafkatest.Start(t)
@@ -219,6 +220,7 @@ func TestKafkaServerIsFull(t *testing.T) {
 
 // For each type, a topic teaches a server or a model file what a file does, and gets the same answers.
 func TestKafkaIsLikeAFile(t *testing.T) {
+	need.NoRace(t, longScenario)
 	binary(t)
 	need.Tools(t, "kcat")
 	t.Parallel()
@@ -344,6 +346,7 @@ func TestKafkaRefusedRecordRepeatsNothing(t *testing.T) {
 
 // Records of 10 MB are learned, answered and rejected like small ones. No first record stops a consumer.
 func TestKafkaUnusualRecords(t *testing.T) {
+	need.NoRace(t, longScenario)
 	binary(t)
 	need.Tools(t, "kcat")
 	t.Parallel()
