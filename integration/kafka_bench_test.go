@@ -42,7 +42,7 @@ func BenchmarkGoalKafka(b *testing.B) {
 	})
 	own, servers := cpu(b, consumer.Process.Pid).total()/clickRows, cpu(b, s.Process.Pid).total()/clickRows
 	goal.Figure("consumer's CPU time for a click record, in µs", float64(own)/1000)
-	goal.Share(b, "the same as a share of the server's", float64(own)/float64(servers), max(0.333, float64(10*time.Microsecond)/float64(servers)))
+	goal.Share(b, "the same as a share of the server's", float64(own)/float64(servers), max(0.33, float64(10*time.Microsecond)/float64(servers)))
 
 	s.stop(b)
 	write()
