@@ -37,16 +37,16 @@ func startAnswering(t testing.TB) *answering {
 	release := func() { n.released.Add(1) }
 	ended := make(chan struct{})
 	n.serve(n.server, map[string]*service{
-		"echo": {do: func(b []byte, _ func()) (payload, error) { return payload{bytes.Clone(b), release}, nil }},
+		"echo": {do: func(b []byte, _ func()) (payload, error) { return payload{bytes: bytes.Clone(b), release: release}, nil }},
 		"fail": {do: func([]byte, func()) (payload, error) { return payload{}, errors.New("no") }},
 		"slow": {do: func(b []byte, working func()) (payload, error) {
 			working()
 			time.Sleep(3 * workingInterval)
-			return payload{b, release}, nil
+			return payload{bytes: b, release: release}, nil
 		}},
 		"stuck": {do: func([]byte, func()) (payload, error) {
 			<-ended
-			return payload{nil, release}, nil
+			return payload{release: release}, nil
 		}},
 		"panics": {do: func([]byte, func()) (payload, error) { panic("broken") }},
 	})

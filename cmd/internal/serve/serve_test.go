@@ -61,6 +61,8 @@ options:
       --state                   directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default (string [=])
       --sync                    what answered calls survive with a state directory: process (kill -9), second or always (power failures) (string [=process])
       --accept_loss             let the cluster continue with the newest model that is left, although its servers had more on disk before
+      --keep_every              time between versions of a standalone model that changes, such as 10m; the state directory remembers it (string [=])
+      --keep_for                time for which versions are kept, such as 30d, or 0 for none; the state directory remembers it (string [=])
       --replace_config          if the cluster has another configuration than configpath, wait until no server uses it, and replace it
   -?, --help                    print this message
 `
