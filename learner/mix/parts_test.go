@@ -37,7 +37,9 @@ func startAnswering(t testing.TB) *answering {
 	release := func() { n.released.Add(1) }
 	ended := make(chan struct{})
 	n.serve(n.server, map[string]*service{
-		"echo": {do: func(b []byte, _ func()) (payload, error) { return payload{bytes: bytes.Clone(b), release: release}, nil }},
+		"echo": {do: func(b []byte, _ func()) (payload, error) {
+			return payload{bytes: bytes.Clone(b), release: release}, nil
+		}},
 		"fail": {do: func([]byte, func()) (payload, error) { return payload{}, errors.New("no") }},
 		"slow": {do: func(b []byte, working func()) (payload, error) {
 			working()

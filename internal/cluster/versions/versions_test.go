@@ -196,7 +196,7 @@ func TestStore(t *testing.T) {
 	if s.Sweep(); len(must(os.ReadDir(s.folder("m@B")))) != 4 {
 		t.Errorf("after a sweep, there are %v", must(os.ReadDir(s.folder("m@B"))))
 	}
-	if !s.Reclaim() || !s.Reclaim() || len(s.List("m@A")) > 0 || !slices.Equal(numbers(s.List("m@B")), []uint64{10}) {
+	if first, second := s.Reclaim(), s.Reclaim(); !first || !second || len(s.List("m@A")) > 0 || !slices.Equal(numbers(s.List("m@B")), []uint64{10}) {
 		t.Errorf("the oldest versions are not the ones that have gone: %v", numbers(s.List("m@B")))
 	}
 }
