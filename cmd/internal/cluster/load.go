@@ -148,7 +148,8 @@ func (r *run) loadAll(clusters []backup.Cluster, load func(backup.Cluster) (int,
 		}
 	}
 	if len(failed) < len(clusters) {
-		_, err = fmt.Fprintln(r.out, "jubatus model rollback undoes this for models that keep versions. Other servers have their earlier models in previous-TIME in their state directories")
+		_, err = fmt.Fprintln(r.out, "jubatus model rollback undoes this for models that keep versions. "+
+			"Other servers have their earlier models in previous-TIME in their state directories")
 	}
 	return failed, cmp.Or(err, r.ctx.Err())
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
@@ -275,6 +276,30 @@ func TestVersionsFollowTheModel(t *testing.T) {
 				s.t.Errorf("%s still has %v", h.name, left)
 			}
 		}
+	})
+}
+
+// A rollback works while a server is registered that has just failed.
+func TestRollbackPastDeadServer(t *testing.T) {
+	withModel(t, "classifier", []string{"--keep_every", "2s"}, func(s *schedule, l *ledgertest.Ledger) {
+		s.update(l, saved)
+		time.Sleep(6 * time.Second)
+		good := s.lastVersion()
+		s.update(l, 3)
+		lost, session := s.holder(), s.service.Open()
+		server, err := s.admin.List(s.ctx, coord.NodesPath("classifier", "main"), nil)
+		s.check(err)
+		lost.stop()
+		time.Sleep(5 * time.Second)
+		own := server[slices.IndexFunc(server, func(c coord.Child) bool { return strings.HasPrefix(c.Name, lost.ip+"_") })]
+		machine := fmt.Appendf(nil, `{"agent": "%s:%d", "release": "1.4.0"}`, lost.ip, lost.port)
+		for path, data := range map[string][]byte{coord.NodesPath("classifier", "main") + "/" + own.Name: own.Data, coord.Root + "/machines/" + lost.name: machine} {
+			_, err := session.Create(s.ctx, path, data, coord.Ephemeral) // as after a crash, until the session expires
+			s.check(err)
+		}
+		defer time.AfterFunc(10*time.Second, func() { session.Close() }).Stop()
+		s.says("is back", "rollback", "main", "--to", fmt.Sprint(good.Number), "--yes")
+		s.has(l, saved)
 	})
 }
 

@@ -3,6 +3,7 @@ package model
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 	"text/tabwriter"
 
@@ -53,6 +54,7 @@ func (r *run) list() error {
 		}
 		all = append(all, s)
 	}
+	slices.SortStableFunc(all, func(a, b status) int { return strings.Compare(a.Name, b.Name) })
 	if asJSON {
 		return json.NewEncoder(r.cli.App.Writer).Encode(all)
 	}

@@ -92,6 +92,9 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 		}
 	}
 	if begins {
+		if err := k.awaitHold(ctx, s, now.Hold); err != nil { // calls must not wait for the session of a server that has failed
+			return err
+		}
 		if err := setHold(ctx, s, "", file, true); err != nil {
 			return err
 		}
