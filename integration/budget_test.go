@@ -42,10 +42,10 @@ const greedy = `{
 }`
 
 // No client can disturb others much: while some do their worst in a process with 512 MiB,
-// no call of another fails.
+// no call of another fails. The test runs alone, because one of its calls computes for many seconds,
+// and would get only a small share of the processors beside a test with dozens of servers.
 func TestBudgets(t *testing.T) {
 	need.System(t)
-	t.Parallel()
 	budgets(t)
 }
 

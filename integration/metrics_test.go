@@ -127,8 +127,12 @@ func TestMonitoring(t *testing.T) {
 	consumer.await(t)
 	poll.Until(t, "the consumer knows its lag", func() bool { return strings.Contains(consumer.get(t, "/metrics"), "\njubatus_kafka_lag_records{") })
 
+	machine := startSingle(t)
+	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier")
+	says(t, 0, "learns from", "model", "try", "m", "--config", writeFile(t, "config.json", clusterConfig))
+
 	names := make(map[string]bool)
-	for _, s := range slices.Concat(m.standalone, clustered, []*server{consumer}, newFleet(t, countingStat.typ, countingStat.config).servers) {
+	for _, s := range slices.Concat(m.standalone, clustered, []*server{consumer, {addr: machine.gateway}}, newFleet(t, countingStat.typ, countingStat.config).servers) {
 		text := s.get(t, "/metrics")
 		promtool(t, text, "check", "metrics")
 		for _, name := range samples.FindAllString(text, -1) {

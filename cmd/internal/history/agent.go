@@ -117,7 +117,7 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 			err = fmt.Errorf("the versions of %s are not on all of its machines yet: %w", m.Name, err)
 		}
 	}
-	if owner, ok := m.owner(); ok && owner.Name == a.Machine && !m.Paused() && m.Source == nil && h.Due(m.Versions.Policy, time.Now()) {
+	if owner, ok := m.owner(); ok && owner.Name == a.Machine && !m.changing() && h.Due(m.Versions.Policy, time.Now()) {
 		worked = true
 		_, failed := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
 		if failed != nil && !errors.Is(failed, versions.ErrInterrupted) && !errors.Is(failed, errNone) {

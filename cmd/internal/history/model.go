@@ -62,3 +62,12 @@ func (m Model) owner() (wanted.Machine, bool) {
 	all := m.holders()
 	return append(all, wanted.Machine{})[0], len(all) > 0
 }
+
+// changing reports whether the model's servers are being replaced, loaded or moved. A backup would wait for that.
+func (m Model) changing() bool {
+	placed := 0
+	for _, machine := range m.holders() {
+		placed += m.Machines[machine.Name]
+	}
+	return m.Paused() || m.Source != nil || placed > m.Servers
+}

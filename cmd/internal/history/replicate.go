@@ -18,6 +18,8 @@ func (a *Agent) replicate(ctx context.Context, c coord.Coordinator, m Model) err
 	switch {
 	case !m.Versions.Keeps():
 		return a.Erase(m.Versions.ID)
+	case m.Versions.Last == 0 && m.Restored == "": // there has never been one
+		return nil
 	case m.Machines[a.Machine] > 0:
 		return a.fetch(ctx, c, m)
 	case a.Holds(m.Versions.ID):

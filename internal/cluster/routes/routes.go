@@ -123,7 +123,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		watches.Go(func() { wait.Each(ctx, changes, func() { wait.Wake(wake) }) })
 	}
 	follow(t.Coordinator.SessionChanges(ctx))
-	follow(t.Coordinator.Watch(ctx, wanted.Path))
+	wantedChanges := t.Coordinator.Watch(ctx, wanted.Path)
 	for _, s := range service.Services() {
 		follow(t.Coordinator.Watch(ctx, coord.ConfigTypePath(s.Type)))
 	}
@@ -143,9 +143,19 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		case <-ctx.Done():
 		case <-wake:
 			listed = false
+		case <-wantedChanges: // which are frequent while servers move, and rarely concern a pair
+			listed = listed && t.samePairs(ctx)
 		case <-time.After(period):
 		}
 	}
+}
+
+// samePairs reports whether the record of wanted models is known to have the present pairs.
+func (t *Table) samePairs(ctx context.Context) bool {
+	ctx, cancel := context.WithTimeout(ctx, readLimit)
+	defer cancel()
+	record, err := wanted.Read(ctx, t.Coordinator)
+	return err == nil && slices.Equal(record.Pairs(), t.Pairs.All())
 }
 
 // changed returns the models that have other servers than before.
