@@ -110,10 +110,9 @@ func (r *round) reportDrained(ctx context.Context, record Record) error {
 
 // depart takes the next step for each machine that is leaving.
 func (p *planner) depart(ctx context.Context, r Record, machines []Machine) (err error) {
-	staying := r.Staying(machines)
 	for _, name := range slices.Sorted(maps.Keys(r.Leaving)) {
-		if d := r.Leaving[name]; len(staying) > 0 && (d.Drained || d.Gone) {
-			if failed := p.remove(ctx, r, name, staying); failed != nil {
+		if d := r.Leaving[name]; len(r.Staying(machines)) > 0 && (d.Drained || d.Gone) {
+			if failed := p.remove(ctx, r, name, machines); failed != nil {
 				err = errors.Join(err, fmt.Errorf("the machine %s: %w", name, failed))
 			}
 		}
@@ -140,8 +139,8 @@ func (p *planner) forgotten(ctx context.Context, r Record, d Departure, staying 
 }
 
 // remove takes the next step for a machine that has nothing more to hand over.
-func (p *planner) remove(ctx context.Context, r Record, name string, staying []Machine) error {
-	d := r.Leaving[name]
+func (p *planner) remove(ctx context.Context, r Record, name string, machines []Machine) error {
+	d, staying := r.Leaving[name], r.Staying(machines)
 	if d.Gone && !p.Removed(name) {
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
 			return err
@@ -163,6 +162,10 @@ func (p *planner) remove(ctx context.Context, r Record, name string, staying []M
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
 			return err
 		}
+		// Until this machine has learned of the revocation, only the departure keeps servers away from that one.
+		done = p.Removed(name) || !slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name })
+	}
+	if done {
 		p.Log.Info("the machine " + name + " was removed from the cluster")
 	} else if next == d {
 		return nil

@@ -1,9 +1,12 @@
 package wanted
 
 import (
+	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -37,4 +40,52 @@ func TestGoneMachineWaitsForItsSessions(t *testing.T) {
 		t.Fatal(err)
 	}
 	expect("afterwards", "10.0.0.2:9198", true)
+}
+
+// lateRevocation is an Ensemble whose revocations a machine has not noticed yet.
+type lateRevocation struct{}
+
+func (lateRevocation) Release(context.Context, coord.Coordinator, Departure, []Machine) (bool, error) {
+	return true, nil
+}
+
+func (lateRevocation) Revoke(context.Context, coord.Coordinator, string) error { return nil }
+
+// A removed machine is connected until its session expires. It gets no server then, and the next machine plans.
+func TestRemovedMachineGetsNoServer(t *testing.T) {
+	c, ctx, log := coordtest.NewFake().Open(), t.Context(), slog.New(slog.DiscardHandler)
+	defer c.Close()
+	view := coord.NewView(c, log)
+	defer view.Close()
+	err := Update(ctx, c, func(r *Record) error {
+		r.Leaving["a"] = Departure{Drained: true, Released: true}
+		return nil
+	})
+	noticed := false
+	k := &Keeper{Machine: Machine{Name: "b"}, Ensemble: lateRevocation{}, Log: log, Removed: func(name string) bool { return noticed && name == "a" }}
+	p := &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
+	plan := func() Record {
+		t.Helper()
+		before, unread := Read(ctx, c)
+		failed := p.plan(ctx, before, []Machine{{Name: "a"}, {Name: "b"}}, time.Now())
+		after, missing := Read(ctx, c)
+		if err := errors.Join(err, unread, failed, missing); err != nil {
+			t.Fatal(err)
+		}
+		return after
+	}
+	if r := plan(); len(r.Leaving) != 1 {
+		t.Error("the departure has ended before the revocation took effect")
+	}
+	noticed = true
+	if r := plan(); len(r.Leaving) != 0 {
+		t.Error("the departure does not end")
+	}
+	err = Update(ctx, c, func(r *Record) error {
+		r.Models["m"] = Model{Type: "classifier", Servers: 2}
+		return nil
+	})
+	if got := plan().Models["m"].Machines; !maps.Equal(got, map[string]int{"b": 2}) {
+		t.Errorf("the servers are on %v", got)
+	}
 }

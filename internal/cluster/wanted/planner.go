@@ -32,6 +32,8 @@ type planner struct {
 
 // plan makes the next change of each model.
 func (p *planner) plan(ctx context.Context, r Record, machines []Machine, now time.Time) (err error) {
+	// The session of a removed machine outlasts its certificate. It must neither get servers nor be expected to plan.
+	machines = slices.DeleteFunc(slices.Clone(machines), func(m Machine) bool { return p.Removed(m.Name) })
 	f := p.observe(r, machines, now)
 	if all := append(r.Staying(machines), machines...); len(all) == 0 || all[0].Name != p.Machine.Name {
 		return nil
