@@ -134,7 +134,7 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
 		fmt.Fprintf(w, "The server's page shows what it does: http://%s/\n", addr)
 	}
 	if request := r.Rows.FirstRequest; request != "" {
-		method := map[string]string{"classifier": "classify", "regression": "estimate", "anomaly": "calc_score", "clustering": "get_nearest_cluster",
+		method := map[string]string{"classifier": "predict", "regression": "predict", "anomaly": "calc_score", "clustering": "get_nearest_cluster",
 			recommender: "recommend_from_id"}[p.Type]
 		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", display.Quote(addr+path+method), display.Quote(request))
 	}

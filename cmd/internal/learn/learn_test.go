@@ -104,7 +104,7 @@ func TestIris(t *testing.T) {
 		"iris.csv: 150 rows\n", "species       label   3 different", "petal_length  number  1 to 6.9",
 		"sorted by species", "(the most frequent label alone: 33.3 %)",
 		"jubatus serve iris.jubatus\n", "jubatus predict iris.jubatus FILE\n", "label       rows  recall  precision\n",
-		`curl localhost:9199/v1/classify -d '{"sepal_length": 5.1, "sepal_width": 3.5, "petal_length": 1.4, "petal_width": 0.2}'`,
+		`curl localhost:9199/v1/predict -d '{"sepal_length": 5.1, "sepal_width": 3.5, "petal_length": 1.4, "petal_width": 0.2}'`,
 	} {
 		if !strings.Contains(stdout, want) {
 			t.Errorf("the output lacks %q:\n%s", want, stdout)
