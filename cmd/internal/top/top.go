@@ -3,18 +3,21 @@
 package top
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
+	"strings"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 )
 
 // Command returns the command.
@@ -36,39 +39,34 @@ those of the last ten seconds.`,
 			&cli.StringFlag{Name: "type", Usage: "the type of the cluster, if ADDR is an agent"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is an agent or a proxy"},
 		}, connect.Flags()...),
-		Action: action,
+		Action: option.Action(action),
 	}
 }
 
-func action(c *cli.Context) error {
-	connection, err := connect.Parse(c, c.Args().First())
+func action(c *cli.Context, args []string) error {
+	if len(args) > 1 {
+		return errors.New("there can be only one ADDR")
+	}
+	addr := strings.Join(args, "")
+	connection, err := connect.Parse(c, addr)
 	if err != nil {
-		return cli.Exit("jubatus top: "+err.Error(), 1)
+		return err
 	}
 	s := source{
-		addr: c.Args().First(), typ: c.String("type"), name: c.String("name"),
+		addr: cmp.Or(addr, "localhost:9199"), typ: c.String("type"), name: c.String("name"),
 		client: newClient(connection), token: connection.Token,
-	}
-	if s.addr == "" {
-		s.addr = "localhost:9199"
 	}
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	out, isFile := c.App.Writer.(*os.File)
 	switch format := c.String("format"); {
-	case c.NArg() > 1:
-		err = errors.New("there can be only one ADDR; options come before it")
 	case format != "text" && format != "json":
-		err = fmt.Errorf("format %q is neither text nor json", format)
+		return fmt.Errorf("format %q is neither text nor json", format)
 	case format == "json" || c.Bool("once") || !isFile || !term.IsTerminal(int(out.Fd())):
-		err = once(ctx, c.App.Writer, s, format)
+		return once(ctx, c.App.Writer, s, format)
 	default:
-		err = watch(ctx, out, s)
+		return watch(ctx, out, s)
 	}
-	if err != nil {
-		return cli.Exit("jubatus top: "+err.Error(), 1)
-	}
-	return nil
 }
 
 // once prints the current state.
