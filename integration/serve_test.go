@@ -7,6 +7,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -88,7 +89,7 @@ func TestServeTakesTheConfigurationOfItsState(t *testing.T) {
 	}{
 		{[]string{"--state", state, "--configpath", file}, earlier},
 		{[]string{"--state", state}, earlier},
-		{[]string{"--configpath", file}, earlier},
+		{[]string{"--config", file}, earlier},
 		{[]string{"--state", t.TempDir()}, string(starter)},
 		{[]string{"--state", "none"}, string(starter)},
 		{nil, earlier},
@@ -270,5 +271,28 @@ func TestMalformedLineInPipe(t *testing.T) {
 	code, stdout, stderr := result(t, rows, "jubatus", "predict", prefix+".jubatus", "-")
 	if code != 1 || strings.Count(stdout, "\n") != 151 || !strings.Contains(stderr, "line 152") {
 		t.Errorf("predict: code %d, %s\n%.200s", code, stderr, stdout)
+	}
+}
+
+// A start that fails says why on standard error, wherever the log goes.
+func TestFailedStartNamesItsCause(t *testing.T) {
+	t.Parallel()
+	_, port, _ := strings.Cut(porttest.Addr(t), ":")
+	misspelled, log := writeFile(t, "config.json", `{"edition": 3, "method": "adaptiv"}`), writeFile(t, "log", "")
+	for _, tt := range []struct {
+		args []string
+		want string
+	}{
+		{[]string{"serve", "classifier", "--config", "/missing"}, `^jubatus serve: /missing: No such file or directory\n$`},
+		{[]string{"serve", "classifier", "--config=" + misspelled}, `^jubatus serve: \S+config.json: unsupported .*; the methods are .*adaptive\n$`},
+		{[]string{"jubaclassifier", "--log_file", log, "--configpath", "/missing"}, `(?s)^jubaclassifier: .*/missing.*No such file or directory\n$`},
+		{[]string{"jubastat_proxy", "--log_file", log, "--logdir", "/missing"}, `(?s)^jubastat_proxy: .*/missing.*No such file or directory\n$`},
+	} {
+		for _, mode := range [][]string{nil, {"--daemon"}} {
+			args := slices.Concat(tt.args, []string{"--rpc-port", port, "--listen_addr", "127.0.0.1"}, mode)
+			if code, _, stderr := result(t, "", "jubatus", args...); code != 1 || !regexp.MustCompile(tt.want).MatchString(stderr) {
+				t.Errorf("%q: code %d, %q", args, code, stderr)
+			}
+		}
 	}
 }

@@ -6,10 +6,12 @@ import (
 	"net/netip"
 	"os"
 	"path/filepath"
+	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
 
+	configs "github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -22,7 +24,32 @@ const exitUnlogged = 255
 // exit code.
 func (p *process) fail(text string, code int) error {
 	fmt.Fprintln(p.stderr, text)
+	p.printed = true
 	return &daemon.ExitError{Code: code, Message: text}
+}
+
+// quick reports whether the process is "jubatus serve", or its daemon.
+func (p *process) quick() bool { return p.listed != nil && p.up == nil }
+
+// name begins the errors of the process on standard error.
+func (p *process) name() string {
+	if p.quick() {
+		return "jubatus serve"
+	}
+	return p.program
+}
+
+// reportFailure reports why the process ends to whoever has started it, who may not see the log.
+func (p *process) reportFailure(exit *daemon.ExitError) {
+	reason := exit.Message
+	if p.quick() && exit.Err != nil {
+		reason = configs.Explain(exit.Err).Error()
+	}
+	if p.up != nil || p.starter != nil {
+		p.report(failed, reason)
+	} else if !p.printed && (p.quick() || *p.logFile != "") {
+		fmt.Fprintln(p.stderr, p.name()+": "+strings.TrimSpace(reason))
+	}
 }
 
 // unlogged is like fail for errors before the log is opened.

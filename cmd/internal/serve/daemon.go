@@ -137,7 +137,7 @@ func (p *process) background() error {
 	case err != nil:
 		return p.fatal(err)
 	case r.Outcome == failed:
-		return p.fail(p.program+": "+strings.TrimSpace(r.Reason), 1)
+		return p.fail(p.name()+": "+strings.TrimSpace(r.Reason), 1)
 	case r.Outcome == waiting:
 		fmt.Fprintf(p.stderr, "%s: not serving yet, continues in the background: %s\n", p.program, r.Reason)
 	}

@@ -49,6 +49,7 @@ type process struct {
 	daemonPID      int                    // of the daemon that this process has started, or 0
 	up             *Up                    // nil unless this is "jubatus up"
 	listed         func() running.Process // describes it for "jubatus status"; nil unless this is "jubatus serve" or "jubatus up"
+	printed        bool                   // whether fail has printed why the process ends
 	access         access.Settings
 	limit          int64 // of the process's memory in bytes; 0 if it is not known
 	limits         rpc.Limits
@@ -104,7 +105,7 @@ func (p *process) end(err error) int {
 			exit = daemon.Fatal(p.logger, "error in main thread: "+err.Error(), err)
 		}
 		code = exit.Code
-		p.report(failed, exit.Message)
+		p.reportFailure(exit)
 	}
 	if p.access.Audit != nil {
 		p.access.Audit.Close() //nolint:errcheck // each line has been written

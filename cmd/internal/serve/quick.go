@@ -48,6 +48,8 @@ TYPE is one of ` + configs.Types() + `.
 It also takes the options of the original's servers: see jubatus jubaclassifier --help.`,
 		Flags: []cli.Flag{ // for the help text
 			&cli.IntFlag{Name: "port", Value: 9199, Usage: "the `PORT` to listen on"},
+			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration of a TYPE; default: that of its state, or of jubatus config TYPE"},
+			&cli.StringFlag{Name: "state", Usage: "`DIR` in which it keeps what it learns, or none; default: one in ~/.local/state/jubatus/serve"},
 			&cli.BoolFlag{Name: "fresh", Usage: "put aside what the server has learned, and start again"},
 			&cli.StringFlag{Name: "keep_every", Usage: "`TIME` between versions of a model that changes, such as 10m; new models: 1h"},
 			&cli.StringFlag{Name: "keep_for", Usage: "`TIME` for which versions are kept, such as 30d, or 0 for none; new models: 7d"},
@@ -89,13 +91,16 @@ func subjectOf(arg string) (subject, error) {
 	sum := sha256.New()
 	system, err := modelfile.Copy(sum, arg)
 	if err != nil {
-		return subject{}, fmt.Errorf("%s is not a model file: %w. For a configuration, add --configpath to a TYPE", arg, err)
+		return subject{}, fmt.Errorf("%s is not a model file: %w. For a configuration, add --config to a TYPE", arg, err)
 	}
 	if _, ok := engines.Lookup(system.Type); !ok {
 		return subject{}, fmt.Errorf("%s is a model of the unknown type %q", arg, system.Type)
 	}
 	return subject{system.Type, arg, fmt.Sprintf("%s-%x", system.Type, sum.Sum(nil)[:8])}, nil
 }
+
+// aliases maps the names that options have in other commands to the original's.
+var aliases = map[string]string{"--port": "--rpc-port", "--config": "--configpath"}
 
 // quickly runs the server for the arguments of "jubatus serve", and returns its exit code.
 func quickly(args []string, stdout, stderr io.Writer) (int, error) {
@@ -110,8 +115,8 @@ func quickly(args []string, stdout, stderr io.Writer) (int, error) {
 	}
 	args = args[1:]
 	for i, arg := range args {
-		if name, _, _ := strings.Cut(arg, "="); name == "--port" {
-			args[i] = "--rpc-port" + arg[len(name):]
+		if name, _, _ := strings.Cut(arg, "="); aliases[name] != "" {
+			args[i] = aliases[name] + arg[len(name):]
 		}
 	}
 	factory, _ := engines.Lookup(what.typ)

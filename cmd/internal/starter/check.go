@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
@@ -22,8 +23,20 @@ func Check(typ string, text []byte) (*config.Value, error) {
 	if err == nil {
 		_, err = factory(v, engine.Env{Now: time.Now, Log: slog.New(slog.DiscardHandler), RemoteConfig: true})
 	}
-	if c, ok := errors.AsType[*config.Error](err); ok && len(c.Messages) > 0 { // which servers only log
-		err = fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))
+	return v, Explain(err)
+}
+
+// Explain adds to the error of a configuration what servers only log, without the original's names of exceptions.
+// It returns any other error as it is.
+func Explain(err error) error {
+	if file, ok := errors.AsType[*config.FileError](err); ok && file.Cause != nil {
+		return fmt.Errorf("%s: %s", file.Path, errno.Text(file.Cause))
 	}
-	return v, err
+	switch c, ok := errors.AsType[*config.Error](err); {
+	case ok && len(c.Messages) > 0:
+		return fmt.Errorf("%w: %s", err, strings.Join(c.Messages, "; "))
+	case ok && len(c.Supported) > 0:
+		return fmt.Errorf("%w; the methods are %s", err, strings.Join(c.Supported, ", "))
+	}
+	return err
 }
