@@ -12,10 +12,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-var blocks = regexp.MustCompile("(?s)```(json|sh|go|text)\n(.*?)```")
+var blocks = regexp.MustCompile("(?s)```(sh|go|text)\n(.*?)```")
 
 // The programs on the page for Go programmers work as described, with the
-// configuration and the servers shown there.
+// servers shown there.
 func TestGoPage(t *testing.T) {
 	need.System(t)
 	t.Parallel()
@@ -27,10 +27,6 @@ func TestGoPage(t *testing.T) {
 	output, programs := "", 0
 	for _, block := range blocks.FindAllStringSubmatch(string(page), -1) {
 		switch kind, text := block[1], block[2]; kind {
-		case "json":
-			if err := os.WriteFile(filepath.Join(s.dir, "classifier.json"), []byte(text), 0o600); err != nil {
-				t.Fatal(err)
-			}
 		case "sh":
 			name, args, _ := strings.Cut(strings.TrimSpace(text), " ")
 			if name == "go" {

@@ -87,7 +87,6 @@ type session struct {
 
 var (
 	consoles = regexp.MustCompile("(?s)```console\n(.*?)```")
-	starting = regexp.MustCompile(`^(juba\w+) (.*?) --listen_addr 127\.0\.0\.1 --daemon$`)
 	serving  = regexp.MustCompile(`^jubatus serve (.*?) --daemon > /dev/null$`)
 )
 
@@ -118,18 +117,10 @@ func (s *session) play(t *testing.T, page string) {
 // enter runs one command and returns its output.
 func (s *session) enter(t *testing.T, command string) string {
 	t.Helper()
-	if m := starting.FindStringSubmatch(command); m != nil {
-		s.server = &server{addr: porttest.Addr(t), dir: t.TempDir()}
-		_, port, _ := strings.Cut(s.server.addr, ":")
-		args := append(strings.Fields(m[2]), "--listen_addr", "127.0.0.1", "--rpc-port", port, "--datadir", s.server.dir)
-		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), m[1], args...)
-		s.server.await(t)
-		return ""
-	}
 	if m := serving.FindStringSubmatch(command); m != nil {
 		s.server = &server{addr: porttest.Addr(t), dir: t.TempDir()}
 		_, port, _ := strings.Cut(s.server.addr, ":")
-		args := append(strings.Fields("serve "+m[1]), "--port", port, "--state", s.server.dir)
+		args := append(strings.Fields("serve "+m[1]), "--port", port)
 		s.server.process = launchIn(t, cmp.Or(s.dir, ".."), "jubatus", args...)
 		s.server.await(t)
 		return ""
