@@ -34,7 +34,7 @@ func TestReadinessAfterAMove(t *testing.T) {
 	m := newMachine(t, s, func(a *Agent) {
 		a.Wanted = &wanted.Keeper{
 			Machine: wanted.Machine{Name: "moved"}, Files: wanted.Files(t.TempDir()), Log: slog.New(slog.DiscardHandler),
-			Reachable: reachable, Gateway: unreadyGateway{}, Transfer: noTransfer{},
+			Reachable: reachable, Gateway: unreadyGateway{}, Transfer: noTransfer{}, Removed: func(string) bool { return false },
 		}
 	})
 	unready := func(reason string) {
