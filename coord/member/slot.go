@@ -60,6 +60,7 @@ type slotHost struct {
 	lock     *lock
 	port     *os.File     // the socket for clients, which the member inherits
 	web      *http.Server // answers on it while no member runs
+	gate     net.Listener // of web
 	webs     sync.WaitGroup
 	client   *http.Client
 	child    *child    // the member, or nil
@@ -128,7 +129,7 @@ func (h *slotHost) hold(ctx context.Context) (err error) {
 	if err := h.answerWithoutMember(); err != nil {
 		return err
 	}
-	defer func() { h.web.Close(); h.webs.Wait() }()
+	defer func() { h.stopAnswering(); h.webs.Wait() }()
 	defer h.stopMember()
 	return h.manage(ctx)
 }
@@ -200,11 +201,20 @@ func (h *slotHost) answerWithoutMember() error {
 	mux.HandleFunc("GET "+applicationPath, h.confirm)
 	h.web = &http.Server{Handler: mux, ReadHeaderTimeout: 5 * time.Second, ErrorLog: slog.NewLogLogger(h.logger.Handler(), slog.LevelDebug)}
 	// Clients of etcd are disconnected at once, and use another member.
-	web, m := h.web, cmux.New(newGate(l, h.certs, h.encrypted))
+	h.gate = newGate(l, h.certs, h.encrypted)
+	web, m := h.web, cmux.New(h.gate)
+	m.SetReadTimeout(web.ReadHeaderTimeout) // m.Serve waits for connections that send nothing
 	questions := m.Match(cmux.HTTP1Fast())
 	h.webs.Go(func() { _ = m.Serve() })            // until the listener is closed
 	h.webs.Go(func() { _ = web.Serve(questions) }) // until it is closed, and the listener with it
 	return nil
+}
+
+// stopAnswering returns when this process accepts no more connections. Passing the socket to a member makes it
+// blocking, and nothing could interrupt an Accept that began then.
+func (h *slotHost) stopAnswering() {
+	h.gate.Close() // web would close it only if its Serve has begun
+	h.web.Close()
 }
 
 var errUnencrypted = errors.New("the ensemble accepts only processes with certificates: --tls")

@@ -102,7 +102,7 @@ func (h *slotHost) start(l launch) (err error) {
 	}
 	l.Slot, l.Listen, l.Folder, l.List, l.Process = h.Slot, h.listen.String(), h.folder, h.list, h.process
 	l.Quota, l.Calm = h.quota, h.calm
-	h.web.Close() // from now on the member accepts connections
+	h.stopAnswering() // from now on the member accepts connections
 	if h.child, err = startChild(l, h.lock.file, h.port, h.logger); err != nil {
 		return errors.Join(err, h.answerWithoutMember())
 	}
