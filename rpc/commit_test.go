@@ -7,11 +7,15 @@ import (
 	"io"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
 // Replies to calls that arrive together are sent after one commit, and are errors if it fails.
-func TestCommit(t *testing.T) {
+// On the real clock, a call that is preempted counts as slow, and the next one does not delay earlier replies.
+func TestCommit(t *testing.T) { synctest.Test(t, testCommit) }
+
+func testCommit(t *testing.T) {
 	var commits atomic.Int32
 	var failure atomic.Pointer[error]
 	s := NewServer(Options{Commit: func() error {
@@ -28,8 +32,11 @@ func TestCommit(t *testing.T) {
 		return echo(ctx, req, out)
 	})
 	s.Handle("echo", echo)
-	addr := serve(t, s)
-	conn := dial(t, addr)
+	l := newPipes()
+	go s.Serve(l)
+	defer s.Close()
+	conn := l.connect(t)
+	defer conn.Close()
 	exchange := func(send []byte, size int) ([]byte, error) {
 		t.Helper()
 		conn.SetDeadline(time.Now().Add(10 * time.Second))
