@@ -60,7 +60,7 @@ type slotHost struct {
 	lock     *lock
 	port     *os.File     // the socket for clients, which the member inherits
 	web      *http.Server // answers on it while no member runs
-	gate     net.Listener // of web
+	gate     net.Listener // accepts the connections for web
 	webs     sync.WaitGroup
 	client   *http.Client
 	child    *child    // the member, or nil

@@ -31,7 +31,7 @@ func (p *process) fail(text string, code int) error {
 // quick reports whether the process is "jubatus serve", or its daemon.
 func (p *process) quick() bool { return p.listed != nil && p.up == nil }
 
-// name begins the errors of the process on standard error.
+// name returns the prefix for messages on standard error.
 func (p *process) name() string {
 	if p.quick() {
 		return "jubatus serve"
@@ -39,7 +39,7 @@ func (p *process) name() string {
 	return p.program
 }
 
-// reportFailure reports why the process ends to whoever has started it, who may not see the log.
+// reportFailure sends a fatal error to the parent process or to standard error, because the log may be a file.
 func (p *process) reportFailure(exit *daemon.ExitError) {
 	reason := exit.Message
 	if p.quick() && exit.Err != nil {

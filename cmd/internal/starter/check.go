@@ -26,8 +26,8 @@ func Check(typ string, text []byte) (*config.Value, error) {
 	return v, Explain(err)
 }
 
-// Explain adds to the error of a configuration what servers only log, without the original's names of exceptions.
-// It returns any other error as it is.
+// Explain returns a configuration or file error with the details that servers only log, but without the
+// original's exception names. It returns other errors unchanged.
 func Explain(err error) error {
 	if file, ok := errors.AsType[*config.FileError](err); ok && file.Cause != nil {
 		return fmt.Errorf("%s: %s", file.Path, errno.Text(file.Cause))

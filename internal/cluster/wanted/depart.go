@@ -162,7 +162,7 @@ func (p *planner) remove(ctx context.Context, r Record, name string, machines []
 		if err := p.Ensemble.Revoke(ctx, p.c, name); err != nil {
 			return err
 		}
-		// Until this machine has learned of the revocation, only the departure keeps servers away from that one.
+		// Keep the departure until the revocation is visible here, or the planner would place servers on the machine again.
 		done = p.Removed(name) || !slices.ContainsFunc(machines, func(m Machine) bool { return m.Name == name })
 	}
 	if done {
