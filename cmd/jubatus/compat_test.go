@@ -47,7 +47,8 @@ func describeFlag(command string, f cli.Flag) []string {
 		value = text
 	}
 	line := fmt.Sprintf("%s (%s [=%s])", flag, kind, value)
-	if f.(cli.RequiredFlag).IsRequired() {
+	// A command checks a required flag itself if that may follow the arguments.
+	if f.(cli.RequiredFlag).IsRequired() || strings.HasSuffix(fields.FieldByName("Usage").String(), "; required") {
 		line = fmt.Sprintf("%s (%s)", flag, kind)
 	}
 	lines := []string{line}

@@ -18,6 +18,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -63,14 +64,14 @@ Exit codes: 0 success, 1 invalid usage or data, 2 the server returned errors onl
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json"},
 			&cli.BoolFlag{Name: "progress", Usage: "report progress every second even if standard error is not a terminal"},
 		}, connect.Flags()...),
-		Action: action,
+		Action: option.Interleaved(action),
 	}
 }
 
 func fail(err error, code int) error { return cli.Exit("jubatus bench: "+err.Error(), code) }
 
-func action(c *cli.Context) error {
-	s, err := parse(c)
+func action(c *cli.Context, args []string) error {
+	s, err := parse(c, args)
 	if err != nil {
 		return fail(err, exit.Usage)
 	}
@@ -95,9 +96,12 @@ func action(c *cli.Context) error {
 }
 
 // parse returns the settings of a command line.
-func parse(c *cli.Context) (settings, error) {
+func parse(c *cli.Context, args []string) (settings, error) {
+	if len(args) < 1 || len(args) > 2 {
+		return settings{}, errors.New("ADDR is needed, and for a proxy NAME; see jubatus bench --help")
+	}
 	s := settings{
-		Addr: c.Args().Get(0), Name: c.Args().Get(1),
+		Addr: args[0], Name: strings.Join(args[1:], ""),
 		Method: c.String("method"), Data: c.String("data"), Write: c.Bool("write"), ReadShare: c.Float64("read_share"),
 		Connections: c.Int("connections"), Pipeline: c.Int("pipeline"), Rate: c.Float64("rate"),
 		Duration: c.Duration("duration").Seconds(), Warmup: c.Duration("warmup").Seconds(), Timeout: c.Duration("timeout").Seconds(),
@@ -108,10 +112,6 @@ func parse(c *cli.Context) (settings, error) {
 		s.Addr = net.JoinHostPort(s.Addr, "9199")
 	}
 	switch {
-	case slices.ContainsFunc(c.Args().Slice(), func(arg string) bool { return strings.HasPrefix(arg, "-") }):
-		return s, errors.New("options must be before ADDR")
-	case c.NArg() < 1 || c.NArg() > 2:
-		return s, errors.New("ADDR is needed, and for a proxy NAME; see jubatus bench --help")
 	case s.Connections < 1 || s.Pipeline < 1 || s.Batch < 1 || s.Labels < 1:
 		return s, errors.New("connections, pipeline, batch and labels must be at least 1")
 	case s.Words < 0 || s.Numbers < 0 || s.Words+s.Numbers == 0:

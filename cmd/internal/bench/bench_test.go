@@ -230,7 +230,9 @@ func TestErrors(t *testing.T) {
 		want string
 	}{
 		{"", exit.Usage, "ADDR"},
-		{f.addr + " --write", exit.Usage, "options must be before ADDR"},
+		{f.addr + " --wirte", exit.Usage, "there is no option --wirte"},
+		{f.addr + " -r 0", exit.Usage, "rate must be"},
+		{unreachable + " --write", exit.NoAnswer, "connection refused"},
 		{unreachable, exit.NoAnswer, "connection refused"},
 		{f.addr + " news", exit.Usage, `no running server of a cluster named "news"`},
 		{"--method classif " + f.addr, exit.Usage, "did you mean classify?"},

@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
@@ -43,19 +44,19 @@ The exit code is 1 if anything is damaged.`,
 			&cli.StringFlag{Name: "output", Usage: "the `PATH` of the state directory or model file to write, which must not exist"},
 			&cli.StringFlag{Name: "resume", Usage: "with --output, copy the records from this `POINT` on, too: only those in between are left out"},
 		},
-		Action: func(c *cli.Context) error {
-			if err := action(c); err != nil {
+		Action: option.Interleaved(func(c *cli.Context, args []string) error {
+			if err := action(c, args); err != nil {
 				return cli.Exit("jubatus journal: "+activity.VisibleLines(err.Error(), maxError), 1)
 			}
 			return nil
-		},
+		}),
 	}
 }
 
 // maxError is the maximum length of a line of an error.
 const maxError = 4000
 
-func action(c *cli.Context) error {
+func action(c *cli.Context, args []string) error {
 	var points [3]point
 	for i, name := range []string{"from", "until", "resume"} {
 		var err error
@@ -66,8 +67,8 @@ func action(c *cli.Context) error {
 	from, until, resume := points[0], points[1], points[2]
 	output, method, format := c.String("output"), c.String("method"), c.String("format")
 	switch {
-	case c.NArg() != 1:
-		return errors.New("one state directory is needed, after all options; see jubatus journal --help")
+	case len(args) != 1:
+		return errors.New("one state directory is needed; see jubatus journal --help")
 	case format != "text" && format != "json":
 		return fmt.Errorf("--format is text or json, not %q", format)
 	case output != "" && (!from.zero() || method != ""):
@@ -75,7 +76,7 @@ func action(c *cli.Context) error {
 	case !resume.zero() && (output == "" || until.zero()):
 		return errors.New("--resume needs --output and --until")
 	}
-	dir := c.Args().First()
+	dir := args[0]
 	if output != "" {
 		return copyState(c.Context, c.App.Writer, c.App.ErrWriter, dir, output, until, resume)
 	}

@@ -337,6 +337,9 @@ func TestUsage(t *testing.T) {
 		if _, err := run(t, dir, strings.Fields(options)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", options, err, want)
 		}
+		if _, err := execute(append([]string{dir}, strings.Fields(options)...)...); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s after the directory: %v, want %q", options, err, want)
+		}
 	}
 	if _, err := run(t, t.TempDir()); err == nil || !strings.Contains(err.Error(), "not the state directory") {
 		t.Errorf("an empty directory: %v", err)

@@ -25,6 +25,9 @@ func interleaved(c *cli.Context) (rest []string, err error) {
 		if arg == "--" {
 			return append(rest, args...), nil
 		}
+		if len(args) == c.NArg()-1 { // a first argument with a dash has followed "--", which the cli package removes
+			return c.Args().Slice(), nil
+		}
 		name, value, inline := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		if name == "help" || name == "h" {
 			return nil, ErrHelp
@@ -50,20 +53,32 @@ func interleaved(c *cli.Context) (rest []string, err error) {
 }
 
 // Action returns the action of a command whose options may follow its other arguments.
+// An error is printed after the command's name, and the exit code is 1.
 func Action(run func(c *cli.Context, args []string) error) cli.ActionFunc {
+	return Interleaved(func(c *cli.Context, args []string) error {
+		if err := run(c, args); err != nil {
+			return failure(c, err)
+		}
+		return nil
+	})
+}
+
+// Interleaved is like Action for a command that chooses its own messages and exit codes.
+func Interleaved(run func(c *cli.Context, args []string) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		args, err := interleaved(c)
 		if errors.Is(err, ErrHelp) {
 			return cli.ShowSubcommandHelp(c)
 		}
-		if err == nil {
-			err = run(c, args)
-		}
 		if err != nil {
-			return cli.Exit(fmt.Sprintf("%s: %v", called(c), err), 1)
+			return failure(c, err)
 		}
-		return nil
+		return run(c, args)
 	}
+}
+
+func failure(c *cli.Context, err error) error {
+	return cli.Exit(fmt.Sprintf("%s: %v", called(c), err), 1)
 }
 
 // called returns the name of a command with those of its parents.

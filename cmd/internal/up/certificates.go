@@ -36,7 +36,7 @@ func CertificateCommand() *cli.Command {
 			command("token", "print the command with which another machine joins the cluster", "", nil, (*tool).invite),
 			command("issue", "write a certificate for a client to a directory", "DIR", []cli.Flag{
 				&cli.StringFlag{Name: "role", Usage: "what the client may do: read, write or admin", Value: "read"},
-				&cli.StringFlag{Name: "name", Usage: "`NAME` of the client, with which its certificate can be revoked", Required: true},
+				&cli.StringFlag{Name: "name", Usage: "`NAME` of the client, with which its certificate can be revoked; required"},
 				&cli.IntFlag{Name: "days", Usage: "how long the certificate is valid", Value: 365},
 			}, (*tool).issue),
 			command("create", "write certificates for all machines of a cluster without \"jubatus up\"", "DIR MACHINE...", []cli.Flag{
@@ -74,7 +74,10 @@ func (t *tool) issue() error {
 	if err := checkDays(days); err != nil {
 		return err
 	}
-	dir, name := t.cli.Args().First(), t.cli.String("name")
+	dir, name := t.args[0], t.cli.String("name")
+	if !t.cli.IsSet("name") { // the cli package would look for a required option only before DIR
+		return errors.New("--name is needed")
+	}
 	if _, err := os.Stat(filepath.Join(dir, cert.CertFile)); err == nil {
 		return fmt.Errorf("%s has a certificate already", dir)
 	}

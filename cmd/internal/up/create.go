@@ -17,7 +17,7 @@ import (
 // "jubatus up", and the authority that issues them. It uses the authority again if
 // there is one already, so it also renews certificates and adds machines.
 func (t *tool) create() error {
-	dir, machines := t.cli.Args().First(), t.cli.Args().Tail()
+	dir, machines := t.args[0], t.args[1:]
 	days := t.cli.Int("days")
 	if err := checkDays(days); err != nil {
 		return err

@@ -17,7 +17,7 @@ import (
 )
 
 func (t *tool) revoke() error {
-	name := t.cli.Args().First()
+	name := t.args[0]
 	return t.with(func(ctx context.Context, c coord.Coordinator) error {
 		if !t.cli.Bool("force") {
 			if err := t.checkRevoke(ctx, c, name); err != nil {

@@ -91,7 +91,7 @@ func (t *tool) newToken(models ...string) (name, secret string, err error) {
 }
 
 func (t *tool) removeToken() error {
-	name := t.cli.Args().First()
+	name := t.args[0]
 	return t.changeTokens(func(file []byte) ([]byte, error) {
 		return token.Remove(file, name)
 	}, func(ctx context.Context, c coord.Coordinator) error {

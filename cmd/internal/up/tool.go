@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 )
 
@@ -16,6 +17,7 @@ import (
 type tool struct {
 	coordination.Tool
 	cli      *cli.Context
+	args     []string              // without options
 	location coordination.Location // with the certificates of the cluster, after locate
 }
 
@@ -31,17 +33,17 @@ func flags(more ...cli.Flag) []cli.Flag {
 func command(name, usage, arguments string, options []cli.Flag, do func(*tool) error) *cli.Command {
 	return &cli.Command{
 		Name: name, Usage: usage, ArgsUsage: arguments, Flags: flags(options...),
-		Action: func(c *cli.Context) error {
+		Action: option.Interleaved(func(c *cli.Context, args []string) error {
 			called := "jubatus " + strings.TrimPrefix(c.Command.HelpName, "jubatus ")
-			t := &tool{Tool: coordination.Tool{Called: called, Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, cli: c}
-			if n := len(strings.Fields(arguments)); c.NArg() < n || c.NArg() > n && !strings.HasSuffix(arguments, "...") {
+			t := &tool{Tool: coordination.Tool{Called: called, Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, cli: c, args: args}
+			if n := len(strings.Fields(arguments)); len(args) < n || len(args) > n && !strings.HasSuffix(arguments, "...") {
 				return cli.Exit("usage: "+strings.TrimSpace(called+" [OPTION...] "+arguments), 1)
 			}
 			if err := do(t); err != nil {
 				return cli.Exit(called+": "+err.Error(), 1)
 			}
 			return nil
-		},
+		}),
 	}
 }
 

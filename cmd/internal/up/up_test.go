@@ -162,3 +162,36 @@ func TestCreate(t *testing.T) {
 		}
 	}
 }
+
+func TestOptionsFollowArguments(t *testing.T) {
+	t.Setenv("XDG_STATE_HOME", t.TempDir())
+	t.Setenv("JUBATUS_CLUSTER", "")
+	t.Chdir(t.TempDir())
+	for _, step := range []struct{ args, err string }{
+		{"cert create tls node1 --days 30 node2", ""},
+		{"cert create tls node3 --dyas 30", "there is no option --dyas"},
+		{"cert issue client --role write", "--name is needed"},
+		{"cert issue client --name billing", "this machine is in no cluster"},
+		{"token add --name billing --tls tls/node1", ""},
+		{"token remove billing --tls tls/node1", ""},
+		{"cert create -- -tls node1", ""},
+	} {
+		app := &cli.App{Commands: []*cli.Command{CertificateCommand(), TokenCommand()}, Writer: io.Discard, ExitErrHandler: func(*cli.Context, error) {}}
+		err := app.Run(strings.Fields("jubatus " + step.args))
+		if (err == nil) != (step.err == "") || err != nil && !strings.Contains(err.Error(), step.err) {
+			t.Errorf("%s: %v, want %q", step.args, err, step.err)
+		}
+	}
+	issued, _ := filepath.Glob("*/*/" + cert.CertFile)
+	if want := []string{"-tls/node1/" + cert.CertFile, "tls/node1/" + cert.CertFile, "tls/node2/" + cert.CertFile}; !slices.Equal(issued, want) {
+		t.Errorf("issued %q, want %q", issued, want)
+	}
+	f, err := cert.Open("tls/node1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	const day = 24 * time.Hour
+	if left := time.Until(f.Certificate().NotAfter).Round(day); left != 30*day {
+		t.Errorf("the certificate is valid for %v, want 30 days", left)
+	}
+}
