@@ -3,7 +3,9 @@ package etcdlog
 
 import (
 	"context"
+	"errors"
 	"log/slog"
+	"slices"
 	"time"
 
 	"go.uber.org/zap"
@@ -66,7 +68,7 @@ func (c *core) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcor
 
 func (c *core) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	level := levelOf(entry.Level)
-	if expected[entry.Message] {
+	if expected[entry.Message] || canceledRead(entry, fields) {
 		level = slog.LevelDebug
 	}
 	ctx := context.Background()
@@ -76,6 +78,14 @@ func (c *core) Write(entry zapcore.Entry, fields []zapcore.Field) error {
 	record := slog.NewRecord(entry.Time, level, "etcd: "+entry.Message, entry.Caller.PC)
 	record.AddAttrs(attrs(fields)...)
 	return c.handler.Handle(ctx, record)
+}
+
+// canceledRead reports whether an entry says only that a client stopped waiting for a read.
+func canceledRead(entry zapcore.Entry, fields []zapcore.Field) bool {
+	return entry.Message == "unexpected error during readonly txn" && slices.ContainsFunc(fields, func(f zapcore.Field) bool {
+		err, _ := f.Interface.(error)
+		return errors.Is(err, context.Canceled)
+	})
 }
 
 func (c *core) Sync() error { return nil }

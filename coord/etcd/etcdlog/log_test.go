@@ -2,7 +2,9 @@ package etcdlog
 
 import (
 	"bytes"
+	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"strings"
 	"testing"
@@ -21,10 +23,12 @@ func TestLog(t *testing.T) {
 		log.Warn("again")
 	}
 	log.Error("disk full")
+	log.Error("unexpected error during readonly txn", zap.Error(fmt.Errorf("range: %w", context.Canceled)))
+	log.Error("unexpected error during readonly txn", zap.Error(errors.New("corrupt")))
 
 	got := out.String()
 	for text, want := range map[string]int{
-		"quiet": 0, "signed": 0, "again": 2,
+		"quiet": 0, "signed": 0, "again": 2, "canceled": 0, "corrupt": 1,
 		`level=WARN msg="etcd: slow" member=a took=3 error=why`: 1,
 		`level=ERROR msg="etcd: disk full"`:                     1,
 	} {
