@@ -200,10 +200,13 @@ func (s *state) caller(c tls.ConnectionState) Caller {
 	return caller
 }
 
+// ErrRevoked is in the error of a handshake with a peer that was removed from the cluster.
+var ErrRevoked = errors.New("was revoked")
+
 // check returns an error if the caller was removed from the cluster.
 func (s *state) check(c tls.ConnectionState) error {
 	if name := s.caller(c).Name; slices.Contains(s.revoked, name) && name != "" {
-		return fmt.Errorf("the certificate of %q was revoked", name)
+		return fmt.Errorf("the certificate of %q %w", name, ErrRevoked)
 	}
 	return nil
 }

@@ -2,10 +2,12 @@ package overview
 
 import (
 	"cmp"
+	"errors"
 	"maps"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
 const (
@@ -33,6 +35,7 @@ type process struct {
 	until    float64 // by its own clock: its activity until then is known
 	answered float64 // when it answered last; 0: never
 	lost     bool    // it was registered when it stopped answering, so it has not left
+	removed  bool    // its machine was removed, so it has left even while it is registered
 	left     bool    // it has left the cluster and is not shown
 }
 
@@ -107,6 +110,8 @@ func (s *state) update(now float64, members []activity.Process, asked []question
 		delete(children, q.Addr)
 		a := answers[i]
 		if a.err != nil {
+			// A server stays in the view, because it may have data that the others lack.
+			p.removed = p.removed || p.Kind != activity.Server && errors.Is(a.err, cert.ErrRevoked)
 			p.silent(now, registered[q.Addr], supervised, cmp.Or(child.Reason, a.err.Error()))
 			continue
 		}
@@ -214,7 +219,7 @@ func (p *process) answer(now float64, r *activity.Report) []activity.Sample {
 	if p.Children == nil {
 		p.Children = []activity.Child{}
 	}
-	p.until, p.answered, p.lost, p.left = r.Until, now, false, false
+	p.until, p.answered, p.lost, p.removed, p.left = r.Until, now, false, false, false
 	samples := r.Samples[max(0, len(r.Samples)-keptSamples):]
 	for i := range samples {
 		samples[i][0] = round(samples[i][0], 3)
@@ -235,7 +240,7 @@ func (p *process) silent(now float64, registered, supervised bool, reason string
 		}
 	}
 	p.State, p.Error = Away, activity.Visible(reason, 300)
-	p.left = !registered && !supervised && !p.lost
+	p.left = p.removed || !registered && !supervised && !p.lost
 }
 
 // mixRound is a MIX that servers have reported.

@@ -10,6 +10,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
 // scene is what happens at one time: which servers are registered, and the answers.
@@ -119,6 +120,29 @@ func TestStates(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) { play(t, scenes) })
+	}
+}
+
+// The processes of a removed machine stay registered until their sessions end.
+func TestRemovedMachine(t *testing.T) {
+	s := newState(here)
+	members := []activity.Process{{Addr: "a", Kind: activity.Agent}, {Addr: "p", Kind: activity.Proxy}, {Addr: "s", Kind: activity.Server}}
+	for i, step := range []struct {
+		what   string
+		answer answer
+		want   string
+	}{
+		{"running", answer{report: started(1)}, "s up, p up, a up"},
+		{"disconnected", answer{err: errors.New("closed")}, "s away, p away, a away"},
+		{"removed", answer{err: fmt.Errorf("handshake: %w", cert.ErrRevoked)}, "s away"},
+		{"stopped", answer{err: errors.New("refused")}, "s away"},
+		{"joined again", answer{report: started(1004)}, "s up, p up, a up"},
+		{"killed", answer{err: errors.New("refused")}, "s away, p away, a away"},
+	} {
+		view := s.update(1000+float64(i), members, s.questions(members), slices.Repeat([]answer{step.answer}, len(members)))
+		if got := states(view.Processes); got != step.want {
+			t.Errorf("%s: %s, want %s", step.what, got, step.want)
+		}
 	}
 }
 
