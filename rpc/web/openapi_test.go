@@ -21,7 +21,9 @@ func validator(t *testing.T) string {
 		return ""
 	}
 	dir := t.TempDir()
-	install := exec.CommandContext(t.Context(), "go", "install", "github.com/pb33f/libopenapi-validator/cmd/validate@v0.16.5")
+	// Optimizing the validator takes far longer than its few runs.
+	install := exec.CommandContext(t.Context(), "go", "install", "-gcflags=github.com/pb33f/...=-N -l -dwarf=false", "-ldflags=-s -w",
+		"github.com/pb33f/libopenapi-validator/cmd/validate@v0.16.5")
 	install.Env = append(os.Environ(), "GOBIN="+dir)
 	if out, err := install.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
