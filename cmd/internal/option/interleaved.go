@@ -25,9 +25,6 @@ func interleaved(c *cli.Context) (rest []string, err error) {
 		if arg == "--" {
 			return append(rest, args...), nil
 		}
-		if len(args) == c.NArg()-1 { // a first argument with a dash has followed "--", which the cli package removes
-			return c.Args().Slice(), nil
-		}
 		name, value, inline := strings.Cut(strings.TrimLeft(arg, "-"), "=")
 		if name == "help" || name == "h" {
 			return nil, ErrHelp
@@ -55,7 +52,7 @@ func interleaved(c *cli.Context) (rest []string, err error) {
 // Action returns the action of a command whose options may follow its other arguments.
 // An error is printed after the command's name, and the exit code is 1.
 func Action(run func(c *cli.Context, args []string) error) cli.ActionFunc {
-	return Interleaved(func(c *cli.Context, args []string) error {
+	return withArguments(func(c *cli.Context, args []string) error {
 		if err := run(c, args); err != nil {
 			return failure(c, err)
 		}
@@ -64,7 +61,18 @@ func Action(run func(c *cli.Context, args []string) error) cli.ActionFunc {
 }
 
 // Interleaved is like Action for a command that chooses its own messages and exit codes.
+// After "--", its first argument may begin with a dash. Action reads that as an option, as released commands do.
 func Interleaved(run func(c *cli.Context, args []string) error) cli.ActionFunc {
+	return func(c *cli.Context) error {
+		if first := c.Args().First(); len(first) > 1 && first[0] == '-' { // the cli package has removed the "--"
+			return run(c, c.Args().Slice())
+		}
+		return withArguments(run)(c)
+	}
+}
+
+// withArguments returns an action that parses trailing options, and calls run with the other arguments.
+func withArguments(run func(c *cli.Context, args []string) error) cli.ActionFunc {
 	return func(c *cli.Context) error {
 		args, err := interleaved(c)
 		if errors.Is(err, ErrHelp) {
