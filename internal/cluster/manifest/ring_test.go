@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 func serverAt(id string, port int) Server {
@@ -69,6 +70,7 @@ func TestLoadMakesAllServersOwners(t *testing.T) {
 // An owner that the manifest calls complete has the latest write of a key, whatever joins, resigns,
 // leaves and collects in between, and however late its receipt arrives.
 func TestCompleteOwnersHaveTheLatestWrite(t *testing.T) {
+	need.Sequential(t)
 	ids, key := []string{"a", "b", "c", "d"}, []byte("key")
 	for seed := range uint64(100) {
 		random, m := rand.New(rand.NewPCG(seed, 0)), founded(serverAt("a", 1))
