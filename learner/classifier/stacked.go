@@ -2,6 +2,7 @@ package classifier
 
 import (
 	"cmp"
+	"iter"
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -22,17 +23,21 @@ type stackedEngine struct {
 	counts        *shared.Counts
 	mixables      []engine.Mixable
 	unlearner     unlearner.Unlearner // nil for none
+	maxLabels     int                 // of the unlearner
 	probabilities bool                // whether scores are probabilities
 	quality       *evaluation.Answers // nil if evaluation is off
 	handlers      rows.Handlers[[]byte, stacked.Scratch]
+	trainer       rows.Trainer[[]byte, stacked.Scratch]
 }
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
 	e := &stackedEngine{counts: shared.NewCounts()}
 	var settings unlearner.Settings
+	var limits *config.Value
 	options, err := stacked.Configure(cfg, env, func(parameter *config.Reader) {
 		e.probabilities, _ = parameter.OptBool("probabilities")
 		settings = unlearner.Read(parameter)
+		limits = parameter.OptAny("unlearner_parameter")
 	})
 	if err != nil {
 		return nil, err
@@ -41,6 +46,8 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 		return nil, err
 	}
 	if u := e.unlearner; u != nil {
+		e.maxLabels = int(config.ReadLenient(limits, "").Int("max_size"))
+		e.trainer.HasRoom = e.hasRoom
 		u.OnEvict(func(label string) { e.forget([]byte(label)) })
 		options.Admit = func(labels []string) func([]byte) bool {
 			for _, label := range labels {
@@ -54,6 +61,9 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	}
 	e.Parts, e.mixables = unlearner.Parts(e.unlearner, e.model, e.counts), append(e.model.Mixables(), e.counts)
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, (*mpack.Reader).Raw, store
+	e.trainer.Learn = func(label []byte, row *rows.Row, s *stacked.Scratch) error { return e.train(label, row, s, nil) }
+	e.trainer.Check = e.model.Check
+	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
 }
 
@@ -64,7 +74,7 @@ func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 func (e *stackedEngine) Handlers() map[string]engine.Handler {
 	h := &e.handlers
 	return map[string]engine.Handler{
-		"train":          h.Train(func(label []byte, row *rows.Row, s *stacked.Scratch) error { return e.train(label, row, s, nil) }),
+		"train":          h.Train(e.trainer),
 		"classify":       h.Ask(e.classify),
 		"predict":        predictHandler(func(result predictionFunc) engine.Handler { return h.Predict(e.predict, result) }, e.probability),
 		"label":          h.Label(e.learnLater),
@@ -77,6 +87,21 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"get_evaluation": engine.Append0(e.getEvaluation),
 		"clear":          engine.Do0(e.clear),
 	}
+}
+
+// hasRoom reports whether the unlearner has room for all of some labels.
+func (e *stackedEngine) hasRoom(labels iter.Seq[[]byte]) bool {
+	added := map[string]bool{}
+	for label := range labels {
+		if e.unlearner.Has(label) {
+			continue
+		}
+		added[string(label)] = true
+		if e.model.Labels()+len(added) > e.maxLabels {
+			return false
+		}
+	}
+	return true
 }
 
 // train learns an example, and evaluates the earlier answer to it, or the present one if that is nil.

@@ -42,6 +42,7 @@ type Config struct {
 
 	// Predicted, if set, receives each answer that a classifier or regression evaluates before it learns
 	// the example: the label, or the value. Slow methods evaluate only some. It must not call the model.
+	// The examples of a call are then evaluated and learned one by one, in their order.
 	Predicted func(label string, value float64)
 }
 

@@ -27,6 +27,7 @@ type Env struct {
 
 	// Predicted, if set, receives each answer that a classifier or regression evaluates before it learns
 	// the example: the label, or the value. Slow methods evaluate only some. The model is locked.
+	// The examples of a call are then evaluated and learned one by one, in their order.
 	Predicted func(label string, value float64)
 
 	// VersionBefore, if set, returns the number of the model's last version that is not from after a time, or 0.

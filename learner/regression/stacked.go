@@ -21,6 +21,7 @@ type stackedEngine struct {
 	mixables     []engine.Mixable
 	quality      *evaluation.Values // nil if evaluation is off
 	handlers     rows.Handlers[float64, stacked.Scratch]
+	trainer      rows.Trainer[float64, stacked.Scratch]
 }
 
 func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engine.Env) (engine.Engine, error) {
@@ -34,6 +35,12 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 		e.quality = evaluation.NewValues(env)
 	}
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, readTarget, store
+	e.trainer.Learn = func(target float64, row *rows.Row, s *stacked.Scratch) error {
+		_, err := e.train(target, math.NaN(), row, s)
+		return err
+	}
+	e.trainer.Check = e.model.Check
+	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
 }
 
@@ -44,10 +51,7 @@ func (e *stackedEngine) Waiting() *waiting.Store { return e.handlers.Pending }
 func (e *stackedEngine) Handlers() map[string]engine.Handler {
 	h := &e.handlers
 	return map[string]engine.Handler{
-		"train": h.Train(func(target float64, row *rows.Row, s *stacked.Scratch) error {
-			_, err := e.train(target, math.NaN(), row, s)
-			return err
-		}),
+		"train":          h.Train(e.trainer),
 		"estimate":       h.Ask(e.estimate),
 		"predict":        h.Predict(e.predict, appendPrediction),
 		"label":          h.Label(e.learnLater),

@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // callTimeout limits the time of each call to a server.
@@ -32,6 +33,19 @@ type limited struct{ client.Transport }
 func (t limited) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, callTimeout)
 	defer cancel()
+	return t.Transport.Call(ctx, method, params, repeatable)
+}
+
+// oneByOne is a transport for train, which asks the server to treat each example like a call of its own.
+type oneByOne struct{ client.Transport }
+
+func (t oneByOne) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
+	args := mpack.NewReader(params)
+	n, err := args.ArrayHeader()
+	if err != nil {
+		return nil, err
+	}
+	params = slices.Concat(mpack.AppendArrayHeader(nil, n+1), args.Rest(), mpack.AppendBool(nil, true))
 	return t.Transport.Call(ctx, method, params, repeatable)
 }
 
@@ -176,17 +190,18 @@ func (m *Model) Totals(ctx context.Context) (Totals, error) {
 	return Totals{float64(e.Examples), float64(e.Right), 0}, err
 }
 
-// Learn trains a classifier, a regression or a clustering with some examples.
+// Learn trains a classifier, a regression or a clustering with some examples, in their order.
 func (m *Model) Learn(ctx context.Context, batch []examples.Example) (err error) {
+	ordered := client.New(oneByOne{m.Transport()})
 	switch m.Type {
 	case "regression":
-		_, err = m.Regression(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Observation { return client.Observation{Value: x.Value, Data: x.Data} })...)
+		_, err = ordered.Regression(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Observation { return client.Observation{Value: x.Value, Data: x.Data} })...)
 	case "clustering":
 		err = m.Clustering(m.name).Push(ctx, each(batch, func(x *examples.Example) client.Point {
 			return client.Point{ID: strconv.Itoa(x.Row.Line), Data: x.Data}
 		})...)
 	default:
-		_, err = m.Classifier(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Example { return client.Example{Label: x.Label, Data: x.Data} })...)
+		_, err = ordered.Classifier(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Example { return client.Example{Label: x.Label, Data: x.Data} })...)
 	}
 	return err
 }

@@ -1,4 +1,5 @@
-// Package optional declares the fields that structs in results have gained since their release.
+// Package optional declares the fields that structs in results have gained since their release, and the
+// argument that train has gained.
 //
 // Released clients refuse a struct with more fields, so a server appends an optional field only if the
 // call has true as a surplus argument, which older servers and proxies ignore. It also leaves the
@@ -46,3 +47,7 @@ func Wanted(args mpack.Reader, n int) bool {
 	wanted, err := args.Bool()
 	return wanted && err == nil
 }
+
+// OneByOne reports whether true follows the list in the n arguments of train. A classifier or regression
+// then treats each example like a call of its own, as releases before 1.5.0 always do.
+func OneByOne(args mpack.Reader, n int) bool { return n > 1 && Wanted(args, 1) }

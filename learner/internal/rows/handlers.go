@@ -1,14 +1,11 @@
 package rows
 
 import (
-	"errors"
-	"math"
 	"slices"
 	"sync"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -36,10 +33,13 @@ type Handlers[H, S any] struct {
 // batch is the memory of a call.
 type batch[H, S any] struct {
 	*Reader
-	heads   [chunk + 1]H // the last one is for checks, like the last row
-	rows    [chunk + 1]Row
-	large   bool // whether a row has needed too much memory to keep
-	scratch S
+	block[H]
+	heads    [chunk]H
+	rows     [chunk]Row
+	spare    Row  // for examples that are only checked
+	borrowed Row  // the memory of borrow
+	large    bool // whether a row has needed too much memory to keep
+	scratch  S
 }
 
 func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error) engine.Handler {
@@ -51,6 +51,7 @@ func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error
 		b.large = call.Args.Len() > 1<<20 // rows keep the call's memory reachable
 		err := do(call, b)
 		if !b.large {
+			b.trim()
 			h.pool.Put(b)
 		}
 		return err
@@ -58,138 +59,16 @@ func (h *Handlers[H, S]) handle(do func(call *engine.Call, b *batch[H, S]) error
 }
 
 // read reads a datum into a row of the batch.
-func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, i int) error {
-	err := b.Read(call, from, &b.rows[i])
-	b.large = b.large || max(len(b.values), len(b.numbers), len(b.categories), b.rows[i].Size()) > chunkSize
+func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, row *Row) error {
+	err := b.Read(call, from, row)
+	b.large = b.large || max(len(b.values), len(b.numbers), len(b.categories), row.Size()) > chunkSize
 	return err
-}
-
-// Train returns the handler that learns a list of [head, datum] in order, and returns its length. If the
-// list is malformed anywhere, or has a number that is not finite, nothing is learned. Otherwise it
-// stops at the first example that fails. Examples with the weight 0 are left out.
-func (h *Handlers[H, S]) Train(learn func(head H, row *Row, s *S) error) engine.Handler {
-	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
-		args := &call.Args
-		n, err := args.ArrayHeader()
-		whole := *args
-		for done := 0; done < n && err == nil; {
-			list, end, m := args.Rest(), 0, 0
-			for size := 0; m < min(chunk, n-done) && size < chunkSize && err == nil; {
-				if err = h.readExample(call, b, args, m); err == nil {
-					size, end, m = size+b.rows[m].Size(), len(list)-args.Len(), m+1
-				}
-			}
-			if done == 0 && m < n && !call.Repeated() { // the rest is checked before anything is learned
-				whole.Advance(end)
-				if err := h.check(call, b, whole, n-m); err != nil {
-					return err
-				}
-			}
-			if m == 0 {
-				break
-			}
-			call.Part(list[:end], m, n)
-			if err := b.learn(call, m, h.limit(call), learn); err != nil {
-				return err
-			}
-			done += m
-		}
-		if err == nil {
-			call.Out = mpack.AppendUint(call.Out, uint64(n))
-		}
-		return err
-	})
 }
 
 // limit returns that for the next change of a call. The journal records it, because the next server may have another.
 func (h *Handlers[H, S]) limit(call *engine.Call) uint64 {
 	limit, _ := call.Number(func() (uint64, error) { return h.Limit, nil }) // a record without one has none
 	return limit
-}
-
-func (b *batch[H, S]) learn(call *engine.Call, n int, limit uint64, learn func(head H, row *Row, s *S) error) error {
-	call.Acquire()
-	defer call.Unlock()
-	for i := range n {
-		if b.rows[i].Limit = limit; b.rows[i].Weight > 0 {
-			if err := learn(b.heads[i], &b.rows[i], &b.scratch); err != nil {
-				return err
-			}
-		}
-		call.Learned++
-	}
-	return nil
-}
-
-// example reads a [head, datum], in which either may be missing.
-func (h *Handlers[H, S]) example(from *mpack.Reader, data func() error) (head H, err error) {
-	n, err := from.ArrayHeader()
-	for i := 0; i < n && err == nil; i++ {
-		switch i {
-		case 0:
-			head, err = h.Head(from)
-		case 1:
-			err = data()
-		default:
-			err = from.Skip()
-		}
-	}
-	return head, err
-}
-
-func (h *Handlers[H, S]) readExample(call *engine.Call, b *batch[H, S], from *mpack.Reader, i int) (err error) {
-	b.rows[i].reset()
-	if b.heads[i], err = h.example(from, func() error { return b.read(call, from, i) }); err != nil {
-		return err
-	}
-	return b.rows[i].badWeight
-}
-
-// check fails if any of n examples is malformed or, if none is, for the first one with a wrong number.
-func (h *Handlers[H, S]) check(call *engine.Call, b *batch[H, S], list mpack.Reader, n int) (wrong error) {
-	for range n {
-		start, ordinary := list, true
-		if _, err := h.example(&list, func() (err error) { ordinary, err = scan(&list); return err }); err != nil {
-			return err
-		}
-		if err := call.Steps(1 + (start.Len()-list.Len())/16); err != nil {
-			return err
-		}
-		if !ordinary && wrong == nil {
-			if e, ok := errors.AsType[*finite.Error](h.readExample(call, b, &start, chunk)); ok {
-				wrong = e
-			}
-		}
-	}
-	return wrong
-}
-
-// scan skips a datum, and reports whether all its numbers are finite.Ok.
-func scan(from *mpack.Reader) (ordinary bool, err error) {
-	lists, err := from.ArrayHeader()
-	ordinary = true
-	for i := 0; i < lists && err == nil; i++ {
-		if i > int(binaryForm) {
-			err = from.Skip()
-			continue
-		}
-		var n int
-		for n, err = from.ArrayHeader(); n > 0 && err == nil; n-- {
-			size, taken := skipShort(from.Rest(), n, form(i))
-			from.Advance(size)
-			if n -= taken; n == 0 {
-				break
-			}
-			x := 0.0
-			if i == int(numberForm) {
-				_, x, err = from.NumPair()
-			} else {
-				_, _, err = from.RawPair()
-			}
-			ordinary = ordinary && math.Abs(x) <= finite.Limit
-		}
-	}
-	return ordinary, err
 }
 
 // Answer appends the answer to a row.
@@ -207,7 +86,7 @@ func (h *Handlers[H, S]) Ask(answer Answer[S]) engine.Handler {
 			m := 0
 			for size := 0; m < min(chunk, n-done) && size < chunkSize; m++ {
 				rest := call.Args
-				if err := b.read(call, &call.Args, m); err != nil {
+				if err := b.read(call, &call.Args, &b.rows[m]); err != nil {
 					return malformed(rest, n-done-m, err)
 				}
 				size += b.rows[m].Size()
@@ -254,7 +133,7 @@ func (b *batch[H, S]) ask(call *engine.Call, out []byte, n int, answer Answer[S]
 // AskOne returns the handler whose only argument is a datum.
 func (h *Handlers[H, S]) AskOne(answer Answer[S]) engine.Handler {
 	return h.handle(func(call *engine.Call, b *batch[H, S]) error {
-		if err := b.read(call, &call.Args, 0); err != nil {
+		if err := b.read(call, &call.Args, &b.rows[0]); err != nil {
 			return err
 		}
 		call.Acquire()
@@ -300,7 +179,7 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 			return err
 		}
 		data := mpack.NewReader(entry.Data)
-		if err := b.read(call, &data, 0); err != nil {
+		if err := b.read(call, &data, &b.rows[0]); err != nil {
 			return err
 		}
 		b.rows[0].Limit = h.limit(call)

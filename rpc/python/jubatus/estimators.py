@@ -11,7 +11,10 @@ from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, TypeV
 
 from . import _tables
 from . import program as _program
+from .classifier.types import LabeledDatum as _LabeledDatum
 from .common import _values
+from .common import types as _types
+from .regression.types import ScoredDatum as _ScoredDatum
 
 __all__ = ["JubatusClassifier", "JubatusRegressor"]
 
@@ -72,6 +75,7 @@ def _declarable(config: Any) -> Optional[Dict[str, Any]]:
 
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE = ""
+    _EXAMPLE: Any = None
     _CONFIG: Mapping[str, Any] = {}
 
     def __init__(self, config: Union[Mapping[str, Any], str, None] = None, passes: Optional[int] = None,
@@ -158,9 +162,15 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         return list(_validation.check_array(y, ensure_2d=False, dtype=float, input_name="y"))
 
     def _train(self, examples: List[Any]) -> None:
+        types = [_types.TList(_types.TUserDef(self._EXAMPLE)), _types.TBool()]
         for batch in _batches(examples):
-            self._client().train(batch)
+            self._client().jubatus_client.call("train", [batch, True], None, types)  # True keeps the order
         self.is_fitted_ = True
+
+    def _train_more(self, examples: List[Any]) -> None:
+        if self.shuffle and self.__dict__.get("_declared"):
+            random.Random(0).shuffle(examples)
+        self._train(examples)
 
     def _ask(self, method: str, X: Any) -> List[Any]:
         _validation.check_is_fitted(self, "is_fitted_")
@@ -216,14 +226,18 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     """
 
     _SERVICE = "classifier"
+    _EXAMPLE = _LabeledDatum
     _CONFIG = {"edition": 3, "method": "adaptive", "parameter": {"probabilities": True}}
 
     def partial_fit(self, X: Any, y: Any, classes: Optional[Iterable[Any]] = None,
                     sample_weight: Any = None) -> "JubatusClassifier":
-        """Learns the rows once, in their order. classes may name labels that have not occurred yet."""
+        """Learns the rows once. The default method shuffles them, unless shuffle is False.
+
+        classes may name labels that have not occurred yet.
+        """
         if classes is not None:
             self._targets(_numpy.asarray(list(classes)))
-        self._train(self._examples(X, y, sample_weight))
+        self._train_more(self._examples(X, y, sample_weight))
         return self
 
     def _targets(self, y: Any) -> List[Any]:
@@ -256,11 +270,12 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
     """A regression, with the data and the parameters of JubatusClassifier."""
 
     _SERVICE = "regression"
+    _EXAMPLE = _ScoredDatum
     _CONFIG = {"edition": 3, "method": "adaptive"}
 
     def partial_fit(self, X: Any, y: Any, sample_weight: Any = None) -> "JubatusRegressor":
-        """Learns the rows once, in their order."""
-        self._train(self._examples(X, y, sample_weight))
+        """Learns the rows once. The default method shuffles them, unless shuffle is False."""
+        self._train_more(self._examples(X, y, sample_weight))
         return self
 
     def predict(self, X: Any) -> Any:
