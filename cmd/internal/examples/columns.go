@@ -26,6 +26,8 @@ const (
 	allDifferent  = "all different" // texts of one word
 	alwaysTheSame = "always the same"
 	empty         = "empty"
+	identifier    = "id"
+	rowNumber     = "row number"
 )
 
 // Column is a column and how its values are read.
@@ -94,9 +96,9 @@ func (s *stats) useless(use string) string {
 	case s.present == rows && rows > 1 && (number && numbers.low == numbers.high || numbers.n == 0 && len(s.seen) == 1):
 		return alwaysTheSame
 	case number && !numbers.fraction && s.present >= many && s.steps == s.present-1:
-		return "row number"
+		return rowNumber
 	case number && !numbers.fraction && unique && s.id:
-		return "id"
+		return identifier
 	case !number && unique && !s.words:
 		return allDifferent
 	default:

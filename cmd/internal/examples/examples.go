@@ -51,7 +51,7 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if err := cmp.Or(c.checkWeights(), c.checkLists()); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
-	c.doubts = append(c.doubts, c.leaks()...)
+	c.doubts = slices.Concat(c.doubts, c.leaks(), c.missedCounters())
 	c.FirstRequest, c.learns = c.request(t.First.At(0)), true
 	c.Reset()
 	return c, nil

@@ -94,12 +94,9 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	if want.kinds {
 		s.useKinds()
 	}
-	switch s.keepSome(); {
-	case s.used() || t.Endless:
-	case s.Label == noLabel:
-		return nil, errors.New("there is no column to learn from")
-	default:
-		return nil, fmt.Errorf("there is no column to predict %q from", names[s.Label])
+	s.keepSome(want.kinds)
+	if !s.used() && !t.Endless {
+		return nil, s.noInput()
 	}
 	if want.kinds {
 		s.listKinds()
@@ -210,28 +207,6 @@ func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 	}
 	c.Values, c.Other = label.numbers.String(), label.others()
 	return nil
-}
-
-// used reports whether there is a column besides the label that is not left out.
-func (s *schema) used() bool {
-	for i, c := range s.Columns {
-		if c.Use != leftOut && i != s.Label && i != s.weight {
-			return true
-		}
-	}
-	return false
-}
-
-// keepSome uses texts that are all different after all if there is nothing else.
-func (s *schema) keepSome() {
-	if s.used() {
-		return
-	}
-	for i := range s.Columns {
-		if c := &s.Columns[i]; c.Why == allDifferent && i != s.Label {
-			c.Use, c.Why = asText, ""
-		}
-	}
 }
 
 // find returns the index of a column, given its name or its number, from 1.
