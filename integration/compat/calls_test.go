@@ -63,31 +63,46 @@ func toJSON(object []byte) (json.RawMessage, error) {
 }
 
 // call makes a call that must succeed, and decodes its result.
-func call[T any](t testing.TB, c caller, method string, params ...any) (result T) {
+func call[T any](t testing.TB, c caller, method string, params ...any) T {
 	t.Helper()
-	text, err := newExchange(t, method, params...).send(t.Context(), c)
+	return result[T](t, c, newExchange(t, method, params...))
+}
+
+// result is call for an exchange.
+func result[T any](t testing.TB, c caller, e exchange) (decoded T) {
+	t.Helper()
+	text, err := e.send(t.Context(), c)
 	check(t, err)
-	check(t, json.Unmarshal(text, &result))
-	return result
+	check(t, json.Unmarshal(text, &decoded))
+	return decoded
 }
 
 func readCalls(t testing.TB, dir string) (calls []exchange) {
 	t.Helper()
-	check(t, json.Unmarshal(readFile(t, dir, callsFile), &calls))
+	readJSON(t, &calls, dir, callsFile)
 	return calls
 }
 
 // expectAnswers makes the calls that are stored in dir, and compares the results.
 func expectAnswers(t testing.TB, c caller, dir string) {
 	t.Helper()
+	expectResults(t, c, readCalls(t, dir), func(string) bool { return true })
+}
+
+// expectResults makes calls. Those with a result must succeed, and return it if their method is exact.
+func expectResults(t testing.TB, c caller, calls []exchange, exact func(method string) bool) {
+	t.Helper()
 	compared := 0
-	for i, e := range readCalls(t, dir) {
+	for i, e := range calls {
 		got, err := e.send(t.Context(), c)
 		if e.Result == nil {
 			continue
 		}
 		if err != nil {
 			t.Fatalf("call %d, %s%s: %v", i, e.Method, e.Params, err)
+		}
+		if !exact(e.Method) {
+			continue
 		}
 		if diff := difference(t, e.Result, got); diff != "" {
 			t.Fatalf("call %d, %s%s (-release +now):\n%s", i, e.Method, e.Params, diff)

@@ -60,14 +60,14 @@ func (p program) predict(t testing.TB, dir string) json.RawMessage {
 	return text
 }
 
-// With the same arguments, "jubatus serve" continues with its edition and its model, and learns as before.
+// With the same arguments, "jubatus serve" continues with its edition and its model.
 func TestServeContinues(t *testing.T) {
 	need.Long(t)
 	eachFormat(t, "serve", func(t *testing.T, dir string) {
-		eachCase(t, dir, func(t *testing.T, _, dir string) {
+		eachCase(t, dir, func(t *testing.T, engine, dir string) {
 			c := dial(t, current(t).serveIn(t, dir).addr)
 			expectOwnConfig(t, c, "", dir)
-			expectAnswers(t, c, dir)
+			expectRelearned(t, engine, c, dir)
 		})
 	})
 }
@@ -120,7 +120,7 @@ func TestWantedModels(t *testing.T) {
 // A machine of release 1.3.0 lacks the edition of the starters. The commands say so, and change nothing.
 func TestStartersWithAnEarlierMachine(t *testing.T) {
 	need.System(t) // it builds the release
-	eachFormat(t, "wanted", func(t *testing.T, dir string) {
+	eachArchive(t, "format3/wanted", func(t *testing.T, dir string) {
 		old, now := released(t, "272f884"), current(t)
 		old.home, now.home = dir, dir
 		old.resumeModels(t, dir)
@@ -138,6 +138,9 @@ func TestStartersWithAnEarlierMachine(t *testing.T) {
 	})
 }
 
+// challengerSuffix marks a challenger in "jubatus model list". Clients cannot call it.
+const challengerSuffix = "@challenger"
+
 // resumeModels runs "jubatus up" on a fixture, and returns its gateway when that has all servers.
 func (p program) resumeModels(t testing.TB, dir string) caller {
 	t.Helper()
@@ -147,6 +150,9 @@ func (p program) resumeModels(t testing.TB, dir string) caller {
 	waitUntil(t, "the gateway is open", func() bool { return isOpen(addr) })
 	gateway := dial(t, addr)
 	for name, servers := range models {
+		if strings.HasSuffix(name, challengerSuffix) {
+			continue
+		}
 		waitUntil(t, "the gateway has the servers of "+name, func() bool {
 			var status map[string]any
 			text, err := newExchange(t, "get_status", name).send(t.Context(), gateway)

@@ -48,9 +48,14 @@ func checksumLine(t testing.TB, path string) string {
 // eachFormat runs a parallel subtest for each format or edition that has the named fixture, with a
 // directory that holds a copy of its files.
 func eachFormat(t *testing.T, fixture string, test func(t *testing.T, dir string)) {
+	eachArchive(t, "*/"+fixture, test)
+}
+
+// eachArchive is eachFormat for the archives that match a pattern.
+func eachArchive(t *testing.T, pattern string, test func(t *testing.T, dir string)) {
 	need.NoRace(t, "it compares answers, with one call at a time")
 	t.Parallel()
-	for _, path := range glob(t, "testdata", "*", fixture+extension) {
+	for _, path := range glob(t, "testdata", pattern+extension) {
 		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {
 			t.Parallel()
 			r, err := zstd.NewReader(bytes.NewReader(readFile(t, path)))

@@ -5,6 +5,7 @@ package compat
 import (
 	"bytes"
 	"context"
+	"encoding/json"
 	"fmt"
 	"io"
 	"net"
@@ -66,6 +67,18 @@ func writeFile(t testing.TB, content []byte, path ...string) string {
 	check(t, os.MkdirAll(filepath.Dir(name), 0o700))
 	check(t, os.WriteFile(name, content, 0o600))
 	return name
+}
+
+func readJSON(t testing.TB, value any, path ...string) {
+	t.Helper()
+	check(t, json.Unmarshal(readFile(t, path...), value))
+}
+
+func writeJSON(t testing.TB, value any, path ...string) {
+	t.Helper()
+	text, err := json.Marshal(value)
+	check(t, err)
+	writeFile(t, text, path...)
 }
 
 // glob returns the paths that match a pattern, of which there must be some.

@@ -80,7 +80,7 @@ func expectModel(t *testing.T, c caller, dir string) {
 func TestStateDirectories(t *testing.T) {
 	eachFormat(t, "states", func(t *testing.T, dir string) {
 		eachCase(t, dir, func(t *testing.T, engine, dir string) {
-			expectAnswers(t, openState(t, engine, dir), dir)
+			expectRelearned(t, engine, openState(t, engine, dir), dir)
 		})
 	})
 }
@@ -121,7 +121,7 @@ func TestStateDirectoriesOfClusters(t *testing.T) {
 	eachFormat(t, "members", func(t *testing.T, dir string) {
 		p := current(t)
 		eachCase(t, dir, func(t *testing.T, engine, dir string) {
-			expectAnswers(t, openModel(t, engine, p.replay(t, dir)), dir)
+			expectRelearned(t, engine, openModel(t, engine, p.replay(t, dir)), dir)
 		})
 	})
 }

@@ -31,7 +31,7 @@ func TestOptionalFields(t *testing.T) {
 	}
 	addr := serve(current(t), `{"edition": 3, "method": "adaptive"}`)
 	expect(root, addr, "b float b\n8 0\n")
-	for _, r := range releases {
+	for _, r := range releases[:2] { // later ones know these fields
 		expect(checkout(t, r.commit), addr, "b NoneType b\n")
 		expect(root, serve(released(t, r.commit), `{"method": "adaptive", "converter": {"num_rules": [{"key": "*", "type": "str"}]}}`), "b NoneType b\n")
 	}

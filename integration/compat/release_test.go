@@ -24,6 +24,7 @@ var releases = []release{
 	// This method learns few weights, although each update has a label of its own.
 	{"e1f43a6", `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n", false},
 	{"272f884", `{"edition": 2, "method": "adaptive"}` + "\n", true},
+	{"b36ea00", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 }
 
 func git(args ...string) ([]byte, error) {

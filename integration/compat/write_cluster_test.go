@@ -172,7 +172,7 @@ func (w writer) members(t *testing.T, dir string) {
 				check(t, os.CopyFS(filepath.Join(dir, stateDir), os.DirFS(state)))
 				segments := glob(t, state, "journal-*")
 				records += string(readFile(t, segments[len(segments)-1])) // since the last checkpoint
-				w.recordModel(t, s.engine, w.replay(t, dir), dir, reads)
+				recordRelearned(t, s, dir, reads, w.modelOpener(s.engine, w.replay(t, dir)))
 			}
 			for _, method := range []string{"get_diff", "put_diff", p.handOverMethod()} {
 				if !strings.Contains(records, method) {

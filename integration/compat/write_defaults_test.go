@@ -72,7 +72,7 @@ func (w writer) serve(t *testing.T, dir string) {
 				calls.expectTable(c, "")
 				server.stop(t, signal)
 			}
-			record(t, dir, slices.Concat(calls.reads(""), calls.updates("", 4), calls.reads("")), func(t *testing.T) caller {
+			recordRelearned(t, s, dir, slices.Concat(calls.reads(""), calls.updates("", 4), calls.reads("")), func(t *testing.T) caller {
 				return dial(t, w.serveIn(t, copyDir(t, dir)).addr)
 			})
 		})

@@ -31,6 +31,8 @@ func TestWriteFixtures(t *testing.T) {
 	folder, fixtures := fmt.Sprint("format", *writeFormat), map[string]func(t *testing.T, dir string){
 		"models": w.models, "learned": w.learned, "states": w.states, "serve": w.serve, "coordination": w.coordination,
 		"members": w.members, "cluster": w.cluster, "backup": w.backup, "up": w.up, "wanted": w.wanted,
+		"checkpoints": w.checkpoints, "journals": w.journals, "mixed": w.mixed, "waiting": w.waiting,
+		"versions": w.versions, "promoted": w.promoted,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
 		fixtures["numbers"] = w.numbers
@@ -183,10 +185,15 @@ func (w writer) saveModel(t testing.TB, s sample, updates []exchange, dir string
 
 // recordModel records the answers of the release for a model file.
 func (w writer) recordModel(t *testing.T, engine, model, dir string, calls []exchange) {
-	record(t, dir, calls, func(t *testing.T) caller {
-		_, c := w.standalone(t, engine, "-m", model)
+	record(t, dir, calls, w.modelOpener(engine, model))
+}
+
+// modelOpener returns a function that opens a model file.
+func (w writer) modelOpener(engine, path string) func(t *testing.T) caller {
+	return func(t *testing.T) caller {
+		_, c := w.standalone(t, engine, "-m", path)
 		return c
-	})
+	}
 }
 
 func (w writer) models(t *testing.T, dir string) {
@@ -202,17 +209,13 @@ func (w writer) models(t *testing.T, dir string) {
 func (w writer) states(t *testing.T, dir string) {
 	w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
 		calls := newScript(t, s)
-		config := writeFile(t, []byte(s.config), dir, configFile)
 		// SIGTERM leaves a checkpoint, and SIGKILL a journal.
 		for _, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGKILL} {
-			server, c := w.standalone(t, s.engine, "-f", config, "--state", filepath.Join(dir, stateDir))
+			server, c := w.withState(t, s, dir)
 			sendAll(t, c, calls.updates("", 20))
 			server.stop(t, signal)
 		}
 		evaluation := []exchange{newExchange(t, "get_evaluation", "")}
-		record(t, dir, slices.Concat(calls.reads(""), evaluation, calls.updates("", 8), calls.reads("")), func(t *testing.T) caller {
-			_, c := w.standalone(t, s.engine, "-f", config, "--state", copyDir(t, filepath.Join(dir, stateDir)))
-			return c
-		})
+		recordRelearned(t, s, dir, slices.Concat(calls.reads(""), evaluation, calls.updates("", 8), calls.reads("")), w.stateOpener(s, dir))
 	})
 }

@@ -1,0 +1,95 @@
+package compat
+
+import (
+	"syscall"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+)
+
+// Servers of the latest release and of the working tree share a model of edition 3. Each copies it
+// from the other, and each is the master of a MIX. All examples count once, and none is forgotten.
+func TestRollingUpgradeMixes(t *testing.T) {
+	need.System(t) // it builds the release
+	t.Parallel()
+	old, now := released(t, releases[len(releases)-1].commit), current(t)
+	for _, engine := range []string{"classifier", "regression"} {
+		for name, config := range map[string]string{
+			"network": `{"edition": 3, "method": "adaptive"}`,
+			"linear":  `{"edition": 3, "method": "adaptive", "parameter": {"linear": true}}`,
+		} {
+			s := sample{engine, name, config}
+			t.Run(engine+"/"+name+"/old founder", func(t *testing.T) { mixReleases(t, s, old, now) })
+			t.Run(engine+"/"+name+"/new founder", func(t *testing.T) { mixReleases(t, s, now, old) })
+		}
+	}
+}
+
+func mixReleases(t *testing.T, s sample, founder, other program) {
+	c := &mixedCluster{t: t, engine: s.engine, ensemble: founder.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())}
+	c.ensemble.configure(t, s, t.TempDir())
+	first := c.join(founder)
+	c.learn(first)
+
+	second := c.join(other, first)
+	c.learn(first, second)
+	c.learn(second, first)
+
+	first.stop(t, syscall.SIGTERM)
+	third := c.join(other, second)
+	c.learn(second, third)
+
+	// The founder's release returns to a cluster that has mixed without it.
+	fourth := c.join(founder, second, third)
+	c.learn(fourth, second, third)
+}
+
+// mixedCluster is a cluster whose servers run different releases.
+type mixedCluster struct {
+	t        *testing.T
+	engine   string
+	ensemble *ensemble
+	regions  []string // that it has learned
+}
+
+// join starts an empty server, which must get the model of its peers.
+func (c *mixedCluster) join(p program, peers ...*process) *process {
+	c.t.Helper()
+	e := *c.ensemble
+	e.program = p
+	server := e.server(c.t, c.engine, clusterName, porttest.Reserve(c.t, 1), "--state", c.t.TempDir())
+	mix(c.t, append(peers, server)...)
+	if len(peers) > 0 {
+		c.expectAll(server)
+	}
+	return server
+}
+
+// learn sends a new region to each server. After a MIX, whose master is the first, all must know all regions.
+func (c *mixedCluster) learn(servers ...*process) {
+	c.t.Helper()
+	for _, s := range servers {
+		name := string(rune('a' + len(c.regions)))
+		c.regions = append(c.regions, name)
+		c.modelOf(s).train(c.t, region(name), regionRows)
+	}
+	mix(c.t, servers...)
+	for _, s := range servers {
+		c.expectAll(s)
+	}
+}
+
+func (c *mixedCluster) expectAll(s *process) {
+	c.t.Helper()
+	m := c.modelOf(s)
+	m.expectExamples(c.t, len(c.regions)*regionRows)
+	m.expectRegions(c.t, c.regions...)
+	if c.t.Failed() {
+		c.t.Fatalf("the server %s of %s lacks a part of the model", s.addr, s.cmd.Path)
+	}
+}
+
+func (c *mixedCluster) modelOf(s *process) model {
+	return model{dial(c.t, s.addr), c.engine, clusterName}
+}
