@@ -98,7 +98,7 @@ func TestChartUpgrade(t *testing.T) {
 	r.install(t, previous, image("previous"))
 	await(t, func() error { return r.jubatus(0).try("cluster", "check") })
 	w := newWorkload(t, r.jubatus(0), r.service())
-	w.during(t, "upgrade chart and image", oldRelease, func(t *testing.T) {
+	w.during(t, "upgrade chart and image", allCalls, func(t *testing.T) {
 		r.upgrade(t, image("current"))
 		r.expectNoRestart(t)
 	})

@@ -36,10 +36,6 @@ type availability int
 const (
 	allCalls availability = iota // no call fails, except for maxCrossings
 	outage                       // any call may fail, and the first server to return may lack the latest rows
-
-	// oldRelease is allCalls without the two kinds that processes of 1.3.0 get wrong while they stop: requests
-	// on idle HTTP connections, and reads of rows that were just written.
-	oldRelease
 )
 
 // tally counts the examples of a label.
@@ -191,10 +187,7 @@ func (w *workload) during(t *testing.T, name string, expected availability, f fu
 			t.Logf("%s; %s", queries.report(t, "queries", expected, 0), updates.report(t, "updates", expected, maxCrossings))
 		})
 		defer stop()
-		callers := map[string]caller{"RPC": w.rpc(t), "HTTP": w.http(t, false)}
-		if expected != oldRelease {
-			callers["HTTP with keep-alive"] = w.http(t, true)
-		}
+		callers := map[string]caller{"RPC": w.rpc(t), "HTTP": w.http(t, false), "HTTP with keep-alive": w.http(t, true)}
 		for kind, c := range callers {
 			clients.Go(func() {
 				updates.repeat(ctx, kind, func(ctx context.Context, n int) error { return w.update(ctx, c, name, n) })

@@ -33,9 +33,6 @@ func startCluster(t *testing.T, dir string) ([]*machine, *workload) {
 		m.installPackage(t, dir)
 		m.configure(t, join)
 		m.shell.run(t, "systemctl", "enable", "--now", "jubatus")
-		if dir == previous { // whose unit counts as started at once
-			m.awaitReady(t)
-		}
 		join = regexp.MustCompile(`--join \S+`).FindString(m.shell.run(t, "jubatus", "cert", "token"))
 	}
 	jubatus := all[0].shell.with("jubatus")
@@ -92,7 +89,7 @@ func TestUnit(t *testing.T) {
 
 func TestUnitUpgrade(t *testing.T) {
 	all, w := startCluster(t, previous)
-	w.during(t, "upgrade each machine", oldRelease, func(t *testing.T) {
+	w.during(t, "upgrade each machine", allCalls, func(t *testing.T) {
 		for _, m := range all {
 			m.installPackage(t, current)
 			m.shell.run(t, "systemctl", "restart", "jubatus")
