@@ -66,15 +66,22 @@ func (c *mixedCluster) join(p program, peers ...*process) *process {
 	return server
 }
 
-// learn sends a new region to each server. After a MIX, whose master is the first, all must know all regions.
+// mixRounds is how often a region is trained and mixed. A single MIX dilutes what only one server has learned.
+const mixRounds = 2
+
+// learn sends a new region to each server, and makes the first the master of MIX. Then all must know all regions.
 func (c *mixedCluster) learn(servers ...*process) {
 	c.t.Helper()
-	for _, s := range servers {
-		name := string(rune('a' + len(c.regions)))
-		c.regions = append(c.regions, name)
-		c.modelOf(s).train(c.t, region(name), regionRows)
+	known := len(c.regions)
+	for i := range servers {
+		c.regions = append(c.regions, string(rune('a'+known+i)))
 	}
-	mix(c.t, servers...)
+	for range mixRounds {
+		for i, s := range servers {
+			c.modelOf(s).train(c.t, region(c.regions[known+i]), regionRows)
+		}
+		mix(c.t, servers...)
+	}
 	for _, s := range servers {
 		c.expectAll(s)
 	}
@@ -83,7 +90,7 @@ func (c *mixedCluster) learn(servers ...*process) {
 func (c *mixedCluster) expectAll(s *process) {
 	c.t.Helper()
 	m := c.modelOf(s)
-	m.expectExamples(c.t, len(c.regions)*regionRows)
+	m.expectExamples(c.t, len(c.regions)*mixRounds*regionRows)
 	m.expectRegions(c.t, c.regions...)
 	if c.t.Failed() {
 		c.t.Fatalf("the server %s of %s lacks a part of the model", s.addr, s.cmd.Path)
