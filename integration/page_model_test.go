@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -57,6 +58,10 @@ func TestPageShowsTheModel(t *testing.T) {
 	for i := range 90 {
 		visits = append(visits, []any{"", map[string]any{"at": fmt.Sprintf("2024-0%d-01 00:00", 1+i%3*4), "plan": fmt.Sprint("p", i%3)}})
 	}
+	// examples returns a call of train with n times the same example.
+	examples := func(n int, head any) []any {
+		return []any{"train", slices.Repeat([][]any{{head, map[string]any{"shop": "a"}}}, n)}
+	}
 	for name, test := range map[string]struct {
 		server *server
 		says   []string
@@ -65,6 +70,11 @@ func TestPageShowsTheModel(t *testing.T) {
 			[]string{"100.0 % right", "shapes.jubatus on 30 test rows, after learning 270 rows", "most common label is right for 33 %"}},
 		"regression": {learnedServer(t, "regression", "--label", "width"),
 			[]string{"(RMSE)", "on 300 rows, each answered before it was learned", "The mean is off by 32.8."}},
+		"first-call": {taughtServer(t, "classifier", examples(300, "fine")), []string{"Too early to tell", "has learned 300 examples"}},
+		"backfill": {taughtServer(t, "classifier", examples(300, "fine"), examples(400, "fine"), examples(100, "fraud")),
+			[]string{"does not beat the most frequent label or the previous label", "the most frequent label 80", "shares of the labels jumped"}},
+		"step": {taughtServer(t, "regression", examples(100, 10), examples(100, 30)),
+			[]string{"does not beat the mean or the previous value", "on the last 100 examples", "the mean 20"}},
 		"clusters": {learnedServer(t, "clustering", "--ignore", "noise"),
 			[]string{"3 clusters", "width: 0 to 90", "<i>height</i>: 0 to 38", "33 % of the points"}},
 		"times": {taughtServer(t, "clustering", []any{"push", visits}),

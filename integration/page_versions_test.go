@@ -23,7 +23,8 @@ func TestPageShowsVersions(t *testing.T) {
 	s := startSingle(t)
 	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "1", "--keep_every", "1s")
 	url := "http://" + s.gateway + "/?type=classifier&name=m#model"
-	s.teach(t, 600, "spam", "ham")
+	s.teach(t, 20, "spam", "ham") // an empty model has no answers
+	s.teach(t, 580, "spam", "ham")
 	p := open(t, browser, url, "light", 1280, 900)
 	p.says(t, "h1", "% right")
 

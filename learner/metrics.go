@@ -85,6 +85,8 @@ var qualities = map[string]*metrics.Metric{
 		"Examples or rewards with which the model was evaluated before it learned them."),
 	"drifts": metrics.Counter("jubatus_quality_drifts_total",
 		"Times that the model has suddenly become worse, because the data have changed."),
+	"label_shifts": metrics.Counter("jubatus_quality_label_shifts_total",
+		"Times that the share of a label among a classifier's examples has jumped."),
 	"accuracy": metrics.Gauge("jubatus_quality_accuracy",
 		"Share of the last 500 examples whose label the model had predicted, from 0 to 1."),
 	"log_loss": metrics.Gauge("jubatus_quality_log_loss",

@@ -198,6 +198,15 @@ groups:
             Look at what has changed in the data, and at the latest mistakes in get_evaluation. A server usually
             learns new data by itself; its accuracy shows whether it does.
 
+      - alert: JubatusLabelShift
+        expr: sum by (type, cluster) (increase(jubatus_quality_label_shifts_total[1h])) > 0
+        labels: {severity: info}
+        annotations:
+          summary: "The shares of the labels of {{ $labels.type }}/{{ $labels.cluster }} have jumped"
+          action: >-
+            The server's log names the label, and the last version before the jump. If a backfill has made the model
+            favor that label, roll back to that version.
+
   - name: kafka
     rules:
       - alert: JubatusKafkaLag

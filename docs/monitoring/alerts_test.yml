@@ -184,6 +184,13 @@ tests:
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusDrift"}', value: 1}]}
 
+  - name: the shares of the labels have jumped
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_quality_label_shifts_total', values: 0x10 1x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusLabelShift"}', value: 1}]}
+
   - name: one group is far behind, and a fast one has the same lag
     interval: 1m
     input_series:

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -120,7 +121,7 @@ func (a *adaptiveMethod) evaluate(label []byte, d *datum.Datum, v *fv.Vector, m 
 			right = scores[i]
 		}
 	}
-	x := evaluation.Answer{None: best == adaptive.NoLabel, Right: best == y && y != adaptive.NoLabel}
+	x := prequential.Answer{None: best == adaptive.NoLabel, Right: best == y && y != adaptive.NoLabel}
 	x.Loss = evaluation.Loss(scores, top, right, y != adaptive.NoLabel)
 	if !x.None && !x.Right {
 		x.Label = a.table.Name(best)

@@ -10,7 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/lists"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/pending"
@@ -21,8 +23,9 @@ import (
 // Classifier is the engine of the classifier service.
 type Classifier struct {
 	*vectors.Engine[method]
-	quality *quality       // nil if evaluation is off
-	pending *pending.Store // answers without a label
+	quality  *quality       // nil if evaluation is off
+	pending  *pending.Store // answers without a label
+	oneByOne bool           // as in lists.Trainer
 }
 
 // method is a way to learn.
@@ -81,9 +84,10 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := Classifier{Engine: e, pending: (*pending.Store)(store)}
+	c := Classifier{Engine: e, pending: (*pending.Store)(store), oneByOne: env.Predicted != nil}
 	if evaluate {
-		c.quality = &quality{Answers: evaluation.NewAnswers(env), now: env.Now, model: e.Model}
+		c.quality = &quality{Answers: prequential.NewAnswers(env), now: env.Now, model: e.Model}
+		c.quality.CountsFrom(e.Model.labels)
 		e.Model.evaluateWith(c.quality)
 	}
 	return c, nil
@@ -102,8 +106,13 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 	predict := func(result predictionFunc) engine.Handler {
 		return vectors.Predict(c.pending, c.Converter.Convert, c.predict, result)
 	}
+	trainer := lists.Trainer[[]byte, scratch]{Read: (*mpack.Reader).Raw, Convert: convert, Learn: c.train,
+		Query: c.Converter.Convert, Preview: c.preview, OneByOne: c.oneByOne}
+	if c.quality != nil {
+		trainer.Evaluation = c.quality.Answers
+	}
 	return map[string]engine.Handler{
-		"train":          vectors.Learn((*mpack.Reader).Raw, convert, c.Model.train),
+		"train":          lists.Train(trainer),
 		"classify":       vectors.Ask(c.Converter.Convert, c.Model.classify),
 		"predict":        predictHandler(predict, probability),
 		"label":          vectors.LearnLater(c.pending, (*mpack.Reader).Raw, convert, c.learnLater),
@@ -113,9 +122,14 @@ func (c Classifier) Handlers() map[string]engine.Handler {
 		"delete_label":   engine.Do1(c.Model.deleteLabel),
 		"get_columns":    engine.Append0(c.Converter.AppendColumns),
 		"get_example":    columns.ExampleHandler(c.Converter.State()),
-		"get_evaluation": engine.Append0(c.getEvaluation),
+		"get_evaluation": c.quality.answers().Handler(),
 		"clear":          c.clear,
 	}
+}
+
+func (c Classifier) train(label []byte, d *datum.Datum, v *fv.Vector, s *scratch, evaluated bool) error {
+	s.evaluated = evaluated
+	return c.Model.train(label, d, v, s)
 }
 
 // Examples returns the number of examples of all labels.

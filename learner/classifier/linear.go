@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
@@ -108,7 +109,7 @@ func (l *linear) train(label []byte, d *datum.Datum, v *fv.Vector, m *scratch) e
 // may be NoLabel, if right is set, otherwise r.
 func (l *linear) evaluate(label []byte, y, r storage.Label, right bool, d *datum.Datum, v *fv.Vector, m *scratch) {
 	s := &m.scores
-	x := evaluation.Answer{Right: right}
+	x := prequential.Answer{Right: right}
 	own, top := 0.0, 0.0
 	if y != storage.NoLabel {
 		own = s.Of(y)

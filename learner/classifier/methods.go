@@ -24,6 +24,8 @@ type scratch struct {
 	search   instances.Search // of neighbors, like the next
 	prefix   []byte
 
+	encoded   []byte // an answer that is evaluated
+	decoded   scoreList
 	evaluated bool // the answer to what is trained is evaluated already
 }
 

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/instances"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -64,14 +65,17 @@ func (n *neighbors) evaluate(label []byte, d *datum.Datum, v *fv.Vector, s *scra
 		right = -1
 	}
 	best, loss := evaluation.Judge(s.sums, right)
-	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
+	x := prequential.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
 	if best >= 0 {
 		x.Label = labels[best]
 	}
 	n.quality.record(label, x, d, v, s)
 }
 
-func (n *neighbors) evaluateWith(q *quality) { n.quality = q }
+func (n *neighbors) evaluateWith(q *quality) {
+	n.quality = q
+	q.SetSlow()
+}
 
 func (n *neighbors) weight(m topk.Match) float64 { return math.Exp(-float64(n.sensitivity * m.Score)) }
 

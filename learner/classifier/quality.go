@@ -1,7 +1,6 @@
 package classifier
 
 import (
-	"bytes"
 	"math"
 	"slices"
 	"time"
@@ -12,33 +11,66 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // quality evaluates the answers of a method to the examples that it learns.
 type quality struct {
-	*evaluation.Answers
+	*prequential.Answers
 	now   func() time.Time
 	model method
 }
 
 // record records the answer to an example.
-func (q *quality) record(label []byte, x evaluation.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
+func (q *quality) record(label []byte, x prequential.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
 	if q.Add(label, x) {
-		q.Explain(d, label, x.Label, q.model.blame(string(label), x.Label, v, s))
+		q.keepMistake(label, x, d, v, s)
 	}
 }
 
-// predict appends the scores of a vector, or none if no key of its datum is known.
+func (q *quality) keepMistake(label []byte, x prequential.Answer, d *datum.Datum, v *fv.Vector, s *scratch) {
+	q.Explain(d, label, x.Label, evaluation.AppendFeatures(nil, q.model.blame(string(label), x.Label, v, s)))
+}
+
+// answers returns the evaluation, or nil if it is off.
+func (q *quality) answers() *prequential.Answers {
+	if q == nil {
+		return nil
+	}
+	return q.Answers
+}
+
+// preview answers an example of a batch.
+func (c Classifier) preview(b *prequential.Batch, label []byte, d *datum.Datum, v *fv.Vector, s *scratch) {
+	s.encoded = c.Model.classify(s.encoded[:0], v, s)
+	if x := s.decoded.judge(s.encoded, label, c.scale()); c.quality.Hold(b, label, x) {
+		v.SortMerge()
+		c.quality.keepMistake(label, x, d, v, s)
+	}
+}
+
+// scale returns what the scores of classify mean. The model is locked.
+func (c Classifier) scale() scoreScale {
+	if a, ok := c.Model.(*adaptiveMethod); ok {
+		return scoreScale{probabilities: a.probabilities, factor: a.table.Factor()}
+	}
+	return scoreScale{factor: 1}
+}
+
+// predict appends a prequential.Prediction. It has no scores if no key of the vector's datum is known. Its extra
+// bytes are the factor of the scores.
 func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
 	if v.Unknown() {
-		return mpack.AppendArrayHeader(out, 0)
+		out = mpack.AppendArrayHeader(out, 0)
+	} else {
+		out = c.Model.classify(out, v, s)
 	}
-	return c.Model.classify(out, v, s)
+	return mpack.AppendRaw(c.quality.answers().Guess().Append(out), mpack.AppendFloat64(nil, c.scale().factor))
 }
 
-// predictionFunc appends the result of predict, given the answer of classify.
-type predictionFunc = func(out []byte, id string, scores []byte) []byte
+// predictionFunc appends the result of predict, given a prequential.Prediction.
+type predictionFunc = func(out []byte, id string, stored []byte) []byte
 
 // probabilityFunc returns the probability of the label with the best score. The model is locked.
 type probabilityFunc func(scores []float64, best int) float64
@@ -55,18 +87,20 @@ func predictHandler(build func(predictionFunc) engine.Handler, probability proba
 }
 
 // appendPrediction appends [id, best label, scores], followed by the label's probability if there is one.
-func (probability probabilityFunc) appendPrediction(out []byte, id string, scores []byte) []byte {
-	labels, values, _ := readScores(scores, nil)
-	best, _ := evaluation.Judge(values, -1)
+func (probability probabilityFunc) appendPrediction(out []byte, id string, stored []byte) []byte {
+	scores := prequential.ReadPrediction(stored).Answer
+	var list scoreList
+	list.read(scores)
+	best, _ := evaluation.Judge(list.scores, -1)
 	var answer []byte
 	if best >= 0 {
-		answer = labels[best]
+		answer = list.labels[best]
 	}
 	if best < 0 || probability == nil {
 		return append(mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id), answer), scores...)
 	}
 	out = append(mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(out, 4), id), answer), scores...)
-	return mpack.AppendFloat64(out, probability(values, best))
+	return mpack.AppendFloat64(out, probability(list.scores, best))
 }
 
 // softmax returns the probability of the best of some scores, which a factor turns into log odds.
@@ -85,53 +119,26 @@ func (a *adaptiveMethod) probability(scores []float64, best int) float64 {
 	return softmax(scores, best, a.table.Factor())
 }
 
-// readScores reads the answer of classify, and the index of a label in it, or -1.
-func readScores(answer, label []byte) (labels [][]byte, scores []float64, at int) {
-	r := mpack.NewReader(answer)
-	d := mpack.Decode(&r)
-	at = -1
-	for i := range d.Array() {
-		var name []byte
-		var score float64
-		d.Tuple(&name, &score)
-		labels, scores = append(labels, name), append(scores, score)
-		if bytes.Equal(name, label) {
-			at = i
-		}
-	}
-	return labels, scores, at
-}
-
-// judge compares the answer of classify with the right label.
-func judge(answer, label []byte) evaluation.Answer {
-	labels, scores, right := readScores(answer, label)
-	best, loss := evaluation.Judge(scores, right)
-	x := evaluation.Answer{None: best < 0, Right: best >= 0 && best == right, Loss: loss}
-	if best >= 0 {
-		x.Label = string(labels[best])
-	}
-	return x
-}
-
 // learnLater handles the method label: it evaluates an earlier answer and learns
 // the right one.
-func (c Classifier) learnLater(out, label, answer []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
-	x := judge(answer, label)
-	if c.quality != nil {
-		c.quality.record(label, x, d, v, s)
+func (c Classifier) learnLater(out, label, stored []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
+	earlier := prequential.ReadPrediction(stored)
+	scale := c.scale()
+	extra := mpack.NewReader(earlier.Extra)
+	if factor, err := extra.Float64(); err == nil {
+		scale.factor = factor
 	}
-	s.evaluated = true
-	if err := c.Model.train(label, d, v, s); err != nil {
+	x := s.decoded.judge(earlier.Answer, label, scale)
+	if c.quality != nil && c.quality.AddLate(label, x, earlier.Guess) {
+		c.quality.keepMistake(label, x, d, v, s)
+	}
+	if err := c.train(label, d, v, s, true); err != nil {
 		return nil, err
 	}
-	return mpack.AppendBool(out, x.Right), nil
-}
-
-func (c Classifier) getEvaluation(out []byte) ([]byte, error) {
-	if c.quality == nil {
-		return nil, evaluation.ErrOff
+	if c.quality != nil && !v.Call.Repeated() {
+		c.quality.Learned(nil, label)
 	}
-	return c.quality.Append(out), nil
+	return mpack.AppendBool(out, x.Right), nil
 }
 
 var _ engine.Evaluated = Classifier{}

@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
@@ -22,10 +23,10 @@ type stackedEngine struct {
 	model         *stacked.Model
 	counts        *shared.Counts
 	mixables      []engine.Mixable
-	unlearner     unlearner.Unlearner // nil for none
-	maxLabels     int                 // of the unlearner
-	probabilities bool                // whether scores are probabilities
-	quality       *evaluation.Answers // nil if evaluation is off
+	unlearner     unlearner.Unlearner  // nil for none
+	maxLabels     int                  // of the unlearner
+	probabilities bool                 // whether scores are probabilities
+	quality       *prequential.Answers // nil if evaluation is off
 	handlers      rows.Handlers[[]byte, stacked.Scratch]
 	trainer       rows.Trainer[[]byte, stacked.Scratch]
 }
@@ -57,11 +58,14 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 		}
 	}
 	if e.model = stacked.New(options); evaluate {
-		e.quality = evaluation.NewAnswers(env)
+		e.quality = prequential.NewAnswers(env)
+		e.quality.CountsFrom(e.counts.AppendAll)
+		e.handlers.Evaluation = e.quality
 	}
 	e.Parts, e.mixables = unlearner.Parts(e.unlearner, e.model, e.counts), append(e.model.Mixables(), e.counts)
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, (*mpack.Reader).Raw, store
-	e.trainer.Learn = func(label []byte, row *rows.Row, s *stacked.Scratch) error { return e.train(label, row, s, nil) }
+	e.trainer.Learn = e.train
+	e.trainer.Preview = e.preview
 	e.trainer.Check = e.model.Check
 	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
@@ -84,7 +88,7 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"delete_label":   engine.Do1(e.deleteLabel),
 		"get_columns":    columns.Handler(e.model.AppendColumns),
 		"get_example":    engine.Append0(e.model.AppendMedians),
-		"get_evaluation": engine.Append0(e.getEvaluation),
+		"get_evaluation": e.quality.Handler(),
 		"clear":          engine.Do0(e.clear),
 	}
 }
@@ -104,8 +108,32 @@ func (e *stackedEngine) hasRoom(labels iter.Seq[[]byte]) bool {
 	return true
 }
 
-// train learns an example, and evaluates the earlier answer to it, or the present one if that is nil.
-func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, earlier *evaluation.Answer) error {
+// train learns an example. It first evaluates the present answer, unless the example is batched.
+func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, batched bool) error {
+	if err := e.begin(label, row, s); err != nil {
+		return err
+	}
+	if e.quality != nil && !batched {
+		if x := e.judge(label, s); e.quality.Add(label, x) {
+			e.keepMistake(label, x, row)
+		}
+	}
+	e.learn(label, row, s)
+	return nil
+}
+
+// preview answers an example of a batch.
+func (e *stackedEngine) preview(b *prequential.Batch, label []byte, row *rows.Row, s *stacked.Scratch) {
+	if e.model.Ask(row, s) != nil {
+		return // train will refuse it, too
+	}
+	if x := e.judge(label, s); e.quality.Hold(b, label, x) {
+		e.keepMistake(label, x, row)
+	}
+}
+
+// begin admits and answers an example that is learned next.
+func (e *stackedEngine) begin(label []byte, row *rows.Row, s *stacked.Scratch) error {
 	if e.unlearner != nil {
 		if !e.unlearner.CanTouch(label) {
 			return unlearner.Full("label", label)
@@ -114,31 +142,28 @@ func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, e
 		}
 		e.unlearner.Touch(label)
 	}
-	if err := e.model.Begin(row, s); err != nil {
-		return err
-	}
-	if e.quality != nil {
-		e.evaluate(label, row, s, earlier)
-	}
-	e.counts.Add(label)
-	e.model.LearnLabel(row, s, label)
-	return nil
+	return e.model.Begin(row, s)
 }
 
-func (e *stackedEngine) evaluate(label []byte, row *rows.Row, s *stacked.Scratch, earlier *evaluation.Answer) {
+// learn learns the example that begin has answered.
+func (e *stackedEngine) learn(label []byte, row *rows.Row, s *stacked.Scratch) {
+	e.counts.Add(label)
+	e.model.LearnLabel(row, s, label)
+}
+
+// judge compares the answer in a scratch with the right label.
+func (e *stackedEngine) judge(label []byte, s *stacked.Scratch) prequential.Answer {
 	right := e.model.Find(label)
-	var x evaluation.Answer
-	if earlier != nil {
-		x = *earlier
-	} else if best, loss := evaluation.Judge(s.Scores, right); best < 0 {
-		x = evaluation.Answer{None: true, Loss: loss}
-	} else {
-		x = evaluation.Answer{Label: e.model.Label(best), Right: best == right, Loss: loss}
+	best, loss := evaluation.Judge(s.Scores, right)
+	if best < 0 {
+		return prequential.Answer{None: true, Loss: loss}
 	}
-	if e.quality.Add(label, x) {
-		reasons, _ := e.model.Explain(row, new(stacked.Scratch)) // Begin has accepted the row
-		e.quality.Explain(row.Datum(), label, x.Label, reasons.Of(e.model.Find([]byte(x.Label)), right))
-	}
+	return prequential.Answer{Label: e.model.Label(best), Right: best == right, Loss: loss}
+}
+
+func (e *stackedEngine) keepMistake(label []byte, x prequential.Answer, row *rows.Row) {
+	reasons, _ := e.model.Explain(row, new(stacked.Scratch)) // the model has accepted the row
+	e.quality.Explain(row.Datum(), label, x.Label, evaluation.AppendFeatures(nil, reasons.Of(e.model.Find([]byte(x.Label)), e.model.Find(label))))
 }
 
 func (e *stackedEngine) classify(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
@@ -156,13 +181,16 @@ func (e *stackedEngine) classify(out []byte, row *rows.Row, s *stacked.Scratch) 
 	return out, nil
 }
 
-// predict appends the scores of a row, or none if no key of it is known.
+// predict appends a prequential.Prediction. It has no scores if no key of the row is known.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	scores, err := e.classify(out, row, s)
-	if err == nil && s.Unknown {
-		return mpack.AppendArrayHeader(out, 0), nil
+	if err != nil {
+		return nil, err
 	}
-	return scores, err
+	if s.Unknown {
+		scores = mpack.AppendArrayHeader(out, 0)
+	}
+	return e.quality.Guess().Append(scores), nil
 }
 
 func (e *stackedEngine) probability(scores []float64, best int) float64 {
@@ -173,12 +201,17 @@ func (e *stackedEngine) probability(scores []float64, best int) float64 {
 }
 
 // learnLater handles the method label.
-func (e *stackedEngine) learnLater(out, label, answer []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	x := judge(answer, label)
+func (e *stackedEngine) learnLater(out, label, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
+	earlier := prequential.ReadPrediction(stored)
+	x := new(scoreList).judge(earlier.Answer, label, scoreScale{probabilities: e.probabilities, factor: 1})
 	if row.Weight > 0 {
-		if err := e.train(label, row, s, &x); err != nil {
+		if err := e.begin(label, row, s); err != nil {
 			return nil, err
 		}
+		if e.quality != nil && e.quality.AddLate(label, x, earlier.Guess) {
+			e.keepMistake(label, x, row)
+		}
+		e.learn(label, row, s)
 	}
 	return mpack.AppendBool(out, x.Right), nil
 }
@@ -223,13 +256,6 @@ func (e *stackedEngine) clear() (bool, error) {
 		e.unlearner.Clear()
 	}
 	return true, nil
-}
-
-func (e *stackedEngine) getEvaluation(out []byte) ([]byte, error) {
-	if e.quality == nil {
-		return nil, evaluation.ErrOff
-	}
-	return e.quality.Append(out), nil
 }
 
 // Quality implements engine.Evaluated.

@@ -7,7 +7,8 @@ type Evaluated interface {
 	//
 	// All engines have the figures "evaluated", the number of examples or
 	// rewards since the start, and "drifts", the number of times that the model
-	// suddenly became worse. The others cover the last 500 and are missing
+	// suddenly became worse. A classifier also counts "label_shifts".
+	// The others cover the last 500, or up to 5,000 if they are sampled, and are missing
 	// before the first one: "accuracy" and "log_loss" of a classifier, "mae" and
 	// "rmse" of a regression, and "mean_reward" of a bandit.
 	Quality() []Figure

@@ -9,31 +9,27 @@
 package evaluation
 
 import (
-	"errors"
-	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 )
 
 // ErrOff is the error of get_evaluation if evaluation is off.
-var ErrOff = errors.New(service.NotEvaluated)
+var ErrOff = prequential.ErrOff
 
 // Member is the member of configurations that turns evaluation off.
 const Member = "evaluate"
 
-// The latest examples for which there are figures of their own.
-const (
-	few  = 500
-	many = 5000
-)
-
-// largest is the largest number that is added to a sum, so that all sums are
-// finite.
-const largest = 1e280
+// Answer is a classifier's answer to an example, compared with the right label.
+type Answer struct {
+	Label string  // empty if there was none
+	None  bool    // there was no label to choose from
+	Right bool    // whether Label is the right one
+	Loss  float64 // see the function of this name
+}
 
 // Read reads whether evaluation is on, and returns the configuration without
 // that.
@@ -46,92 +42,108 @@ func Read(cfg *config.Value) (on bool, rest *config.Value, err error) {
 	return on || !given, cfg.Without(Member), nil
 }
 
-// sums are what several examples add up to. Their meaning depends on the kind
-// of the evaluation: right answers and losses, errors and their squares, or only
-// rewards.
-type sums struct {
-	examples      uint64
-	first, second float64
+// Answers evaluates a classifier.
+type Answers prequential.Answers
+
+// NewAnswers returns an empty evaluation.
+func NewAnswers(env engine.Env) *Answers { return (*Answers)(prequential.NewAnswers(env)) }
+
+// Clear forgets everything.
+func (a *Answers) Clear() { (*prequential.Answers)(a).Clear() }
+
+// Add records the answer to an example. It returns whether to call Explain,
+// because it is a mistake that will be kept.
+func (a *Answers) Add(label []byte, x Answer) (explain bool) {
+	return (*prequential.Answers)(a).Add(label, prequential.Answer(x))
 }
 
-func (s *sums) add(o sums) {
-	s.examples += o.examples
-	s.first += o.first
-	s.second += o.second
+// Explain keeps the mistake that was added last, and the features that caused it.
+func (a *Answers) Explain(d *datum.Datum, label []byte, answer string, features []Feature) {
+	(*prequential.Answers)(a).Explain(d, label, answer, AppendFeatures(nil, features))
 }
 
-func (s sums) mean(sum float64) float64 {
-	if s.examples == 0 {
-		return 0
-	}
-	return sum / float64(s.examples)
+// Append appends the result of get_evaluation.
+func (a *Answers) Append(b []byte) []byte { return (*prequential.Answers)(a).Append(b) }
+
+// Quality returns the figures for engine.Evaluated.
+func (a *Answers) Quality() []engine.Figure { return (*prequential.Answers)(a).Quality() }
+
+// Values evaluates a regression.
+type Values prequential.Values
+
+// NewValues returns an empty evaluation.
+func NewValues(env engine.Env) *Values { return (*Values)(prequential.NewValues(env)) }
+
+// Clear forgets everything.
+func (v *Values) Clear() { (*prequential.Values)(v).Clear() }
+
+// Add records the estimate for an example. It returns whether to call Explain.
+// Examples whose error is not a number, or is too large to be squared, do not
+// count.
+func (v *Values) Add(target, estimate float64) (explain bool) {
+	return (*prequential.Values)(v).Add(target, prequential.Estimate{Value: estimate})
 }
 
-// progress is what all kinds of evaluations have in common.
-type progress struct {
-	now       func() time.Time
-	log       *slog.Logger
-	predicted func(label string, value float64) // may be nil
-	version   func(time.Time) uint64            // as engine.Env.VersionBefore; may be nil
-	total     sums
-	curve     curve
-	detector  detector
-	drifts    uint64
-	warned    time.Time
-	mistakes  mistakes
+// Explain keeps the large error that was added last, and the features that caused it.
+func (v *Values) Explain(d *datum.Datum, target, estimate float64, features []Feature) {
+	(*prequential.Values)(v).Explain(d, target, estimate, AppendFeatures(nil, features))
 }
 
-func newProgress(env engine.Env) progress {
-	return progress{now: env.Now, log: env.Log, predicted: env.Predicted, version: env.VersionBefore}
+// Append appends the result of get_evaluation.
+func (v *Values) Append(b []byte) []byte { return (*prequential.Values)(v).Append(b) }
+
+// Quality returns the figures for engine.Evaluated.
+func (v *Values) Quality() []engine.Figure { return (*prequential.Values)(v).Quality() }
+
+// Rewards evaluates a bandit by the rewards that its choices brought.
+type Rewards prequential.Rewards
+
+// NewRewards returns an empty evaluation.
+func NewRewards(env engine.Env) *Rewards { return (*Rewards)(prequential.NewRewards(env)) }
+
+// Clear forgets everything.
+func (r *Rewards) Clear() { (*prequential.Rewards)(r).Clear() }
+
+// Add records the reward of a choice. Rewards that are not finite, or so large
+// that their sum might not be, do not count.
+func (r *Rewards) Add(reward float64) { (*prequential.Rewards)(r).Add(reward) }
+
+// Choose records a choice whose reward is 0, unless Credit follows.
+func (r *Rewards) Choose() { (*prequential.Rewards)(r).Choose() }
+
+// Credit adds a reward to the latest choice, even if it is for an earlier one.
+func (r *Rewards) Credit(reward float64) { (*prequential.Rewards)(r).Credit(reward) }
+
+// Append appends the result of get_evaluation.
+func (r *Rewards) Append(b []byte) []byte { return (*prequential.Rewards)(r).Append(b) }
+
+// Quality returns the figures for engine.Evaluated.
+func (r *Rewards) Quality() []engine.Figure { return (*prequential.Rewards)(r).Quality() }
+
+// Budget limits the time for predictions that are only made to evaluate them to about 5 %.
+type Budget prequential.Budget
+
+// Run calls predict, unless less than 20 times the duration of the last call has
+// passed since then.
+func (b *Budget) Run(now func() time.Time, predict func()) bool {
+	return (*prequential.Budget)(b).Run(now, predict)
 }
 
-// add records an example.
-func (p *progress) add(one sums) {
-	p.total.add(one)
-	p.curve.add(one, p.now)
+// Merge appends what several servers have evaluated together. The results are
+// those of get_evaluation of the same service.
+func Merge(out []byte, results [][]byte) ([]byte, error) { return prequential.Merge(out, results) }
+
+// Judge compares the scores of all labels with the right label, which has the
+// index right, or -1 if it has no score. It returns the index of the answer, the
+// first label with the highest score, or -1 if there is none, and its loss.
+func Judge(scores []float64, right int) (answer int, loss float64) {
+	return prequential.Judge(scores, right)
 }
 
-// detect records how bad the answer to the latest example was, from 0 to 1, or
-// less if that is not known. It returns how that changed if the answers have become
-// worse.
-func (p *progress) detect(badness float64) *change {
-	if badness < 0 {
-		return nil
-	}
-	change := p.detector.add(badness)
-	if change == nil || change.after <= change.before {
-		return nil
-	}
-	p.drifts++
-	p.curve.mark()
-	return change
-}
-
-// warn logs a drift, but not more often than once a second.
-func (p *progress) warn(c *change, format string, figures ...any) {
-	at := p.now()
-	if p.log == nil || at.Sub(p.warned).Abs() < time.Second {
-		return
-	}
-	p.warned = at
-	text := fmt.Sprintf(format, figures...)
-	if p.version != nil { // the detector knows only roughly where the change has begun
-		if n := p.version(p.curve.when(uint64(c.latest/2), at)); n > 0 {
-			text += fmt.Sprintf("; the last version before that is %d", n)
-		}
-	}
-	p.log.Warn(text)
-}
-
-// clear forgets everything.
-func (p *progress) clear() {
-	*p = progress{now: p.now, log: p.log, predicted: p.predicted, version: p.version}
-}
-
-// quality returns the figures that all engines have.
-func (p *progress) quality() []engine.Figure {
-	return []engine.Figure{
-		{Name: "evaluated", Value: float64(p.total.examples)},
-		{Name: "drifts", Value: float64(p.drifts)},
-	}
+// Loss returns the log loss of an answer: -ln p, where p is the softmax of the
+// right label's score, e^score / Σ e^scores. top is the highest of the scores, and
+// own that of the right label. If it is not known, so that it has no score, own
+// must be 0. The loss is at most 700, also if a score is not a number.
+func Loss(scores []float64, top, own float64, known bool) float64 {
+	return prequential.Loss(scores, top, own, known)
 }

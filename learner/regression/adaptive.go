@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/reasons"
 	"github.com/jubatus/jubatus-go/learner/moments"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -22,8 +23,8 @@ import (
 type adaptiveMethod struct {
 	table   *adaptive.Table // its only label is "+"
 	targets targets
-	network *network.Network   // nil for none
-	quality *evaluation.Values // nil if evaluation is off
+	network *network.Network    // nil for none
+	quality *prequential.Values // nil if evaluation is off
 }
 
 func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, env engine.Env) (method, error) {
@@ -86,9 +87,9 @@ const furthest = 5
 
 func (a *adaptiveMethod) train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error {
 	estimate, before := a.value(a.score(v, s, true)), a.scale()
-	if a.quality != nil && !s.evaluated && a.quality.Add(target, estimate) {
+	if a.quality != nil && !s.evaluated && a.quality.Add(target, prequential.Estimate{Value: estimate}) {
 		features, _ := a.explain(copied(v), &scratch{})
-		a.quality.Explain(d, target, estimate, features)
+		a.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, features))
 	}
 	a.targets.add(target)
 	t, y := a.scale(), a.table.Register(label)
@@ -114,7 +115,9 @@ func (a *adaptiveMethod) explain(v *fv.Vector, s *scratch) (features, _ []evalua
 	return blend.List(v), nil
 }
 
-func (a *adaptiveMethod) evaluateWith(q *evaluation.Values) { a.quality = q }
+func (a *adaptiveMethod) evaluateWith(q *prequential.Values) { a.quality = q }
+
+func (a *adaptiveMethod) trained() bool { return a.table.Find(label) != adaptive.NoLabel }
 
 // Clear implements vectors.Model.
 func (a *adaptiveMethod) Clear() {

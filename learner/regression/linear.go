@@ -5,6 +5,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -16,7 +17,7 @@ type linear struct {
 	settings settings
 	table    *storage.Linear
 	targets  spread
-	quality  *evaluation.Values // nil if evaluation is off
+	quality  *prequential.Values // nil if evaluation is off
 }
 
 var label = []byte("+")
@@ -48,14 +49,16 @@ func (l *linear) explain(v *fv.Vector, s *scratch) (features, _ []evaluation.Fea
 	}), nil
 }
 
-func (l *linear) evaluateWith(q *evaluation.Values) { l.quality = q }
+func (l *linear) evaluateWith(q *prequential.Values) { l.quality = q }
+
+func (l *linear) trained() bool { return l.targets.n > 0 || l.table.Find(label) != storage.NoLabel }
 
 func (l *linear) train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error {
 	x := example{vector: v, table: l.table, scores: &s.scores}
 	estimate := l.estimate(v, s)
-	if l.quality != nil && !s.evaluated && l.quality.Add(target, estimate) {
+	if l.quality != nil && !s.evaluated && l.quality.Add(target, prequential.Estimate{Value: estimate}) {
 		features, _ := l.explain(copied(v), &scratch{})
-		l.quality.Explain(d, target, estimate, features)
+		l.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, features))
 	}
 	x.off = target - estimate
 	x.direction = -1 // also if the estimate is not a number

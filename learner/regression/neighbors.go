@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/instances"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/storage/rowtable"
 )
 
@@ -22,7 +23,7 @@ type neighbors struct {
 	limit        int
 	byInverse    bool // weighted by the inverse of the distance
 
-	quality *evaluation.Values // nil if evaluation is off
+	quality *prequential.Values // nil if evaluation is off
 	now     func() time.Time
 	budget  evaluation.Budget
 }
@@ -41,15 +42,20 @@ func newNeighbors(vectors *instances.Instances, s vote, env engine.Env) *neighbo
 	return n
 }
 
-func (n *neighbors) evaluateWith(q *evaluation.Values) { n.quality = q }
+func (n *neighbors) evaluateWith(q *prequential.Values) {
+	n.quality = q
+	q.SetSlow()
+}
+
+func (n *neighbors) trained() bool { return n.targets.Len() > 0 }
 
 func (n *neighbors) train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error {
 	if n.quality != nil && !s.evaluated {
 		n.budget.Run(n.now, func() {
 			estimate := n.estimate(v, s)
-			if n.quality.Add(target, estimate) {
+			if n.quality.Add(target, prequential.Estimate{Value: estimate}) {
 				_, neighbors := n.explain(v, s)
-				n.quality.Explain(d, target, estimate, neighbors)
+				n.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, neighbors))
 			}
 		})
 	}

@@ -13,7 +13,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/lists"
 	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/pending"
@@ -24,8 +26,9 @@ import (
 // Regression is the engine of the regression service.
 type Regression struct {
 	*vectors.Engine[method]
-	quality *evaluation.Values // nil if evaluation is off
-	pending *pending.Store     // predictions whose value is not known yet
+	quality  *prequential.Values // nil if evaluation is off
+	pending  *pending.Store      // predictions whose value is not known yet
+	oneByOne bool                // as in lists.Trainer
 }
 
 // method is a way to learn.
@@ -35,13 +38,15 @@ type method interface {
 	// train learns that the value of a datum and its vector is target. Before, it
 	// evaluates the current prediction. Keys of the vector may repeat.
 	train(target float64, d *datum.Datum, v *fv.Vector, s *scratch) error
+	// trained reports whether the model has learned any example.
+	trained() bool
 	// estimate predicts the value of a vector.
 	estimate(v *fv.Vector, s *scratch) float64
 	// explain returns the parts of an estimate, the largest first: of features or
 	// of neighbors. It may sort the vector.
 	explain(v *fv.Vector, s *scratch) (features, neighbors []evaluation.Feature)
 	// evaluateWith sets where train records its predictions.
-	evaluateWith(q *evaluation.Values)
+	evaluateWith(q *prequential.Values)
 }
 
 // New builds a regression from its configuration. Errors are those of package
@@ -76,9 +81,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	r := Regression{Engine: e, pending: (*pending.Store)(store)}
+	r := Regression{Engine: e, pending: (*pending.Store)(store), oneByOne: env.Predicted != nil}
 	if evaluate {
-		r.quality = evaluation.NewValues(env)
+		r.quality = prequential.NewValues(env)
 		e.Model.evaluateWith(r.quality)
 	}
 	return r, nil
@@ -89,15 +94,20 @@ func (e Regression) Waiting() *waiting.Store { return (*waiting.Store)(e.pending
 
 // Handlers implements engine.Engine.
 func (e Regression) Handlers() map[string]engine.Handler {
+	trainer := lists.Trainer[float64, scratch]{Read: readTarget, Convert: e.Converter.ConvertUpdate, Learn: e.train,
+		Query: e.Converter.Convert, Preview: e.preview, OneByOne: e.oneByOne}
+	if e.quality != nil {
+		trainer.Evaluation = e.quality
+	}
 	return map[string]engine.Handler{
-		"train":          vectors.Learn(readTarget, e.Converter.ConvertUpdate, e.Model.train),
+		"train":          lists.Train(trainer),
 		"estimate":       vectors.Ask(e.Converter.Convert, e.appendEstimate),
 		"predict":        vectors.Predict(e.pending, e.Converter.Convert, e.predict, appendPrediction),
 		"label":          vectors.LearnLater(e.pending, readTarget, e.Converter.ConvertUpdate, e.learnLater),
 		"explain":        vectors.AskOne(e.Converter.Convert, e.explain),
 		"get_columns":    engine.Append0(e.Converter.AppendColumns),
 		"get_example":    columns.ExampleHandler(e.Converter.State()),
-		"get_evaluation": engine.Append0(e.getEvaluation),
+		"get_evaluation": e.quality.Handler(),
 		"clear":          e.clear,
 	}
 }
@@ -115,38 +125,66 @@ func (e Regression) appendEstimate(out []byte, v *fv.Vector, s *scratch) []byte 
 	return mpack.AppendFloat64(out, e.Model.estimate(v, s))
 }
 
-// predict appends the estimate for a vector, or NaN if no key of its datum is known.
-func (e Regression) predict(out []byte, v *fv.Vector, s *scratch) []byte {
-	if v.Unknown() {
-		return mpack.AppendFloat64(out, math.NaN())
-	}
-	return e.appendEstimate(out, v, s)
+func (e Regression) train(target float64, d *datum.Datum, v *fv.Vector, s *scratch, evaluated bool) error {
+	s.evaluated = evaluated
+	return e.Model.train(target, d, v, s)
 }
 
-func appendPrediction(out []byte, id string, estimate []byte) []byte {
-	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), id), estimate...)
+// preview answers an example of a batch.
+func (e Regression) preview(b *prequential.Batch, target float64, d *datum.Datum, v *fv.Vector, s *scratch) {
+	x := prequential.Estimate{Value: e.Model.estimate(v, s), None: !e.Model.trained()}
+	if e.quality.Hold(b, target, x) {
+		e.keepMistake(target, x.Value, d, v)
+	}
+}
+
+func (e Regression) keepMistake(target, estimate float64, d *datum.Datum, v *fv.Vector) {
+	features, neighbors := e.Model.explain(copied(v), &scratch{})
+	e.quality.Explain(d, target, estimate, evaluation.AppendFeatures(nil, append(features, neighbors...)))
+}
+
+// predict appends a prequential.Prediction. Its estimate is NaN if the model is untrained, or knows no key
+// of the vector's datum.
+func (e Regression) predict(out []byte, v *fv.Vector, s *scratch) []byte {
+	estimate := math.NaN()
+	if e.Model.trained() && !v.Unknown() {
+		estimate = e.Model.estimate(v, s)
+	}
+	return e.quality.Guess().Append(mpack.AppendFloat64(out, estimate))
+}
+
+func appendPrediction(out []byte, id string, stored []byte) []byte {
+	return append(mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), id), prequential.ReadPrediction(stored).Answer...)
+}
+
+// readEstimate returns the estimate of a prediction.
+func readEstimate(p prequential.Prediction) (prequential.Estimate, error) {
+	r := mpack.NewReader(p.Answer)
+	value, err := r.Float64()
+	return prequential.Estimate{Value: value, None: math.IsNaN(value)}, err
 }
 
 // learnLater handles the method label: it evaluates an earlier estimate and
 // learns the right value.
-func (e Regression) learnLater(out []byte, target float64, answer []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
-	r := mpack.NewReader(answer)
-	estimate, err := r.Float64()
+func (e Regression) learnLater(out []byte, target float64, stored []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
+	earlier := prequential.ReadPrediction(stored)
+	x, err := readEstimate(earlier)
 	if err != nil {
 		return nil, err
 	}
-	if math.IsNaN(estimate) {
-		estimate = e.Model.estimate(v, s)
+	if x.None {
+		x.Value = e.Model.estimate(v, s)
 	}
-	if e.quality != nil && e.quality.Add(target, estimate) {
-		features, neighbors := e.Model.explain(copied(v), &scratch{})
-		e.quality.Explain(d, target, estimate, append(features, neighbors...))
+	if e.quality != nil && e.quality.AddLate(target, x, earlier.Guess) {
+		e.keepMistake(target, x.Value, d, v)
 	}
-	s.evaluated = true
-	if err := e.Model.train(target, d, v, s); err != nil {
+	if err := e.train(target, d, v, s, true); err != nil {
 		return nil, err
 	}
-	return mpack.AppendFloat64(out, target-estimate), nil
+	if e.quality != nil && !v.Call.Repeated() {
+		e.quality.Learned(nil, target)
+	}
+	return mpack.AppendFloat64(out, target-x.Value), nil
 }
 
 func (e Regression) explain(out []byte, v *fv.Vector, s *scratch) ([]byte, error) {
@@ -157,13 +195,6 @@ func (e Regression) explain(out []byte, v *fv.Vector, s *scratch) ([]byte, error
 	features, neighbors := e.Model.explain(v, s)
 	out = mpack.AppendFloat64(mpack.AppendArrayHeader(out, 3), value)
 	return evaluation.AppendFeatures(evaluation.AppendFeatures(out, features), neighbors), nil
-}
-
-func (e Regression) getEvaluation(out []byte) ([]byte, error) {
-	if e.quality == nil {
-		return nil, evaluation.ErrOff
-	}
-	return e.quality.Append(out), nil
 }
 
 func (e Regression) clear(call *engine.Call) error {

@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
@@ -19,7 +20,7 @@ type stackedEngine struct {
 	engine.Parts // [model]
 	model        *stacked.Model
 	mixables     []engine.Mixable
-	quality      *evaluation.Values // nil if evaluation is off
+	quality      *prequential.Values // nil if evaluation is off
 	handlers     rows.Handlers[float64, stacked.Scratch]
 	trainer      rows.Trainer[float64, stacked.Scratch]
 }
@@ -32,13 +33,12 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	options.Regression = true
 	e := &stackedEngine{model: stacked.New(options)}
 	if e.Parts, e.mixables = (engine.Parts{e.model}), e.model.Mixables(); evaluate {
-		e.quality = evaluation.NewValues(env)
+		e.quality = prequential.NewValues(env)
+		e.handlers.Evaluation = e.quality
 	}
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, readTarget, store
-	e.trainer.Learn = func(target float64, row *rows.Row, s *stacked.Scratch) error {
-		_, err := e.train(target, math.NaN(), row, s)
-		return err
-	}
+	e.trainer.Learn = e.train
+	e.trainer.Preview = e.preview
 	e.trainer.Check = e.model.Check
 	e.trainer.OneByOne = env.Predicted != nil
 	return e, nil
@@ -58,32 +58,38 @@ func (e *stackedEngine) Handlers() map[string]engine.Handler {
 		"explain":        h.AskOne(e.explain),
 		"get_columns":    columns.Handler(e.model.AppendColumns),
 		"get_example":    engine.Append0(e.model.AppendMedians),
-		"get_evaluation": engine.Append0(e.getEvaluation),
+		"get_evaluation": e.quality.Handler(),
 		"clear":          engine.Do0(e.clear),
 	}
 }
 
-// train learns an example. It evaluates an earlier estimate, or the present one if that is NaN, and returns it.
-func (e *stackedEngine) train(target, estimate float64, row *rows.Row, s *stacked.Scratch) (float64, error) {
-	answer := e.model.Begin
-	if row.Weight == 0 {
-		answer = e.model.Ask
+// train learns an example. It first evaluates the present estimate, unless the example is batched.
+func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch, batched bool) error {
+	if err := e.model.Begin(row, s); err != nil {
+		return err
 	}
-	if err := answer(row, s); err != nil {
-		return 0, err
-	}
-	if math.IsNaN(estimate) {
-		estimate = s.Scores[0]
-	}
-	if row.Weight == 0 {
-		return estimate, nil
-	}
-	if e.quality != nil && e.quality.Add(target, estimate) {
-		reasons, _ := e.model.Explain(row, new(stacked.Scratch)) // Begin has accepted the row
-		e.quality.Explain(row.Datum(), target, estimate, reasons.Of(0, -1))
+	if e.quality != nil && !batched && e.quality.Add(target, e.answer(s)) {
+		e.keepMistake(target, s.Scores[0], row)
 	}
 	e.model.LearnValue(row, s, target)
-	return estimate, nil
+	return nil
+}
+
+// preview answers an example of a batch. If the model refuses it, train will, too.
+func (e *stackedEngine) preview(b *prequential.Batch, target float64, row *rows.Row, s *stacked.Scratch) {
+	if e.model.Ask(row, s) == nil && e.quality.Hold(b, target, e.answer(s)) {
+		e.keepMistake(target, s.Scores[0], row)
+	}
+}
+
+// answer returns the estimate in a scratch.
+func (e *stackedEngine) answer(s *stacked.Scratch) prequential.Estimate {
+	return prequential.Estimate{Value: s.Scores[0], None: e.model.Examples() == 0}
+}
+
+func (e *stackedEngine) keepMistake(target, estimate float64, row *rows.Row) {
+	reasons, _ := e.model.Explain(row, new(stacked.Scratch)) // the model has accepted the row
+	e.quality.Explain(row.Datum(), target, estimate, evaluation.AppendFeatures(nil, reasons.Of(0, -1)))
 }
 
 func (e *stackedEngine) estimate(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
@@ -93,23 +99,42 @@ func (e *stackedEngine) estimate(out []byte, row *rows.Row, s *stacked.Scratch) 
 	return mpack.AppendFloat64(out, s.Scores[0]), nil
 }
 
-// predict appends the estimate for a row, or NaN if no key of it is known.
+// predict appends a prequential.Prediction. Its estimate is NaN if the model is untrained, or knows no key of the row.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	estimate, err := e.estimate(out, row, s)
-	if err == nil && s.Unknown {
-		return mpack.AppendFloat64(out, math.NaN()), nil
+	if err := e.model.Ask(row, s); err != nil {
+		return nil, err
 	}
-	return estimate, err
+	x := e.answer(s)
+	if x.None || s.Unknown {
+		x.Value = math.NaN()
+	}
+	return e.quality.Guess().Append(mpack.AppendFloat64(out, x.Value)), nil
 }
 
 // learnLater handles the method label.
-func (e *stackedEngine) learnLater(out []byte, target float64, answer []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	r := mpack.NewReader(answer)
-	estimate, err := r.Float64()
-	if err == nil {
-		estimate, err = e.train(target, estimate, row, s)
+func (e *stackedEngine) learnLater(out []byte, target float64, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
+	earlier := prequential.ReadPrediction(stored)
+	x, err := readEstimate(earlier)
+	if err != nil {
+		return nil, err
 	}
-	return mpack.AppendFloat64(out, target-estimate), err
+	answer := e.model.Begin
+	if row.Weight == 0 {
+		answer = e.model.Ask
+	}
+	if err := answer(row, s); err != nil {
+		return nil, err
+	}
+	if x.None {
+		x.Value = s.Scores[0]
+	}
+	if row.Weight > 0 {
+		if e.quality != nil && e.quality.AddLate(target, x, earlier.Guess) {
+			e.keepMistake(target, x.Value, row)
+		}
+		e.model.LearnValue(row, s, target)
+	}
+	return mpack.AppendFloat64(out, target-x.Value), nil
 }
 
 func (e *stackedEngine) explain(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
@@ -126,13 +151,6 @@ func (e *stackedEngine) clear() (bool, error) {
 	e.quality.Clear()
 	e.handlers.Pending.Clear()
 	return true, nil
-}
-
-func (e *stackedEngine) getEvaluation(out []byte) ([]byte, error) {
-	if e.quality == nil {
-		return nil, evaluation.ErrOff
-	}
-	return e.quality.Append(out), nil
 }
 
 // Quality implements engine.Evaluated.

@@ -20,7 +20,7 @@ var classifierService = &Service{
 		query("explain", "Returns what speaks for and against each label.",
 			args{{"data", "datum", "The datum to classify."}},
 			result{"explanations", "[label_explanation]", "The labels, the best first."}),
-		evaluated("Returns how good the answers were: every example is classified before it is learned.",
+		evaluated("Returns how good the answers were: the examples of a call are classified before any is learned.",
 			"classifier_evaluation"),
 		getColumns, getExample,
 		query("get_labels", "Returns all labels and how often each was trained.", nil,

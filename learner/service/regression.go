@@ -20,7 +20,7 @@ var regressionService = &Service{
 		query("explain", "Returns what a predicted value consists of.",
 			args{{"data", "datum", "The datum."}},
 			result{"explanation", "value_explanation", "The value and its parts."}),
-		evaluated("Returns how good the predictions were: every example is predicted before it is learned.",
+		evaluated("Returns how good the predictions were: the examples of a call are predicted before any is learned.",
 			"regression_evaluation"),
 		getColumns, getExample,
 		clearMethod("Deletes everything learned."),

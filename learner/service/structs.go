@@ -59,7 +59,7 @@ var learningStructs = []StructType{
 		entry{"scores", "[estimate_result]", "All labels and their scores; none if no key of the datum is known."}),
 	structOf("value_prediction", "A predicted value that is not known yet.",
 		entry{"id", "string", "The id for the method label."},
-		entry{"value", "double", "The predicted value; NaN if no key of the datum is known."}),
+		entry{"value", "double", "The predicted value; NaN if the model is untrained, or knows no key of the datum."}),
 	structOf("label_explanation", "The reasons for the score of a label.",
 		entry{"label", "string", "The label."},
 		entry{"score", "double", "The label's score, the sum of what follows."},

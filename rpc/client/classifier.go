@@ -65,7 +65,7 @@ func (s Classifier) Explain(ctx context.Context, data Datum) (explanations []Lab
 	return call(ctx, s.Common, "explain", always, e, func(d *decoder) []LabelExplanation { return decodeList(d, (*decoder).labelExplanation) })
 }
 
-// GetEvaluation returns how good the answers were: every example is classified before it is learned.
+// GetEvaluation returns how good the answers were: the examples of a call are classified before any is learned.
 //
 //   - evaluation: how good the answers were
 func (s Classifier) GetEvaluation(ctx context.Context) (evaluation ClassifierEvaluation, err error) {

@@ -63,7 +63,7 @@ func (s Regression) Explain(ctx context.Context, data Datum) (explanation ValueE
 	return call(ctx, s.Common, "explain", always, e, (*decoder).valueExplanation)
 }
 
-// GetEvaluation returns how good the predictions were: every example is predicted before it is learned.
+// GetEvaluation returns how good the predictions were: the examples of a call are predicted before any is learned.
 //
 //   - evaluation: how good the answers were
 func (s Regression) GetEvaluation(ctx context.Context) (evaluation RegressionEvaluation, err error) {

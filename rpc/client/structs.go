@@ -125,7 +125,7 @@ func (d *decoder) labelPrediction() (v LabelPrediction) {
 // ValuePrediction is a predicted value that is not known yet.
 type ValuePrediction struct {
 	ID    string  // the id for the method label
-	Value float64 // the predicted value; NaN if no key of the datum is known
+	Value float64 // the predicted value; NaN if the model is untrained, or knows no key of the datum
 }
 
 func (d *decoder) valuePrediction() (v ValuePrediction) {

@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 const (
@@ -93,7 +92,8 @@ func (s *site) evaluate(ctx context.Context, of activity.Cluster) ([]byte, error
 	}
 	ctx, cancel := context.WithTimeout(ctx, evaluationLimit)
 	defer cancel()
-	results, err := s.Overview.CallServers(ctx, of, m.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), of.Name))
+	t := target{Method: m, cluster: of.Name, named: true}
+	results, err := s.Overview.CallServers(ctx, of, m.Name, t.appendTail(t.appendHead(nil)))
 	if err != nil && strings.Contains(err.Error(), service.NotEvaluated) {
 		return []byte("null"), nil
 	}

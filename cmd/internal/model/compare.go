@@ -25,12 +25,28 @@ type window struct {
 	LogLoss  *float64 `json:"log_loss,omitempty"`
 	MAE      *float64 `json:"mae,omitempty"`
 	RMSE     *float64 `json:"rmse,omitempty"`
+
+	Baselines map[string]float64 `json:"baselines,omitempty"` // missing before release 1.5.0
+}
+
+// sampleSize returns the effective number of answers on which the figures rest.
+func (w window) sampleSize() float64 {
+	if n, ok := w.Baselines["sample_size"]; ok {
+		return n
+	}
+	return float64(w.Examples)
+}
+
+// trained reports whether the figures are those of a trained model. All examples of a classifier's first call
+// count as wrong, whereas a regression leaves them out.
+func (w window) trained() bool {
+	return w.Accuracy == nil || uint64(w.Baselines["unanswered"]) <= w.Examples/50
 }
 
 // loss returns the mean of the examples' losses, and the variance of that mean. An example's loss is 1 for a wrong
 // label, or the absolute error.
 func (w window) loss() (mean, variance float64) {
-	n := float64(w.Examples)
+	n := w.sampleSize()
 	if w.Accuracy != nil {
 		return 1 - *w.Accuracy, *w.Accuracy * (1 - *w.Accuracy) / n
 	}
@@ -56,6 +72,8 @@ const (
 	undecided = "undecided"
 	// leastExamples are needed for any decision.
 	leastExamples = 200
+	// leastSample answers are needed to estimate a standard error.
+	leastSample = 50
 	// margin is the number of standard errors by which a model must be better. These are those of independent
 	// samples. Both models find the same examples hard, so chance is less likely than the usual 5 %.
 	margin = 2
@@ -64,12 +82,15 @@ const (
 // decide compares two models on the largest window that has the same examples. Both get the same updates, so these
 // are the windows of the same size, except for the updates that are on their way.
 func decide(current, challenger windows) comparison {
-	same := func(a, b window) bool { return min(a.Examples, b.Examples) >= max(a.Examples, b.Examples)*49/50 }
+	same := func(a, b window) bool {
+		return min(a.Examples, b.Examples) >= max(a.Examples, b.Examples)*49/50 && a.trained() && b.trained()
+	}
 	c := comparison{Better: undecided, Current: current.Few, Challenger: challenger.Few}
 	if same(current.Many, challenger.Many) {
 		c.Current, c.Challenger = current.Many, challenger.Many
 	}
-	if !same(c.Current, c.Challenger) || min(c.Current.Examples, c.Challenger.Examples) < leastExamples {
+	if !same(c.Current, c.Challenger) || min(c.Current.Examples, c.Challenger.Examples) < leastExamples ||
+		min(c.Current.sampleSize(), c.Challenger.sampleSize()) < leastSample {
 		c.Reason = "it is too early: the two have not answered enough of the same examples"
 		return c
 	}
@@ -141,7 +162,7 @@ func (r *run) evaluate(typ, cluster string) (w windows, err error) {
 	m, _ := table.Method("get_evaluation")
 	results := make([][]byte, len(servers))
 	for i, id := range servers {
-		if results[i], err = r.network.Call(ctx, id.Addr(), m.Name, cluster); err != nil {
+		if results[i], err = r.network.Call(ctx, id.Addr(), m.Name, cluster, true); err != nil {
 			return w, fmt.Errorf("%s: %w", id.Addr(), err)
 		}
 	}

@@ -167,6 +167,10 @@ func TestDecide(t *testing.T) {
 	right := func(few, many uint64, recent, all float64) windows {
 		return windows{window{Examples: few, Accuracy: &recent}, window{Examples: many, Accuracy: &all}}
 	}
+	long := func(w windows, key string, value float64) windows {
+		w.Many.Baselines = map[string]float64{key: value}
+		return w
+	}
 	off := func(mae, rmse float64) windows {
 		return windows{window{Examples: 500, MAE: &mae, RMSE: &rmse}, window{Examples: 5000, MAE: &mae, RMSE: &rmse}}
 	}
@@ -183,6 +187,9 @@ func TestDecide(t *testing.T) {
 		{"the long window decides", right(500, 5000, 0.9, 0.9), right(500, 5000, 0.9, 0.87), "current", 5000},
 		{"updates on their way", right(500, 4000, 0.8, 0.8), right(500, 3990, 0.9, 0.9), "challenger", 4000},
 		{"chance", right(500, 5000, 0.9, 0.9), right(500, 5000, 0.9, 0.905), undecided, 5000},
+		{"chance in a sample", right(500, 5000, 0.9, 0.9), long(right(500, 5000, 0.9, 0.87), "sample_size", 156), undecided, 5000},
+		{"a large first call", right(500, 5000, 0.8, 0.8), long(right(500, 5000, 0.9, 0.72), "unanswered", 1000), "challenger", 500},
+		{"no estimates", off(10, 14), long(off(90, 99), "sample_size", 0), undecided, 5000},
 		{"both perfect", right(500, 5000, 1, 1), right(500, 5000, 1, 1), undecided, 5000},
 		{"smaller errors", off(10, 14), off(9, 13), "challenger", 5000},
 		{"a few huge errors", off(10, 200), off(9, 200), undecided, 5000},

@@ -13,13 +13,35 @@ import (
 
 var fields = map[string][]service.Field{
 	"label_prediction": {{
-		Name: "probability", Type: &service.Type{Kind: service.Double, Name: "double"},
+		Name: "probability", Type: double,
 		Doc: "The probability that the label is right; only with the method adaptive.",
 	}},
 	"column": {{
 		Name: "dropped", Type: &service.Type{Kind: service.Uint64, Name: "uint64"},
 		Doc: "How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3.",
 	}},
+	"classifier_evaluation": classifierBaselines,
+	"classifier_window":     classifierBaselines,
+	"regression_evaluation": regressionBaselines,
+	"regression_window":     regressionBaselines,
+	"classifier_point": {{
+		Name: "label_shift", Type: double,
+		Doc: "When the labels' shares jumped, in Unix seconds; only if that was noticed during this point.",
+	}},
+}
+
+var (
+	double = &service.Type{Kind: service.Double, Name: "double"}
+
+	classifierBaselines = baselines("the most frequent and the previous label")
+	regressionBaselines = baselines("the mean and the previous value")
+)
+
+func baselines(which string) []service.Field {
+	return []service.Field{{
+		Name: "baselines", Type: &service.Type{Kind: service.Map, Elem: double},
+		Doc: "How the model compares with " + which + "; only from release 1.5.0 on.",
+	}}
 }
 
 // Fields returns the optional fields of a struct, which follow its others. The caller must not modify them.

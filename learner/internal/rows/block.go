@@ -25,6 +25,7 @@ type block[H any] struct {
 type example struct {
 	start, end int   // of its encoding
 	cached     int32 // its index in the cache, or -1
+	weighty    bool  // whether its weight is above 0
 	doubtful   bool  // whether the model may refuse it
 }
 
@@ -37,6 +38,10 @@ type cached[H any] struct {
 
 // readBlock reads up to n examples. If one fails, the block and the call's arguments stop before it.
 func (c *training[H, S]) readBlock(n int) error {
+	cacheable := maxCached
+	if c.large { // allocating rows for a single use costs more than reading them twice
+		cacheable = chunk
+	}
 	most := chunk
 	if c.together {
 		most = maxBlock
@@ -48,7 +53,7 @@ func (c *training[H, S]) readBlock(n int) error {
 	for i := range min(n, most) {
 		x := example{start: len(c.encoded) - args.Len(), cached: -1}
 		row := &c.spare
-		if i < maxCached && size < maxCachedSize {
+		if i < cacheable && size < maxCachedSize {
 			if i == len(c.cache) {
 				c.cache = append(c.cache, new(cached[H]))
 			}
@@ -67,7 +72,8 @@ func (c *training[H, S]) readBlock(n int) error {
 		}
 		size += row.Size()
 		x.end = len(c.encoded) - args.Len()
-		if c.together && row.Weight > 0 {
+		x.weighty = row.Weight > 0
+		if c.together && x.weighty {
 			c.seed += row.Print
 			x.doubtful = len(row.Elements) > 0 && c.mayRefuse(row)
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -25,7 +26,8 @@ type Handlers[H, S any] struct {
 	Declarations Declarations
 	Head         func(r *mpack.Reader) (H, error)
 	Pending      *waiting.Store
-	Limit        uint64 // of rows that are learned
+	Evaluation   prequential.Evaluation[H] // nil if it is off
+	Limit        uint64                    // of rows that are learned
 
 	pool sync.Pool // of *batch[H, S]
 }
@@ -34,6 +36,7 @@ type Handlers[H, S any] struct {
 type batch[H, S any] struct {
 	*Reader
 	block[H]
+	answers  prequential.Batch
 	heads    [chunk]H
 	rows     [chunk]Row
 	spare    Row  // for examples that are only checked
@@ -69,6 +72,13 @@ func (b *batch[H, S]) read(call *engine.Call, from *mpack.Reader, row *Row) erro
 func (h *Handlers[H, S]) limit(call *engine.Call) uint64 {
 	limit, _ := call.Number(func() (uint64, error) { return h.Limit, nil }) // a record without one has none
 	return limit
+}
+
+// learned passes an example that the model has learned to the evaluation. held may be nil.
+func (h *Handlers[H, S]) learned(call *engine.Call, held *prequential.Batch, head H) {
+	if h.Evaluation != nil && !call.Repeated() {
+		h.Evaluation.Learned(held, head)
+	}
 }
 
 // Answer appends the answer to a row.
@@ -185,10 +195,14 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 		b.rows[0].Limit = h.limit(call)
 		call.Acquire()
 		out, err := learn(call.Out, head, entry.Answer, &b.rows[0], &b.scratch)
-		if err == nil {
-			call.Out = out
+		if err != nil {
+			return err
 		}
-		return err
+		if b.rows[0].Weight > 0 {
+			h.learned(call, nil, head)
+		}
+		call.Out = out
+		return nil
 	})
 }
 

@@ -5,13 +5,16 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Trainer is what Train needs of a model.
 type Trainer[H, S any] struct {
-	// Learn learns an example (exclusive lock).
-	Learn func(head H, row *Row, s *S) error
+	// Learn learns an example (exclusive lock). It first evaluates it, unless it is batched.
+	Learn func(head H, row *Row, s *S, batched bool) error
+	// Preview answers an example for the evaluation of its batch (shared lock).
+	Preview func(b *prequential.Batch, head H, row *Row, s *S)
 	// Check returns the error with which Learn would refuse a row now (shared lock). It may change the row.
 	Check func(row *Row) error
 	// HasRoom reports whether the model can learn some heads without refusing or evicting any (shared
@@ -67,10 +70,18 @@ type training[H, S any] struct {
 	encoded []byte         // the list, from the current block on
 	seed    uint64         // a hash of the rows so far
 	vectors map[uint64]int // the length of the vectors so far, by the hash of their key
+
+	held *prequential.Batch // the answers to the block; nil if they are not given in advance
+	last example            // the block's last weighty example as it was sent, if answers are held
 }
 
 // learnBlock learns the examples of the block, and locks the model for each chunk.
 func (c *training[H, S]) learnBlock() error {
+	if c.together && c.handlers.Evaluation != nil {
+		if err := c.preview(); err != nil {
+			return err
+		}
+	}
 	if c.together {
 		c.shuffle()
 	}
@@ -85,7 +96,7 @@ func (c *training[H, S]) learnBlock() error {
 			size += rows[n].Size()
 		}
 		c.record(rest[:n])
-		if err := c.learnChunk(rows[:n]); err != nil {
+		if err := c.learnChunk(rows[:n], n == len(rest)); err != nil {
 			return err
 		}
 		rest = rest[n:]
@@ -112,19 +123,24 @@ func (c *training[H, S]) record(examples []example) {
 	}
 }
 
-// learnChunk learns some rows, whose heads are in the batch.
-func (c *training[H, S]) learnChunk(rows []*Row) error {
+// learnChunk learns some rows, whose heads are in the batch. final reports whether they end the block.
+func (c *training[H, S]) learnChunk(rows []*Row, final bool) error {
 	limit := c.handlers.limit(c.call)
+	batched := prequential.Batched(c.call, c.held)
 	c.call.Acquire()
 	defer c.call.Unlock()
 	for i, row := range rows {
 		row.Limit = limit
 		if row.Weight > 0 {
-			if err := c.model.Learn(c.heads[i], row, &c.scratch); err != nil {
+			if err := c.model.Learn(c.heads[i], row, &c.scratch, batched); err != nil {
 				return err
 			}
+			c.handlers.learned(c.call, c.held, c.heads[i])
 		}
 		c.call.Learned++
+	}
+	if final && c.last.weighty {
+		c.handlers.Evaluation.SetPrevious(c.head(c.last))
 	}
 	return nil
 }

@@ -18,7 +18,7 @@ export function smooth(points, value) {
       sum -= size(out[from]) * value(out[from]);
       from++;
     }
-    return [total, sum / inside, p.drifts > 0, p.until];
+    return [total, sum / inside, p.drifts > 0, p.until, p.label_shift > 0];
   });
 }
 
@@ -44,18 +44,19 @@ export function curve(data, {value, write, top, guess, unit, versions, named, ch
   const x = n => 1000 * n / last[0], y = v => 100 * (1 - Math.max(0, Math.min(high, v)) / high);
   const at = (v, text) => h('span', {style: {right: 0, top: `calc(${y(v)}% - 20px)`}}, text);
   const path = list => list.map((p, i) => `${i ? 'L' : 'M'}${x(p[0]).toFixed(1)} ${y(p[1]).toFixed(2)}`).join('');
+  const lines = marked => points.filter(marked).map(p => `M${x(p[0]).toFixed(1)} 0V100`).join('');
   const marks = steps(last[0]), label = `From ${write(points[0][1])} at the start to ${write(last[1])} now`;
   const labeled = kept.filter(v => v.label), spot = v => `M${x(v.examples).toFixed(1)} ${y(v.value).toFixed(2)}`;
   return h('div', {class: kept.length ? 'plot marked' : 'plot', role: 'img', 'aria-label': [label, ...labeled.map(v => `version ${v.version} at ${write(v.value)}`)].join(', ')},
     h('svg', {viewBox: '0 0 1000 100', preserveAspectRatio: 'none'},
       h('path', {class: 'grid', d: 'M0 0H1000M0 50H1000M0 100H1000'}),
       h('path', {class: 'guess', d: guess ? `M0 ${y(guess)}H1000` : ''}),
-      h('path', {class: 'drift', d: points.filter(p => p[2]).map(p => `M${x(p[0]).toFixed(1)} 0V100`).join('')}),
+      h('path', {class: 'drift', d: lines(p => p[2])}), h('path', {class: 'shift', d: lines(p => p[4])}),
       h('path', {class: 'stem', d: labeled.map(v => `${spot(v)}V-11`).join('')}),
       h('path', {class: 'curve', d: path(points)}), h('path', {class: 'challenger', d: path(other)}),
       h('path', {class: 'end', d: `M1000 ${y(last[1])}h0`}), h('path', {class: 'kept', d: kept.map(v => `${spot(v)}h0`).join('')})),
     at(high, write(high)), at(high / 2, write(high / 2)),
-    guess ? at(guess, `always the most common label: ${percent(guess)}`) : null,
+    guess ? at(guess, `always the most frequent label: ${percent(guess)}`) : null,
     marks.map((v, i) => h('span', {class: i % 2 ? 'odd' : '', style: {left: `${x(v) / 10}%`, top: 'calc(100% + 8px)'}}, v ? whole(v) : `0 ${unit}`)),
     labeled.map(v => h('span', {class: v.version === named?.version ? 'version named' : 'version', style: {left: `${v.left}px`}}, v.label)));
 }

@@ -1,5 +1,6 @@
 // The versions of a model and its challenger, for the view Model.
 import {h, changed} from './draw.js';
+import {recent, size} from './baselines.js';
 import {clusterName} from './server.js';
 import {plural} from './words.js';
 
@@ -65,9 +66,16 @@ export function place(versions, points, named) {
 }
 
 // before returns the last version that has none of the examples of the last drift's point.
-export function before(curve) {
-  const until = curve[curve.findLastIndex(p => p.drifts) - 1]?.until;
-  return past.versions.findLast(v => v.at <= until);
+export const before = curve => versionAt(curve[curve.findLastIndex(p => p.drifts) - 1]?.until);
+
+// versionAt returns the last version that is not from after a time.
+export const versionAt = time => past.versions.findLast(v => v.at <= time);
+
+// shiftTime returns when the labels' shares last jumped, if they have. The servers of a cluster each notice
+// the same jump, so of those within a minute the first counts.
+export function shiftTime(curve) {
+  const times = curve.map(p => p.label_shift).filter(Boolean).sort((a, b) => a - b);
+  return times.find(at => at > times.at(-1) - 60);
 }
 
 // target names the model in a command.
@@ -85,7 +93,7 @@ export function rollback({version, at}) {
 
 // legend explains the marks. It has the challenger's figure once that has enough examples.
 export function legend(kind, enough) {
-  const {versions, challenger} = past, examples = challenger?.last_500?.examples;
+  const {versions, challenger} = past, examples = challenger?.last_500 && size(recent(challenger));
   const entry = (name, ...text) => h('span', {class: name}, h('i'), text);
   return (challenger || versions.length > 0) && h('p', {class: 'read legend'},
     challenger && [entry('model', 'This model'), entry('challenger', 'Challenger: ',

@@ -2,8 +2,9 @@
 // latest mistakes. The server answers each example before it learns from it.
 import {h, changed} from './draw.js';
 import {server, method, ask, evaluation} from './server.js';
+import {baselines, recent, size} from './baselines.js';
 import {curve} from './curve.js';
-import {past, recall, before, rollback, legend} from './history.js';
+import {past, recall, before, shiftTime, versionAt, rollback, legend} from './history.js';
 import {matrix} from './matrix.js';
 import {feature} from './why.js';
 import {measured} from './measured.js';
@@ -65,36 +66,28 @@ const dot = () => h('span', {class: 'thin'}, '\u2009');
 // examples, and a point of the curve.
 const kinds = {
   classifier: {
-    title: d => [`${Math.round(100 * d.last_500.accuracy)}`, dot(), '% right'], count: d => d.examples,
+    title: d => [`${Math.round(100 * recent(d).right / (size(recent(d)) || 1))}`, dot(), '% right'], count: d => d.examples,
     text: n => `of the last ${whole(n)} examples. The server answers each one before it sees the label.`,
     value: p => p.right / p.examples, write: percent, top: 1,
   },
   regression: {
-    title: d => `Off by ${short(d.last_500.mae)}`, count: d => d.examples,
+    title: d => `Off by ${short(recent(d).mae)}`, count: d => d.examples,
     text: n => `on average over the last ${whole(n)} examples. The server answers each one before it sees the number.`,
     value: p => p.mae, write: short,
   },
   bandit: {
-    title: d => `${short(d.last_500.mean_reward)} per choice`, count: d => d.rewards,
+    title: d => `${short(recent(d).mean_reward)} per choice`, count: d => d.rewards,
     text: n => `is the average of the last ${whole(n)} rewards.`,
     value: p => p.mean_reward, write: short,
   },
 };
 
-const size = part => part.examples ?? part.rewards;
-
 function lead(kind) {
   const list = [['Method', facts.method], ['Learned', whole(kind.count(data))], ['Labels', data.labels && whole(data.labels.length)],
     ['Features', facts.features > 0 && whole(facts.features)]];
   return h('div', {class: 'lead'},
-    h('div', null, h('h1', null, kind.title(data)), h('p', {class: 'sub'}, kind.text(size(data.last_500)))),
+    h('div', null, h('h1', null, kind.title(data)), h('p', {class: 'sub'}, kind.text(size(recent(data))))),
     h('dl', {class: 'facts'}, list.filter(([, value]) => value).map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value)))));
-}
-
-// guess is how often the most common label would have been right.
-function guess() {
-  const labels = data.last_5000?.labels || [], all = labels.reduce((sum, l) => sum + l.examples, 0);
-  return all ? Math.max(...labels.map(l => l.examples)) / all : null;
 }
 
 // push shows how much parts of the data spoke for the answer and for the truth.
@@ -127,6 +120,12 @@ function drifts(version) {
     version && rollback(version)) : null;
 }
 
+function shifts(at) {
+  const version = versionAt(at);
+  return at && h('p', {class: 'read changed'}, `The shares of the labels jumped at ${clock(at, false)}: the dashed orange line. The model may now favor one label.`,
+    version && rollback(version));
+}
+
 export function view() {
   refresh();
   if (data === undefined) return problem && [h('h1', null, 'No figures'), h('p', {class: 'sub isbad'}, problem)];
@@ -142,8 +141,13 @@ function quality() {
   if (count < enough) {
     return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `${unit === 'reward' ? 'Register' : 'Teach'} ${enough} ${unit}s first.${count ? ` So far, there ${count === 1 ? 'is' : 'are'} ${plural(count, unit)}.` : ''}`)];
   }
-  const named = before(data.curve), plot = curve(data.curve, {...kind, ...past, named, guess: data.labels ? guess() : null, unit: `${unit}s`});
-  return [lead(kind), plot, plot && legend(kind, enough), drifts(named),
+  if (size(recent(data)) < enough / 2) {
+    return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `The model has learned ${plural(count, unit)}, but could not answer them beforehand. Teach it some more.`)];
+  }
+  const shifted = shiftTime(data.curve), drifted = before(data.curve), named = versionAt(shifted) ?? drifted;
+  const plot = curve(data.curve, {...kind, ...past, named, guess: recent(data).baselines?.most_frequent_accuracy, unit: `${unit}s`});
+  return [lead(kind), baselines(server.about.service, recent(data).baselines, enough),
+    plot, plot && legend(kind, enough), shifts(shifted), drifts(drifted),
     file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),
     data.labels || data.mistakes ? h('div', {class: data.labels ? 'split' : ''}, data.labels && matrix(data), data.mistakes && mistakes()) : null];
 }

@@ -10,20 +10,14 @@ import (
 	"testing"
 )
 
-// The whole page is small, and loads nothing from other hosts.
-func TestSizeAndSources(t *testing.T) {
-	const most = 100_000
+// The page loads nothing from other hosts.
+func TestSources(t *testing.T) {
 	outside := regexp.MustCompile(`(?i)(?:https?:)?//[a-z0-9-]+(?:\.[a-z0-9-]+)+|@import|url\(`)
-	size := 0
 	for name, f := range load() {
-		size += len(f.text)
 		text := strings.ReplaceAll(string(f.text), "http://www.w3.org/2000/svg", "") // a name, not an address
 		if found := outside.FindString(text); found != "" {
 			t.Errorf("%s refers to %s", name, found)
 		}
-	}
-	if size >= most {
-		t.Errorf("the page has %d bytes, want less than %d", size, most)
 	}
 }
 

@@ -77,13 +77,13 @@ class Classifier(jubatus.common.ClientBase):
             "explain", [data], TList(TUserDef(LabelExplanation)), [TDatum()])
 
     def get_evaluation(self) -> ClassifierEvaluation:
-        """Returns how good the answers were: every example is classified before it is learned.
+        """Returns how good the answers were: the examples of a call are classified before any is learned.
 
         Returns:
             How good the answers were.
         """
         return self.jubatus_client.call(
-            "get_evaluation", [], TUserDef(ClassifierEvaluation), [])
+            "get_evaluation", [True], TUserDef(ClassifierEvaluation), [TBool()])
 
     def get_columns(self) -> List[Column]:
         """Returns what the keys of the data mean to the model; needs edition 2 or later.

@@ -254,11 +254,15 @@ class ClassifierWindow(Struct):
         log_loss: The mean log loss of the scores.
         labels: The quality for each label.
         confusion: The mistakes, the most frequent one first.
+        baselines: How the model compares with the most frequent and the previous label; only from release 1.5.0 on. Otherwise None.
     """
 
     NAME = "classifier_window"
     FIELDS = ("examples", "right", "accuracy", "log_loss", "labels", "confusion")
     TYPE = TTuple(TInt(False, 8), TInt(False, 8), TFloat(), TFloat(), TList(TUserDef(LabelQuality)), TList(TUserDef(Confusion)))
+    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+
+    baselines: Union[Dict[str, float], None] = None
 
     def __init__(self, examples: int, right: int, accuracy: float, log_loss: float, labels: List[LabelQuality], confusion: List[Confusion]) -> None:
         self.examples = examples
@@ -281,11 +285,15 @@ class ClassifierPoint(Struct):
         right: How many were classified correctly.
         log_loss: The mean log loss of the scores.
         drifts: How often the answers suddenly became worse.
+        label_shift: When the labels' shares jumped, in Unix seconds; only if that was noticed during this point. Otherwise None.
     """
 
     NAME = "classifier_point"
     FIELDS = ("until", "examples", "right", "log_loss", "drifts")
     TYPE = TTuple(TFloat(), TInt(False, 8), TInt(False, 8), TFloat(), TInt(False, 8))
+    _OPTIONAL = ("label_shift", TFloat())
+
+    label_shift: Union[float, None] = None
 
     def __init__(self, until: float, examples: int, right: int, log_loss: float, drifts: int) -> None:
         self.until = until
@@ -339,11 +347,15 @@ class ClassifierEvaluation(Struct):
         curve: The whole time in up to 240 points.
         drifts: How often the answers suddenly became worse.
         mistakes: The latest mistakes, the newest first.
+        baselines: How the model compares with the most frequent and the previous label; only from release 1.5.0 on. Otherwise None.
     """
 
     NAME = "classifier_evaluation"
     FIELDS = ("examples", "right", "accuracy", "log_loss", "labels", "confusion", "last_500", "last_5000", "curve", "drifts", "mistakes")
     TYPE = TTuple(TInt(False, 8), TInt(False, 8), TFloat(), TFloat(), TList(TUserDef(LabelQuality)), TList(TUserDef(Confusion)), TUserDef(ClassifierWindow), TUserDef(ClassifierWindow), TList(TUserDef(ClassifierPoint)), TInt(False, 8), TList(TUserDef(ClassifierMistake)))
+    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+
+    baselines: Union[Dict[str, float], None] = None
 
     def __init__(self, examples: int, right: int, accuracy: float, log_loss: float, labels: List[LabelQuality], confusion: List[Confusion], last_500: ClassifierWindow, last_5000: ClassifierWindow, curve: List[ClassifierPoint], drifts: int, mistakes: List[ClassifierMistake]) -> None:
         self.examples = examples

@@ -40,7 +40,13 @@ class Client:
         future.attach_error_handler(functools.partial(_fail, method))
 
         def finish() -> Any:
-            result = future.get()
+            try:
+                result = future.get()
+            except TypeMismatch:
+                if method != "get_evaluation" or not args:
+                    raise
+                # A proxy before 1.5.0 cannot merge the optional fields of newer servers.
+                return Client.begin(self, method, [], ret_type, [])()
             return None if ret_type is None else ret_type.from_msgpack(result)
 
         return finish

@@ -77,13 +77,13 @@ class Regression(jubatus.common.ClientBase):
             "explain", [data], TUserDef(ValueExplanation), [TDatum()])
 
     def get_evaluation(self) -> RegressionEvaluation:
-        """Returns how good the predictions were: every example is predicted before it is learned.
+        """Returns how good the predictions were: the examples of a call are predicted before any is learned.
 
         Returns:
             How good the answers were.
         """
         return self.jubatus_client.call(
-            "get_evaluation", [], TUserDef(RegressionEvaluation), [])
+            "get_evaluation", [True], TUserDef(RegressionEvaluation), [TBool()])
 
     def get_columns(self) -> List[Column]:
         """Returns what the keys of the data mean to the model; needs edition 2 or later.

@@ -129,7 +129,7 @@ class ValuePrediction(Struct):
 
     Attributes:
         id: The id for the method label.
-        value: The predicted value; NaN if no key of the datum is known.
+        value: The predicted value; NaN if the model is untrained, or knows no key of the datum.
     """
 
     NAME = "value_prediction"
@@ -173,11 +173,15 @@ class RegressionWindow(Struct):
         examples: How many examples there are.
         mae: The mean absolute error.
         rmse: The root of the mean squared error.
+        baselines: How the model compares with the mean and the previous value; only from release 1.5.0 on. Otherwise None.
     """
 
     NAME = "regression_window"
     FIELDS = ("examples", "mae", "rmse")
     TYPE = TTuple(TInt(False, 8), TFloat(), TFloat())
+    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+
+    baselines: Union[Dict[str, float], None] = None
 
     def __init__(self, examples: int, mae: float, rmse: float) -> None:
         self.examples = examples
@@ -252,11 +256,15 @@ class RegressionEvaluation(Struct):
         curve: The whole time in up to 240 points.
         drifts: How often the predictions suddenly became worse.
         mistakes: The latest large errors, the newest first.
+        baselines: How the model compares with the mean and the previous value; only from release 1.5.0 on. Otherwise None.
     """
 
     NAME = "regression_evaluation"
     FIELDS = ("examples", "mae", "rmse", "last_500", "last_5000", "curve", "drifts", "mistakes")
     TYPE = TTuple(TInt(False, 8), TFloat(), TFloat(), TUserDef(RegressionWindow), TUserDef(RegressionWindow), TList(TUserDef(RegressionPoint)), TInt(False, 8), TList(TUserDef(RegressionMistake)))
+    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+
+    baselines: Union[Dict[str, float], None] = None
 
     def __init__(self, examples: int, mae: float, rmse: float, last_500: RegressionWindow, last_5000: RegressionWindow, curve: List[RegressionPoint], drifts: int, mistakes: List[RegressionMistake]) -> None:
         self.examples = examples

@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 import (
 	"math"
@@ -12,11 +12,13 @@ type result struct {
 	curve            []point
 	drifts           uint64
 	mistakes         []mistake // the newest first
+	extended         bool      // whether it has the optional fields
 }
 
 // part evaluates some of the examples.
 type part struct {
 	sums
+	baselines baselines
 	labels    []label     // only of classifiers, like the next
 	confusion []confusion // only mistakes
 }
@@ -32,11 +34,7 @@ type confusion struct {
 }
 
 func (p *progress) result(total, few, many part) *result {
-	r := &result{total: total, few: few, many: many, curve: p.curve.list(p.now), drifts: p.drifts}
-	for i := len(p.mistakes.list) - 1; i >= 0; i-- {
-		r.mistakes = append(r.mistakes, p.mistakes.list[i])
-	}
-	return r
+	return &result{total: total, few: few, many: many, curve: p.curve.list(p.now), drifts: p.drifts, mistakes: p.mistakes.newestFirst()}
 }
 
 // kind is what is evaluated. It determines how a result is encoded: as means
@@ -52,7 +50,10 @@ const (
 // members returns the number of members of a part.
 func (k kind) members() int { return [...]int{answers: 6, values: 3, rewards: 2}[k] }
 
-// size returns the number of members of a result.
+// pointSize returns the number of members of a point.
+func (k kind) pointSize() int { return [...]int{answers: 5, values: 5, rewards: 4}[k] }
+
+// size returns the number of members of a result, without the optional one.
 func (k kind) size() int {
 	if k == rewards {
 		return k.members() + 4 // without mistakes
@@ -61,13 +62,20 @@ func (k kind) size() int {
 }
 
 func (k kind) append(b []byte, r *result) []byte {
-	b = k.appendPart(mpack.AppendArrayHeader(b, k.size()), &r.total)
+	more := 0
+	if r.extended {
+		more = 1
+	}
+	b = k.appendPart(mpack.AppendArrayHeader(b, k.size()+more), &r.total)
 	for _, p := range []*part{&r.few, &r.many} {
-		b = k.appendPart(mpack.AppendArrayHeader(b, k.members()), p)
+		b = k.appendPart(mpack.AppendArrayHeader(b, k.members()+more), p)
+		if r.extended {
+			b = k.appendBaselines(b, &p.baselines)
+		}
 	}
 	b = mpack.AppendArrayHeader(b, len(r.curve))
 	for i := range r.curve {
-		b = k.appendPoint(b, &r.curve[i])
+		b = k.appendPoint(b, &r.curve[i], r.extended)
 	}
 	b = mpack.AppendUint(b, r.drifts)
 	if k == rewards {
@@ -76,6 +84,9 @@ func (k kind) append(b []byte, r *result) []byte {
 	b = mpack.AppendArrayHeader(b, len(r.mistakes))
 	for _, m := range r.mistakes {
 		b = append(b, m.encoded...)
+	}
+	if r.extended {
+		b = k.appendBaselines(b, &r.total.baselines)
 	}
 	return b
 }
@@ -104,17 +115,22 @@ func (k kind) appendPart(b []byte, p *part) []byte {
 
 func share(n, of uint64) float64 { return sums{examples: of}.mean(float64(n)) }
 
-func (k kind) appendPoint(b []byte, p *point) []byte {
-	if k == rewards {
-		b = mpack.AppendArrayHeader(b, 4)
-	} else {
-		b = mpack.AppendArrayHeader(b, 5)
+func (k kind) appendPoint(b []byte, p *point, extended bool) []byte {
+	size := k.pointSize()
+	shifted := extended && p.shift != 0
+	if shifted {
+		size++
 	}
+	b = mpack.AppendArrayHeader(b, size)
 	b = mpack.AppendUint(mpack.AppendFloat64(b, seconds(p.until)), p.examples)
 	if k == answers {
 		b = mpack.AppendUint(b, uint64(p.first))
 	}
-	return mpack.AppendUint(k.appendMeans(b, p.sums), p.drifts)
+	b = mpack.AppendUint(k.appendMeans(b, p.sums), p.drifts)
+	if shifted {
+		b = mpack.AppendFloat64(b, p.shift)
+	}
+	return b
 }
 
 // appendMeans appends the sums that are not numbers of examples as means.

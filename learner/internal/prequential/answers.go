@@ -1,7 +1,8 @@
-package evaluation
+package prequential
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -29,6 +30,10 @@ type Answers struct {
 	counts    []counts
 	confused  *matrix // only mistakes
 	latest    latest[verdict]
+
+	history      history
+	shifts       uint64
+	appendCounts func([]byte) []byte // may be nil
 }
 
 // counts are how often a label was right, was the answer, and both.
@@ -42,6 +47,11 @@ type verdict struct {
 
 	right bool
 	loss  float64
+
+	weight          int32 // the size of its stratum
+	untrained       bool  // whether neither the model nor the baselines had an answer
+	guessed         bool  // whether the baselines had answers
+	usual, previous bool  // whether these were right
 }
 
 // Answer is a classifier's answer to an example, compared with the right label.
@@ -63,40 +73,88 @@ func NewAnswers(env engine.Env) *Answers {
 func (a *Answers) Clear() {
 	if a != nil {
 		a.clear()
-		*a = Answers{progress: a.progress, numbers: map[string]uint32{}, confused: newMatrix()}
+		*a = Answers{progress: a.progress, appendCounts: a.appendCounts, numbers: map[string]uint32{}, confused: newMatrix()}
 	}
 }
 
 // Add records the answer to an example. It returns whether to call Explain,
 // because it is a mistake that will be kept.
-func (a *Answers) Add(label []byte, x Answer) (explain bool) {
+func (a *Answers) Add(label []byte, x Answer) (explain bool) { return a.AddLate(label, x, a.Guess()) }
+
+// AddLate is like Add for an earlier answer, and what the baselines said at that time.
+func (a *Answers) AddLate(label []byte, x Answer, guess Guess) (explain bool) {
 	if a.predicted != nil && x.Right {
 		a.predicted(string(label), 0)
 	} else if a.predicted != nil {
 		a.predicted(x.Label, 0)
 	}
-	v := verdict{numberOf(a, label), noLabel, x.Right, x.Loss}
-	one := sums{examples: 1, second: x.Loss}
-	badness := 1.0
+	a.record(label, x, guess, 1)
+	a.watch(x, 1)
+	return !x.Right && a.mistakes.due(a.now)
+}
+
+// SetSlow declares that the model needs much longer to answer than to learn.
+func (a *Answers) SetSlow() { a.sampler.slow = true }
+
+// Plan implements Evaluation.
+func (a *Answers) Plan(b *Batch, n int) { a.sampler.plan(b, n, a.Guess()) }
+
+// Hold is like Add for the example that a batch asks for (shared lock). The label must outlive the batch.
+func (a *Answers) Hold(b *Batch, label []byte, x Answer) (explain bool) {
+	b.asked.held = true
+	b.asked.label = label
+	b.asked.answer = x
+	return !x.Right && !x.None && a.mistakes.due(a.now)
+}
+
+// Learned implements Evaluation.
+func (a *Answers) Learned(b *Batch, label []byte) {
+	recorded, watched := b.advance()
+	if recorded != nil {
+		x := recorded.answer
+		if x.None { // it counts as a uniform guess, or a first call would have a perfect loss
+			x.Loss = math.Log(float64(max(len(a.names), 1)))
+		}
+		a.record(recorded.label, x, b.guess, recorded.size)
+	}
+	if watched != nil {
+		a.watch(watched.answer, watched.size)
+	}
+	a.follow(label)
+}
+
+// record counts one example of a stratum of some size.
+func (a *Answers) record(label []byte, x Answer, guess Guess, weight int) {
+	truth := code(label)
+	v := verdict{
+		label: numberOf(a, label), answer: noLabel, right: x.Right, loss: x.Loss, weight: int32(weight),
+		untrained: x.None && !guess.known, guessed: guess.known, usual: guess.usual == truth, previous: guess.previous == truth,
+	}
 	if x.Right {
-		one.first, badness = 1, 0
 		v.answer = v.label
 	} else if !x.None {
 		v.answer = numberOf(a, x.Label)
 	}
+	a.weight = weight
 	a.latest.add(v)
 	a.count(v)
-	a.add(one)
-	if change := a.detect(badness); change != nil {
-		a.warn(change, "the classifier has become worse: %.3g of the latest %d answers were right, %.3g of the %d before",
-			1-change.after, change.latest, 1-change.before, change.examples)
-	}
-	return !x.Right && a.mistakes.due(a.now)
+	a.add(v.sums())
 }
 
-// Explain keeps the mistake that was added last, and the features that caused
-// it.
-func (a *Answers) Explain(d *datum.Datum, label []byte, answer string, features []Feature) {
+// watch looks for a drift, given the answer for a stratum of some size.
+func (a *Answers) watch(x Answer, weight int) {
+	badness := 1.0
+	if x.Right {
+		badness = 0
+	}
+	if change := a.detect(badness); change != nil {
+		a.warn(change.latest*weight, "the classifier has become worse: %.3g of the latest %d answers were right, %.3g of the %d before",
+			1-change.after, change.latest, 1-change.before, change.examples)
+	}
+}
+
+// Explain keeps a mistake, and the encoded list of features that caused it (shared lock).
+func (a *Answers) Explain(d *datum.Datum, label []byte, answer string, features []byte) {
 	a.mistakes.add(a.now(), d, mpack.AppendRaw(mpack.AppendRaw(nil, excerpt.Clip(label)), excerpt.Clip(answer)), features)
 }
 
@@ -133,6 +191,7 @@ func assign[T string | []byte](a *Answers, label T) uint32 {
 
 // count adds an answer to the totals.
 func (a *Answers) count(v verdict) {
+	v.compare(&a.baselines)
 	if v.label != noLabel {
 		c := &a.counts[v.label]
 		c.examples++
@@ -167,9 +226,23 @@ func (v *verdict) sums() sums {
 	return s
 }
 
+// compare adds the verdict to a comparison with the baselines.
+func (v *verdict) compare(b *baselines) {
+	b.count(!v.untrained, v.weight)
+	if !v.guessed {
+		return
+	}
+	b.compared++
+	for i, right := range [predictors]bool{byModel: v.right, byUsual: v.usual, byPrevious: v.previous} {
+		if right {
+			b.first[i]++
+		}
+	}
+}
+
 // part returns the totals with names instead of numbers.
 func (a *Answers) part() part {
-	p := part{sums: a.total}
+	p := part{sums: a.total, baselines: a.baselines}
 	for i, c := range a.counts {
 		if c != (counts{}) {
 			p.labels = append(p.labels, label{a.names[i], c})
@@ -183,18 +256,21 @@ func (a *Answers) part() part {
 }
 
 // Append appends the result of get_evaluation.
-func (a *Answers) Append(b []byte) []byte {
-	return answers.append(b, a.result(a.part(), a.last(few), a.last(many)))
-}
+func (a *Answers) Append(b []byte) []byte { return answers.append(b, a.report()) }
+
+// Handler returns the handler of get_evaluation.
+func (a *Answers) Handler() engine.Handler { return answers.handler(a != nil, a.report) }
+
+func (a *Answers) report() *result { return a.result(a.part(), a.last(few), a.last(many)) }
 
 // Quality returns the figures for engine.Evaluated.
 func (a *Answers) Quality() []engine.Figure {
 	if a == nil {
 		return nil
 	}
-	all := a.quality()
+	all := append(a.quality(), engine.Figure{Name: "label_shifts", Value: float64(a.shifts)})
 	var s sums
-	for v := range a.latest.last(few) {
+	for v := range a.latest.last(a.recentWindow()) {
 		s.add(v.sums())
 	}
 	if s.examples > 0 {

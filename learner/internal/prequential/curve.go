@@ -1,6 +1,7 @@
-package evaluation
+package prequential
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -30,12 +31,14 @@ type point struct {
 	until int64 // Unix nanoseconds; 0 if the point is not complete
 	sums
 	drifts uint64
+	shift  float64 // when the first label shift that was noticed here began, in Unix seconds; or 0
 }
 
 func (p point) plus(next point) point {
 	p.add(next.sums)
 	p.until = max(p.until, next.until)
 	p.drifts += next.drifts
+	p.shift = cmp.Or(min(p.shift, next.shift), p.shift, next.shift)
 	return p
 }
 
@@ -90,6 +93,13 @@ func (c *curve) when(latest uint64, now time.Time) time.Time {
 
 // mark adds a drift to the last point.
 func (c *curve) mark() { c.points[len(c.points)-1].drifts++ }
+
+// markShift adds a label shift to the last point, if there is one.
+func (c *curve) markShift(began time.Time) {
+	if last := len(c.points) - 1; last >= 0 && c.points[last].shift == 0 {
+		c.points[last].shift = seconds(began.UnixNano())
+	}
+}
 
 // merged merges groups of n successive points.
 func merged(points []point, n int) []point {

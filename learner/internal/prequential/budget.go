@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 import "time"
 
@@ -18,7 +18,9 @@ func (b *Budget) Run(now func() time.Time, predict func()) bool {
 		return false
 	}
 	predict()
-	end := now()
-	b.free = end.Add(pause * end.Sub(start))
+	b.charge(start, now())
 	return true
 }
+
+// charge begins the pause after some predictions.
+func (b *Budget) charge(start, end time.Time) { b.free = end.Add(pause * end.Sub(start)) }

@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 import (
 	"bytes"
@@ -38,7 +38,7 @@ func decode(t interface{ Fatal(...any) }, k kind, b []byte) *result {
 }
 
 var exactly = cmp.Options{
-	cmp.AllowUnexported(result{}, part{}, sums{}, label{}, counts{}, confusion{}, point{}, mistake{}),
+	cmp.AllowUnexported(result{}, part{}, baselines{}, sums{}, label{}, counts{}, confusion{}, point{}, mistake{}),
 	cmpopts.EquateEmpty(), cmpopts.EquateApprox(1e-9, 1e-9),
 }
 
@@ -76,7 +76,7 @@ func TestCurve(t *testing.T) {
 		clock := func() time.Time { return time.Unix(0, now) }
 		for i := range n {
 			now = int64(i)
-			c.add(sums{1, float64(i), 0}, clock)
+			c.add(sums{examples: 1, first: float64(i)}, clock)
 			if i%100 == 0 {
 				c.mark()
 			}
@@ -156,9 +156,9 @@ func TestMerge(t *testing.T) {
 func TestMergeKinds(t *testing.T) {
 	c := newClock()
 	v, w := NewValues(c.env()), NewValues(c.env())
-	v.Add(1, 0)
-	w.Add(3, 0)
-	w.Add(1, 6)
+	v.Add(1, Estimate{Value: 0})
+	w.Add(3, Estimate{Value: 0})
+	w.Add(1, Estimate{Value: 6})
 	r, s := NewRewards(c.env()), NewRewards(c.env())
 	r.Add(1)
 	s.Add(3)
@@ -168,8 +168,8 @@ func TestMergeKinds(t *testing.T) {
 		results [][]byte
 		want    sums
 	}{
-		{values, [][]byte{v.Append(nil), w.Append(nil)}, sums{3, 9, 35}},
-		{rewards, [][]byte{r.Append(nil), s.Append(nil)}, sums{3, 9, 0}},
+		{values, [][]byte{v.Append(nil), w.Append(nil)}, sums{examples: 3, first: 9, second: 35}},
+		{rewards, [][]byte{r.Append(nil), s.Append(nil)}, sums{examples: 3, first: 9}},
 	} {
 		merged, err := Merge(nil, tt.results)
 		if err != nil {
@@ -197,7 +197,7 @@ func TestHostileNumbers(t *testing.T) {
 	for range 300 {
 		for _, x := range hostile {
 			for _, y := range hostile {
-				v.Add(x, y)
+				v.Add(x, Estimate{Value: y})
 				best, loss := Judge([]float64{x, y, 0}, 1)
 				if a.Add([]byte("a"), Answer{Right: best == 1, Label: "a", Loss: loss}); !(loss >= 0 && loss <= maxLoss) {
 					t.Fatalf("the loss of %v and %v is %v", x, y, loss)
@@ -248,7 +248,7 @@ func TestMistakes(t *testing.T) {
 			c.at = c.at.Add(time.Second)
 		}
 		if a.Add([]byte("a"), wrong) {
-			a.Explain(&d, []byte("a"), "b", make([]Feature, 100))
+			a.Explain(&d, []byte("a"), "b", append(mpack.AppendArrayHeader(nil, 100), slices.Repeat(mpack.AppendFloat64([]byte("\x92\xa0"), 0), 100)...))
 			kept++
 		}
 	}
@@ -269,10 +269,10 @@ func TestDrift(t *testing.T) {
 		a.Add([]byte("a"), Answer{Label: "a", Right: !bad || i%2 == 0})
 		noise := float64(i%10) / 10
 		if bad {
-			v.Add(0, 50+noise)
+			v.Add(0, Estimate{Value: 50 + noise})
 			r.Add(noise)
 		} else {
-			v.Add(0, 10+noise)
+			v.Add(0, Estimate{Value: 10 + noise})
 			r.Add(5 + noise)
 		}
 	}

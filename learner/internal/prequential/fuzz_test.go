@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 import "testing"
 
@@ -8,7 +8,7 @@ func FuzzMerge(f *testing.F) {
 	a, v, r := NewAnswers(c.env()), NewValues(c.env()), NewRewards(c.env())
 	a.Add([]byte("a"), Answer{Label: "b", Loss: 1})
 	a.Add([]byte("b"), Answer{Label: "b", Right: true})
-	v.Add(1, 2)
+	v.Add(1, Estimate{Value: 2})
 	r.Add(3)
 	for _, result := range [][]byte{a.Append(nil), v.Append(nil), r.Append(nil), {0xc0}} {
 		f.Add(result, result)

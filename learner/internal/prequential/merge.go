@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 import (
 	"cmp"
@@ -8,7 +8,7 @@ import (
 )
 
 // Merge appends what several servers have evaluated together. The results are
-// those of get_evaluation of the same service.
+// those of get_evaluation of the same service. The baselines are those of the servers that report them.
 func Merge(out []byte, results [][]byte) ([]byte, error) {
 	if len(results) == 1 {
 		return append(out, results[0]...), nil
@@ -23,7 +23,7 @@ func Merge(out []byte, results [][]byte) ([]byte, error) {
 			return out, err
 		}
 		if i == 0 {
-			for k = answers; k < rewards && n != k.size(); {
+			for k = answers; k < rewards && n < k.size(); {
 				k++
 			}
 		}
@@ -44,6 +44,7 @@ func (r *result) add(next *result) {
 	r.many.add(&next.many)
 	r.curve = append(r.curve, next.curve...)
 	r.drifts += next.drifts
+	r.extended = r.extended || next.extended
 	r.mistakes = append(r.mistakes, next.mistakes...)
 }
 
@@ -62,6 +63,7 @@ func (r *result) finish() {
 
 func (p *part) add(next *part) {
 	p.sums.add(next.sums)
+	p.baselines.add(&next.baselines)
 	p.labels = append(p.labels, next.labels...)
 	p.confusion = append(p.confusion, next.confusion...)
 }
@@ -89,11 +91,12 @@ func (p *part) merge() {
 // read reads what append wrote.
 func (k kind) read(d *mpack.Decoder) *result {
 	r := &result{}
-	d.ArrayOf(k.size())
+	r.extended = k.readHeader(d, k.size())
 	k.readPart(d, &r.total)
 	for _, p := range []*part{&r.few, &r.many} {
-		d.ArrayOf(k.members())
+		extended := k.readHeader(d, k.members())
 		k.readPart(d, p)
+		k.readOptional(d, p, extended)
 	}
 	r.curve = mpack.List(d, k.readPoint)
 	r.drifts = d.Uint64()
@@ -109,7 +112,33 @@ func (k kind) read(d *mpack.Decoder) *result {
 			return m
 		})
 	}
+	k.readOptional(d, &r.total, r.extended)
 	return r
+}
+
+// readHeader reads the header of a struct with n members, and reports whether the optional one follows them.
+func (k kind) readHeader(d *mpack.Decoder, n int) bool {
+	got := d.Array()
+	extended := got == n+1 && k != rewards
+	if got != n && !extended {
+		d.Fail(mpack.ErrLength)
+	}
+	return extended
+}
+
+// readOptional completes a part with its optional member. Without one, each example counts as answered.
+func (k kind) readOptional(d *mpack.Decoder, p *part, present bool) {
+	n := float64(p.examples)
+	if !present {
+		p.baselines = baselines{answered: n, weights: n}
+		return
+	}
+	p.baselines = k.readBaselines(d, p.examples)
+	if k == values && 0 < p.baselines.unanswered && p.baselines.unanswered <= n {
+		p.blanks = uint64(p.baselines.unanswered)
+		p.first *= p.terms() / n
+		p.second *= p.terms() / n
+	}
 }
 
 func (k kind) readPart(d *mpack.Decoder, p *part) {
@@ -132,11 +161,7 @@ func (k kind) readPart(d *mpack.Decoder, p *part) {
 }
 
 func (k kind) readPoint(d *mpack.Decoder) (p point) {
-	if k == rewards {
-		d.ArrayOf(4)
-	} else {
-		d.ArrayOf(5)
-	}
+	shifted := k.readHeader(d, k.pointSize())
 	p.until = int64(d.Float64() * 1e9)
 	p.examples = d.Uint64()
 	if k == answers {
@@ -144,6 +169,9 @@ func (k kind) readPoint(d *mpack.Decoder) (p point) {
 	}
 	k.readMeans(d, &p.sums)
 	p.drifts = d.Uint64()
+	if shifted {
+		p.shift = d.Float64()
+	}
 	return p
 }
 

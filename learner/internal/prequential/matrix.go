@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 // matrix counts pairs of a label and the answer, by their numbers.
 type matrix struct {

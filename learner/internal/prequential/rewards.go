@@ -1,4 +1,4 @@
-package evaluation
+package prequential
 
 import (
 	"math"
@@ -31,7 +31,7 @@ func (r *Rewards) Add(reward float64) {
 		return
 	}
 	r.latest.add(reward)
-	r.add(sums{1, reward, 0})
+	r.add(sums{examples: 1, first: reward})
 	r.compare(reward)
 }
 
@@ -44,7 +44,7 @@ func (r *Rewards) Choose() {
 		r.compare(*last)
 	}
 	r.latest.add(0)
-	r.add(sums{1, 0, 0})
+	r.add(sums{examples: 1})
 }
 
 // Credit adds a reward to the latest choice, even if it is for an earlier one.
@@ -70,14 +70,14 @@ func (r *Rewards) compare(reward float64) {
 	if change := r.detect(r.scale.of(-reward)); change != nil {
 		r.scale, r.detector = scale{}, detector{}
 		s := r.last(min(change.latest, many))
-		r.warn(change, "the bandit has become worse: the mean of the latest %d rewards is %.3g", s.examples, s.mean(s.first))
+		r.warn(change.latest, "the bandit has become worse: the mean of the latest %d rewards is %.3g", s.examples, s.mean(s.first))
 	}
 }
 
 // last evaluates the latest n rewards.
 func (r *Rewards) last(n int) (s sums) {
 	for reward := range r.latest.last(n) {
-		s.add(sums{1, *reward, 0})
+		s.add(sums{examples: 1, first: *reward})
 	}
 	return s
 }

@@ -1,0 +1,98 @@
+package prequential
+
+import (
+	"math"
+
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// The predictors that are compared.
+const (
+	byModel    = iota
+	byUsual    // the most frequent label, or the mean
+	byPrevious // label or target
+	predictors
+)
+
+// baselines compares a model with the trivial predictors, and says on how many answers its figures rest.
+type baselines struct {
+	compared      float64             // examples that all predictors have answered
+	first, second [predictors]float64 // over these, as in sums
+	unanswered    float64             // examples for which the model had no answer
+	// answered is the number of the other examples, and weights the sum of the sizes of their strata.
+	answered, weights float64
+}
+
+// count counts an example from a stratum of some size.
+func (b *baselines) count(answered bool, weight int32) {
+	if !answered {
+		b.unanswered++
+		return
+	}
+	b.answered++
+	b.weights += float64(weight)
+}
+
+// sampleSize returns the effective number of answers, by Kish's formula.
+func (b *baselines) sampleSize() float64 { return b.answered * b.answered / max(b.weights, 1) }
+
+func (b *baselines) add(o *baselines) {
+	b.compared += o.compared
+	b.unanswered += o.unanswered
+	b.answered += o.answered
+	b.weights += o.weights
+	for i := range predictors {
+		b.first[i] += o.first[i]
+		b.second[i] += o.second[i]
+	}
+}
+
+// keys returns those of the means of the first and second sums in the field baselines.
+func (k kind) keys() (first, second []string) {
+	if k == answers {
+		return []string{"model_accuracy", "most_frequent_accuracy", "previous_accuracy"}, nil
+	}
+	return []string{"model_mae", "mean_mae", "previous_mae"}, []string{"model_rmse", "mean_rmse", "previous_rmse"}
+}
+
+// appendBaselines appends the field baselines. It has no means if no example was compared.
+func (k kind) appendBaselines(out []byte, b *baselines) []byte {
+	var first, second []string
+	if b.compared > 0 {
+		first, second = k.keys()
+	}
+	out = mpack.AppendMapHeader(out, 3+len(first)+len(second))
+	put := func(key string, x float64) { out = mpack.AppendFloat64(mpack.AppendRaw(out, key), x) }
+	put("compared", b.compared)
+	for i, key := range first {
+		put(key, b.first[i]/b.compared)
+	}
+	for i, key := range second {
+		put(key, math.Sqrt(b.second[i]/b.compared))
+	}
+	put("unanswered", b.unanswered)
+	put("sample_size", b.sampleSize())
+	return out
+}
+
+// readBaselines reads the field baselines of a part with some examples.
+func (k kind) readBaselines(d *mpack.Decoder, examples uint64) baselines {
+	field := map[string]float64{}
+	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
+		key := d.String()
+		field[key] = d.Float64()
+	}
+	b := baselines{compared: field["compared"], unanswered: field["unanswered"]}
+	b.answered = float64(examples) - b.unanswered
+	if size := field["sample_size"]; size > 0 {
+		b.weights = b.answered * b.answered / size
+	}
+	first, second := k.keys()
+	for i, key := range first {
+		b.first[i] = field[key] * b.compared
+	}
+	for i, key := range second {
+		b.second[i] = field[key] * field[key] * b.compared
+	}
+	return b
+}

@@ -1,0 +1,169 @@
+// Package prequential evaluates a model by the answers that it gives before it learns the examples.
+// Package evaluation exports the released part of it.
+//
+// Methods need the model's lock: exclusive to record something, shared to read. A nil pointer is an
+// evaluation that is off.
+package prequential
+
+import (
+	"errors"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// ErrOff is the error of get_evaluation if evaluation is off.
+var ErrOff = errors.New(service.NotEvaluated)
+
+// The latest examples for which there are figures of their own.
+const (
+	few  = 500
+	many = 5000
+)
+
+// largest is the largest number that is added to a sum, so that all sums are
+// finite.
+const largest = 1e280
+
+// sums are what several examples add up to. Their meaning depends on the kind
+// of the evaluation: right answers and losses, errors and their squares, or only
+// rewards.
+type sums struct {
+	examples      uint64
+	first, second float64
+	// blanks are the examples for which a regression had no answer. Their errors are in the sums only as long
+	// as there are no others, because a mean error of 0 would look perfect.
+	blanks uint64
+}
+
+func (s *sums) add(o sums) {
+	switch {
+	case s.blank() == o.blank():
+		s.first += o.first
+		s.second += o.second
+	case s.blank():
+		s.first, s.second = o.first, o.second
+	}
+	s.examples += o.examples
+	s.blanks += o.blanks
+}
+
+// blank reports whether no example has an answer.
+func (s *sums) blank() bool { return s.blanks == s.examples }
+
+// terms returns the number of examples in the sums.
+func (s *sums) terms() float64 {
+	if s.blank() {
+		return float64(s.examples)
+	}
+	return float64(s.examples - s.blanks)
+}
+
+func (s sums) mean(sum float64) float64 {
+	if s.examples == 0 {
+		return 0
+	}
+	return sum / s.terms()
+}
+
+// progress is what all kinds of evaluations have in common.
+type progress struct {
+	now       func() time.Time
+	log       *slog.Logger
+	predicted func(label string, value float64) // may be nil
+	version   func(time.Time) uint64            // as engine.Env.VersionBefore; may be nil
+	total     sums
+	curve     curve
+	detector  detector
+	drifts    uint64
+	warned    time.Time
+	mistakes  *mistakes
+	baselines baselines // of all examples
+	sampler   *sampler
+	weight    int // the size of the latest example's stratum
+}
+
+func newProgress(env engine.Env) progress {
+	return progress{now: env.Now, log: env.Log, predicted: env.Predicted, version: env.VersionBefore,
+		sampler: &sampler{now: env.Now}, mistakes: new(mistakes)}
+}
+
+// add records an example.
+func (p *progress) add(one sums) {
+	p.total.add(one)
+	p.curve.add(one, p.now)
+}
+
+// detect records how bad the answer to the latest example was, from 0 to 1, or
+// less if that is not known. It returns how that changed if the answers have become
+// worse.
+func (p *progress) detect(badness float64) *change {
+	if badness < 0 {
+		return nil
+	}
+	change := p.detector.add(badness)
+	if change == nil || change.after <= change.before {
+		return nil
+	}
+	p.drifts++
+	p.curve.mark()
+	return change
+}
+
+// warn logs a drift within some of the latest examples, but not more often than once a second.
+func (p *progress) warn(latest int, format string, figures ...any) {
+	at := p.now()
+	if at.Sub(p.warned).Abs() < time.Second {
+		return
+	}
+	p.warned = at
+	// The detector knows only roughly where the change has begun.
+	p.warnSince(p.curve.when(uint64(latest/2), at), fmt.Sprintf(format, figures...))
+}
+
+// warnSince logs a change, with the last version before it began.
+func (p *progress) warnSince(began time.Time, text string) {
+	if p.log == nil {
+		return
+	}
+	if p.version != nil {
+		if n := p.version(began); n > 0 {
+			text += fmt.Sprintf("; the last version before that is %d", n)
+		}
+	}
+	p.log.Warn(text)
+}
+
+// clear forgets everything.
+func (p *progress) clear() {
+	*p = progress{now: p.now, log: p.log, predicted: p.predicted, version: p.version, sampler: p.sampler, mistakes: new(mistakes)}
+}
+
+// handler returns the handler of get_evaluation.
+func (k kind) handler(on bool, report func() *result) engine.Handler {
+	return func(call *engine.Call) error {
+		if !on {
+			return ErrOff
+		}
+		call.Acquire()
+		r := report()
+		r.extended = optional.Wanted(call.Args, 0)
+		call.Out = k.append(call.Out, r)
+		return nil
+	}
+}
+
+// recentWindow returns the number of examples that metrics cover. A sample of few would be too noisy for alerts.
+func (p *progress) recentWindow() int { return min(few*p.weight, many) }
+
+// quality returns the figures that all engines have.
+func (p *progress) quality() []engine.Figure {
+	return []engine.Figure{
+		{Name: "evaluated", Value: float64(p.total.examples)},
+		{Name: "drifts", Value: float64(p.drifts)},
+	}
+}
