@@ -136,10 +136,20 @@ func (t *trainer) Call(ctx context.Context) ([][]byte, error) {
 		return nil, nil
 	}
 	method := cmp.Or(map[string]string{"anomaly": "add", "clustering": "push"}[t.Server], "train")
-	if t.params = mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], 2), t.name); method != "add" {
+	oneByOne := t.keepOrder && method == "train" // see optional.OneByOne
+	arguments := 2
+	if oneByOne {
+		arguments++
+	}
+	t.params = mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], arguments), t.name)
+	if method != "add" {
 		t.params = mpack.AppendArrayHeader(t.params, t.count)
 	}
-	t.params, t.encoded, t.count = append(t.params, t.encoded...), t.encoded[:0], 0
+	t.params = append(t.params, t.encoded...)
+	if oneByOne {
+		t.params = mpack.AppendBool(t.params, true)
+	}
+	t.encoded, t.count = t.encoded[:0], 0
 	_, err := t.model.Transport().Call(ctx, method, t.params, false)
 	return nil, err
 }
