@@ -45,8 +45,8 @@ func TestPageSentences(t *testing.T) {
 			`[{"key":"a","value":"b"},{"key":"a","value":"x@y.z"},{"key":"a","value":"x@y.z"},null,null]`},
 		{"why", "marked", `return JSON.stringify(marked('a b c', new Map([['a', 1], ['b', 0.1], ['c', -1]])))`, `[["",0],["a",1],[" b c",0]]`},
 		{"words", "score, size, span", `return [score(-0.001), score(-0.444), size(4939035), size(183e6), span(43), span(600)].join(' ')`, "0.00 −0.44 4.9 MB 183 MB 43 s 10 min"},
-		{"curve", "smooth", `return JSON.stringify(smooth([{examples: 400, right: 0, until: 1}, {examples: 300, right: 300, until: 2}, {examples: 200, right: 200, until: 3}], p => p.right / p.examples))`,
-			`[[400,0,false,1],[700,0.42857142857142855,false,2],[900,1,false,3]]`},
+		{"curve", "smooth", `return JSON.stringify(smooth([{examples: 400, right: 0, until: 1}, {examples: 300, right: 300, until: 2, label_shift: 1.5}, {examples: 200, right: 200, until: 3}], p => p.right / p.examples))`,
+			`[[400,0,false,1,false],[700,0.42857142857142855,false,2,true],[900,1,false,3,false]]`},
 	}
 	for _, test := range tests {
 		got := evaluate[string](t, p, "import('/page/"+test.module+".js').then(({"+test.names+"}) => { "+test.expression+" })")
