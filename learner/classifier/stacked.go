@@ -43,6 +43,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	if err != nil {
 		return nil, err
 	}
+	options.Count = e.counts.Of
 	if e.unlearner, err = unlearner.New(settings, env.Now); err != nil {
 		return nil, err
 	}
@@ -170,6 +171,10 @@ func (e *stackedEngine) classify(out []byte, row *rows.Row, s *stacked.Scratch) 
 	if err := e.model.Ask(row, s); err != nil {
 		return nil, err
 	}
+	return e.appendScores(out, s), nil
+}
+
+func (e *stackedEngine) appendScores(out []byte, s *stacked.Scratch) []byte {
 	scores := s.Scores
 	if e.probabilities {
 		scores = s.Probabilities()
@@ -178,19 +183,21 @@ func (e *stackedEngine) classify(out []byte, row *rows.Row, s *stacked.Scratch) 
 	for place, score := range scores {
 		out = mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), e.model.Label(place)), score)
 	}
-	return out, nil
+	return out
 }
 
 // predict appends a prequential.Prediction. It has no scores if no key of the row is known.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	scores, err := e.classify(out, row, s)
+	memo, err := e.model.Predict(row, s)
 	if err != nil {
 		return nil, err
 	}
 	if s.Unknown {
-		scores = mpack.AppendArrayHeader(out, 0)
+		out = mpack.AppendArrayHeader(out, 0)
+	} else {
+		out = e.appendScores(out, s)
 	}
-	return e.quality.Guess().Append(scores), nil
+	return mpack.AppendRaw(e.quality.Guess().Append(out), memo), nil
 }
 
 func (e *stackedEngine) probability(scores []float64, best int) float64 {
@@ -203,6 +210,7 @@ func (e *stackedEngine) probability(scores []float64, best int) float64 {
 // learnLater handles the method label.
 func (e *stackedEngine) learnLater(out, label, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	earlier := prequential.ReadPrediction(stored)
+	row.Memo = earlier.Extra
 	x := new(scoreList).judge(earlier.Answer, label, scoreScale{probabilities: e.probabilities, factor: 1})
 	if row.Weight > 0 {
 		if err := e.begin(label, row, s); err != nil {

@@ -101,19 +101,22 @@ func (e *stackedEngine) estimate(out []byte, row *rows.Row, s *stacked.Scratch) 
 
 // predict appends a prequential.Prediction. Its estimate is NaN if the model is untrained, or knows no key of the row.
 func (e *stackedEngine) predict(out []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
-	if err := e.model.Ask(row, s); err != nil {
+	memo, err := e.model.Predict(row, s)
+	if err != nil {
 		return nil, err
 	}
 	x := e.answer(s)
 	if x.None || s.Unknown {
 		x.Value = math.NaN()
 	}
-	return e.quality.Guess().Append(mpack.AppendFloat64(out, x.Value)), nil
+	out = e.quality.Guess().Append(mpack.AppendFloat64(out, x.Value))
+	return mpack.AppendRaw(out, memo), nil
 }
 
 // learnLater handles the method label.
 func (e *stackedEngine) learnLater(out []byte, target float64, stored []byte, row *rows.Row, s *stacked.Scratch) ([]byte, error) {
 	earlier := prequential.ReadPrediction(stored)
+	row.Memo = earlier.Extra
 	x, err := readEstimate(earlier)
 	if err != nil {
 		return nil, err

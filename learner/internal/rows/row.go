@@ -26,6 +26,8 @@ type Row struct {
 	Print   uint64  // a hash of the values
 	Encoded []byte  // the datum
 	Limit   uint64  // the bytes that the model may have while it learns the row; 0 means any
+	Batch   uint64  // how many examples have arrived together with it; 0 if it is learned like a call of its own
+	Memo    []byte  // what the model has noted when it predicted the row, if it has
 
 	badWeight error    // matters only if the row is learned
 	strings   [][]byte // the members of sets, and the digits of long integers

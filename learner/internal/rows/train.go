@@ -123,14 +123,24 @@ func (c *training[H, S]) record(examples []example) {
 	}
 }
 
+// batchSize returns Row.Batch. The journal records it, because a replay has only parts of the call.
+func (c *training[H, S]) batchSize() (uint64, error) {
+	if !c.together {
+		return 0, nil
+	}
+	return uint64(c.length), nil
+}
+
 // learnChunk learns some rows, whose heads are in the batch. final reports whether they end the block.
 func (c *training[H, S]) learnChunk(rows []*Row, final bool) error {
 	limit := c.handlers.limit(c.call)
+	size, _ := c.call.Number(c.batchSize) // records of release 1.4.0 lack it
 	batched := prequential.Batched(c.call, c.held)
 	c.call.Acquire()
 	defer c.call.Unlock()
 	for i, row := range rows {
 		row.Limit = limit
+		row.Batch = size
 		if row.Weight > 0 {
 			if err := c.model.Learn(c.heads[i], row, &c.scratch, batched); err != nil {
 				return err

@@ -6,6 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/layers"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/trend"
 )
 
 // Scratch has the answer to a row, and reusable memory. The zero value is ready to use.
@@ -15,10 +16,13 @@ type Scratch struct {
 	// Unknown reports whether the model has learned rows, but none of this one's columns.
 	Unknown bool
 
-	features  features
-	answers   [experts][]float64 // logits, or the standardized estimate
-	outputs   [experts]float64   // of a regression, each in the scale of its own target
-	consulted bool               // whether the network has answered
+	features features
+	opinions
+	earlier   opinions // of a waiting prediction
+	values    []trend.Value
+	outputs   [experts]float64 // of a regression, each in the scale of its own target
+	stacked   float64          // a regression's estimate without the trend
+	consulted bool             // whether the network has answered
 	context   deep.Context
 	pass      deep.Pass
 	p         []float64
@@ -34,6 +38,15 @@ func (m *Model) Ask(row *rows.Row, s *Scratch) error { return m.answer(row, s, f
 func (m *Model) Begin(row *rows.Row, s *Scratch) error { return m.answer(row, s, true) }
 
 func (m *Model) answer(row *rows.Row, s *Scratch, learns bool) error {
+	err := m.prepare(row, s, learns)
+	if err == nil {
+		m.consult(s, learns)
+	}
+	return err
+}
+
+// prepare sets the features of a row, and the answers of the linear models.
+func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
 	if err := m.catalog.resolve(row); err != nil {
 		return err
 	}
@@ -43,17 +56,25 @@ func (m *Model) answer(row *rows.Row, s *Scratch, learns bool) error {
 	s.features.set(m, row, learns)
 	s.Unknown = !s.features.known && m.rows() > 0
 	m.scoreLinear(s)
+	return nil
+}
+
+// consult adds the answers of the other experts, and sets the scores. all is as for blend.
+func (m *Model) consult(s *Scratch, all bool) {
+	if m.regression {
+		m.scoreTrend(s)
+	}
 	s.context = m.context()
-	if s.consulted = m.handles(s) && m.network.Ready(); s.consulted {
+	s.consulted = m.handles(s) && m.network.Ready(&s.context)
+	if s.consulted {
 		s.pass.Set(&s.context, &s.features.inputs)
 	}
-	m.blend(s, learns)
-	return nil
+	m.blend(s, all)
 }
 
 // handles reports whether the network learns the row of a scratch.
 func (m *Model) handles(s *Scratch) bool {
-	return m.network != nil && m.Labels() <= deep.MaxLabels && s.features.inputs.Suits()
+	return m.network != nil && s.features.inputs.Suits()
 }
 
 // scoreLinear sets the answers of the linear models.
@@ -98,7 +119,8 @@ func (m *Model) blend(s *Scratch, all bool) {
 		s.answers[k][0] = t.Raw.Score(m.value(k, s.outputs[k]))
 	}
 	m.stack.blend(&s.answers, s.Scores)
-	s.Scores[0] = m.value(0, s.Scores[0])
+	s.stacked = m.value(0, s.Scores[0])
+	s.Scores[0] = m.estimate(s)
 }
 
 // value converts the output of an expert to a target.

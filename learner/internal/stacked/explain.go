@@ -14,13 +14,16 @@ import (
 type Reasons [][]evaluation.Feature
 
 // Explain answers a row like Ask, and returns the parts of the answer: those of the linear models' features,
-// those of each column in the network as KEY@network, and the rest of the network's as "network".
+// those of each column as KEY@trend and KEY@network, and the rest of the network's as "network".
 func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 	if err := m.Ask(row, s); err != nil {
 		return nil, err
 	}
 	all := make(Reasons, len(s.Scores))
 	m.explainLinear(s, all)
+	if m.trend.Ready() {
+		all[0] = m.explainTrend(s, all[0])
+	}
 	if !s.consulted || m.stack.networkShare() == 0 {
 		return all, nil
 	}
@@ -93,6 +96,25 @@ func (m *Model) explainLinear(s *Scratch, all Reasons) {
 			})
 		}
 	}
+}
+
+// explainTrend scales the parts of the linear models to the stack's share, and adds those of the trend. The
+// part "trend" is the distance of the recent targets from the mean, less what would make the estimate implausible.
+func (m *Model) explainTrend(s *Scratch, parts []evaluation.Feature) []evaluation.Feature {
+	share := m.trend.share()
+	for i := range parts {
+		parts[i].Value *= 1 - share
+	}
+	rest := s.Scores[0] - (1-share)*s.stacked - share*m.target.Raw.Mean
+	for i := range s.features.numbers {
+		n := &s.features.numbers[i]
+		slope, mean := m.trend.Line(n.shape.Hash)
+		within, beyond := slope*(n.known-mean), slope*n.beyond
+		part := share*(within+beyond) + (1-share)*m.trend.reach()*beyond
+		parts = append(parts, evaluation.Feature{Key: n.Key.Name + "@trend", Value: part})
+		rest -= part
+	}
+	return append(parts, evaluation.Feature{Key: "trend", Value: rest})
 }
 
 // Of returns the largest parts for the label at a place, less those for another one. Either may be -1.

@@ -26,6 +26,9 @@ const (
 	frequentShare = 0.25 // of all rows, from which on a column has products
 )
 
+// constantHash is that of the feature that every row has.
+const constantHash = 0
+
 // features are those of a row, with reusable memory.
 type features struct {
 	model *Model
@@ -79,7 +82,7 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
 		constant /= 4
 	}
-	first.Append(f.essential(0, "constant", ""), float32(constant))
+	first.Append(f.essential(constantHash, "constant", ""), float32(constant))
 	first.Words = first.Pad()
 	for i := range row.Cells {
 		if x := &row.Cells[i]; x.Kind != cell.Vector && x.From < x.To {

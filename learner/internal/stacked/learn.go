@@ -1,12 +1,12 @@
 package stacked
 
 import (
-	"fmt"
 	"math"
+	"slices"
 
-	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/internal/layers"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/burst"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/deep"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
 )
@@ -14,26 +14,34 @@ import (
 // example is a row while it is learned.
 type example struct {
 	*rows.Row
-	weight    float64 // as a multiple of the usual one
-	loss      float64 // of its answer, from 0 to 2
-	surprise  float64 // the same for the slowest expert, which unlike the stack does not become cautious
+	truth     deep.Truth // with the weight as a multiple of the usual one
+	outcome   shape.Outcome
+	surprise  float64 // the loss of the ablest expert, or -1 if it had no answer
+	random    uint64
 	priority  float32 // of its numbers in samples
 	sampled   bool    // whether its values count as frequent ones in crowded columns
 	duplicate bool    // whether the experts have learned the same values before
 	repeated  bool    // whether it belongs to a further pass over the same rows
+
+	// These follow from how it has arrived.
+	order           burst.Order
+	pace, stackPace float64   // the parts of their usual steps that the experts and the stack make
+	opinions        *opinions // from when a client could have asked
 }
 
 // example counts a row, whose label or target has a hash.
 func (m *Model) example(row *rows.Row, truth uint64) example {
 	print := layers.Scramble(row.Print)
-	x := example{Row: row, weight: 1}
+	x := example{Row: row, truth: deep.Truth{Weight: 1}, surprise: -1}
 	x.duplicate, x.repeated = m.repeats.add(print, layers.Scramble(truth))
-	random := layers.Scramble(print + uint64(m.rows()))
-	x.priority, x.sampled = shape.Priority(m.rows(), random), random%crowdedSample == 0
+	x.random = layers.Scramble(print + uint64(m.rows()))
+	x.priority = shape.Priority(m.rows(), x.random)
+	x.sampled = x.random%crowdedSample == 0
+	x.outcome.Contradicted = m.surprise.aftermath > 0
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
 	if sum := &m.totals.all[weightsAt]; row.Weight != 1 || *sum != 0 {
 		*sum += math.Log(row.Weight)
-		x.weight = min(row.Weight*math.Exp(-*sum/(m.rows()+1)), deep.MaxWeight)
+		x.truth.Weight = min(row.Weight*math.Exp(-*sum/(m.rows()+1)), deep.MaxWeight)
 	}
 	return x
 }
@@ -42,38 +50,68 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 	x, right := m.example(row, rows.Hash(0, label)), m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
-	if current && m.Labels() > 1 {
-		s.p = append(s.p[:0], s.answers[s.slowest()]...)
-		deep.Softmax(s.p)
-		x.surprise = brier(s.p, right)
-		p := s.Probabilities()
-		x.loss = brier(p, right)
-		if !x.duplicate {
-			m.stack.learnLabel(&s.answers, p, right, x.weight, m.rows())
-		}
-	}
 	if right < 0 {
 		right = m.AddLabel(label)
+	}
+	x.truth.Label = m.labels.order[right]
+	m.arrive(&x, s, x.truth.Label)
+	if current && m.Labels() > 1 {
+		x.surprise = m.lossOf(s.ablest(), s, x.truth)
+		p := s.Probabilities()
+		x.outcome.Loss = brier(p, right)
+		if x.opinions != &s.opinions {
+			m.stack.blend(&x.opinions.answers, p)
+			deep.Softmax(p)
+		}
+		if !x.duplicate {
+			m.stack.learnLabel(&x.opinions.answers, p, right, x.truth.Weight, x.stackPace, m.rows())
+			m.solveStack(&x)
+		}
 	}
 	if reshaped := m.observe(&x, s); reshaped || !current {
 		s.features.set(m, row, true)
 		m.scoreLinear(s)
 	}
+	m.stepLabel(s, right, x.truth.Weight*x.pace)
+	m.finish(&x, s)
+}
+
+// solveStack updates the shares. Within a batch, a model that is no longer young does so only for some rows.
+func (m *Model) solveStack(x *example) {
+	const young = 1024 // rows
+	if x.Batch < promptDelay || m.rows() < young || uint64(m.rows())%promptDelay == 0 {
+		m.stack.solve()
+	}
+}
+
+// stepLabel lets the linear model learn the label at a place for the row that it has answered.
+func (m *Model) stepLabel(s *Scratch, right int, weight float64) {
 	labels := m.labels.order
-	if s.p = append(s.p[:0], s.answers[0]...); len(labels) == 1 && len(m.labels.names) == 1 {
+	s.p = append(s.p[:0], s.answers[0]...)
+	if len(labels) == 1 && len(m.labels.names) == 1 {
 		s.p = append(s.p, -s.p[0]) // the label to come
 	}
 	deep.Softmax(s.p)
-	m.linear.LearnLabel(&s.features.vectors[0], labels, s.p[:len(labels)], right, x.weight, m.clock())
-	m.finish(&x, s, deep.Truth{Label: labels[right]})
+	m.linear.LearnLabel(&s.features.vectors[0], labels, s.p[:len(labels)], right, weight, m.clock())
 }
 
-// slowest returns the expert that shows a sudden change best: averaged weights, of the network if it has answered.
-func (s *Scratch) slowest() int {
+// ablest returns the expert that fits new rows beside old ones soonest: current weights, of the network if it has answered.
+func (s *Scratch) ablest() int {
 	if s.consulted {
-		return networked + averaged
+		return networked
 	}
-	return averaged
+	return 0
+}
+
+// lossOf returns that of one expert's answer, from 0 to 2.
+func (m *Model) lossOf(expert int, s *Scratch, truth deep.Truth) float64 {
+	if m.regression {
+		off := m.target.Score(truth.Target) - s.outputs[expert]
+		return min(off*off, 2)
+	}
+	s.p = append(s.p[:0], s.answers[expert]...)
+	deep.Softmax(s.p)
+	return brier(s.p, slices.Index(m.labels.order, truth.Label))
 }
 
 // brier returns the squared error of some probabilities.
@@ -82,128 +120,99 @@ func brier(p []float64, right int) float64 {
 	for _, x := range p {
 		loss += x * x
 	}
-	return loss
+	return max(loss, 0)
 }
 
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 	x, t := m.example(row, math.Float64bits(y)), &m.target
-	bin := 0
+	x.truth.Target = y
+	rank, bin := 0.0, 0
 	if t.Cuts() > 0 {
-		z := t.Standardize(y)[0]
-		off, missed := z-t.Raw.Score(s.Scores[0]), z-s.outputs[s.slowest()]
-		x.surprise = min(missed*missed, 2)
-		if x.loss = min(off*off, 2); !x.duplicate && t.Raw.Deviation > 0 {
-			m.stack.learnValue(&s.answers, off, x.weight, max(m.rows(), 1))
-		}
-		_, bin = t.Place(y)
+		rank, bin = t.Place(y)
+		off := t.Score(y) - t.Raw.Score(s.Scores[0])
+		x.outcome.Loss = min(off*off, 2)
+		x.surprise = m.lossOf(s.ablest(), s, x.truth)
 	}
-	if t.Follow(y, x.priority, bin, x.loss) == shape.Restarted {
-		m.forget()
+	m.arrive(&x, s, classOf(rank))
+	if !x.duplicate && t.Raw.Deviation > 0 {
+		m.fitValue(&x)
+		m.solveStack(&x)
+	}
+	if t.Follow(y, x.priority, bin, x.outcome) == shape.Moved {
+		m.misfit = true
 	}
 	if m.observe(&x, s) {
 		s.features.set(m, row, true)
 		m.scoreLinear(s)
 	}
-	for model, target := range t.Standardize(y) {
-		m.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], shape.LargestError), x.weight, m.clock())
-	}
-	m.finish(&x, s, deep.Truth{Target: y})
+	m.learnTrend(&x, s)
+	m.stepValue(s, y, x.truth.Weight)
+	m.finish(&x, s)
 }
 
-// observe adds a row to the totals and the columns, and reports whether its features have changed.
-func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
-	t, all := &m.catalog, &m.totals.all
-	all[rowsAt]++
-	all[clockAt]++
-	t.counted, t.limit, t.strays = t.counted+1, x.Limit, 0
-	before, change := len(t.columns), shape.Unchanged
-	t.countCategories(x.Categories, x.sampled)
-	placed := s.features.numbers
-	for i := range x.Numbers {
-		n, kind := &x.Numbers[i], cell.Number
-		if n.Time {
-			kind = cell.Time
-		}
-		c := t.count(n.Key, kind)
-		if c == nil {
-			continue
-		}
-		all[numbersAt]++
-		if c.addNumber(n); n.Coded {
-			t.addFrequent(c, n.Key, x.Digits(n), x.sampled)
-		}
-		tracker, bin := t.shape(c, n.Key.Name), -1
-		if len(placed) > 0 && placed[0].Number == n {
-			bin, placed = placed[0].bin, placed[1:]
-		}
-		if bin >= 0 && !n.Time {
-			change = max(change, tracker.Follow(n.X, x.priority, bin, x.loss))
-		} else {
-			change = max(change, tracker.Add(n.X, x.priority))
-		}
+// fitValue fits the stack and the trend's coefficients to the opinions about a row's target.
+func (m *Model) fitValue(x *example) {
+	t, rows := &m.target, max(m.rows(), 1)
+	blend, weight := m.fitStack(x.opinions, x.truth, x.stackPace, rows)
+	if !m.trend.Ready() {
+		return
 	}
-	for i := range x.Cells {
-		change = max(change, m.observeCell(&x.Cells[i], x))
-	}
-	all[strayAt] += float64(t.strays)
-	if m.skip(s.features.skipped); change == shape.Restarted {
-		m.forget()
-	}
-	return change != shape.Unchanged || len(t.columns) > before
+	z, keep := t.Score(x.truth.Target), 1-x.stackPace*fading(rows, 1)
+	stacked, beyond := t.Raw.Score(m.value(0, blend)), x.opinions.overshoot(&t.Raw)
+	continued := stacked + m.trend.reach()*beyond
+	m.trend.damping.learn(beyond, stacked+beyond-z, x.stackPace, keep)
+	m.trend.blending.learn(t.Raw.Score(x.opinions.trend)-continued, z-continued, weight, keep)
 }
 
-func (m *Model) observeCell(v *rows.Cell, x *example) shape.Change {
-	t := &m.catalog
-	if v.Kind == cell.Unknown || v.Kind == cell.Category { // a reading that was not taken, or words that have been counted
-		return shape.Unchanged
-	}
-	switch c := t.count(v.Key, v.Kind); {
-	case c == nil:
-	case v.Kind == cell.Set:
-		for _, member := range v.Members {
-			t.addFrequent(c, v.Key, member, x.sampled)
-		}
-	case v.Kind == cell.Ignored:
-		m.report(c, v.Key)
-	case v.Kind == cell.Vector:
-		c.shortest, c.longest = min(c.shortest, float64(v.To-v.From)), max(c.longest, float64(v.To-v.From))
-		tracker := t.shape(c, v.Key.Name)
-		_, bin := tracker.Place(v.Length)
-		return tracker.Follow(v.Length, x.priority, min(bin, tracker.Cuts()), x.loss)
-	}
-	return shape.Unchanged
+// fitStack fits the stack to the opinions about a target, after some rows. It returns their earlier blend, which
+// is not limited to the range of the targets, and the weight that the row has had.
+func (m *Model) fitStack(o *opinions, truth deep.Truth, pace, rows float64) (blend, weight float64) {
+	var sum [1]float64
+	m.stack.blend(&o.answers, sum[:])
+	off := m.target.Score(truth.Target) - m.trend.reach()*o.overshoot(&m.target.Raw) - sum[0]
+	return sum[0], m.stack.learnValue(&o.answers, off, truth.Weight, pace, rows)
 }
 
-// report logs, once for each column, that its declaration drops values.
-func (m *Model) report(c *column, key *rows.Key) {
-	if !c.reported && m.options.Log != nil {
-		m.options.Log.Warn(fmt.Sprintf("values of the column %.100q are not learned, because it is declared as another kind or as ignored; "+
-			"get_columns counts them", key.Name))
-	}
-	c.reported = true
-}
-
-// forget drops the rows that the network replays, and most of what the stack has seen, because the data
-// have suddenly changed.
-func (m *Model) forget() {
-	if m.stack.fade(0.05); m.network != nil {
-		m.network.Forget()
+// stepValue lets the linear models learn the target of the row that they have answered.
+func (m *Model) stepValue(s *Scratch, y, weight float64) {
+	for model, target := range m.target.Standardize(y) {
+		m.linear.LearnValue(model, &s.features.vectors[model], clip(target-s.outputs[model*logarithm], shape.LargestError), weight, m.clock())
 	}
 }
 
-// finish gives a row to the network, and makes room for further ones.
-func (m *Model) finish(x *example, s *Scratch, truth deep.Truth) {
+// finish keeps a row that the linear models have learned, learns earlier ones where necessary, and makes room
+// for further ones.
+func (m *Model) finish(x *example, s *Scratch) {
 	if !x.repeated {
-		if m.surprise.add(x.surprise) {
-			m.forget()
+		if x.surprise >= 0 {
+			m.watchLoss(x)
 		}
-		if s.context, truth.Weight = m.context(), x.weight; m.handles(s) {
-			m.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
-		}
+		m.keep(x, s)
 	}
+	if m.warmUp > 0 {
+		m.warmUp--
+	} else if x.order == burst.Burst || m.surprise.trial > 0 {
+		m.rehearse(rehearsals, x.random)
+	}
+	m.refit(x.order, x.random)
 	if !m.options.Shared {
 		m.evict(m.cutoff(x.Limit))
 	}
 	m.settled = uint32(m.linear.Index().Len())
+}
+
+// keep gives a row to the reservoir and the network. Its pace is the chance that it gets a step of its own.
+func (m *Model) keep(x *example, s *Scratch) {
+	const bits = 20
+	truth := x.truth
+	truth.Deferred = float64(x.random>>bits%(1<<bits)) >= x.pace*(1<<bits)
+	if truth.Deferred && m.warmUp > 0 { // replays would draw little else
+		return
+	}
+	m.reservoir.offer(x.Encoded, x.truth, layers.Scramble(x.random))
+	if m.handles(s) {
+		s.context = m.context()
+		m.network.Learn(&s.pass, &s.context, &s.features.inputs, truth)
+	}
 }

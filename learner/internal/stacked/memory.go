@@ -30,10 +30,11 @@ const (
 
 // What other parts may need, in bytes.
 const (
-	reserveBytes = 20 << 20 // the network with its ring, and the rest of the process
+	reserveBytes = 20 << 20 // the network with its ring, the reservoir, and the rest of the process
 	columnBytes  = 4 << 10  // mostly for frequent values
 	shapeBytes   = 12 << 10
 	labelBytes   = 512
+	outputBytes  = 1024 // of a label in the network, and in its copy for MIX
 )
 
 // growth is what a node needs to predict the size of its features after the next MIX.
@@ -153,6 +154,9 @@ func (m *Model) SetLimit(bytes uint64) { m.limit = bytes }
 // Overflow returns an error if the labels, which are never evicted, take too much of the limit.
 func (m *Model) Overflow() error {
 	size := 0
+	if m.network != nil {
+		size = outputBytes * min(m.network.Outputs(), m.Labels())
+	}
 	for _, number := range m.labels.order {
 		size += labelBytes + 3*len(m.labels.names[number])
 	}

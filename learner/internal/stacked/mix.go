@@ -22,6 +22,7 @@ type diff struct {
 	columns []columnDiff
 	target  shape.Diff
 	stack   stackState
+	trend   trendExpert
 	linear  *linear.Diff
 	network *deep.Diff // nil for none
 }
@@ -44,7 +45,9 @@ func (x *diff) append(b []byte) []byte {
 		c := &x.columns[i]
 		b = c.shape.Append(c.extent.append(flat.Append(mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), c.key), c.tally[:])))
 	}
-	if b = x.linear.Append(flat.Append(x.target.Append(b), x.stack.numbers())); x.network == nil {
+	x.linear.Attach(constantHash, x.trend.encode())
+	b = x.linear.Append(flat.Append(x.target.Append(b), x.stack.numbers()))
+	if x.network == nil {
 		return mpack.AppendNil(b)
 	}
 	return x.network.Append(b)
@@ -59,6 +62,9 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 		return columnDiff{d.String(), readTally(d), readExtent(d), shape.ReadDiff(d)}
 	})
 	x.target, x.stack, x.linear = shape.ReadDiff(d), readStack(d), linear.ReadDiff(d, o.models(), len(x.labels.names))
+	if o.Regression && d.Err() == nil {
+		x.trend = decodeTrend(d, x.linear.Attachment(constantHash))
+	}
 	if o.Linear {
 		d.Skip()
 	} else {
@@ -94,6 +100,7 @@ func (m *Model) Diff(b []byte) []byte {
 	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
 	if add(x.totals[:], m.totals.common[:], -1); x.totals[rowsAt] > 0 {
 		x.target = m.target.Diff()
+		x.trend = m.trend
 	}
 	for i := range m.catalog.columns {
 		c := &m.catalog.columns[i]
@@ -139,17 +146,18 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 		return false, err
 	}
 	included, t := m.waiting, &m.totals
-	restarted := m.target.Put(result.target, advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included))
+	moved := m.target.Put(result.target, advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included))
 	for i := range result.columns {
 		x := &result.columns[i]
 		c := &m.catalog.columns[m.catalog.enter(x.key)]
 		settled := advance(c.tally[:], c.common[:], c.sent[:], x.tally[:], included)
 		if c.merge(x.extent); x.shape.Known() && m.catalog.shape(c, x.key).Put(x.shape, settled) {
-			restarted = true
+			moved = true
 		}
 	}
-	if restarted {
-		m.forget()
+	m.misfit = m.misfit || moved
+	if result.trend.Ready() { // a master of 1.4.0 sends none
+		m.trend = result.trend
 	}
 	if result.totals[rowsAt] > 0 {
 		m.stack.stackState = result.stack
@@ -202,6 +210,8 @@ type fold struct {
 	columns map[string]int // their indexes in the sum
 	linear  *linear.Fold
 	network deep.Fold
+
+	trendRows float64 // of the diffs that have a trend
 }
 
 func newFold(o *Options, version uint64) *fold {
@@ -223,6 +233,10 @@ func (f *fold) Add(r *mpack.Reader) error {
 	add(sum.totals[:], x.totals[:], 1)
 	if sum.totals[clockAt] = clock; x.totals[rowsAt] > 0 {
 		sum.stack.approach(&x.stack, x.totals[rowsAt]/sum.totals[rowsAt])
+	}
+	if x.trend.Ready() && x.totals[rowsAt] > 0 {
+		f.trendRows += x.totals[rowsAt]
+		sum.trend.merge(&x.trend, x.totals[rowsAt]/f.trendRows)
 	}
 	sum.target.Add(x.target, true)
 	for _, c := range x.columns {

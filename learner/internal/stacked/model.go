@@ -35,6 +35,9 @@ type Options struct {
 	Shared       bool // whether the model takes part in MIX
 	Log          *slog.Logger
 
+	// Count returns the number of learned examples with a label. A classifier needs it.
+	Count func(label []byte) uint64
+
 	// Admit, if set, receives the labels in the result of a MIX, and returns a function that reports
 	// whether the model may have one of them.
 	Admit func(labels []string) func(label []byte) bool
@@ -65,6 +68,7 @@ type Model struct {
 	regression bool
 	frequent   *shared.Table[columns.Frequent]
 	state
+	rehearsal rehearsal
 
 	limit    uint64 // in bytes, or 0. Rows are learned with their own, which a journal records
 	evicting bool   // whether the log says so
@@ -83,11 +87,10 @@ type state struct {
 	linear  *linear.Models
 	network *deep.Network // nil for none
 	stack   stack
-	settled uint32 // the highest feature that an earlier row had
+	trend   trendExpert // only of a regression
+	settled uint32      // the highest feature that an earlier row had
 	growth  growth
-
-	surprise surprise
-	repeats  repeats
+	local
 }
 
 // totals are sums over all rows.
@@ -108,6 +111,7 @@ const (
 func New(o Options) *Model {
 	m := &Model{options: o, regression: o.Regression, frequent: shared.New(columns.Frequents)}
 	m.state = m.empty()
+	m.rehearsal.reader = rows.NewReader(o.Declarations)
 	return m
 }
 
@@ -176,6 +180,7 @@ func (m *Model) DeleteLabel(label []byte) bool {
 	if !ok {
 		return false
 	}
+	m.local.deleteLabel(m.labels.order[place])
 	if m.linear.DeleteLabel(m.labels.order[place]); m.network != nil {
 		m.network.DeleteLabel(m.labels.order[place])
 	}
@@ -188,7 +193,7 @@ func (m *Model) DeleteLabel(label []byte) bool {
 // Settle lets the network learn its latest rows some more times, because no others will come. One that has
 // not proved better than the linear model would only learn their noise.
 func (m *Model) Settle() {
-	if m.network != nil && m.stack.networkShare() > 0.5 && m.Labels() <= deep.MaxLabels {
+	if m.network != nil && m.stack.networkShare() > 0.5 {
 		m.network.Settle(new(m.context()))
 	}
 }

@@ -31,6 +31,19 @@ type number struct {
 	shape  *deep.Column
 	rank   float64
 	bin    int
+
+	input float64 // what the experts see of it
+	// For the trend, known is the nearest number in the range of its column, and beyond is the rest, unless that is wild.
+	known, beyond float64
+}
+
+// divide divides a number outside the range of its column between the experts and a trend that has the column.
+func (n *number) divide() {
+	n.known = min(max(n.X, n.shape.Least), n.shape.Most)
+	if !n.shape.Wild(n.X) {
+		n.input = n.known
+		n.beyond = n.X - n.known
+	}
 }
 
 // pairs has the factors of a row's products, and caches their features, because most rows have the same columns.
@@ -50,6 +63,7 @@ func (f *features) placeNumbers() {
 	t, list := &f.model.catalog, f.row.Numbers
 	placed, count := slices.Grow(f.numbers[:0], len(list))[:len(list)], 0
 	f.special = f.special[:0]
+	trended := f.model.trend.Ready()
 	for i := range list {
 		x := &list[i]
 		c := t.find(x.Key)
@@ -65,6 +79,11 @@ func (f *features) placeNumbers() {
 		n := &placed[count]
 		n.Number, n.column, n.shape = x, c, &t.numeric[c.numeric]
 		n.rank, n.bin = n.shape.Place(x.X)
+		n.input, n.known = x.X, x.X
+		n.beyond = 0
+		if trended && (x.X < n.shape.Least || x.X > n.shape.Most) && f.model.trend.Deviation(n.shape.Hash) > 0 {
+			n.divide()
+		}
 		count++
 	}
 	f.numbers, f.known = placed[:count], count > 0
@@ -114,7 +133,7 @@ func (f *features) addNumbers() {
 	end, factors := len(f.numbers), 0
 	for i := range f.numbers {
 		n := &f.numbers[i]
-		s, x, seen := n.shape, n.X, n.column.numbers()
+		s, x, seen := n.shape, n.input, n.column.numbers()
 		z := s.Raw.Score(x)
 		if x < s.Low || x > s.High {
 			which := belowFeature
@@ -145,7 +164,7 @@ func (f *features) addNumbers() {
 		second := &f.vectors[1]
 		second.IDs, second.Values, factors = append(second.IDs, v.IDs...), append(second.Values, v.Values...), 0
 		for i, n := range f.numbers {
-			z := n.shape.Log.Score(n.shape.Squash(n.X))
+			z := n.shape.Log.Score(n.shape.Squash(n.input))
 			if second.Values[i] = float32(clip(z, furthest) * value); n.column.numbers() >= frequentShare*rows && factors < linear.MaxFactors {
 				p.factors[1][factors], factors = float32(clip(z, furthestFactor)), factors+1
 			}
@@ -153,7 +172,7 @@ func (f *features) addNumbers() {
 	}
 	for i := 0; i < len(f.numbers) && m.network != nil; i++ {
 		n := &f.numbers[i]
-		f.inputs.Columns, f.inputs.Numbers = append(f.inputs.Columns, uint32(n.column.numeric)), append(f.inputs.Numbers, n.X)
+		f.inputs.Columns, f.inputs.Numbers = append(f.inputs.Columns, uint32(n.column.numeric)), append(f.inputs.Numbers, n.input)
 	}
 }
 

@@ -36,9 +36,11 @@ func (m *Model) Pack(b []byte) []byte {
 	}
 	b = mpack.AppendArrayHeader(b, len(t.numeric))
 	for i := range t.numeric {
-		b = t.numeric[i].Append(b)
+		b = t.numeric[i].Append(b, nil)
 	}
-	if b = m.linear.Pack(flat.Append(m.target.Append(b), m.stack.numbers())); m.network == nil {
+	b = m.target.Append(b, m.trend.encode())
+	b = m.linear.Pack(flat.Append(b, m.stack.numbers()))
+	if m.network == nil {
 		b = mpack.AppendNil(b)
 	} else {
 		b = m.network.Pack(b)
@@ -62,7 +64,7 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	}
 	s.labels = o.readLabels(d)
 	s.catalog.read(d, common)
-	s.target.Read(d)
+	s.trend = decodeTrend(d, s.target.Read(d))
 	s.stack.stackState, s.linear = readStack(d), linear.Unpack(d, o.models(), len(s.labels.names), o.Shared, common)
 	if o.Linear {
 		d.Skip()
@@ -137,37 +139,4 @@ func (o *Options) readLabels(d *mpack.Decoder) labels {
 	l := readLabels(d)
 	flat.Require(d, !o.Regression || len(l.names) == 0)
 	return l
-}
-
-// State implements engine.Stateful: checkpoints also have what a node knows about its latest rows.
-func (m *Model) State(s *engine.State) { s.Part(recent{m}) }
-
-type recent struct{ *Model }
-
-// Pack appends [surprise, fingerprints, their counts, network].
-func (m recent) Pack(b []byte) []byte {
-	w, r := &m.surprise, &m.repeats
-	b = flat.Append(mpack.AppendArrayHeader(b, 4), []float64{w.rows, w.lately, w.usually})
-	if b = flat.Append(flat.Append(b, r.prints), []uint64{r.streak, r.rows, r.fresh}); m.network == nil {
-		return mpack.AppendNil(b)
-	}
-	return m.network.AppendState(b)
-}
-
-// Unpack changes the model at once, because it has exclusive access.
-func (m recent) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err error) {
-	d := mpack.Decode(r)
-	d.ArrayOf(4)
-	var w [3]float64
-	flat.Fill(d, w[:], largestCount)
-	prints, counts := flat.Read[uint32](d), flat.Read[uint64](d)
-	if flat.Require(d, w[0] >= 0 && len(counts) == 3 && (len(prints) == 0 || len(prints) == recentPrints)) {
-		m.surprise, m.repeats = surprise{w[0], w[1], w[2]}, repeats{prints, counts[0], counts[1], counts[2]}
-	}
-	if m.network == nil {
-		d.Skip()
-	} else {
-		m.network.ReadState(d, new(m.context()))
-	}
-	return func() {}, d.Err()
 }

@@ -70,10 +70,12 @@ func (s *stack) networkShare() float64 {
 	return network / all
 }
 
-// learn adds the gradient and the curvature of a row's loss, after some rows. The past fades as fast as
+// fading returns the part of the past that a row replaces, after some rows. The past fades as fast as
 // rows are informative, which doubt says from 0 to 1.
-func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]float64, rows, doubt float64) {
-	keep := 1 - min(max(doubt/1000, 3/(rows+4)), 1)
+func fading(rows, doubt float64) float64 { return min(max(doubt/1000, 3/(rows+4)), 1) }
+
+// learn adds the gradient and the curvature of a row's loss, and keeps a part of the past.
+func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]float64, keep float64) {
 	for _, k := range s.members {
 		pull := keep*s.pull[k] - gradient[k]
 		for _, j := range s.members {
@@ -82,6 +84,10 @@ func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]f
 		}
 		s.pull[k] = pull
 	}
+}
+
+// solve moves the shares towards those with the least recent loss.
+func (s *stack) solve() {
 	for _, k := range s.members { // one sweep of coordinate descent, with a ridge towards equal shares
 		rest := s.pull[k] + 1/float64(len(s.members))
 		for _, j := range s.members {
@@ -91,6 +97,7 @@ func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]f
 		}
 		s.shares[k] = min(max(rest/(max(s.curvature[k][k], 0)+1), 0), s.limit)
 	}
+	s.exchange()
 	// Rows that cannot be predicted, as while a column is missing, must not erase the ranking of answers.
 	lacking := 0.1
 	for _, k := range s.members {
@@ -99,6 +106,32 @@ func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]f
 	for i := 0; i < len(s.members) && lacking > 0; i++ {
 		s.shares[s.members[i]] += lacking / float64(len(s.members))
 	}
+}
+
+// exchange moves a share from the expert that needs it least to the one that needs it most. Steps in single
+// coordinates hardly do that between experts that answer alike.
+func (s *stack) exchange() {
+	var gains [experts]float64
+	from, to := -1, -1
+	for _, k := range s.members {
+		gains[k] = s.pull[k] - s.shares[k]
+		for _, j := range s.members {
+			gains[k] -= s.curvature[k][j] * s.shares[j]
+		}
+		if s.shares[k] > 0 && (from < 0 || gains[k] < gains[from]) {
+			from = k
+		}
+		if s.shares[k] < s.limit && (to < 0 || gains[k] > gains[to]) {
+			to = k
+		}
+	}
+	if from < 0 || to < 0 || gains[to] <= gains[from] {
+		return
+	}
+	curvature := max(s.curvature[from][from]+s.curvature[to][to]-2*s.curvature[from][to], 0) + 2
+	step := min((gains[to]-gains[from])/curvature, s.shares[from], s.limit-s.shares[to])
+	s.shares[from] -= step
+	s.shares[to] += step
 }
 
 // fade keeps only a share of the past.
@@ -111,9 +144,11 @@ func (s *stack) fade(keep float64) {
 	}
 }
 
-// learnLabel learns from the experts' logits, and the probabilities of their blend.
-func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, weight, rows float64) {
+// learnLabel learns from the experts' logits, and the probabilities of their blend. A pace below 1 makes
+// both the row count less and the past fade more slowly.
+func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, weight, pace, rows float64) {
 	const outer = 0.1 // the part of the curvature that is from the gradient, which bounds the effect of a surprise
+	weight *= pace
 	var gradient, mean [experts]float64
 	var curvature [experts][experts]float64
 	for i, k := range s.members {
@@ -138,24 +173,33 @@ func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, 
 	for _, x := range p {
 		doubt -= x * x
 	}
-	s.learn(&gradient, &curvature, rows, min(1, 2*doubt))
+	s.learn(&gradient, &curvature, 1-pace*fading(rows, min(1, 2*doubt)))
 }
 
-// learnValue learns from the experts' standardized values, whose blend was off below the target.
-func (s *stack) learnValue(answers *[experts][]float64, off, weight, rows float64) {
+// noiseShare says that the noise of a young stack is that of the latest fifth of its rows, because it falls fast.
+const noiseShare = 5
+
+// learnValue learns from the experts' standardized values, whose blend was off below the target. It returns the
+// weight that the row has had.
+func (s *stack) learnValue(answers *[experts][]float64, off, weight, pace, rows float64) float64 {
 	const furthest = 5 // times the usual error, beyond which the loss is linear
 	limit := max(furthest*math.Sqrt(s.noise), shape.LargestError)
-	s.noise += (min(off*off, limit*limit+1e-3) - s.noise) / min(rows, 1000)
-	weight *= min(1, limit/(math.Abs(off)+1e-9)) / (s.noise + 1e-6)
-	var gradient [experts]float64
-	var curvature [experts][experts]float64
+	s.noise += (min(off*off, limit*limit+1e-3) - s.noise) / min(1+(rows-1)/noiseShare, 1000)
+	weight *= pace * min(1, limit/(math.Abs(off)+1e-9)) / (s.noise + 1e-6)
+	keep, target := 1-pace*fading(rows, 1), off
+	var values [experts]float64
 	for _, k := range s.members {
-		gradient[k] = -weight * off * answers[k][0]
+		values[k] = answers[k][0]
+		target += s.shares[k] * values[k]
+	}
+	for _, k := range s.members {
+		weighted, row := weight*values[k], &s.curvature[k]
+		s.pull[k] = keep*s.pull[k] + weighted*target
 		for _, j := range s.members {
-			curvature[k][j] = weight * answers[k][0] * answers[j][0]
+			row[j] = keep*row[j] + weighted*values[j]
 		}
 	}
-	s.learn(&gradient, &curvature, rows, 1)
+	return weight
 }
 
 // each yields all numbers.

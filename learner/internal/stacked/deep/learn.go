@@ -29,11 +29,8 @@ func (n *Network) Learn(p *Pass, c *Context, in *Inputs, t Truth) {
 	}
 }
 
-// Forget drops all rows but the latest few, because the data have suddenly changed.
-func (n *Network) Forget() {
-	const afterChange = 16
-	n.ring.keep(afterChange)
-}
+// Forget drops all rows but some latest ones, which contradict them.
+func (n *Network) Forget(latest int) { n.ring.keep(latest) }
 
 // batch returns how many rows the weights learn together. A MIX carries all weights if any have
 // changed, so a shared network changes them rarely if rows are rare.
@@ -55,10 +52,13 @@ func (n *Network) train(p *Pass, c *Context) {
 		haste *= 2
 	}
 	replays := max(int(haste), 2)
+	if age > 8*float64(n.ring.added) && available < period { // a loaded network must not overfit its first rows
+		replays = 0
+	}
 	for i := range replays + 1 {
 		row := available - 1
 		// Replays draw rows by their weights, and a step of their own would count all alike.
-		if i < replays || math.Abs(n.ring.examples[row].Weight-1) > 1e-6 {
+		if i < replays || n.ring.examples[row].Deferred || math.Abs(n.ring.examples[row].Weight-1) > 1e-6 {
 			row = n.ring.draw(available, layers.Scramble(n.trained<<8+uint64(i)))
 		}
 		n.step(p, c, &n.ring, row)
@@ -88,7 +88,11 @@ func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
 		w.connect(p, layers.Current)
 	}
 	w.output(slices.Max(c.Labels))
-	w.propagate(p, c, layers.Current)
+	labels := c.Labels
+	if len(labels) > stepLabels {
+		labels, right = p.sample(labels, right, layers.Scramble(r.added<<16+uint64(row))), 0
+	}
+	w.propagate(p, labels, layers.Current)
 	if answer := p.Answer; c.Target != nil {
 		for i, y := range c.Target.Standardize(t.Target) {
 			answer[i] = clip(answer[i]-y, shape.LargestError)
@@ -99,6 +103,18 @@ func (w *weights) step(p *Pass, c *Context, r *ring, row int) {
 		answer[right]--
 		p.Backward(loss)
 	}
+}
+
+// sample returns the label at the index right, followed by a random range of the others. Each is equally likely
+// to be among them, so their softmax needs no correction (Jean et al. 2015).
+func (p *Pass) sample(labels []int, right int, random uint64) []int {
+	others := len(labels) - 1
+	start := int(random % uint64(others))
+	p.labels = append(p.labels[:0], labels[right])
+	for i := range stepLabels - 1 {
+		p.labels = append(p.labels, labels[(right+1+(start+i)%others)%len(labels)])
+	}
+	return p.labels
 }
 
 // Softmax converts logits to probabilities.
@@ -129,4 +145,21 @@ func (n *Network) Settle(c *Context) {
 			n.decay(1, 3*period/float64(steps))
 		}
 	}
+}
+
+// Refit makes some steps with rows of the ring, because the shapes of their numbers have changed. The earlier
+// weights leave the average.
+func (n *Network) Refit(c *Context, steps int) {
+	const parts = 8
+	if n.places == nil || len(n.ring.examples) == 0 || steps < parts {
+		return
+	}
+	var p Pass
+	for part := range parts {
+		for i := range steps / parts {
+			n.step(&p, c, &n.ring, n.ring.draw(len(n.ring.examples), layers.Scramble(n.ring.added<<24+uint64(part*steps+i))))
+		}
+		n.decay(1, 1/float64(max(part-parts/2, 1)))
+	}
+	n.own.trained++ // so that the next diff has the weights
 }

@@ -11,10 +11,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
 )
 
-// Limits of what the network handles.
 const (
 	maxInputs = 512
-	MaxLabels = 512
+	// stepLabels is the number of labels beyond which a step takes a sample of them.
+	stepLabels = 512
 )
 
 // Network is that of a classifier or a regression. Methods that change it need exclusive access; the
@@ -74,6 +74,7 @@ func (in *Inputs) Suits() bool {
 type Pass struct {
 	layers.Pass
 	signals []signal
+	labels  []int // a sample of them
 	hidden  [layers.Width]*layers.Row
 }
 
@@ -136,8 +137,11 @@ func clip(x, limit float64) float64 {
 	return x
 }
 
-// Ready reports whether the network has learned anything.
-func (n *Network) Ready() bool { return n.places != nil }
+// Ready reports whether the network can answer. Release 1.4.0 stopped training it beyond stepLabels, so a
+// stored one may be obsolete.
+func (n *Network) Ready(c *Context) bool {
+	return n.places != nil && (len(c.Labels) <= stepLabels || len(n.outputs) > stepLabels)
+}
 
 // Answer returns the logits of the context's labels for the inputs of a pass, or the standardized
 // target and its logarithm. which is layers.Current or layers.Averaged. The network must be ready.
@@ -151,7 +155,7 @@ var noOutput layers.Row
 // forward is Answer for any weights. Unused slots count as 0.
 func (w *weights) forward(p *Pass, c *Context, which int) {
 	w.connect(p, which)
-	w.propagate(p, c, which)
+	w.propagate(p, c.Labels, which)
 }
 
 // connect sets the rows for the signals, and reports whether all have one.
@@ -169,10 +173,10 @@ func (w *weights) connect(p *Pass, which int) bool {
 	return count == len(inputs)
 }
 
-// propagate sets the answer of a pass that is connected.
-func (w *weights) propagate(p *Pass, c *Context, which int) {
+// propagate sets the answer of a connected pass for some labels.
+func (w *weights) propagate(p *Pass, labels []int, which int) {
 	p.Outputs = p.Outputs[:0]
-	for _, label := range c.Labels {
+	for _, label := range labels {
 		r := &noOutput
 		if label < len(w.outputs) {
 			r = &w.outputs[label]
@@ -186,6 +190,9 @@ func (w *weights) propagate(p *Pass, c *Context, which int) {
 	}
 	p.Forward(&p.hidden, which)
 }
+
+// Outputs returns the number of labels for which the network has weights, or has had some.
+func (n *Network) Outputs() int { return len(n.outputs) }
 
 // DeleteLabel forgets a label and its rows.
 func (n *Network) DeleteLabel(label int) {

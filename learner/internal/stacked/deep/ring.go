@@ -26,6 +26,8 @@ type Truth struct {
 	Label  int // -1 if it was deleted
 	Target float64
 	Weight float64
+	// Deferred marks a row that gets no step of its own, and is only learned when replays draw it.
+	Deferred bool
 }
 
 type example struct {
@@ -96,16 +98,20 @@ func (r *ring) erase(label int) {
 	}
 }
 
-// append appends [added, sizes, truths, columns, numbers, categories]. Each row has two sizes, and its
-// label, target and weight.
+// append appends [added, sizes, truths, columns, numbers, categories, indexes of the deferred rows]. Each row has
+// two sizes, and its label, target and weight.
 func (r *ring) append(b []byte) []byte {
-	var sizes []uint16
+	var sizes, deferred []uint16
 	var truths []float64
-	for _, x := range r.examples {
+	for i, x := range r.examples {
+		if x.Deferred {
+			deferred = append(deferred, uint16(i))
+		}
 		sizes, truths = append(sizes, x.n, x.m), append(truths, float64(x.Label), x.Target, x.Weight)
 	}
-	b = flat.Append(flat.Append(mpack.AppendUint(mpack.AppendArrayHeader(b, 6), r.added), sizes), truths)
-	return flat.Append(flat.Append(flat.Append(b, r.values.Columns), r.values.Numbers), r.values.Categories)
+	b = flat.Append(flat.Append(mpack.AppendUint(mpack.AppendArrayHeader(b, 7), r.added), sizes), truths)
+	b = flat.Append(flat.Append(flat.Append(b, r.values.Columns), r.values.Numbers), r.values.Categories)
+	return flat.Append(b, deferred)
 }
 
 // MaxWeight limits the weight of a row, as a multiple of the usual one.
@@ -113,7 +119,8 @@ const MaxWeight = 1e3
 
 // readRing reads what append wrote.
 func readRing(d *mpack.Decoder, c *Context) (r ring) {
-	d.ArrayOf(6)
+	members := d.Array()
+	flat.Require(d, members == 6 || members == 7) // release 1.4.0 deferred no rows
 	added, sizes, truths := d.Uint64(), flat.Read[uint16](d), flat.Within[float64](d, 1e110)
 	all := Inputs{flat.Read[uint32](d), flat.Within[float64](d, 1e110), flat.Read[uint16](d)}
 	flat.Require(d, 3*len(sizes) == 2*len(truths) && len(all.Columns) == len(all.Numbers) && added >= uint64(len(sizes)/2))
@@ -124,10 +131,17 @@ func readRing(d *mpack.Decoder, c *Context) (r ring) {
 		flat.Require(d, slot < valueSlots)
 	}
 	for ; len(sizes) >= 2 && d.Err() == nil; sizes, truths = sizes[2:], truths[3:] {
-		n, m, t := int(sizes[0]), int(sizes[1]), Truth{int(truths[0]), truths[1], truths[2]}
+		n, m, t := int(sizes[0]), int(sizes[1]), Truth{Label: int(truths[0]), Target: truths[1], Weight: truths[2]}
 		if flat.Require(d, n <= len(all.Numbers) && m <= len(all.Categories) && n+m > 0 && t.Weight >= 0 && t.Weight <= MaxWeight) {
 			r.add(&Inputs{all.Columns[:n], all.Numbers[:n], all.Categories[:m]}, t)
 			all = Inputs{all.Columns[n:], all.Numbers[n:], all.Categories[m:]}
+		}
+	}
+	if members == 7 {
+		for _, i := range flat.Read[uint16](d) {
+			if flat.Require(d, int(i) < len(r.examples)) {
+				r.examples[i].Deferred = true
+			}
 		}
 	}
 	r.added = added

@@ -73,6 +73,24 @@ func Fill[T float32 | float64](d *mpack.Decoder, to []T, limit float64) {
 	copy(to, list)
 }
 
+// AppendFields appends an array with the values of some variables.
+func AppendFields(b []byte, fields []*float64) []byte {
+	list := make([]float64, len(fields))
+	for i, x := range fields {
+		list[i] = *x
+	}
+	return Append(b, list)
+}
+
+// ReadFields is like Fill for what AppendFields wrote.
+func ReadFields(d *mpack.Decoder, fields []*float64, limit float64) {
+	list := make([]float64, len(fields))
+	Fill(d, list, limit)
+	for i, x := range fields {
+		*x = list[i]
+	}
+}
+
 // Require makes a decoder fail unless a condition holds, and reports whether it has not failed.
 func Require(d *mpack.Decoder, condition bool) bool {
 	if !condition {

@@ -22,6 +22,8 @@ type Diff struct {
 	hashes  []uint64
 	records []byte
 	space   int // about how many numbers its cells take in a table; only known if it was read
+
+	lastName []byte // in the last record, if the diff was read
 }
 
 // change is a decoded record, with reusable memory.
@@ -134,6 +136,22 @@ func (d *Diff) Append(b []byte) []byte {
 	return mpack.AppendRaw(flat.Append(mpack.AppendBool(mpack.AppendArrayHeader(b, 3), d.wide), d.hashes), d.records)
 }
 
+// Attach adds up to 65,535 bytes that release 1.4.0 ignores, if the diff has the feature with a hash. They
+// are the name in a last record of that feature, which changes no weight.
+func (d *Diff) Attach(hash uint64, attachment []byte) {
+	if len(attachment) > 0 && slices.Contains(d.hashes, hash) {
+		d.push(hash, &change{name: attachment})
+	}
+}
+
+// Attachment returns what Attach has added to a diff that was read, or nil.
+func (d *Diff) Attachment(hash uint64) []byte {
+	if last := len(d.hashes) - 1; last < 0 || d.hashes[last] != hash || slices.Index(d.hashes, hash) == last {
+		return nil
+	}
+	return d.lastName
+}
+
 // Size returns about how many bytes Append appends.
 func (d *Diff) Size() int { return 8*len(d.hashes) + len(d.records) }
 
@@ -150,6 +168,7 @@ func ReadDiff(d *mpack.Decoder, n, labels int) *Diff {
 			x.space += 3 * len(c.cells)
 		}
 	}
+	x.lastName = c.name
 	flat.Require(d, valid && len(rest) == 0)
 	return x
 }

@@ -14,6 +14,8 @@ const (
 	likely = 0.05
 	// valueRate is the learning rate of a regression. That of a classifier is 1.
 	valueRate = 0.5
+	// Counts from exactCount on take only a sample of the examples, because a float32 cannot count ones beyond 2²⁴.
+	exactCount = 1 << 20
 )
 
 // begin counts the features of a vector, and records that they are about to change.
@@ -24,11 +26,13 @@ func (m *Models) begin(model int, v *Vector, clock float64) {
 	if m.changes != nil {
 		m.changes.touch(&m.weights, v.IDs)
 	}
-	// A float32 cannot count ones beyond 2²⁴, so large counts only take a sample of the examples.
-	const exact, sampleBits = 1 << 20, 10
+	if v.Rehearsed {
+		return
+	}
+	const sampleBits = 10
 	all, sampled := m.tables[0].rows, uint64(clock)*rows.Spread>>(64-sampleBits) == 0
 	for _, id := range v.IDs[v.Counted:] {
-		if count := &all[id][countAt]; *count < exact {
+		if count := &all[id][countAt]; *count < exactCount {
 			*count++
 		} else if sampled {
 			*count += 1 << sampleBits

@@ -113,6 +113,7 @@ type Vector struct {
 	IDs            []uint32
 	Values         []float32
 	Counted, Words int
+	Rehearsed      bool // whether the row was learned before, so that its features are not counted again
 
 	gains, rates, sums []float32
 	runs               []run

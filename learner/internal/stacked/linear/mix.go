@@ -111,7 +111,10 @@ func (m *Models) revert(included bool) (rest *Diff) {
 			x.name = m.index.Name(id)
 			x.set(m.tables, id, whole)
 			x.subtract(before, place)
-			rest.push(m.index.hashes[id-1], &x)
+			// A feature that was only rehearsed would return from an eviction without a count, and so for good.
+			if count := m.Count(id); x.rows[0][countAt] > 0 || count == 0 || count >= exactCount {
+				rest.push(m.index.hashes[id-1], &x)
+			}
 		}
 		for k := range m.tables {
 			m.tables[k].set(id, &c.base[k], place)

@@ -1,6 +1,7 @@
 package shape
 
 import (
+	"encoding/binary"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
@@ -52,13 +53,14 @@ func mergeEntries(a, b []entry, n int) []entry {
 	return all
 }
 
-// Put adds the result of a MIX, and reports whether the shape has restarted. settled reports whether
+// Put adds the result of a MIX, and reports whether the shape has moved. settled reports whether
 // the result has all that the node has learned about the column. If not, the node keeps it for the next diff.
-func (t *Tracker) Put(d Diff, settled bool) (restarted bool) {
+func (t *Tracker) Put(d Diff, settled bool) (moved bool) {
 	if !d.known || d.generation < t.generation {
 		return false
 	}
-	if restarted = d.generation > t.generation; restarted {
+	restarted := d.generation > t.generation
+	if restarted {
 		*t, settled = Tracker{Targets: t.Targets, generation: d.generation}, true
 	}
 	if settled || t.used == 0 {
@@ -79,8 +81,7 @@ func (t *Tracker) Put(d Diff, settled bool) (restarted bool) {
 		return restarted
 	}
 	t.used = max(t.used, 1) // the range is known
-	t.rebuild(!settled)
-	return restarted
+	return t.rebuild(!settled) == Moved || restarted
 }
 
 // limit is the largest absolute value of a number in a sample.
@@ -145,8 +146,9 @@ func (t *Tracker) numbers() []*float64 {
 }
 
 // Append appends nil, or [generation, built, admitted, rebuilt, calm, suspect, numbers, bins, sample,
-// recent entries]. The numbers end with three for each cut.
-func (t *Tracker) Append(b []byte) []byte {
+// recent entries]. The numbers end with three for each cut. The raw with the bins ends with an attachment,
+// which release 1.4.0 ignores.
+func (t *Tracker) Append(b, attachment []byte) []byte {
 	if t.used == 0 {
 		return mpack.AppendNil(b)
 	}
@@ -162,13 +164,17 @@ func (t *Tracker) Append(b []byte) []byte {
 		numbers = append(numbers, c.at, c.rank, c.below)
 	}
 	b = flat.Append(b, numbers)
-	return appendEntries(appendEntries(flat.Append(b, w.bins[:]), t.sample), w.recent)
+	b = flat.AppendPart(mpack.AppendRawHeader(b, 2*len(w.bins)+len(attachment)+len(attachment)%2), w.bins[:])
+	b = append(b, attachment...)
+	b = append(b, make([]byte, len(attachment)%2)...) // 1.4.0 requires an even length
+	return appendEntries(appendEntries(b, t.sample), w.recent)
 }
 
-// Read reads what Append wrote into a tracker that has learned nothing.
-func (t *Tracker) Read(d *mpack.Decoder) {
+// Read reads what Append wrote into a tracker that has learned nothing. It returns the attachment, which may
+// be followed by a zero.
+func (t *Tracker) Read(d *mpack.Decoder) (attachment []byte) {
 	if mpack.Read(d, isNil) {
-		return
+		return nil
 	}
 	w := &t.watch
 	d.ArrayOf(10)
@@ -176,7 +182,7 @@ func (t *Tracker) Read(d *mpack.Decoder) {
 	t.rebuilt, w.calm, w.suspect = d.Bool(), d.Bool(), d.Bool()
 	numbers := flat.Within[float64](d, noFence)
 	if t.used = (len(numbers) - len(t.numbers())) / 3; !flat.Require(d, t.used > 0 && t.used <= cuts) {
-		return
+		return nil
 	}
 	for _, x := range t.numbers() {
 		*x, numbers = numbers[0], numbers[1:]
@@ -188,15 +194,20 @@ func (t *Tracker) Read(d *mpack.Decoder) {
 		t.cuts[i], before = c, c
 	}
 	t.interpolate()
-	copy(w.bins[:], flat.Read[uint16](d))
-	for _, n := range w.bins {
-		w.n += int(n)
+	bins := d.Raw()
+	if !flat.Require(d, len(bins) >= 2*len(w.bins)) {
+		return nil
+	}
+	for i := range w.bins {
+		w.bins[i] = binary.LittleEndian.Uint16(bins[2*i:])
+		w.n += int(w.bins[i])
 	}
 	t.sample, w.recent = readEntries(d), readEntries(d)
 	if flat.Require(d, t.bend >= 1e-100 && len(t.sample) > 0 && len(t.sample) <= t.size() && w.n < window && len(w.recent) <= w.n &&
 		slices.IsSortedFunc(t.sample, compareEntries)) {
 		t.threshold = t.sample[len(t.sample)-1].priority
 	}
+	return bins[2*len(w.bins):]
 }
 
 // Known reports whether the diff is of a column that has had numbers.

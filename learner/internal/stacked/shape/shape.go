@@ -54,12 +54,23 @@ func (s *Scale) Score(x float64) float64 { return (x - s.Mean) * s.inverse }
 // Value is the inverse of Score.
 func (s *Scale) Value(z float64) float64 { return s.Mean + z*s.Deviation }
 
+// Distance returns how far apart two scales are, in the smaller of their deviations. It is 0 if either has none.
+func (s *Scale) Distance(other *Scale) float64 {
+	if s.Deviation == 0 || other.Deviation == 0 {
+		return 0
+	}
+	return (math.Abs(s.Mean-other.Mean) + math.Abs(s.Deviation-other.Deviation)) / min(s.Deviation, other.Deviation)
+}
+
+// outside reports whether a number is beyond the fences.
+func (s *Shape) outside(x float64) bool { return x < s.Low || x > s.High }
+
 // Squash is linear for typical numbers, and logarithmic for larger ones.
 func (s *Shape) Squash(x float64) float64 {
 	return math.Copysign(logarithm(1+math.Abs(x)/s.bend), x)
 }
 
-// logarithm is math.Log for numbers from 1 on, to about 1e-10. It takes a third of the time.
+// logarithm is math.Log for normal numbers above 0, to about 1e-10. It takes a third of the time.
 func logarithm(x float64) float64 {
 	bits := math.Float64bits(x)
 	step := &logSteps[bits>>(52-logBits)%uint64(len(logSteps))]

@@ -31,7 +31,7 @@ type Tracker struct {
 	threshold  float32 // the priority from which on the sample has no room
 	built      int     // the size of the sample for the shape
 	admitted   int     // entries since the shape was built or checked
-	generation uint64  // how often the column has changed so much that its past was dropped
+	generation uint64  // how often the column has changed so much that its sample was replaced
 	rebuilt    bool    // whether the other nodes have yet to rebuild the shape
 	watch      watch
 }
@@ -49,7 +49,8 @@ func compareEntries(a, b entry) int {
 // Priority returns that of the numbers of a row, from the rows before it and a random number. Later rows
 // are preferred, so that the sample forgets slowly (Cormode et al. 2009).
 func Priority(rows float64, random uint64) float32 {
-	return float32(math.Log(-math.Log((float64(random>>11)+0.5)/(1<<53))+1e-18) - rows/horizon)
+	exponential := -logarithm((float64(random>>11) + 0.5) / (1 << 53))
+	return float32(logarithm(max(exponential, 1e-18)) - rows/horizon)
 }
 
 const horizon = 1 << 16 // rows
@@ -70,6 +71,45 @@ func (t *Tracker) Range() (low, high float64) {
 	return low, high
 }
 
+// Reach returns the numbers that a trend may lead to: those within the fences, but from one to eight widths of the
+// range beyond it. The fences lag behind growing numbers, and are very far for long tails.
+func (t *Tracker) Reach() (low, high float64) {
+	const widths = 8
+	width := t.Most - t.Least
+	low = min(max(t.Low, t.Least-widths*width), t.Least-width)
+	high = max(min(t.High, t.Most+widths*width), t.Most+width)
+	return low, high
+}
+
+// Wild reports whether a number is out of reach.
+func (t *Tracker) Wild(x float64) bool { return (x < t.Least || x > t.Most) && t.outOfReach(x) }
+
+func (t *Tracker) outOfReach(x float64) bool {
+	low, high := t.Reach()
+	return x < low || x > high
+}
+
+// Score returns a target in the scale Raw, as far as it is within reach.
+func (t *Tracker) Score(y float64) float64 {
+	if t.Wild(y) {
+		low, high := t.Reach()
+		y = min(max(y, low), high)
+	}
+	return t.Raw.Score(y)
+}
+
+// Plausible returns the nearest number to x that is within reach, and has a sign that was seen.
+func (t *Tracker) Plausible(x float64) float64 {
+	if t.Least <= x && x <= t.Most {
+		return x
+	}
+	if x < 0 && t.Least >= 0 || x > 0 && t.Most <= 0 {
+		x = 0
+	}
+	low, high := t.Reach()
+	return min(max(x, low), high)
+}
+
 // Change is what a number has done to a shape.
 type Change uint8
 
@@ -77,28 +117,42 @@ type Change uint8
 const (
 	Unchanged Change = iota
 	Refined
-	Restarted // the earlier numbers meant something else
+	Moved // so far that weights for the earlier shape no longer fit
 )
 
 // Add learns a number with its priority.
 func (t *Tracker) Add(x float64, priority float32) Change {
+	first := t.used == 1 && keyOf(x) != t.keys[0] // the first other number of a constant column must not be missed
+	if first {
+		priority = min(priority, t.sample[0].priority)
+	}
+	if !t.record(x, priority) {
+		return Unchanged
+	}
+	if first || t.grown() || t.outside(x) && t.breached() || t.stretched(x) || t.due() && t.stale() {
+		return t.rebuild(true)
+	}
+	return Unchanged
+}
+
+// ignores reports whether Add would do nothing, as it does for most numbers.
+func (t *Tracker) ignores(x float64, priority float32) bool {
+	return priority >= t.threshold && t.Least <= x && x <= t.Most && t.used > 1 && len(t.sample) == t.size()
+}
+
+// record adds a number to the range and the sample, and reports whether the sample had room for it.
+func (t *Tracker) record(x float64, priority float32) bool {
 	if x < t.Least && x >= t.Low {
 		t.Least = x
 	} else if x > t.Most && x <= t.High {
 		t.Most = x
 	}
-	first := t.used == 1 && keyOf(x) != t.keys[0] // the first other number of a constant column must not be missed
-	if first {
-		priority = min(priority, t.sample[0].priority)
-	} else if len(t.sample) == t.size() && priority >= t.threshold {
-		return Unchanged
+	if len(t.sample) == t.size() && priority >= t.threshold {
+		return false
 	}
 	t.admit(entry{x, priority, true})
-	if t.admitted = min(t.admitted+1, t.size()); first || t.grown() || t.due() && t.stale() {
-		t.rebuild(true)
-		return Refined
-	}
-	return Unchanged
+	t.admitted = min(t.admitted+1, t.size())
+	return true
 }
 
 // find returns the index of an entry in the sample, or where it belongs.
@@ -126,6 +180,38 @@ func (t *Tracker) grown() bool {
 	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == t.size())
 }
 
+// breached reports whether the sample has so many numbers beyond the fences that these would widen by half. That
+// takes time to find out, so it only checks for every fourth such number.
+func (t *Tracker) breached() bool {
+	outliers := 0
+	for _, e := range t.sample {
+		if t.outside(e.value) {
+			outliers++
+		}
+	}
+	if outliers%4 != 0 {
+		return false
+	}
+	wider := Shape{bend: t.bend}
+	wider.fence(new(t.distribution()), t.Targets)
+	return wider.High-wider.Low > 1.5*(t.High-t.Low)
+}
+
+// stretched reports whether a target is far from the mean, and the sample has so many like it that its scale differs.
+func (t *Tracker) stretched(x float64) bool {
+	const far = 5 // standard deviations
+	if !t.Targets || math.Abs(t.Raw.Score(x)) < far {
+		return false
+	}
+	squares := 0.0
+	for y := range t.Sample {
+		if z := t.Raw.Score(y); !t.outside(y) {
+			squares += z * z
+		}
+	}
+	return squares > 2*float64(len(t.sample))
+}
+
 // due reports whether enough of the sample is new to compare it with the shape. That takes time, and is
 // not necessary while the latest numbers agree with the shape.
 func (t *Tracker) due() bool {
@@ -142,6 +228,15 @@ func (t *Tracker) stale() bool {
 		}
 	}
 	return false
+}
+
+// Sample yields the numbers of the sample.
+func (t *Tracker) Sample(yield func(float64) bool) {
+	for _, e := range t.sample {
+		if !yield(e.value) {
+			return
+		}
+	}
 }
 
 // Median returns the middle number of the sample, or false if that is empty.
@@ -161,9 +256,11 @@ func (t *Tracker) distribution() distribution {
 }
 
 // rebuild derives the shape from the sample. alone reports whether the other nodes have another one.
-func (t *Tracker) rebuild(alone bool) {
+func (t *Tracker) rebuild(alone bool) Change {
 	d := t.distribution()
 	fresh := t.used == 0
+	before := t.Raw
+	established := t.built >= window
 	t.Shape, t.built, t.admitted, t.rebuilt = build(&d, t.Targets), len(t.sample), 0, alone
 	from, _ := slices.BinarySearch(d.distinct, t.Low)
 	to, _ := slices.BinarySearch(d.distinct, math.Nextafter(t.High, math.Inf(1)))
@@ -174,4 +271,12 @@ func (t *Tracker) rebuild(alone bool) {
 		t.Most = most
 	}
 	t.watch.restart()
+	tolerance := 1.0
+	if t.Targets { // their scale affects all weights
+		tolerance = 0.25
+	}
+	if established && t.Raw.Distance(&before) > tolerance {
+		return Moved
+	}
+	return Refined
 }

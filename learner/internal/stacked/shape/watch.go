@@ -34,38 +34,76 @@ func (w *watch) restart() {
 	}
 }
 
-// Follow is like Add for numbers that have a unit. bin is from Place, and loss, from 0 to 2, is that of
-// the model's answer to the row.
-func (t *Tracker) Follow(x float64, priority float32, bin int, loss float64) Change {
+// Outcome is how a model has done on a row.
+type Outcome struct {
+	Loss         float64 // of its answer, from 0 to 2
+	Contradicted bool    // whether recent rows have contradicted the earlier ones
+	Atypical     bool    // whether the row must not change a shape that has room for its number
+}
+
+// Follow is like Add for numbers that have a unit. bin is from Place.
+func (t *Tracker) Follow(x float64, priority float32, bin int, o Outcome) Change {
+	if o.Atypical && t.built >= window && t.used > 1 && !t.outside(x) {
+		t.record(x, priority)
+		return Unchanged
+	}
 	w := &t.watch
 	if bin == t.used && bin > 0 && x > t.cuts[bin-1].at {
 		bin = cuts + 1
 	}
 	w.bins[bin]++
-	w.loss += loss
+	w.loss += o.Loss
 	if w.suspect {
 		w.recent = append(w.recent, entry{x, priority, true})
 	}
-	if w.n++; w.n < window || !t.judge() {
+	w.n++
+	if w.n < window && t.ignores(x, priority) {
+		return Unchanged
+	}
+	if w.n < window || !t.judge(o.Contradicted) {
 		return t.Add(x, priority)
 	}
-	recent := w.recent
+	if o.Contradicted {
+		t.restart()
+	} else {
+		t.merge()
+	}
+	t.rebuild(true)
+	return Moved
+}
+
+// restart replaces the sample by the recent numbers.
+func (t *Tracker) restart() {
+	recent := t.watch.recent
 	*t = Tracker{Targets: t.Targets, generation: t.generation + 1, sample: t.sample[:0]}
 	for _, e := range recent {
 		t.admit(e)
 	}
-	t.rebuild(true)
-	return Restarted
 }
 
-// judge ends a window, and reports whether the shape must restart with its numbers.
-func (t *Tracker) judge() bool {
+// merge gives half of the sample to the recent numbers, so that the shape fits both them and the earlier ones.
+func (t *Tracker) merge() {
+	recent := t.watch.recent
+	for i := range t.sample {
+		t.sample[i].unshared = true // a new generation replaces the samples of the other nodes
+		if i%2 == 0 {
+			t.sample[i].value = recent[i/2%len(recent)].value
+		}
+	}
+	slices.SortFunc(t.sample, compareEntries)
+	t.sample = slices.Compact(t.sample)
+	t.generation++
+	t.watch = watch{}
+}
+
+// judge ends a window, and reports whether the shape must make room for its numbers.
+func (t *Tracker) judge(contradicted bool) bool {
 	w := &t.watch
 	distance, loss := t.distance(&w.bins), w.loss/window
 	distant := w.calm && distance > w.usualDistance+0.2*(1-w.usualDistance)+0.01
 	if distant && w.suspect && varied(w.recent) {
 		worse := loss > 1.1*w.usualLoss+2*math.Sqrt(w.usualLoss/window)+0.005
-		if worse || distance > 0.9 && w.usualDistance < 0.3 {
+		if worse || contradicted && distance > 0.9 && w.usualDistance < 0.3 {
 			return true
 		}
 	}

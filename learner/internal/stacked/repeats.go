@@ -1,23 +1,5 @@
 package stacked
 
-// This file has what a node notices about its latest rows.
-
-// surprise detects a sudden change by two running means of the loss.
-type surprise struct{ rows, lately, usually float64 }
-
-// add reports whether the answers have suddenly become worse.
-func (w *surprise) add(loss float64) bool {
-	const rise = 0.5
-	w.rows++
-	w.lately += (loss - w.lately) / min(w.rows, 50)
-	w.usually += (loss - w.usually) / min(w.rows, 1000)
-	if w.lately <= w.usually+rise {
-		return false
-	}
-	w.usually = w.lately
-	return true
-}
-
 // repeats detects rows that were learned before. The experts know their answers, so the stack would take
 // them for infallible.
 type repeats struct {

@@ -1,0 +1,108 @@
+package arrival
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+)
+
+// selected returns a source of payments of which a share are frauds.
+func selected(share float64) func(*rand.Rand) row {
+	return func(r *rand.Rand) row {
+		for fraud := r.Float64() < share; ; {
+			if p := payment(r); (p.label == "fraud") == fraud {
+				return p
+			}
+		}
+	}
+}
+
+func TestBackfills(t *testing.T) {
+	r := begin(t)
+	history, test := generate(r, 5000, payment), generate(r, 2000, payment)
+	for _, c := range []struct {
+		name, config string
+		share        float64
+		rows, size   int
+		loaded       bool
+	}{
+		{"one call", recommended, 1, 100, 100, false},
+		{"a call for each", recommended, 1, 100, 1, false},
+		{"mostly frauds", recommended, 0.8, 500, 500, false},
+		{"mostly frauds, a call for each", recommended, 0.8, 500, 1, false},
+		{"a loaded model", recommended, 1, 100, 100, true},
+		{"a loaded model, mostly frauds", recommended, 0.8, 500, 500, true},
+		{"without the network", linear, 1, 100, 100, false},
+	} {
+		s := start(t, classifier, c.config, 1)
+		s.train(1000, history)
+		before := s.measure(test)
+		if c.loaded {
+			s.reload()
+		}
+		s.train(c.size, generate(r, c.rows, selected(c.share)))
+		s.expect(c.name, test, before+0.03)
+	}
+}
+
+func TestNightlyLabelsInSingleCalls(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	for range 8 {
+		s.train(1, sorted(generate(r, dayRows, payment), byOutcome))
+	}
+	s.expect("after the frauds", generate(r, 2000, payment), 0.05)
+}
+
+func TestLastingSharesAreFollowed(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	s.train(1000, generate(r, 5000, payment))
+	s.train(1, generate(r, 1200, selected(0.8)))
+	s.expect("the new shares", generate(r, 2000, selected(0.8)), 0.08)
+}
+
+// texts returns a source of texts about some topics.
+func texts(topics ...int) func(*rand.Rand) row {
+	return func(r *rand.Rand) row {
+		topic, text := topics[r.IntN(len(topics))], ""
+		for range 5 {
+			text += fmt.Sprintf(" w%d w%d", 20*topic+r.IntN(20), r.IntN(150))
+		}
+		return row{label: fmt.Sprint("topic", topic), group: text}
+	}
+}
+
+func TestNewLabelKeepsTheOthers(t *testing.T) {
+	r, s := begin(t), start(t, classifier, linear, 1)
+	s.train(1000, generate(r, 4000, texts(0, 1, 2, 3, 4)))
+	s.train(200, generate(r, 200, texts(5)))
+	s.expect("the new topic", generate(r, 500, texts(5)), 0.05)
+	s.expect("the others", generate(r, 500, texts(0, 1, 2, 3, 4)), 0.02)
+}
+
+func TestContradictedRowsAreForgotten(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	rule := func(swapped bool) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			x, y := r.NormFloat64(), r.NormFloat64()
+			return row{label: fmt.Sprint(x*y > 0 != swapped), x: x, y: y}
+		}
+	}
+	s.train(1000, generate(r, 5000, rule(false)))
+	s.train(callRows, generate(r, 500, rule(true)))
+	s.expect("500 rows after the change", generate(r, 1000, rule(true)), 0.06)
+}
+
+func TestManyLabels(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	depots := func(n int) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			k := r.IntN(n)
+			return row{label: fmt.Sprint(k), x: float64(k%25) + r.NormFloat64()/20, y: float64(k/25) + r.NormFloat64()/20}
+		}
+	}
+	test := generate(r, 300, depots(500))
+	s.train(1000, generate(r, 3000, depots(500)))
+	before := s.measure(test)
+	s.train(1000, generate(r, 1000, depots(550)))
+	s.expect("with 50 more labels", test, before)
+}

@@ -1,0 +1,149 @@
+package arrival
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"testing"
+)
+
+// The answers for the other flats stay good at every moment of an import.
+func TestImportedSegments(t *testing.T) {
+	r := begin(t)
+	for _, c := range []struct {
+		least, most float64
+		loaded      bool
+	}{{142, 150, false}, {142, 150, true}, {400, 500, false}} {
+		s := start(t, regression, recommended, 1)
+		s.train(1000, generate(r, 4000, flats(30, 150)))
+		if c.loaded {
+			s.reload()
+		}
+		for call := range 10 {
+			s.train(callRows, generate(r, callRows, flats(c.least, c.most)))
+			s.expect(fmt.Sprintf("%+v, call %d", c, call), generate(r, 200, flats(30, 150)), 70)
+		}
+	}
+}
+
+func TestShopsUploadInTurn(t *testing.T) {
+	r := begin(t)
+	levels := []float64{100, 1000, 300, 5000}
+	for _, n := range []int{1, 3} {
+		s := start(t, regression, recommended, n)
+		var usual []row
+		for _, level := range append(levels, levels...) {
+			shop := fmt.Sprint("shop", level)
+			usual = append(usual, row{target: level, group: shop})
+			s.train(callRows, generate(r, 1000, func(r *rand.Rand) row {
+				x := r.NormFloat64()
+				return row{target: level * (1 + 0.1*x + 0.03*r.NormFloat64()), group: shop, x: x}
+			}))
+		}
+		s.expect(fmt.Sprint(n, " servers"), usual, 100)
+	}
+}
+
+// The districts differ too little for a burst of targets.
+func TestGroupsInSingleCalls(t *testing.T) {
+	r := begin(t)
+	for range 3 {
+		s := start(t, regression, linear, 1)
+		s.train(1, sorted(generate(r, 4000, flats(30, 150)), byGroup))
+		s.expect("all districts", generate(r, 500, flats(30, 150)), 40)
+	}
+}
+
+func TestChangedUnitsAndPrices(t *testing.T) {
+	r := begin(t)
+	for _, factor := range []struct{ input, target float64 }{{100, 1}, {0.01, 1}, {2.2, 1}, {1, 100}, {1, 0.01}, {1, 1.2}} {
+		changed := func(r *rand.Rand) row {
+			flat := flats(30, 150)(r)
+			flat.x *= factor.input
+			flat.target *= factor.target
+			return flat
+		}
+		s := start(t, regression, recommended, 1)
+		s.train(1000, generate(r, 4000, flats(30, 150)))
+		s.train(callRows, generate(r, 1500, changed))
+		s.expect(fmt.Sprintf("%+v", factor), generate(r, 300, changed), 60*factor.target)
+	}
+}
+
+func TestRareGroupOfLargeTargets(t *testing.T) {
+	r, s := begin(t), start(t, regression, recommended, 1)
+	for _, share := range []float64{0, 0.02} {
+		s.train(1000, generate(r, 8000, func(r *rand.Rand) row {
+			order := row{target: 100 + 10*r.NormFloat64(), group: "retail", x: r.NormFloat64()}
+			if r.Float64() < share {
+				order.target *= 100
+				order.group = "wholesale"
+			}
+			return order
+		}))
+	}
+	s.expect("wholesale", []row{{target: 10000, group: "wholesale"}}, 1000)
+	s.expect("retail", []row{{target: 100, group: "retail"}}, 40)
+}
+
+// line returns the rows of y = 2x, for x from 1 to n.
+func line(n int) (rows []row) {
+	for x := 1; x <= n; x++ {
+		rows = append(rows, row{target: float64(2 * x), x: float64(x)})
+	}
+	return rows
+}
+
+func TestLineContinues(t *testing.T) {
+	t.Parallel()
+	for _, config := range []string{recommended, linear} {
+		for _, c := range []struct{ servers, size int }{{1, 1}, {1, 100}, {3, 1}, {3, 100}} {
+			s := start(t, regression, config, c.servers)
+			s.train(c.size, line(100))
+			s.learned(mixRows)
+			s.reload()
+			for _, x := range []float64{10, 50, 75, 150, 400} {
+				s.expect(fmt.Sprintf("%+v at %v", c, x), []row{{target: 2 * x, x: x}}, 2+0.02*x)
+			}
+			for _, wild := range []float64{99999, 1e40, -1e9} {
+				if got := s.estimate(row{x: wild}); got < 0 || got > 220 {
+					t.Errorf("%+v: the estimate for %v is %v", c, wild, got)
+				}
+			}
+		}
+	}
+}
+
+// The trend knows nothing of the districts.
+func TestGroupsContinueBeyondTheRange(t *testing.T) {
+	r, s := begin(t), start(t, regression, recommended, 1)
+	s.train(1000, generate(r, 3000, flats(30, 150)))
+	s.expect("larger flats", generate(r, 300, flats(200, 300)), 45)
+}
+
+func TestWildRowsLeaveTheTrend(t *testing.T) {
+	begin(t)
+	for _, at := range []int{0, 5, 250} {
+		for _, wild := range []row{{target: 1e9, x: 5}, {target: 50, x: 1e9}} {
+			s, rows := start(t, regression, recommended, 1), line(300)
+			rows[at] = wild
+			s.train(1, rows)
+			s.expect(fmt.Sprintf("%+v at %d", wild, at), []row{{target: 200, x: 100}, {target: 1000, x: 500}}, 20)
+		}
+	}
+}
+
+func TestTrendIsExplained(t *testing.T) {
+	for _, config := range []string{recommended, linear} {
+		s := start(t, regression, config, 1)
+		s.train(1, line(100))
+		explanation := s.call(0, "explain", row{x: 300}.datum()).(list)
+		parts, mean := explanation[1].(list), explanation[0].(float64)
+		for _, part := range parts {
+			mean -= part.(list)[1].(float64)
+		}
+		if parts[0].(list)[0] != "x@trend" || math.Abs(mean-101) > 10 {
+			t.Errorf("%v leaves the mean %v, want about 101", explanation, mean)
+		}
+	}
+}

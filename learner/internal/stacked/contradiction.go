@@ -1,0 +1,118 @@
+package stacked
+
+import (
+	"bytes"
+	"math"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/internal/rows"
+)
+
+// A model forgets earlier rows only if new ones contradict them. A sudden rise of the loss does not prove that,
+// because a new group of rows causes one, too. It begins a trial, in which the experts learn new and earlier rows
+// together. The rows contradict each other if the loss stays high, and both have the same kinds of inputs,
+// possibly in other units.
+
+// watchLoss forgets the earlier rows if a row ends a trial that shows a contradiction.
+func (m *Model) watchLoss(x *example) {
+	if m.surprise.add(x.truth.Label, x.surprise, m.regression) && m.contradicted() {
+		m.forget()
+	}
+	if m.surprise.trial > 0 {
+		m.tried.offer(x.Encoded, x.truth, x.random)
+	} else {
+		m.tried = reservoir{}
+	}
+}
+
+// contradicted reports whether the rows of a trial, whose loss has stayed high, are like the earlier ones but for
+// their outcomes or their units.
+func (m *Model) contradicted() bool {
+	tried, earlier := m.summarize(m.tried.rows, nil), m.summarize(m.beforeTrial(), nil)
+	if min(tried.loss.count, earlier.loss.count) < trialRows/4 {
+		return false
+	}
+	if !m.separable(tried, earlier) {
+		return true
+	}
+	converted := m.summarize(m.tried.rows, func(n *rows.Number) {
+		if from, to := tried.numbers[n.Key.Hash], earlier.numbers[n.Key.Hash]; from.variance() > 0 && from.differs(to) {
+			n.X = to.mean + (n.X-from.mean)/math.Sqrt(from.variance())*math.Sqrt(to.variance())
+		}
+	})
+	return converted.loss.mean < tried.loss.mean/2 && !m.separable(converted, earlier)
+}
+
+// beforeTrial returns a sample of the reservoir without the rows of the trial.
+func (m *Model) beforeTrial() []keptRow {
+	return slices.DeleteFunc(slices.Collect(m.reservoir.sample(4*trialRows, 0)), func(x keptRow) bool {
+		return slices.ContainsFunc(m.tried.rows, func(y keptRow) bool { return x.Truth == y.Truth && bytes.Equal(x.datum, y.datum) })
+	})
+}
+
+// summary describes some rows.
+type summary struct {
+	loss     moments            // of averaged weights, which a trial hardly changes
+	numbers  map[uint64]moments // by the hash of their key, without times
+	features map[uint32]moments // over the rows that have them
+}
+
+// summarize describes some rows. convert may change their numbers, or is nil.
+func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
+	all := &summary{numbers: map[uint64]moments{}, features: map[uint32]moments{}}
+	numbers := map[uint64][]float64{}
+	for truth, s := range m.recall(slices.Values(list), convert) {
+		m.consult(s, true)
+		all.loss = all.loss.with(m.lossOf(s.ablest()+averaged, s, truth))
+		for _, n := range s.features.numbers {
+			if !n.Time {
+				numbers[n.Key.Hash] = append(numbers[n.Key.Hash], n.X)
+			}
+		}
+		v := &s.features.vectors[0]
+		for i, id := range v.IDs {
+			all.features[id] = all.features[id].with(float64(v.Values[i]))
+		}
+	}
+	for key, values := range numbers {
+		all.numbers[key] = trimmed(values)
+	}
+	delete(all.features, 0) // padding
+	return all
+}
+
+// separable reports whether a feature distinguishes two sets of rows. Times always do, so they do not count.
+func (m *Model) separable(a, b *summary) bool {
+	for _, features := range []map[uint32]moments{a.features, b.features} {
+		for id := range features {
+			if a.features[id].padded(a.loss.count).differs(b.features[id].padded(b.loss.count)) && !m.ofTime(id) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// ofTime reports whether a feature is derived from a time.
+func (m *Model) ofTime(id uint32) bool {
+	for factor := range bytes.SplitAfterSeq(m.linear.Index().Name(id), []byte("@num&")) {
+		if c := m.catalog.owner(factor); c != nil && c.kind() == cell.Time {
+			return true
+		}
+	}
+	return false
+}
+
+// forget drops the rows before the trial, and most of what the stack has seen.
+func (m *Model) forget() {
+	m.stack.fade(0.05)
+	m.trend = trendExpert{}
+	m.reservoir = m.tried
+	m.surprise = surprise{aftermath: aftermathRows}
+	m.bursts.Start(nil)
+	m.warmUp = 0
+	if m.network != nil {
+		m.network.Forget(trialRows)
+	}
+}

@@ -1,0 +1,94 @@
+package stacked
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/burst"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/shape"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// local is what a node knows about the rows that it has learned itself. It is in checkpoints, but not in models.
+type local struct {
+	repeats   repeats
+	bursts    burst.Detector
+	upload    upload
+	surprise  surprise
+	reservoir reservoir
+	tried     reservoir   // the rows of the current trial
+	warmUp    float64     // the rows that are left of warmUpRows
+	misfit    bool        // whether the weights have yet to be refitted to a shape that has moved
+	fitted    shape.Scale // that of the targets before the current burst, or at its last refit
+	refitted  float64     // the used part of refitBudget
+}
+
+func (l *local) numbers() []*float64 {
+	return []*float64{&l.warmUp, &l.refitted, &l.fitted.Mean, &l.fitted.Deviation, &l.upload.rows}
+}
+
+// deleteLabel forgets the label with a number, and its rows.
+func (l *local) deleteLabel(label int) {
+	l.bursts.Delete(label)
+	l.reservoir.erase(label)
+	l.tried.erase(label)
+	if label < len(l.surprise.usual) {
+		l.surprise.usual[label] = usualLoss{}
+	}
+}
+
+// State implements engine.Stateful.
+func (m *Model) State(s *engine.State) { s.Part(localPart{m}) }
+
+type localPart struct{ *Model }
+
+// The members of the local part in checkpoints of release 1.4.0, and in later ones.
+const firstMembers, localMembers = 4, 10
+
+// Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the trial,
+// category of the upload, misfit, numbers].
+func (m localPart) Pack(b []byte) []byte {
+	r := &m.repeats
+	b = m.surprise.append(mpack.AppendArrayHeader(b, localMembers))
+	b = flat.Append(flat.Append(b, r.prints), []uint64{r.streak, r.rows, r.fresh})
+	if m.network == nil {
+		b = mpack.AppendNil(b)
+	} else {
+		b = m.network.AppendState(b)
+	}
+	b = m.tried.append(m.reservoir.append(m.bursts.Append(b)))
+	b = mpack.AppendUint(b, m.upload.category)
+	return flat.AppendFields(mpack.AppendBool(b, m.misfit), m.local.numbers())
+}
+
+// Unpack changes the network at once, because it has exclusive access.
+func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err error) {
+	var l local
+	d := mpack.Decode(r)
+	members := d.Array()
+	if members == localMembers {
+		l.surprise = readSurprise(d)
+	} else if flat.Require(d, members == firstMembers) {
+		d.Skip() // the means of another loss
+	}
+	prints, counts := flat.Read[uint32](d), flat.Read[uint64](d)
+	if flat.Require(d, len(counts) == 3 && (len(prints) == 0 || len(prints) == recentPrints)) {
+		l.repeats = repeats{prints, counts[0], counts[1], counts[2]}
+	}
+	if m.network == nil {
+		d.Skip()
+	} else {
+		m.network.ReadState(d, new(m.context()))
+	}
+	if members == localMembers {
+		known := func(label int) bool { return slices.Contains(m.context().Labels, label) }
+		l.bursts = burst.Read(d)
+		l.reservoir = readReservoir(d, known)
+		l.tried = readReservoir(d, known)
+		l.upload.category = d.Uint64()
+		l.misfit = d.Bool()
+		flat.ReadFields(d, l.numbers(), 1e200)
+	}
+	return func() { m.local = l }, d.Err()
+}

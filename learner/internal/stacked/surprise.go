@@ -1,0 +1,85 @@
+package stacked
+
+import (
+	"github.com/jubatus/jubatus-go/learner/internal/stacked/flat"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+const (
+	trialRows = 128
+	// aftermathRows is for how many rows after a contradiction shapes may drop their earlier numbers.
+	aftermathRows = 1024
+)
+
+// surprise detects a lasting rise of the loss. Each label has its own usual loss, so that many rows of a
+// difficult label are no surprise. A regression has one.
+type surprise struct {
+	usual  []usualLoss
+	lately float64 // the recent excess over the usual loss, as a multiple of the tolerance
+
+	trial     float64 // the rows that are left of it
+	excess    float64 // like lately, for the second half of the trial
+	aftermath float64 // the rows that are left of it
+}
+
+type usualLoss struct{ rows, mean float64 }
+
+// excess returns how much a loss exceeds the usual one, as a multiple of the tolerance.
+func (u usualLoss) excess(loss float64, regression bool) float64 {
+	const most = 0.4
+	if regression { // its errors may be tiny, and single ones must not decide
+		return min((loss-u.mean)/min(3*u.mean+1e-3, most), 4)
+	}
+	return (loss - u.mean) / min(u.mean+0.15, most)
+}
+
+// add records the loss of a row, from 0 to 2. It reports whether a trial has ended with a high loss.
+func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) {
+	const recentRows, usualRows = 50, 1000
+	for len(w.usual) <= label {
+		w.usual = append(w.usual, usualLoss{})
+	}
+	u := &w.usual[label]
+	if w.trial == 0 || u.rows < recentRows {
+		u.rows = min(u.rows+1, usualRows)
+		u.mean += (loss - u.mean) / u.rows
+	}
+	excess := u.excess(loss, regression)
+	w.aftermath = max(w.aftermath-1, 0)
+	if w.trial == 0 {
+		w.lately += (excess - w.lately) / recentRows
+		if w.lately > 1 {
+			w.trial = trialRows
+			w.lately, w.excess = 0, 0
+		}
+		return false
+	}
+	w.trial = max(w.trial-1, 0)
+	if w.trial < trialRows/2 {
+		w.excess += excess / (trialRows / 2)
+	}
+	return w.trial == 0 && w.excess > 0.25
+}
+
+func (w *surprise) numbers() []*float64 {
+	return []*float64{&w.lately, &w.trial, &w.excess, &w.aftermath}
+}
+
+// append appends [numbers, the rows and the mean loss of each label].
+func (w *surprise) append(b []byte) []byte {
+	var usual []float64
+	for _, u := range w.usual {
+		usual = append(usual, u.rows, u.mean)
+	}
+	return flat.Append(flat.AppendFields(mpack.AppendArrayHeader(b, 2), w.numbers()), usual)
+}
+
+func readSurprise(d *mpack.Decoder) (w surprise) {
+	d.ArrayOf(2)
+	flat.ReadFields(d, w.numbers(), aftermathRows)
+	for usual := flat.Within[float64](d, largestCount); len(usual) >= 2; usual = usual[2:] {
+		flat.Require(d, usual[0] >= 0)
+		w.usual = append(w.usual, usualLoss{usual[0], usual[1]})
+	}
+	return w
+}
