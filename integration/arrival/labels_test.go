@@ -45,6 +45,20 @@ func TestBackfills(t *testing.T) {
 	}
 }
 
+// The frauds that a model has missed look like any other payment.
+func TestRunOfMistakesIsNoContradiction(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	above := func(limit float64) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			x := r.NormFloat64()
+			return row{label: fmt.Sprint(x > limit), x: x, y: r.NormFloat64()}
+		}
+	}
+	s.train(1000, generate(r, 5000, above(1)))
+	s.train(callRows, generate(r, 200, above(-100)))
+	s.expect("after the chargebacks", generate(r, 2000, above(1)), 0.05)
+}
+
 func TestNightlyLabelsInSingleCalls(t *testing.T) {
 	r, s := begin(t), start(t, classifier, recommended, 1)
 	for range 8 {
@@ -72,11 +86,17 @@ func texts(topics ...int) func(*rand.Rand) row {
 }
 
 func TestNewLabelKeepsTheOthers(t *testing.T) {
-	r, s := begin(t), start(t, classifier, linear, 1)
-	s.train(1000, generate(r, 4000, texts(0, 1, 2, 3, 4)))
-	s.train(200, generate(r, 200, texts(5)))
-	s.expect("the new topic", generate(r, 500, texts(5)), 0.05)
-	s.expect("the others", generate(r, 500, texts(0, 1, 2, 3, 4)), 0.02)
+	r := begin(t)
+	for _, loaded := range []bool{false, true} {
+		s := start(t, classifier, linear, 1)
+		s.train(1000, generate(r, 4000, texts(0, 1, 2, 3, 4)))
+		if loaded {
+			s.reload()
+		}
+		s.train(200, generate(r, 200, texts(5)))
+		s.expect("the new topic", generate(r, 500, texts(5)), 0.05)
+		s.expect("the others", generate(r, 500, texts(0, 1, 2, 3, 4)), 0.02)
+	}
 }
 
 func TestContradictedRowsAreForgotten(t *testing.T) {

@@ -54,6 +54,24 @@ func TestGroupsInSingleCalls(t *testing.T) {
 	}
 }
 
+// Higher rents in one town, new or known, do not contradict those of the others, although none of its
+// districts is frequent.
+func TestManyGroupsAreNoContradiction(t *testing.T) {
+	r := begin(t)
+	districts := func(first, n int, level float64) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			area := 30 + 120*r.Float64()
+			return row{target: level*area + 30*r.NormFloat64(), group: fmt.Sprint("d", first+r.IntN(n)), x: area}
+		}
+	}
+	for _, town := range []struct{ first, n int }{{45, 15}, {60, 40}, {60, 400}} {
+		s := start(t, regression, recommended, 1)
+		s.train(1000, generate(r, 4000, districts(0, 60, 10)))
+		s.train(callRows, generate(r, 1000, districts(town.first, town.n, 20)))
+		s.expect(fmt.Sprintf("%+v", town), generate(r, 500, districts(0, 45, 10)), 150) // the rents differ by about 900
+	}
+}
+
 func TestChangedUnitsAndPrices(t *testing.T) {
 	r := begin(t)
 	for _, factor := range []struct{ input, target float64 }{{100, 1}, {0.01, 1}, {2.2, 1}, {1, 100}, {1, 0.01}, {1, 1.2}} {

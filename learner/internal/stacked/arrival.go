@@ -18,6 +18,7 @@ const (
 	burstStackPace = 0.03 // unless the stack learns from earlier opinions, which the burst has not influenced
 	rehearsals     = 3    // for each row of a burst or a trial
 	newLabelRows   = 100  // the first examples of a label, which are learned at full pace
+	shortRun       = 8    // rows of one label
 
 	// warmUpRows is how many rows a loaded model needs until those that it keeps can stand for the earlier ones.
 	warmUpRows = 2048
@@ -50,7 +51,8 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 	if opinions == &s.opinions {
 		x.stackPace = burstStackPace
 	}
-	if m.surprise.trial > 0 { // it must show what the experts can learn
+	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
+	if m.surprise.trial > 0 && !x.inRun { // it must show what the experts can learn
 		return
 	}
 	if m.regression && row.Bulk && m.warmUp == 0 {
@@ -62,8 +64,11 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 
 // labelPace returns the pace for a label with a number, in a burst of labels.
 func (m *Model) labelPace(label int) float64 {
+	isNew := m.options.Count([]byte(m.labels.names[label])) < newLabelRows
 	switch {
-	case m.options.Count([]byte(m.labels.names[label])) < newLabelRows:
+	case isNew && m.warmUp > 0:
+		return min(2*shortRun/m.bursts.Run(), 1)
+	case isNew:
 		return 1
 	case m.warmUp > 0: // there are no earlier rows to balance this one
 		return m.bursts.Balance(label)

@@ -56,6 +56,9 @@ type summary struct {
 	loss     moments            // of averaged weights, which a trial hardly changes
 	numbers  map[uint64]moments // by the hash of their key, without times
 	features map[uint32]moments // over the rows that have them
+	// familiarity is the mean logarithm of how many rows had each of a row's categories and words. It distinguishes
+	// many new groups, of which none is frequent.
+	familiarity moments
 }
 
 // summarize describes some rows. convert may change their numbers, or is nil.
@@ -71,9 +74,14 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 			}
 		}
 		v := &s.features.vectors[0]
+		var counts moments
 		for i, id := range v.IDs {
 			all.features[id] = all.features[id].with(float64(v.Values[i]))
+			if count := m.linear.Count(id); count > 0 && !m.ofTime(id) {
+				counts = counts.with(logOf(count))
+			}
 		}
+		all.familiarity = all.familiarity.with(counts.mean)
 	}
 	for key, values := range numbers {
 		all.numbers[key] = trimmed(values)
@@ -82,16 +90,37 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 	return all
 }
 
-// separable reports whether a feature distinguishes two sets of rows. Times always do, so they do not count.
-func (m *Model) separable(a, b *summary) bool {
-	for _, features := range []map[uint32]moments{a.features, b.features} {
+// separable reports whether the inputs distinguish the rows of a trial from earlier ones. Times always do, so they do not count.
+func (m *Model) separable(tried, earlier *summary) bool {
+	if tried.familiarity.mean < earlier.familiarity.mean && tried.familiarity.differs(earlier.familiarity) {
+		return true
+	}
+	for _, features := range []map[uint32]moments{tried.features, earlier.features} {
 		for id := range features {
-			if a.features[id].padded(a.loss.count).differs(b.features[id].padded(b.loss.count)) && !m.ofTime(id) {
+			a, b := tried.features[id].padded(tried.loss.count), earlier.features[id].padded(earlier.loss.count)
+			if a.differs(b) && !m.ofTime(id) {
 				return true
 			}
 		}
 	}
-	return false
+	return m.narrower(tried, earlier)
+}
+
+// narrower reports whether the rows of a trial are from only some of the groups: they have more categories and words
+// in common with each other than with earlier rows.
+func (m *Model) narrower(tried, earlier *summary) bool {
+	const margin, chance = 0.4, 1.02 // features of a row, and a factor
+	var own, others float64
+	for id, x := range tried.features {
+		if m.linear.Count(id) == 0 || m.ofTime(id) {
+			continue
+		}
+		others += earlier.features[id].count
+		if x.count > 1 {
+			own += x.count
+		}
+	}
+	return own/tried.loss.count > chance*others/earlier.loss.count+margin
 }
 
 // ofTime reports whether a feature is derived from a time.

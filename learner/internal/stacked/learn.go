@@ -25,6 +25,7 @@ type example struct {
 
 	// These follow from how it has arrived.
 	order           burst.Order
+	inRun           bool      // of one label, which cannot show a contradiction: its rows may be selected mistakes
 	pace, stackPace float64   // the parts of their usual steps that the experts and the stack make
 	opinions        *opinions // from when a client could have asked
 }
@@ -185,7 +186,7 @@ func (m *Model) stepValue(s *Scratch, y, weight float64) {
 // for further ones.
 func (m *Model) finish(x *example, s *Scratch) {
 	if !x.repeated {
-		if x.surprise >= 0 {
+		if x.surprise >= 0 && !x.inRun {
 			m.watchLoss(x)
 		}
 		m.keep(x, s)

@@ -31,6 +31,7 @@ type Detector struct {
 	classes  []shares
 	rows     float64 // in the usual shares
 	previous int     // the class of the last row
+	run      float64 // of rows with that class
 	evidence float64 // for a burst, as a log likelihood ratio
 	length   float64 // of the current burst
 	switches float64 // of the class within it
@@ -108,6 +109,9 @@ func (d *Detector) Add(r Row) Order {
 	return order
 }
 
+// Run returns how many of the latest rows have the same class.
+func (d *Detector) Run() float64 { return d.run }
+
 // Balance returns the weight, at most 1, with which the recent rows of a class that was added would have its usual
 // share. In a run of one class, the weight falls towards 0.
 func (d *Detector) Balance(class int) float64 {
@@ -152,6 +156,10 @@ func (d *Detector) extend(r Row) {
 // count adds a row to the shares.
 func (d *Detector) count(class int) {
 	d.rows = min(d.rows+1, usualSpan)
+	if class != d.previous {
+		d.run = 0
+	}
+	d.run++
 	d.previous = class
 	step := shares{1.0 / recentSpan, 1.0 / lastingSpan, 1 / d.rows}
 	if d.rows < lastingSpan {

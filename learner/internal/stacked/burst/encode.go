@@ -9,7 +9,7 @@ import (
 func (d *Detector) numbers() []*float64 {
 	h, s := &d.habit, &d.series
 	return []*float64{
-		&d.rows, &d.evidence, &d.length, &d.switches,
+		&d.rows, &d.run, &d.evidence, &d.length, &d.switches,
 		&h.rows, &h.credits[byUsual], &h.credits[byRecent], &h.credits[byPrevious], &h.gain, &h.allowance,
 		&s.positions[0], &s.positions[1], &s.positions[2], &s.positions[3], &s.rows, &s.smoothness,
 	}
@@ -31,7 +31,7 @@ func Read(from *mpack.Decoder) (d Detector) {
 	d.previous = int(from.Int32())
 	flat.ReadFields(from, d.numbers(), 1e18)
 	h := &d.habit
-	flat.Require(from, min(d.rows, d.length, d.series.rows, h.rows, h.credits[0], h.credits[1], h.credits[2]) >= 0)
+	flat.Require(from, min(d.rows, d.run, d.length, d.series.rows, h.rows, h.credits[0], h.credits[1], h.credits[2]) >= 0)
 	for all := flat.Within[float64](from, 1); len(all) >= 3; all = all[3:] {
 		flat.Require(from, min(all[0], all[1], all[2]) >= 0)
 		d.classes = append(d.classes, shares{all[0], all[1], all[2]})
