@@ -55,6 +55,7 @@ func startMonitored(t *testing.T) *monitored {
 	for _, s := range []struct{ engine, config, path, body string }{
 		{"classifier", "adaptive.json", "/v1/train", `[["a", {"x": 1}], ["b", {"x": 2}]]`},
 		{"regression", "pa.json", "/v1/train", `[[1, {"x": 1}], [2, {"x": 2}]]`},
+		{"regression", "pa.json", "/v1/train", `[[3, {"x": 3}]]`}, // the first call has had no answers
 		{"bandit", "epsilon_greedy.json", "/v1/register_arm", `"arm"`},
 		{"bandit", "epsilon_greedy.json", "/v1/register_reward", `["player", "arm", 1]`},
 		{"graph", "graph_wo_index.json", "/v1/create_node", ``},

@@ -142,7 +142,10 @@ async function teachSet(set) {
   changed();
   try {
     const all = set.examples();
-    await call('train', all.map(([label, data]) => ({label, data})));
+    const size = Math.ceil(all.length / 20); // a single call would leave no answers to evaluate
+    for (let from = 0; from < all.length; from += size) {
+      await call('train', all.slice(from, from + size).map(([label, data]) => ({label, data})));
+    }
     taught = all.map(([said, data]) => ({said, fields: fieldsOf(data)})).reverse();
     box.fields = fieldsOf(set.then);
     await countLabels();
