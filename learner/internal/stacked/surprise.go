@@ -11,7 +11,7 @@ const (
 	aftermathRows = 1024
 )
 
-// surprise detects a lasting rise of the loss. Each label has its own usual loss, so that many rows of a
+// surprise detects a lasting rise of the loss. Each label has its own usual loss, so frequent rows of a
 // difficult label are no surprise. A regression has one.
 type surprise struct {
 	usual  []usualLoss

@@ -180,7 +180,7 @@ func (t *Tracker) grown() bool {
 	return len(t.sample) > t.built && (10*len(t.sample) >= 11*t.built || len(t.sample) == t.size())
 }
 
-// breached reports whether the sample has so many numbers beyond the fences that these would widen by half. That
+// breached reports whether the sample has enough numbers beyond the fences to widen these by half. That
 // takes time to find out, so it only checks for every fourth such number.
 func (t *Tracker) breached() bool {
 	outliers := 0
@@ -197,7 +197,7 @@ func (t *Tracker) breached() bool {
 	return wider.High-wider.Low > 1.5*(t.High-t.Low)
 }
 
-// stretched reports whether a target is far from the mean, and the sample has so many like it that its scale differs.
+// stretched reports whether a target is far from the mean, and the sample has enough like it to change its scale.
 func (t *Tracker) stretched(x float64) bool {
 	const far = 5 // standard deviations
 	if !t.Targets || math.Abs(t.Raw.Score(x)) < far {
