@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/childenv"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/format"
@@ -291,7 +292,7 @@ func (a *Agent) spawn(c *child) error {
 		return err
 	}
 	defer out.Close()
-	p, err := run(a.Executable, &c.server, environment(a.Environment), out)
+	p, err := run(a.Executable, &c.server, childenv.Filter(a.Environment), out)
 	if err != nil {
 		return err
 	}

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
-	"strings"
 	"syscall"
 	"time"
 
@@ -126,33 +125,4 @@ func (p *process) release() {
 	if p.own != nil {
 		p.own.Process.Release() //nolint:errcheck // it only frees the struct
 	}
-}
-
-// inherited contains the environment variables that servers inherit. None of
-// them affects which program is run or which cluster is used.
-var inherited = []string{
-	"PATH", "HOME", "USER", "LOGNAME", "TMPDIR", "TZ", "LANG", "LANGUAGE",
-	"GOMAXPROCS", "GOMEMLIMIT", "GOGC", "GODEBUG", "GOTRACEBACK", "GOCOVERDIR",
-}
-
-// inheritedPrefixes are the prefixes of further ones.
-var inheritedPrefixes = []string{"XDG_", "LC_"}
-
-// environment returns the variables that servers inherit.
-func environment(all []string) []string {
-	var env []string
-	for _, entry := range all {
-		name, _, _ := strings.Cut(entry, "=")
-		for _, prefix := range inheritedPrefixes {
-			if strings.HasPrefix(name, prefix) {
-				env = append(env, entry)
-			}
-		}
-		for _, other := range inherited {
-			if name == other {
-				env = append(env, entry)
-			}
-		}
-	}
-	return env
 }

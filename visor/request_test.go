@@ -93,15 +93,3 @@ func TestArguments(t *testing.T) {
 		t.Errorf("got %q", tail)
 	}
 }
-
-func TestEnvironment(t *testing.T) {
-	got := environment([]string{
-		"PATH=/bin", "HOME=/root", "XDG_STATE_HOME=/s", "LC_ALL=C", "TZ=UTC", "GOMAXPROCS=2",
-		"LD_PRELOAD=/evil.so", "ZK=elsewhere:2181", "JUBATUS_CLUSTER=elsewhere:1", "JUBATUS_PID=1",
-		"AWS_SECRET_ACCESS_KEY=x", "PATHX=1", "XHOME=1", "=odd", "nothing",
-	})
-	want := []string{"PATH=/bin", "HOME=/root", "XDG_STATE_HOME=/s", "LC_ALL=C", "TZ=UTC", "GOMAXPROCS=2"}
-	if !slices.Equal(got, want) {
-		t.Errorf("got %q", got)
-	}
-}

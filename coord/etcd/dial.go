@@ -49,11 +49,11 @@ func lacksTLS(err error) bool {
 	return errors.As(err, new(tls.RecordHeaderError)) || errors.Is(err, io.EOF) || errors.Is(err, syscall.ECONNRESET)
 }
 
-// DialOptions returns the options of a gRPC client that connects to members. Its
-// endpoints have the scheme http also with TLS, since gRPC does not see it.
+// DialOptions returns the options of a gRPC client that connects to members, never through a web
+// proxy. Its endpoints have the scheme http also with TLS, since gRPC does not see it.
 func DialOptions(certs *cert.Folder, insecure bool) []grpc.DialOption {
 	if certs == nil {
-		return nil
+		return []grpc.DialOption{grpc.WithNoProxy()}
 	}
-	return []grpc.DialOption{grpc.WithContextDialer(Dialer(certs, insecure, 0))}
+	return []grpc.DialOption{grpc.WithNoProxy(), grpc.WithContextDialer(Dialer(certs, insecure, 0))}
 }

@@ -16,6 +16,8 @@ import (
 	"sync/atomic"
 	"syscall"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/childenv"
 )
 
 // child is the process of a member that this process has started.
@@ -46,6 +48,7 @@ func startChild(l launch, lock, listener *os.File, logger *slog.Logger) (*child,
 	c.cmd = &exec.Cmd{
 		Path:       self,
 		Args:       []string{processName, l.Slot.String(), "for", l.Process.Program, "pid", fmt.Sprint(l.Process.PID)},
+		Env:        childenv.Filter(os.Environ()),
 		ExtraFiles: []*os.File{lock, listener},
 		// In its own group, it does not receive Ctrl-C: this process still
 		// needs the member to leave the cluster.

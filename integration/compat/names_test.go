@@ -87,7 +87,7 @@ func TestMetricsAreKept(t *testing.T) {
 
 func TestEnvironmentVariablesAreKept(t *testing.T) {
 	t.Parallel()
-	variable := regexp.MustCompile(`^(JUBATUS_[A-Z_]+|XDG_[A-Z_]+|ZK|NOTIFY_SOCKET)$`)
+	variable := regexp.MustCompile(`^(JUBATUS_[A-Z_]*[A-Z]|XDG_[A-Z_]+|ZK|NOTIFY_SOCKET)$`)
 	var lines []string
 	inspectSource(t, root, func(n ast.Node) {
 		if name := literal(n); variable.MatchString(name) {

@@ -14,6 +14,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
+
+	"github.com/jubatus/jubatus-go/internal/childenv"
 )
 
 const checkpointName = "checkpoint"
@@ -29,6 +31,7 @@ func StartCheckpoint(ctx context.Context, dir, id string) error {
 	}
 	cmd := exec.CommandContext(ctx, self)
 	cmd.Args = []string{"jubatus", checkpointName, dir, id}
+	cmd.Env = childenv.Filter(os.Environ())
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is only for the server
 	var message strings.Builder
 	cmd.Stderr = &message
