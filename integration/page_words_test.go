@@ -37,6 +37,8 @@ func TestPageSentences(t *testing.T) {
 		{"health", "health", cluster + `say(three(), members('leads', 'follows', 'away'))`, "m2 does not take part in the coordination."},
 		{"health", "health", cluster + `say([server('127.0.0.1:9199')], null)`, "One server, on its own"},
 		{"health", "health", cluster + `say([server('127.0.0.1:9191'), server('127.0.0.1:9192', {state: 'away'})])`, "127.0.0.1:9192 does not answer"},
+		{"health", "health", cluster + `say(three(), {...well, problem: 'm2 is catching up'})`,
+			`Coordination needs attention | See "jubatus cluster check": m2 is catching up`},
 		{"health", "health", cluster + `say([])`, "No servers yet | Start one with --name x. | No servers"},
 
 		{"why", "spread", `return JSON.stringify([...spread('I see it. Is it ice?', 'text', [

@@ -98,6 +98,9 @@ type Ensemble struct {
 	Kind    string           `json:"kind"`   // etcd or zookeeper
 	Needed  int              `json:"needed"` // how many members must run; 0: unknown
 	Members []EnsembleMember `json:"members"`
+
+	// Problem is the worst of those that "jubatus cluster check" reports for the members, or empty.
+	Problem string `json:"problem,omitempty"`
 }
 
 // EnsembleMember is a server of the coordination service.

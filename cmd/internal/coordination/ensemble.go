@@ -48,6 +48,9 @@ func ensemble(s *member.Survey) *activity.Ensemble {
 		wanted = slices.Sorted(slices.Values(s.Ensemble.Wanted))
 	}
 	e := &activity.Ensemble{Kind: "etcd", Needed: len(wanted)/2 + 1}
+	if problems := s.Check(); len(problems) > 0 {
+		e.Problem = problems[0].What
+	}
 	for _, address := range wanted {
 		state := "follows"
 		switch a := s.Answers[address]; {

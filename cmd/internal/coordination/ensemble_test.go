@@ -55,3 +55,19 @@ func TestZooKeeperEnsemble(t *testing.T) {
 		t.Errorf("%+v without a service", e)
 	}
 }
+
+// A machine that cannot join is not among the wanted voters yet, but is a problem.
+func TestEnsembleWithStuckLearner(t *testing.T) {
+	survey := &member.Survey{
+		Asked:    []string{"a", "b"},
+		Ensemble: &member.Ensemble{Open: true, Wanted: []string{"a"}, Members: []member.Member{{Address: "a"}}, Learner: "b"},
+		Answers:  map[string]*member.Answer{"a": {Member: &member.Status{Leader: true}}, "b": {}},
+	}
+	if got, want := ensemble(survey).Problem, "b has no member: it is starting"; got != want {
+		t.Errorf("problem %q, want %q", got, want)
+	}
+	survey.Answers["b"].Member = &member.Status{Learner: true}
+	if got := ensemble(survey).Problem; got != "" {
+		t.Errorf("after it has joined: %q", got)
+	}
+}

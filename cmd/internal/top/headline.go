@@ -62,6 +62,8 @@ func headline(v *overview.View) (title, detail string, bad bool) {
 	switch {
 	case v.Problem != "":
 		return "Not ready", activity.Visible(v.Problem, 300), true
+	case v.Ensemble != nil && v.Ensemble.Problem != "":
+		return "Coordination needs attention", `See "jubatus cluster check": ` + activity.Visible(v.Ensemble.Problem, 300), true
 	case len(servers) == 0:
 		return "No servers yet", "Start one, and it appears here.", false
 	case len(servers) == 1 && v.Ensemble == nil:

@@ -35,6 +35,7 @@ func TestHeadline(t *testing.T) {
 	}{
 		{"All well", false, etcd("leads"), []overview.Process{server("a:1", up), server("b:1", up)}},
 		{"All well", false, etcd("leads", "follows", "away"), []overview.Process{server("a:1", up)}},
+		{"Coordination needs attention", true, &activity.Ensemble{Problem: "b is catching up"}, []overview.Process{server("a:1", up)}},
 		{"b does not answer", true, etcd("leads"), []overview.Process{server("a:1", up), server("b:1", away)}},
 		{"a:2 does not answer", true, etcd("leads"), []overview.Process{server("a:1", up), server("a:2", away)}},
 		{"a, b and c do not answer", true, nil, []overview.Process{server("a:1", away), server("b:1", away), server("c:1", away)}},

@@ -32,6 +32,9 @@ export function health({now, processes, ensemble, name, problem}) {
     };
   }
   if (problem) return {bad: true, status: 'Not ready', title: 'Not ready', text: problem};
+  if (ensemble?.problem) {
+    return {bad: true, status: 'Check coordination', title: 'Coordination needs attention', text: `See "jubatus cluster check": ${ensemble.problem}`};
+  }
   if (!servers.length) return {status, title: 'No servers yet', text: name ? `Start one with --name ${name}.` : 'Start one, and it appears here.'};
   if (servers.length === 1 && !ensemble) return {status, title: 'One server, on its own', text: 'It has no others to share with, so there is no MIX.'};
   return {status, title: 'All well', text: [sharing(servers, now), ...notes(servers, silent, now, call)].join(' ')};
