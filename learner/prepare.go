@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/mecabopt"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -232,6 +233,9 @@ func (n *Node) build(text, source string, remote bool) error {
 	}
 	if converter, _ := v.Member("converter"); edition.Ruleless(converter) {
 		n.log.Warn(edition.NoRules)
+	}
+	for _, warning := range mecabopt.Warnings([]byte(text)) {
+		n.log.Warn(warning)
 	}
 	n.config, n.configText, n.engine, n.replica = v, text, e, replica.New(e, &n.model, &n.common)
 	return nil

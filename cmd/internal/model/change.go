@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/mecabopt"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 )
@@ -28,6 +29,13 @@ func check(typ string, text []byte, file string) (*config.Value, error) {
 		err = fmt.Errorf("%s: %w", file, err)
 	}
 	return v, err
+}
+
+// warnOfIgnored prints a warning for the options of a configuration that servers ignore.
+func (r *run) warnOfIgnored(text []byte) {
+	for _, warning := range mecabopt.Warnings(text) {
+		fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+warning)
+	}
 }
 
 // registration is how long after the start of the coordination service its machines may need to register.
@@ -152,6 +160,7 @@ func (r *run) update() error {
 	if err != nil {
 		return err
 	}
+	r.warnOfIgnored(text)
 	next, err := check(m.Type, text, file)
 	if err == nil {
 		err = settled(r.args[0], m)

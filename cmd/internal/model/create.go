@@ -88,6 +88,7 @@ func available(record wanted.Record, name, cluster string) error {
 
 // add records a new model for the run's cluster, unless check fails. content is that of its first file, or nil.
 func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []wanted.Machine) error) error {
+	r.warnOfIgnored([]byte(m.NextConfig))
 	before, machines, err := r.machines()
 	if err != nil {
 		return err
