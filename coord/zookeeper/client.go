@@ -1,6 +1,6 @@
 // Package zookeeper implements coord.Coordinator with a ZooKeeper ensemble. The
 // nodes that it creates are identical to those of the original, so that both
-// implementations can be in one cluster.
+// implementations can be in one cluster, except that they inherit their parent's ACL.
 //
 // The original's programs exit when a session is lost. A Client opens a new
 // session instead.
@@ -8,6 +8,7 @@ package zookeeper
 
 import (
 	"context"
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -29,12 +30,19 @@ const DefaultSessionTimeout = 10 * time.Second
 type Config struct {
 	// Hosts lists the ensemble's servers, host:port separated by commas. The
 	// default port is 2181. The list may end with a path, which then contains all
-	// nodes.
+	// nodes. All addresses of a name are tried.
 	Hosts string
 	// SessionTimeout is the session timeout to request, which the ensemble may
-	// change. Open waits at most this long for a connection.
+	// change. Open waits at most this long for a connection, and then takes up to
+	// a few seconds to find out why there is none.
 	SessionTimeout time.Duration
 	Logger         *slog.Logger
+
+	// User and Password are a login of the scheme digest. There is none if User is empty.
+	User, Password string
+	// TLS, if not nil, secures the connections. Without a ServerName, each server's
+	// certificate must be valid for its name in Hosts.
+	TLS *tls.Config
 }
 
 // Client is a coord.Coordinator over ZooKeeper.
@@ -44,6 +52,9 @@ type Client struct {
 	root   string          // prefix of every path
 	log    *slog.Logger
 	dialer *dialer
+
+	user        string    // of the login; empty for none
+	maskWarning sync.Once // about entries of an ACL that cannot be inherited
 
 	ctx  context.Context // ends with Close
 	stop context.CancelFunc
@@ -75,17 +86,21 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		log = slog.Default()
 	}
 	c := &Client{
-		root: root, log: log,
-		dialer:     &dialer{replyTimeout: max(time.Second, cfg.SessionTimeout/3), sessionTimeout: cfg.SessionTimeout},
+		root: root, log: log, user: cfg.User,
 		generation: make(chan struct{}),
 		watches:    map[string]*watch{},
 	}
 	c.ctx, c.stop = context.WithCancel(context.Background())
+	c.dialer = &dialer{
+		ctx: c.ctx, tls: cfg.TLS,
+		hosts:        &hostProvider{ctx: c.ctx, lookup: net.DefaultResolver.LookupHost},
+		replyTimeout: max(time.Second, cfg.SessionTimeout/3), sessionTimeout: cfg.SessionTimeout,
+	}
 	failed := fmt.Sprintf("cannot connect zk in %g sec: %s", cfg.SessionTimeout.Seconds(), cfg.Hosts)
-	ctx, cancel := context.WithTimeout(ctx, cfg.SessionTimeout)
+	limited, cancel := context.WithTimeout(ctx, cfg.SessionTimeout)
 	defer cancel()
 	c.conn, c.events, err = zk.Connect(hosts, cfg.SessionTimeout,
-		zk.WithHostProvider(&hostProvider{}),
+		zk.WithHostProvider(c.dialer.hosts),
 		zk.WithDialer(c.dialer.dial),
 		zk.WithEventCallback(c.onEvent),
 		zk.WithLogger(logger{log}),
@@ -95,19 +110,44 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		c.stop()
 		return nil, fmt.Errorf("%s: %w", failed, err)
 	}
-	c.wg.Add(1)
-	go c.ping()
-	if _, err := c.connected(ctx); err != nil {
+	if err := c.logIn(limited, cfg.Password); err != nil {
 		c.Close()
+		if !errors.Is(err, limited.Err()) {
+			return nil, err
+		}
+		if ctx.Err() == nil {
+			err = timeoutError(c.dialer.diagnose(ctx))
+		}
 		return nil, fmt.Errorf("%s: %w", failed, err)
 	}
-	if root != "" {
-		if _, err := c.Get(ctx, "/"); errors.Is(err, coord.ErrNoNode) {
-			c.Close()
-			return nil, fmt.Errorf("ZooKeeper has no node %s, with which the list of hosts ends: create it, for example with zkCli.sh", root)
+	c.wg.Add(1)
+	go c.ping()
+	return c, nil
+}
+
+// logIn waits for a session, sends the login, and checks that the ensemble accepts requests and has the
+// root. No other request may precede it, because a server that enforces logins would end the session.
+// The library repeats the login on each later connection.
+func (c *Client) logIn(ctx context.Context, password string) error {
+	if c.user != "" {
+		_, err := call(ctx, c, false, func() (struct{}, error) {
+			return struct{}{}, c.conn.AddAuth("digest", []byte(c.user+":"+password))
+		})
+		if err != nil {
+			return err
 		}
 	}
-	return c, nil
+	_, err := call(ctx, c, false, func() (*zk.Stat, error) {
+		_, stat, err := c.conn.Get(c.full("/"))
+		return stat, err
+	})
+	switch {
+	case errors.Is(err, coord.ErrNoNode):
+		return fmt.Errorf("ZooKeeper has no node %s, with which the list of hosts ends: create it, for example with zkCli.sh", c.root)
+	case errors.Is(err, zk.ErrNoAuth):
+		return nil // the nodes below it have their own ACLs
+	}
+	return err
 }
 
 // Endpoint implements coord.Coordinator.
@@ -181,11 +221,11 @@ func call[T any](ctx context.Context, c *Client, once bool, f func() (T, error))
 		value, err := attempt(ctx, c, f)
 		switch {
 		case !lostConnection(err):
-			return value, translate(err)
+			return value, c.translate(err)
 		case c.ctx.Err() != nil:
 			return none, coord.ErrClosed
 		case once:
-			return none, translate(err)
+			return none, c.translate(err)
 		}
 		// The library may not have reported the change of the connection yet.
 		select {
@@ -256,9 +296,15 @@ func lostConnection(err error) bool {
 		errors.Is(err, zk.ErrClosing)
 }
 
-// translate converts errors of the library to those of package coord.
-func translate(err error) error {
+// authenticationRequired is the text of ZooKeeper's error SESSIONCLOSEDREQUIRESASLAUTH. The library has
+// neither a value nor a type for it.
+const authenticationRequired = "unknown error: -124"
+
+// translate converts errors of the library to those of package coord, and explains refusals.
+func (c *Client) translate(err error) error {
 	switch {
+	case err == nil:
+		return nil
 	case errors.Is(err, zk.ErrNoNode):
 		return coord.ErrNoNode
 	case errors.Is(err, zk.ErrNodeExists):
@@ -267,6 +313,17 @@ func translate(err error) error {
 		return coord.ErrChanged
 	case errors.Is(err, zk.ErrSessionExpired):
 		return coord.ErrNoSession
+	case errors.Is(err, zk.ErrNoAuth) && c.user == "":
+		return fmt.Errorf("%w: ZooKeeper's ACL denies this client access, and it has no login (JUBATUS_ZOOKEEPER_USER)", err)
+	case errors.Is(err, zk.ErrNoAuth):
+		return fmt.Errorf("%w: ZooKeeper's ACL denies access: the user or password is wrong, or the login lacks the permission", err)
+	case errors.Is(err, zk.ErrAuthFailed):
+		return fmt.Errorf("%w: ZooKeeper does not accept digest logins, and SASL is not supported", err)
+	case err.Error() == authenticationRequired && c.user == "":
+		return errors.New("ZooKeeper requires authentication: a digest login (JUBATUS_ZOOKEEPER_USER), " +
+			"a client certificate, or SASL, which is not supported")
+	case err.Error() == authenticationRequired:
+		return errors.New("ZooKeeper requires other authentication than a digest login: a client certificate, or SASL, which is not supported")
 	}
 	return err
 }

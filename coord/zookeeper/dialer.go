@@ -2,6 +2,8 @@ package zookeeper
 
 import (
 	"cmp"
+	"context"
+	"crypto/tls"
 	"encoding/binary"
 	"errors"
 	"net"
@@ -19,6 +21,9 @@ import (
 // later transactions, and the library would try again forever. When servers have done so for a session's
 // timeout, the dialer makes the handshake that of an expired session, after which the library starts over.
 type dialer struct {
+	ctx            context.Context // ends attempts to connect
+	hosts          *hostProvider
+	tls            *tls.Config   // nil for none
 	replyTimeout   time.Duration // for the server's reply to the handshake
 	sessionTimeout time.Duration
 
@@ -27,7 +32,6 @@ type dialer struct {
 	closed   bool
 	refused  time.Duration // for how long servers have accepted connections without replying
 	accepted time.Time     // when one last did
-	err      error         // of the last attempt to connect
 }
 
 // The places of the last transaction and of the password in a client's handshake, which begins with its
@@ -40,7 +44,10 @@ const (
 // maxPause is more than the library's pause between two connections. In a longer one, no server was running.
 const maxPause = 2 * time.Second
 
-var errRefused = errors.New("the server closes connections without a reply: it has no leader, or has lost its data")
+// maxReply is more than the length of any reply to the handshake. The library allocates as much as a reply announces.
+const maxReply = 1024
+
+var errNotZooKeeper = errors.New("the server does not answer like ZooKeeper")
 
 // replyLen is the length of the recorded part of a server's reply to the
 // handshake: its length, the protocol version and the session timeout, of 4
@@ -58,13 +65,16 @@ type connection struct {
 	reply []byte    // the beginning of the reply
 }
 
-func (d *dialer) dial(network, address string, timeout time.Duration) (net.Conn, error) {
-	conn, err := net.DialTimeout(network, address, timeout)
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	if d.err = err; err != nil {
+// dial connects to the address that the host provider has just selected.
+func (d *dialer) dial(_, address string, timeout time.Duration) (net.Conn, error) {
+	ctx, cancel := context.WithTimeout(d.ctx, d.replyTimeout)
+	defer cancel()
+	conn, err := connect(ctx, address, timeout, forServer(d.tls, d.hosts.server))
+	if err != nil {
 		return nil, err
 	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
 	if d.closed {
 		conn.Close()
 		return nil, net.ErrClosed
@@ -80,11 +90,29 @@ func (d *dialer) dial(network, address string, timeout time.Duration) (net.Conn,
 	return d.current, nil
 }
 
-// failure returns why there is no connection.
-func (d *dialer) failure() error {
-	d.mu.Lock()
-	defer d.mu.Unlock()
-	return cmp.Or(d.err, errRefused)
+// connect opens a TCP connection within a timeout. Unless config is nil, it then completes a TLS handshake.
+func connect(ctx context.Context, address string, timeout time.Duration, config *tls.Config) (net.Conn, error) {
+	conn, err := (&net.Dialer{Timeout: timeout}).DialContext(ctx, "tcp", address)
+	if err != nil || config == nil {
+		return conn, err
+	}
+	secure := tls.Client(conn, config)
+	if err := secure.HandshakeContext(ctx); err != nil {
+		conn.Close()
+		return nil, err
+	}
+	return secure, nil
+}
+
+// forServer returns a configuration that verifies the name in a server's host:port, or nil if config is nil.
+func forServer(config *tls.Config, server string) *tls.Config {
+	if config == nil {
+		return nil
+	}
+	host, _, _ := net.SplitHostPort(server) // dialing reports a malformed address
+	config = config.Clone()
+	config.ServerName = cmp.Or(config.ServerName, host)
+	return config
 }
 
 // close closes the current connection and all later ones.
@@ -140,10 +168,13 @@ func (c *connection) Write(b []byte) (int, error) {
 func (c *connection) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	c.mu.Lock()
+	defer c.mu.Unlock()
 	if missing := replyLen - len(c.reply); missing > 0 {
 		c.reply = append(c.reply, b[:min(n, missing)]...)
 	}
-	c.mu.Unlock()
+	if len(c.reply) >= 4 && binary.BigEndian.Uint32(c.reply) > maxReply {
+		return 0, errNotZooKeeper
+	}
 	return n, err
 }
 

@@ -1,6 +1,7 @@
 package zookeeper
 
 import (
+	"context"
 	"slices"
 	"testing"
 )
@@ -40,5 +41,37 @@ func TestHostsPause(t *testing.T) {
 			}
 		}
 		h.Connected()
+	}
+}
+
+func TestEveryAddressOfAName(t *testing.T) {
+	ips := []string{"10.0.0.1", "10.0.0.2", "::1"}
+	h := hostProvider{
+		ctx: t.Context(), servers: []string{"zk:1"},
+		lookup: func(context.Context, string) ([]string, error) { return ips, nil },
+	}
+	var tried []string
+	for range ips {
+		address, pause := h.Next()
+		if pause {
+			t.Errorf("a pause before %s", address)
+		}
+		tried = append(tried, address)
+	}
+	slices.Sort(tried)
+	if want := []string{"10.0.0.1:1", "10.0.0.2:1", "[::1]:1"}; !slices.Equal(tried, want) {
+		t.Errorf("tried %q, want %q", tried, want)
+	}
+	for range 50 {
+		lost := h.address
+		h.Connected()
+		if address, _ := h.Next(); address == lost {
+			t.Fatalf("%s is tried first after its connection has ended", lost)
+		}
+	}
+	h.Connected()
+	ips = []string{"10.0.0.9"}
+	if address, _ := h.Next(); address != "10.0.0.9:1" {
+		t.Errorf("after the name has changed: %s", address)
 	}
 }

@@ -82,7 +82,7 @@ func (c *Client) Create(ctx context.Context, path string, data []byte, kind coor
 	}
 	retried := false
 	made, err := write(ctx, c, data, kind == coord.Sequential, func() (string, error) {
-		made, err := c.conn.Create(c.full(path), notNil(data), flags, zk.WorldACL(zk.PermAll))
+		made, err := c.create(c.full(path), notNil(data), flags)
 		if err == zk.ErrNodeExists && retried && kind == coord.Ephemeral && c.owns(path) {
 			return c.full(path), nil // an earlier attempt has created it
 		}

@@ -138,7 +138,9 @@ func (c *Client) checkValidity() {
 	case log && connected:
 		c.log.Error("the ZooKeeper server does not confirm the session; it may have lost its leader", "server", c.dialer.server())
 	case log:
-		c.log.Error("ZooKeeper session recovery timed out: state CONNECTING_STATE(1)", "error", c.dialer.failure())
+		c.wg.Go(func() { // the diagnosis must not delay the next ping
+			c.log.Error("ZooKeeper session recovery timed out: state CONNECTING_STATE(1)", "error", c.dialer.diagnose(c.ctx))
+		})
 	}
 	if changed {
 		c.sessions.Notify("")

@@ -13,7 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/coord/zookeeper"
 	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
@@ -65,7 +64,7 @@ func Open(ctx context.Context, o Options) (coord.Coordinator, error) {
 	if o.Cluster != "" {
 		return openCluster(ctx, o)
 	}
-	return zookeeper.Open(ctx, zookeeper.Config{Hosts: o.ZooKeeper, SessionTimeout: o.SessionTimeout, Logger: o.Log})
+	return openZooKeeper(ctx, o)
 }
 
 func openCluster(ctx context.Context, o Options) (coord.Coordinator, error) {
@@ -169,7 +168,7 @@ func (o Options) obstacle(host *member.Host) string {
 	return cmp.Or(host.Waits(), "no majority of "+o.Cluster+" answers")
 }
 
-// credentials returns the user and the password for etcd. As with etcdctl, the first text can be
+// credentials returns the user and the password of a login. As with etcdctl, the first text can be
 // USER:PASSWORD.
 func credentials(user, password string) (string, string) {
 	if password == "" {

@@ -7,10 +7,13 @@ import (
 	"os"
 	"os/exec"
 	"os/signal"
+	"slices"
 	"strings"
 	"syscall"
 
 	"golang.org/x/term"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 )
 
 // A running Go program cannot fork itself, so a daemon is a new process of this
@@ -58,6 +61,10 @@ func detach(ctx context.Context, program string, args []string, env []string) (r
 	if err != nil {
 		return report{}, fmt.Errorf("find own executable: %w", err)
 	}
+	paths, err := coordination.FileVariables()
+	if err != nil {
+		return report{}, err
+	}
 	in, out, err := os.Pipe()
 	if err != nil {
 		return report{}, fmt.Errorf("make a pipe: %w", err)
@@ -66,7 +73,7 @@ func detach(ctx context.Context, program string, args []string, env []string) (r
 	daemon := exec.Cmd{
 		Path:        self,
 		Args:        append([]string{program}, args...),
-		Env:         append(append(os.Environ(), env...), reportVariable+"=1"),
+		Env:         slices.Concat(os.Environ(), paths, env, []string{reportVariable + "=1"}),
 		Dir:         "/",
 		ExtraFiles:  []*os.File{out}, // the first one is reportFile
 		SysProcAttr: &syscall.SysProcAttr{Setsid: true},

@@ -58,7 +58,7 @@ func debianPackage(program string) string {
 	}
 	return cmp.Or(map[string]string{
 		"etcd": "etcd-server", "etcdctl": "etcd-client", "ip": "iproute2", "nginx": "nginx-light", "node": "nodejs",
-		"promtool": "prometheus", "sh": "dash",
+		"promtool": "prometheus", "sh": "dash", "java": "default-jre-headless",
 	}[program], program)
 }
 
@@ -86,6 +86,17 @@ func Data(t testing.TB, name string) string {
 	path := filepath.Join(cmp.Or(os.Getenv("JUBATUS_TEST_DATA"), filepath.Join(root(t), "..", "shared", "data")), name)
 	if _, err := os.Stat(path); err != nil {
 		Missing(t, "the data set "+path+" is missing; JUBATUS_TEST_DATA names the folder of the data sets")
+	}
+	return path
+}
+
+// Downloaded requires a folder that .ci/install downloads to the user's cache, and returns its path.
+func Downloaded(t testing.TB, name string) string {
+	t.Helper()
+	cache := cmp.Or(os.Getenv("XDG_CACHE_HOME"), filepath.Join(os.Getenv("HOME"), ".cache"))
+	path := filepath.Join(cache, "jubatus-test", name)
+	if _, err := os.Stat(path); err != nil {
+		Missing(t, path+" is missing; install it with .ci/install system")
 	}
 	return path
 }

@@ -140,6 +140,15 @@ func (l *Link) expire() error {
 	if _, err := readFrame(conn); err != nil {
 		return err
 	}
+	// A server may require a login before any request.
+	login := binary.BigEndian.AppendUint32(make([]byte, 4), 100)                                  // request 0, add authentication
+	login = append(login, "\x00\x00\x00\x00"+"\x00\x00\x00\x06digest"+"\x00\x00\x00\x05link:"...) // type, scheme, user
+	if err := writeFrame(conn, login); err != nil {
+		return err
+	}
+	if _, err := readFrame(conn); err != nil {
+		return err
+	}
 	end := make([]byte, 8) // request 1, close session
 	end[3] = 1
 	binary.BigEndian.PutUint32(end[4:], 0xfffffff5) // -11
@@ -200,11 +209,7 @@ func (l *Link) add(conns ...net.Conn) bool {
 		}
 		l.conns[conn] = true
 	}
-	if l.cut || l.closed {
-		return false
-	}
-	l.reply = nil
-	return true
+	return !l.cut && !l.closed
 }
 
 // carry copies from one connection to the other until either is closed.
@@ -218,9 +223,11 @@ func (l *Link) carry(to, from net.Conn, fromServer bool) {
 		n, err := from.Read(buf)
 		if missing := replyLen - len(first); fromServer && missing > 0 && n > 0 {
 			first = append(first, buf[:min(n, missing)]...)
-			l.mu.Lock()
-			l.reply = first
-			l.mu.Unlock()
+			if first[0] == 0 { // the length of a handshake, not the text of a status
+				l.mu.Lock()
+				l.reply = first
+				l.mu.Unlock()
+			}
 		}
 		if fromServer && l.muted() {
 			n = 0

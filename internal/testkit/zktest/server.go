@@ -59,22 +59,59 @@ func Start(t testing.TB) *Server {
 // StartAt is like Start, with a given port.
 func StartAt(t testing.TB, port int) *Server {
 	t.Helper()
+	return Installed(t).startAt(t, port, nil)
+}
+
+// Release is an installation of ZooKeeper.
+type Release struct{ classpath string }
+
+// Installed requires the system's ZooKeeper.
+func Installed(t testing.TB) Release {
+	t.Helper()
 	classpath, err := find()
 	if err != nil {
 		need.Missing(t, err.Error())
 	}
-	s := &Server{dir: t.TempDir(), classpath: classpath, port: port}
+	return Release{classpath}
+}
+
+// EachRelease runs a subtest with the system's ZooKeeper, and one with 3.9.
+func EachRelease(t *testing.T, test func(*testing.T, Release)) {
+	need.Long(t)
+	t.Run("installed", func(t *testing.T) { test(t, Installed(t)) })
+	t.Run("3.9", func(t *testing.T) {
+		need.NoRace(t, "the other release runs the same code with it")
+		need.Tools(t, "java")
+		test(t, Release{filepath.Join(need.Downloaded(t, "zookeeper-3.9.5"), "*")})
+	})
+}
+
+// Start runs a server with further lines of zoo.cfg until the test ends. If these list an
+// ensemble, it is server 1, and is read-only without the others.
+func (r Release) Start(t testing.TB, settings ...string) *Server {
+	t.Helper()
+	return r.startAt(t, porttest.Reserve(t, 1), settings)
+}
+
+func (r Release) startAt(t testing.TB, port int, settings []string) *Server {
+	t.Helper()
+	s := &Server{dir: t.TempDir(), classpath: r.classpath, port: port}
+	data := filepath.Join(s.dir, "data")
+	err := errors.Join(os.Mkdir(data, 0o700), os.WriteFile(filepath.Join(data, "myid"), []byte("1"), 0o600))
+	if err != nil {
+		t.Fatal(err)
+	}
 	conf := strings.Join([]string{
 		"tickTime=" + strconv.FormatInt(TickTime.Milliseconds(), 10),
 		"minSessionTimeout=" + strconv.FormatInt(MinSessionTimeout.Milliseconds(), 10),
 		"maxSessionTimeout=60000",
-		"dataDir=" + filepath.Join(s.dir, "data"),
+		"dataDir=" + data,
 		"clientPort=" + strconv.Itoa(s.port),
 		"clientPortAddress=127.0.0.1",
 		"maxClientCnxns=0",
 		"admin.enableServer=false",
 		"4lw.commands.whitelist=*",
-		"",
+		strings.Join(settings, "\n"),
 	}, "\n")
 	if err := os.WriteFile(s.config(), []byte(conf), 0o600); err != nil {
 		t.Fatal(err)
@@ -101,7 +138,8 @@ func find() (string, error) {
 	}
 	for _, jar := range jars {
 		if _, err := os.Stat(jar); err == nil {
-			return jar, nil
+			// Debian's jar names its dependencies, except this one, which TLS needs.
+			return jar + string(os.PathListSeparator) + filepath.Join(filepath.Dir(jar), "netty-codec.jar"), nil
 		}
 	}
 	return "", fmt.Errorf("ZooKeeper tests need ZooKeeper (Debian: apt install zookeeper): no %s", strings.Join(jars, ", "))
@@ -149,6 +187,11 @@ func (s *Server) Ask(word string) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	return ask(conn, word)
+}
+
+// ask sends a four-letter word, and closes the connection after the answer.
+func ask(conn net.Conn, word string) (string, error) {
 	defer conn.Close()
 	conn.SetDeadline(time.Now().Add(5 * time.Second))
 	if _, err := conn.Write([]byte(word)); err != nil {
@@ -167,6 +210,7 @@ func (s *Server) run(t testing.TB) {
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", // a small, quickly started JVM
 		"-Dzookeeper.forceSync=no",    // a killed process loses nothing by it
 		"-Dzookeeper.preAllocSize=64", // KB of the log, which Snapshot copies
+		"-Dreadonlymode.enabled=true",
 		"-cp", s.dir+string(os.PathListSeparator)+s.classpath,
 		"org.apache.zookeeper.server.quorum.QuorumPeerMain", s.config())
 	s.cmd.Stdout, s.cmd.Stderr = s.output, s.output
