@@ -24,10 +24,11 @@ func TestTutorial(t *testing.T) {
 	need.Tools(t, "bash", "curl", "cut")
 	t.Parallel()
 	page := manualBlocks.FindAllStringSubmatch(read(t, "docs/tutorial.md"), -1)
-	if len(page) != 4 {
-		t.Fatalf("the tutorial has %d blocks, want 4", len(page))
+	if len(page) != 5 {
+		t.Fatalf("the tutorial has %d blocks, want 5", len(page))
 	}
-	file, config, starts, calls, listing := page[0][1], page[0][3], page[1][3], page[2][3], page[3][3]
+	// The fourth block downloads the original's script. originalClient makes the same kinds of calls.
+	file, config, starts, calls, listing := page[0][1], page[0][3], page[1][3], page[2][3], page[4][3]
 	const cluster, zookeeper = "--cluster=localhost:2379", "--zookeeper=localhost:2181"
 	for _, location := range []string{cluster, zookeeper} {
 		name, _, _ := strings.Cut(location, "=")
@@ -47,6 +48,7 @@ func TestTutorial(t *testing.T) {
 			defer proxy.Close()
 			s.play(t, calls)
 			client(t, proxy)
+			t.Run("original client", originalClient)
 			t.Run("tree", func(t *testing.T) {
 				if location == zookeeper {
 					s.lists(t)
@@ -205,6 +207,17 @@ func client(t *testing.T, proxy *rpc.Client) {
 				t.Errorf("%q belongs to %s, according to the cluster", text, got)
 			}
 		}
+	}
+}
+
+// originalClient calls the tutorial's cluster with the original's Python package.
+func originalClient(t *testing.T) {
+	need.NoRace(t, "only the stage system installs the package")
+	need.Tools(t, "python3")
+	cmd := exec.CommandContext(t.Context(), "python3", "-B", "testdata/original_client.py")
+	cmd.Env = append(os.Environ(), "PYTHONPATH="+need.Downloaded(t, "python-jubatus-1.1.0"))
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 
