@@ -50,32 +50,37 @@ func TestSecuredZooKeeper(t *testing.T) {
 	}
 	setenv(t, "ZK="+addr, "JUBATUS_ZOOKEEPER_USER=app", "JUBATUS_ZOOKEEPER_PASSWORD_FILE=password",
 		"JUBATUS_ZOOKEEPER_CA=ca.crt", "JUBATUS_ZOOKEEPER_CERT=tls.crt", "JUBATUS_ZOOKEEPER_KEY=tls.key")
-	must := func(name string, args ...string) string {
+	must := func(name string, args ...string) {
 		t.Helper()
 		p := launchIn(t, dir, name, args...)
 		if code := p.exit(t); code != 0 || strings.Contains(p.out.String(), password) {
 			t.Fatalf("%s exits with %d:\n%s", name, code, p.out.String())
 		}
-		return p.out.String()
 	}
 	must("jubaconfig", "-c", "write", "-t", "classifier", "-n", "test", "-f", writeFile(t, "config.json", clusterConfig))
 	data := t.TempDir()
-	_, agent, _ := strings.Cut(agentAddr(t), ":")
-	must("jubavisor", "--daemon", "-b", "127.0.0.1", "-p", agent, "--state_dir", t.TempDir(), "--allow", data)
-	defer must("jubatus", "stop", agent)
+	_, port, _ := strings.Cut(agentAddr(t), ":")
+	agent := launchIn(t, dir, "jubavisor", "-b", "127.0.0.1", "-p", port, "--state_dir", t.TempDir(), "--allow", data)
+	poll.Until(t, "the agent has registered", func() bool { return strings.Contains(agent.out.String(), "created: /jubatus/supervisors/") })
 	must("jubactl", "-c", "start", "-s", "jubaclassifier", "-t", "classifier", "-n", "test", "-N", "1", "-D", data)
 	defer must("jubactl", "-c", "stop", "-s", "jubaclassifier", "-t", "classifier", "-n", "test")
 
 	proxy := &server{addr: porttest.Addr(t)}
-	_, port, _ := strings.Cut(proxy.addr, ":")
+	_, port, _ = strings.Cut(proxy.addr, ":")
 	proxy.process = launchIn(t, dir, "jubaclassifier_proxy", "-b", "127.0.0.1", "-p", port)
 	proxy.await(t)
 	c := proxy.dial(t)
 	poll.Until(t, "the agent's server answers", func() bool {
 		status, err := c.CallArgs(t.Context(), "get_status", "test")
-		if text := string(status) + proxy.out.String(); strings.Contains(text, password) {
+		if text := string(status) + proxy.out.String() + agent.out.String(); strings.Contains(text, password) {
 			t.Fatalf("the password is in the status or the log:\n%s", text)
 		}
 		return err == nil
 	})
+
+	// A daemon finds the files, although it has another working directory.
+	daemon := &server{addr: porttest.Addr(t)}
+	_, port, _ = strings.Cut(daemon.addr, ":")
+	must("jubaclassifier", "--daemon", "-n", "test", "-b", "127.0.0.1", "-p", port, "-d", data)
+	daemon.awaitDaemon(t)
 }

@@ -110,28 +110,32 @@ func Open(ctx context.Context, cfg Config) (*Client, error) {
 		c.stop()
 		return nil, fmt.Errorf("%s: %w", failed, err)
 	}
-	if err := c.logIn(limited, cfg.Password); err != nil {
+	if _, err := c.connected(limited); err != nil {
 		c.Close()
-		if !errors.Is(err, limited.Err()) {
-			return nil, err
-		}
 		if ctx.Err() == nil {
 			err = timeoutError(c.dialer.diagnose(ctx))
 		}
 		return nil, fmt.Errorf("%s: %w", failed, err)
+	}
+	if err := c.logIn(ctx, cfg); err != nil {
+		c.Close()
+		return nil, err
 	}
 	c.wg.Add(1)
 	go c.ping()
 	return c, nil
 }
 
-// logIn waits for a session, sends the login, and checks that the ensemble accepts requests and has the
+// logIn sends the login, if any, and checks that the ensemble accepts requests and has the
 // root. No other request may precede it, because a server that enforces logins would end the session.
 // The library repeats the login on each later connection.
-func (c *Client) logIn(ctx context.Context, password string) error {
+func (c *Client) logIn(ctx context.Context, cfg Config) error {
+	// A short session timeout would not suffice for the first requests to a server that has just started.
+	ctx, cancel := context.WithTimeout(ctx, max(cfg.SessionTimeout, DefaultSessionTimeout))
+	defer cancel()
 	if c.user != "" {
 		_, err := call(ctx, c, false, func() (struct{}, error) {
-			return struct{}{}, c.conn.AddAuth("digest", []byte(c.user+":"+password))
+			return struct{}{}, c.conn.AddAuth("digest", []byte(c.user+":"+cfg.Password))
 		})
 		if err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 	"time"
 )
 
@@ -58,7 +59,8 @@ func probe(ctx context.Context, address string, config *tls.Config) string {
 	if cause := explainStatus(status); cause != "" {
 		return cause
 	}
-	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
+	accepted := errors.Is(err, syscall.ECONNRESET) || errors.Is(err, syscall.EPIPE) // and closed before dialing returned
+	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" && !accepted {
 		return failed.Err.Error()
 	}
 	switch {

@@ -165,11 +165,10 @@ func TestRefusingServer(t *testing.T) {
 		refused(t, login(server.Addr()), "SASL")
 		diagnosed(t, server.Addr(), &tls.Config{}, "does not use TLS")
 		poll.Until(t, "the limit of connections is reported", func() bool {
-			conn, err := net.Dial("tcp", server.Addr())
-			if err != nil {
-				t.Fatal(err)
+			// Above the limit, the server can reset a connection before Dial returns.
+			if conn, err := net.Dial("tcp", server.Addr()); err == nil {
+				t.Cleanup(func() { conn.Close() })
 			}
-			t.Cleanup(func() { conn.Close() })
 			return strings.Contains(zookeeper.Probe(t.Context(), server.Addr(), nil), "maxClientCnxns")
 		})
 	})
