@@ -69,6 +69,16 @@ func newRows(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error)
 	}, "euclid", "cosine")
 }
 
+// Coverage returns the number of rows whose original features the engine stores, and the number of all rows.
+func (r Recommender) Coverage() (stored, total int) {
+	for _, id := range r.Model.OriginalIDs() {
+		if _, ok := r.Model.Rows.Find([]byte(id)); ok {
+			stored++
+		}
+	}
+	return stored, r.Model.Rows.Len()
+}
+
 // call contains the arguments of a call and reusable memory.
 type call struct {
 	engine.Current

@@ -74,7 +74,7 @@ func (s *Stat) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err e
 	}, nil
 }
 
-// combine returns a window with the latest values of two.
+// combine returns a window with all values of two, even if they exceed its size.
 func combine(a, b *window) *window {
 	all := newWindow(b.size)
 	for i, j := a.first, b.first; i < a.next || j < b.next; {
@@ -96,14 +96,14 @@ func combine(a, b *window) *window {
 			}
 		}
 	}
-	for all.len() > all.size {
-		all.drop()
-	}
 	return all
 }
 
 // Empty reports whether there are no values.
 func (s *Stat) Empty() bool { return s.window.len() == 0 }
+
+// Coverage returns the number of values that the engine stores, and the number in its cluster at the last MIX.
+func (s *Stat) Coverage() (stored, total int) { return int(s.window.len()), int(s.shared.n) }
 
 // KeepsOwn implements engine.Keeper.
 func (s *Stat) KeepsOwn() {}

@@ -73,19 +73,29 @@ func TestWindowIsAPlainList(t *testing.T) {
 	})
 }
 
-// Combined windows have what one window of that size would have received.
+// Combined windows have all values, and then shrink to what one window of that size would have received.
 func TestCombine(t *testing.T) {
 	rapid.Check(t, func(r *rapid.T) {
 		size := rapid.IntRange(1, 20).Draw(r, "size")
 		windows := []*window{newWindow(uint64(size)), newWindow(uint64(size))}
+		parts := []*naive{{size: size}, {size: size}}
 		plain := &naive{size: size}
 		keys := []string{"a", "b", "c"}
 		for second := range rapid.IntRange(0, 60).Draw(r, "pushes") {
 			key, value := rapid.SampledFrom(keys).Draw(r, "key"), float64(rapid.IntRange(-4, 4).Draw(r, "value"))
-			rapid.SampledFrom(windows).Draw(r, "server").push([]byte(key), value, uint64(second))
+			server := rapid.IntRange(0, 1).Draw(r, "server")
+			windows[server].push([]byte(key), value, uint64(second))
+			parts[server].push(key, value)
 			plain.push(key, value)
 		}
 		all := combine(windows[0], windows[1])
+		for _, key := range keys {
+			compare(r, all, key, slices.Concat(parts[0].of(key), parts[1].of(key)))
+		}
+		for range int(all.len()) - size {
+			all.push([]byte("a"), 1, 99)
+			plain.push("a", 1)
+		}
 		for _, key := range keys {
 			compare(r, all, key, plain.of(key))
 		}

@@ -62,6 +62,9 @@ func newPerKey(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	return s, nil
 }
 
+// Coverage is like Stat.Coverage.
+func (s *perKey) Coverage() (stored, total int) { return int(s.spread().n), int(s.shared.n) }
+
 // Handlers implements engine.Engine.
 func (s *perKey) Handlers() map[string]engine.Handler {
 	values := sampler(s.sample)

@@ -57,10 +57,11 @@ func (w *window) find(key []byte) *stats {
 	return nil
 }
 
-// push adds a value and removes the oldest ones if there are too many.
+// push adds a value and removes the oldest one if the window is full. A window that has combined those of several
+// servers can exceed its size, and then shrinks by one value with each push.
 func (w *window) push(key []byte, value float64, when uint64) {
 	w.append(key, value, when)
-	for w.len() > w.size {
+	for dropped := 0; dropped < 2 && w.len() > w.size; dropped++ {
 		w.drop()
 	}
 }

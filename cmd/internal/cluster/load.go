@@ -14,11 +14,13 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/stream"
 )
 
 // chosen returns the clusters with these names, or all that the backup has.
@@ -40,22 +42,45 @@ func (r *run) load() error {
 	if len(r.args) == 0 {
 		return errors.New("usage: jubatus cluster load " + r.cli.Command.ArgsUsage)
 	}
-	return r.withArchive(r.loadFrom)
-}
-
-func (r *run) loadFrom(a *backup.Archive) error {
-	names := r.args[1:]
-	for ; len(names) > 0 && isModelFile(names[0]); names = names[1:] {
-		if err := a.AddPart(names[0]); err != nil {
+	count := 1
+	for count < len(r.args) && isModelFile(r.args[count]) {
+		count++
+	}
+	files, names := r.args[:count], r.args[count:]
+	return stream.Read(r.ctx, files[0], func(path string) error {
+		a, err := r.openSource(path, files)
+		if err != nil {
 			return err
 		}
+		defer a.Close()
+		return r.loadFrom(a, files, names)
+	})
+}
+
+// openSource opens a backup, or merges model files. The first file is at path.
+func (r *run) openSource(path string, files []string) (*backup.Archive, error) {
+	first, err := backup.ReadPart(files[0], path)
+	if err != nil && len(files) == 1 {
+		return backup.Open(path)
 	}
+	if err != nil {
+		return nil, err
+	}
+	merged, err := fleet.MergeFiles(r.ctx, []backup.Part{first}, files[1:], r.cli.App.ErrWriter)
+	if err != nil {
+		return nil, err
+	}
+	return merged.Archive(files[0]), nil
+}
+
+// loadFrom loads the named clusters, or all, from an archive that was made of some files.
+func (r *run) loadFrom(a *backup.Archive, files, names []string) error {
 	clusters, err := chosen(a.Clusters(), names)
 	if err != nil {
 		return err
 	}
 	again := "jubatus cluster load"
-	for _, file := range r.args[:len(r.args)-len(names)] {
+	for _, file := range files {
 		again += " " + shell.Quote(file)
 	}
 	return r.withServers(func(c coord.Coordinator, s *backup.Servers) error {

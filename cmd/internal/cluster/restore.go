@@ -76,11 +76,7 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 
 // copyArchive gives a backup to this machine's agent, which need not be running.
 func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
-	content, err := a.Content()
-	if err != nil {
-		return err
-	}
-	return to.Add(file, io.NewSectionReader(content, 0, math.MaxInt64))
+	return to.Add(file, io.NewSectionReader(a.Content(), 0, math.MaxInt64))
 }
 
 // addSource changes the wanted models in a backup's database so that they begin with the backup's models,

@@ -22,11 +22,7 @@ func (n Network) RecordLoad(ctx context.Context, c coord.Coordinator, a *backup.
 	if err != nil || len(clusters) == 0 || len(machines) == 0 || wanted.CheckReleases(machines) != nil {
 		return nil, err
 	}
-	content, err := a.Content()
-	if err != nil {
-		return nil, err
-	}
-	source, err := n.Upload(ctx, before, machines, content)
+	source, err := n.Upload(ctx, before, machines, a.Content())
 	if err != nil {
 		return nil, err
 	}

@@ -7,17 +7,16 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"unicode"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/starter"
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/stream"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // validName reports whether a name needs no quoting in paths and commands.
@@ -34,6 +33,9 @@ func (r *run) create() error {
 	name := r.args[0]
 	if !validName(name) {
 		return fmt.Errorf("%q cannot be a name: it has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit", name)
+	}
+	if len(r.args) > 1 && strings.HasSuffix(name, ".jubatus") {
+		return errors.New("the model's name must come before the files: jubatus model create NAME --from FILE FILE")
 	}
 	m, content, err := r.newModel(r.cli.String("type"))
 	if err != nil {
@@ -130,15 +132,16 @@ func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
 	case file != "" && from != "":
 		return m, nil, errors.New("--from cannot be combined with --config: a model file has its own configuration")
 	case from != "":
-		var system modelfile.System
-		if err = stream.Read(r.ctx, from, func(path string) (err error) { system, content, err = readModelFile(path); return err }); err != nil {
+		files := r.fromFiles()
+		merged, err := fleet.MergeFiles(r.ctx, nil, files, r.cli.App.ErrWriter)
+		if err != nil {
 			return m, nil, err
 		}
-		if m.Type != "" && m.Type != system.Type {
-			return m, nil, fmt.Errorf("%s has a model of the type %s, not %s", from, system.Type, m.Type)
+		if m.Type != "" && m.Type != merged.Type {
+			return m, nil, fmt.Errorf("%s has a model of the type %s, not %s", files[0], merged.Type, m.Type)
 		}
-		m.Type, m.NextConfig = system.Type, system.Config
-		return m, content, nil
+		m.Type, m.NextConfig = merged.Type, merged.Config
+		return m, merged.Content, nil
 	case m.Type == "":
 		return m, nil, errors.New("--type is needed: one of " + starter.Types())
 	case file != "":
@@ -151,16 +154,19 @@ func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
 	return m, nil, err
 }
 
-// readModelFile reads and checks a file. It stops early if the beginning shows that it has no model.
-func readModelFile(path string) (system modelfile.System, content []byte, err error) {
-	if _, err = modelfile.Describe(path); err == nil {
-		content, err = os.ReadFile(path)
+// fileList is the value of an option that can be repeated. Unlike cli.StringSlice, it does not split names at commas.
+type fileList []string
+
+func (l *fileList) String() string { return strings.Join(*l, " ") }
+
+func (l *fileList) Set(name string) error {
+	if name != "" {
+		*l = append(*l, name)
 	}
-	if err == nil {
-		system, err = backup.CheckModel(content)
-	}
-	if err != nil {
-		err = fmt.Errorf("%s is not a model file that servers can load: %w", path, modelfile.Detailed(err))
-	}
-	return system, content, err
+	return nil
+}
+
+// fromFiles returns the files of --from. A shell pattern has added those after the model's name.
+func (r *run) fromFiles() []string {
+	return slices.Concat(*r.cli.Generic("from").(*fileList), r.args[1:])
 }

@@ -33,7 +33,10 @@ import (
 func Command() *cli.Command {
 	wait := waitFlag()
 	yes := &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask before a model is lost or replaced"}
-	from := &cli.StringFlag{Name: "from", Usage: "a model `FILE` to begin with, as from jubatus learn, or - for standard input"}
+	from := &cli.GenericFlag{
+		Name: "from", Value: new(fileList),
+		Usage: "a model `FILE` to begin with, as from jubatus learn, or - for standard input. After a cluster's save, list the files of all its servers",
+	}
 	token := &cli.StringFlag{Name: "token", Usage: "`TOKEN` for a server at HOST:PORT; default: " + tools.TokenVariable}
 	return &cli.Command{
 		Name: "model", Usage: "create, change and delete the models of a cluster, roll them back, and try new ones",
@@ -128,7 +131,9 @@ func command(name, usage, arguments string, do func(*run) error, flags ...cli.Fl
 			&cli.StringFlag{Name: "cluster", Usage: "`HOST:PORT,...` of the members; default: " + coordination.ClusterVariable + ", or the cluster of this machine"},
 			&cli.StringFlag{Name: "tls", Usage: "`DIR` with certificates; default: " + coordination.TLSVariable + ", or those of \"jubatus up\""}),
 		Action: option.Action(func(c *cli.Context, args []string) (err error) {
-			if most := len(strings.Fields(arguments)); len(args) > most || len(args) < most-strings.Count(arguments, "[") {
+			most := len(strings.Fields(arguments))
+			surplus := len(args) > most && c.String("from") == "" // which can have several files
+			if surplus || len(args) < most-strings.Count(arguments, "[") {
 				return errors.New(strings.TrimSpace("usage: jubatus " + c.Lineage()[1].Command.Name + " " + name + " [OPTION...] " + arguments))
 			}
 			r := &run{ctx: c.Context, cli: c, args: args}

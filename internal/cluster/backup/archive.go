@@ -12,7 +12,6 @@ package backup
 
 import (
 	"archive/tar"
-	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -54,11 +53,12 @@ func ParseCluster(text string) (c Cluster, err error) {
 	return c, nil
 }
 
-// Archive is a file with a backup, or a set of model files.
+// Archive is a file with a backup, or with one model.
 type Archive struct {
-	files     []*os.File
+	file      *os.File // nil if the content is in memory
+	content   *io.SectionReader
 	database  *io.SectionReader
-	models    map[Cluster][]model    // in the order of the file; those of model files have a Cluster without a name
+	models    map[Cluster][]model    // in the order of the file; that of a model file has a Cluster without a name
 	described map[string]description // see contents
 }
 
@@ -66,7 +66,7 @@ type Archive struct {
 type model struct {
 	*io.SectionReader
 	name   string          // of the file or entry
-	server manifest.Server // zero if it is not from a backup
+	server manifest.Server // zero if it is not known
 }
 
 // Open opens a backup and verifies it. It can also be only a database, as the snapshots of members are,
@@ -95,35 +95,6 @@ func Open(name string) (*Archive, error) {
 	return a, nil
 }
 
-// AddPart adds the model file of another server to the one that was opened.
-func (a *Archive) AddPart(name string) error {
-	system, err := modelfile.Describe(name)
-	if err != nil {
-		return fmt.Errorf("%s: %w", name, modelfile.Detailed(err))
-	}
-	c := Cluster{Type: system.Type}
-	switch {
-	case len(a.models[c]) == 0:
-		return fmt.Errorf("%s and %s are not model files of one type", a.files[0].Name(), name)
-	case !c.divided():
-		return fmt.Errorf("every %s server has the whole model: name only one file", c.Type)
-	}
-	added, err := os.Stat(name)
-	if err != nil {
-		return err
-	}
-	for _, f := range a.files {
-		if other, err := f.Stat(); err == nil && os.SameFile(added, other) {
-			return fmt.Errorf("%s is named twice", name)
-		}
-	}
-	content, err := a.open(name)
-	if err == nil {
-		a.models[c] = append(a.models[c], model{SectionReader: content, name: name})
-	}
-	return err
-}
-
 // open opens a file until Close is called.
 func (a *Archive) open(name string) (*io.SectionReader, error) {
 	f, err := os.Open(name)
@@ -135,29 +106,20 @@ func (a *Archive) open(name string) (*io.SectionReader, error) {
 		f.Close()
 		return nil, err
 	}
-	a.files = append(a.files, f)
-	return io.NewSectionReader(f, 0, info.Size()), nil
+	a.file = f
+	a.content = io.NewSectionReader(f, 0, info.Size())
+	return a.content, nil
 }
 
-// Content returns one file from which Open reads the same models. It is valid until Close is called.
-func (a *Archive) Content() (io.ReaderAt, error) {
-	if len(a.files) == 1 {
-		return a.files[0], nil
-	}
-	c := a.Clusters()[0]
-	system, model, err := combine(a.models[c], c.Type, &place{})
-	if err != nil {
-		return nil, err
-	}
-	return bytes.NewReader(append(modelfile.Head(system, model), model...)), nil
-}
+// Content returns a file from which Open reads the same models. It is valid until Close is called.
+func (a *Archive) Content() io.ReaderAt { return a.content }
 
-// Close closes the files.
-func (a *Archive) Close() (err error) {
-	for _, f := range a.files {
-		err = errors.Join(err, f.Close())
+// Close closes the file.
+func (a *Archive) Close() error {
+	if a.file == nil {
+		return nil
 	}
-	return err
+	return a.file.Close()
 }
 
 // Clusters returns the clusters of which the backup has models, sorted.

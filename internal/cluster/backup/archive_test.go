@@ -15,7 +15,6 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/jubatus/jubatus-go/internal/format"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 func database(path string) error { return os.WriteFile(path, []byte("the database"), 0o600) }
@@ -148,26 +147,6 @@ func TestDamagedArchives(t *testing.T) {
 	}
 	if _, err := parse(bytes.Replace(whole, []byte(`"version": 1`), []byte(`"version": 2`), 1)); !errors.As(err, new(*format.LaterError)) {
 		t.Errorf("a later version: %v", err)
-	}
-}
-
-func TestModelFiles(t *testing.T) {
-	dir := t.TempDir()
-	file := func(name string) string {
-		typ, _, _ := strings.Cut(name, "-")
-		if _, err := os.Stat(filepath.Join(dir, name)); err != nil {
-			if err := modelfile.Write(filepath.Join(dir, name), 0o600, modelfile.System{Type: typ}, []byte{0x90}); err != nil {
-				t.Fatal(err)
-			}
-		}
-		return filepath.Join(dir, name)
-	}
-	for _, test := range [][3]string{
-		{"stat-1", "stat-2", "<nil>"}, {"stat-1", "stat-1", "twice"}, {"stat-1", "graph-1", "one type"}, {"weight-1", "weight-2", "only one"},
-	} {
-		if err := open(t, file(test[0])).AddPart(file(test[1])); !strings.Contains(fmt.Sprint(err), test[2]) {
-			t.Errorf("%q: %v", test, err)
-		}
 	}
 }
 

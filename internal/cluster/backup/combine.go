@@ -1,7 +1,6 @@
 package backup
 
 import (
-	"bytes"
 	"fmt"
 	"io"
 	"log/slog"
@@ -28,20 +27,18 @@ func (a *Archive) Extract(c Cluster, name string) error {
 	return modelfile.Detailed(modelfile.Write(name, files.Private, system, model))
 }
 
-// CheckModel returns the description of a model file, or an error if servers could not load it.
-func CheckModel(content []byte) (modelfile.System, error) {
-	f, err := modelfile.Parse(content)
-	if err != nil {
-		return modelfile.System{}, err
-	}
-	_, _, err = combine([]model{{SectionReader: io.NewSectionReader(bytes.NewReader(content), 0, int64(len(content)))}}, f.System.Type, &place{})
-	return f.System, err
-}
-
 // combine returns the packed model for a place, which has what belongs there of the models of another
 // cluster's servers.
 func combine(models []model, typ string, p *place) (system modelfile.System, packed []byte, err error) {
-	var e engine.Engine
+	system, e, err := unpackAll(models, typ, p)
+	if err != nil {
+		return system, nil, err
+	}
+	return system, e.Pack(nil), nil
+}
+
+// unpackAll is like combine, but returns an engine with the model.
+func unpackAll(models []model, typ string, p *place) (system modelfile.System, e engine.Engine, err error) {
 	add := func(m model) error {
 		f, err := read(m)
 		if err == nil {
@@ -55,16 +52,7 @@ func combine(models []model, typ string, p *place) (system modelfile.System, pac
 			return err
 		}
 		p.from = m.server
-		r, err := f.Model()
-		if err != nil {
-			return err
-		}
-		commit, err := e.Unpack(&r, engine.FromFile)
-		if err != nil {
-			return modelfile.Detailed(modelfile.Broken(err))
-		}
-		commit()
-		return nil
+		return unpack(e, f)
 	}
 	for _, p.strays = range []bool{false, true} {
 		if _, finds := e.(engine.Returner); p.strays && !finds {
@@ -72,11 +60,25 @@ func combine(models []model, typ string, p *place) (system modelfile.System, pac
 		}
 		for _, m := range models {
 			if err := add(m); err != nil {
-				return system, nil, err
+				return system, nil, unloadable(m.name, err)
 			}
 		}
 	}
-	return system, e.Pack(nil), nil
+	return system, e, nil
+}
+
+// unpack gives an engine the model in a file.
+func unpack(e engine.Engine, f *modelfile.File) error {
+	r, err := f.Model()
+	if err != nil {
+		return err
+	}
+	commit, err := e.Unpack(&r, engine.FromFile)
+	if err != nil {
+		return modelfile.Broken(err)
+	}
+	commit()
+	return nil
 }
 
 func read(m model) (*modelfile.File, error) {
@@ -89,6 +91,11 @@ func read(m model) (*modelfile.File, error) {
 
 // newEngine returns an engine that combines models for a place.
 func newEngine(typ, text string, p *place) (engine.Engine, error) {
+	return buildEngine(typ, text, engine.Env{ID: p.self.Identity.String(), Cluster: p.ring != nil, Peers: p, Combine: true})
+}
+
+// buildEngine returns an engine that answers no calls. It completes env.
+func buildEngine(typ, text string, env engine.Env) (engine.Engine, error) {
 	cfg, err := config.Parse([]byte(text))
 	if err != nil {
 		return nil, err
@@ -97,10 +104,10 @@ func newEngine(typ, text string, p *place) (engine.Engine, error) {
 	if !ok {
 		return nil, fmt.Errorf("there is no engine %q", typ)
 	}
-	return factory(cfg, engine.Env{
-		ID: p.self.Identity.String(), Cluster: p.ring != nil, Peers: p, Combine: true,
-		Now: time.Now, Log: slog.New(slog.DiscardHandler), RemoteConfig: true,
-	})
+	env.Now = time.Now
+	env.Log = slog.New(slog.DiscardHandler)
+	env.RemoteConfig = true
+	return factory(cfg, env)
 }
 
 // table returns the table of a layout, or nil if it is empty.

@@ -1,0 +1,30 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/stream"
+)
+
+// MergeFiles merges the parts that have been read with those in files or pipes. It prints a warning if the model
+// may be incomplete.
+func MergeFiles(ctx context.Context, parts []backup.Part, names []string, warnings io.Writer) (backup.Merged, error) {
+	for _, name := range names {
+		err := stream.Read(ctx, name, func(path string) error {
+			part, err := backup.ReadPart(name, path)
+			parts = append(parts, part)
+			return err
+		})
+		if err != nil {
+			return backup.Merged{}, err
+		}
+	}
+	merged, err := backup.Merge(parts)
+	if merged.Warning != "" {
+		fmt.Fprintln(warnings, "warning: "+merged.Warning)
+	}
+	return merged, err
+}
