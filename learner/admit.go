@@ -6,12 +6,10 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // This file lets the node's lifecycle decide about each call, and about readiness.
@@ -38,11 +36,9 @@ func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
 func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := kindOf(n.service, m)
 	counted := n.cluster != nil && kind >= lifecycle.Update
-	holdable := n.cluster != nil && kind != lifecycle.Status && m.Routing != service.Internal
+	named := n.cluster != nil && m.Routing != service.Internal
+	holdable := named && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		if n.cluster != nil && m.Routing != service.Internal && misrouted(req, n.opts.Type, n.opts.Name) {
-			return nil, errMisrouted
-		}
 		n.drain.count()
 		if s := n.life.State(); !s.Admits(kind) {
 			if err := req.Pause(func() { s = n.life.Await(ctx, kind, req.Conn, req.Relayed()) }); err != nil {
@@ -50,6 +46,11 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 			}
 			if !s.Admits(kind) {
 				return nil, n.refusal(m, s)
+			}
+		}
+		if named { // only now, because a starting node has not read the names
+			if err := n.checkName(req, kind); err != nil {
+				return nil, err
 			}
 		}
 		if holdable && kind != lifecycle.Query { // first, as below
@@ -82,21 +83,7 @@ const (
 	errHeld    = refusedError(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
 
 	errReplacing = refusedError(service.NotReady + manifest.Replacing)
-	errMisrouted = refusedError(service.NotReady + ": it serves another model now")
 )
-
-// misrouted reports whether another machine has forwarded a call for another model, whose server has had this
-// port before. Clients may send any name, as with the original, so only a node's certificate counts.
-func misrouted(req *rpc.Request, typ, own string) bool {
-	if !req.Relayed() || req.Caller.Role != cert.Node || req.Caller.Name == "" {
-		return false
-	}
-	r := mpack.NewReader(req.Params)
-	d := mpack.Decode(&r)
-	d.Array()
-	name := manifest.Unstamped(d.Raw())
-	return d.Err() == nil && string(name) != own && string(name) != typ+"/"+own // the handler reports invalid arguments
-}
 
 // held returns an error if the cluster's manifest keeps the node from executing a client's call.
 func (n *Node) held(kind lifecycle.Call) error {

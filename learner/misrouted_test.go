@@ -1,10 +1,12 @@
 package learner
 
 import (
+	"errors"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -29,7 +31,9 @@ func TestMisrouted(t *testing.T) {
 		{"shop", relayed, cert.Caller{Name: "billing", Role: "write"}, false},
 	} {
 		params, _ := rpc.AppendArgs(nil, test.name)
-		if got := misrouted(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, "classifier", "mail"); got != test.want {
+		n := &Node{opts: Options{Type: "classifier", Name: "mail"}}
+		err := n.checkName(&rpc.Request{ID: test.id, Caller: test.caller, Params: params}, lifecycle.Update)
+		if got := errors.Is(err, errMisrouted); got != test.want {
 			t.Errorf("%q with the id %d from %v: %t", test.name, test.id, test.caller, got)
 		}
 	}

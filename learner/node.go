@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/names"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
@@ -36,7 +37,8 @@ type Node struct {
 	log      *slog.Logger
 	server   *rpc.Server
 	overview *overview.Node
-	cluster  *cluster // nil: standalone
+	cluster  *cluster     // nil: standalone
+	others   names.Others // the other models of its coordination service
 	life     *lifecycle.Lifecycle
 	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 

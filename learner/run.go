@@ -98,6 +98,7 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	r.stops = append(r.stops, r.followNames(ctx))
 	if offline {
 		err = r.checkCached(ctx)
 	} else if err = r.prepare(ctx); err == nil {

@@ -279,6 +279,11 @@ func (a *Agent) releaseWaiters() {
 
 // spawn starts a child's process.
 func (a *Agent) spawn(c *child) error {
+	if c.Port == a.Gateway {
+		if err := a.plan.relocate(c, func(port int) bool { return port != a.Gateway && usable(a.Bind, port) }); err != nil {
+			return err
+		}
+	}
 	a.Log.Info(fmt.Sprintf("forking %s with port %d", c.Program, c.Port))
 	if a.serves(c.Cluster) { // otherwise, it was adopted while it ran, and stays in its own cluster
 		if c.Options.BindInterface == "" {
@@ -469,7 +474,7 @@ func (a *Agent) adopt() error {
 			a.observe(c, p)
 			a.Log.Info(fmt.Sprintf("adopted %s with port %d pid: %d", c.Program, c.Port, c.PID))
 			a.act(a.plan.adopt(c, true, time.Now()))
-			if c.State != Stopping && a.outdated(&c.server) {
+			if c.State != Stopping && (a.outdated(&c.server) || c.Port == a.Gateway) {
 				a.Log.Info(c.label() + " is restarted, because the options for servers have changed")
 				a.act(a.plan.restart(c, time.Now()))
 			}

@@ -187,7 +187,7 @@ func (a *Agent) startServers(like server, n int, o *StartOptions) error {
 	a.Log.Info(fmt.Sprintf("starting %d processes on %s/%s", n, like.Program, like.Name))
 	like.Host, like.Cluster, like.Options = host, locate(a.Where), o.own()
 	actions, err := a.plan.start(like.Program, like.Name, n,
-		func(port int) bool { return usable(bind, port) },
+		func(port int) bool { return port != a.Gateway && usable(bind, port) },
 		func(port int) server {
 			like.Port = port
 			return like

@@ -28,6 +28,7 @@ type Options struct {
 	// Advertise is set if Host is not the address of an interface, so that servers must be told it.
 	Advertise bool
 	Port      int // children use the following ports
+	Gateway   int // a port that no child may have, even if it had it before; 0 for none
 
 	// Programs maps the programs that the agent may start to the types of
 	// servers.

@@ -164,6 +164,17 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 	return actions, nil
 }
 
+// relocate gives another port to a child that has no process. Its server finds its state directory all the same.
+func (p *plan) relocate(c *child, usable func(port int) bool) error {
+	port, ok := p.ports.getFor(c.Program, c.Name, usable)
+	if !ok {
+		return fmt.Errorf("%s must leave its port to the gateway, but no other is free", c.label())
+	}
+	p.ports.use(port)
+	c.Port = port
+	return nil
+}
+
 // spawned records that a child's process was started.
 func (p *plan) spawned(c *child, pid int, startTime uint64, now time.Time) {
 	c.State, c.PID, c.StartTime, c.Started, c.Due = Running, pid, startTime, now, time.Time{}

@@ -144,6 +144,7 @@ func (r *agent) extend(o *visor.Options) {
 		Gateway:  &r.up.admission, Reachable: reachable,
 		DataDir: r.up.Models, Options: r.up.ServerOptions,
 	}
+	o.Gateway = r.up.Gateway
 	o.Registered = nil
 	o.Resume = true
 }
