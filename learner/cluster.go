@@ -258,19 +258,20 @@ func (c *cluster) watch(own string) {
 	}
 }
 
-// shutdown shares what the node has learned since the last MIX and removes the
-// node from the tree, and with leave also from the roster. It may be called even if connect has
-// failed. The node's entries in the tree are removed together, with the session.
+// stopMixing shares what the node has learned since the last MIX, and with leave removes it from the roster.
 // size is that of the model, in bytes.
-func (c *cluster) shutdown(leave bool, size int64) {
-	if c.mixer != nil {
-		c.Log.Info("stopping mixer thread")
-		if c.DrainTimeout > 0 {
-			c.drain(leave, size)
-		}
-		c.stopHandover()
-		c.mixer.Stop()
+func (c *cluster) stopMixing(leave bool, size int64) {
+	c.Log.Info("stopping mixer thread")
+	if c.DrainTimeout > 0 {
+		c.drain(leave, size)
 	}
+	c.stopHandover()
+	c.mixer.Stop()
+}
+
+// shutdown removes the node's entries from the tree together, with the session. It may be called even if
+// connect has failed.
+func (c *cluster) shutdown() {
 	close(c.stopped)
 	c.watching.Wait()
 	c.presence.Close(ended)

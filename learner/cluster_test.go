@@ -127,7 +127,7 @@ func TestRing(t *testing.T) {
 			t.Errorf("%s: id generator: %v", typ, err)
 		}
 		look.Close()
-		c.shutdown(false, 0)
+		c.shutdown()
 		if got := children(t, service, coord.RingPath(typ, "r")); got != "[]" {
 			t.Errorf("%s: ring after the end: %s", typ, got)
 		}

@@ -85,19 +85,28 @@ func (n *Node) save(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	path, err := n.files.path(id)
+	path, err := n.saveAs(c.Context, id)
 	if err != nil {
 		return err
 	}
+	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.id()), path)
+	return nil
+}
+
+// saveAs writes the model to the file with an id, and returns its path.
+func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
+	path, err := n.files.path(id)
+	if err != nil {
+		return "", err
+	}
 	n.log.Info("starting save to " + path)
 	system := modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.configText}
-	if err := n.files.Save(c.Context, path, system); err != nil {
-		return err
+	if err := n.files.Save(ctx, path, system); err != nil {
+		return "", err
 	}
 	n.files.saved.Store(&event{system.Time, path, id})
 	n.log.Info("saved to " + path)
-	c.Out = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendMapHeader(c.Out, 1), n.opts.id()), path)
-	return nil
+	return path, nil
 }
 
 // load handles the method load, which replaces the model with a saved one. If

@@ -95,7 +95,7 @@ type Options struct {
 	LogDir     string      // only reported
 	LogConfig  string      // only reported
 	ConfigPath string      // the configuration; may be empty with ModelPath, and in a cluster that has one
-	ModelPath  string      // a model to start with, which brings its configuration; standalone only
+	ModelPath  string      // a model to start with, which brings its configuration; in a cluster, only for a new State without a manifest
 
 	// State is a directory in which the node keeps all that it learns, as Sync demands: it
 	// continues from there after a restart. If it is empty, the node keeps nothing.

@@ -90,6 +90,11 @@ func (n *Node) prepare(ctx context.Context) error {
 			return err
 		}
 	}
+	if n.cluster != nil {
+		if err := n.resumePart(); err != nil {
+			return err
+		}
+	}
 	return cmp.Or(n.assemble(), ctx.Err())
 }
 

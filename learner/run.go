@@ -149,6 +149,7 @@ func (r *run) enter(ctx context.Context) error {
 		return err
 	}
 	r.log.Info("registered group membership")
+	r.announcePart(ctx)
 	if r.returns() {
 		if err := r.compare(ctx); err != nil {
 			return err
@@ -226,6 +227,7 @@ func (r *run) stop(ctx context.Context) error {
 		return nil
 	}
 	defer r.overview.Close()
+	r.savePart(context.WithoutCancel(ctx))
 	return r.closeState()
 }
 
@@ -233,8 +235,15 @@ func (r *run) stop(ctx context.Context) error {
 // to leave the roster.
 func (n *Node) shutdownCluster(leave bool) {
 	if n.cluster != nil {
+		joined := n.life.State().Phase >= lifecycle.Joining
 		n.life.End(lifecycle.Draining)
-		n.cluster.shutdown(leave, n.growth.size.Load())
+		if n.cluster.mixer != nil {
+			n.cluster.stopMixing(leave, n.growth.size.Load())
+		}
+		if joined {
+			n.reportUnshared()
+		}
+		n.cluster.shutdown()
 		n.log.Info("leaving from the cluster " + n.opts.Name)
 	}
 }
