@@ -77,7 +77,10 @@ func embeddedAfter(t testing.TB, prepare func(location []string)) *service {
 // external starts a ZooKeeper server.
 func external(t testing.TB) *service {
 	t.Helper()
-	z := zktest.Start(t)
+	return serviceOf(t, zktest.Start(t))
+}
+
+func serviceOf(t testing.TB, z *zktest.Server) *service {
 	return &service{
 		location: []string{"--zookeeper", z.Addr()},
 		stop:     func() { z.Kill(t) },

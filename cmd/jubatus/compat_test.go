@@ -42,6 +42,9 @@ func describeFlag(command string, f cli.Flag) []string {
 	flag := command + " --" + f.Names()[0]
 	fields := reflect.ValueOf(f).Elem() // all types of flags have the same names for them
 	kind := strings.ToLower(strings.TrimSuffix(fields.Type().Name(), "Flag"))
+	if kind == "generic" { // a string that can be repeated
+		kind = "string"
+	}
 	value := fmt.Sprint(fields.FieldByName("Value"))
 	if text := fields.FieldByName("DefaultText").String(); text != "" {
 		value = text

@@ -26,6 +26,7 @@ import (
 type Burst struct {
 	options options
 	peers   engine.Peers // nil if there are none; then every keyword is processed
+	combine bool         // as in engine.Env
 
 	byName     map[string]*keyword
 	keywords   []*keyword              // in the order of their names
@@ -56,7 +57,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	b := &Burst{options: o, peers: env.Peers, byName: map[string]*keyword{}, automaton: newAutomaton(&o)}
+	b := &Burst{options: o, peers: env.Peers, combine: env.Combine, byName: map[string]*keyword{}, automaton: newAutomaton(&o)}
 	b.mixable = newMixable(b)
 	return b, nil
 }

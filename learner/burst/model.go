@@ -126,6 +126,12 @@ func (b *Burst) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	}
 	return func() {
 		b.pending, b.removed = false, nil // the diff belonged to the previous model
+		if b.combine {
+			keywords = combined(b.keywords, keywords)
+		}
+		if from == engine.FromPeer {
+			b.keepHistory(keywords)
+		}
 		b.reset(keywords)
 		b.generation = 0
 		if b.peers == nil {
@@ -133,6 +139,35 @@ func (b *Burst) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 		}
 		b.assign()
 	}, nil
+}
+
+// combined returns the keywords of two servers, each from the one that has processed it. Others can lack older windows.
+func combined(before, next []*keyword) []*keyword {
+	for _, k := range before {
+		switch i, found := slices.BinarySearchFunc(next, k.name, byName); {
+		case !found:
+			next = slices.Insert(next, i, k)
+		case k.processed && (!next[i].processed || len(k.results) > len(next[i].results)):
+			next[i] = k
+		}
+	}
+	return next
+}
+
+// keepHistory adds this server's results that precede a peer's oldest, if both have that one. MIX gives a server
+// that does not process a keyword no results before the first that it has received.
+func (b *Burst) keepHistory(peers []*keyword) {
+	for _, k := range peers {
+		own := b.byName[k.name]
+		if own == nil || len(k.results) == 0 {
+			continue
+		}
+		oldest := k.results[len(k.results)-1]
+		if i, same := own.place(&b.options, oldest.start); same && slices.Equal(own.results[i].counts, oldest.counts) {
+			k.results = append(k.results, own.results[i+1:]...)
+			k.results = k.results[:min(len(k.results), b.options.stored)]
+		}
+	}
 }
 
 // check reads a model's options and fails if they differ from the

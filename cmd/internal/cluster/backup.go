@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/stream"
@@ -22,22 +26,49 @@ func (r *run) backup() error {
 	if err != nil {
 		return err
 	}
+	write := r.backUpEtcd
+	switch zooKeeper := r.cli.String("zookeeper") != ""; {
+	case zooKeeper && without:
+		return errors.New("--no_models does not apply to ZooKeeper: jubaconfig -c read prints a configuration")
+	case zooKeeper:
+		write = r.backUpZooKeeper
+	case r.cli.Bool("accept_loss"):
+		return errors.New("--accept_loss needs --zookeeper; for other clusters, see jubatus cluster forget")
+	}
 	r.divert(file)
+	if err := stream.Write(r.ctx, file, func(path string) error { return write(path, named) }); err != nil {
+		return err
+	}
+	_, err = fmt.Fprintln(r.out, "saved "+stream.Name(file))
+	return err
+}
+
+// configureBackup is like configure, but needs no ensemble for a backup of ZooKeeper.
+func configureBackup(c *cli.Context) (member.Config, error) {
+	switch {
+	case !c.IsSet("zookeeper"):
+		return configure(c)
+	case c.String("zookeeper") == "":
+		return member.Config{}, errors.New("--zookeeper is empty")
+	case given(c, "cluster") != "":
+		return member.Config{}, coordination.ErrBoth
+	}
+	return member.Config{}, nil
+}
+
+// backUpEtcd writes a backup with the models of the named clusters, or of all, to a path.
+func (r *run) backUpEtcd(path string, named []backup.Cluster) error {
 	saveModels := func(to *backup.Writer) error {
 		return r.withServers(func(_ coord.Coordinator, s *backup.Servers) error { return s.Save(r.ctx, to, named, r.out) })
 	}
-	if without {
+	if r.cli.Bool("no_models") {
 		saveModels = nil
 	}
 	saveDatabase := func(path string) error { return r.serving().Backup(r.ctx, path) }
 	if r.external(r.look()) {
 		saveDatabase = r.exportDatabase
 	}
-	if err := stream.Write(r.ctx, file, func(path string) error { return backup.Save(path, saveDatabase, saveModels) }); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(r.out, "saved "+stream.Name(file))
-	return err
+	return backup.Save(path, saveDatabase, saveModels)
 }
 
 // divert prints messages to standard error if an output is a stream.
@@ -76,11 +107,14 @@ func (r *run) withServers(f func(coord.Coordinator, *backup.Servers) error) erro
 		defer s.Close()
 		return f(c, s)
 	})
-	if err != nil && r.config.TLS == nil && strings.Contains(err.Error(), access.Prefix) {
+	if r.config.TLS == nil && denied(err) {
 		return errors.New("servers accept this only from machines of their cluster: run it on one of them, or with --tls")
 	}
 	return err
 }
+
+// denied reports whether a server has refused a call for the caller's role. The protocol carries only an error's text.
+func denied(err error) bool { return err != nil && strings.Contains(err.Error(), access.Prefix) }
 
 func parseClusters(names []string) (clusters []backup.Cluster, err error) {
 	for _, name := range names {

@@ -42,7 +42,7 @@ func Command(members func(args []string) int) *cli.Command {
 	return &cli.Command{
 		Name:  "cluster",
 		Usage: "show, change and repair a cluster's coordination service, and back up clusters",
-		Description: "For clusters that use --cluster; ZooKeeper has its own tools. An ADDRESS has the format\n" +
+		Description: "For clusters that use --cluster; only backup takes ZooKeeper. An ADDRESS has the format\n" +
 			"HOST[:PORT], as in the list given with --cluster or JUBATUS_CLUSTER. Without certificates, members\n" +
 			"can only be changed from a machine that has one.",
 		Flags: location(),
@@ -86,11 +86,13 @@ func Command(members func(args []string) int) *cli.Command {
 			},
 			{
 				Name: "backup", Usage: "save configurations, ids and models to a file", ArgsUsage: "FILE [TYPE/NAME...]",
-				Flags: append(location(), &cli.BoolFlag{Name: "no_models", Usage: "save only configurations and ids"}),
+				Flags: append(location(), &cli.BoolFlag{Name: "no_models", Usage: "save only configurations and ids"},
+					&cli.StringFlag{Name: "zookeeper", Aliases: []string{"z"}, Usage: "back up the clusters on the ZooKeeper at `HOST:PORT,...`, to leave it"},
+					&cli.BoolFlag{Name: "accept_loss", Usage: "with --zookeeper: leave out the data of servers that are not running"}),
 				Description: "The file is a tar archive, in which each model is a file that servers can load. Without a\n" +
 					"TYPE/NAME, it has the models of all clusters. If one cannot be saved completely, the command fails,\n" +
 					"and an existing FILE stays as it is. FILE can be a pipe or -, also for restore, load and extract.",
-				Action: prepared(interruptible((*run).backup)),
+				Action: execute(interruptible((*run).backup), configureBackup),
 			},
 			{
 				Name: "restore", Usage: "continue from a backup", ArgsUsage: "FILE",
@@ -98,7 +100,8 @@ func Command(members func(args []string) int) *cli.Command {
 					&cli.BoolFlag{Name: "no_models", Usage: "let servers keep the models on their disks"},
 					awaitModels),
 				Description: "Run this on a machine whose address is in the list. The other machines follow, and load the\n" +
-					"models of jubatus model. For other clusters, then start servers, and use jubatus cluster load.",
+					"models of jubatus model. For other clusters, then start servers, and use jubatus cluster load.\n" +
+					"A backup of ZooKeeper adds its models to a running cluster of jubatus up.",
 				Action: prepared(interruptible((*run).restore)),
 			},
 			{
@@ -162,6 +165,9 @@ func arguments(c *cli.Context) (args []string, err error) {
 	for len(rest) > 0 {
 		arg := rest[0]
 		rest = rest[1:]
+		if arg == "-z" {
+			arg = "--zookeeper"
+		}
 		name, value, complete := strings.Cut(strings.TrimPrefix(arg, "--"), "=")
 		switch {
 		case !strings.HasPrefix(arg, "--"):

@@ -17,7 +17,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
-	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/stream"
@@ -53,7 +52,11 @@ func (r *run) load() error {
 			return err
 		}
 		defer a.Close()
-		return r.loadFrom(a, files, names)
+		clusters, err := chosen(a.Clusters(), names)
+		if err != nil {
+			return err
+		}
+		return r.loadFrom(a, files, clusters)
 	})
 }
 
@@ -73,12 +76,8 @@ func (r *run) openSource(path string, files []string) (*backup.Archive, error) {
 	return merged.Archive(files[0]), nil
 }
 
-// loadFrom loads the named clusters, or all, from an archive that was made of some files.
-func (r *run) loadFrom(a *backup.Archive, files, names []string) error {
-	clusters, err := chosen(a.Clusters(), names)
-	if err != nil {
-		return err
-	}
+// loadFrom loads clusters from an archive that was made of some files.
+func (r *run) loadFrom(a *backup.Archive, files []string, clusters []backup.Cluster) error {
 	again := "jubatus cluster load"
 	for _, file := range files {
 		again += " " + shell.Quote(file)
@@ -161,7 +160,7 @@ func (r *run) loadAll(clusters []backup.Cluster, load func(backup.Cluster) (int,
 	for _, c := range clusters {
 		n, err := load(c)
 		text := fmt.Sprintf("%s: loaded into %s", c, backup.Count(n))
-		if errors.Is(err, diagnosis.ErrContinues) || err != nil && strings.Contains(err.Error(), access.Prefix) {
+		if errors.Is(err, diagnosis.ErrContinues) || denied(err) {
 			return nil, err
 		}
 		if err != nil {

@@ -24,7 +24,24 @@ func (r *run) restore() error {
 	if len(r.args) != 1 {
 		return errors.New("usage: jubatus cluster restore " + r.cli.Command.ArgsUsage)
 	}
-	return r.withArchive(r.restoreFrom)
+	return r.withArchive(func(a *backup.Archive) error {
+		deployments, err := a.Deployments()
+		if err != nil {
+			return err
+		}
+		if own := r.ownMachine(); own != nil && len(deployments) > 0 {
+			return r.migrate(a, deployments, own.Gateway())
+		}
+		return r.restoreFrom(a)
+	})
+}
+
+// ownMachine returns the machine of "jubatus up" whose cluster the command is for, or nil.
+func (r *run) ownMachine() *coordination.Machine {
+	if own := coordination.MachineWith(given(r.cli, "tls")); own != nil && r.config.TLS != nil && own.Owns(r.config.TLS.Dir()) {
+		return own
+	}
+	return nil
 }
 
 // restoreFrom replaces the data of the coordination service. They already name the backup as the source of the
@@ -35,10 +52,10 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 		return err
 	}
 	defer os.Remove(database) //nolint:errcheck // the system removes it later
-	before, own := r.look(), coordination.MachineWith(given(r.cli, "tls"))
+	before, own := r.look(), r.ownMachine()
 	var restored map[string]wanted.Model
 	var source wanted.Source
-	if own != nil && r.config.TLS != nil && own.Owns(r.config.TLS.Dir()) {
+	if own != nil {
 		source = wanted.Source{File: rand.Text(), Machine: r.network().Self()}
 		if restored, err = r.addSource(a, database, source, before); err != nil {
 			return err

@@ -9,7 +9,6 @@ import (
 	"os"
 	"slices"
 	"strings"
-	"unicode"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/fleet"
@@ -19,20 +18,13 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
-// validName reports whether a name needs no quoting in paths and commands.
-func validName(name string) bool {
-	plain := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
-	special := func(r rune) bool { return !plain(r) && !strings.ContainsRune("_.-", r) }
-	return strings.IndexFunc(name, plain) == 0 && !strings.ContainsFunc(name, special) && len(name) <= 63
-}
-
 // usualServers is the largest number of servers that a model gets by default.
 const usualServers = 3
 
 func (r *run) create() error {
 	name := r.args[0]
-	if !validName(name) {
-		return fmt.Errorf("%q cannot be a name: it has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit", name)
+	if !wanted.ValidName(name) {
+		return fmt.Errorf("%q cannot be a name: %s", name, wanted.NameRule)
 	}
 	if len(r.args) > 1 && strings.HasSuffix(name, ".jubatus") {
 		return errors.New("the model's name must come before the files: jubatus model create NAME --from FILE FILE")

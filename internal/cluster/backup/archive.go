@@ -60,6 +60,8 @@ type Archive struct {
 	database  *io.SectionReader
 	models    map[Cluster][]model    // in the order of the file; that of a model file has a Cluster without a name
 	described map[string]description // see contents
+
+	deployments map[string]Deployment // see contents
 }
 
 // model is the model file of a server.
@@ -218,6 +220,7 @@ func (a *Archive) verify(entries map[string]*io.SectionReader) (map[string]liste
 		listed[f.Name] = f
 	}
 	a.described = c.Clusters
+	a.deployments = c.ZooKeeper
 	return listed, nil
 }
 

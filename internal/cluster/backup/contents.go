@@ -25,6 +25,8 @@ type contents struct {
 	Version  uint64                 `json:"version"`
 	Files    []listedFile           `json:"files,omitempty"`
 	Clusters map[string]description `json:"clusters,omitempty"` // with models, by TYPE/NAME
+
+	ZooKeeper map[string]Deployment `json:"zookeeper,omitempty"` // by TYPE/NAME, if the clusters ran there
 }
 
 type listedFile struct {

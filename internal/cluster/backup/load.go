@@ -180,7 +180,7 @@ func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved 
 func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.Model) (changes.Model, error) {
 	size := models[0].Size()
 	file := io.Reader(io.NewSectionReader(models[0], 0, size))
-	if c.divided() {
+	if c.combined() {
 		system, model, err := combine(models, c.Type, &p)
 		if err != nil {
 			return as, err

@@ -89,7 +89,7 @@ func Merge(parts []Part) (Merged, error) {
 		}
 	}
 	needed := parts
-	if !c.divided() {
+	if !c.combined() {
 		needed = parts[:1]
 	}
 	var models []model

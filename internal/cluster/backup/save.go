@@ -40,12 +40,15 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	if len(named) == 0 {
 		named = all
 	}
+	if s.ZooKeeper != "" { // from which clusters can move one at a time
+		all = slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return !slices.Contains(named, c) })
+	}
 	for _, c := range all {
 		text := c.String() + ": configuration only, because it was not named\n"
 		if slices.Contains(named, c) {
 			saved, err := s.save(ctx, c, to)
 			if err != nil {
-				return fmt.Errorf("the model of %s: %w\nNo backup was written. %s", c, err, rest(named, c))
+				return fmt.Errorf("the model of %s: %w\nNo backup was written. %s", c, err, s.rest(named, c))
 			}
 			text = saved.report()
 		}
@@ -84,12 +87,17 @@ func (s *Servers) Export(ctx context.Context, c Cluster, name string, w io.Write
 }
 
 // rest says how to back up the clusters other than one.
-func rest(all []Cluster, without Cluster) string {
-	if others := slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return c == without }); len(others) > 0 {
-		return "To back up the rest to another file: jubatus cluster backup FILE " + Arguments(others) +
-			"\nWith --no_models, it saves only configurations and ids"
+func (s *Servers) rest(all []Cluster, without Cluster) string {
+	others := Arguments(slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return c == without }))
+	switch {
+	case s.ZooKeeper != "" && others == "":
+		return "The cluster continues on ZooKeeper"
+	case s.ZooKeeper != "":
+		return "To back up the rest: jubatus cluster backup --zookeeper " + shell.Quote(s.ZooKeeper) + " FILE " + others
+	case others == "":
+		return "To back up configurations and ids to another file: jubatus cluster backup --no_models FILE"
 	}
-	return "To back up configurations and ids to another file: jubatus cluster backup --no_models FILE"
+	return "To back up the rest to another file: jubatus cluster backup FILE " + others + "\nWith --no_models, it saves only configurations and ids"
 }
 
 // Arguments returns the names of clusters for a command line.
@@ -111,7 +119,10 @@ func (s state) report() string {
 	for _, id := range slices.Sorted(maps.Keys(away)) {
 		text += fmt.Sprintf("%s: the server %s, last at %s, is away; the backup lacks updates that it has not shared\n", s.Cluster, id, away[id])
 	}
-	if s.manifest.Legacy && s.divided() {
+	for _, p := range s.absent {
+		text += fmt.Sprintf("%s: the backup lacks the data of %s, which are in %s\n", s.Cluster, p.Server.Addr(), p.Path)
+	}
+	if s.manifest.Legacy && s.divided() && !s.zooKeeper {
 		text += s.String() + ": the cluster has no roster yet; the backup lacks the data of servers that are not running\n"
 	}
 	return text
@@ -138,8 +149,14 @@ func (s *Servers) save(ctx context.Context, c Cluster, to *Writer) (now state, e
 		if err != nil || len(from) == 0 {
 			return err
 		}
+		if now.absent, err = s.absentParts(ctx, now); err != nil {
+			return err
+		}
 		return s.copyModels(ctx, now, from, to)
 	})
+	if err == nil && now.zooKeeper {
+		to.contents.ZooKeeper[c.String()], err = s.deployment(ctx, now)
+	}
 	return now, err
 }
 
@@ -155,7 +172,8 @@ func (s *Servers) copyModels(ctx context.Context, before state, from manifest.Se
 	for _, server := range from {
 		model, err := get(ctx, server.Identity.Addr())
 		if errors.Is(err, mix.ErrMixer) {
-			return finalf("%w. Save it with jubactl -c save", err)
+			return finalf("%w, and not with the original's servers. Save it with jubactl -c save. "+
+				"jubatus model create NAME --from takes the files of all its servers", err)
 		}
 		if err != nil {
 			return fmt.Errorf("%s: %w", server.Identity.Addr(), err)

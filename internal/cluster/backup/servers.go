@@ -24,6 +24,11 @@ type Servers struct {
 	Hold string
 	// Copy, unless it is nil, gets the model of a server for a backup, after the servers have shared their updates.
 	Copy func(ctx context.Context, addr string) ([]byte, error)
+
+	// ZooKeeper is the location of the coordination service, if it is one.
+	ZooKeeper string
+	// AcceptLoss allows a backup of ZooKeeper without the parts of servers that are not running.
+	AcceptLoss bool
 }
 
 // client is a mix.Client.
@@ -83,7 +88,7 @@ func (s *Servers) read(ctx context.Context, model Cluster) (now state, err error
 	if record.Hold != s.Hold {
 		return now, errHeld
 	}
-	now = state{Cluster: model, manifest: record.Manifest}
+	now = state{Cluster: model, manifest: record.Manifest, zooKeeper: s.ZooKeeper != ""}
 	if now.registered, err = store.Registered(ctx); err != nil {
 		return now, err
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/absent"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -22,6 +23,9 @@ type state struct {
 	registered manifest.Servers
 	actives    []coord.Identity
 	lastID     int64 // of the id generator
+
+	zooKeeper bool
+	absent    []absent.Part // that a backup of ZooKeeper lacks
 }
 
 // finalError is an error that waiting for a few seconds does not resolve.
@@ -40,7 +44,11 @@ func (c Cluster) divided() bool {
 	return ok && t.Divided
 }
 
-// keyed reports whether these data are divided by a ring, and MIX does not carry them.
+// combined reports whether the whole model is made of those of all servers. Only the owners of a keyword
+// are certain to have all its windows.
+func (c Cluster) combined() bool { return c.divided() || c.Type == "burst" }
+
+// keyed reports whether the data are divided by a ring, and MIX does not carry them.
 func (c Cluster) keyed() bool {
 	t, ok := service.Lookup(c.Type)
 	return ok && t.Divided && t.Ring
@@ -77,7 +85,7 @@ func (s state) sources(seen manifest.Servers) (manifest.Servers, error) {
 	switch {
 	case m.Ring.Copies > 1 && !m.Collected(m.Ring.Version):
 		return nil, errors.New("data are moving between its servers. Try again when their logs say that this is complete")
-	case s.divided():
+	case s.combined():
 		return s.registered, nil
 	}
 	return s.registered[:1], nil

@@ -24,6 +24,7 @@ func Save(name string, saveDatabase func(path string) error, saveModels func(to 
 	}
 	defer f.Discard()
 	to := &Writer{file: f.File, tar: tar.NewWriter(f), contents: contents{Version: version, Clusters: map[string]description{}}}
+	to.contents.ZooKeeper = map[string]Deployment{}
 	database := f.Name() + ".db"
 	defer os.Remove(database) //nolint:errcheck // it may not exist
 	if err := to.json(versionName, contents{Version: version}); err != nil {

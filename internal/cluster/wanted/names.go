@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"unicode"
 )
 
 // A name belongs to a current model and perhaps a challenger. Servers cannot change the name of their cluster, so
@@ -15,6 +16,16 @@ const (
 	// ChallengerSuffix follows a model's name in that of its challenger.
 	ChallengerSuffix = "@challenger"
 )
+
+// NameRule describes the names that ValidName accepts.
+const NameRule = "a name has up to 63 letters, digits, points, hyphens and underscores, and begins with a letter or digit"
+
+// ValidName reports whether a new model can have a name, which then needs no quoting in paths and commands.
+func ValidName(name string) bool {
+	plain := func(r rune) bool { return unicode.IsLetter(r) || unicode.IsDigit(r) }
+	special := func(r rune) bool { return !plain(r) && !strings.ContainsRune("_.-", r) }
+	return strings.IndexFunc(name, plain) == 0 && !strings.ContainsFunc(name, special) && len(name) <= 63
+}
 
 // Base returns the name by which clients call the current model, given that of a wanted cluster or of a challenger.
 func Base(name string) string {
