@@ -266,8 +266,10 @@ func (n *Node) startFrom(path string) error {
 		return err
 	}
 	commit, err := n.unpack(f, path)
-	if err == nil {
-		n.replica.Replace(commit, changes.Model{}.Cleared()) // nothing else uses the model yet
+	if err != nil {
+		return err
 	}
-	return err
+	n.replica.Replace(commit, changes.Model{}.Cleared()) // nothing else uses the model yet
+	n.warnOfPart(path)
+	return nil
 }

@@ -116,3 +116,15 @@ func (n *Node) savePart(ctx context.Context) {
 	n.log.Warn("other servers do not take over this one's data. To continue with them, start it at the same address with --state DIR --model_file " +
 		shell.Quote(path))
 }
+
+// warnOfPart warns a standalone node whose file is known to have only one server's part of a model.
+func (n *Node) warnOfPart(path string) {
+	e, ok := n.engine.(interface{ Coverage() (stored, total int) })
+	if !ok {
+		return
+	}
+	if stored, total := e.Coverage(); stored < total {
+		n.log.Warn(fmt.Sprintf("%s is only a part of a cluster's model, with the data of %d of its %d entries. "+
+			"jubatus cluster backup and extract write all of it", path, stored, total))
+	}
+}
