@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/completion"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/demo"
+	"github.com/jubatus/jubatus-go/cmd/internal/dump"
 	"github.com/jubatus/jubatus-go/cmd/internal/health"
 	"github.com/jubatus/jubatus-go/cmd/internal/journal"
 	"github.com/jubatus/jubatus-go/cmd/internal/jubactl"
@@ -68,6 +69,9 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	})
 	r.program("jubaconv", original, "convert JSON to a datum or a feature vector", func(_ string, args []string) int {
 		return jubaconv(args, stdout, stderr)
+	})
+	r.program("jubadump", original, "print a model file as JSON", func(_ string, args []string) int {
+		return dump.Run(args, stdout, stderr)
 	})
 	r.add(clusters, up.Command())
 	r.add(clusters, model.Command())

@@ -294,3 +294,8 @@ func (*stackedEngine) PacksArrays() {}
 
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }
+
+// LinearWeights is that of the model, for jubadump.
+func (e *stackedEngine) LinearWeights(yield func(feature, label string, weight float64)) {
+	e.model.LinearWeights(yield)
+}

@@ -180,3 +180,8 @@ func (e *stackedEngine) Examples() uint64 { return e.model.Examples() }
 
 // Mixables implements engine.Engine.
 func (e *stackedEngine) Mixables() []engine.Mixable { return e.mixables }
+
+// LinearWeights is that of the model, for jubadump.
+func (e *stackedEngine) LinearWeights(yield func(feature, label string, weight float64)) {
+	e.model.LinearWeights(yield)
+}

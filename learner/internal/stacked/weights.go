@@ -1,0 +1,30 @@
+package stacked
+
+import "fmt"
+
+// LinearWeights yields the averaged weights of the first linear model. A regression's label is "+". Features
+// are identified by their hashes, so a second one with a name gets the suffix #2.
+func (m *Model) LinearWeights(yield func(feature, label string, weight float64)) {
+	index, seen := m.linear.Index(), map[string]int{}
+	labels := map[int]string{}
+	for _, label := range m.labels.order {
+		labels[label] = m.labels.names[label]
+	}
+	factor := 1.0
+	if m.regression {
+		labels = map[int]string{1: "+"}
+		factor = 2 // see linear.Models.Weights
+	}
+	for id := uint32(1); int(id) <= index.Len(); id++ {
+		feature := string(index.Name(id))
+		seen[feature]++
+		if n := seen[feature]; n > 1 {
+			feature = fmt.Sprint(feature, "#", n)
+		}
+		m.linear.Weights(0, id, m.clock(), func(label int, _, averaged float64) {
+			if name, ok := labels[label]; ok {
+				yield(feature, name, factor*averaged)
+			}
+		})
+	}
+}
