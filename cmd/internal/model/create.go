@@ -23,11 +23,11 @@ const usualServers = 3
 
 func (r *run) create() error {
 	name := r.args[0]
-	if !wanted.ValidName(name) {
-		return fmt.Errorf("%q cannot be a name: %s", name, wanted.NameRule)
-	}
 	if len(r.args) > 1 && strings.HasSuffix(name, ".jubatus") {
 		return errors.New("the model's name must come before the files: jubatus model create NAME --from FILE FILE")
+	}
+	if !wanted.ValidName(name) {
+		return fmt.Errorf("%q cannot be a name: %s", name, wanted.NameRule)
 	}
 	m, content, err := r.newModel(r.cli.String("type"))
 	if err != nil {
