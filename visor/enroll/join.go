@@ -9,6 +9,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"io/fs"
 	"net"
 	"os"
 	"path/filepath"
@@ -78,7 +79,8 @@ type Membership struct {
 
 // Join gets a certificate with an invitation and writes it to a folder. If address is
 // empty, others reach this machine at the address from which it connects to the agent.
-// Before the certificate is written, record is called.
+// Before the certificate is written, record is called. An interrupted call can be repeated
+// with the same invitation and folder.
 func Join(ctx context.Context, i Invitation, dir, address string, record func(Membership) error) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*callLimit)
 	defer cancel()
@@ -96,9 +98,15 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	if err := c.HandshakeContext(ctx); err != nil {
 		return fmt.Errorf("connect to the cluster at %s: %w", i.Addr, err)
 	}
-	request, key, err := cert.NewRequest()
+	request, key, first, err := cert.PendingRequest(dir) // a used invitation stays valid for the same request
 	if err != nil {
-		return err
+		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
+	}
+	refused := func(err error) error {
+		if first { // otherwise, an earlier attempt may have been admitted
+			err = errors.Join(err, removeFile(dir, cert.PendingFile))
+		}
+		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 	}
 	client := rpc.NewClient(i.Addr, rpc.ClientOptions{Dial: func(context.Context, string) (net.Conn, error) { return c, nil }})
 	defer client.Close()
@@ -107,6 +115,9 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 		method, secret = methodShared, joinProof(i.shared, authority, request, address)
 	}
 	result, err := client.CallArgs(ctx, method, secret, request, hostName(), address)
+	if errors.As(err, new(*rpc.RemoteError)) {
+		return refused(err)
+	}
 	if err != nil {
 		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 	}
@@ -120,7 +131,7 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 		answer.Fail(errors.New("the answer is not from a machine that knows the secret"))
 	}
 	if err := answer.Err(); err != nil {
-		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
+		return refused(err)
 	}
 	authorities := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: authority})
 	if err := cert.Verify(authorities, certificate); err != nil {
@@ -130,11 +141,22 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 		return err
 	}
 	if old, err := cert.Read(filepath.Join(dir, cert.AuthorityFile)); err != nil || !bytes.Equal(old.Raw, authority) {
-		if err := forgetLists(dir); err != nil {
+		if err := errors.Join(forgetLists(dir), removeFile(dir, cert.AuthorityKeyFile)); err != nil {
 			return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
 		}
 	}
-	return cert.Write(dir, authorities, certificate, key)
+	if err := cert.Write(dir, authorities, certificate, key); err != nil {
+		return err
+	}
+	return removeFile(dir, cert.PendingFile)
+}
+
+// removeFile removes a file of a folder if it exists.
+func removeFile(dir, name string) error {
+	if err := os.Remove(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
 }
 
 // config returns a configuration that accepts only nodes of the invitation's cluster. It

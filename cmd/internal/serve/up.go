@@ -1,7 +1,6 @@
 package serve
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -45,6 +44,7 @@ type Up struct {
 	Sources wanted.Files
 
 	ServerOptions []string // of all servers
+	ListedPort    int      // by which "jubatus status" lists the machine
 
 	// Members is called when the members of the ensemble may have changed.
 	Members func(slots []string) error
@@ -81,7 +81,7 @@ func ServerOptions(policy, memory string) ([]string, error) {
 
 // describe returns the process of "jubatus up" for "jubatus status".
 func (r *agent) describe() running.Process {
-	return running.Process{Port: cmp.Or(r.up.Gateway, *r.port), Agent: *r.port, Address: r.addr, Command: "up", Dir: r.machineDir()}
+	return running.Process{Port: r.up.ListedPort, Agent: *r.port, Address: r.addr, Command: "up", Dir: r.machineDir()}
 }
 
 // machineDir returns the --dir of "jubatus up".

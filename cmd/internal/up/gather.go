@@ -86,16 +86,8 @@ func (r *run) gather(ctx context.Context, mayFound bool) error {
 
 // gatherOnce asks all other listed machines once. Unless it is done, it returns what it waits for.
 func (r *run) gatherOnce(ctx context.Context, mayFound bool) (done bool, reason string, err error) {
-	var hosts []string
-	for _, s := range r.list {
-		hosts = append(hosts, strings.ToLower(s.Host))
-	}
-	slices.Sort(hosts)
-	if r.address == "" && r.advertise == "" {
-		if i := slices.IndexFunc(hosts, func(host string) bool { return isOwn(ctx, host) }); i >= 0 {
-			r.address = hosts[i]
-		}
-	}
+	hosts := r.listedHosts()
+	r.findOwnHost(ctx)
 	self, err := r.givenAddress()
 	if err != nil {
 		return false, "", err
@@ -120,9 +112,51 @@ func (r *run) gatherOnce(ctx context.Context, mayFound bool) (done bool, reason 
 	case len(reasons) > 0:
 		return false, strings.Join(reasons, "; "), nil
 	case mayFound && hosts[0] == self:
+		if err := r.checkOnlyNode(ctx, self); err != nil {
+			return false, "", err
+		}
 		return true, "", r.found()
 	}
 	return false, "no listed machine is in a cluster yet; " + hosts[0] + " creates it", nil
+}
+
+// listedHosts returns the sorted hosts of --cluster.
+func (r *run) listedHosts() (hosts []string) {
+	for _, s := range r.list {
+		hosts = append(hosts, strings.ToLower(s.Host))
+	}
+	slices.Sort(hosts)
+	return hosts
+}
+
+// findOwnHost takes the machine's address from the list, unless an option gives it.
+func (r *run) findOwnHost(ctx context.Context) {
+	if r.address != "" || r.advertise != "" {
+		return
+	}
+	hosts := r.listedHosts()
+	if i := slices.IndexFunc(hosts, func(host string) bool { return isOwn(ctx, host) }); i >= 0 {
+		r.address = hosts[i]
+	}
+}
+
+// checkOnlyNode returns an error if the list names another node at this machine's address. A list does not
+// have the port of that node's agent, so it cannot be asked whether it has created the cluster.
+func (r *run) checkOnlyNode(ctx context.Context, self string) error {
+	for _, s := range r.list {
+		if !strings.EqualFold(s.Host, self) || s.Port == r.machine.CoordPort {
+			continue
+		}
+		// A host without a port stands for this machine, unless a node with the default ports runs here.
+		if !strings.Contains(r.listText(), s.Addr()) {
+			if joined, _ := isJoined(ctx, coord.Identity{Host: self, Port: enroll.DefaultPort}.Addr()); !joined {
+				continue
+			}
+		}
+		return fmt.Errorf("--cluster names %s, which is another node at this address: "+
+			"nodes that join with a secret each need their own --address. Otherwise, use --join", s)
+	}
+	return nil
 }
 
 // isOwn reports whether a host is this machine.

@@ -65,7 +65,8 @@ func (r *run) others(ctx context.Context, c coord.Coordinator) string {
 	if err != nil {
 		return ""
 	}
-	switch n := len(slices.DeleteFunc(agents, func(id coord.Identity) bool { return id.Host == r.machine.Address })); n {
+	self := coord.Identity{Host: r.machine.Address, Port: r.machine.Port}
+	switch n := len(slices.DeleteFunc(agents, func(id coord.Identity) bool { return id == self })); n {
 	case 0:
 		return " of its own"
 	case 1:

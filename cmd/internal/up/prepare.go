@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -43,21 +44,27 @@ type state struct {
 	founded   time.Time // when that of the authority does
 	key       bool      // whether it has the authority's key
 	removed   bool      // whether its certificate was revoked
+	joined    bool      // whether it has joined another machine's cluster, or has begun to
+	stranded  bool      // whether it has joined, but has neither a member nor the address of one
 }
 
 // next returns the step. i is the invitation, or nil if there is none.
 func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 	switch {
+	case s.authority == nil && i == nil && s.joined:
+		return "", errUnfinished
 	case s.authority == nil && i == nil:
 		return create, nil
 	case s.authority == nil:
 		return join, nil
 	case i != nil && !i.To(s.authority):
 		return "", errors.New("this machine is in another cluster: use another --dir, or delete the directory if that cluster is not needed")
-	case s.removed && i != nil:
+	case (s.removed || s.stranded) && i != nil:
 		return join, nil
 	case s.removed:
 		return "", errRemoved
+	case s.stranded:
+		return "", errStranded
 	case now.Before(s.begins) && s.key && now.After(s.founded):
 		return renew, nil
 	case now.Before(s.expires): // if it is not valid yet, the log says so, and the clock may be set later
@@ -71,11 +78,14 @@ func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 		s.expires.Format(time.DateOnly))
 }
 
-// readState reads the state of the machine in a directory of certificates.
-func readState(dir string) (state, error) {
-	var s state
+// readState reads the state of a machine from its directory.
+func readState(m *coordination.Machine) (state, error) {
+	dir := m.TLS()
+	s := state{key: exists(dir, cert.AuthorityKeyFile)}
+	s.joined = m.Joined || !s.key && exists(dir, cert.AuthorityFile) // a founder writes the key first
 	own, err := cert.Read(filepath.Join(dir, cert.CertFile))
 	if errors.Is(err, fs.ErrNotExist) {
+		s.joined = s.joined || len(m.Members) > 0 || exists(dir, cert.PendingFile)
 		return s, nil
 	}
 	if err != nil {
@@ -85,8 +95,62 @@ func readState(dir string) (state, error) {
 	if err != nil {
 		return s, err
 	}
-	_, err = os.Stat(filepath.Join(dir, cert.AuthorityKeyFile))
-	return state{authority: authority.Raw, founded: authority.NotBefore, begins: own.NotBefore, expires: own.NotAfter, key: err == nil}, nil
+	s.authority, s.founded = authority.Raw, authority.NotBefore
+	s.begins, s.expires = own.NotBefore, own.NotAfter
+	return s, nil
+}
+
+// inspect returns the state of the machine, for which it also asks its cluster. It completes r.machine, but
+// writes nothing. before describes the machine as of its last start.
+func (r *run) inspect(ctx context.Context, before coordination.Machine, i *enroll.Invitation) (state, error) {
+	s, err := readState(&before)
+	if err != nil {
+		return s, fmt.Errorf("read the certificates of this machine: %w", err)
+	}
+	if s.authority == nil {
+		return s, nil
+	}
+	switch {
+	case !s.joined || len(before.Members) > 0:
+	case len(hostedSlots(&before)) == 0:
+		before.Members = r.findMembers(ctx, &before, i)
+		s.stranded = len(before.Members) == 0
+	case !s.key && i != nil: // a cluster's last member has the key
+		return s, errSplit
+	case !s.key:
+		fmt.Fprintln(r.stderr, "warning: "+errSplit.Error())
+	}
+	r.machine.Joined = s.joined
+	r.machine.Members = before.Members
+	if s.removed, err = r.checkIdentity(ctx, before); err == nil && s.removed {
+		err = checkStopped(ctx, before)
+	}
+	return s, err
+}
+
+// checkStep returns an error if the machine could not run after a step. It writes nothing. slot is the one
+// that the machine has had in its cluster, or empty.
+func (r *run) checkStep(ctx context.Context, next step, i *enroll.Invitation, slot string) error {
+	address := r.machine.Address
+	switch next {
+	case create:
+		address = ""
+	case join:
+		address = sourceAddress(ctx, i.Addr)
+	case gather:
+		r.findOwnHost(ctx)
+	}
+	m, err := r.located(address)
+	if err != nil {
+		return err
+	}
+	if err := checkPorts(ctx, &m, m.Slot() == slot); err != nil {
+		return err
+	}
+	if next == resume || next == renew {
+		return checkFounding(&m, hostedSlots(&m))
+	}
+	return nil
 }
 
 // prepare makes the machine a part of a cluster, unless it is already.
@@ -116,18 +180,11 @@ func (r *run) prepare(ctx context.Context) error {
 		}
 		invitation = &i
 	}
-	s, err := readState(r.machine.TLS())
+	s, err := r.inspect(ctx, before, invitation)
 	if err != nil {
-		return fmt.Errorf("read the certificates of this machine: %w", err)
+		return err
 	}
-	if s.authority != nil {
-		if s.removed, err = r.checkIdentity(ctx, before); err == nil && s.removed {
-			err = checkStopped(ctx, before)
-		}
-		if r.removed = s.removed; err != nil {
-			return err
-		}
-	}
+	r.removed = s.removed
 	next, err := s.next(invitation, time.Now())
 	switch shared := r.secret != "" && len(r.list) > 0 && invitation == nil; {
 	case shared && (next == create || err != nil):
@@ -135,6 +192,13 @@ func (r *run) prepare(ctx context.Context) error {
 	case next == create && r.cluster != "":
 		return errors.New("this machine is in no cluster yet: --cluster needs --secret_file, or use --join")
 	case err != nil:
+		return err
+	}
+	slot := ""
+	if s.authority != nil {
+		slot = before.Slot()
+	}
+	if err := r.checkStep(ctx, next, invitation, slot); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -149,7 +213,7 @@ func (r *run) prepare(ctx context.Context) error {
 		}
 		return err
 	case gather:
-		return r.gather(ctx, s.authority == nil)
+		return r.gather(ctx, s.authority == nil && !s.joined)
 	}
 	if err := r.settle(r.machine.Address); err != nil {
 		return err
@@ -172,6 +236,9 @@ func (r *run) directory() (string, error) {
 	if target, err := filepath.EvalSymlinks(dir); err == nil {
 		return target, nil
 	}
+	if target, err := os.Readlink(dir); err == nil && !exists(dir) { // its disk may only be unmounted
+		return "", fmt.Errorf("this machine's directory %s is missing. If you have deleted it, also delete the link to it: rm %s", target, shell.Quote(dir))
+	}
 	return dir, nil
 }
 
@@ -188,17 +255,22 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 	if err != nil {
 		return err
 	}
-	return enroll.Join(ctx, i, r.machine.TLS(), address, func(m enroll.Membership) error {
+	err = enroll.Join(ctx, i, r.machine.TLS(), address, func(m enroll.Membership) error {
 		if r.removed {
 			if err := r.setAside(); err != nil {
 				return err
 			}
 		}
+		r.machine.Joined = true
 		if err := r.settle(m.Address); err != nil {
 			return err
 		}
 		return r.machine.SetMembers(m.Members)
 	})
+	if err != nil {
+		return err
+	}
+	return checkFounding(r.machine, hostedSlots(r.machine))
 }
 
 // givenAddress returns the address in the options, or "".
@@ -212,10 +284,10 @@ func (r *run) givenAddress() (address string, err error) {
 	return address, err
 }
 
-// settle records at which address others reach this machine: the one in the options, the
+// located returns the machine with the address at which others reach it: the one in the options, the
 // one before if the machine still has it, or the default.
-func (r *run) settle(before string) error {
-	m := r.machine
+func (r *run) located(before string) (coordination.Machine, error) {
+	m := *r.machine
 	address, err := r.givenAddress()
 	switch {
 	case address != "":
@@ -226,6 +298,13 @@ func (r *run) settle(before string) error {
 		address, err = serve.Address("")
 		m.Advertised = false
 	}
+	m.Address = address
+	return m, err
+}
+
+// settle records the machine with the address that located chooses.
+func (r *run) settle(before string) error {
+	m, err := r.located(before)
 	if err != nil {
 		return err
 	}
@@ -233,10 +312,10 @@ func (r *run) settle(before string) error {
 	file := func(host string) string {
 		return filepath.Join(m.Dir, "agent", coord.Identity{Host: host, Port: m.Port}.String()+".json")
 	}
-	if err := os.Rename(file(m.Address), file(address)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(file(r.machine.Address), file(m.Address)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	m.Address = address
+	*r.machine = m
 	return m.Write()
 }
 

@@ -137,16 +137,12 @@ func (r *run) main(ctx context.Context) (int, error) {
 		fmt.Fprintln(r.stderr, "warning: "+warning)
 	}
 	if r.daemon {
-		return 0, serve.Background(ctx, r.again(), cmp.Or(r.machine.Gateway(), r.machine.Port), r.stdout, r.stderr)
-	}
-	args, err := r.arguments()
-	if err != nil {
-		return 0, err
+		return 0, serve.Background(ctx, r.again(), listedPort(r.machine), r.stdout, r.stderr)
 	}
 	up := &serve.Up{
 		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
 		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
-		Sources: r.machine.Sources(),
+		Sources: r.machine.Sources(), ListedPort: listedPort(r.machine),
 	}
 	if key, err := os.Stat(filepath.Join(r.machine.TLS(), cert.KeyFile)); err == nil { // renewals keep the key
 		up.Joined = key.ModTime()
@@ -154,7 +150,7 @@ func (r *run) main(ctx context.Context) (int, error) {
 	if err := os.MkdirAll(up.Models, 0o700); err != nil {
 		return 0, err
 	}
-	return serve.Visor{Called: "jubatus up", Stdout: r.stdout, Stderr: r.stderr, Up: up}.Run(args), nil
+	return serve.Visor{Called: "jubatus up", Stdout: r.stdout, Stderr: r.stderr, Up: up}.Run(r.arguments()), nil
 }
 
 // check returns an error for invalid options. It reads the secret and the list, and makes paths absolute.
@@ -164,6 +160,8 @@ func (r *run) check() (err error) {
 		return errors.New("--voters must be 3, 5 or 7")
 	case r.gateway < -1 || r.gateway > 65535:
 		return errors.New("--gateway_port must be from 0 to 65535")
+	case r.port < 0 || r.port > 65534 || r.coord < 0 || r.coord > 65534:
+		return errors.New("--port and --coord_port must be from 1 to 65534")
 	case r.address != "" && r.advertise != "":
 		return errors.New("--advertise replaces --address: use one of them")
 	case r.logFormat != "text" && r.logFormat != "json":
@@ -188,11 +186,14 @@ func (r *run) check() (err error) {
 	if r.secret, err = readSecret(r.secretFile); err != nil {
 		return err
 	}
-	if list := cmp.Or(r.cluster, os.Getenv(coordination.ClusterVariable)); list != "" {
+	if list := r.listText(); list != "" {
 		r.list, err = member.ParseSlots(list)
 	}
 	return err
 }
+
+// listText returns the list of machines as the user has written it.
+func (r *run) listText() string { return cmp.Or(r.cluster, os.Getenv(coordination.ClusterVariable)) }
 
 // share converts a percentage of the available memory to a size. It returns other texts as they are.
 func share(text string, available uint64) (string, error) {
@@ -221,7 +222,7 @@ func (r *run) again() []string {
 }
 
 // arguments returns the command line of the agent.
-func (r *run) arguments() ([]string, error) {
+func (r *run) arguments() []string {
 	m := r.machine
 	args := []string{
 		"--rpc-port", strconv.Itoa(m.Port),
@@ -238,14 +239,12 @@ func (r *run) arguments() ([]string, error) {
 		"--audit", r.audit,
 	}
 	if m.Advertised {
-		return append(args, "--advertise", m.Address), nil
+		return append(args, "--advertise", m.Address)
 	}
-	if usual, err := serve.Address(""); err != nil {
-		return nil, err
-	} else if m.Address != usual {
+	if agentBind(m) == m.Address {
 		args = append(args, "--listen_addr", m.Address)
 	}
-	return args, nil
+	return args
 }
 
 // logFile returns the path of the log, or "" for standard output.
