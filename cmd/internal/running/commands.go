@@ -17,6 +17,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 const nothing = `no "jubatus serve" or "jubatus up" of this user is running`
@@ -42,9 +43,10 @@ func StatusCommand() *cli.Command {
 func StopCommand() *cli.Command {
 	return &cli.Command{
 		Name: "stop", Usage: `stop a "jubatus serve" or "jubatus up", and wait until it has ended`,
-		UsageText:   "jubatus stop [OPTION...] [PORT|ADDRESS:PORT]",
-		Description: `Without a port, it stops the only one that "jubatus status" lists. All data is kept.`,
-		Flags:       []cli.Flag{&cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait"}},
+		UsageText: "jubatus stop [OPTION...] [PORT|ADDRESS:PORT]",
+		Description: `Without a port, it stops the only one that "jubatus status" lists. All data is kept.
+If "jubatus up" was killed, its port stands for the servers that it has left.`,
+		Flags: []cli.Flag{&cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait"}},
 		Action: option.Action(func(c *cli.Context, args []string) error {
 			if len(args) > 1 {
 				return errors.New("at most one PORT is needed")
@@ -53,14 +55,18 @@ func StopCommand() *cli.Command {
 			if err != nil {
 				return err
 			}
-			p, err := choose(all, args)
-			if err == nil {
-				err = p.stop(c.Duration("wait"))
+			chosen, err := choose(all, args)
+			if err != nil {
+				return err
 			}
-			if err == nil {
-				_, err = fmt.Fprintf(c.App.Writer, "stopped %s on port %d\n", strings.TrimSpace("jubatus "+p.Command), p.Port)
+			// One after the other, because each server needs the member that one of them hosts.
+			for _, p := range chosen {
+				if err := p.stop(c.Duration("wait")); err != nil {
+					return err
+				}
+				fmt.Fprintf(c.App.Writer, "stopped %s on port %d\n", p.title(), p.Port)
 			}
-			return err
+			return nil
 		}),
 	}
 }
@@ -78,27 +84,41 @@ func table(all []Process) string {
 		if p.Agent != 0 {
 			command = fmt.Sprintf("up --port %d", p.Agent)
 		}
+		if p.Server {
+			command = p.title() + ", left by " + command
+		}
 		fmt.Fprintf(w, "\n%d\t%s\t%d\t%s\t%s", p.Port, cmp.Or(p.Address, "-"), p.pid, command, cmp.Or(p.Dir, "-"))
 	}
 	w.Flush()
 	return b.String()
 }
 
+// title returns what the process is, for a sentence.
+func (p Process) title() string {
+	if p.Server {
+		return "the server of " + activity.Visible(cmp.Or(p.Command, "a model"), 200)
+	}
+	return strings.TrimSpace("jubatus " + p.Command)
+}
+
 // choose returns the process with the port or address in args, or the only one if args is empty.
-func choose(all []Process, args []string) (Process, error) {
+// The servers of a killed agent take its place.
+func choose(all []Process, args []string) ([]Process, error) {
 	found := all
 	if len(args) > 0 {
-		found = slices.DeleteFunc(slices.Clone(all), func(p Process) bool { return !p.at(args[0], p.Port) && !p.at(args[0], p.Agent) })
+		found = slices.DeleteFunc(slices.Clone(all), func(p Process) bool {
+			return !p.at(args[0], p.Port) && !p.at(args[0], p.Agent) && !p.at(args[0], p.Gateway)
+		})
 	}
 	switch {
-	case len(found) == 1:
-		return found[0], nil
 	case len(all) == 0:
-		return Process{}, errors.New(nothing)
+		return nil, errors.New(nothing)
 	case len(found) == 0:
-		return Process{}, fmt.Errorf("none of these has the port %.100q:\n%s", args[0], table(all))
+		return nil, fmt.Errorf("none of these has the port %.100q:\n%s", args[0], table(all))
+	case slices.ContainsFunc(found[1:], func(p Process) bool { return !p.Server || !p.sameNode(found[0]) }):
+		return nil, fmt.Errorf("several are running; choose one by its PORT, ADDRESS:PORT, or the number after --port:\n%s", table(found))
 	}
-	return Process{}, fmt.Errorf("several are running; choose one by its PORT, or ADDRESS:PORT:\n%s", table(found))
+	return found, nil
 }
 
 // at reports whether an argument names a port of the process.
@@ -106,7 +126,7 @@ func (p Process) at(arg string, port int) bool {
 	return port != 0 && (arg == strconv.Itoa(port) || arg == net.JoinHostPort(p.Address, strconv.Itoa(port)))
 }
 
-// stop sends SIGTERM to the process, and waits until it has ended.
+// stop signals the process, and waits until it has ended.
 func (p Process) stop(limit time.Duration) error {
 	f, err := os.Open(p.path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -120,12 +140,16 @@ func (p Process) stop(limit time.Duration) error {
 	if err != nil {
 		return err
 	}
+	signal := syscall.SIGTERM
+	if p.Server {
+		signal = syscall.SIGINT // after SIGTERM, it would leave its model
+	}
 	for end, signaled := time.Now().Add(limit), false; ; time.Sleep(20 * time.Millisecond) {
 		switch pid, locked, err := holder(f); {
 		case err != nil || !locked || pid != p.pid:
 			return err
 		case !signaled:
-			if err := process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
+			if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
 				return fmt.Errorf("process %d: %w", p.pid, err)
 			}
 			signaled = true

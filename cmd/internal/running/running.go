@@ -30,7 +30,25 @@ type Process struct {
 	Address string `json:"address"`
 	Command string `json:"command"` // such as "serve classifier"
 	Dir     string `json:"dir"`     // with its data
+
+	// A server of "jubatus up" is listed only while its agent does not run. Its Command is its model.
+	Server  bool `json:"-"`
+	Gateway int  `json:"gateway,omitempty"` // the port of a server's gateway
 }
+
+// sameNode reports whether two processes belong to one "jubatus up".
+func (p Process) sameNode(other Process) bool {
+	switch {
+	case p.Agent == 0 || other.Agent == 0:
+		return false
+	case p.Dir == "" || other.Dir == "": // after a start on a full disk
+		return p.Agent == other.Agent
+	}
+	return p.Dir == other.Dir || p.Agent == other.Agent && p.Address == other.Address
+}
+
+// serverPrefix begins the name of a server's file. Release 1.4.0, whose "stop" would make the server leave its model, ignores it.
+const serverPrefix = "server-"
 
 // nameFormat is that of a file's name: the process id and both ports.
 const nameFormat = "%d-%d-%d"
@@ -58,7 +76,11 @@ func Record(p Process) (remove func(), err error) {
 		return nil, err
 	}
 	json.NewEncoder(f).Encode(p) //nolint:errcheck // the name is enough to stop the process
-	path := filepath.Join(dir, fmt.Sprintf(nameFormat, os.Getpid(), p.Port, p.Agent))
+	name := fmt.Sprintf(nameFormat, os.Getpid(), p.Port, p.Agent)
+	if p.Server {
+		name = serverPrefix + name
+	}
+	path := filepath.Join(dir, name)
 	if err = unix.FcntlFlock(f.Fd(), unix.F_SETLK, &unix.Flock_t{Type: unix.F_WRLCK}); err == nil {
 		err = os.Rename(f.Name(), path)
 	}
@@ -88,8 +110,9 @@ func list() (all []Process, err error) {
 		return nil, err
 	}
 	for _, e := range entries {
-		p := Process{path: filepath.Join(dir, e.Name())}
-		if _, err := fmt.Sscanf(e.Name(), nameFormat, &p.pid, &p.Port, &p.Agent); err != nil || !e.Type().IsRegular() {
+		name, server := strings.CutPrefix(e.Name(), serverPrefix)
+		p := Process{Server: server, path: filepath.Join(dir, e.Name())}
+		if _, err := fmt.Sscanf(name, nameFormat, &p.pid, &p.Port, &p.Agent); err != nil || !e.Type().IsRegular() {
 			continue
 		}
 		switch runs, err := p.read(); {
@@ -100,7 +123,14 @@ func list() (all []Process, err error) {
 		}
 	}
 	slices.SortFunc(all, func(a, b Process) int { return cmp.Or(a.Port-b.Port, strings.Compare(a.Address, b.Address)) })
-	return all, nil
+	return unsupervised(all), nil
+}
+
+// unsupervised returns the processes without the servers whose agents run.
+func unsupervised(all []Process) []Process {
+	return slices.DeleteFunc(slices.Clone(all), func(p Process) bool {
+		return p.Server && slices.ContainsFunc(all, func(agent Process) bool { return !agent.Server && agent.sameNode(p) })
+	})
 }
 
 // read completes a process from its file, and reports whether it runs here.

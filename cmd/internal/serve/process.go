@@ -48,7 +48,7 @@ type process struct {
 	starter        *starter               // nil unless this is a daemon
 	daemonPID      int                    // of the daemon that this process has started, or 0
 	up             *Up                    // nil unless this is "jubatus up"
-	listed         func() running.Process // describes it for "jubatus status"; nil unless this is "jubatus serve" or "jubatus up"
+	listed         func() running.Process // describes it for "jubatus status"; nil unless this is "jubatus serve", "jubatus up" or its server
 	printed        bool                   // whether fail has printed why the process ends
 	access         access.Settings
 	limit          int64 // of the process's memory in bytes; 0 if it is not known

@@ -127,6 +127,7 @@ func (r *server) serve() error {
 	if err != nil {
 		return r.fatal(err)
 	}
+	r.listWithMachine()
 	return r.untilSignal(n.Run)
 }
 

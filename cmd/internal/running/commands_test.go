@@ -1,0 +1,31 @@
+package running
+
+import (
+	"slices"
+	"strings"
+	"testing"
+)
+
+func TestServersOfKilledAgents(t *testing.T) {
+	server := func(port, agent int, dir string) Process {
+		return Process{Server: true, Port: port, Agent: agent, Gateway: agent - 1, Address: "127.0.0.1", Dir: dir}
+	}
+	all := unsupervised([]Process{
+		{Port: 9197, Agent: 9198, Address: "127.0.0.1", Dir: "/a"},
+		server(9199, 9198, "/a"), server(9200, 9198, ""),
+		server(9299, 9298, "/b"), server(9300, 9298, "/b"),
+		server(9399, 9398, "/c"),
+	})
+	for arg, want := range map[string][]int{
+		"": nil, "9199": nil, "9198": {9197}, "9297": {9299, 9300}, "127.0.0.1:9298": {9299, 9300}, "9300": {9300}, "9398": {9399},
+	} {
+		chosen, err := choose(all, strings.Fields(arg))
+		var ports []int
+		for _, p := range chosen {
+			ports = append(ports, p.Port)
+		}
+		if !slices.Equal(ports, want) || (err != nil) != (want == nil) {
+			t.Errorf("stop %s: %v, %v; want %v", arg, ports, err, want)
+		}
+	}
+}
