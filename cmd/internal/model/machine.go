@@ -40,7 +40,7 @@ type machine struct {
 	Name    string   `json:"name"`
 	Address string   `json:"address"`
 	State   string   `json:"state"`   // running, absent, or what its removal waits for
-	Member  string   `json:"member"`  // voter, learner or none
+	Member  string   `json:"member"`  // voter, learner, none or unknown
 	Release string   `json:"release"` // empty if it is absent
 	Servers int      `json:"servers"` // that it should run
 	Models  []string `json:"models"`  // of these servers
@@ -117,6 +117,12 @@ func (s site) machines() []machine {
 		}
 		all = append(all, m)
 	}
+	for i, m := range all {
+		absent := slices.DeleteFunc(neighbors(all, m), func(other machine) bool { return other.agent != "" })
+		if m.agent == "" && m.slot != "" && len(absent) >= s.unclaimed(m.Address) { // the member may be one of theirs
+			all[i].Member = "unknown"
+		}
+	}
 	slices.SortFunc(all, func(a, b machine) int { return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.Name, b.Name)) })
 	return all
 }
@@ -183,7 +189,11 @@ func (r *run) listMachines() error {
 	}
 	w := tabwriter.NewWriter(r.cli.App.Writer, 0, 0, 2, ' ', 0)
 	fmt.Fprintln(w, "NAME\tADDRESS\tRELEASE\tMEMBER\tSERVERS\tSTATE")
-	for _, m := range s.machines() {
+	all := s.machines()
+	for _, m := range all {
+		if len(neighbors(all, m)) > 0 {
+			m.Address = cmp.Or(m.agent, m.Address)
+		}
 		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", activity.Visible(m.Name, 200), activity.Visible(cmp.Or(m.Address, "-"), 200),
 			activity.Visible(cmp.Or(m.Release, "-"), 200), m.Member, m.Servers, activity.Visible(m.State, 1000))
 	}

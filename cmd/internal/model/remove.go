@@ -1,6 +1,7 @@
 package model
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -68,13 +69,13 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 		if s, err = r.site(r.ctx); err != nil {
 			return s, m, err
 		}
-		arg := s.expand(r.args[0])
+		arg := cmp.Or(m.Name, s.expand(r.args[0])) // its ports are unknown once its session has ended
 		all := slices.DeleteFunc(s.machines(), func(m machine) bool {
 			return arg == "" || !slices.Contains([]string{m.Name, m.Address, m.agent, m.slot}, arg)
 		})
 		if len(all) > 1 { // a machine can have the address of one that it has replaced
 			all = slices.DeleteFunc(all, func(m machine) bool { return gone == (m.agent != "") })
-			if len(all) != 1 {
+			if len(all) != 1 || !gone && s.unclaimed(arg) > 0 {
 				return s, m, fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
 			}
 		}
@@ -88,8 +89,15 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 		if len(all) == 0 {
 			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
 		}
-		if m = all[0]; !gone || m.agent == "" || m.revoked && time.Now().After(end) {
+		m = all[0]
+		if !gone || m.revoked && time.Now().After(end) {
 			return s, m, nil
+		}
+		if m.agent == "" {
+			if err := r.checkUnregistered(s, m); err == nil || time.Now().After(end) {
+				return s, m, err
+			}
+			continue
 		}
 		if _, err := r.children(m); err == nil && !m.revoked || time.Now().After(end) {
 			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first", m.Name)
@@ -134,6 +142,9 @@ func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question stri
 		return "", err
 	}
 	if d.Gone {
+		if err := s.checkDistinct(m); err != nil {
+			return "", err
+		}
 		losses, err := r.losses(s, m.Name, d)
 		if err != nil {
 			return "", err
