@@ -1,6 +1,8 @@
 package integration
 
 import (
+	"net"
+	"os"
 	"os/exec"
 	"regexp"
 	"strconv"
@@ -9,15 +11,17 @@ import (
 	"testing"
 
 	"github.com/chromedp/chromedp/kb"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// Someone who has never seen the page opens the one that "jubatus demo --keep"
-// prints, teaches it a label, and sees which server was killed.
+// "jubatus demo --keep" survives the loss of its leader, and prints commands and a page that work.
 func TestDemo(t *testing.T) {
+	need.Long(t)
 	t.Parallel()
-	browser := browse(t)
 	demo := exec.CommandContext(t.Context(), binary(t), "demo", "--keep")
-	demo.Env = append(demo.Environ(), "TMPDIR="+t.TempDir())
+	demo.Env = append(demo.Environ(), "TMPDIR="+t.TempDir(), "ETCDCTL_ENDPOINTS=127.0.0.1:1")
 	out, err := demo.CombinedOutput()
 	text := string(out)
 	var pids []int
@@ -34,13 +38,62 @@ func TestDemo(t *testing.T) {
 		for _, pid := range pids {
 			_ = syscall.Kill(pid, syscall.SIGKILL) // one has been killed already
 		}
+		for _, member := range demoMember.FindAllStringSubmatch(text, -1) { // before its directory is removed
+			poll.Until(t, "the member has ended", func() bool { return portIsFree(member[1]) })
+		}
 	})
 	page := regexp.MustCompile(`http://\S+/`).FindString(text)
 	if err != nil || len(pids) != 4 || page == "" {
 		t.Fatalf("%v\n%s", err, text)
 	}
+	if !regexp.MustCompile(`(?s)kill -9 \d+ \d+.*is the new leader.*nothing was lost`).MatchString(text) {
+		t.Errorf("there is no failover in\n%s", text)
+	}
+	t.Run("Etcdctl", func(t *testing.T) {
+		need.Tools(t, "sh", "env", "etcdctl")
+		shell := exec.CommandContext(t.Context(), "sh", "-ec", strings.Join(regexp.MustCompile(`.* etcdctl .*`).FindAllString(text, -1), "\n"))
+		shell.Env = demo.Env
+		out, err := shell.CombinedOutput()
+		for part, want := range map[string]int{" started ": 3, " true ": 1, "/demo/actives/": 3} {
+			if got := strings.Count(string(out), part); err != nil || got != want {
+				t.Errorf("%v; %q occurs %d times, want %d:\n%s", err, part, got, want, out)
+			}
+		}
+	})
+	t.Run("Page", func(t *testing.T) { useDemoPage(t, page, text, pids) })
+}
 
-	p := open(t, browser, page, "light", 1280, 900)
+var demoMember = regexp.MustCompile(`etcd member (127\S+)`)
+
+func portIsFree(addr string) bool {
+	l, err := net.Listen("tcp", addr)
+	return err == nil && l.Close() == nil
+}
+
+// After Ctrl-C, the demo leaves no process and no file.
+func TestDemoInterrupted(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	dir := t.TempDir()
+	setenv(t, "TMPDIR="+dir)
+	demo := launch(t, "jubatus", "demo")
+	poll.Until(t, "the cluster runs", func() bool { return strings.Contains(demo.out.String(), "supervisors") })
+	signal(t, &server{process: demo}, syscall.SIGINT)
+	demo.exit(t)
+	text := demo.out.String()
+	for _, port := range regexp.MustCompile(`127.0.0.1[:_](\d+)`).FindAllStringSubmatch(text, -1) {
+		if !portIsFree("127.0.0.1:" + port[1]) {
+			t.Errorf("a process is left at %s", port[0])
+		}
+	}
+	if left, _ := os.ReadDir(dir); len(left) > 0 || !strings.Contains(text, "interrupted") {
+		t.Errorf("the files %v are left after\n%s", left, text)
+	}
+}
+
+// useDemoPage acts as someone who has never seen the page, teaches it a label, and sees which server was killed.
+func useDemoPage(t *testing.T, page, text string, pids []int) {
+	p := open(t, browse(t), page, "light", 1280, 900)
 	p.says(t, ".health", "3 servers, all well")
 	p.says(t, ".known", "weather")
 	p.press(t, "the parrot sails the sea") // without a click: the box has the focus

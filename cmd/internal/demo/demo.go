@@ -1,6 +1,6 @@
 // Package demo implements "jubatus demo": it starts a cluster on one machine,
-// with three servers and a proxy, trains it through the proxy, lets the
-// servers share what they have learned, and shows the difference.
+// with three nodes and a proxy, trains it through the proxy, lets the servers
+// share what they have learned, and shows that it survives the loss of a node.
 package demo
 
 import (
@@ -8,9 +8,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 	"os"
 	"os/signal"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"time"
@@ -20,15 +20,17 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 const (
-	typ          = "classifier"
-	name         = "demo" // of the cluster
-	servers      = 3
-	startTimeout = 10 * time.Second // also to stop
-	callTimeout  = 10 * time.Second
-	pollPeriod   = 10 * time.Millisecond
+	typ         = "classifier"
+	name        = "demo" // of the cluster
+	servers     = 3
+	stepTimeout = time.Minute
+	callTimeout = 10 * time.Second
+	pollPeriod  = 50 * time.Millisecond
 )
 
 // Command returns the command.
@@ -36,17 +38,23 @@ func Command() *cli.Command {
 	return &cli.Command{
 		Name:  "demo",
 		Usage: "start, train and test a cluster of classifiers on this machine",
-		Description: "Starts three servers and a proxy on free ports of 127.0.0.1, with their files in a\n" +
-			"temporary directory. Trains them through the proxy with sentences and with Fisher's iris\n" +
-			"data, so that each server receives a third. Shows the accuracy of each server on other\n" +
-			"data, before and after the servers share what they have learned.",
+		Description: `Starts a proxy and three nodes, each a server with an etcd member, on free ports of
+127.0.0.1, with their files in a temporary directory. Trains them through the proxy with
+sentences and with Fisher's iris data, so that each server receives a third. Shows the
+accuracy of each server on other data, before and after the servers share what they have
+learned. Then kills the node of etcd's leader while a client sends updates, restarts it,
+and fails unless every server has every acknowledged update.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "keep", Usage: "leave the cluster running, and show how to use it"},
 		},
 		Action: func(c *cli.Context) error {
-			ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
+			ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 			defer stop()
-			if err := run(ctx, c.App.Writer, c.Bool("keep")); err != nil {
+			signal.Ignore(syscall.SIGPIPE) // a closed output must not end this process before the others
+			switch err := run(ctx, c.App.Writer, c.Bool("keep")); {
+			case err != nil && ctx.Err() != nil:
+				return cli.Exit("jubatus demo: interrupted", 1)
+			case err != nil:
 				return cli.Exit("jubatus demo: "+err.Error(), 1)
 			}
 			return nil
@@ -83,15 +91,15 @@ func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 	if err != nil {
 		return err
 	}
-	t, err := newTrainer(ctx, out, f)
-	if err != nil {
-		return err
-	}
+	t := newTrainer(out, f)
 	defer t.close()
 	for _, d := range datasets {
 		if err := t.run(ctx, &d); err != nil {
 			return fmt.Errorf("%s: %w", d.name, err)
 		}
+	}
+	if err := t.failover(ctx, f); err != nil {
+		return fmt.Errorf("failover: %w", err)
 	}
 	if !keep {
 		return nil
@@ -107,29 +115,20 @@ func run(ctx context.Context, out io.Writer, keep bool) (err error) {
 	return nil
 }
 
-// introduce waits until all servers are active and shows the coordination tree.
+// introduce shows the nodes and the coordination tree.
 func introduce(ctx context.Context, out io.Writer, f *fleet) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+	ctx, cancel := context.WithTimeout(ctx, stepTimeout)
 	defer cancel()
-	c, err := etcd.Open(ctx, etcd.Config{Endpoints: []string{f.cluster}, Logger: f.silence})
+	c, err := etcd.Open(ctx, etcd.Config{Endpoints: member.Addrs(f.slots), Logger: slog.New(slog.DiscardHandler)})
 	if err != nil {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
 	defer c.Close()
-	for {
-		actives, err := c.Children(ctx, coord.ActivesPath(typ, name))
-		if err != nil {
-			return fmt.Errorf("the servers do not become active: %w", err)
-		}
-		if len(actives) == servers {
-			break
-		}
-		if err := f.broken(); err != nil {
-			return err
-		}
-		time.Sleep(pollPeriod)
+	fmt.Fprintf(out, "A cluster of %d nodes behind a proxy, with %[1]d etcd members:\n\n", servers)
+	for _, n := range f.nodes {
+		fmt.Fprintf(out, "  %s: server %s, etcd member %s\n", n.name, n.addr(), n.slot)
 	}
-	fmt.Fprintf(out, "A cluster of %d servers behind a proxy, and nothing else, as its own tree shows:\n\n", servers)
+	fmt.Fprint(out, "\nIts tree in etcd:\n\n")
 	if err := printTree(ctx, out, c, coord.Root, "  "); err != nil {
 		return err
 	}
@@ -163,18 +162,36 @@ func (f *fleet) explain(out io.Writer) {
 
   http://%s/
 
-These are its servers. If you kill one, the page shows it:
-`, f.servers[0])
-	for i, addr := range f.servers {
-		fmt.Fprintf(out, "  %s   kill -9 %d\n", addr, f.processes[1+i].Process.Pid)
+These are its servers. If you kill one, its etcd member ends too, and the page shows it:
+`, f.nodes[0].addr())
+	for _, n := range f.nodes {
+		fmt.Fprintf(out, "  %s   kill -9 %d\n", n.addr(), n.process.Process.Pid)
 	}
 	fmt.Fprintf(out, `
 Ask it from your programs:
   %[1]s call %[2]s %[3]s classify '{"text": "stormcloud in the forecast"}'
   %[1]s call %[2]s %[3]s get_status
   %[1]s jubaconfig -c read -t %[4]s -n %[3]s --cluster %[5]s
-  ETCDCTL_API=3 etcdctl --endpoints %[5]s get --prefix /jubatus --keys-only
+Look at etcd's members, its leader and its keys:
+  %[8]s --endpoints %[5]s member list -w table
+  %[8]s --endpoints %[5]s endpoint status -w table
+  %[8]s --endpoints %[5]s get --prefix /jubatus --keys-only
 Its logs are in %[6]s. Stop it:
-  kill %[7]s && sleep 5 && rm -r %[6]s
-`, filepath.Join(f.dir, "jubatus"), f.proxy, name, typ, f.cluster, f.dir, strings.Join(f.pids(), " "))
+  kill %[7]s && sleep 15 && rm -r %[6]s
+`, shell.Quote(f.self), f.proxy.addr(), name, typ, member.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "), etcdctl(os.Environ()))
+}
+
+// etcdctl returns the command that runs etcdctl without an environment's settings for another cluster.
+func etcdctl(environment []string) string {
+	const command = "ETCDCTL_API=3 etcdctl"
+	unset := ""
+	for _, entry := range environment {
+		if variable, _, _ := strings.Cut(entry, "="); strings.HasPrefix(variable, "ETCDCTL_") && variable != "ETCDCTL_API" {
+			unset += "-u " + shell.Quote(variable) + " "
+		}
+	}
+	if unset == "" {
+		return command
+	}
+	return "env " + unset + command
 }

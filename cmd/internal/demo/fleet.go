@@ -5,39 +5,58 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"log/slog"
+	"math/rand/v2"
 	"net"
 	"net/http"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"syscall"
 	"time"
 
+	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
+const host = "127.0.0.1"
+
+// showOptions are those of the servers during the demonstration. They mix only on request, which makes the
+// effect visible. Their sessions are short, because a restarted server waits until its earlier one has expired.
+var showOptions = []string{"--interval_sec", "0", "--interval_count", "0", "--zookeeper_timeout", "4"}
+
 // fleet contains the processes of a cluster, which run this program.
 type fleet struct {
-	dir     string
-	self    string // the program
-	cluster string // the address of the coordination service
-	proxy   string // the proxy's address
-	servers []string
-	silence *slog.Logger
-
-	processes []*process
+	dir   string
+	self  string // the program
+	slots []member.Slot
+	proxy *node
+	nodes []*node
 }
 
-// process is one process of a fleet.
-type process struct {
-	*exec.Cmd
-	log  string
-	done chan struct{}
-	err  error // how it ended, once done is closed
+// node is a server with its etcd member, or the proxy.
+type node struct {
+	name    string
+	port    int
+	slot    string   // the member's address, or member.SlotNone
+	process *process // nil while it should not run
+}
+
+func (n *node) addr() string { return address(n.port) }
+
+func address(port int) string { return net.JoinHostPort(host, strconv.Itoa(port)) }
+
+// kill kills the node's processes, and returns their ids.
+func (n *node) kill() ([]string, error) {
+	pids, err := n.process.kill()
+	n.process = nil
+	// Only its parent can wait for a member, but its port closes when it has ended.
+	for end := time.Now().Add(callTimeout); n.slot != member.SlotNone && !isFree(n.slot); time.Sleep(pollPeriod) {
+		if time.Now().After(end) {
+			return pids, errors.Join(err, fmt.Errorf("%s is still in use", n.slot))
+		}
+	}
+	return pids, err
 }
 
 // newFleet chooses ports. A fleet to keep gets a copy of the program, because "go run"
@@ -52,15 +71,17 @@ func newFleet(dir string, keep bool) (*fleet, error) {
 			return nil, err
 		}
 	}
-	f := &fleet{dir: dir, self: self, silence: slog.New(slog.DiscardHandler)}
-	if f.cluster, err = freePair(); err != nil {
-		return nil, err
-	}
-	addrs, err := freeAddrs(1 + servers)
+	first, err := freePorts(1 + 3*servers)
 	if err != nil {
 		return nil, err
 	}
-	f.proxy, f.servers = addrs[0], addrs[1:]
+	f := &fleet{dir: dir, self: self, proxy: &node{name: "the proxy", port: first, slot: member.SlotNone}}
+	for i := range servers {
+		port := first + 1 + 3*i
+		slot := member.Slot{Host: host, Port: port + 1, PeerPort: port + 2}
+		f.slots = append(f.slots, slot)
+		f.nodes = append(f.nodes, &node{name: fmt.Sprint("node ", i+1), port: port, slot: slot.Addr()})
+	}
 	return f, nil
 }
 
@@ -83,214 +104,180 @@ func install(program, dir string) (path string, err error) {
 	return path, nil
 }
 
-// start starts the proxy, which hosts the coordination service because it is
-// the first process, stores the configuration, and starts the servers.
+func (f *fleet) config() string { return filepath.Join(f.dir, "config.json") }
+
+// start starts the nodes, and then the proxy.
 func (f *fleet) start(ctx context.Context) error {
+	configuration, _ := docs.Starter(typ)
+	if err := os.WriteFile(f.config(), configuration, 0o600); err != nil {
+		return fmt.Errorf("write configuration: %w", err)
+	}
+	for _, n := range f.nodes {
+		if err := f.launchServer(n, showOptions...); err != nil {
+			return err
+		}
+	}
+	if err := f.awaitReady(ctx); err != nil {
+		return err
+	}
 	if err := f.launch("jubaclassifier_proxy", f.proxy); err != nil {
 		return err
 	}
-	config := filepath.Join(f.dir, "config.json")
-	configuration, _ := docs.Starter(typ)
-	if err := os.WriteFile(config, configuration, 0o600); err != nil {
-		return fmt.Errorf("write configuration: %w", err)
-	}
-	write := exec.CommandContext(ctx, f.self)
-	write.Args = []string{"jubaconfig", "-c", "write", "--cluster", f.cluster, "-t", typ, "-n", name, "-f", config}
-	if output, err := write.CombinedOutput(); err != nil {
-		return fmt.Errorf("store the configuration: %w\n%s", err, output)
-	}
-	for _, addr := range f.servers {
-		// Without intervals, servers mix only on request, which makes the
-		// effect visible.
-		if err := f.launchServer(addr, "-s", "0", "-i", "0"); err != nil {
-			return err
-		}
-	}
-	for _, addr := range append([]string{f.proxy}, f.servers...) {
-		if err := f.await(ctx, addr); err != nil {
-			return err
-		}
-	}
-	return nil
+	return f.awaitReady(ctx)
 }
 
-func (f *fleet) launchServer(addr string, args ...string) error {
-	return f.launch("jubaclassifier", addr, append([]string{"-n", name, "-d", f.dir}, args...)...)
+func (f *fleet) launchServer(n *node, args ...string) error {
+	return f.launch("jubaclassifier", n, append([]string{"-n", name, "-d", f.dir, "-f", f.config()}, args...)...)
+}
+
+// launch starts the program of a node.
+func (f *fleet) launch(program string, n *node, args ...string) (err error) {
+	port := strconv.Itoa(n.port)
+	own := filepath.Join(f.dir, program+"_"+port)
+	common := []string{program, "-b", host, "-p", port, "--cluster", member.String(f.slots), "--coord_slot", n.slot, "--coord_dir", own}
+	n.process, err = startProcess(&exec.Cmd{Path: f.self, Args: append(common, args...), Dir: f.dir}, own+".log")
+	return err
 }
 
 // share restarts the servers, one after the other, so that they share what they
-// learn at once and not only on request. They get the model from each other.
+// learn at once and not only on request.
 func (f *fleet) share(ctx context.Context) error {
-	for _, addr := range f.servers {
-		old := f.processes[1]
-		f.processes = slices.Delete(f.processes, 1, 2) // the new one is appended
-		if err := old.stop(); err != nil {
+	for _, n := range f.nodes {
+		if err := n.process.pause(); err != nil {
+			return fmt.Errorf("stop %s: %w", n.name, err)
+		}
+		if err := f.launchServer(n); err != nil {
 			return err
 		}
-		if err := f.launchServer(addr); err != nil {
-			return err
-		}
-		if err := f.awaitReady(ctx, addr); err != nil {
+		if err := f.awaitReady(ctx); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-// awaitReady waits until a server has a current model.
-func (f *fleet) awaitReady(ctx context.Context, addr string) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
+// started returns the proxy and the nodes, as far as they should run.
+func (f *fleet) started() (nodes []*node) {
+	for _, n := range append([]*node{f.proxy}, f.nodes...) {
+		if n.process != nil {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// until repeats a check until it succeeds. It fails if a process ends, or with the check's error after stepTimeout.
+func (f *fleet) until(ctx context.Context, check func(context.Context) error) error {
+	end := time.Now().Add(stepTimeout)
+	ctx, cancel := context.WithDeadline(ctx, end.Add(callTimeout))
 	defer cancel()
 	for {
-		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+addr+"/readyz", nil)
-		if err != nil {
-			return fmt.Errorf("ask whether %s is ready: %w", addr, err)
+		if err := f.broken(); err != nil {
+			return err
 		}
-		response, err := http.DefaultClient.Do(request)
-		if err == nil {
-			response.Body.Close()
-			if response.StatusCode == http.StatusOK {
-				return nil
+		if err := check(ctx); err == nil || time.Now().After(end) || !wait.Sleep(ctx, pollPeriod) {
+			return err
+		}
+	}
+}
+
+// awaitReady waits until all started processes answer calls, and their members vote.
+func (f *fleet) awaitReady(ctx context.Context) error {
+	for _, n := range f.started() {
+		if err := f.until(ctx, n.ready); err != nil {
+			return fmt.Errorf("%s is not ready: %w", n.name, err)
+		}
+	}
+	_, err := f.awaitLeader(ctx)
+	return err
+}
+
+func (n *node) ready(ctx context.Context) error {
+	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+n.addr()+"/readyz", nil)
+	if err != nil {
+		return err
+	}
+	response, err := http.DefaultClient.Do(request)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		return errors.New(response.Status)
+	}
+	return nil
+}
+
+// awaitLeader returns the node of etcd's leader, once the members of all started nodes vote.
+func (f *fleet) awaitLeader(ctx context.Context) (leader *node, err error) {
+	err = f.until(ctx, func(ctx context.Context) error {
+		answers := member.Ask(ctx, nil, member.Addrs(f.slots))
+		leader = nil
+		for _, n := range f.nodes {
+			switch a := answers[n.slot]; {
+			case n.process == nil:
+			case a == nil || a.Member == nil || a.Member.Learner:
+				return fmt.Errorf("the etcd member of %s does not vote", n.name)
+			case a.Member.Leader:
+				leader = n
 			}
 		}
-		if err := f.broken(); err != nil {
-			return err
+		if leader == nil {
+			return errors.New("etcd has no leader")
 		}
-		if !wait.Sleep(ctx, pollPeriod) {
-			return fmt.Errorf("%s does not become active: %w", addr, ctx.Err())
-		}
-	}
-}
-
-// launch starts a program at an address.
-func (f *fleet) launch(program, addr string, args ...string) error {
-	host, port, err := net.SplitHostPort(addr)
-	if err != nil {
-		return fmt.Errorf("start %s: %w", program, err)
-	}
-	p := &process{log: filepath.Join(f.dir, program+"_"+port+".log"), done: make(chan struct{})}
-	log, err := os.Create(p.log)
-	if err != nil {
-		return fmt.Errorf("start %s: %w", program, err)
-	}
-	defer log.Close() // the process has its own descriptor
-	p.Cmd = &exec.Cmd{
-		Path: f.self,
-		Args: append([]string{
-			program, "-b", host, "-p", port,
-			"--cluster", f.cluster, "--coord_dir", filepath.Join(f.dir, "coord"),
-		}, args...),
-		Dir:    f.dir,
-		Stdout: log,
-		Stderr: log,
-		// ^C on the terminal must only stop this process, which then stops the others.
-		SysProcAttr: &syscall.SysProcAttr{Setsid: true},
-	}
-	if err := p.Start(); err != nil {
-		return fmt.Errorf("start %s: %w", program, err)
-	}
-	go func() {
-		p.err = p.Wait()
-		close(p.done)
-	}()
-	f.processes = append(f.processes, p)
-	return nil
-}
-
-// await waits until an address answers.
-func (f *fleet) await(ctx context.Context, addr string) error {
-	ctx, cancel := context.WithTimeout(ctx, startTimeout)
-	defer cancel()
-	var dialer net.Dialer
-	for {
-		conn, err := dialer.DialContext(ctx, "tcp", addr)
-		if err == nil {
-			return conn.Close()
-		}
-		if err := f.broken(); err != nil {
-			return err
-		}
-		if ctx.Err() != nil {
-			return fmt.Errorf("%s does not answer: %w", addr, err)
-		}
-		time.Sleep(pollPeriod)
-	}
+		return nil
+	})
+	return leader, err
 }
 
 // broken returns an error if a process has ended.
 func (f *fleet) broken() error {
-	for _, p := range f.processes {
-		select {
-		case <-p.done:
+	for _, n := range f.started() {
+		if p := n.process; p.ended() {
 			text, _ := os.ReadFile(p.log) // without a log, the error contains no output
-			return fmt.Errorf("%s has ended: %w\n%s", p.Args[0], p.err, text)
-		default:
+			return fmt.Errorf("%s has ended: %s\n%s", n.name, p.ProcessState, text)
 		}
 	}
 	return nil
 }
 
-// stop ends all processes, the servers first.
+// stop kills all processes, whose data are not needed anymore.
 func (f *fleet) stop() error {
 	var failures []error
-	for _, p := range slices.Backward(f.processes) {
-		failures = append(failures, p.stop())
+	for _, n := range f.started() {
+		_, err := n.kill()
+		failures = append(failures, err)
 	}
 	return errors.Join(failures...)
 }
 
-// stop ends a process.
-func (p *process) stop() error {
-	_ = p.Process.Signal(syscall.SIGTERM) // it may have ended already
-	select {
-	case <-p.done:
-	case <-time.After(startTimeout):
-		err := errors.Join(fmt.Errorf("%s does not end", p.Args[0]), p.Process.Kill())
-		<-p.done
-		return err
-	}
-	if p.err != nil {
-		return fmt.Errorf("stop %s: %w", p.Args[0], p.err)
-	}
-	return nil
-}
-
 func (f *fleet) pids() []string {
 	var pids []string
-	for _, p := range f.processes {
-		pids = append(pids, strconv.Itoa(p.Process.Pid))
+	for _, n := range f.started() {
+		pids = append(pids, strconv.Itoa(n.process.Process.Pid))
 	}
 	return pids
 }
 
-// freeAddrs returns addresses of 127.0.0.1 with different free ports.
-func freeAddrs(n int) ([]string, error) {
-	var addrs []string
-	for range n {
-		l, err := net.Listen("tcp4", "127.0.0.1:0")
-		if err != nil {
-			return nil, fmt.Errorf("choose a port: %w", err)
+// The demo's ports are below the ephemeral ones, so that no outgoing connection takes that of a killed node.
+const minPort, maxPort = 6700, 9000
+
+// freePorts returns the first of n consecutive free ports.
+func freePorts(n int) (int, error) {
+	for range 100 {
+		first := minPort + rand.N(maxPort-minPort-n)
+		free := 0
+		for free < n && isFree(address(first+free)) {
+			free++
 		}
-		defer l.Close() // held until all are chosen
-		addrs = append(addrs, l.Addr().String())
+		if free == n {
+			return first, nil
+		}
 	}
-	return addrs, nil
+	return 0, fmt.Errorf("%s has no %d free ports in a row from %d to %d", host, n, minPort, maxPort)
 }
 
-// freePair returns an address of 127.0.0.1 whose port and the next are free,
-// as a slot of a cluster needs.
-func freePair() (string, error) {
-	for range 100 {
-		l, err := net.Listen("tcp4", "127.0.0.1:0")
-		if err != nil {
-			return "", fmt.Errorf("choose a port: %w", err)
-		}
-		addr := l.Addr().(*net.TCPAddr)
-		next, err := net.ListenTCP("tcp4", &net.TCPAddr{IP: addr.IP, Port: addr.Port + 1})
-		closed := l.Close()
-		if err == nil {
-			return addr.String(), errors.Join(closed, next.Close())
-		}
-	}
-	return "", errors.New("no two ports in a row are free")
+func isFree(addr string) bool {
+	l, err := net.Listen("tcp4", addr)
+	return err == nil && l.Close() == nil
 }

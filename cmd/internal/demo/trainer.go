@@ -23,24 +23,32 @@ type trainer struct {
 	out     io.Writer
 	proxy   *client.Client
 	servers []*client.Client
-	mixer   *rpc.Client // of the first server
+	mixer   string // the address of the first server
 }
 
-func newTrainer(ctx context.Context, out io.Writer, f *fleet) (*trainer, error) {
-	mixer, err := rpc.Dial(ctx, f.servers[0], callTimeout)
+func newTrainer(out io.Writer, f *fleet) *trainer {
+	t := &trainer{out: out, proxy: client.Dial(f.proxy.addr()), mixer: f.nodes[0].addr()}
+	for _, n := range f.nodes {
+		t.servers = append(t.servers, client.Dial(n.addr()))
+	}
+	return t
+}
+
+// mix runs a MIX. Any server can start one, in which all take part.
+func (t *trainer) mix(ctx context.Context) error {
+	c, err := rpc.Dial(ctx, t.mixer, callTimeout)
 	if err != nil {
-		return nil, fmt.Errorf("connect to server %s: %w", f.servers[0], err)
+		return fmt.Errorf("connect to server %s: %w", t.mixer, err)
 	}
-	t := &trainer{out: out, proxy: client.Dial(f.proxy), mixer: mixer}
-	for _, addr := range f.servers {
-		t.servers = append(t.servers, client.Dial(addr))
+	defer c.Close()
+	if _, err := c.CallArgs(ctx, "do_mix"); err != nil {
+		return fmt.Errorf("do_mix: %w", err)
 	}
-	return t, nil
+	return nil
 }
 
 func (t *trainer) close() {
 	t.proxy.Close()
-	t.mixer.Close()
 	for _, s := range t.servers {
 		s.Close()
 	}
@@ -70,9 +78,8 @@ func (t *trainer) run(ctx context.Context, d *dataset) error {
 				return err
 			}
 		}
-		// Any server can start a MIX, in which all take part.
-		if _, err := t.mixer.CallArgs(ctx, "do_mix"); err != nil {
-			return fmt.Errorf("do_mix: %w", err)
+		if err := t.mix(ctx); err != nil {
+			return err
 		}
 	}
 	bar.End()
