@@ -28,7 +28,7 @@ func (r *run) guide(ctx context.Context, c coord.Coordinator, gateway error) str
 	m := r.machine
 	var b strings.Builder
 	fmt.Fprintf(&b, "This machine, %s, is in a cluster%s.\n", m.Address, r.others(ctx, c))
-	if !m.Publish() {
+	if !m.Publish() && !sameCluster(m, coordination.ThisMachine()) {
 		fmt.Fprintf(&b, `
 Other programs on this machine use another cluster, unless you set
    export JUBATUS_CLUSTER=%s JUBATUS_TLS=%s
@@ -57,6 +57,13 @@ Create a model, and print what a client on another machine needs:
 		fmt.Fprintf(&b, "Log: %s\n", log)
 	}
 	return b.String()
+}
+
+// sameCluster reports whether two nodes on this computer are in one cluster. other may be nil.
+func sameCluster(m, other *coordination.Machine) bool {
+	return other != nil && slices.ContainsFunc(m.Members, func(slot string) bool {
+		return slot == other.Slot() || slices.Contains(other.Members, slot)
+	})
 }
 
 // others returns how many other machines are in the cluster now.
