@@ -100,12 +100,15 @@ func (f *front) stop() {
 	f.wg.Wait()
 }
 
-// guard refuses calls that only this machine may make, all calls while the
+// guard refuses calls that only this machine may make, manual edits, all calls while the
 // member has no leader, writes while the ensemble is not open, since it may
 // still be forgotten, and writes beyond the limits.
 func (f *front) guard(ctx context.Context, req any, info *grpc.UnaryServerInfo, handler grpc.UnaryHandler) (any, error) {
 	if err := f.authorize(ctx, info.FullMethod, req); err != nil {
 		return nil, err
+	}
+	if isManualEdit(req) {
+		return nil, errManualEdit
 	}
 	if err := f.ready(); err != nil && !strings.HasPrefix(info.FullMethod, "/etcdserverpb.Maintenance/") {
 		return nil, err
@@ -118,7 +121,11 @@ func (f *front) guard(ctx context.Context, req any, info *grpc.UnaryServerInfo, 
 			return nil, err
 		}
 	}
-	return handler(ctx, req)
+	resp, err := handler(ctx, req)
+	if s, ok := resp.(*pb.StatusResponse); ok && err == nil {
+		s.DbSizeQuota = f.upkeep.quota // etcd's own quota is off
+	}
+	return resp, err
 }
 
 // admitWrite returns an error if there is no room for what a request writes. It

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"net"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -111,7 +112,7 @@ func (g *gate) open(ctx context.Context, conn net.Conn) (net.Conn, error) {
 		}
 		return plainConn{begun, g.encrypted}, nil
 	}
-	secure := tls.Server(begun, g.certs.Server())
+	secure := tls.Server(begun, &tls.Config{MinVersion: tls.VersionTLS13, GetConfigForClient: g.configFor})
 	if err := secure.HandshakeContext(ctx); err != nil {
 		return nil, err
 	}
@@ -121,6 +122,15 @@ func (g *gate) open(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	n := &nodeConn{Conn: secure, certs: g.certs}
 	n.verified.Store(time.Now().UnixNano())
 	return n, nil
+}
+
+// configFor chooses HTTP/1.1 for clients that offer it, such as curl and Prometheus, because a member takes every
+// connection with HTTP/2 for gRPC. Clients of gRPC offer only HTTP/2.
+func (g *gate) configFor(hello *tls.ClientHelloInfo) (*tls.Config, error) {
+	if slices.Contains(hello.SupportedProtos, "http/1.1") {
+		return g.certs.ServerHTTP1().GetConfigForClient(hello)
+	}
+	return g.certs.Server().GetConfigForClient(hello)
 }
 
 // begunConn is a connection whose first bytes were read already.

@@ -48,21 +48,26 @@ var ownKeys = []string{etcd.EnsembleKeys, etcd.OfferKeys, etcd.WithdrawnKeys}
 func writesOwnKeys(req any) bool {
 	switch r := req.(type) {
 	case *pb.PutRequest:
-		return overlaps(r.GetKey(), nil)
+		return overlaps(ownKeys, r.GetKey(), nil)
 	case *pb.DeleteRangeRequest:
-		return overlaps(r.GetKey(), r.GetRangeEnd())
+		return overlaps(ownKeys, r.GetKey(), r.GetRangeEnd())
 	case *pb.TxnRequest:
-		return slices.ContainsFunc(slices.Concat(r.GetSuccess(), r.GetFailure()), func(op *pb.RequestOp) bool {
+		return slices.ContainsFunc(operations(r), func(op *pb.RequestOp) bool {
 			return writesOwnKeys(op.GetRequestPut()) || writesOwnKeys(op.GetRequestDeleteRange()) || writesOwnKeys(op.GetRequestTxn())
 		})
 	}
 	return false
 }
 
-// overlaps reports whether a key or range, in etcd's notation, contains any of
-// ownKeys.
-func overlaps(key, end []byte) bool {
-	return slices.ContainsFunc(ownKeys, func(prefix string) bool {
+// operations returns those of both branches of a transaction.
+func operations(r *pb.TxnRequest) []*pb.RequestOp {
+	return slices.Concat(r.GetSuccess(), r.GetFailure())
+}
+
+// overlaps reports whether a key or range, in etcd's notation, contains a key with
+// any of some prefixes.
+func overlaps(prefixes []string, key, end []byte) bool {
+	return slices.ContainsFunc(prefixes, func(prefix string) bool {
 		if len(end) == 0 {
 			return strings.HasPrefix(string(key), prefix)
 		}

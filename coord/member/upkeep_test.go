@@ -32,6 +32,9 @@ func TestQuota(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer raw.Close()
+	if status, err := raw.Status(soon(t), m.slots[0].Addr()); err != nil || status.DbSizeQuota != m.quota {
+		t.Errorf("the status is %v, %v; want the quota %d", status, err, m.quota)
+	}
 	alarm := &pb.AlarmRequest{Action: pb.AlarmRequest_ACTIVATE, MemberID: 1, Alarm: pb.AlarmType_NOSPACE}
 	if _, err := pb.NewMaintenanceClient(raw.ActiveConnection()).Alarm(soon(t), alarm); err != nil {
 		t.Fatal(err)

@@ -1,0 +1,86 @@
+package member
+
+import (
+	"path"
+	"slices"
+	"strconv"
+	"strings"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"google.golang.org/grpc/codes"
+	"google.golang.org/grpc/status"
+
+	"github.com/jubatus/jubatus-go/coord"
+)
+
+// This file distinguishes the writes of Jubatus from manual edits, as with etcdctl, which members refuse.
+// Processes act on what the keys say, so one edit could stop or empty a model. Callers of both kinds have the
+// same certificate, and released programs do not identify themselves, so the form of the request decides.
+// That prevents mistakes, and is no access control.
+
+// Keys of package coord/etcd.
+const (
+	internalKeys  = "/.jubatus/"
+	directoryKeys = internalKeys + "directory"
+	firstIDKey    = internalKeys + "first_id"
+)
+
+// minAdvancedID is the smallest number that etcd.AdvanceIDs writes.
+const minAdvancedID = 1 << 20
+
+// errManualEdit has a code after which etcd's clients do not retry.
+var errManualEdit = status.Error(codes.FailedPrecondition,
+	"nothing was changed: the keys below /jubatus and /.jubatus are read-only, because an edit could destroy a model. "+
+		"Use jubatus model, machine, token, cert or cluster, or jubaconfig")
+
+// isManualEdit reports whether a request changes keys of Jubatus in a way that no release does.
+func isManualEdit(req any) bool {
+	switch r := req.(type) {
+	case *pb.PutRequest:
+		return isProtected(r.GetKey(), nil) && !setsNumber(r)
+	case *pb.DeleteRangeRequest:
+		return isProtected(r.GetKey(), r.GetRangeEnd()) && !stopsServer(r)
+	case *pb.TxnRequest:
+		return !namesInternalKey(r) && slices.ContainsFunc(operations(r), func(op *pb.RequestOp) bool {
+			return isManualEdit(op.GetRequestPut()) || isManualEdit(op.GetRequestDeleteRange()) || isManualEdit(op.GetRequestTxn())
+		})
+	}
+	return false
+}
+
+// isProtected reports whether a key or range, in etcd's notation, contains keys of Jubatus.
+func isProtected(key, end []byte) bool {
+	return overlaps([]string{coord.Root + "/", internalKeys}, key, end)
+}
+
+// namesInternalKey reports whether a transaction has a single key below /.jubatus in a condition or an operation.
+// All that Jubatus writes with do: each change of a node involves its directory mark or its parent's counter.
+func namesInternalKey(r *pb.TxnRequest) bool {
+	internal := func(key, end []byte) bool { return len(end) == 0 && strings.HasPrefix(string(key), internalKeys) }
+	if slices.ContainsFunc(r.GetCompare(), func(c *pb.Compare) bool { return internal(c.GetKey(), c.GetRangeEnd()) }) {
+		return true
+	}
+	return slices.ContainsFunc(operations(r), func(op *pb.RequestOp) bool {
+		get, del := op.GetRequestRange(), op.GetRequestDeleteRange()
+		return internal(get.GetKey(), get.GetRangeEnd()) || internal(del.GetKey(), del.GetRangeEnd()) || internal(op.GetRequestPut().GetKey(), nil)
+	})
+}
+
+// setsNumber reports whether a request could be that of Survey.SetVoters or etcd.AdvanceIDs, which use no transaction.
+func setsNumber(r *pb.PutRequest) bool {
+	n, err := strconv.ParseInt(string(r.GetValue()), 10, 63) // which leaves room for further ids
+	if err != nil || r.GetLease() != 0 {
+		return false
+	}
+	key := string(r.GetKey())
+	if node, isMark := strings.CutPrefix(key, directoryKeys); isMark && coord.IsIDGenerator(node) || key == firstIDKey {
+		return n >= minAdvancedID
+	}
+	return key == votersKey && checkVoters(int(n)) == nil
+}
+
+// stopsServer reports whether a request deletes the node of one server, which is the original's way to stop it.
+func stopsServer(r *pb.DeleteRangeRequest) bool {
+	isNode, _ := path.Match(coord.NodesPath("*", "*")+"/*", string(r.GetKey())) // the pattern is valid
+	return isNode && len(r.GetRangeEnd()) == 0
+}
