@@ -139,13 +139,15 @@ func use(ctx context.Context, c coord.Coordinator, secret, request []byte) error
 		return errInvitation
 	}
 	hash := sha256.Sum256(request)
-	switch _, err := c.Create(ctx, usedPath(path), hash[:], coord.Persistent); {
+	text := hex.AppendEncode(nil, hash[:])
+	switch _, err := c.Create(ctx, usedPath(path), text, coord.Persistent); {
 	case err == nil:
 		return nil
 	case !errors.Is(err, coord.ErrExists):
 		return err
 	}
-	if node, err = c.Get(ctx, usedPath(path)); err != nil || !bytes.Equal(node.Data, hash[:]) {
+	// Releases up to 1.4.0 store the hash in binary.
+	if node, err = c.Get(ctx, usedPath(path)); err != nil || !bytes.Equal(node.Data, text) && !bytes.Equal(node.Data, hash[:]) {
 		return errors.Join(err, errInvitation)
 	}
 	return nil

@@ -1,6 +1,8 @@
 package enroll
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"errors"
 	"strings"
 	"testing"
@@ -63,6 +65,14 @@ func TestInvitationIsUsedOnce(t *testing.T) {
 		if err := use(t.Context(), c, i.secret[:], []byte(test.request)); !errors.Is(err, test.want) {
 			t.Errorf("request %s: %v, want %v", test.request, err, test.want)
 		}
+	}
+	used, hash := usedPath(invitationPath(i.secret[:])), sha256.Sum256([]byte("one"))
+	if node, err := c.Get(t.Context(), used); string(node.Data) != hex.EncodeToString(hash[:]) {
+		t.Errorf("the used invitation has %q, %v", node.Data, err)
+	}
+	_, err := c.Set(t.Context(), used, hash[:])
+	if err = errors.Join(err, use(t.Context(), c, i.secret[:], []byte("one"))); err != nil {
+		t.Errorf("a repeated request that release 1.4.0 has recorded: %v", err)
 	}
 }
 
