@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/shell"
@@ -120,20 +121,9 @@ func (t *tool) show() error {
 	if err := cert.CheckTime(leaf, time.Now()); err != nil {
 		validity = err.Error()
 	}
-	endpoints := strings.Split(t.location.Cluster, ",")
-	err := t.with(func(ctx context.Context, c coord.Coordinator) error {
-		node, err := c.Get(ctx, etcd.MembersKey)
-		if err == nil {
-			endpoints = strings.Split(string(node.Data), ",")
-		}
-		return err
-	})
+	endpoint, err := t.endpoint()
 	if err != nil {
 		fmt.Fprintln(t.Stderr, "the members may have changed, because the cluster does not answer: "+err.Error())
-	}
-	for i, e := range endpoints {
-		addr, _, _ := strings.Cut(e, "/")
-		endpoints[i] = "https://" + addr
 	}
 	agent := "https://HOST:PORT"
 	if m := coordination.MachineWith(t.cli.String("tls")); m != nil {
@@ -142,8 +132,31 @@ func (t *tool) show() error {
 	return show(t.Stdout, shown{
 		cluster: certs.Cluster(), name: leaf.Subject.CommonName, validity: validity,
 		fingerprint: fmt.Sprintf("%x", sha256.Sum256(leaf.Raw)),
-		dir:         certs.Dir(), endpoints: strings.Join(endpoints, ","), agent: agent,
+		dir:         certs.Dir(), endpoints: "https://" + endpoint, agent: agent,
 	})
+}
+
+// endpoint returns the address of a single member, because some commands of etcdctl refuse several. It prefers this
+// machine's, and then any that answers. With an error, it returns the first one that is known.
+func (t *tool) endpoint() (addr string, err error) {
+	slot, _, _ := strings.Cut(t.location.Cluster, ",")
+	own := coordination.MachineWith(t.cli.String("tls"))
+	err = t.with(func(ctx context.Context, c coord.Coordinator) error {
+		if _, err := c.Get(ctx, etcd.MembersKey); err != nil {
+			return err
+		}
+		slot = cmp.Or(c.Endpoint(), slot)
+		if own == nil {
+			return nil
+		}
+		a := member.Ask(ctx, t.location.TLS, []string{own.Slot()})[own.Slot()]
+		if a != nil && a.Member != nil && !a.Member.Learner {
+			slot = own.Slot()
+		}
+		return nil
+	})
+	addr, _, _ = strings.Cut(slot, "/")
+	return addr, err
 }
 
 // shown is what "jubatus cert show" shows.
