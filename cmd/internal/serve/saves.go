@@ -24,7 +24,8 @@ type modelFiles struct {
 	log    *slog.Logger
 }
 
-// idFile has the id of the model to which a directory of saves belongs.
+// idFile has the id of the model to which a directory of saves belongs. A state directory gets one when
+// another model takes its name.
 const idFile = "model-id"
 
 func (m modelFiles) dir(typ, name string) string {
@@ -46,22 +47,59 @@ func (m modelFiles) Claim(typ, name, id string) error {
 		return err
 	}
 	if err == nil { // the machine was absent when that model was deleted, or a backup was restored
+		if err := m.markStates(typ, name, before); err != nil {
+			return err
+		}
 		aside := fmt.Sprintf("%s@%d", dir, time.Now().UnixMilli())
 		if err := os.Rename(dir, aside); err != nil {
 			return err
 		}
-		m.log.Warn(fmt.Sprintf("the saves of an earlier model with the name %s were moved to %s", name, aside))
+		m.log.Warn(fmt.Sprintf("the saves of an earlier model with the name %s were moved to %s. "+
+			"They and its state directories in %s stay until you delete them", name, aside, stateFolder(m.states, typ, name)))
 	}
 	return files.Replace(filepath.Join(m.Dir(typ, name), idFile), []byte(id))
 }
 
-// erase deletes a model's state directories and saves.
-func (m modelFiles) erase(typ, name string) error {
-	aside, err := fs.Glob(os.DirFS(m.saves), clusterFolder(typ, name)+"@*")
-	for _, dir := range aside {
-		err = errors.Join(err, os.RemoveAll(filepath.Join(m.saves, dir)))
+// markStates records a model's id in the state directories of its name that have none.
+func (m modelFiles) markStates(typ, name string, id []byte) (err error) {
+	folder := stateFolder(m.states, typ, name)
+	entries, _ := os.ReadDir(folder) // a machine that has never had a server has no folder
+	for _, e := range entries {
+		if dir := filepath.Join(folder, e.Name()); e.IsDir() && modelID(dir) == "" {
+			err = errors.Join(err, files.Replace(filepath.Join(dir, idFile), id))
+		}
 	}
-	return errors.Join(err, os.RemoveAll(m.dir(typ, name)), os.RemoveAll(stateFolder(m.states, typ, name)))
+	return err
+}
+
+// modelID returns the content of a directory's idFile, or "".
+func modelID(dir string) string {
+	id, _ := os.ReadFile(filepath.Join(dir, idFile)) // most have none
+	return string(id)
+}
+
+// erase deletes a model's state directories and saves. Those of other models that have had its name stay: a restore
+// may have dropped their record, and then no command has deleted them.
+func (m modelFiles) erase(typ, name string) error {
+	own, states := modelID(m.dir(typ, name)), stateFolder(m.states, typ, name)
+	err := errors.Join(eraseMatches(m.saves, clusterFolder(typ, name)+"@*", own), eraseMatches(states, "*", own))
+	if err != nil {
+		return err
+	}
+	_ = os.Remove(states) // if it is empty
+	return os.RemoveAll(m.dir(typ, name))
+}
+
+// eraseMatches deletes the entries of a folder that match a pattern, unless they have another model's id than own.
+func eraseMatches(folder, pattern, own string) error {
+	names, err := fs.Glob(os.DirFS(folder), pattern)
+	for _, name := range names {
+		path := filepath.Join(folder, name)
+		if id := modelID(path); id == "" || id == own {
+			err = errors.Join(err, os.RemoveAll(path))
+		}
+	}
+	return err
 }
 
 // adoptShared moves the saves of release 1.3.0, which all models had in one directory, to those of their

@@ -47,6 +47,18 @@ func TestSavesOfModels(t *testing.T) {
 
 	must(m.Claim("stat", "b", "3")) // another model with the name
 	has("stat_b/*", "stat_b/"+idFile)
-	must(m.erase("stat", "b"))
+	state("b", "g_2/lock", "", 7)
+	must(m.erase("stat", "b"), m.erase("stat", "b"))
+	has("stat_b")
+	saves, _ := fs.Glob(os.DirFS(m.saves), "stat_b@*/*.jubatus")
+	states, _ := fs.Glob(os.DirFS(stateFolder(m.states, "stat", "b")), "*")
+	if len(saves) != 1 || !slices.Equal(states, []string{"g_1"}) {
+		t.Errorf("the saves %q and the states %q are left, want those of the earlier model", saves, states)
+	}
+
+	must(m.Claim("stat", "b", "2"), m.erase("stat", "b")) // a restore has brought the earlier model back
 	has("*/*.jubatus", "stat_a/h_1_stat_a.jubatus")
+	if _, err := os.Stat(stateFolder(m.states, "stat", "b")); !errors.Is(err, fs.ErrNotExist) {
+		t.Errorf("the state directories are left: %v", err)
+	}
 }

@@ -30,7 +30,7 @@ type Agent interface {
 type Saves interface {
 	// Dir returns the directory for those of a model.
 	Dir(typ, name string) string
-	// Claim sets aside those of an earlier model with the name, which has another id.
+	// Claim sets aside those of an earlier model with the name, which has another id. Keeper.Erase then spares that model.
 	Claim(typ, name, id string) error
 }
 
@@ -132,8 +132,6 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 			r.current = false
 		case <-machines:
 			r.current = false
-		case <-presence.Deleted():
-			presence.Keep(machinesPath+"/"+k.Machine.Name, entry)
 		case <-tick.C:
 		}
 		switch err := r.run(ctx); {
@@ -204,12 +202,19 @@ func (r *round) run(ctx context.Context) error {
 // claimSaves makes sure that no model finds the saves of another one.
 func (k *Keeper) claimSaves(record Record) {
 	for name, m := range record.Models {
-		if k.Saves == nil || m.Deleted {
-			continue
+		if !m.Deleted {
+			k.claim(name, m)
 		}
-		if err := k.Saves.Claim(m.Type, name, m.ID); err != nil {
-			k.Log.Warn("the directory for the saves of " + name + ": " + err.Error())
-		}
+	}
+}
+
+// claim calls Saves.Claim. It only logs a failure, so that a model can be deleted from a full disk.
+func (k *Keeper) claim(name string, m Model) {
+	if k.Saves == nil {
+		return
+	}
+	if err := k.Saves.Claim(m.Type, name, m.ID); err != nil {
+		k.Log.Warn("the directory for the saves of " + name + ": " + err.Error())
 	}
 }
 
@@ -235,7 +240,7 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		var failed error
 		switch step.Verb {
 		case Erase:
-			failed = r.erase(ctx, step, record.Models[step.Name].Versions.ID)
+			failed = r.erase(ctx, step, record.Models[step.Name])
 		case Revert:
 			failed = r.revert(ctx, record.Models[step.Name], own[slices.IndexFunc(own, func(s Server) bool { return s.ID == step.ID })])
 		default:
@@ -248,9 +253,10 @@ func (r *round) direct(ctx context.Context, record Record) error {
 	return err
 }
 
-// erase deletes a model's data on this machine, and records that. history is the id of its versions, or empty.
-func (r *round) erase(ctx context.Context, s Step, history string) error {
-	if history != "" && r.History != nil {
+// erase deletes a model's data on this machine, and records that.
+func (r *round) erase(ctx context.Context, s Step, m Model) error {
+	r.claim(s.Name, m) // a machine that was absent may still have the files of an earlier model
+	if history := m.Versions.ID; history != "" && r.History != nil {
 		if err := r.History.Erase(history); err != nil {
 			return err
 		}
