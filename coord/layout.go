@@ -48,6 +48,9 @@ func NodePath(typ, name string, id Identity) string {
 	return NodesPath(typ, name) + "/" + id.String()
 }
 
+// isServerNode reports whether the path of an ephemeral node is a NodePath.
+func isServerNode(path string) bool { return strings.HasSuffix(parent(path), "/nodes") }
+
 // ActivesPath returns the directory of the servers whose model is current.
 func ActivesPath(typ, name string) string { return ClusterPath(typ, name) + "/actives" }
 
@@ -99,7 +102,7 @@ func title(path string) string {
 		return "supervisor"
 	case parent(dir) == Proxies:
 		return "proxy"
-	case strings.HasSuffix(dir, "/nodes"):
+	case isServerNode(path):
 		return "actor"
 	case strings.HasSuffix(dir, "/actives"):
 		return "active"

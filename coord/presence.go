@@ -26,7 +26,8 @@ const (
 // Presence is how a process registers with its cluster: it keeps the ephemeral
 // nodes by which others find the process in the tree, and the read locks that it
 // holds. After the loss of a session it creates all of them again in the new one,
-// in the order in which they were added. Its methods may be called concurrently.
+// in the order in which they were added. It also restores nodes that another process
+// deletes or replaces; see Deleted. Its methods may be called concurrently.
 type Presence struct {
 	c       Coordinator
 	log     *slog.Logger
@@ -142,8 +143,8 @@ func (p *Presence) KeepReadLock(l *Lock) {
 }
 
 // Deleted returns a channel that receives the path of each node that another
-// process deletes. Such a node is no longer kept, unlike one that is deleted
-// with its session.
+// process deletes. A server's NodePath is no longer kept then, because deleting
+// it stops the server. All others are created again. The channel need not be read.
 func (p *Presence) Deleted() <-chan string { return p.deleted }
 
 // Close deletes all nodes, in reverse order, until the context ends. The end of

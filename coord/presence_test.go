@@ -114,6 +114,22 @@ func TestPresenceReportsDeletion(t *testing.T) {
 	}
 }
 
+func TestPresenceRestoresOtherNodes(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		p, c, other := newPresence(t)
+		add(t, p, active)
+		for i := range 100 { // more than the channel of Deleted holds
+			if err := other.Delete(t.Context(), active); err != nil {
+				t.Fatal(err)
+			}
+			synctest.Wait()
+			if owner, _ := exists(t, other, active); owner != c.Session().ID {
+				t.Fatalf("after deletion %d, the node has the owner %q", i, owner)
+			}
+		}
+	})
+}
+
 func TestPresenceTakesOverStaleNode(t *testing.T) {
 	tests := []struct {
 		name   string

@@ -73,9 +73,15 @@ func (p *Presence) updateNode(n *ownNode, session Session) error {
 	case n.created != session.ID:
 		return p.create(ctx, n, data, session)
 	case n.changed.Swap(false):
-		if err := p.check(ctx, n); err != nil {
+		restore, err := p.check(ctx, n)
+		if err != nil {
 			n.changed.Store(true)
 			return err
+		}
+		if restore {
+			p.log.Warn("restoring a node that another process has deleted or replaced", "path", n.path)
+			n.created = ""
+			return p.create(ctx, n, data, session)
 		}
 	}
 	p.settle(n, true)
@@ -167,6 +173,8 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 		return false, err
 	case node.Owner == session.ID:
 		return true, nil
+	case node.Owner == "": // written by hand, so it never expires
+		return false, p.c.Delete(ctx, n.path)
 	}
 	if n.occupied.IsZero() {
 		n.occupied = time.Now()
@@ -181,32 +189,36 @@ func (p *Presence) resolveExisting(ctx context.Context, n *ownNode, session Sess
 	return false, p.c.Delete(ctx, n.path)
 }
 
-// check checks whether a node that was created still exists, and reports on the
-// channel of Deleted if another process has deleted it.
-func (p *Presence) check(ctx context.Context, n *ownNode) error {
+// check reports whether a node that was created must be restored, because another
+// process has deleted or replaced it. It sends a deletion to the channel of Deleted.
+func (p *Presence) check(ctx context.Context, n *ownNode) (restore bool, err error) {
 	node, err := p.c.Get(ctx, n.path)
 	switch {
 	case err == nil && node.Owner == n.created:
-		return nil
+		return false, nil
+	case err == nil && node.Owner == "": // etcdctl put takes a key out of its session
+		return true, nil
 	case err != nil && !errors.Is(err, ErrNoNode):
-		return err
+		return false, err
 	}
 	// It was deleted with its session, or by another process.
 	if err := p.c.CheckSession(ctx); err != nil {
-		return err
+		return false, err
 	}
 	if p.c.Session().ID != n.created {
-		return ErrNoSession // it will be created again
+		return false, ErrNoSession // it will be created again
 	}
-	p.mu.Lock()
-	p.forget(n)
-	p.mu.Unlock()
+	restore = !isServerNode(n.path)
+	if !restore {
+		p.mu.Lock()
+		p.forget(n)
+		p.mu.Unlock()
+	}
 	select {
 	case p.deleted <- n.path:
-	default:
-		p.log.Warn("too many deleted nodes to report this one", "path", n.path)
+	default: // the channel is not being read
 	}
-	return nil
+	return restore, nil
 }
 
 // watch marks a node as changed whenever it may have, once it has been created.

@@ -38,6 +38,7 @@ type cluster struct {
 	view     *coord.View
 	pool     *rpc.Pool // for the engine's calls to other nodes
 
+	storedConfig string                       // set by config
 	mixer        mix.Mixer                    // set by attach
 	membership   *member.Server               // nil before attach
 	stopHandover func()                       // set when the handover starts
@@ -137,7 +138,8 @@ func (c *cluster) config(ctx context.Context, own string) (text, path string, er
 	if errors.Is(err, coord.ErrNoNode) {
 		return "", path, fmt.Errorf("%w: %s", errNoConfig, path)
 	}
-	return string(stored), path, err
+	c.storedConfig = string(stored)
+	return c.storedConfig, path, err
 }
 
 // attach creates the mixer of a node whose engine exists.
@@ -237,6 +239,9 @@ func (c *cluster) register(ctx context.Context) error {
 	}
 	c.losses.Store(coord.FollowLosses(c.coordinator, c.Type, c.Name))
 	c.watching.Go(func() { c.watch(path) })
+	if c.member.Epochs {
+		c.pinKeys(path)
+	}
 	c.Log.Info("watch start: " + path)
 	return nil
 }
@@ -248,12 +253,10 @@ func (c *cluster) watch(own string) {
 		case <-c.stopped:
 			return
 		case path := <-c.presence.Deleted():
-			if path != own {
-				c.Log.Warn("another process deleted an entry of this server", "path", path)
-				continue
+			if path == own {
+				c.Log.Info("My actor [" + path + "] was deleted, preparing for finish")
+				c.requestShutdown()
 			}
-			c.Log.Info("My actor [" + path + "] was deleted, preparing for finish")
-			c.requestShutdown()
 		}
 	}
 }

@@ -267,7 +267,7 @@ func TestDeletedNode(t *testing.T) {
 	if err := c.Delete(t.Context(), activesDir+"/"+a.opts.id()); err != nil {
 		t.Fatal(err)
 	}
-	poll.Until(t, "the deletion is noticed", func() bool { return a.log.count("another process deleted an entry of this server") > 0 })
+	poll.Until(t, "the entry returns", func() bool { return registered(t, service, a) })
 	a.must(t, "get_labels", "")
 	if err := c.Delete(t.Context(), nodesDir+"/"+a.opts.id()); err != nil {
 		t.Fatal(err)

@@ -43,7 +43,6 @@ func (p *Proxy) Run(ctx context.Context) error {
 		<-served
 	}
 
-	var deleted <-chan string
 	leave := func() {}
 	if c := p.opt.Coordinator; c != nil {
 		presence := coord.NewPresence(c, p.log)
@@ -57,30 +56,24 @@ func (p *Proxy) Run(ctx context.Context) error {
 			stop()
 			return err
 		}
-		deleted = presence.Deleted()
 	}
 	p.log.Info(p.opt.Program + " RPC server startup")
 	if p.opt.Serving != nil {
 		p.opt.Serving()
 	}
-	for {
-		select {
-		case <-ctx.Done():
-			p.leaving.Store(true)
-			leave() // first, so that others know that it has not failed
-			if !errors.Is(context.Cause(ctx), daemon.ErrPause) {
-				p.drain()
-			}
-			stop()
-			return nil
-		case path := <-deleted:
-			// In this case, only servers stop, not proxies.
-			p.log.Warn("another process deleted this proxy's node: " + path)
-		case err := <-served:
-			// Only Shutdown closes the listener, so this is an error of the
-			// operating system.
-			return daemon.Fatal(p.log, "RPC server: "+err.Error(), err)
+	select {
+	case <-ctx.Done():
+		p.leaving.Store(true)
+		leave() // first, so that others know that it has not failed
+		if !errors.Is(context.Cause(ctx), daemon.ErrPause) {
+			p.drain()
 		}
+		stop()
+		return nil
+	case err := <-served:
+		// Only Shutdown closes the listener, so this is an error of the
+		// operating system.
+		return daemon.Fatal(p.log, "RPC server: "+err.Error(), err)
 	}
 }
 

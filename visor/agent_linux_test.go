@@ -329,7 +329,7 @@ func TestKeepsItsPlaceInTheTree(t *testing.T) {
 	if err := m.session.Delete(t.Context(), path); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "the agent is registered although its node was deleted", func() bool { return m.log.has("another process deleted") && there() })
+	eventually(t, "the agent is registered although its node was deleted", func() bool { return m.log.has("another process has deleted") && there() })
 	if after := m.child(); after != before {
 		t.Errorf("before %+v, after %+v", before, after)
 	}

@@ -335,16 +335,9 @@ func (a *Agent) join(ctx context.Context) error {
 		defer cancel()
 		presence.Close(ctx)
 	}()
-	for wait.For(ctx, presence.Keep(path, nil)) {
-		if a.Registered != nil {
-			a.Registered()
-		}
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-presence.Deleted():
-			a.Log.Warn("another process deleted this agent's node: " + path)
-		}
+	if wait.For(ctx, presence.Keep(path, nil)) && a.Registered != nil {
+		a.Registered()
 	}
+	<-ctx.Done()
 	return nil
 }

@@ -1,0 +1,101 @@
+package learner
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// pinnedKey is a node of the tree that no command changes while a server is registered. If it changes all the
+// same, that is a manual edit, which an external etcd does not refuse. The server undoes it, because the next one to
+// start would take it for an order to begin with an empty model.
+type pinnedKey struct {
+	c           coord.Coordinator
+	log         *slog.Logger
+	path, value string
+	server      string // the path of the server's own node
+
+	// session is the last one in which the key had the value while the server was registered. Between two
+	// sessions, a command can change it.
+	session string
+}
+
+// pinLimit is the timeout of one attempt to check and restore a pinned key.
+const pinLimit = 2 * time.Second
+
+// pinKeys keeps the cluster's configuration and id in the tree until the node stops. own is the path of its entry.
+func (c *cluster) pinKeys(own string) {
+	for path, value := range map[string]string{
+		coord.ConfigPath(c.Type, c.Name): c.storedConfig,
+		coord.IDPath(c.Type, c.Name):     c.member.Service(),
+	} {
+		key := &pinnedKey{c: c.coordinator, log: c.Log, path: path, value: value, server: own}
+		c.watching.Go(func() {
+			stop := wait.Go(context.Background(), key.run)
+			<-c.stopped
+			stop()
+			if wait.Closed(c.shutdownRequested) { // the key may have been deleted together with the node's entry
+				if err := key.check(context.Background()); err != nil {
+					c.Log.Warn("a key could not be checked", "path", path, "error", err)
+				}
+			}
+		})
+	}
+}
+
+// run checks the key after each change, until ctx is done.
+func (k *pinnedKey) run(ctx context.Context) {
+	changed, registered := k.c.Watch(ctx, k.path), k.c.Watch(ctx, k.server)
+	var retry <-chan time.Time
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-changed:
+		case <-registered:
+		case <-retry:
+		}
+		retry = nil
+		if err := k.check(ctx); err != nil {
+			k.log.Debug("a key could not be checked yet", "path", k.path, "error", err)
+			retry = time.After(pinLimit)
+		}
+	}
+}
+
+// check restores the key if it has been edited.
+func (k *pinnedKey) check(ctx context.Context) error {
+	ctx, cancel := context.WithTimeout(ctx, pinLimit)
+	defer cancel()
+	server, err := k.c.Get(ctx, k.server)
+	if err != nil && !errors.Is(err, coord.ErrNoNode) {
+		return err
+	}
+	node, err := k.c.Get(ctx, k.path)
+	missing := errors.Is(err, coord.ErrNoNode)
+	if err != nil && !missing {
+		return err
+	}
+	if string(node.Data) == k.value {
+		if server.Owner != "" {
+			k.session = server.Owner
+		}
+		return nil
+	}
+	if err := k.c.CheckSession(ctx); err != nil || k.session == "" || k.c.Session().ID != k.session {
+		return err
+	}
+	if missing {
+		_, err = k.c.Create(ctx, k.path, []byte(k.value), coord.Persistent)
+	} else {
+		_, err = k.c.Replace(ctx, k.path, []byte(k.value), node.Version)
+	}
+	if err == nil {
+		k.log.Warn("restored " + k.path + ", which must not be edited while servers run: stop all of them, and use jubaconfig")
+	}
+	return err
+}
