@@ -6,12 +6,14 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
 
@@ -43,7 +45,9 @@ func diagnose(clusters []Observation) (findings []finding) {
 			}
 		}
 		if o.unreadable != nil {
-			add("", o.unreadable.Error(), "use the release that the servers run. If the record is damaged, restore a backup: jubatus cluster restore --force --no_models FILE")
+			add("", o.unreadable.Error(), "use the release that the servers run. If the record is damaged, restore a backup: "+
+				"jubatus cluster restore --force --no_models FILE. In your own etcd, delete it, and the servers write it again: "+
+				"etcdctl del "+shell.Quote(coord.FloorPath(o.Cluster.Type, o.Cluster.Name)))
 		}
 		if what, do := o.Pending(); what != "" {
 			add("", fmt.Sprintf("%s (%d of %s active)", what, len(o.actives), backup.Count(o.Model.Servers)), do)
@@ -55,6 +59,8 @@ func diagnose(clusters []Observation) (findings []finding) {
 			add(s.Identity.Addr(), what, do)
 		}
 		what, do := o.diagnoseDelay()
+		add("", what, do)
+		what, do = o.diagnoseConfig()
 		add("", what, do)
 		for _, id := range o.manifest.Away(o.registered) {
 			what, do := o.diagnoseAway(id)
@@ -68,6 +74,24 @@ func diagnose(clusters []Observation) (findings []finding) {
 		}
 	}
 	return findings
+}
+
+// diagnoseConfig returns the problem of servers that run with another configuration than the stored one, as after the
+// restore of an earlier snapshot, and its solution, or nothing.
+func (o Observation) diagnoseConfig() (what, do string) {
+	used, err := config.Parse([]byte(o.manifest.Epoch.Config))
+	if err != nil || o.manifest.Legacy || len(o.actives) == 0 || o.Model.Paused() {
+		return "", ""
+	}
+	if stored, err := config.Parse(o.config); err == nil && config.Equal(stored, used) {
+		return "", ""
+	}
+	command := "jubatus model update " + shell.Quote(o.Name) + " --config FILE"
+	if o.Model.ID == "" {
+		command = fmt.Sprintf("stop all of them, and run jubaconfig -c write -t %s -n %s -f FILE", shell.Quote(o.Cluster.Type), shell.Quote(o.Cluster.Name))
+	}
+	return "the stored configuration is not the one that its servers use, so a restart may set the model aside",
+		"write the text that their method get_config returns to a file. Then: " + command
 }
 
 // diagnoseServer returns the problem of a registered server and its solution, or nothing.

@@ -5,6 +5,7 @@ package diagnosis
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -34,6 +35,7 @@ type Observation struct {
 	leaving  map[string]wanted.Departure
 	children []visor.Child // of all machines that have answered
 
+	config     []byte // as stored; nil if there is none
 	manifest   manifest.Manifest
 	unreadable error // why the manifest is unknown, or nil
 	registered manifest.Servers
@@ -162,6 +164,9 @@ func readRecords(ctx context.Context, s manifest.Store) (o Observation, err erro
 	o = Observation{
 		Cluster: backup.Cluster{Type: s.Type, Name: s.Name}, manifest: record.Manifest, unreadable: unreadable,
 		answers: make(map[string]answer),
+	}
+	if o.config, err = coord.ReadConfig(ctx, s.Coordinator, s.Type, s.Name); err != nil && !errors.Is(err, coord.ErrNoNode) {
+		return o, err
 	}
 	if o.registered, err = s.Registered(ctx); err != nil {
 		return o, err

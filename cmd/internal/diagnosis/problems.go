@@ -34,6 +34,11 @@ func Problems(ctx context.Context, c coord.Coordinator, network Network) ([]memb
 		return problems, err
 	}
 	problems = append(problems, diagnoseMachines(record, machines)...)
+	locks, err := lockProblems(limited, c)
+	if err != nil {
+		return problems, err
+	}
+	problems = append(problems, locks...)
 	findings, err := lasting(ctx, func(ctx context.Context) ([]finding, error) {
 		clusters, err := Observe(ctx, c, network, "")
 		return diagnose(clusters), err

@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/mecabopt"
@@ -196,7 +197,7 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 	if err := r.checkConfig(m, string(text)); err != nil {
 		return err
 	}
-	kept := durable.Keeps(m.Type, string(before), next)
+	kept := durable.Keeps(m.Type, r.learnedWith(m, string(before)), next)
 	if kept {
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
 	} else {
@@ -229,6 +230,15 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 		return err
 	}
 	return r.awaitConfig(m, string(text))
+}
+
+// learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
+func (r *run) learnedWith(m wanted.Model, stored string) string {
+	record, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: r.cluster}.Read(r.ctx)
+	if err != nil || record.Legacy || m.Fallback != nil { // with a fallback, servers are about to record the stored one
+		return stored
+	}
+	return record.Epoch.Config
 }
 
 // checkConfig returns an error if a machine is certain to refuse a valid configuration for a model.
