@@ -32,9 +32,14 @@ type single struct {
 
 func startSingle(t testing.TB, options ...string) *single {
 	t.Helper()
+	return startSingleAt(t, "127.0.0.1", options...)
+}
+
+func startSingleAt(t testing.TB, host string, options ...string) *single {
+	t.Helper()
 	port := porttest.Reserve(t, 20)
-	s := &single{gateway: fmt.Sprint("127.0.0.1:", port), options: []string{
-		"up", "--address", "127.0.0.1", "--log_file", "-",
+	s := &single{gateway: fmt.Sprint(host, ":", port), options: []string{
+		"up", "--address", host, "--log_file", "-",
 		"--gateway_port", strconv.Itoa(port), "--coord_port", strconv.Itoa(port + 1), "--port", strconv.Itoa(port + 3),
 	}}
 	s.options = append(s.options, options...)

@@ -122,7 +122,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 	}
 	ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
 	defer cancel()
-	if _, err := attacker.Put(ctx, "/jubatus/test", ""); err != nil {
+	if _, err := attacker.Put(ctx, "/test", ""); err != nil {
 		t.Errorf("a client cannot write: %v", err)
 	}
 	victim.run(t, "jubatus", "cluster", "check", "--cluster", victim.ip)
