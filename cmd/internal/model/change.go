@@ -215,6 +215,9 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 	if err == nil && m.Versions.Keeps() {
 		// An update is also the repair of a model whose servers do not start.
 		if failed := r.keepBefore(versions.Update); failed != nil {
+			if r.overtaken(string(before), string(text)) { // which is why its servers do not run
+				return errOvertaken
+			}
 			fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(failed.Error(), 1000))
 			if err = r.ctx.Err(); err == nil && !kept {
 				err = r.confirm("Change the configuration all the same?")
@@ -230,6 +233,13 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 		return err
 	}
 	return r.awaitConfig(m, string(text))
+}
+
+// overtaken reports whether replaceConfig is known to fail, because another command has changed the model.
+func (r *run) overtaken(before, text string) bool {
+	record, err := wanted.Read(r.ctx, r.c)
+	now, exists := record.Models[r.cluster]
+	return err == nil && exists && errors.Is(r.replaceConfig(&now, wanted.Fallback{Config: before}, text), errOvertaken)
 }
 
 // learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
