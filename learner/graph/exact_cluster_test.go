@@ -228,3 +228,20 @@ func FuzzJoinRecords(f *testing.F) {
 		}
 	})
 }
+
+// New edges do not replace old ones after the id generator was deleted.
+func TestExactIDsAfterReset(t *testing.T) {
+	x := newCluster(t, 3)
+	var ids []value
+	for i := range 20 {
+		if i == 10 {
+			x.ResetIDs()
+		}
+		source := fmt.Sprint("node", i%10)
+		id := x.do("create_edge", source, list{goldentest.Map{}, source, "bob"})
+		if slices.Contains(ids, id) {
+			t.Errorf("two edges have the id %v", id)
+		}
+		ids = append(ids, id)
+	}
+}

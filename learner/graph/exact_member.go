@@ -175,11 +175,16 @@ func (m *member) create(c *engine.Call, list []record) error {
 	return err
 }
 
+// newID returns an id above those of the edges that this server had before. The cluster's generator gives a
+// smaller one only after a load, or after its key was deleted.
 func (m *member) newID(c *engine.Call) (uint64, error) {
+	c.RLock()
+	floor := m.own.next
+	c.Unlock()
 	n, err := m.env.Peers.NextID(c.Context)
 	c.RLock()
 	defer c.Unlock()
-	return liftID(n, m.loaded), err
+	return liftID(n, max(floor, m.loaded)), err
 }
 
 // liftID adds the smallest multiple of 2³² to a generated id that makes it at least floor. Different

@@ -90,6 +90,9 @@ func (c *Cluster) env(i int) engine.Env {
 	return env
 }
 
+// ResetIDs makes generated ids begin at 1 again, as after the loss of the coordination tree.
+func (c *Cluster) ResetIDs() { c.lastID.Store(0) }
+
 // Caller returns a Caller for the i-th node. Calls lock the model in the mode
 // that the service table declares.
 func (c *Cluster) Caller(i int) Caller {
