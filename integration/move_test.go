@@ -102,7 +102,7 @@ func (m *movingModel) replace(t *testing.T, i int, file string) {
 func TestLeaveZooKeeper(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
-	t.Parallel()
+	// It is not parallel, because its 90 processes would starve other tests.
 	if !ownNetwork(t) {
 		return
 	}

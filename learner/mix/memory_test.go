@@ -77,10 +77,10 @@ func (s *sink) answer(w io.Writer, r *bufio.Reader) bool {
 	method := request[2].(string)
 	switch {
 	case s.parts && method == "get_part":
-		reply = s.part(append(reply, 0xc0), args[0].(uint64))
+		reply = s.part(append(reply, 0xc0), args[0].(uint64), int(args[1].(uint64)))
 	case s.parts && args[1] == "get_diff":
 		s.sent[args[0].(uint64)] = 0
-		reply = s.part(append(reply, 0xc0), args[0].(uint64))
+		reply = s.part(append(reply, 0xc0), args[0].(uint64), sinkPart)
 	case s.parts:
 		n := length(args[4])
 		s.received.Add(int64(n))
@@ -100,10 +100,10 @@ func (s *sink) answer(w io.Writer, r *bufio.Reader) bool {
 	return err == nil
 }
 
-// part appends the next part of the diff.
-func (s *sink) part(b []byte, id uint64) []byte {
+// part appends the next part of the diff, with at most size bytes. A master asks for none while the node awaits its turn.
+func (s *sink) part(b []byte, id uint64, size int) []byte {
 	from := s.sent[id]
-	to := min(from+sinkPart, len(s.diff))
+	to := min(from+min(size, sinkPart), len(s.diff))
 	s.sent[id] = to
 	return mpack.AppendRaw(mpack.AppendUint(append(b, 0x92), uint64(len(s.diff))), s.diff[from:to])
 }
