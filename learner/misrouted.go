@@ -1,6 +1,7 @@
 package learner
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 
@@ -36,12 +37,12 @@ func (n *Node) checkName(req *rpc.Request, kind lifecycle.Call) error {
 	if d.Err() != nil {
 		return nil //nolint:nilerr // the handler reports invalid arguments
 	}
-	ownCluster := string(name) == n.opts.Name || string(name) == n.opts.Type+"/"+n.opts.Name
+	ownCluster := n.isOwnCluster(name)
 	machine := req.Caller.Role == cert.Node && req.Caller.Name != ""
-	other, known := n.others.Has(name)
-	switch {
-	case ownCluster && (req.Relayed() || machine || kind == lifecycle.Status):
+	if ownCluster && (req.Relayed() || machine || kind == lifecycle.Status) {
 		return nil // proxies and tools name clusters, of which one can be a challenger
+	}
+	switch other, known := n.others.Has(name); {
 	case req.Relayed() && (machine || other):
 		return errMisrouted // a server of that model has had this port before
 	case other:
@@ -51,4 +52,13 @@ func (n *Node) checkName(req *rpc.Request, kind lifecycle.Call) error {
 		return errNamesUnknown
 	}
 	return nil
+}
+
+// isOwnCluster reports whether a name is the node's NAME or TYPE/NAME. It allocates nothing, because every call needs it.
+func (n *Node) isOwnCluster(name []byte) bool {
+	if string(name) == n.opts.Name {
+		return true
+	}
+	typ, rest, _ := bytes.Cut(name, []byte("/"))
+	return string(typ) == n.opts.Type && string(rest) == n.opts.Name
 }

@@ -29,15 +29,6 @@ func (d destination) uses(name string) bool {
 	return recorded || slices.ContainsFunc(d.configs, func(c coord.StoredConfig) bool { return c.Name == name })
 }
 
-// room returns the number of further servers that the machines can run.
-func (d destination) room() int {
-	room := len(d.record.Staying(d.machines)) * wanted.MaxServers
-	for _, m := range d.record.Models {
-		room -= m.Servers
-	}
-	return max(room, 0)
-}
-
 // migration is what a restore does with each cluster.
 type migration struct {
 	create    map[string]wanted.Model // by name
@@ -51,8 +42,7 @@ type migration struct {
 func planMigration(deployments map[backup.Cluster]backup.Deployment, to destination, file string, force bool) (migration, error) {
 	plan := migration{create: map[string]wanted.Model{}}
 	var modelless []backup.Cluster
-	servers := 0
-	for _, c := range sorted(deployments) {
+	for _, c := range slices.SortedFunc(maps.Keys(deployments), backup.Cluster.Compare) {
 		d := deployments[c]
 		_, planned := plan.create[c.Name]
 		exists := to.record.Has(c.Type, to.record.Cluster(c.Type, c.Name))
@@ -68,7 +58,6 @@ func planMigration(deployments map[backup.Cluster]backup.Deployment, to destinat
 		case planned || to.uses(c.Name):
 			return plan, fmt.Errorf("%q has the name of another model, and a gateway finds models by name alone. %s", c, renaming(c, file))
 		default:
-			servers += d.Servers
 			plan.create[c.Name] = wanted.Model{
 				ID: rand.Text(), Type: c.Type, Servers: d.Servers, NextConfig: d.Config,
 				Versions: wanted.Versions{ID: versions.NewID(c.Name), Policy: versions.Default},
@@ -82,17 +71,21 @@ func planMigration(deployments map[backup.Cluster]backup.Deployment, to destinat
 			plan.configure = append(plan.configure, c)
 		}
 	}
-	if err := plan.fit(servers, to.room()); err != nil {
+	if err := plan.fit(max(to.record.Room(to.machines), 0)); err != nil {
 		return plan, err
 	}
 	return plan, wanted.CheckReleases(to.machines)
 }
 
-// fit takes servers from the largest of the new models until there is room for all. servers is their present number.
-func (m migration) fit(servers, room int) error {
+// fit takes servers from the largest of the new models until there is room for all.
+func (m migration) fit(room int) error {
 	if len(m.create) > room {
 		return fmt.Errorf("the backup has %d models, but there is room for %s: a machine runs at most %d",
 			len(m.create), backup.Count(room), wanted.MaxServers)
+	}
+	servers := 0
+	for _, model := range m.create {
+		servers += model.Servers
 	}
 	names := slices.Sorted(maps.Keys(m.create))
 	for ; servers > room; servers-- {
@@ -102,10 +95,6 @@ func (m migration) fit(servers, room int) error {
 		m.create[name] = largest
 	}
 	return nil
-}
-
-func sorted(deployments map[backup.Cluster]backup.Deployment) []backup.Cluster {
-	return slices.SortedFunc(maps.Keys(deployments), func(a, b backup.Cluster) int { return strings.Compare(a.String(), b.String()) })
 }
 
 // renaming says how to move a cluster under another name.

@@ -56,7 +56,7 @@ func summarize(system modelfile.System, cfg *config.Value, model *mpack.Reader) 
 	}
 	calls := handlers(e.Handlers())
 	getters := client.New(calls).Classifier("") // get_columns is the same for all types
-	// Some types have no columns, and neither has edition 1.
+	// The call fails for a model without columns, which depends on its type, method and edition.
 	if columns, err := getters.GetColumns(context.Background()); err == nil {
 		result["columns"] = describeColumns(columns)
 	}

@@ -76,12 +76,7 @@ func (r *run) checkReleases(text string) error {
 
 // checkRoom returns an error unless the machines can run n servers of a model beside the others.
 func checkRoom(record wanted.Record, name string, n int, machines []wanted.Machine) error {
-	room := len(record.Staying(machines)) * wanted.MaxServers
-	for other, m := range record.Models {
-		if other != name {
-			room -= m.Servers
-		}
-	}
+	room := record.Room(machines) + record.Models[name].Servers
 	switch {
 	case n < 1:
 		return errors.New("a model needs at least one server")

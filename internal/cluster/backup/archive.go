@@ -38,6 +38,9 @@ type Cluster struct{ Type, Name string }
 
 func (c Cluster) String() string { return c.Type + "/" + c.Name }
 
+// Compare orders clusters by type and name.
+func (c Cluster) Compare(other Cluster) int { return strings.Compare(c.String(), other.String()) }
+
 // hasIDs reports whether its servers generate ids, which are in its models.
 func (c Cluster) hasIDs() bool {
 	t, ok := service.Lookup(c.Type)
@@ -126,7 +129,7 @@ func (a *Archive) Close() error {
 
 // Clusters returns the clusters of which the backup has models, sorted.
 func (a *Archive) Clusters() []Cluster {
-	return slices.SortedFunc(maps.Keys(a.models), func(a, b Cluster) int { return strings.Compare(a.String(), b.String()) })
+	return slices.SortedFunc(maps.Keys(a.models), Cluster.Compare)
 }
 
 // modelsOf returns the models of a cluster.

@@ -140,6 +140,15 @@ func (r Record) Staying(all []Machine) []Machine {
 	return slices.DeleteFunc(slices.Clone(all), func(m Machine) bool { _, leaves := r.Leaving[m.Name]; return leaves })
 }
 
+// Room returns the number of further servers that the machines can run. It is negative if they have too many.
+func (r Record) Room(all []Machine) int {
+	room := len(r.Staying(all)) * MaxServers
+	for _, m := range r.Models {
+		room -= m.Servers
+	}
+	return room
+}
+
 // Restore prepares the record of a backup. The models of which it gets the stored configuration, by cluster, begin
 // again with a source. It returns these.
 func (r Record) Restore(configs map[string]string, source Source) map[string]Model {
