@@ -1,0 +1,52 @@
+package cluster
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+)
+
+// backUpZooKeeper writes a backup of the named clusters on ZooKeeper, or of all, to a path.
+func (r *run) backUpZooKeeper(path string, named []backup.Cluster) error {
+	hosts := r.cli.String("zookeeper")
+	tool := coordination.Tool{Stderr: r.cli.App.ErrWriter}
+	return tool.With(r.ctx, coordination.Location{ZooKeeper: hosts}, func(c coord.Coordinator) error {
+		c = fleet.Bounded{Coordinator: c}
+		servers := r.network().Servers(c)
+		defer servers.Close()
+		servers.ZooKeeper = hosts
+		servers.AcceptLoss = r.cli.Bool("accept_loss")
+		err := backup.Save(path,
+			func(database string) error { return r.exportConfigs(c, named, database) },
+			func(to *backup.Writer) error { return servers.Save(r.ctx, to, named, r.out) })
+		if denied(err) {
+			return fmt.Errorf("servers give their models only to machines of their cluster: run this beside one of its servers or proxies\n%w", err)
+		}
+		return err
+	})
+}
+
+// exportConfigs writes a database with the configurations of the named clusters, or of all, for processes
+// that their user starts with --cluster.
+func (r *run) exportConfigs(c coord.Coordinator, named []backup.Cluster, path string) error {
+	configs, err := coord.ListConfigs(r.ctx, c)
+	if err != nil {
+		return err
+	}
+	if len(configs) == 0 {
+		return errors.New("this ZooKeeper has no configuration of Jubatus: use the --zookeeper of the servers, with any path at its end")
+	}
+	keys := map[string]string{}
+	for _, config := range configs {
+		if len(named) == 0 || slices.Contains(named, backup.Cluster{Type: config.Type, Name: config.Name}) {
+			keys[coord.ConfigPath(config.Type, config.Name)] = string(config.Text)
+		}
+	}
+	return member.WriteDatabase(r.ctx, path, keys)
+}

@@ -1,0 +1,152 @@
+package learn
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+// The files of a run are its prefix with these extensions.
+const (
+	configFile = ".json"
+	modelFile  = ".jubatus"
+	curveFile  = ".svg"
+
+	modelID = "learn" // the first word of the id in the model files of this command
+	svgMark = `id="jubatus-learn"`
+)
+
+// checkFiles fails if the files to write exist and are not from an earlier run.
+func (r *run) checkFiles() error {
+	if _, err := os.Stat(filepath.Dir(r.prefix)); err != nil {
+		return err
+	}
+	for _, kind := range []string{modelFile, configFile, curveFile} {
+		path := filepath.Clean(r.prefix + kind)
+		switch ours, err := r.ours(kind); {
+		case r.addr != "" && kind != curveFile: // the server keeps these
+		case slices.ContainsFunc(r.files, func(file string) bool { return path == filepath.Clean(file) }) || path == filepath.Clean(r.test):
+			return fmt.Errorf("%s would be replaced, which is to be read. --out sets another name", path)
+		case path == filepath.Clean(r.config): // remains the same
+		case err != nil:
+			return err
+		case !ours && !r.force:
+			return fmt.Errorf("%s exists and is not from an earlier run. --force replaces it, and --out sets another name", path)
+		}
+	}
+	return nil
+}
+
+// prefix returns the start of the names of the files for an input file.
+func prefix(file string) string {
+	name := strings.TrimSuffix(filepath.Base(file), ".gz")
+	name = strings.TrimSuffix(name, filepath.Ext(name))
+	switch {
+	case file == "-" || strings.Trim(name, "./") == "":
+		return "model"
+	case filepath.Base(file) == name+configFile:
+		return name + "-model" // the input is not the configuration
+	default:
+		return name
+	}
+}
+
+// ours reports whether a file is absent or was written by this command.
+func (r *run) ours(kind string) (bool, error) {
+	text, err := os.ReadFile(r.prefix + kind)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return true, nil
+	case err != nil:
+		return false, err
+	case kind == curveFile:
+		return strings.Contains(string(text), svgMark), nil
+	}
+	model, err := modelfile.Read(r.prefix + modelFile)
+	if err != nil || !strings.HasPrefix(model.System.ID+" ", modelID+" ") {
+		return false, nil // whatever is wrong with it
+	}
+	return kind == modelFile || model.System.Config == string(text), nil
+}
+
+// idOf returns the id of a model's file, which says how good the model is. The page of a server shows that.
+func idOf(t *training.Trial) string {
+	if t.Learned == nil {
+		return modelID
+	}
+	model, baseline := t.Score().Results()
+	figure, tested := "accuracy", 0
+	if t.Model.Type == "regression" {
+		figure = "rmse"
+	}
+	if t.Tested != nil {
+		tested = t.Tested.Rows
+	}
+	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, figure, model.Main, baseline.Main, t.Learned.Rows, tested)
+}
+
+// save writes the model and its configuration.
+func (r *run) save(ctx context.Context, p *report.Report, t *training.Trial) error {
+	paths, err := t.Model.Classifier("").Save(ctx, idOf(t)+ratings.IDSuffix(r.ratings.User)) // which all types have
+	if err != nil {
+		return err
+	}
+	for _, path := range paths {
+		err = errors.Join(err, os.Rename(path, r.prefix+modelFile))
+	}
+	p.Files = append(p.Files, r.prefix+modelFile, r.prefix+configFile)
+	return errors.Join(err, files.Replace(r.prefix+configFile, t.Config))
+}
+
+// next shows the files and the commands to go on with.
+func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
+	what := map[string]string{modelFile: "the model", configFile: "its configuration", curveFile: "the learning curve"}
+	if best.Method != "" {
+		what[modelFile] += ", " + best.Method
+	}
+	fmt.Fprintln(w)
+	for _, file := range p.Files {
+		fmt.Fprintf(w, "%s: %s\n", display.Cut(file, 200), what[filepath.Ext(file)])
+	}
+	addr, path, model := "localhost:9199", "/v1/", display.Quote(r.addr)
+	if r.addr == "" {
+		model = display.Quote(p.Files[0])
+	} else if addr = r.addr; r.name != "" {
+		path, model = path+r.name+"/", model+" --name "+display.Quote(r.name)
+	}
+	fmt.Fprintf(w, "\nAdd the answers to the rows of a file:\n\n  %s %s FILE\n\n", r.called("predict"), model)
+	if r.addr == "" {
+		fmt.Fprintf(w, "Start a server with the model:\n\n  %s %s\n", r.called("serve"), model)
+	} else {
+		fmt.Fprintf(w, "The server's page shows what it does: http://%s/\n", addr)
+	}
+	if request := r.Rows.FirstRequest; request != "" {
+		method := map[string]string{"classifier": "predict", "regression": "predict", "anomaly": "calc_score", "clustering": "get_nearest_cluster",
+			recommender: "recommend_from_id"}[p.Type]
+		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", display.Quote(addr+path+method), display.Quote(request))
+	}
+}
+
+// draw writes the learning curve.
+func (r *run) draw(p *report.Report, t *training.Trial) error {
+	path := r.prefix + curveFile
+	title := filepath.Base(r.file) + ": " + p.Label
+	if t.Method != "" {
+		title += ", " + t.Method
+	}
+	p.Files = append(p.Files, path)
+	return files.Replace(path, []byte(t.Learned.SVG(title)))
+}

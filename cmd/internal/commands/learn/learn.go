@@ -1,0 +1,394 @@
+// Package learn implements "jubatus learn", which trains a model with the rows of a file and shows how good it is.
+package learn
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+	"github.com/jubatus/jubatus-go/docs"
+)
+
+// Command returns the command. called returns how to call another one.
+func Command(called func(name string) string) *cli.Command {
+	return &cli.Command{
+		Name:      "learn",
+		Usage:     "train a model with the rows of a file, and show how good it is",
+		UsageText: "jubatus learn FILE... --label COLUMN [OPTION...]",
+		Description: `Reads CSV, TSV, JSON, xlsx, Parquet, LIBSVM or Vowpal Wabbit text from FILE or, if it
+is -, from standard input. Several files, or the Parquet files in a directory, are one
+table:
+
+   jubatus learn iris.csv --label species
+
+The label decides what is trained: a classifier for texts and a few integers, and
+otherwise a regression. Every row is predicted before it is learned, so that all of
+them test the model. The result is a model file, its configuration and a picture of
+the learning curve. --type anomaly and --type clustering need no label, and a
+recommender needs --user and --item instead.
+
+Ctrl-C ends the input, and keeps what was learned.
+
+FILE can be a Kafka topic of JSON objects, which is read to its present end. With
+--server, the command runs until it is stopped, and several share the partitions:
+
+   jubatus learn kafka://broker:9092/clicks --label clicked --server localhost:9197 --name ads`,
+		Flags: slices.Concat([]cli.Flag{
+			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
+			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering or recommender"},
+			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users"},
+			&cli.StringFlag{Name: "item", Usage: "the `COLUMN` with their items"},
+			&cli.StringFlag{Name: "rating", Usage: "the `COLUMN` with their ratings of these (default: all are 1)"},
+			&cli.IntFlag{Name: "clusters", Value: 3, Usage: "how many clusters to find"},
+			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text; can be repeated, like the next two"},
+			&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
+			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
+			&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
+			&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
+			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with after it has learned, or a share such as 20%, for the last rows"},
+			&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
+			&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
+			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use"},
+			&cli.StringFlag{Name: "from", Usage: "continue the model in this `FILE` instead of training a new one"},
+			&cli.StringFlag{Name: "server", Usage: "train the server or proxy at `ADDR` instead"},
+			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is a proxy"},
+			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
+			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
+			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
+		}, table.Flags(), connect.Flags(), kafka.Flags()),
+		Action: option.Action(func(c *cli.Context, args []string) error { return action(c, args, called) }),
+	}
+}
+
+// run is one execution of the command.
+type run struct {
+	examples.Choices
+	files              []string
+	file               string       // their name in messages
+	topic              *kafka.Topic // instead of the files; may be nil
+	test, config, from string
+	addr, name         string // of a server or a cluster
+	prefix             string // of the files to write
+	compare, force     bool
+	linear, keepOrder  bool
+	clusters           int
+	input              dataset.Options
+	ratings            ratings.Columns
+	called             func(name string) string
+
+	reading context.Context // ends the input, but not the calls of a model
+	in      io.Reader       // the file -
+	out     io.Writer       // for the result as text
+	diag    io.Writer       // for progress and warnings
+
+	training.Trainer
+	given []byte              // the content of --config
+	known *examples.Knowledge // of the server, the model file, or the configuration
+}
+
+func action(c *cli.Context, names []string, called func(string) string) error {
+	input, decimal, err := table.ParseFlags(c)
+	if err != nil {
+		return err
+	}
+	r := &run{
+		Choices: examples.Choices{Label: c.String("label"), Weight: c.String("weight"), Type: c.String("type"), Text: c.StringSlice("text"),
+			Numbers: c.StringSlice("number"), Ignore: c.StringSlice("ignore"), Missing: input.Missing, Decimal: decimal},
+		test: c.String("test"), config: c.String("config"), from: c.String("from"), addr: estimator.WithPort(c.String("server")), name: c.String("name"),
+		prefix: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"), linear: c.Bool("linear"),
+		keepOrder: c.Bool("keep_order"), clusters: c.Int("clusters"), input: input, called: called,
+		in: c.App.Reader, out: io.Discard, diag: c.App.ErrWriter,
+	}
+	if err := r.parseRatings(c); err != nil {
+		return err
+	}
+	if r.topic, err = kafka.Parse(c, names, "server"); err != nil {
+		return err
+	}
+	format := c.String("format")
+	switch {
+	case len(names) == 0:
+		return errors.New("a FILE is needed, for example: jubatus learn iris.csv --label species")
+	case kafka.IsURL(r.test):
+		return errors.New("--test needs a FILE or a share such as 20%, not a topic")
+	case r.Type != "" && !slices.Contains(estimator.Types, r.Type):
+		return fmt.Errorf("--type is one of %s, not %q", strings.Join(estimator.Types, ", "), r.Type)
+	case r.from != "" && (r.addr != "" || r.config != "" || r.compare || r.linear || c.IsSet("clusters")):
+		return errors.New("--from cannot be combined with --server, --config, --compare, --linear or --clusters: the model has its own configuration")
+	case c.IsSet("clusters") && (r.Type != "clustering" || r.config != "" || r.addr != ""):
+		return errors.New("--clusters needs --type clustering, and cannot be combined with --config or --server")
+	case r.clusters < 1 || r.clusters > maxClusters:
+		return fmt.Errorf("--clusters must be from 1 to %d", maxClusters)
+	case format != "text" && format != "json":
+		return fmt.Errorf("--format is text or json, not %q; --input-format is for FILE", format)
+	case r.addr != "" && (r.config != "" || r.compare):
+		return errors.New("--server cannot be combined with --config or --compare: the server has its own configuration")
+	case r.addr == "" && r.name != "":
+		return errors.New("--name needs --server")
+	case r.linear && (r.config != "" || r.addr != "" || r.compare || !examples.Supervised(r.Type)):
+		return errors.New(`--linear is for the recommended classifier or regression; a configuration can have "parameter": {"linear": true}`)
+	case r.compare && r.config != "":
+		return errors.New("--compare cannot be combined with --config")
+	}
+	connection, err := connect.Parse(c, r.addr)
+	if err != nil {
+		return err
+	}
+	r.files, r.file = names, table.NameOf(names)
+	if r.topic != nil {
+		r.prefix = cmp.Or(r.prefix, r.topic.Name)
+	}
+	if r.prefix = cmp.Or(r.prefix, prefix(names[0])); format == "text" {
+		r.out = c.App.Writer
+	}
+	var stop func()
+	r.reading, stop = table.Interruptible(c.Context)
+	defer stop()
+	if r.topic != nil && r.addr != "" {
+		return r.consume(c, connection)
+	}
+	p, err := r.run(c.Context, connection)
+	if err == nil && format == "json" {
+		e := json.NewEncoder(c.App.Writer)
+		e.SetIndent("", "  ")
+		err = e.Encode(p)
+	}
+	if err == nil && !p.Interrupted {
+		err = r.Stopped()
+	}
+	return err
+}
+
+// run checks the files and the model, and then learns.
+func (r *run) run(ctx context.Context, connection connect.Options) (_ *report.Report, err error) {
+	var existing *estimator.Model
+	if r.addr != "" {
+		existing, err = estimator.Dial(ctx, r.addr, r.name, connection.Apply)
+	} else if r.from != "" {
+		existing, err = estimator.Continue(r.from, filepath.Dir(r.prefix))
+	}
+	if err != nil {
+		return nil, err
+	}
+	if existing != nil {
+		defer existing.Close()
+		if err := r.adopt(existing); err != nil {
+			return nil, err
+		}
+	}
+	if err := r.checkFiles(); err != nil {
+		return nil, err
+	}
+	if r.known, err = r.knowledge(ctx, existing); err != nil {
+		return nil, err
+	}
+	if r.input.Missing == nil && existing != nil {
+		r.input.Missing = r.known.Missing()
+	}
+	// The user's configuration is not replaced by one with the kinds of the columns.
+	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile), Progress: r.diag}
+	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
+	if typ := cmp.Or(r.Type, r.Server); typ == recommender {
+		return r.learnRatings(ctx, existing)
+	} else if !examples.Supervised(typ) && (r.test != "" || r.compare) {
+		return nil, fmt.Errorf("--test and --compare need labels, which the type %s does not have", typ)
+	}
+	return r.learn(ctx, existing)
+}
+
+// adopt sets the type to that of an existing model, or fails if the user has chosen another one.
+func (r *run) adopt(m *estimator.Model) error {
+	if r.Server = m.Type; r.Type != "" && r.Type != m.Type && m.Remote {
+		return fmt.Errorf("%s is a server of type %s", r.addr, m.Type)
+	} else if r.Type != "" && r.Type != m.Type {
+		return fmt.Errorf("%s is a model of type %s", r.from, m.Type)
+	} else if !m.Remote {
+		r.Type = m.Type
+	}
+	return nil
+}
+
+// open opens the table to learn from.
+func (r *run) open(input dataset.Options, first table.Ahead) (*table.Table, error) {
+	if r.topic != nil {
+		return r.topic.Open(r.reading, input, first, r.diag)
+	}
+	return table.OpenAll(r.reading, r.files, r.in, input, first, r.diag)
+}
+
+// knowledge returns what is known about the model before it learns.
+func (r *run) knowledge(ctx context.Context, existing *estimator.Model) (k *examples.Knowledge, err error) {
+	switch {
+	case existing != nil:
+		return existing.Knowledge(ctx)
+	case r.config != "":
+		if r.given, err = os.ReadFile(r.config); err != nil {
+			return nil, err
+		}
+		if k, err = examples.Configured(r.Type, r.given); err != nil {
+			return nil, fmt.Errorf("%s: %w", r.config, err)
+		}
+		return k, nil
+	case r.compare || !examples.Supervised(r.Type):
+		return &examples.Knowledge{Kinds: true}, nil
+	}
+	return examples.Configured(r.Type, r.configuration(cmp.Or(r.Type, "classifier"))) // a regression has the same edition
+}
+
+// linearConfig is the configuration for --linear.
+const linearConfig = `{
+  "edition": 3,
+  "method": "adaptive",
+  "parameter": {"linear": true}
+}
+`
+
+// maxClusters limits --clusters.
+const maxClusters = 100
+
+// configuration returns that of a single model in this process.
+func (r *run) configuration(typ string) []byte {
+	config, _ := docs.Starter(typ)
+	switch {
+	case r.config != "":
+		return r.given
+	case r.linear:
+		return []byte(linearConfig)
+	case typ == "clustering": // the last rows of a file are no more important than the first, so the model does not forget
+		return bytes.Replace(config, []byte(`"k": 3`), fmt.Appendf(nil, `"k": %d, "forget": false`, r.clusters), 1)
+	}
+	return config
+}
+
+// learn reads the file, and trains an existing model, or a new one if that is nil.
+func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Report, error) {
+	input, first := r.input, table.Ahead{Bytes: table.Memory, Sampled: r.known.Guessing}
+	input.Names, input.Learned = append(r.known.Names(), r.Label), r.known.Learned()
+	input.Learns = r.known.Kinds && !r.compare // a model of edition 1 cannot tell predict which features are numbers
+	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
+		first.Pause = time.Second
+	}
+	t, err := r.open(input, first)
+	if err != nil {
+		return nil, err
+	}
+	defer t.Close()
+	if r.Rows, err = examples.ForTraining(t, r.known, r.Choices); err != nil {
+		return nil, err
+	}
+	// Whether all rows of a pipe arrive in time for a server is chance.
+	shuffles := (r.known.Edition >= 3 || r.compare) && !(t.Pipe() && r.addr != "")
+	order, err := r.Rows.Arrange(r.keepOrder, shuffles, r.openTests)
+	if err != nil {
+		return nil, err
+	}
+	if r.Tests != nil {
+		defer r.Tests.Close()
+	}
+	p := report.Begin(&r.Trainer, order, r.out, r.diag)
+	trials, err := r.trials(ctx, existing)
+	if err != nil {
+		return nil, err
+	}
+	best := trials[0]
+	if p.Conclude(trials); r.addr == "" {
+		defer best.Model.Close()
+		err = r.keep(ctx, p, best)
+	}
+	if err == nil && examples.Supervised(p.Type) {
+		err = r.draw(p, best)
+	}
+	if err == nil {
+		r.next(r.out, p, best)
+	}
+	return p, err
+}
+
+// openTests opens the file with the test, or takes the last rows, if --test is given.
+func (r *run) openTests() error {
+	if r.test == "" {
+		return nil
+	}
+	t := r.Rows
+	if text, ok := strings.CutSuffix(r.test, "%"); ok {
+		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+		switch {
+		case err != nil || !(percent > 0 && percent < 100):
+			return fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
+		case !t.Whole:
+			return fmt.Errorf("--test %s: %s is larger than the memory for it, so the test needs a FILE of its own", r.test, r.file)
+		case len(t.First) < 2:
+			return errors.New("a single row cannot be divided")
+		}
+		r.Tests = t.HoldOut(percent / 100)
+		return nil
+	}
+	input := r.input
+	if input.Learned = r.known.Learned(); r.known.Kinds && !r.compare {
+		maps.Copy(input.Learned, t.Learned())
+	}
+	if t.Named() {
+		input.Names = t.Names()
+	}
+	tests, err := table.Open(r.reading, r.test, r.in, input, table.Ahead{Bytes: table.Memory}, r.diag)
+	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
+		return fmt.Errorf("--test: there is no file %s; for a share, write %s%%", r.test, r.test)
+	} else if err == nil {
+		r.Tests, err = t.ForTest(tests, r.Decimal)
+	}
+	if err != nil {
+		return fmt.Errorf("--test: %w", err)
+	}
+	return nil
+}
+
+// trials trains the existing model, a new one, or one with each method. The best one comes first.
+func (r *run) trials(ctx context.Context, existing *estimator.Model) (_ []*training.Trial, err error) {
+	var one *training.Trial
+	switch {
+	case r.compare:
+		return r.Compare(ctx)
+	case existing != nil:
+		one, err = r.Teach(ctx, existing, r.known)
+	case r.Type == "clustering" && r.config == "" && r.Rows.Whole && len(r.Rows.First) <= r.clusters:
+		err = fmt.Errorf("%d clusters need more than %d rows; --clusters sets their number", r.clusters, len(r.Rows.First))
+	default:
+		one, err = r.Train(ctx, r.configuration(r.Rows.Type))
+	}
+	return []*training.Trial{one}, err
+}
+
+// keep saves a model of this process.
+func (r *run) keep(ctx context.Context, p *report.Report, t *training.Trial) error {
+	if options := r.Rows.PredictOptions(); examples.Supervised(p.Type) && !t.Kinds && options != "" {
+		p.Warn(r.file, "the model has edition 1, which does not record how columns are used. For the same answers, predict needs"+options)
+	}
+	if err := r.save(ctx, p, t); err != nil || p.Type != "clustering" {
+		return err
+	}
+	return p.ShowClusters(ctx, r.prefix+modelFile)
+}

@@ -1,0 +1,148 @@
+package learn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"strconv"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+	"github.com/jubatus/jubatus-go/rpc/client"
+)
+
+const recommender = "recommender"
+
+var errNoRatings = errors.New("a recommender needs --user COLUMN and --item COLUMN")
+
+// parseRatings reads the options of a recommender, which imply that type.
+func (r *run) parseRatings(c *cli.Context) error {
+	r.ratings = ratings.Columns{User: c.String("user"), Item: c.String("item"), Rating: c.String("rating")}
+	if r.ratings == (ratings.Columns{}) {
+		return nil
+	}
+	if r.Type = cmp.Or(r.Type, recommender); r.Type != recommender {
+		return errors.New("--user, --item and --rating are for --type recommender")
+	}
+	for _, flag := range []string{"label", "text", "number", "ignore", "weight", "keep_order", "compare", "linear"} {
+		if c.IsSet(flag) {
+			return fmt.Errorf("--%s is not for a recommender, which learns only --user, --item and --rating", flag)
+		}
+	}
+	return nil
+}
+
+// learnRatings is learn for a recommender.
+func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *report.Report, err error) {
+	if r.ratings.User == "" || r.ratings.Item == "" {
+		return nil, errNoRatings
+	}
+	trial, err := r.recommenderTrial(ctx, existing)
+	if err != nil {
+		return nil, err
+	} else if existing == nil {
+		defer trial.Model.Close()
+	}
+	rows, err := r.openRatings(r.open)
+	if err != nil {
+		return nil, err
+	}
+	defer rows.Close()
+	r.Rows, r.ratings = examples.Unused(rows.Table), rows.Columns
+	r.Rows.FirstRequest = "[" + display.JSON(rows.FirstUser()) + ", 10]"
+	p := report.Of(r.file, recommender, r.out, r.diag)
+	model := trial.Model.Recommender(r.name)
+	held, err := r.teachRatings(ctx, p, model, rows)
+	if err != nil {
+		return nil, err
+	}
+	if p.ShowRatings(rows); r.test != "" && !p.Interrupted {
+		bar := progress.New(r.diag, "testing users", 0)
+		score, err := held.Test(ctx, model, bar.Step)
+		if bar.Clear(); err != nil {
+			return nil, fmt.Errorf("--test: %w", err)
+		}
+		p.ShowRanking(score)
+	}
+	if r.addr == "" {
+		err = r.save(ctx, p, trial)
+	}
+	if err == nil {
+		r.next(r.out, p, trial)
+	}
+	return p, err
+}
+
+// recommenderTrial returns the existing model or a new one. It fails unless that recommends items.
+func (r *run) recommenderTrial(ctx context.Context, existing *estimator.Model) (t *training.Trial, err error) {
+	t = &training.Trial{Model: existing, Config: r.known.Config}
+	if existing == nil {
+		t.Config = r.configuration(recommender)
+		if t.Model, err = estimator.Open(recommender, t.Config, r.known, filepath.Dir(r.prefix)); err != nil {
+			return nil, err
+		}
+	}
+	if _, err = t.Model.Recommender(r.name).RecommendFromDatum(ctx, client.Datum{}, 0); err != nil && existing == nil {
+		t.Model.Close()
+	}
+	return t, err
+}
+
+func (r *run) openRatings(open func(dataset.Options, table.Ahead) (*table.Table, error)) (*ratings.Reader, error) {
+	input := r.input
+	input.Names = []string{r.ratings.User, r.ratings.Item}
+	t, err := open(input, ratings.First)
+	if err != nil {
+		return nil, err
+	}
+	rows, err := ratings.NewReader(t, r.ratings, r.Decimal)
+	if err != nil {
+		t.Close()
+	}
+	return rows, err
+}
+
+// teachRatings trains a recommender, and returns the ratings for --test.
+func (r *run) teachRatings(ctx context.Context, p *report.Report, model client.Recommender, rows *ratings.Reader) (held ratings.Set, err error) {
+	limit, share := 1<<20, 0.0
+	if text, ok := strings.CutSuffix(r.test, "%"); ok {
+		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
+		if limit, share = 0, percent/100; err != nil || !(percent > 0 && percent < 100) {
+			return nil, fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
+		}
+	} else if r.test != "" {
+		tests, err := r.openRatings(func(input dataset.Options, first table.Ahead) (*table.Table, error) {
+			return table.Open(r.reading, r.test, r.in, input, first, r.diag)
+		})
+		if err == nil {
+			defer tests.Close()
+			r.Tests = examples.Unused(tests.Table)
+			err = tests.Sets(0, func(s ratings.Set) error { held = s; return nil })
+		}
+		if err != nil {
+			return nil, fmt.Errorf("--test needs a FILE or a share such as 20%%: %w", err)
+		}
+		p.Warn(r.test, tests.Warnings()...)
+	}
+	bar := progress.New(r.diag, "learning users", 0)
+	defer bar.Clear()
+	err = rows.Sets(limit, func(s ratings.Set) error {
+		if share > 0 {
+			held = s.HoldOut(share)
+		}
+		return s.Teach(ctx, model, bar.Step)
+	})
+	return held, err
+}

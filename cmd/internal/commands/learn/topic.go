@@ -1,0 +1,163 @@
+package learn
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// consume trains a server with the records of a topic, until a signal arrives.
+func (r *run) consume(c *cli.Context, connection connect.Options) error {
+	for _, flag := range []string{"test", "out", "force", "format"} {
+		if c.IsSet(flag) {
+			return fmt.Errorf("--%s is not for a topic with --server, which has no end and no report", flag)
+		}
+	}
+	r.topic.DefaultGroup("learn", cmp.Or(r.name, r.addr))
+	t := &trainer{run: r, connection: connection}
+	err := r.topic.Consume(r.reading, t, r.diag)
+	if t.model != nil {
+		t.model.Close()
+	}
+	return err
+}
+
+// trainer is the kafka.Job that trains a server.
+type trainer struct {
+	*run
+	connection connect.Options
+	model      *estimator.Model
+
+	raters *ratings.Reader // for a recommender, instead of Rows
+	rated  ratings.Set     // for the next call
+
+	encoded, params []byte // the examples for the next call, and memory for its arguments
+	count           int    // of these examples
+}
+
+// Connect implements kafka.Job.
+func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
+	if t.model == nil {
+		if t.model, err = estimator.Dial(ctx, t.addr, t.name, t.connection.Apply); err != nil {
+			return p, err
+		}
+	}
+	if err := t.adopt(t.model); err != nil {
+		return p, err
+	}
+	if t.known, err = t.model.Knowledge(ctx); err != nil {
+		return p, err
+	}
+	if p.Input = t.input; p.Input.Missing == nil {
+		p.Input.Missing = t.known.Missing()
+	}
+	if t.Server == recommender {
+		if t.ratings.User == "" || t.ratings.Item == "" {
+			return p, errNoRatings
+		}
+		p.Required = []string{t.ratings.User, t.ratings.Item, t.ratings.Rating}
+		_, err := t.model.Recommender(t.name).RecommendFromDatum(ctx, client.Datum{}, 0) // which needs the method items
+		return p, err
+	}
+	label, weight := t.known.Given()
+	if t.Label = cmp.Or(t.Label, label); t.Label == "" && examples.Supervised(t.Server) {
+		return p, errors.New("--label COLUMN is needed: which column is to be predicted?")
+	}
+	p.Required, p.Optional = []string{t.Label}, slices.Concat(t.Text, t.Numbers, t.Ignore, []string{cmp.Or(t.Weight, weight)})
+	p.Singly, p.Repeats = t.Server == "anomaly", true
+	return p, nil
+}
+
+// Begin implements kafka.Job.
+func (t *trainer) Begin(first *table.Table, strict bool) (err error) {
+	if t.Server == recommender {
+		t.rated = ratings.Set{}
+		t.raters, err = ratings.NewReader(first, t.ratings, t.Decimal)
+		return err
+	}
+	t.Strict, t.Undeclared = strict, true
+	t.Rows, err = examples.ForTraining(first, t.known, t.Choices)
+	return err
+}
+
+// Add implements kafka.Job. It encodes the row at once, because a client.Datum would take most of the time.
+func (t *trainer) Add(row dataset.Row, _ []byte) error {
+	if t.raters != nil {
+		skipped := t.raters.Skipped
+		if err := t.raters.Add(row, t.rated); err != nil || t.raters.Skipped == skipped {
+			return err
+		}
+		return errors.New("the record lacks the user, the item or the rating")
+	}
+	x := examples.Example{Row: row}
+	switch t.Rows.Encode(&x); {
+	case x.Err != nil:
+		return x.Err
+	case !x.Labeled && t.Server == "regression":
+		return fmt.Errorf("the record has no number in the column %q", t.Label)
+	case !x.Labeled && t.Server == "classifier":
+		return fmt.Errorf("the record has no label in the column %q", t.Label)
+	case x.Weightless:
+		return nil
+	}
+	switch t.count++; t.Server {
+	case "classifier":
+		t.encoded = mpack.AppendRaw(mpack.AppendArrayHeader(t.encoded, 2), x.Label)
+	case "regression":
+		t.encoded = mpack.AppendFloat64(mpack.AppendArrayHeader(t.encoded, 2), x.Value)
+	case "clustering":
+		t.encoded = mpack.AppendRaw(mpack.AppendArrayHeader(t.encoded, 2), strconv.Itoa(row.Line))
+	}
+	t.encoded = t.Rows.AppendDatum(t.encoded)
+	return nil
+}
+
+// Call implements kafka.Job.
+func (t *trainer) Call(ctx context.Context) ([][]byte, error) {
+	if t.raters != nil {
+		defer clear(t.rated)
+		return nil, t.rated.Teach(ctx, t.model.Recommender(t.name), func() {})
+	} else if t.count == 0 {
+		return nil, nil
+	}
+	method := cmp.Or(map[string]string{"anomaly": "add", "clustering": "push"}[t.Server], "train")
+	oneByOne := t.keepOrder && method == "train" // see optional.OneByOne
+	arguments := 2
+	if oneByOne {
+		arguments++
+	}
+	t.params = mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], arguments), t.name)
+	if method != "add" {
+		t.params = mpack.AppendArrayHeader(t.params, t.count)
+	}
+	t.params = append(t.params, t.encoded...)
+	if oneByOne {
+		t.params = mpack.AppendBool(t.params, true)
+	}
+	t.encoded, t.count = t.encoded[:0], 0
+	_, err := t.model.Transport().Call(ctx, method, t.params, false)
+	return nil, err
+}
+
+// Warnings implements kafka.Job.
+func (t *trainer) Warnings() []string {
+	if t.raters != nil {
+		return nil
+	}
+	return t.Rows.Warnings()
+}

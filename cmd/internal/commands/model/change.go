@@ -1,0 +1,342 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"strconv"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/mecabopt"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/durable"
+)
+
+// check is like starter.Check for the text of a file.
+func check(typ string, text []byte, file string) (*config.Value, error) {
+	v, err := starter.Check(typ, text)
+	if err != nil && file != "" {
+		err = fmt.Errorf("%s: %w", file, err)
+	}
+	return v, err
+}
+
+// warnOfIgnored prints a warning for the options of a configuration that servers ignore.
+func (r *run) warnOfIgnored(text []byte) {
+	for _, warning := range mecabopt.Warnings(text) {
+		fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+warning)
+	}
+}
+
+// registration is how long after the start of the coordination service its machines may need to register.
+const registration = 5 * time.Second
+
+// machines returns the record and the connected machines.
+func (r *run) machines() (wanted.Record, []wanted.Machine, error) {
+	record, err := wanted.Read(r.ctx, r.c)
+	if err != nil {
+		return record, nil, err
+	}
+	all, err := wanted.Machines(r.ctx, r.c)
+	for end := time.Now().Add(registration); err == nil && len(all) == 0 && time.Now().Before(end); all, err = wanted.Machines(r.ctx, r.c) {
+		time.Sleep(registration / 50)
+	}
+	if err == nil && len(all) == 0 {
+		err = errors.New("no machine of this cluster runs \"jubatus up\" of this release; for other clusters, use jubaconfig and jubactl")
+	}
+	return record, all, err
+}
+
+// checkReleases returns an error if a connected machine would refuse the edition of a valid configuration.
+func (r *run) checkReleases(text string) error {
+	v, err := config.Parse([]byte(text))
+	if edition, ok := v.Member("edition"); err != nil || !ok || edition.Int < 3 {
+		return err
+	}
+	machines, err := wanted.Machines(r.ctx, r.c)
+	for _, m := range machines {
+		if m.Release == "" {
+			return fmt.Errorf(`the machine %s runs release 1.3.0, which lacks edition 3: upgrade all machines first, `+
+				`or use --config with "edition": 2. jubatus cluster check lists them`, m.Name)
+		}
+	}
+	return err
+}
+
+// checkRoom returns an error unless the machines can run n servers of a model beside the others.
+func checkRoom(record wanted.Record, name string, n int, machines []wanted.Machine) error {
+	room := record.Room(machines) + record.Models[name].Servers
+	switch {
+	case n < 1:
+		return errors.New("a model needs at least one server")
+	case n > room:
+		return fmt.Errorf("there is room for %s: a machine runs at most %d", backup.Count(max(room, 0)), wanted.MaxServers)
+	}
+	return nil
+}
+
+// withServers calls f with the servers of all clusters.
+func (r *run) withServers(f func(*backup.Servers) error) error {
+	s := r.network.Servers(r.c)
+	defer s.Close()
+	return f(s)
+}
+
+// scale also applies to the challenger, so that both evaluate the same number of examples.
+func (r *run) scale() error {
+	m, err := r.findCurrent()
+	if err != nil {
+		return err
+	}
+	name := r.args[0]
+	n, err := strconv.Atoi(r.args[1])
+	if err != nil {
+		return fmt.Errorf("%q is not a number of servers", r.args[1])
+	}
+	if m.Fixed() && n != m.Servers {
+		return fmt.Errorf("the values of stat do not move between servers: export %s, delete it, and create it --from the file with --servers %d", name, n)
+	}
+	_, machines, err := r.machines()
+	if err == nil {
+		err = r.change(m, func(record wanted.Record, now *wanted.Model) (err error) {
+			if other, ok := record.Models[wanted.Rival(r.cluster)]; ok {
+				other.Servers = n
+				record.Models[wanted.Rival(r.cluster)] = other
+			}
+			if n > now.Servers || n < 1 {
+				err = checkRoom(record, r.cluster, n, machines)
+			}
+			now.Servers = n
+			return err
+		})
+	}
+	if m.Servers = n; err != nil {
+		return err
+	}
+	return r.awaitServers(m)
+}
+
+// awaitServers waits until a model has its number of servers, and reports that.
+func (r *run) awaitServers(m wanted.Model) error {
+	err := r.await(m, func(o diagnosis.Observation) error {
+		if o.Model.Servers != m.Servers {
+			return fmt.Errorf("another command has scaled %s to %s meanwhile", r.args[0], backup.Count(o.Model.Servers))
+		}
+		return nil
+	})
+	if err == nil {
+		r.printf("%s answers, with %s\n", r.args[0], backup.Count(m.Servers))
+	}
+	return err
+}
+
+func (r *run) update() error {
+	file, keep := r.cli.String("config"), r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for")
+	m, err := r.find()
+	switch {
+	case err != nil:
+		return err
+	case file == "" && keep:
+		return r.setPolicy()
+	case file == "":
+		return errors.New("--config FILE is needed, or --keep_every or --keep_for; the method get_config returns the present configuration")
+	}
+	text, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	r.warnOfIgnored(text)
+	next, err := check(m.Type, text, file)
+	if err == nil {
+		err = settled(r.args[0], m)
+	}
+	if err == nil && m.Challenger {
+		err = cannotChallenge(m.Type, string(text))
+	}
+	if err == nil && keep { // first, so that it applies to the version before the change
+		if err = r.setPolicy(); err == nil {
+			m.Versions.Policy, err = r.policy(m.Versions.Policy)
+		}
+	}
+	if err != nil {
+		return err
+	}
+	return r.updateConfig(m, text, next)
+}
+
+// updateConfig gives a model a valid configuration.
+func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) error {
+	name := r.args[0]
+	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
+	if err != nil {
+		return err
+	}
+	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
+		if m.Fallback != nil { // and its servers may still reject it
+			return r.awaitConfig(m, string(before))
+		}
+		r.printf("%s has this configuration already\n", name)
+		return nil
+	}
+	if err := r.checkConfig(m, string(text)); err != nil {
+		return err
+	}
+	kept := durable.Keeps(m.Type, r.learnedWith(m, string(before)), next)
+	if kept {
+		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
+	} else {
+		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
+		if !m.Versions.Keeps() {
+			r.printf("%s", advice(name))
+		}
+	}
+	if r.cli.Bool("dry_run") {
+		return nil
+	}
+	if !kept {
+		err = r.confirm("Change the configuration?")
+	}
+	if err == nil && m.Versions.Keeps() {
+		// An update is also the repair of a model whose servers do not start.
+		if failed := r.keepBefore(versions.Update); failed != nil {
+			if r.overtaken(string(before), string(text)) { // which is why its servers do not run
+				return errOvertaken
+			}
+			fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(failed.Error(), 1000))
+			if err = r.ctx.Err(); err == nil && !kept {
+				err = r.confirm("Change the configuration all the same?")
+			}
+		}
+	}
+	if err == nil {
+		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
+			return r.replaceConfig(now, wanted.Fallback{Config: string(before), Keeps: kept}, string(text))
+		})
+	}
+	if err != nil {
+		return err
+	}
+	return r.awaitConfig(m, string(text))
+}
+
+// overtaken reports whether replaceConfig is known to fail, because another command has changed the model.
+func (r *run) overtaken(before, text string) bool {
+	record, err := wanted.Read(r.ctx, r.c)
+	now, exists := record.Models[r.cluster]
+	return err == nil && exists && errors.Is(r.replaceConfig(&now, wanted.Fallback{Config: before}, text), errOvertaken)
+}
+
+// learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
+func (r *run) learnedWith(m wanted.Model, stored string) string {
+	record, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: r.cluster}.Read(r.ctx)
+	if err != nil || record.Legacy || m.Fallback != nil { // with a fallback, servers are about to record the stored one
+		return stored
+	}
+	return record.Epoch.Config
+}
+
+// checkConfig returns an error if a machine is certain to refuse a valid configuration for a model.
+func (r *run) checkConfig(m wanted.Model, text string) error {
+	if err := r.checkReleases(text); err != nil {
+		return err
+	}
+	_, machines, err := r.machines()
+	for _, machine := range machines {
+		if m.Machines[machine.Name] == 0 {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(r.ctx, fleet.RequestLimit)
+		reason := r.network.Rejection(ctx, machine.Agent, m.Type, text)
+		if cancel(); reason != "" {
+			return fmt.Errorf("nothing was changed, because the servers on the machine %s could not start: %s", machine.Name, reason)
+		}
+	}
+	return err
+}
+
+// replaceConfig gives a model its next configuration, if it still has the one that the user has agreed to replace.
+func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string) error {
+	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
+	switch present := cmp.Or(m.NextConfig, string(stored)); {
+	case err != nil, present == text:
+		return err
+	case present != before.Config || m.NextConfig != "" || m.Source != nil:
+		return errOvertaken
+	case m.Fallback != nil: // the present configuration has never worked
+		before = wanted.Fallback{Config: m.Fallback.Config, Keeps: m.Fallback.Keeps && before.Keeps}
+	}
+	m.NextConfig, m.Fallback, m.Rejected = text, &before, ""
+	return nil
+}
+
+// awaitConfig waits until a model answers with a configuration, and reports that.
+func (r *run) awaitConfig(m wanted.Model, text string) error {
+	name, rejected := r.args[0], ""
+	overtaken := fmt.Errorf("another command has given %s another configuration meanwhile", name)
+	err := r.await(m, func(o diagnosis.Observation) error {
+		if next := o.Model.NextConfig; o.Model.Rejected == "" && next != "" && next != text {
+			return overtaken
+		}
+		rejected = o.Model.Rejected
+		return nil
+	})
+	if rejected != "" {
+		return errors.Join(fmt.Errorf("%s has returned to its earlier configuration, because %s", name, rejected), err)
+	}
+	if err != nil {
+		return err
+	}
+	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster); err != nil || string(stored) != text {
+		return cmp.Or(err, overtaken)
+	}
+	r.printf("%s answers, with the new configuration\n", name)
+	return nil
+}
+
+func advice(name string) string { return "To keep a copy first: jubatus model export " + name + "\n" }
+
+func (r *run) delete() error { return r.deleteModels(true) }
+
+// deleteModels deletes the challenger in the first argument, or the current model with its challenger.
+func (r *run) deleteModels(ask bool) error {
+	name := r.args[0]
+	m, err := r.find()
+	if err == nil && ask {
+		err = r.confirm(advice(name) + "Delete " + name + " and all that it has learned?")
+	}
+	if err != nil {
+		return err
+	}
+	ids := []string{m.ID}
+	err = r.change(m, func(record wanted.Record, now *wanted.Model) error {
+		if other, ok := record.Models[wanted.Rival(r.cluster)]; ok && !m.Challenger {
+			other.Deleted, ids = true, append(ids, other.ID)
+			record.Models[wanted.Rival(r.cluster)] = other
+		}
+		now.Deleted = true
+		return nil
+	})
+	if err != nil && !errors.Is(err, diagnosis.ErrDeleted) {
+		return err
+	}
+	ctx, cancel := r.waiting()
+	defer cancel()
+	for _, id := range ids {
+		if err := r.waiter().Model(ctx, name, id, nil); !errors.Is(err, diagnosis.ErrDeleted) {
+			return cmp.Or(err, fmt.Errorf("a restore has brought %s back meanwhile", name))
+		}
+	}
+	r.printf("deleted %s\n", name)
+	return nil
+}

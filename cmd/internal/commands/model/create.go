@@ -1,0 +1,164 @@
+package model
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+)
+
+// usualServers is the largest number of servers that a model gets by default.
+const usualServers = 3
+
+func (r *run) create() error {
+	name := r.args[0]
+	if len(r.args) > 1 && strings.HasSuffix(name, ".jubatus") {
+		return errors.New("the model's name must come before the files: jubatus model create NAME --from FILE FILE")
+	}
+	if !wanted.ValidName(name) {
+		return fmt.Errorf("%q cannot be a name: %s", name, wanted.NameRule)
+	}
+	m, content, err := r.newModel(r.cli.String("type"))
+	if err != nil {
+		return err
+	}
+	policy, err := r.policy(versions.Default)
+	if err != nil {
+		return err
+	}
+	before, machines, err := r.machines()
+	if err == nil {
+		err = r.checkReleases(m.NextConfig)
+	}
+	if err != nil {
+		return err
+	}
+	if m.Servers = r.cli.Int("servers"); !r.cli.IsSet("servers") {
+		m.Servers = min(len(before.Staying(machines)), usualServers)
+	}
+	switch outdated := wanted.CheckReleases(machines); {
+	case !policy.Keeps():
+	case outdated == nil:
+		m.Versions = wanted.Versions{ID: versions.NewID(name), Policy: policy}
+	case r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for"):
+		return outdated
+	default:
+		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
+	}
+	r.cluster = name
+	err = r.add(&m, content, func(record wanted.Record, _ []wanted.Machine) error {
+		return available(record, name, wanted.Rival(name))
+	})
+	if err == nil {
+		err = r.awaitServers(m)
+	}
+	if own := coordination.MachineWith(r.cli.String("tls")); err == nil && own != nil && own.Gateway() > 0 {
+		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
+	}
+	return err
+}
+
+// available returns an error if the record has a cluster of a name.
+func available(record wanted.Record, name, cluster string) error {
+	switch other := record.Models[cluster]; {
+	case other.Deleted:
+		return fmt.Errorf("%s is still being deleted", record.Name(other.Type, cluster))
+	case other.ID != "":
+		return fmt.Errorf("there is a %s model with the name %s already", other.Type, name)
+	}
+	return nil
+}
+
+// add records a new model for the run's cluster, unless check fails. content is that of its first file, or nil.
+func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []wanted.Machine) error) error {
+	r.warnOfIgnored([]byte(m.NextConfig))
+	before, machines, err := r.machines()
+	if err != nil {
+		return err
+	}
+	taken, err := r.configuredAs(r.cluster)
+	if err != nil {
+		return err
+	}
+	add := func(record *wanted.Record) error {
+		if record.Models[r.cluster].ID == m.ID {
+			return nil
+		}
+		if err := cmp.Or(check(*record, machines), available(*record, r.args[0], r.cluster)); err != nil {
+			return err
+		}
+		if taken != "" {
+			return fmt.Errorf("there is a %s model with the name %s already", taken, r.cluster)
+		}
+		record.Models[r.cluster] = *m
+		return cmp.Or(checkRoom(*record, r.cluster, m.Servers, machines), record.CheckSource(m.Source))
+	}
+	if content != nil {
+		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
+			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(content))
+		}
+	}
+	if err == nil {
+		err = wanted.Change(r.ctx, r.c, add)
+	}
+	return err
+}
+
+// newModel returns the model that the options describe, without servers, and the content of its first file. typ may be empty.
+func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
+	m = wanted.Model{ID: rand.Text(), Type: typ}
+	file, from := r.cli.String("config"), r.cli.String("from")
+	text, _ := docs.Starter(m.Type)
+	switch {
+	case file != "" && from != "":
+		return m, nil, errors.New("--from cannot be combined with --config: a model file has its own configuration")
+	case from != "":
+		files := r.fromFiles()
+		merged, err := fleet.MergeFiles(r.ctx, nil, files, r.cli.App.ErrWriter)
+		if err != nil {
+			return m, nil, err
+		}
+		if m.Type != "" && m.Type != merged.Type {
+			return m, nil, fmt.Errorf("%s has a model of the type %s, not %s", files[0], merged.Type, m.Type)
+		}
+		m.Type, m.NextConfig = merged.Type, merged.Config
+		return m, merged.Content, nil
+	case m.Type == "":
+		return m, nil, errors.New("--type is needed: one of " + starter.Types())
+	case file != "":
+		if text, err = os.ReadFile(file); err != nil {
+			return m, nil, err
+		}
+	}
+	m.NextConfig = string(text)
+	_, err = check(m.Type, text, file)
+	return m, nil, err
+}
+
+// fileList is the value of an option that can be repeated. Unlike cli.StringSlice, it does not split names at commas.
+type fileList []string
+
+func (l *fileList) String() string { return strings.Join(*l, " ") }
+
+func (l *fileList) Set(name string) error {
+	if name != "" {
+		*l = append(*l, name)
+	}
+	return nil
+}
+
+// fromFiles returns the files of --from. A shell pattern has added those after the model's name.
+func (r *run) fromFiles() []string {
+	return slices.Concat(*r.cli.Generic("from").(*fileList), r.args[1:])
+}

@@ -1,0 +1,201 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"text/tabwriter"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/visor/enroll"
+)
+
+// MachineCommand returns the command "jubatus machine".
+func MachineCommand() *cli.Command {
+	return &cli.Command{
+		Name: "machine", Usage: "list and remove the machines of a cluster",
+		Subcommands: []*cli.Command{
+			command("list", "list the machines with their members and servers", "", (*run).listMachines, formatFlag()),
+			command("remove", "move a machine's servers, data and member to the others, and revoke its certificate", "NAME|ADDRESS",
+				(*run).removeMachine, waitFlag(),
+				&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"},
+				&cli.BoolFlag{Name: "gone", Usage: "the machine will never return: give up what only it has"},
+				&cli.BoolFlag{Name: "cancel", Usage: "keep a machine whose servers have not all moved yet"}),
+		},
+	}
+}
+
+// machine is the state of a machine.
+type machine struct {
+	Name    string   `json:"name"`
+	Address string   `json:"address"`
+	State   string   `json:"state"`   // running, absent, or what its removal waits for
+	Member  string   `json:"member"`  // voter, learner, none or unknown
+	Release string   `json:"release"` // empty if it is absent
+	Servers int      `json:"servers"` // that it should run
+	Models  []string `json:"models"`  // of these servers
+
+	agent   string // empty if it is absent
+	slot    string // empty if it is absent and has no member
+	revoked bool
+}
+
+// site is what a cluster records about its machines.
+type site struct {
+	record    wanted.Record
+	connected []wanted.Machine
+	certs     []enroll.Certificate
+	survey    *member.Survey
+}
+
+func (r *run) site(ctx context.Context) (s site, err error) {
+	if s.record, err = wanted.Read(ctx, r.c); err != nil {
+		return s, err
+	}
+	if s.connected, err = wanted.Machines(ctx, r.c); err != nil {
+		return s, err
+	}
+	if s.certs, err = enroll.Certificates(ctx, r.c); err != nil {
+		return s, err
+	}
+	s.survey = r.survey(ctx)
+	return s, nil
+}
+
+// machines returns the machines by address. Those with a revoked or expired certificate are left out once
+// nothing refers to them.
+func (s site) machines() []machine {
+	byName := map[string]machine{}
+	for _, m := range s.record.Models {
+		for name := range m.Machines {
+			byName[name] = machine{}
+		}
+	}
+	for name, d := range s.record.Leaving {
+		byName[name] = machine{Address: d.Host}
+	}
+	for _, c := range s.certs {
+		if c.Role == cert.Node {
+			byName[c.Name] = machine{Address: c.Address, revoked: c.Revoked}
+		}
+	}
+	for _, c := range s.connected {
+		m := byName[c.Name]
+		m.Address, m.Release, m.agent, m.slot = host(c.Agent), cmp.Or(c.Release, "1.3.0"), c.Agent, c.Slot
+		byName[c.Name] = m
+	}
+	all := []machine{}
+	for name, m := range byName {
+		m.Name, m.Models = name, append([]string{}, s.record.Uses(name)...)
+		for _, model := range m.Models {
+			m.Servers += s.record.Models[model].Machines[name]
+		}
+		m.slot, m.Member = s.member(m)
+		_, leaves := s.record.Leaving[name]
+		switch {
+		case leaves:
+			what, _ := diagnosis.Departure(s.record, name, s.connected)
+			m.State = "being removed: " + what
+		case m.revoked && len(m.Models) == 0 && (m.Member == "none" || s.certificate(m.Address, false) != nil): // the member is its successor's
+			continue
+		case m.revoked:
+			m.State = "revoked"
+		case m.agent == "":
+			m.State = "absent"
+		default:
+			m.State = "running"
+		}
+		all = append(all, m)
+	}
+	for i, m := range all {
+		absent := slices.DeleteFunc(neighbors(all, m), func(other machine) bool { return other.agent != "" })
+		if m.agent == "" && m.slot != "" && len(absent) >= s.unclaimed(m.Address) { // the member may be one of theirs
+			all[i].Member = "unknown"
+		}
+	}
+	slices.SortFunc(all, func(a, b machine) int { return cmp.Or(cmp.Compare(a.Address, b.Address), cmp.Compare(a.Name, b.Name)) })
+	return all
+}
+
+// certificate returns a valid or a revoked one of a machine with a name or an address, or nil.
+func (s site) certificate(machine string, revoked bool) *enroll.Certificate {
+	for _, c := range s.certs {
+		if c.Role == cert.Node && c.Revoked == revoked && machine != "" && (c.Name == machine || c.Address == machine) {
+			return &c
+		}
+	}
+	return nil
+}
+
+// member returns a machine's slot and its role there. If the machine does not name its slot, that is the
+// one on its host which no other machine names.
+func (s site) member(m machine) (slot, role string) {
+	if s.survey.Ensemble == nil {
+		return m.slot, "unknown"
+	}
+	for _, x := range s.survey.Ensemble.Members {
+		addr, _, _ := strings.Cut(x.Address, "/")
+		named := slices.ContainsFunc(s.connected, func(c wanted.Machine) bool { return c.Slot == x.Address })
+		switch {
+		case x.Address != m.slot && (m.slot != "" || named || host(addr) != m.Address):
+		case x.Learner:
+			return x.Address, "learner"
+		default:
+			return x.Address, "voter"
+		}
+	}
+	return m.slot, "none"
+}
+
+// slotAt returns the wanted slot with an address or a host, or "".
+func (s site) slotAt(address string) string {
+	if s.survey.Ensemble == nil || address == "" {
+		return ""
+	}
+	for _, slot := range s.survey.Ensemble.Wanted {
+		if addr, _, _ := strings.Cut(slot, "/"); slot == address || host(addr) == address {
+			return slot
+		}
+	}
+	return ""
+}
+
+func host(addr string) string {
+	h, _, _ := net.SplitHostPort(addr) // nothing matches an invalid one
+	return h
+}
+
+func (r *run) listMachines() error {
+	asJSON, err := r.wantsJSON()
+	if err != nil {
+		return err
+	}
+	s, err := r.site(r.ctx)
+	if err != nil {
+		return err
+	}
+	if asJSON {
+		return json.NewEncoder(r.cli.App.Writer).Encode(s.machines())
+	}
+	w := tabwriter.NewWriter(r.cli.App.Writer, 0, 0, 2, ' ', 0)
+	fmt.Fprintln(w, "NAME\tADDRESS\tRELEASE\tMEMBER\tSERVERS\tSTATE")
+	all := s.machines()
+	for _, m := range all {
+		if len(neighbors(all, m)) > 0 {
+			m.Address = cmp.Or(m.agent, m.Address)
+		}
+		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", activity.Visible(m.Name, 200), activity.Visible(cmp.Or(m.Address, "-"), 200),
+			activity.Visible(cmp.Or(m.Release, "-"), 200), m.Member, m.Servers, activity.Visible(m.State, 1000))
+	}
+	return w.Flush()
+}

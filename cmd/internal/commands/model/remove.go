@@ -1,0 +1,269 @@
+package model
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/visor"
+	"github.com/jubatus/jubatus-go/visor/enroll"
+)
+
+// This file has the command "jubatus machine remove".
+
+// sessionLimit is how long the sessions of a machine that has failed can last.
+const sessionLimit = 20 * time.Second
+
+var errRemoved = errors.New("has been removed already")
+
+func (r *run) removeMachine() error {
+	gone := r.cli.Bool("gone")
+	s, m, err := r.findMachine(gone)
+	if errors.Is(err, errRemoved) && !r.cli.Bool("cancel") {
+		r.printf("%v\n", err)
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if r.cli.Bool("cancel") {
+		return r.keepMachine(m)
+	}
+	d := wanted.Departure{Host: m.Address, Slot: m.slot, Gone: gone}
+	if before, leaves := s.record.Leaving[m.Name]; !leaves || gone && !before.Gone {
+		question, err := r.checkRemoval(s, m, d)
+		if err == nil {
+			err = r.confirm(question)
+		}
+		if err == nil {
+			err = r.recordRemoval(m.Name, d)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if err := r.awaitRemoval(m); err != nil {
+		return err
+	}
+	r.printf("removed the machine %s at %s\n", m.Name, m.Address)
+	if !gone {
+		r.printf("Stop jubatus up there. The cluster no longer needs its directory.\n")
+	}
+	return nil
+}
+
+// findMachine returns the machine in the first argument. If that is gone, it waits until its sessions have ended.
+func (r *run) findMachine(gone bool) (s site, m machine, err error) {
+	for end := time.Now().Add(sessionLimit); ; time.Sleep(time.Second) {
+		if s, err = r.site(r.ctx); err != nil {
+			return s, m, err
+		}
+		arg := cmp.Or(m.Name, s.expand(r.args[0])) // its ports are unknown once its session has ended
+		all := slices.DeleteFunc(s.machines(), func(m machine) bool {
+			return arg == "" || !slices.Contains([]string{m.Name, m.Address, m.agent, m.slot}, arg)
+		})
+		if len(all) > 1 { // a machine can have the address of one that it has replaced
+			all = slices.DeleteFunc(all, func(m machine) bool { return gone == (m.agent != "") })
+			if len(all) != 1 || !gone && s.unclaimed(arg) > 0 {
+				return s, m, fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
+			}
+		}
+		if len(all) == 0 && s.certificate(arg, true) != nil {
+			return s, m, fmt.Errorf("the machine %s %w", arg, errRemoved)
+		}
+		if slot := s.slotAt(arg); len(all) == 0 && slot != "" {
+			return s, m, fmt.Errorf("no machine has the address %s now, but a member of the coordination service is left there: "+
+				"jubatus cluster remove %s", arg, shell.Quote(slot))
+		}
+		if len(all) == 0 {
+			return s, m, fmt.Errorf("there is no machine %q; jubatus machine list shows their names and addresses", arg)
+		}
+		m = all[0]
+		if !gone || m.revoked && time.Now().After(end) {
+			return s, m, nil
+		}
+		if m.agent == "" {
+			if err := r.checkUnregistered(s, m); err == nil || time.Now().After(end) {
+				return s, m, err
+			}
+			continue
+		}
+		if _, err := r.children(m); err == nil && !m.revoked || time.Now().After(end) {
+			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first", m.Name)
+		}
+	}
+}
+
+// expand adds the domain to a machine's short host name, such as that of a pod. Any other or ambiguous text stays as it is.
+func (s site) expand(text string) string {
+	var matches []string
+	for _, c := range s.certs {
+		short, _, _ := strings.Cut(c.Address, ".")
+		if c.Name == text && c.Role == cert.Node {
+			return text
+		}
+		if short == text && c.Role == cert.Node && net.ParseIP(c.Address) == nil && !slices.Contains(matches, c.Address) {
+			matches = append(matches, c.Address)
+		}
+	}
+	if len(matches) != 1 {
+		return text
+	}
+	return matches[0]
+}
+
+func (r *run) children(m machine) ([]visor.Child, error) {
+	ctx, cancel := context.WithTimeout(r.ctx, 2*time.Second)
+	defer cancel()
+	return r.network.Children(ctx, m.agent)
+}
+
+// checkRemoval returns the question for the user, or an error if a machine cannot be removed safely.
+func (r *run) checkRemoval(s site, m machine, d wanted.Departure) (question string, err error) {
+	if !d.Gone && (m.agent == "" || m.revoked) {
+		return "", fmt.Errorf("the machine %s is not connected, so its data cannot move: start jubatus up there. "+
+			"If it will never return: jubatus machine remove --gone %s", m.Name, shell.Quote(m.Name))
+	}
+	if err := checkStaying(s.record, s.connected, m.Name); err != nil {
+		return "", err
+	}
+	if err := fleet.KeepsMajority(s.survey, m.slot); err != nil {
+		return "", err
+	}
+	if d.Gone {
+		if err := s.checkDistinct(m); err != nil {
+			return "", err
+		}
+		losses, err := r.losses(s, m.Name, d)
+		if err != nil {
+			return "", err
+		}
+		more, err := r.checkUnmanaged(s, m.Name, d)
+		return fmt.Sprintf("%sGive up the machine %s at %s for good?", losses+more, m.Name, m.Address), err
+	}
+	children, err := r.children(m)
+	if err != nil {
+		return "", fmt.Errorf("the machine %s does not answer: %w. If it will never return, use --gone", m.Name, err)
+	}
+	for _, c := range children {
+		if !s.record.Has(c.Type, c.Name) {
+			return "", fmt.Errorf("the machine runs a server of %s/%s, which was not created with jubatus model, and cannot move by itself: "+
+				"export it, and create a model --from the file. Or start others with jubactl, and stop this one with SIGTERM", c.Type, c.Name)
+		}
+	}
+	if _, err := r.checkUnmanaged(s, m.Name, d); err != nil {
+		return "", err
+	}
+	if len(s.record.Staying(s.connected)) <= 3 {
+		question = "Fewer than three machines remain, so the cluster does not survive every failure of one. To avoid that, add a machine first.\n"
+	}
+	return fmt.Sprintf("%sMove %s off the machine %s at %s, and remove it?", question, backup.Count(m.Servers), m.Name, m.Address), nil
+}
+
+// checkStaying returns an error unless the machines other than one can take over from it.
+func checkStaying(record wanted.Record, connected []wanted.Machine, name string) error {
+	others := slices.DeleteFunc(record.Staying(connected), func(m wanted.Machine) bool { return m.Name == name })
+	servers := 0
+	for _, m := range record.Models {
+		servers += m.Servers
+	}
+	switch {
+	case len(others) == 0:
+		return errors.New("no other machine would be left: first add one, with the command that jubatus cert token prints")
+	case servers > len(others)*wanted.MaxServers:
+		return fmt.Errorf("the other machines have no room for %s: first add a machine, or use jubatus model scale", backup.Count(servers))
+	}
+	return wanted.CheckReleases(connected)
+}
+
+// recordRemoval records a departure, unless too few machines would stay by now.
+func (r *run) recordRemoval(name string, d wanted.Departure) error {
+	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
+		connected, err := wanted.Machines(r.ctx, r.c)
+		if err == nil {
+			err = checkStaying(*record, connected, name)
+		}
+		if before, leaves := record.Leaving[name]; !leaves || d.Gone && !before.Gone {
+			record.Leaving[name] = d
+		}
+		return err
+	})
+}
+
+func (r *run) keepMachine(m machine) error {
+	err := wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
+		if d := record.Leaving[m.Name]; d.Drained || d.Gone {
+			return errors.New("it is too late: when the removal is complete, let the machine join again")
+		}
+		delete(record.Leaving, m.Name)
+		return nil
+	})
+	if err == nil {
+		r.printf("the machine %s stays\n", m.Name)
+	}
+	return err
+}
+
+// obstacles describes those of some models that cannot move, because a server does not start or a file fails.
+func (r *run) obstacles(ctx context.Context, names []string) (text string) {
+	all, _ := diagnosis.Observe(ctx, r.c, r.network, "") // the caller reports a service that does not answer
+	for _, o := range all {
+		if state, _ := o.Pending(); slices.Contains(names, o.Cluster.Name) && o.Stuck() {
+			text += "; " + o.Cluster.Name + ": " + state
+		}
+	}
+	return text
+}
+
+// awaitRemoval waits until a machine is no longer in the record, and its certificate is revoked.
+func (r *run) awaitRemoval(m machine) error {
+	ctx, cancel := r.waiting()
+	defer cancel()
+	self, drained, obstacles := r.network.Certs != nil && m.Name == r.network.Self(), false, ""
+	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(thorough bool) (string, error) {
+		record, err := wanted.Read(ctx, r.c)
+		switch {
+		case err == nil:
+		case !self || !r.network.Certs.Revoked(m.Name) && !strings.Contains(err.Error(), "tls: bad certificate"):
+			return err.Error(), nil
+		case drained: // the agents have taken the last steps between two looks
+			return "", nil
+		default:
+			return "", errors.New("this machine has lost its access. On another one, jubatus machine list shows whether its removal is complete")
+		}
+		d, leaves := record.Leaving[m.Name]
+		if drained = drained || d.Drained; self && d.Released && enroll.Revoke(ctx, r.c, m.Name) == nil { // then this process cannot read the record
+			return "", nil
+		}
+		if leaves {
+			connected, err := wanted.Machines(ctx, r.c)
+			if err != nil {
+				return err.Error(), nil
+			}
+			what, _ := diagnosis.Departure(record, m.Name, connected)
+			if thorough {
+				obstacles = r.obstacles(ctx, record.Uses(m.Name))
+			}
+			return what + obstacles, nil
+		}
+		certs, err := enroll.Certificates(ctx, r.c)
+		if err != nil {
+			return err.Error(), nil
+		}
+		if slices.ContainsFunc(certs, func(c enroll.Certificate) bool { return c.Name == m.Name && !c.Revoked }) {
+			return "", errors.New("the removal has been cancelled meanwhile, or undone by a restore")
+		}
+		return "", nil
+	})
+}

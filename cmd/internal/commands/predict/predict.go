@@ -1,0 +1,271 @@
+// Package predict implements "jubatus predict", which adds a model's answers to the rows of a file.
+package predict
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"math"
+	"os"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+)
+
+// Command returns the command that adds the answers of a model to the rows of a file.
+func Command() *cli.Command {
+	return &cli.Command{
+		Name:      "predict",
+		Usage:     "add the answers of a model to the rows of a file",
+		UsageText: "jubatus predict MODEL FILE [OPTION...]",
+		Description: `MODEL is a model file or the address of a server. FILE is read as by "jubatus learn",
+and - is standard input:
+
+   jubatus predict iris.jubatus flowers.csv > answers.csv
+
+Each row is written with its answer as soon as it has arrived. If the file has the
+label, standard error shows how good the answers were.
+
+FILE can be a Kafka topic of JSON objects, which is read to its present end. With
+--to, the command runs until it is stopped, and several share the partitions:
+
+   jubatus predict localhost:9197 kafka://broker:9092/visits --name ads --to scores`,
+		Flags: slices.Concat([]cli.Flag{
+			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` with the right answers, if the model does not name it"},
+			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text: the label, or any for a model of edition 1; can be repeated"},
+			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`, for a model of edition 1; can be repeated"},
+			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users, if it is not the learned or the only one"},
+			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend"},
+			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
+			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
+			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
+		}, table.Flags(), connect.Flags(), kafka.Flags()),
+		Action: option.Action(predict),
+	}
+}
+
+// firstToPredict are the rows from which predict takes the columns of its output.
+var firstToPredict = table.Ahead{Bytes: 4 << 20, Pause: 100 * time.Millisecond, Fields: true}
+
+func predict(c *cli.Context, args []string) error {
+	input, decimal, err := table.ParseFlags(c)
+	switch format := c.String("format"); {
+	case err != nil:
+		return err
+	case len(args) != 2:
+		return errors.New("a MODEL and a FILE are needed, for example: jubatus predict iris.jubatus flowers.csv")
+	case format != "csv" && format != "json":
+		return fmt.Errorf("--format is csv or json, not %q; --input-format is for FILE", format)
+	}
+	choices := examples.Choices{Label: c.String("label"), Text: c.StringSlice("text"), Ignore: c.StringSlice("ignore"), Decimal: decimal}
+	topic, err := kafka.Parse(c, args[1:], "to")
+	switch {
+	case err != nil:
+		return err
+	case kafka.IsURL(args[0]):
+		return errors.New("the MODEL comes first, and then the topic")
+	case c.IsSet("to") && (topic == nil || c.String("to") == ""):
+		return errors.New("--to needs the name of a topic, and FILE must be a topic, such as kafka://localhost:9092/visits")
+	case c.IsSet("to"):
+		return consume(c, args[0], topic, input, choices)
+	}
+	open := func(ctx context.Context, input dataset.Options) (*table.Table, error) {
+		if topic != nil {
+			return topic.Open(ctx, input, firstToPredict, struct{ io.Writer }{c.App.ErrWriter}) // not a terminal, so without progress
+		}
+		return table.Open(ctx, args[1], c.App.Reader, input, firstToPredict, io.Discard)
+	}
+	m, err := locate(c.Context, c, args[0])
+	if err != nil {
+		return err
+	}
+	defer m.Close()
+	if choices.Type = m.Type; m.Type == "recommender" {
+		return recommend(c, m.Recommender(c.String("name")), open, input)
+	}
+	known, err := knowledge(c.Context, c, m)
+	if err != nil {
+		return err
+	}
+	if input.Names = append(known.Names(), c.String("label")); input.Missing == nil {
+		input.Missing = known.Missing()
+	}
+	input.Learned = known.Learned()
+	reading, stop := table.Interruptible(c.Context)
+	defer stop()
+	t, err := open(reading, input)
+	if err != nil {
+		return err
+	}
+	defer t.Close()
+	rows, warnings, err := examples.ForPrediction(t, known, choices)
+	if err != nil {
+		return err
+	}
+	p := &prediction{model: m, known: known, rows: rows, score: score.New(m.Type), diag: c.App.ErrWriter}
+	if m.Type == "classifier" {
+		p.score.CompareWith(examples.Truth{Label: known.Labels[0]})
+	}
+	p.out = newOutput(c.App.Writer, c.String("format"), rows, p.answerNames())
+	p.warn(warnings...)
+	status := p.diag
+	if progress.IsTerminal(c.App.Writer) { // no progress between the rows
+		status = io.Discard
+	}
+	if err := p.run(c.Context, status); err != nil {
+		return fmt.Errorf("%s: %w", args[1], err)
+	}
+	if t.Stopped != nil && !errors.Is(t.Stopped, table.ErrInterrupted) {
+		return fmt.Errorf("%s: %w", args[1], t.Stopped)
+	}
+	return nil
+}
+
+// knowledge returns what a model other than a recommender knows. It fails if that has no answers.
+func knowledge(ctx context.Context, c *cli.Context, m *estimator.Model) (*examples.Knowledge, error) {
+	if c.IsSet("user") || c.IsSet("top") {
+		return nil, errors.New("--user and --top are for a recommender")
+	}
+	k, err := m.Knowledge(ctx)
+	if err == nil && (m.Type == "classifier" && len(k.Labels) == 0 || k.Kinds && k.Examples() == 0) {
+		err = estimator.ErrUntrained
+	}
+	return k, err
+}
+
+// locate opens a model file, or connects to a server.
+func locate(ctx context.Context, c *cli.Context, where string) (*estimator.Model, error) {
+	_, err := os.Stat(where)
+	if isAddress := strings.Contains(where, ":") || where == "localhost"; !errors.Is(err, fs.ErrNotExist) || !isAddress {
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("there is no file %s; the address of a server has a port, as in localhost:9199", where)
+		}
+		return estimator.OpenFile(where)
+	}
+	connection, err := connect.Parse(c, estimator.WithPort(where))
+	if err != nil {
+		return nil, err
+	}
+	return estimator.Dial(ctx, estimator.WithPort(where), c.String("name"), connection.Apply)
+}
+
+// prediction is one execution of the command.
+type prediction struct {
+	model *estimator.Model
+	known *examples.Knowledge
+	rows  *examples.Converter
+	out   *output
+	diag  io.Writer
+
+	score             *score.Score // of the rows with a label
+	blank, firstBlank int          // the rows without a usable value, and the line of the first
+}
+
+func (p *prediction) warn(warnings ...string) { display.Warn(p.diag, p.rows.Name, warnings...) }
+
+func (p *prediction) run(ctx context.Context, status io.Writer) error {
+	done, bar := 0, progress.New(status, "predicting", p.rows.Estimate())
+	err := p.rows.Batches(examples.MaxBatch, func(batch []examples.Example) error {
+		done += len(batch)
+		bar.Set(done)
+		warnings, err := p.calibrate(ctx)
+		if p.warn(warnings...); err != nil {
+			return err
+		}
+		return cmp.Or(p.answer(ctx, batch), p.out.flush())
+	})
+	bar.Clear()
+	p.warn(append(p.rows.Warnings(), p.out.warnings()...)...)
+	p.warn(p.blankWarnings()...)
+	if err != nil || p.score.Rows == 0 {
+		return err
+	}
+	p.warn(p.score.Unlearned(p.known.Labels)...)
+	p.score.WriteFigures(p.diag, false)
+	fmt.Fprintf(p.diag, "This is for %s rows with a label.\n", display.Count(p.score.Rows))
+	p.score.WriteLabels(p.diag)
+	return nil
+}
+
+// calibrate reads the factor for the probabilities of a classifier that needs one.
+func (p *prediction) calibrate(ctx context.Context) (warnings []string, err error) {
+	if p.model.Type != "classifier" || !p.known.LogOdds || p.known.Guessing {
+		return nil, nil
+	}
+	return p.model.Calibrate(ctx)
+}
+
+// answer writes rows with their answers. If the model refuses one, it writes those before it.
+func (p *prediction) answer(ctx context.Context, batch []examples.Example) error {
+	answers, err := p.model.Answers(ctx, batch)
+	if err != nil && len(batch) > 1 && !errors.Is(err, context.DeadlineExceeded) {
+		if err := p.answer(ctx, batch[:len(batch)/2]); err != nil {
+			return err
+		}
+		return p.answer(ctx, batch[len(batch)/2:])
+	}
+	if err != nil {
+		return fmt.Errorf("%s: %w", p.rows.Where(batch[0].Row.Line), err)
+	}
+	for i := range batch {
+		x := &batch[i]
+		if x.Labeled {
+			p.score.Add(x.Truth, answers[i])
+		}
+		p.countBlank(x, answers[i])
+		p.out.write(x.Row, p.answerValues(answers[i]))
+	}
+	return nil
+}
+
+// countBlank counts an example if the model can use none of its values.
+func (p *prediction) countBlank(x *examples.Example, a estimator.Answer) {
+	if len(x.Data) == 0 || p.model.Type == "anomaly" && math.IsNaN(a.Value) {
+		p.firstBlank, p.blank = cmp.Or(p.firstBlank, x.Row.Line), p.blank+1
+	}
+}
+
+// blankWarnings describes these examples.
+func (p *prediction) blankWarnings() []string {
+	if p.blank == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("%s: the model can use no value of the row, so its answer means little%s", p.rows.Where(p.firstBlank), display.Likewise(p.blank-1))}
+}
+
+// answerNames returns the names of the columns with the answers.
+func (p *prediction) answerNames() []string {
+	if p.model.Type == "classifier" && (p.known.Probabilities || p.known.LogOdds) {
+		return []string{"prediction", "probability"}
+	}
+	return strings.Fields(map[string]string{"classifier": "prediction score", "regression": "prediction", "anomaly": "score", "clustering": "cluster"}[p.model.Type])
+}
+
+// answerValues returns the values of these columns.
+func (p *prediction) answerValues(a estimator.Answer) []any {
+	switch typ := p.model.Type; {
+	case !examples.Supervised(typ) && math.IsNaN(a.Value):
+		return []any{""}
+	case typ != "classifier":
+		return []any{a.Value}
+	case p.known.LogOdds:
+		return []any{a.Label, display.Round(a.Share)}
+	}
+	return []any{a.Label, display.Round(a.Value)}
+}

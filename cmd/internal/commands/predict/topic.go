@@ -1,0 +1,159 @@
+package predict
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+)
+
+// consume writes an answer for each record of a topic to another one, until a signal arrives.
+func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Options, choices examples.Choices) error {
+	if c.IsSet("format") && c.String("format") != "json" {
+		return errors.New("the answers in a topic are JSON, so --to cannot be combined with --format csv")
+	}
+	topic.DefaultGroup("predict", cmp.Or(c.String("name"), filepath.Base(model)))
+	ctx, stop := table.Interruptible(c.Context)
+	defer stop()
+	a := &answerer{cli: c, where: model, input: input, choices: choices}
+	err := topic.Consume(ctx, a, c.App.ErrWriter)
+	if a.model != nil {
+		a.model.Close()
+	}
+	return err
+}
+
+// answerer is the kafka.Job that adds answers to records.
+type answerer struct {
+	prediction
+	cli      *cli.Context
+	where    string // the model's file or address
+	input    dataset.Options
+	choices  examples.Choices
+	names    []string // of the answers
+	warnings []string // about the model
+
+	user   string // the column with a recommender's users
+	column int    // its index
+
+	batch   []examples.Example // for the next call
+	objects [][]byte           // their JSON
+}
+
+// Connect implements kafka.Job.
+func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
+	if a.model == nil {
+		if a.model, err = locate(ctx, a.cli, a.where); err != nil {
+			return p, err
+		}
+	}
+	if p.Input = a.input; a.model.Type == "recommender" {
+		a.user, a.names, err = prepareItems(ctx, a.cli, a.model.Recommender(a.cli.String("name")))
+		p.Required = []string{a.user}
+	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
+		a.names, p.Optional = a.answerNames(), slices.Concat(a.choices.Text, a.choices.Ignore, []string{a.choices.Label})
+		if p.Follows = a.known.Kinds && a.model.Remote; p.Input.Missing == nil {
+			p.Input.Missing = a.known.Missing()
+		}
+	}
+	if errors.Is(err, estimator.ErrUntrained) && !a.model.Remote {
+		err = fmt.Errorf("%s: %v", a.where, err) // not wrapped, because waiting does not help
+	}
+	return p, err
+}
+
+// Begin implements kafka.Job.
+func (a *answerer) Begin(first *table.Table, strict bool) (err error) {
+	if a.model.Type == "recommender" {
+		a.rows = examples.Unused(first)
+		a.column, err = userColumn(a.cli, first, a.user)
+		return err
+	}
+	a.choices.Type, a.choices.Strict = a.model.Type, strict
+	a.rows, a.warnings, err = examples.ForPrediction(first, a.known, a.choices)
+	return err
+}
+
+// Add implements kafka.Job.
+func (a *answerer) Add(row dataset.Row, object []byte) error {
+	var x examples.Example
+	if a.model.Type != "recommender" {
+		x = a.rows.Convert(row)
+	} else if x.Label = ratings.Name(row, a.column); x.Label == "" {
+		return errors.New("the record lacks the user")
+	}
+	if x.Err == nil {
+		a.batch, a.objects = append(a.batch, x), append(a.objects, object)
+	}
+	return x.Err
+}
+
+// Call implements kafka.Job.
+func (a *answerer) Call(ctx context.Context) ([][]byte, error) {
+	batch, objects := a.batch, a.objects
+	a.batch, a.objects = nil, nil
+	if a.model.Type == "recommender" {
+		for i, x := range batch {
+			items, err := a.model.Recommender(a.cli.String("name")).RecommendFromID(ctx, x.Label, len(a.names))
+			if err != nil {
+				return nil, err
+			}
+			objects[i] = withAnswers(objects[i], a.names, itemValues(items, len(a.names)))
+		}
+		return objects, nil
+	}
+	warnings, err := a.calibrate(ctx)
+	if a.warnings = append(a.warnings, warnings...); err != nil {
+		return nil, err
+	}
+	answers, err := a.model.Answers(ctx, batch)
+	if err != nil {
+		return nil, err
+	}
+	for i, answer := range answers {
+		if a.model.Type == "classifier" && answer == (estimator.Answer{}) { // it has been cleared
+			return nil, estimator.ErrUntrained
+		}
+		a.countBlank(&batch[i], answer)
+		objects[i] = withAnswers(objects[i], a.names, a.answerValues(answer))
+	}
+	return objects, nil
+}
+
+// Warnings implements kafka.Job.
+func (a *answerer) Warnings() []string {
+	return slices.Concat(a.warnings, a.rows.Warnings(), a.blankWarnings())
+}
+
+// withAnswers returns a JSON object with further members. A name that it has already gets the suffix _2.
+func withAnswers(object []byte, names []string, values []any) []byte {
+	var members map[string]json.RawMessage
+	if bytes.Contains(object, []byte(`\u`)) || slices.ContainsFunc(names, func(name string) bool { return bytes.Contains(object, []byte(name)) }) {
+		json.Unmarshal(object, &members) //nolint:errcheck // it is valid
+	}
+	text := slices.Clip(bytes.TrimSpace(object[:len(object)-1]))
+	for i, name := range names {
+		for members[name] != nil {
+			name += "_2"
+		}
+		if len(text) > 1 {
+			text = append(text, ',')
+		}
+		text = append(text, display.JSON(name)+":"+answerLiteral(values[i])...)
+	}
+	return append(text, '}')
+}

@@ -1,0 +1,20 @@
+package serve
+
+import (
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/running"
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+)
+
+// listWithMachine lets "jubatus status" and "jubatus stop" find a server of "jubatus up" if its agent is killed.
+func (r *server) listWithMachine() {
+	m := coordination.MachineWith(*r.coordination.TLS)
+	if m == nil || m.Data() != *r.coordination.Dir {
+		return
+	}
+	r.listed = func() running.Process {
+		return running.Process{
+			Server: true, Port: *r.port, Agent: m.Port, Gateway: m.Gateway(),
+			Address: m.Address, Command: r.typ + "/" + *r.name, Dir: m.Dir,
+		}
+	}
+}

@@ -1,0 +1,330 @@
+package up
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/visor/enroll"
+)
+
+// coordPort is the default port of the coordination service.
+const coordPort = 2379
+
+// step is what a machine has to do before its agent can start.
+type step string
+
+const (
+	resume step = "resume" // nothing
+	create step = "create" // a cluster
+	join   step = "join"   // a cluster, with an invitation
+	gather step = "gather" // with the listed machines, which know the same secret
+	renew  step = "renew"  // its certificate, which has expired, with its own authority's key
+)
+
+// state is what a machine has of a cluster.
+type state struct {
+	authority []byte    // the certificate of the cluster's authority; nil if the machine is in no cluster
+	expires   time.Time // when the machine's certificate does
+	begins    time.Time // when that certificate becomes valid
+	founded   time.Time // when that of the authority does
+	key       bool      // whether it has the authority's key
+	removed   bool      // whether its certificate was revoked
+	joined    bool      // whether it has joined another machine's cluster, or has begun to
+	stranded  bool      // whether it has joined, but has neither a member nor the address of one
+}
+
+// next returns the step. i is the invitation, or nil if there is none.
+func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
+	switch {
+	case s.authority == nil && i == nil && s.joined:
+		return "", errUnfinished
+	case s.authority == nil && i == nil:
+		return create, nil
+	case s.authority == nil:
+		return join, nil
+	case i != nil && !i.To(s.authority):
+		return "", errors.New("this machine is in another cluster: use another --dir, or delete the directory if that cluster is not needed")
+	case (s.removed || s.stranded) && i != nil:
+		return join, nil
+	case s.removed:
+		return "", errRemoved
+	case s.stranded:
+		return "", errStranded
+	case now.Before(s.begins) && s.key && now.After(s.founded):
+		return renew, nil
+	case now.Before(s.expires): // if it is not valid yet, the log says so, and the clock may be set later
+		return resume, nil // also with an invitation, so that the command line can be used again
+	case s.key:
+		return renew, nil
+	case i != nil:
+		return join, nil
+	}
+	return "", fmt.Errorf("this machine's certificate expired on %s: get a new one with the command that \"jubatus cert token\" prints on another machine",
+		s.expires.Format(time.DateOnly))
+}
+
+// readState reads the state of a machine from its directory.
+func readState(m *coordination.Machine) (state, error) {
+	dir := m.TLS()
+	s := state{key: exists(dir, cert.AuthorityKeyFile)}
+	s.joined = m.Joined || !s.key && exists(dir, cert.AuthorityFile) // a founder writes the key first
+	own, err := cert.Read(filepath.Join(dir, cert.CertFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		s.joined = s.joined || len(m.Members) > 0 || exists(dir, cert.PendingFile)
+		return s, nil
+	}
+	if err != nil {
+		return s, err
+	}
+	authority, err := cert.Read(filepath.Join(dir, cert.AuthorityFile))
+	if err != nil {
+		return s, err
+	}
+	s.authority, s.founded = authority.Raw, authority.NotBefore
+	s.begins, s.expires = own.NotBefore, own.NotAfter
+	return s, nil
+}
+
+// inspect returns the state of the machine, for which it also asks its cluster. It completes r.machine, but
+// writes nothing. before describes the machine as of its last start.
+func (r *run) inspect(ctx context.Context, before coordination.Machine, i *enroll.Invitation) (state, error) {
+	s, err := readState(&before)
+	if err != nil {
+		return s, fmt.Errorf("read the certificates of this machine: %w", err)
+	}
+	if s.authority == nil {
+		return s, nil
+	}
+	switch {
+	case !s.joined || len(before.Members) > 0:
+	case len(hostedSlots(&before)) == 0:
+		before.Members = r.findMembers(ctx, &before, i)
+		s.stranded = len(before.Members) == 0
+	case !s.key && i != nil: // a cluster's last member has the key
+		return s, errSplit
+	case !s.key:
+		fmt.Fprintln(r.stderr, "warning: "+errSplit.Error())
+	}
+	r.machine.Joined = s.joined
+	r.machine.Members = before.Members
+	if s.removed, err = r.checkIdentity(ctx, before); err == nil && s.removed {
+		err = checkStopped(ctx, before)
+	}
+	return s, err
+}
+
+// checkStep returns an error if the machine could not run after a step. It writes nothing. slot is the one
+// that the machine has had in its cluster, or empty.
+func (r *run) checkStep(ctx context.Context, next step, i *enroll.Invitation, slot string) error {
+	address := r.machine.Address
+	switch next {
+	case create:
+		address = ""
+	case join:
+		address = sourceAddress(ctx, i.Addr)
+	case gather:
+		r.findOwnHost(ctx)
+	}
+	m, err := r.located(address)
+	if err != nil {
+		return err
+	}
+	if err := checkPorts(ctx, &m, m.Slot() == slot); err != nil {
+		return err
+	}
+	if next == resume || next == renew {
+		return checkFounding(&m, hostedSlots(&m))
+	}
+	return nil
+}
+
+// prepare makes the machine a part of a cluster, unless it is already.
+func (r *run) prepare(ctx context.Context) error {
+	dir, err := r.directory()
+	if err != nil {
+		return err
+	}
+	if o, ok := files.OwnerOf(filepath.Join(dir, "agent")); ok {
+		return fmt.Errorf("%s belongs to the user %d, who could not use what root writes there: run this as that user", dir, o.UID)
+	}
+	if r.machine, err = coordination.ReadMachine(dir); err != nil {
+		return err
+	}
+	if r.machine == nil {
+		r.machine = &coordination.Machine{Dir: dir, Port: enroll.DefaultPort, CoordPort: coordPort}
+	}
+	before := *r.machine
+	r.machine.Port = cmp.Or(r.port, r.machine.Port)
+	r.machine.CoordPort = cmp.Or(r.coord, r.machine.CoordPort)
+	r.machine.GatewayPort = cmp.Or(r.gateway, r.machine.GatewayPort)
+	var invitation *enroll.Invitation
+	if r.join != "" {
+		i, err := enroll.ParseInvitation(r.join)
+		if err != nil {
+			return fmt.Errorf("--join: %w", err)
+		}
+		invitation = &i
+	}
+	s, err := r.inspect(ctx, before, invitation)
+	if err != nil {
+		return err
+	}
+	r.removed = s.removed
+	next, err := s.next(invitation, time.Now())
+	switch shared := r.secret != "" && len(r.list) > 0 && invitation == nil; {
+	case shared && (next == create || err != nil):
+		next = gather
+	case next == create && r.cluster != "":
+		return errors.New("this machine is in no cluster yet: --cluster needs --secret_file, or use --join")
+	case err != nil:
+		return err
+	}
+	slot := ""
+	if s.authority != nil {
+		slot = before.Slot()
+	}
+	if err := r.checkStep(ctx, next, invitation, slot); err != nil {
+		return err
+	}
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return fmt.Errorf("make the directory of this machine: %w", err)
+	}
+	switch next {
+	case create:
+		return r.found()
+	case join:
+		if err = r.joinCluster(ctx, *invitation); err != nil && s.removed {
+			err = errors.Join(err, errRemoved)
+		}
+		return err
+	case gather:
+		return r.gather(ctx, s.authority == nil && !s.joined)
+	}
+	if err := r.settle(r.machine.Address); err != nil {
+		return err
+	}
+	if err := r.useList(ctx); err != nil {
+		return err
+	}
+	if next == renew {
+		return enroll.Reissue(r.machine.TLS(), r.machine.Address, r.lifetime)
+	}
+	return nil
+}
+
+// directory returns the directory of the machine.
+func (r *run) directory() (string, error) {
+	if r.dir != "" {
+		return filepath.Abs(r.dir)
+	}
+	dir := coordination.MachineDir()
+	if target, err := filepath.EvalSymlinks(dir); err == nil {
+		return target, nil
+	}
+	if target, err := os.Readlink(dir); err == nil && !exists(dir) { // its disk may only be unmounted
+		return "", fmt.Errorf("this machine's directory %s is missing. If you have deleted it, also delete the link to it: rm %s", target, shell.Quote(dir))
+	}
+	return dir, nil
+}
+
+// found creates a cluster.
+func (r *run) found() error {
+	if err := r.settle(""); err != nil {
+		return err
+	}
+	return enroll.Found(r.machine.TLS(), r.machine.Address, r.lifetime)
+}
+
+func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
+	address, err := r.givenAddress()
+	if err != nil {
+		return err
+	}
+	err = enroll.Join(ctx, i, r.machine.TLS(), address, func(m enroll.Membership) error {
+		if r.removed {
+			if err := r.setAside(); err != nil {
+				return err
+			}
+		}
+		r.machine.Joined = true
+		if err := r.settle(m.Address); err != nil {
+			return err
+		}
+		return r.machine.SetMembers(m.Members)
+	})
+	if err != nil {
+		return err
+	}
+	return checkFounding(r.machine, hostedSlots(r.machine))
+}
+
+// givenAddress returns the address in the options, or "".
+func (r *run) givenAddress() (address string, err error) {
+	if address = strings.ToLower(r.advertise); r.address != "" {
+		address, err = serve.Address(r.address)
+	}
+	if strings.ContainsAny(address, "_,/ []") {
+		return "", fmt.Errorf("%q cannot be the address of a machine: it is an IP address, or a host name without underscores", address)
+	}
+	return address, err
+}
+
+// located returns the machine with the address at which others reach it: the one in the options, the
+// one before if the machine still has it, or the default.
+func (r *run) located(before string) (coordination.Machine, error) {
+	m := *r.machine
+	address, err := r.givenAddress()
+	switch {
+	case address != "":
+		m.Advertised = r.advertise != "" || net.ParseIP(address) == nil
+	case err == nil && (has(before) || m.Advertised && before == m.Address):
+		address = before
+	case err == nil:
+		address, err = serve.Address("")
+		m.Advertised = false
+	}
+	m.Address = address
+	return m, err
+}
+
+// settle records the machine with the address that located chooses.
+func (r *run) settle(before string) error {
+	m, err := r.located(before)
+	if err != nil {
+		return err
+	}
+	// The agent's list of servers is named after its address.
+	file := func(host string) string {
+		return filepath.Join(m.Dir, "agent", coord.Identity{Host: host, Port: m.Port}.String()+".json")
+	}
+	if err := os.Rename(file(r.machine.Address), file(m.Address)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	*r.machine = m
+	return m.Write()
+}
+
+// has reports whether this machine has an address. That of loopback stands for its whole network.
+func has(address string) bool {
+	ip := net.ParseIP(address)
+	all, err := net.InterfaceAddrs()
+	return err == nil && slices.ContainsFunc(all, func(a net.Addr) bool {
+		prefix, ok := a.(*net.IPNet)
+		return ok && (prefix.IP.Equal(ip) || ip.IsLoopback() && prefix.Contains(ip))
+	})
+}

@@ -1,0 +1,151 @@
+package diagnosis
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+const (
+	awaitPeriod = 100 * time.Millisecond
+	// reportPeriod is how often a command that waits says why, and looks for servers that do not start.
+	reportPeriod = 5 * time.Second
+)
+
+// ErrDeleted is the error for a model that no longer exists.
+var ErrDeleted = errors.New("the model has been deleted meanwhile")
+
+// ErrContinues ends the error of a command that no longer waits for its change.
+var ErrContinues = errors.New("The change continues; see jubatus model list and jubatus cluster check") //nolint:staticcheck,revive // it follows a full stop
+
+// Waiter waits until agents have made a change that a command has recorded.
+type Waiter struct {
+	Coordinator coord.Coordinator
+	Network     fleet.Network
+	Progress    io.Writer // for warnings and, if it is a terminal, for what a command waits for
+}
+
+// Until calls look until that returns an error or no state, or ctx ends. It reports the state from time to
+// time, and sets thorough for the call before.
+func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bool) (state string, err error)) error {
+	state, reported := "the coordination service does not answer", ""
+	for report := time.Now().Add(reportPeriod); ctx.Err() == nil; {
+		thorough := time.Now().After(report)
+		now, err := look(thorough)
+		if err != nil || now == "" {
+			return err
+		}
+		if ctx.Err() == nil {
+			state = activity.Visible(now, 1000)
+		}
+		if thorough && ctx.Err() == nil {
+			if report = time.Now().Add(reportPeriod); state != reported {
+				reported = state
+				fmt.Fprintln(progress.Writer(w.Progress), state)
+			}
+		}
+		wait.Sleep(ctx, awaitPeriod)
+	}
+	if errors.Is(ctx.Err(), context.Canceled) {
+		return fmt.Errorf("interrupted. %w", ErrContinues)
+	}
+	return fmt.Errorf("%s: %s. %w", subject, state, ErrContinues)
+}
+
+// Load waits until the source that a model had is loaded, and returns the number of its servers.
+func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, err error) {
+	err = w.Until(ctx, name+" is not loaded yet", func(bool) (string, error) {
+		all, err := Observe(ctx, w.Coordinator, nil, name)
+		if err != nil {
+			return err.Error(), nil
+		}
+		if all = only(all, m.ID); len(all) == 0 || all[0].Model.Deleted {
+			return "", ErrDeleted
+		}
+		switch now := all[0].Model; {
+		case now.Source != nil && now.Source.File == m.Source.File:
+			state, _ := all[0].Pending()
+			return state, nil
+		case now.Loaded == nil || now.Loaded.File != m.Source.File:
+			return "", errors.New("another command has replaced the model meanwhile")
+		case now.Loaded.Error != "":
+			return "", errors.New(now.Loaded.Error)
+		}
+		servers = len(all[0].registered)
+		return "", nil
+	})
+	return servers, err
+}
+
+// Model waits until the model with a name and an id has the servers that are wanted. check may be nil, and
+// ends the wait with an error. Model also reports if these servers then refuse some calls.
+func (w Waiter) Model(ctx context.Context, name, id string, check func(Observation) error) error {
+	blocked := "" // which only a thorough look shows
+	return w.Until(ctx, "the change of "+name+" is not complete yet", func(thorough bool) (string, error) {
+		var network Network
+		if thorough {
+			network = w.Network
+		}
+		all, err := Observe(ctx, w.Coordinator, network, name)
+		if err != nil {
+			return err.Error(), nil
+		}
+		if all = only(all, id); len(all) == 0 {
+			return "", ErrDeleted
+		}
+		o := all[0]
+		if thorough {
+			blocked, _ = o.blocked()
+		}
+		if check != nil {
+			if err := check(o); err != nil {
+				return "", err
+			}
+		}
+		fallback := o.Model.Fallback
+		if f := o.Failure(); f != nil && !o.Model.Paused() && (fallback == nil || !fallback.Keeps && len(o.actives) > 0) {
+			return "", fmt.Errorf("the server %s does not start, and is tried again every minute: %s\n%s", f.ID, f.Error, f.Output)
+		}
+		if state, _ := o.Pending(); o.Model.Deleted {
+			return state, nil
+		} else if state != "" {
+			return fmt.Sprintf("%s (%d of %d active)", cmp.Or(blocked, state), len(o.actives), o.Model.Servers), nil
+		}
+		if err := w.answers(ctx, o); err != nil {
+			return err.Error(), nil
+		}
+		if ask(ctx, w.Network, all[:1], nil); o.State() != Ready {
+			fmt.Fprintln(w.Progress, "warning: "+activity.Visible(o.State(), 1000))
+		}
+		return "", nil
+	})
+}
+
+// answers returns an error if a gateway answers with one for a model. Those that cannot be reached do not count.
+func (w Waiter) answers(ctx context.Context, o Observation) error {
+	if o.Model.Challenger {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	gateways, err := coord.FetchNodes(ctx, w.Coordinator, coord.ProxiesPath(activity.Gateway))
+	for _, id := range gateways {
+		ctx, cancel := context.WithTimeout(ctx, time.Second)
+		_, err := w.Network.Call(ctx, id.Addr(), "get_status", o.Cluster.Type+"/"+o.Name)
+		if cancel(); errors.As(err, new(*rpc.RemoteError)) {
+			return fmt.Errorf("%s: %w", id.Addr(), err)
+		}
+	}
+	return err
+}

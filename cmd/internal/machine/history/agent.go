@@ -1,0 +1,224 @@
+// Package history keeps the versions of wanted models on the machines of "jubatus up".
+//
+// Every machine with a server of a model has all its versions, so they survive whatever the model does. The first of
+// these machines that is connected adds versions (keep.go), and the others copy them (replicate.go). client.go has
+// the calls that commands, servers and other agents make.
+package history
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// Agent is the part of a machine that has versions. It implements wanted.History.
+type Agent struct {
+	Machine string // its name
+	Store   versions.Store
+	Sources wanted.Files
+	Network fleet.Network
+	Log     *slog.Logger
+
+	coordinator atomic.Pointer[coord.Coordinator] // set while Run runs
+	histories   sync.Map                          // of *history, by id
+}
+
+// history is the state of one history on this machine.
+type history struct {
+	versions.Keeper
+	replicating waitlock.Mutex // held while versions are copied to this machine, handed over or erased
+	spreading   atomic.Bool    // see versions.Listing
+
+	last struct { // the last version for a command; guarded by the keeper's turn
+		versions.Version
+		cause string
+		ended time.Time
+	}
+}
+
+func (a *Agent) history(id string) *history {
+	h, _ := a.histories.LoadOrStore(id, &history{Keeper: versions.Keeper{Store: a.Store, ID: id}})
+	return h.(*history)
+}
+
+// Run implements wanted.History.
+func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wanted.Record, []wanted.Machine)) {
+	a.Store.Sweep()
+	a.coordinator.Store(&c)
+	defer a.coordinator.Store(nil)
+	var running sync.WaitGroup
+	defer running.Wait()
+	running.Go(func() { a.Store.Guard(ctx, a.Log) })
+	workers := map[string]*worker{} // by history
+	var orphans map[string]time.Time
+	for swept := (time.Time{}); wait.Sleep(ctx, versions.Tick); {
+		record, machines := cached()
+		if record == nil || !c.Session().Valid {
+			continue
+		}
+		models := modelsWithVersions(*record, machines)
+		for id, m := range models {
+			if workers[id] == nil {
+				workers[id] = new(worker)
+			}
+			if w := workers[id]; w.busy.CompareAndSwap(false, true) { // so that a slow model delays no other
+				running.Go(func() {
+					defer w.busy.Store(false)
+					a.work(ctx, c, w, m)
+				})
+			}
+		}
+		maps.DeleteFunc(workers, func(id string, _ *worker) bool { _, ok := models[id]; return !ok })
+		if time.Since(swept) >= time.Hour {
+			swept = time.Now()
+			orphans = a.eraseOrphans(models, orphans)
+		}
+	}
+}
+
+// worker does the regular work for one history, one step at a time.
+type worker struct {
+	busy atomic.Bool // guards the rest
+
+	seen   string    // the model's versions and machines when they were last replicated
+	next   time.Time // when to replicate them in any case
+	logged string    // the last error
+}
+
+const (
+	replicatePeriod = 10 * time.Minute // which also lets versions expire
+	failurePause    = 5 * time.Second
+)
+
+// work replicates the versions of a model, and adds one, as far as that is due.
+func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Model) {
+	var err error
+	h, worked := a.history(m.Versions.ID), false
+	if now := fmt.Sprint(m.Versions, m.Machines, m.holders()); now != w.seen || !time.Now().Before(w.next) {
+		w.seen, w.next, worked = now, time.Now().Add(min(m.Versions.Every, replicatePeriod)), true
+		if err = a.replicate(ctx, c, m); err != nil {
+			w.next = time.Now().Add(failurePause)
+			err = fmt.Errorf("the versions of %s are not on all of its machines yet: %w", m.Name, err)
+		}
+	}
+	if owner, ok := m.owner(); ok && owner.Name == a.Machine && !m.changing() && h.Due(m.Versions.Policy, time.Now()) {
+		worked = true
+		_, failed := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
+		if failed != nil && !errors.Is(failed, versions.ErrInterrupted) && !errors.Is(failed, errNone) {
+			err = fmt.Errorf("no version of %s was kept: %w", m.Name, failed)
+		}
+	}
+	if worked && err == nil {
+		w.logged = ""
+	} else if err != nil && ctx.Err() == nil && err.Error() != w.logged {
+		w.logged = err.Error()
+		a.Log.Warn(w.logged)
+	}
+}
+
+// eraseOrphans deletes the histories that no model has had for the default time of versions. The machine was absent
+// when the model was deleted, or a restore has removed the model and may be undone. before has the result of the last
+// call, which is since when each history is an orphan.
+func (a *Agent) eraseOrphans(models map[string]Model, before map[string]time.Time) map[string]time.Time {
+	since := map[string]time.Time{}
+	for _, id := range a.Store.Histories() {
+		if _, used := models[id]; used {
+			continue
+		}
+		if since[id] = cmp.Or(before[id], time.Now()); time.Since(since[id]) >= versions.Default.For {
+			_ = a.Erase(id) // the next attempt is in an hour
+		}
+	}
+	return since
+}
+
+// Keep implements wanted.History.
+func (a *Agent) Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error) {
+	return Client{c, a.Network}.Keep(ctx, name, r)
+}
+
+// Holds implements wanted.History.
+func (a *Agent) Holds(id string) bool { return len(a.Store.List(id)) > 0 }
+
+// Erase implements wanted.History. It first ends all that could add a version.
+func (a *Agent) Erase(id string) error {
+	h := a.history(id)
+	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
+	defer cancel()
+	_, end, err := h.Begin(ctx, "delete")
+	if err == nil {
+		defer end()
+		err = h.replicating.LockContext(ctx)
+	}
+	if err != nil {
+		return errors.New("a version is still being written")
+	}
+	defer h.replicating.Unlock()
+	return a.Store.Erase(id)
+}
+
+// The methods of agents besides those of package versions. They have a versions.Request, too.
+const (
+	methodReplicate = "copy_versions" // returns when the machine has all that fit
+	methodStage     = "stage_version" // returns the file of a source with the version
+)
+
+// Handle adds the methods to the agent's server.
+func (a *Agent) Handle(s *rpc.Server) {
+	versions.Handle(s, versions.MethodList, func(_ context.Context, r versions.Request) (l versions.Listing, _ error) {
+		if r.ID == "" { // the caller takes the agent for a standalone server
+			return l, rpc.ErrMethodNotFound
+		}
+		l.Entries = a.Store.List(r.ID)
+		l.Spreading = a.history(r.ID).spreading.Load()
+		return l, nil
+	})
+	versions.HandleRead(s, func(r versions.Request) string { return a.Store.Path(r.ID, r.Number) })
+	versions.Handle(s, versions.MethodKeep, connected(a, a.keep))
+	versions.Handle(s, methodReplicate, connected(a, a.receive))
+	versions.Handle(s, methodStage, a.stage)
+}
+
+// connected returns a handler that needs the coordination service.
+func connected[T any](a *Agent, do func(context.Context, coord.Coordinator, versions.Request) (T, error)) func(context.Context, versions.Request) (T, error) {
+	return func(ctx context.Context, r versions.Request) (none T, _ error) {
+		c := a.coordinator.Load()
+		if c == nil {
+			return none, errors.New("the machine " + a.Machine + " is starting or stopping")
+		}
+		return do(ctx, fleet.Bounded{Coordinator: *c}, r)
+	}
+}
+
+// stage copies a version to the sources, so that a rollback does not depend on its retention.
+func (a *Agent) stage(_ context.Context, r versions.Request) (file string, err error) {
+	if _, ok := versions.Find(a.Store.List(r.ID), r.Number); !ok {
+		return "", versions.Missing(r.Number)
+	}
+	f, err := os.Open(a.Store.Path(r.ID, r.Number))
+	if err != nil {
+		return "", err
+	}
+	defer f.Close()
+	if err := verify(f.Name()); err != nil {
+		return "", err
+	}
+	file = rand.Text()
+	return file, a.Sources.Add(file, f)
+}

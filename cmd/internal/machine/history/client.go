@@ -1,0 +1,195 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+const (
+	listLimit = 2 * time.Second // for an agent's list
+	// Limit is how long it may take to keep, copy or load a version.
+	Limit = time.Hour
+)
+
+func call[T any](ctx context.Context, n fleet.Network, addr, method string, r versions.Request) (T, error) {
+	c := n.Client(addr, Limit)
+	defer c.Close()
+	return versions.Call[T](ctx, c, method, r)
+}
+
+// Client calls the agents that have versions.
+type Client struct {
+	Coordinator coord.Coordinator
+	Network     fleet.Network
+}
+
+// Keep returns the version that has the present model of a name, which it adds if necessary. That is zero if the model
+// keeps no versions, or has never learned anything.
+func (c Client) Keep(ctx context.Context, name string, r versions.Request) (v versions.Version, err error) {
+	m, err := read(ctx, c.Coordinator, func(m Model) bool { return m.Name == name })
+	if errors.Is(err, errNone) || err == nil && !m.Versions.Keeps() {
+		return v, nil
+	}
+	if err != nil {
+		return v, err
+	}
+	r.ID, err = m.Versions.ID, errors.New("no machine with a server of the model is running")
+	for _, holder := range m.holders() { // the owner first
+		if v, err = c.keepOn(ctx, holder.Agent, r); err == nil || errors.As(err, new(*rpc.RemoteError)) {
+			break
+		}
+	}
+	return v, err
+}
+
+// keepOn asks an agent for a version, and waits for as long as that answers other calls.
+func (c Client) keepOn(ctx context.Context, agent string, r versions.Request) (versions.Version, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer wait.Go(ctx, func(ctx context.Context) {
+		for err := error(nil); err == nil && wait.Sleep(ctx, listLimit); {
+			limited, done := context.WithTimeout(ctx, fleet.RequestLimit)
+			_, err = call[versions.Listing](limited, c.Network, agent, versions.MethodList, versions.Request{ID: r.ID})
+			done()
+		}
+		cancel()
+	})()
+	return call[versions.Version](ctx, c.Network, agent, versions.MethodKeep, r)
+}
+
+// KeepCluster is Keep for a server. It does nothing unless its cluster has the current model of a name.
+func (c Client) KeepCluster(ctx context.Context, typ, cluster string, r versions.Request) error {
+	record, err := wanted.Read(ctx, c.Coordinator)
+	if err == nil && record.Has(typ, cluster) && record.Models[cluster].Versions.Keeps() {
+		_, err = c.Keep(ctx, wanted.Base(cluster), r)
+	}
+	return err
+}
+
+// Found is what the connected machines have of a model's versions.
+type Found struct {
+	Model
+	listings map[string]versions.Listing // by machine
+	err      error                       // of the model's machines that have not answered
+}
+
+// Find asks for the versions of the model with a name. It fails if no machine of the model answers.
+func (c Client) Find(ctx context.Context, name string) (Found, error) {
+	m, err := read(ctx, c.Coordinator, func(m Model) bool { return m.Name == name })
+	if errors.Is(err, errNone) {
+		return Found{}, nil
+	} else if err != nil {
+		return Found{}, err
+	}
+	f := c.list(ctx, m)
+	if len(f.all()) == 0 && m.Versions.Last > 0 && !slices.ContainsFunc(m.holders(), func(x wanted.Machine) bool { _, ok := f.listings[x.Name]; return ok }) {
+		return f, errors.Join(fmt.Errorf("no machine with the versions of %s answers; see jubatus model list", name), f.err)
+	}
+	return f, nil
+}
+
+// list asks all machines, because those that have had a server may not have handed over their versions yet.
+func (c Client) list(ctx context.Context, m Model) Found {
+	ctx, cancel := context.WithTimeout(ctx, listLimit)
+	defer cancel()
+	f := Found{Model: m, listings: map[string]versions.Listing{}}
+	var mu sync.Mutex
+	var calls sync.WaitGroup
+	for _, machine := range m.connected {
+		calls.Go(func() {
+			l, err := call[versions.Listing](ctx, c.Network, machine.Agent, versions.MethodList, versions.Request{ID: m.Versions.ID})
+			mu.Lock()
+			defer mu.Unlock()
+			if err == nil {
+				f.listings[machine.Name] = l
+			} else if m.Machines[machine.Name] > 0 || !slices.Contains(m.staying, machine) {
+				f.err = errors.Join(f.err, fmt.Errorf("the machine %s: %w", machine.Name, err))
+			}
+		})
+	}
+	calls.Wait()
+	return f
+}
+
+// all returns the versions in ascending order.
+func (f Found) all() (all []versions.Entry) {
+	for _, l := range f.listings {
+		all = versions.Merge(all, l.Entries)
+	}
+	return all
+}
+
+// Entries is like all, but leaves out a version whose only copy is still being copied to other machines.
+func (f Found) Entries() (all []versions.Entry) {
+	for _, l := range f.listings {
+		if n := len(l.Entries); l.Spreading && n > 0 && l.Entries[n-1].Number >= f.Versions.Last {
+			l.Entries = l.Entries[:n-1]
+		}
+		all = versions.Merge(all, l.Entries)
+	}
+	if !f.Versions.Keeps() { // they are being deleted
+		return nil
+	}
+	return all
+}
+
+// try calls do with one machine after another that has a version, until that succeeds.
+func (f Found) try(among []wanted.Machine, number uint64, do func(wanted.Machine) error) (err error) {
+	for _, m := range among {
+		if _, has := versions.Find(f.listings[m.Name].Entries, number); !has {
+			continue
+		}
+		failed := do(m)
+		if failed == nil {
+			return nil
+		}
+		err = errors.Join(err, fmt.Errorf("the machine %s: %w", m.Name, failed))
+	}
+	if err == nil {
+		err = fmt.Errorf("version %d is only on a machine that is being removed: try again when it has moved", number)
+	}
+	return err
+}
+
+// Download writes the backup of a version to a path. It passes over damaged copies.
+func (c Client) Download(ctx context.Context, f Found, v versions.Version, path string) error {
+	return f.try(f.connected, v.Number, func(m wanted.Machine) error {
+		from := c.Network.Client(m.Agent, fleet.RequestLimit)
+		defer from.Close()
+		if err := versions.Download(ctx, from, f.Versions.ID, v, path); err != nil {
+			return err
+		}
+		return verify(path)
+	})
+}
+
+// verify returns an error if the file of a version is damaged.
+func verify(path string) error {
+	archive, err := backup.Open(path)
+	if err != nil {
+		return err
+	}
+	return archive.Close()
+}
+
+// Stage returns a source that rolls a model back to a version.
+func (c Client) Stage(ctx context.Context, f Found, number uint64) (source *wanted.Source, err error) {
+	err = f.try(f.staying, number, func(m wanted.Machine) error {
+		file, err := call[string](ctx, c.Network, m.Agent, methodStage, versions.Request{ID: f.Versions.ID, Number: number})
+		source = &wanted.Source{File: file, Machine: m.Name, Replace: true, Version: number}
+		return err
+	})
+	return source, err
+}

@@ -1,0 +1,183 @@
+package history
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/mix"
+)
+
+// This file adds versions.
+
+// keep adds a version of a model if that has changed, and returns the one that has the present model.
+func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Request) (versions.Version, error) {
+	h, asked := a.history(r.ID), time.Now()
+	ctx, end, err := h.Begin(ctx, r.Cause)
+	if err != nil {
+		return versions.Version{}, err
+	}
+	defer end()
+	// A proxy sends clear and load to all servers, and each of them asks.
+	if r.Epoch != nil && h.last.cause == r.Cause && h.last.ended.After(asked) {
+		return h.last.Version, nil
+	}
+	m, err := read(ctx, c, withID(r.ID))
+	if err != nil || !m.Versions.Keeps() {
+		return versions.Version{}, err
+	}
+	running := &servers{Model: m, c: c, network: a.Network, request: r}
+	if now, err := running.store().Read(ctx); err != nil || r.Epoch != nil && *r.Epoch != now.Epoch.Number {
+		return versions.Version{}, err
+	}
+	if all := a.Store.List(r.ID); len(all) == 0 || all[len(all)-1].Number < m.Versions.Last {
+		_ = a.fetch(ctx, c, m) // without the last version, the model counts as changed
+	}
+	running.numbered = func() { h.spreading.Store(true) }
+	defer h.spreading.Store(false)
+	e, added, err := h.Keep(ctx, running, r.Cause)
+	if added {
+		a.Log.Info(fmt.Sprintf("kept version %d of the model %s", e.Number, m.Name))
+		a.spread(ctx, m, e.Size)
+	}
+	if err == nil {
+		h.last.Version, h.last.cause, h.last.ended = e.Version, r.Cause, time.Now()
+	}
+	return e.Version, err
+}
+
+// slowestCopy is the rate, in bytes a second, for which spread waits.
+const slowestCopy = 20 << 20
+
+// spread waits until the other machines of a model have copied its last version. One that fails tries again by itself.
+func (a *Agent) spread(ctx context.Context, m Model, size int64) {
+	ctx, cancel := context.WithTimeout(ctx, 2*listLimit+time.Duration(size/slowestCopy)*time.Second)
+	defer cancel()
+	var calls sync.WaitGroup
+	for _, other := range m.holders() {
+		if other.Name != a.Machine {
+			calls.Go(func() {
+				_, _ = call[bool](ctx, a.Network, other.Agent, methodReplicate, versions.Request{ID: m.Versions.ID})
+			})
+		}
+	}
+	calls.Wait()
+}
+
+// servers are those of a model. They implement versions.Model.
+type servers struct {
+	Model
+	c        coord.Coordinator
+	network  fleet.Network
+	request  versions.Request
+	numbered func() // is called before a new version is listed
+}
+
+func (s *servers) store() manifest.Store {
+	return manifest.Store{Coordinator: s.c, Type: s.Type, Name: s.Cluster}
+}
+
+func (s *servers) report(ctx context.Context, addr string) (versions.Report, error) {
+	ctx, cancel := context.WithTimeout(ctx, fleet.RequestLimit)
+	defer cancel()
+	r, err := call[versions.Report](ctx, s.network, addr, versions.MethodReport, versions.Request{})
+	if err != nil {
+		err = fmt.Errorf("%s: %w", addr, err)
+	}
+	return r, err
+}
+
+// sessionLimit is how long a server that was killed may still be registered.
+const sessionLimit = 15 * time.Second
+
+// Reports waits for a command until the servers that do not answer have lost their sessions.
+func (s *servers) Reports(ctx context.Context) ([]versions.Report, error) {
+	for end := time.Now().Add(sessionLimit); ; {
+		all, err := s.reports(ctx)
+		if err == nil || len(all) == 0 || s.request.Cause == versions.Scheduled || time.Now().After(end) || !wait.Sleep(ctx, time.Second) {
+			return all, err
+		}
+	}
+}
+
+func (s *servers) reports(ctx context.Context) (all []versions.Report, err error) {
+	registered, err := s.store().Registered(ctx)
+	if err == nil && len(registered) == 0 {
+		err = backup.ErrNoServers
+	}
+	for _, server := range registered {
+		r, failed := s.report(ctx, server.Identity.Addr())
+		all, err = append(all, r), errors.Join(err, failed)
+	}
+	return all, err
+}
+
+// Save writes a backup. That of a command is quick, and a scheduled one keeps no call waiting.
+func (s *servers) Save(ctx context.Context, path string, room func(int64) error) (examples *uint64, err error) {
+	client := mix.NewClientWithDial(s.network.Certs, s.network.Dial)
+	all, get := backup.Connect(s.c, client), client.Model
+	defer all.Close()
+	if s.request.Cause == versions.Scheduled {
+		get = client.Checkpoint
+	}
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	sizes := map[string]int64{} // by server, since a backup may begin again
+	all.Hold, all.Copy = s.request.Hold, func(ctx context.Context, addr string) ([]byte, error) {
+		r, err := s.report(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		model, err := get(ctx, addr)
+		if err != nil {
+			return nil, err
+		}
+		examples, sizes[addr] = r.Examples, int64(len(model))
+		var size int64
+		for _, n := range sizes {
+			size += n
+		}
+		if err = room(size); err != nil {
+			cancel(err) // another attempt would not help
+		}
+		return model, err
+	}
+	if err = all.SaveOnly(ctx, backup.Cluster{Type: s.Type, Name: s.Name}, path, io.Discard); err != nil && ctx.Err() != nil {
+		err = context.Cause(ctx)
+	}
+	return examples, err
+}
+
+func (s *servers) Base(ctx context.Context, known []versions.Entry) uint64 {
+	now, err := s.store().Read(ctx)
+	if err != nil || s.Loaded == nil || s.Loaded.Error != "" || now.Epoch.Cause != "backup" {
+		return 0
+	}
+	e, _ := versions.Find(known, s.Loaded.Version)
+	return e.Examples
+}
+
+func (s *servers) Number(ctx context.Context, above uint64) (number uint64, err error) {
+	err = wanted.Update(ctx, s.c, func(r *wanted.Record) error {
+		m := r.Models[s.Cluster]
+		if m.ID != s.ID || m.Versions.ID != s.Versions.ID || m.Deleted || m.Restored != s.Restored {
+			return errors.New("the model has been replaced meanwhile")
+		}
+		number = max(m.Versions.Last, above) + 1
+		m.Versions.Last = number
+		r.Models[s.Cluster] = m
+		return nil
+	})
+	s.numbered()
+	return number, err
+}

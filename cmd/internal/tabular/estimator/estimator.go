@@ -1,0 +1,323 @@
+// Package estimator trains and asks a model with examples, whatever its type and wherever it runs.
+package estimator
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math"
+	"net"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// callTimeout limits the time of each call to a server.
+const callTimeout = time.Minute
+
+// limited is a transport with that limit.
+type limited struct{ client.Transport }
+
+func (t limited) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
+	ctx, cancel := context.WithTimeout(ctx, callTimeout)
+	defer cancel()
+	return t.Transport.Call(ctx, method, params, repeatable)
+}
+
+// oneByOne is a transport for train, which asks the server to treat each example like a call of its own.
+type oneByOne struct{ client.Transport }
+
+func (t oneByOne) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
+	args := mpack.NewReader(params)
+	n, err := args.ArrayHeader()
+	if err != nil {
+		return nil, err
+	}
+	params = slices.Concat(mpack.AppendArrayHeader(nil, n+1), args.Rest(), mpack.AppendBool(nil, true))
+	return t.Transport.Call(ctx, method, params, repeatable)
+}
+
+// Types are those of the models that files can train.
+var Types = []string{"classifier", "regression", "anomaly", "clustering", "recommender"}
+
+// Model is a model in this process, on a server, or on the
+// servers behind a proxy.
+type Model struct {
+	*client.Client
+	Type   string
+	Remote bool   // whether it is on a server
+	name   string // of the cluster
+	factor factor
+	times  []string // the keys in which an anomaly detector looks for gaps; set by Knowledge
+
+	// Predicted receives what the model answers to each example before it learns it. It is nil unless
+	// the model is in this process and has the recommended method from edition 2 on, which evaluates all
+	// examples and ignores the order of keys.
+	Predicted func(Answer)
+}
+
+// Open creates a model in this process, with a configuration of which k is the knowledge. Its files are saved in a folder.
+func Open(typ string, config []byte, k *examples.Knowledge, dir string) (*Model, error) {
+	return open(embedded.Config{Type: typ, Text: string(config), Dir: dir}, k)
+}
+
+func open(options embedded.Config, k *examples.Knowledge) (m *Model, err error) {
+	m = &Model{Type: options.Type}
+	if k.Recommended && k.Kinds {
+		m.Predicted = func(Answer) {}
+		options.Predicted = func(label string, value float64) { m.Predicted(Answer{Label: label, Value: value}) }
+	}
+	m.Client, err = embedded.Open(options)
+	return m, err
+}
+
+// OpenFile opens a saved model in this process.
+func OpenFile(path string) (*Model, error) { return Continue(path, "") }
+
+// Continue is like OpenFile for a model that is to learn more. Its files are saved in a folder.
+func Continue(path, dir string) (*Model, error) {
+	system, err := modelfile.Describe(path)
+	if err != nil {
+		return nil, fmt.Errorf("%s is not a model file: %w", path, err)
+	}
+	if !slices.Contains(Types, system.Type) {
+		return nil, fmt.Errorf("%s is a model of type %q; files are for the types %s", path, system.Type, strings.Join(Types, ", "))
+	}
+	k, err := examples.Configured(system.Type, []byte(system.Config))
+	if err != nil {
+		return nil, fmt.Errorf("%s: %w", path, err)
+	}
+	return open(embedded.Config{Type: system.Type, Model: path, Dir: dir}, k)
+}
+
+// Dial connects to a server, or to a proxy with the name of a cluster.
+func Dial(ctx context.Context, addr, name string, options ...client.Option) (*Model, error) {
+	m := &Model{Client: client.New(limited{client.Dial(addr, options...).Transport()}), Remote: true, name: name}
+	status, err := m.Classifier(name).GetStatus(ctx) // which all types have
+	if err != nil && strings.Contains(err.Error(), "no server found") {
+		err = fmt.Errorf("%s is %w of a cluster named %q; --name sets the name", addr, errNoServers, name)
+	}
+	for _, values := range status {
+		m.Type = values["type"]
+	}
+	if err == nil && !slices.Contains(Types, m.Type) {
+		err = fmt.Errorf("%s is a server of type %q; files are for the types %s", addr, m.Type, strings.Join(Types, ", "))
+	}
+	if err != nil {
+		m.Close()
+		return nil, err
+	}
+	return m, nil
+}
+
+// columns returns those of the model, if it knows their kinds. One that does not either
+// lacks the method, or answers that it needs edition 2.
+func (m *Model) columns(ctx context.Context) (all []client.Column, known bool, err error) {
+	all, err = m.Classifier(m.name).GetColumns(ctx) // which the other types have, too
+	if err != nil && (errors.Is(err, rpc.ErrMethodNotFound) || strings.Contains(err.Error(), "the model records no columns") || strings.Contains(err.Error(), "has no columns")) {
+		return nil, false, nil
+	}
+	return all, err == nil, err
+}
+
+// Answer is what a model says about an example: a label or a number.
+type Answer struct {
+	Label string
+	Value float64 // of a classifier: the label's score
+	Share float64 // the softmax of that score, with the model's factor
+}
+
+// Answers returns the answers to some examples.
+func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer, error) {
+	switch m.Type {
+	case "anomaly":
+		return m.scores(ctx, batch)
+	case "clustering":
+		return m.nearestClusters(ctx, batch)
+	}
+	data, all := each(batch, func(x *examples.Example) client.Datum { return x.Data }), make([]Answer, len(batch))
+	if m.Type == "regression" {
+		values, err := m.Regression(m.name).Estimate(ctx, data...)
+		if err == nil && len(values) != len(batch) {
+			err = errWrongNumber
+		}
+		for i := range min(len(values), len(batch)) {
+			all[i].Value = values[i]
+		}
+		return all, err
+	}
+	results, err := m.Classifier(m.name).Classify(ctx, data...)
+	if err == nil && len(results) != len(batch) {
+		err = errWrongNumber
+	}
+	for i := range min(len(results), len(batch)) {
+		scores := make([]float64, len(results[i]))
+		for j, s := range results[i] {
+			scores[j] = s.Score * cmp.Or(m.factor.value, 1)
+		}
+		if best, _ := evaluation.Judge(scores, -1); best >= 0 {
+			all[i] = Answer{results[i][best].Label, results[i][best].Score, math.Exp(-evaluation.Loss(scores, scores[best], scores[best], true))}
+		}
+	}
+	return all, err
+}
+
+var errWrongNumber = errors.New("the server returned another number of answers than it was asked for")
+
+// Totals are the sums of a server's evaluation: its examples, the right answers or squared errors, and the absolute errors.
+type Totals struct{ Rows, Model, Off float64 }
+
+// Totals returns how good the answers of the server have been.
+func (m *Model) Totals(ctx context.Context) (Totals, error) {
+	if m.Type == "regression" {
+		e, err := m.Regression(m.name).GetEvaluation(ctx)
+		n := float64(e.Examples)
+		return Totals{n, n * e.Rmse * e.Rmse, n * e.Mae}, err
+	}
+	e, err := m.Classifier(m.name).GetEvaluation(ctx)
+	return Totals{float64(e.Examples), float64(e.Right), 0}, err
+}
+
+// Learn trains a classifier, a regression or a clustering with some examples, in their order.
+func (m *Model) Learn(ctx context.Context, batch []examples.Example) (err error) {
+	ordered := client.New(oneByOne{m.Transport()})
+	switch m.Type {
+	case "regression":
+		_, err = ordered.Regression(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Observation { return client.Observation{Value: x.Value, Data: x.Data} })...)
+	case "clustering":
+		err = m.Clustering(m.name).Push(ctx, each(batch, func(x *examples.Example) client.Point {
+			return client.Point{ID: strconv.Itoa(x.Row.Line), Data: x.Data}
+		})...)
+	default:
+		_, err = ordered.Classifier(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Example { return client.Example{Label: x.Label, Data: x.Data} })...)
+	}
+	return err
+}
+
+// each returns the result of f for each example.
+func each[T any](batch []examples.Example, f func(*examples.Example) T) []T {
+	all := make([]T, len(batch))
+	for i := range batch {
+		all[i] = f(&batch[i])
+	}
+	return all
+}
+
+// Add trains an anomaly detector with an example, and returns the score that it had before, or NaN if it has no value to learn.
+func (m *Model) Add(ctx context.Context, x *examples.Example) (float64, error) {
+	added, err := m.Anomaly(m.name).Add(ctx, x.Data)
+	if isUnknown(err) {
+		return math.NaN(), nil
+	}
+	return added.Score, err
+}
+
+// Labels returns those that a classifier has learned, the most frequent one first.
+func (m *Model) Labels(ctx context.Context) ([]string, error) {
+	if m.Type != "classifier" {
+		return nil, nil
+	}
+	counts, err := m.Classifier(m.name).GetLabels(ctx)
+	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) }), err
+}
+
+// WithPort adds the default port to an address without one, which may be a URL.
+func WithPort(addr string) string {
+	addr = strings.TrimSuffix(strings.TrimPrefix(addr, "http://"), "/")
+	if _, _, err := net.SplitHostPort(addr); err != nil && addr != "" {
+		return net.JoinHostPort(addr, "9199")
+	}
+	return addr
+}
+
+// Knowledge asks the model what it knows.
+func (m *Model) Knowledge(ctx context.Context) (k *examples.Knowledge, err error) {
+	text, err := m.Classifier(m.name).GetConfig(ctx) // which all types have
+	if err != nil {
+		return nil, err
+	}
+	if k, err = examples.Configured(m.Type, []byte(text)); err != nil {
+		return nil, err
+	}
+	if k.Columns, k.Kinds, err = m.columns(ctx); err != nil {
+		return nil, err
+	}
+	m.times = nil
+	for _, c := range k.Columns {
+		if c.Kind == cell.Time.String() && k.Gaps {
+			m.times = append(m.times, c.Key)
+		}
+	}
+	k.LogOdds = k.LogOdds && k.Kinds
+	k.Labels, err = m.Labels(ctx)
+	return k, err
+}
+
+// isUnknown reports whether a model has refused a datum because it knows none of its keys.
+func isUnknown(err error) bool {
+	return err != nil && strings.Contains(err.Error(), "no key of the datum is known")
+}
+
+// scores returns the answers of an anomaly detector. It is NaN for a row without a value that the model knows.
+func (m *Model) scores(ctx context.Context, batch []examples.Example) (all []Answer, err error) {
+	all = make([]Answer, len(batch))
+	for i := 0; i < len(batch) && err == nil; i++ {
+		if all[i].Value, err = m.Anomaly(m.name).CalcScore(ctx, m.backdated(batch[i].Data)); isUnknown(err) {
+			all[i].Value, err = math.NaN(), nil
+		}
+	}
+	return all, err
+}
+
+// backdated returns a datum with its times 400 years earlier, which keeps their hours and weekdays. The rows of a
+// file are not learned, so each would otherwise follow a gap that begins with the model's last point.
+func (m *Model) backdated(d client.Datum) client.Datum {
+	d = maps.Clone(d)
+	for _, key := range m.times {
+		if t, ok := Time(d[key]); ok && t.Year() > 1400 {
+			d[key] = t.UTC().AddDate(-400, 0, 0).Format(time.RFC3339)
+		}
+	}
+	return d
+}
+
+// Time returns the time that a value of a datum stands for in a column of times.
+func Time(value any) (time.Time, bool) {
+	x, number := value.(float64)
+	if text, ok := value.(string); ok {
+		if x, number = cell.Point.Parse(text); !number {
+			return cell.ParseTime([]byte(text))
+		}
+	}
+	t, ok := cell.UnixTime(x)
+	return t, ok && number
+}
+
+// nearestClusters returns the answers of a clustering: the numbers of the nearest clusters. It is
+// NaN for a row without a value that the model knows.
+func (m *Model) nearestClusters(ctx context.Context, batch []examples.Example) ([]Answer, error) {
+	all := make([]Answer, len(batch))
+	for i, x := range batch {
+		switch nearest, err := m.Clustering(m.name).GetNearestCluster(ctx, x.Data); {
+		case err == nil:
+			all[i].Value = float64(nearest.Cluster)
+		case isUnknown(err):
+			all[i].Value = math.NaN()
+		default:
+			return nil, err
+		}
+	}
+	return all, nil
+}

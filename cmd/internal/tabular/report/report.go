@@ -1,0 +1,236 @@
+// Package report describes a table and the results of training, as text and as JSON.
+package report
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+)
+
+// Report is the result of a run.
+type Report struct {
+	File    string            `json:"file"`
+	Type    string            `json:"type"`
+	Label   string            `json:"label"`
+	Columns []examples.Column `json:"columns"`
+	Sampled int               `json:"sampled,omitempty"` // the rows that Columns describe, if they are a sample
+	examples.Order
+	Skipped    int       `json:"skipped"`              // rows without a label
+	Weightless int       `json:"weightless,omitempty"` // rows with the weight 0
+	Results    []outcome `json:"results"`              // one, or one for each method, the best first
+	Files      []string  `json:"files"`
+
+	Warnings    []string   `json:"warnings,omitempty"`
+	Interrupted bool       `json:"interrupted,omitempty"`
+	Anomalies   *anomalies `json:"anomalies,omitempty"`
+	Clusters    []cluster  `json:"clusters,omitempty"`
+	Ranking     *ranking   `json:"ranking,omitempty"`
+
+	trainer   *training.Trainer
+	out, diag io.Writer // for the result as text, and for warnings
+}
+
+// outcome is the result of a method.
+type outcome struct {
+	Method   string        `json:"method,omitempty"`
+	Seconds  float64       `json:"seconds"`
+	Learned  score.Result  `json:"learned"` // every row before it was learned
+	Baseline score.Result  `json:"baseline"`
+	Test     *score.Result `json:"test,omitempty"`
+	TestBase *score.Result `json:"test_baseline,omitempty"`
+	Error    string        `json:"error,omitempty"`
+
+	Labels []score.LabelResult `json:"labels,omitempty"` // in the test, if there is one
+}
+
+// outcomeOf returns the result of a trial with labels.
+func outcomeOf(t *training.Trial) outcome {
+	o := outcome{Method: t.Method, Seconds: t.Seconds, Labels: t.Score().ByLabel()}
+	o.Learned, o.Baseline = t.Learned.Results()
+	if t.Tested != nil {
+		test, base := t.Tested.Results()
+		o.Test, o.TestBase = &test, &base
+	}
+	if t.Err != nil {
+		o.Error = t.Err.Error()
+	}
+	return o
+}
+
+// Begin shows the columns, what will be done with them, and the order of the rows unless that is as in the file.
+func Begin(r *training.Trainer, o examples.Order, out, diag io.Writer) *Report {
+	p := &Report{File: r.Rows.Name, Type: r.Rows.Type, Columns: r.Rows.Columns, Sampled: r.Rows.Sampled, Order: o, trainer: r, out: out, diag: diag}
+	if examples.Supervised(p.Type) {
+		p.Label = p.Columns[r.Rows.Label].Name
+	}
+	p.describe(out, r)
+	switch label := display.Cut(p.Label, 40); {
+	case o.Sorted && o.Shuffled:
+		fmt.Fprintf(out, "The rows are sorted by %s, so they are learned in random order.\n", label)
+	case o.Sorted && o.Kept:
+		fmt.Fprintf(out, "The rows are sorted by %s. Models learn better from mixed rows, without --keep_order.\n", label)
+	case o.Sorted && !r.Rows.Paused:
+		fmt.Fprintf(out, "The rows are sorted by %s, and there are too many to shuffle them. Models learn better from mixed rows.\n", label)
+	case o.OrderedBy != "":
+		fmt.Fprintf(out, "The rows are in the order of %s, but are learned in random order, so only --test gives a fair figure. --keep_order keeps theirs.\n", display.Cut(o.OrderedBy, 40))
+	case o.Shuffled:
+		fmt.Fprintln(out, "The rows are learned in random order. --keep_order keeps theirs.")
+	}
+	return p
+}
+
+// maxShown is how many columns are shown.
+const maxShown = 40
+
+// describe shows the columns and what will be done with them.
+func (p *Report) describe(w io.Writer, r *training.Trainer) {
+	rows := display.Count(len(r.Rows.First)) + " rows"
+	if r.Tests != nil && r.Tests.HeldOut {
+		rows = fmt.Sprintf("%s rows to learn, %s to test", display.Count(len(r.Rows.First)), display.Count(len(r.Tests.First)))
+	} else if !r.Rows.Whole {
+		rows = "the first " + rows
+	}
+	if p.Sampled > 0 {
+		rows += fmt.Sprintf("; the values below are those of a sample of %s", display.Count(p.Sampled))
+	}
+	fmt.Fprintf(w, "%s: %s\n\n", display.Cut(p.File, 200), rows)
+	lines := [][]string{{"column", "use", "values", "missing", "example"}}
+	for i, c := range p.Columns {
+		if i >= maxShown && i != r.Rows.Label {
+			continue
+		}
+		if c.Why != "" {
+			c.Use += ": " + c.Why
+		}
+		if c.Other > 0 {
+			c.Values += fmt.Sprintf(", %s no number", display.Count(c.Other))
+		}
+		lines = append(lines, []string{display.Cut(c.Name, 40), c.Use, c.Values, share(c.Missing), display.Cut(c.Example, 40)})
+	}
+	if !slices.ContainsFunc(lines[1:], func(line []string) bool { return line[3] != "" }) {
+		for i := range lines {
+			lines[i] = slices.Delete(lines[i], 3, 4)
+		}
+	}
+	display.Table(w, lines)
+	if more := len(p.Columns) - maxShown; more > 0 {
+		fmt.Fprintf(w, "  and %s more\n", display.Count(more))
+	}
+	fmt.Fprintln(w)
+	if r.Rows.Reason == "" {
+		fmt.Fprintf(w, "This trains %s.\n", cmp.Or(map[string]string{"anomaly": "an anomaly detector"}[p.Type], "a "+p.Type))
+	} else {
+		fmt.Fprintf(w, "%s %s, so this trains a %s.%s\n", display.Cut(p.Label, 40), r.Rows.Reason, p.Type, r.Rows.Advice)
+	}
+}
+
+// share formats one that is not 0. Only all values are 100 %.
+func share(x float64) string {
+	switch {
+	case x == 0:
+		return ""
+	case x < 0.001:
+		return "<0.1 %"
+	case x < 1:
+		x = min(x, 0.999)
+	}
+	return fmt.Sprintf("%.1f %%", 100*x)
+}
+
+// Warn shows warnings about a file.
+func (p *Report) Warn(file string, warnings ...string) {
+	for _, text := range warnings {
+		p.Warnings = append(p.Warnings, file+": "+text)
+	}
+	display.Warn(p.diag, file, warnings...)
+}
+
+// Conclude shows the warnings about the rows, and the results of some trials, of which the first is the best.
+func (p *Report) Conclude(trials []*training.Trial) {
+	best := trials[0]
+	p.Warn(p.File, best.Warnings...)
+	if p.Interrupted = errors.Is(p.trainer.Stopped(), table.ErrInterrupted); p.Interrupted {
+		fmt.Fprintln(p.out, "Interrupted. The model keeps what it has learned.")
+	}
+	if examples.Supervised(p.Type) {
+		p.evaluate(p.out, trials)
+		return
+	}
+	if p.Type == "anomaly" {
+		p.Anomalies = &anomalies{best.Rows, best.Oddest}
+		p.Anomalies.write(p.out)
+	}
+	if best.Model.Remote {
+		fmt.Fprintf(p.out, "\nThe server has learned %s rows.\n", display.Count(best.Rows))
+	}
+}
+
+// evaluate shows how good a model with labels is, or those of all methods.
+func (p *Report) evaluate(w io.Writer, trials []*training.Trial) {
+	for _, t := range trials {
+		p.Results = append(p.Results, outcomeOf(t))
+		p.Skipped, p.Weightless = max(p.Skipped, t.Skipped), max(p.Weightless, t.Weightless)
+	}
+	best, r := trials[0], p.trainer
+	p.Warn(p.File, r.Rows.LabelWarnings(best.Learned.Labels)...)
+	var mismatches []string
+	if best.Tested != nil {
+		mismatches = append(r.Tests.Mismatches(), best.Tested.Unlearned(best.Labels)...)
+		p.Warn(r.Tests.Name, append(best.TestWarnings, mismatches...)...)
+	}
+	if p.Skipped > 0 {
+		fmt.Fprintf(w, "%s rows have no label and were left out. --missing says which values are missing.\n", display.Count(p.Skipped))
+	}
+	if p.Weightless > 0 {
+		fmt.Fprintf(w, "%s rows have the weight 0 and were left out.\n", display.Count(p.Weightless))
+	}
+	fmt.Fprintln(w)
+	if len(trials) > 1 {
+		p.compare(w, trials)
+		return
+	}
+	counted := best.Score()
+	counted.WriteFigures(w, best.Tested == nil)
+	if best.Tested != nil {
+		fmt.Fprintf(w, "This is for %s rows that were not learned.\n", display.Count(best.Tested.Rows))
+	} else {
+		fmt.Fprintln(w, "Every row was predicted before it was learned.")
+	}
+	if best.Passes > 1 {
+		fmt.Fprintf(w, "Because there are few rows, the model has learned them %d times.\n", best.Passes)
+	}
+	if !counted.BeatsBaseline() && len(mismatches) == 0 {
+		fmt.Fprintf(w, "That is no better than %s: the other columns say little about %s.\n", counted.Constant(), display.Cut(p.Label, 40))
+	}
+	counted.WriteLabels(w)
+}
+
+// compare shows a line for each method, and one for the baseline.
+func (p *Report) compare(w io.Writer, trials []*training.Trial) {
+	figure, constant := "right", "the most frequent label"
+	if p.Type != "classifier" {
+		figure, constant = "RMSE", "the mean"
+	}
+	_, baseline := trials[0].Score().Results()
+	lines := [][]string{{"method", figure, "time", ""}}
+	place := 1 // of the baseline
+	for _, t := range trials {
+		model, _ := t.Score().Results()
+		line := []string{t.Method, score.Format(p.Type, model.Main), fmt.Sprintf("%.2f s", t.Seconds), ""}
+		if t.Err != nil {
+			line[1], line[3] = "", display.Cut(t.Err.Error(), 100)
+		} else if model.Better(baseline) {
+			place++
+		}
+		lines = append(lines, line)
+	}
+	display.Table(w, slices.Insert(lines, place, []string{constant, score.Format(p.Type, baseline.Main), "", ""}))
+}

@@ -1,0 +1,25 @@
+package report
+
+import (
+	"fmt"
+	"io"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+)
+
+// anomalies are the oddest rows that a model has learned.
+type anomalies struct {
+	Rows    int               `json:"rows"`
+	Highest []training.OddRow `json:"highest"` // sorted by score
+}
+
+func (a *anomalies) write(w io.Writer) {
+	fmt.Fprintf(w, "\nEach of the %s rows was scored before it was learned. With the recommended method, scores from 3 are anomalies. The highest:\n\n", display.Count(a.Rows))
+	lines := [][]string{{"line", "score"}}
+	for _, row := range a.Highest {
+		lines = append(lines, []string{strings.TrimSpace(fmt.Sprint(row.File, " ", row.Line)), fmt.Sprintf("%.3g", row.Score)})
+	}
+	display.Table(w, lines)
+}

@@ -1,0 +1,281 @@
+// Package table reads the rows of a file or a pipe. It keeps the first ones in memory, so that they can be examined and shuffled.
+package table
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"os/signal"
+	"slices"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+)
+
+// Table is a file with rows. The first ones have been read, and the others are read when they are needed.
+type Table struct {
+	*dataset.Reader
+	io.Closer
+	Name    string
+	ctx     context.Context // ends the rows
+	size    int64           // of the file in bytes; 0 if it is not known
+	First   packedRows
+	Whole   bool            // whether First has all rows
+	HeldOut bool            // whether the rows were the last ones of another table
+	Paused  bool            // whether First may be short, because a pipe has not delivered more
+	Endless bool            // whether First is just one batch of a topic, which shows nothing about later rows
+	values  []dataset.Value // memory for those of a plain row
+	left    int             // rows of First that All has not yielded yet
+
+	// Stopped is why the rows have ended early: ErrInterrupted, or an error in a pipe, whose earlier
+	// rows cannot be read again.
+	Stopped error
+}
+
+// Memory is how many bytes the rows that learn reads ahead may have, except for single large ones.
+const Memory = 256 << 20
+
+// Ahead limits the rows that are read at first.
+type Ahead struct {
+	Bytes  int
+	Pause  time.Duration // how long to wait for a pipe after its first row; 0 for no limit
+	Fields bool          // whether rows keep their Fields
+	// Sampled is whether a sample of the rows will be examined. Otherwise each value counts as 32 more
+	// bytes, which limits the time for that.
+	Sampled bool
+}
+
+// Open opens a file, a directory of Parquet files, or stdin if the name is "-", and reads the first rows.
+func Open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
+	return OpenAll(ctx, []string{name}, stdin, o, first, diag)
+}
+
+// NameOf returns the name of the table in some files, for messages.
+func NameOf(files []string) string {
+	if len(files) == 1 {
+		return files[0]
+	}
+	return fmt.Sprintf("%s and %d more", files[0], len(files)-1)
+}
+
+// OpenAll is like Open for several files or directories, which are one table. Only a single one can be stdin.
+func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
+	t := &Table{Closer: io.NopCloser(nil), Name: NameOf(names), ctx: ctx}
+	parts, err := t.find(names)
+	if err != nil {
+		return nil, err
+	}
+	switch o.NoFields, o.Lazy = !first.Fields, true; {
+	case len(parts) == 0:
+		t.Reader, err = dataset.Open(ctx, stdin, o)
+	case len(parts) == 1 && parts[0].Path == t.Name:
+		f, failed := os.Open(t.Name)
+		if failed != nil {
+			return nil, failed
+		}
+		t.Closer, o.Name = f, t.Name
+		t.Reader, err = dataset.Open(ctx, f, o)
+	default:
+		if t.Reader, t.Closer, err = dataset.OpenAll(ctx, parts, o); err != nil {
+			return nil, err
+		}
+	}
+	return t.begin(err, first, diag)
+}
+
+// OpenMessages is like Open for the messages of a topic. Closing the table closes the closer.
+func OpenMessages(ctx context.Context, name string, source dataset.Messages, closer io.Closer, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
+	o.NoFields = !first.Fields
+	t := &Table{Reader: dataset.OpenMessages(source, o), Closer: closer, Name: name, ctx: ctx}
+	return t.begin(nil, first, diag)
+}
+
+// begin reads the first rows, unless opening the table has failed with an error.
+func (t *Table) begin(err error, first Ahead, diag io.Writer) (*Table, error) {
+	if err == nil {
+		bar := progress.New(diag, "reading rows", 0)
+		err = t.load(first, bar.Set)
+		bar.Clear()
+	}
+	if err != nil {
+		t.Close()
+		return nil, fmt.Errorf("%s: %w", t.Name, err)
+	}
+	return t, nil
+}
+
+// find returns the files for some names, or none for stdin, and sets their size.
+func (t *Table) find(names []string) (all []dataset.Part, err error) {
+	if t.Name == "-" {
+		return nil, nil
+	} else if slices.Contains(names, "-") {
+		return nil, errors.New("standard input cannot be combined with other files")
+	}
+	for _, name := range names {
+		parts := []dataset.Part{{Path: name}}
+		if info, err := os.Stat(name); err == nil && info.IsDir() {
+			if parts, err = dataset.Parts(name); err != nil {
+				return nil, err
+			}
+		}
+		all = append(all, parts...)
+	}
+	for _, part := range all {
+		info, err := os.Stat(part.Path)
+		if err != nil {
+			return nil, &fs.PathError{Op: "open", Path: part.Path, Err: errors.Unwrap(err)}
+		} else if info.Mode().IsRegular() {
+			t.size += info.Size()
+		}
+	}
+	return all, nil
+}
+
+func (t *Table) load(first Ahead, step func(rows int)) error {
+	var end time.Time
+	p := packer{reader: t.Reader}
+	for used := 0; used < first.Bytes && !t.Paused; {
+		row, err := t.Read()
+		if t.endsEarly(err) && len(t.First) > 0 {
+			t.Stopped = err
+		} else if err != nil && !errors.Is(err, io.EOF) {
+			return err
+		}
+		if t.Whole = err != nil; t.Whole {
+			break
+		}
+		packed := p.pack(row)
+		if len(t.First) == cap(t.First) { // append would copy a long list many times
+			t.First = slices.Grow(t.First, len(t.First))
+		}
+		if t.First = append(t.First, packed); len(t.First) == 1 {
+			end = time.Now().Add(first.Pause)
+		} else if len(t.First)%1000 == 0 {
+			step(len(t.First))
+		}
+		used += first.cost(t, row, packed)
+		t.Paused = first.Pause > 0 && t.Pipe() && (!t.Await(time.Until(end)) || time.Now().After(end))
+	}
+	if len(t.First) == 0 {
+		return t.Explain(ErrNoRows)
+	}
+	for i := 0; i < len(t.First) && t.Revisable(); i++ {
+		row := t.First[i].unpack(t.values)
+		t.values = row.Values
+		var err error
+		if row.Values, err = t.Revise(row.Values); err != nil {
+			return fmt.Errorf("%s: %w", t.Where(row.Line), err)
+		}
+		t.First[i] = p.pack(row)
+	}
+	return nil
+}
+
+// cost returns how many of the bytes a row takes.
+func (a Ahead) cost(t *Table, row dataset.Row, packed packedRow) int {
+	if a.Sampled && !t.Format().Sparse() {
+		return packedLen + len(packed.text)
+	}
+	if row.Plain != "" {
+		row = packed.unpack(t.values)
+		t.values = row.Values
+	}
+	n := 56 + 32*len(row.Values) + 16*cap(row.Fields)
+	for i := range row.Values {
+		n += len(row.Values[i].Text)
+	}
+	return n
+}
+
+// endsEarly reports whether the rows before an error of Read are to be used all the same.
+func (t *Table) endsEarly(err error) bool {
+	return err != nil && !errors.Is(err, io.EOF) && (t.Pipe() || errors.Is(err, ErrInterrupted))
+}
+
+// Explain adds to an error what can explain it: the notes of the reader, and why the rows have ended early.
+func (t *Table) Explain(err error) error {
+	if notes := t.Notes(); len(notes) > 0 {
+		err = errors.Join(err, errors.New(strings.Join(notes, "\n")))
+	}
+	return errors.Join(err, t.Stopped)
+}
+
+// All yields all rows, once if not all of them are in memory. After an interruption of load, they
+// are those that it has read. The Values of a row are valid until the next one.
+func (t *Table) All(yield func(dataset.Row, error) bool) {
+	for i, row := range t.First.All {
+		if t.Stopped == nil && t.ctx.Err() != nil {
+			t.Stopped = context.Cause(t.ctx)
+			return
+		}
+		if !t.Whole {
+			t.First[i] = packedRow{}
+		}
+		if t.left = len(t.First) - 1 - i; !yield(row, nil) {
+			return
+		}
+	}
+	for !t.Whole {
+		row, err := t.Read()
+		if t.endsEarly(err) {
+			t.Stopped = err
+			return
+		}
+		if row.Plain != "" {
+			t.values = t.Split(row.Plain, t.values)
+			row.Values, row.Plain = t.values, ""
+		}
+		if errors.Is(err, io.EOF) || !yield(row, err) || err != nil {
+			return
+		}
+	}
+}
+
+// Waits reports whether the row after the one that All has yielded last has not arrived yet.
+func (t *Table) Waits() bool { return t.left == 0 && !t.Whole && !t.Await(0) }
+
+// Estimate returns about how many rows there are, or 0 if that is not known.
+func (t *Table) Estimate() int {
+	switch {
+	case t.Whole:
+		return len(t.First)
+	case t.size == 0:
+		return 0
+	default:
+		return int(float64(len(t.First)) * float64(t.size) / float64(t.Offset()))
+	}
+}
+
+// HoldOut removes a share of the rows at the end, of which there must be two, and returns them as another
+// table. Both have at least one.
+func (t *Table) HoldOut(share float64) *Table {
+	n := int(float64(len(t.First))*share + 0.5)
+	cut := len(t.First) - min(max(n, 1), len(t.First)-1)
+	rest := &Table{Reader: t.Reader, Closer: io.NopCloser(nil), Name: t.Name, ctx: t.ctx, First: t.First[cut:], Whole: true, HeldOut: true}
+	t.First = t.First[:cut]
+	return rest
+}
+
+// ErrNoRows is the error for opening an empty table.
+var ErrNoRows = errors.New("the file has no rows")
+
+// ErrInterrupted is why the rows end after a signal.
+var ErrInterrupted = errors.New("interrupted")
+
+// Interruptible returns a context that the first SIGINT or SIGTERM ends with ErrInterrupted. A second
+// signal ends the process.
+func Interruptible(parent context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(parent)
+	signalled, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(signalled, func() {
+		stop()
+		cancel(ErrInterrupted)
+	})
+	return ctx, stop
+}

@@ -1,0 +1,139 @@
+package training
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"io"
+	"math"
+	"math/rand/v2"
+	"runtime"
+	"strconv"
+	"strings"
+	"syscall"
+	"testing"
+
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// clicks returns a click log with 13 numbers and 26 categories in a format.
+func clicks(b *testing.B, rows int, format string) []byte {
+	b.Helper()
+	names, group := []string{}, parquet.Group{}
+	for i := range 40 {
+		name, node := fmt.Sprintf("c%02d", i), parquet.String()
+		if i < 13 {
+			node = parquet.Leaf(parquet.DoubleType)
+		}
+		names, group[name] = append(names, name), node
+	}
+	var out bytes.Buffer
+	r, columns := rand.New(rand.NewPCG(1, 1)), parquet.NewWriter(&out, parquet.NewSchema("row", group))
+	if strings.HasSuffix(format, "csv") {
+		fmt.Fprintln(&out, strings.Join(names, ","))
+	}
+	for range rows {
+		fields, row := make([]string, len(names)), make(parquet.Row, len(names))
+		for i := range fields {
+			x := math.Round(1000*r.NormFloat64()) / 1000
+			text, value := strconv.FormatFloat(x, 'f', -1, 64), parquet.DoubleValue(x)
+			if i >= 13 {
+				if text = fmt.Sprint("v", int(math.Mod(math.Pow(1-r.Float64(), -2), 10000))); i == 39 {
+					text = []string{"no", "yes"}[r.IntN(2)]
+				}
+				if value = parquet.ByteArrayValue([]byte(text)); format == "json" || format == "quoted_csv" {
+					text = strconv.Quote(text)
+				}
+			}
+			switch {
+			case format == "json":
+				text = strconv.Quote(names[i]) + ":" + text
+			case format == "vw" && i < 39:
+				text = names[i] + map[bool]string{true: ":", false: "="}[i < 13] + text
+			}
+			fields[i], row[i] = text, value.Level(0, 0, i)
+		}
+		switch format {
+		case "parquet":
+			if _, err := columns.WriteRows([]parquet.Row{row}); err != nil {
+				b.Fatal(err)
+			}
+		case "json":
+			fmt.Fprintf(&out, "{%s}\n", strings.Join(fields, ","))
+		case "vw":
+			fmt.Fprintln(&out, len(fields[39]), "|", strings.Join(fields[:39], " "))
+		default:
+			fmt.Fprintln(&out, strings.Join(fields, ","))
+		}
+	}
+	if format == "parquet" {
+		if err := columns.Close(); err != nil {
+			b.Fatal(err)
+		}
+	}
+	return out.Bytes()
+}
+
+// idle is a transport that answers each example of train at once.
+type idle struct{ *estimator.Model }
+
+func (m idle) Call(_ context.Context, _ string, params []byte, _ bool) ([]byte, error) {
+	r := mpack.NewReader(params[2:])
+	n, err := r.ArrayHeader()
+	for range n {
+		m.Predicted(estimator.Answer{Label: "no"})
+	}
+	return nil, err
+}
+
+func (idle) Close() {}
+
+// BenchmarkRows measures all that learn does for a row besides the model's work, in CPU time.
+func BenchmarkRows(b *testing.B) {
+	const rows = 300000
+	cpu := func() float64 {
+		var u syscall.Rusage
+		if err := syscall.Getrusage(syscall.RUSAGE_SELF, &u); err != nil {
+			b.Fatal(err)
+		}
+		return float64(u.Utime.Nano() + u.Stime.Nano())
+	}
+	for _, format := range []string{"csv", "quoted_csv", "json", "parquet", "vw"} {
+		b.Run(format, func(b *testing.B) {
+			file, want := clicks(b, rows, format), examples.Choices{Label: "c39"}
+			if format == "vw" {
+				want.Label = ""
+			}
+			runtime.GC()
+			start := cpu()
+			for b.Loop() {
+				t, err := table.Open(b.Context(), "-", bytes.NewReader(file), dataset.Options{}, table.Ahead{Bytes: table.Memory, Sampled: true}, io.Discard)
+				if err != nil {
+					b.Fatal(err)
+				}
+				c, err := examples.ForTraining(t, &examples.Knowledge{Kinds: true, Guessing: true}, want)
+				if err != nil {
+					b.Fatal(err)
+				}
+				if _, err := c.Arrange(false, true, func() error { return nil }); err != nil {
+					b.Fatal(err)
+				}
+				m := &estimator.Model{Type: "classifier", Predicted: func(estimator.Answer) {}}
+				m.Client = client.New(idle{m})
+				p := pass{model: m, rows: c, score: score.New(m.Type), step: func(int) {}, learn: true}
+				if err := p.run(b.Context()); err != nil || p.score.Rows != rows {
+					b.Fatal(p.score.Rows, err)
+				}
+			}
+			b.ReportMetric((cpu()-start)/float64(b.N*rows), "cpu-ns/row")
+		})
+	}
+}
