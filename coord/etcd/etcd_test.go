@@ -36,11 +36,13 @@ type member struct {
 	peer   string
 	server *embed.Etcd
 	grpc   *grpc.Server
+
+	options []grpc.ServerOption
 }
 
-func startMember(t testing.TB) *member {
+func startMember(t testing.TB, options ...grpc.ServerOption) *member {
 	t.Helper()
-	m := &member{t: t, dir: t.TempDir(), token: "first", client: porttest.Addr(t), peer: porttest.Addr(t)}
+	m := &member{t: t, dir: t.TempDir(), token: "first", client: porttest.Addr(t), peer: porttest.Addr(t), options: options}
 	m.start()
 	t.Cleanup(m.stop)
 	return m
@@ -59,6 +61,7 @@ func (m *member) start() {
 	config.AdvertisePeerUrls = config.ListenPeerUrls
 	config.InitialClusterToken = m.token
 	config.InitialCluster = config.InitialClusterFromName(config.Name)
+	config.GRPCAdditionalServerOptions = m.options
 	config.ServiceRegister = func(s *grpc.Server) { m.grpc = s }
 	config.ZapLoggerBuilder = embed.NewZapLoggerBuilder(etcdlog.New(quiet()))
 	server, err := embed.StartEtcd(config)

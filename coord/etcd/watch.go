@@ -3,10 +3,18 @@ package etcd
 import (
 	"context"
 	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
 	"time"
 
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
 	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -29,8 +37,8 @@ func (c *Client) Watch(ctx context.Context, path string) <-chan struct{} {
 	return ch
 }
 
-// restartWatches notifies all subscribers, and replaces the watches. clientv3 resumes
-// one at its last revision, for which a restored ensemble silently waits.
+// restartWatches notifies all subscribers, and replaces the watches, so that none
+// waits for a revision that a restored ensemble has not reached.
 func (c *Client) restartWatches() {
 	close(*c.restart.Swap(new(make(chan struct{}))))
 	c.watches.NotifyAll()
@@ -45,39 +53,69 @@ func (c *Client) watch(ctx context.Context, path string) {
 	ctx, cancel := context.WithCancel(clientv3.WithRequireLeader(ctx))
 	defer cancel()
 	defer context.AfterFunc(inUse, cancel)()
-	ctx, err := c.endpoints.login.authorize(ctx, ep.client)
+	c.wg.Go(func() {
+		select {
+		case <-restart:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	authorized, err := c.endpoints.login.authorize(ctx, ep.client)
 	if err != nil {
 		wait.Sleep(ctx, time.Second) // calls report the error
 		return
 	}
+	err = streamChanges(authorized, ep.client, path, func() { c.watches.Notify(path) })
+	if ctx.Err() == nil && !interrupted(err) {
+		c.endpoints.login.reject(authorized) // the error for an expired token depends on etcd's release
+		c.endpoints.failed(ep)
+	}
+}
 
+// interrupted reports whether a watch that has ended with err can start again with the same endpoint
+// and token. If the connection is broken, followConnection finds another endpoint.
+func interrupted(err error) bool {
+	if errors.Is(err, rpctypes.ErrNoLeader) {
+		return false
+	}
+	return errors.Is(err, rpctypes.ErrCompacted) || code(err) == codes.Unavailable || code(err) == codes.Internal
+}
+
+// streamChanges watches a node and its children on a stream of its own, until that fails. It calls
+// changed when the watch is established, and after each change.
+//
+// It replaces clientv3's Watch, whose watches share a stream. If etcd refuses two of them in quick
+// succession, as it does when a token has expired, that stream deadlocks, and so does closing its client.
+func streamChanges(ctx context.Context, c *clientv3.Client, path string, changed func()) error {
+	ctx, cancel := context.WithCancel(ctx) // also ends the stream
+	defer cancel()
+	stream, err := pb.NewWatchClient(c.ActiveConnection()).Watch(ctx, grpc.WaitForReady(true), grpc.MaxCallRecvMsgSize(math.MaxInt32))
+	if err != nil {
+		return rpctypes.Error(err)
+	}
 	mark := directoryKey(path)
-	nodes := ep.client.Watch(ctx, path, clientv3.WithRange(clientv3.GetPrefixRangeEnd(below(path))), clientv3.WithCreatedNotify())
-	marks := ep.client.Watch(ctx, mark, clientv3.WithRange(clientv3.GetPrefixRangeEnd(below(mark))), clientv3.WithCreatedNotify())
+	for _, key := range []string{path, mark} {
+		create := &pb.WatchCreateRequest{Key: []byte(key), RangeEnd: []byte(clientv3.GetPrefixRangeEnd(below(key)))}
+		err := stream.Send(&pb.WatchRequest{RequestUnion: &pb.WatchRequest_CreateRequest{CreateRequest: create}})
+		if err != nil && !errors.Is(err, io.EOF) { // after io.EOF, Recv returns the reason
+			return rpctypes.Error(err)
+		}
+	}
+	relevant := func(event *mvccpb.Event) bool {
+		key := string(event.Kv.Key)
+		return affects(key, path) || affects(key, mark)
+	}
 	for {
-		watched := path
-		var resp clientv3.WatchResponse
-		var open bool
-		select {
-		case resp, open = <-nodes:
-		case resp, open = <-marks:
-			watched = mark
-		case <-restart:
-			return
-		}
-		if !open || resp.Err() != nil {
-			if ctx.Err() == nil && !errors.Is(resp.Err(), rpctypes.ErrCompacted) {
-				c.endpoints.login.reject(ctx) // the error for an expired token depends on etcd's release
-				c.endpoints.failed(ep)
-			}
-			return
-		}
-		changed := resp.Created
-		for _, event := range resp.Events {
-			changed = changed || affects(string(event.Kv.Key), watched)
-		}
-		if changed {
-			c.watches.Notify(path)
+		resp, err := stream.Recv()
+		switch {
+		case err != nil:
+			return rpctypes.Error(err)
+		case resp.CompactRevision != 0:
+			return rpctypes.ErrCompacted
+		case resp.Canceled:
+			return fmt.Errorf("watch canceled: %s", resp.CancelReason)
+		case resp.Created || slices.ContainsFunc(resp.Events, relevant):
+			changed()
 		}
 	}
 }

@@ -1,0 +1,54 @@
+package etcd
+
+import (
+	"fmt"
+	"sync/atomic"
+	"testing"
+
+	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
+	"go.etcd.io/etcd/api/v3/v3rpc/rpctypes"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"google.golang.org/grpc"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+)
+
+// etcd refuses all watches of a client whose token has expired. Here, the refusals arrive in bursts,
+// which is how they appear to a client on a busy machine.
+func TestRefusedWatches(t *testing.T) {
+	t.Parallel()
+	const watches, refusedStreams = 20, 200
+	var streams atomic.Int64
+	refuse := func(server any, stream grpc.ServerStream, info *grpc.StreamServerInfo, serve grpc.StreamHandler) error {
+		if info.FullMethod != pb.Watch_Watch_FullMethodName || streams.Add(1) > refusedStreams {
+			return serve(server, stream)
+		}
+		refusal := &pb.WatchResponse{
+			Header: &pb.ResponseHeader{}, WatchId: clientv3.InvalidWatchID, Created: true, Canceled: true,
+			CancelReason: rpctypes.ErrGRPCInvalidAuthToken.Error(),
+		}
+		for stream.RecvMsg(new(pb.WatchRequest)) == nil {
+			for range watches {
+				if err := stream.SendMsg(refusal); err != nil {
+					return err
+				}
+			}
+		}
+		return nil
+	}
+	c := open(t, 0, startMember(t, grpc.ChainStreamInterceptor(refuse)).client)
+	changes := map[string]<-chan struct{}{}
+	for i := range watches {
+		path := fmt.Sprint("/", i)
+		changes[path] = c.Watch(t.Context(), path)
+	}
+	poll.Until(t, "the client repeats refused watches", func() bool { return streams.Load() > refusedStreams })
+	for path, changed := range changes {
+		for len(changed) > 0 {
+			<-changed
+		}
+		succeeds(t)(c.Create(t.Context(), path, []byte("x"), coord.Persistent))
+		poll.Until(t, "a notification for "+path, func() bool { return len(changed) > 0 })
+	}
+}
