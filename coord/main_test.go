@@ -5,18 +5,18 @@ import (
 	"io"
 	"log/slog"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // limit is how long a test waits for something that should happen at once.
-const limit = 10 * time.Second
+const limit = poll.Limit
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
 

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -38,7 +39,7 @@ var scratch string
 
 func TestMain(m *testing.M) {
 	need.Waiting()
-	code, err := withScratch(m.Run)
+	code, err := withScratch(envtest.Isolate(m).Run)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "integration:", err)
 		code = 1
@@ -52,9 +53,6 @@ func withScratch(run func() int) (int, error) {
 		return 0, fmt.Errorf("make a folder for the program: %w", err)
 	}
 	scratch = dir
-	if err := os.Setenv(stateVariable, filepath.Join(dir, "state")); err != nil { // for programs that no test starts itself
-		return 0, err
-	}
 	code := run()
 	return code, os.RemoveAll(dir)
 }

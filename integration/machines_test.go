@@ -56,7 +56,7 @@ func ownNetwork(t testing.TB) bool {
 		args = append(isolate[1:], os.Args[0], "-test.run=^$", "-test.bench="+strings.Join(pattern, "/"), "-test.benchtime=1x")
 	}
 	cmd := exec.CommandContext(t.Context(), isolate[0], args...)
-	cmd.Env = append(os.Environ(), networkVariable+"=1", binaryVariable+"="+binary(t))
+	cmd.Env = append(os.Environ(), networkVariable+"=1", binaryVariable+"="+binary(t), "no_proxy=*")
 	out, err := cmd.CombinedOutput()
 	switch {
 	case goal.Measuring(t):

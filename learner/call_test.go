@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -48,7 +49,7 @@ func TestConversations(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(10 * time.Second))
+	conn.SetDeadline(time.Now().Add(poll.Limit))
 	for _, tt := range tests {
 		want := unhex(t, tt.response)
 		if _, err := conn.Write(unhex(t, tt.request)); err != nil {

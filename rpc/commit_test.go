@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // Replies to calls that arrive together are sent after one commit, and are errors if it fails.
@@ -39,7 +41,7 @@ func testCommit(t *testing.T) {
 	defer conn.Close()
 	exchange := func(send []byte, size int) ([]byte, error) {
 		t.Helper()
-		conn.SetDeadline(time.Now().Add(10 * time.Second))
+		conn.SetDeadline(time.Now().Add(poll.Limit))
 		if _, err := conn.Write(send); err != nil {
 			t.Fatal(err)
 		}

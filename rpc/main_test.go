@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"go.uber.org/goleak"
 )
@@ -18,7 +19,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // waitLimit limits the wait for events that should happen immediately.
-const waitLimit = 10 * time.Second
+const waitLimit = poll.Limit
 
 // serve runs s on a free port until the test ends, and returns its address.
 func serve(t testing.TB, s *Server) string {

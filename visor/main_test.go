@@ -19,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -34,7 +35,7 @@ func TestMain(m *testing.M) {
 	case name == "jubavisor":
 		os.Exit(agentProcess(os.Getenv(agentVariable)))
 	}
-	goleak.VerifyTestMain(m)
+	goleak.VerifyTestMain(envtest.Isolate(m))
 }
 
 // about is what a fake server sends to every client.

@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -38,7 +39,7 @@ func TestMain(m *testing.M) {
 	if !race.Enabled { // with which the members of one test keep a processor busy
 		need.Idling()
 	}
-	code := m.Run()
+	code := envtest.Isolate(m).Run()
 	if code == 0 {
 		// Idle connections of HTTP clients end a little later.
 		deadline := time.Now().Add(poll.Limit)

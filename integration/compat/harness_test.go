@@ -13,14 +13,13 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"slices"
 	"strconv"
-	"strings"
 	"sync"
 	"syscall"
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
@@ -43,8 +42,9 @@ func TestMain(m *testing.M) {
 	if scratch, err = os.MkdirTemp("", "jubatus-compat-"); err != nil {
 		panic(err)
 	}
-	defer os.RemoveAll(scratch)
-	m.Run()
+	code := envtest.Isolate(m).Run()
+	os.RemoveAll(scratch)
+	os.Exit(code)
 }
 
 func check(t testing.TB, err error) {
@@ -127,7 +127,7 @@ func current(t testing.TB) program {
 	return program{path, t.TempDir()}
 }
 
-// command returns a command whose environment selects no cluster or certificates.
+// command returns a command that keeps its state in p.home.
 func (p program) command(ctx context.Context, args []any) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, p.path)
 	for _, a := range args {
@@ -138,10 +138,7 @@ func (p program) command(ctx context.Context, args []any) *exec.Cmd {
 		}
 	}
 	cmd.Dir = p.home
-	cmd.Env = slices.DeleteFunc(os.Environ(), func(v string) bool {
-		return strings.HasPrefix(v, "JUBATUS_") || strings.HasPrefix(v, "ZK=")
-	})
-	cmd.Env = append(cmd.Env, "XDG_STATE_HOME="+p.home)
+	cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+p.home)
 	return cmd
 }
 

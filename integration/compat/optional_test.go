@@ -17,11 +17,11 @@ import (
 func TestOptionalFields(t *testing.T) {
 	need.Long(t)
 	need.Tools(t, "python3")
-	serve := func(p program, config string) string {
+	serve := func(t *testing.T, p program, config string) string {
 		file := writeFile(t, []byte(config), t.TempDir(), configFile)
 		return p.listen(t, "jubaclassifier", porttest.Reserve(t, 1), "-f", file, "--timeout", 600).ready(t).addr
 	}
-	expect := func(source, addr, want string) {
+	expect := func(t *testing.T, source, addr, want string) {
 		t.Helper()
 		cmd := exec.Command("python3", "optional.py", addr)
 		cmd.Env = append(os.Environ(), "PYTHONPATH="+filepath.Join(source, "rpc", "python"), "PYTHONDONTWRITEBYTECODE=1")
@@ -29,12 +29,15 @@ func TestOptionalFields(t *testing.T) {
 			t.Errorf("the client in %s: got %s, %v; want %s", source, out, err, want)
 		}
 	}
-	addr := serve(current(t), `{"edition": 3, "method": "adaptive"}`)
-	expect(root, addr, "b float b\n8 0\n")
-	for _, r := range releases[:2] { // later ones know these fields
-		expect(checkout(t, r.commit), addr, "b NoneType b\n")
-		expect(root, serve(released(t, r.commit), `{"method": "adaptive", "converter": {"num_rules": [{"key": "*", "type": "str"}]}}`), "b NoneType b\n")
-	}
+	addr := serve(t, current(t), `{"edition": 3, "method": "adaptive"}`)
+	expect(t, root, addr, "b float b\n8 0\n")
+	t.Run("releases", func(t *testing.T) {
+		need.System(t)
+		for _, r := range releases[:2] { // later ones know these fields
+			expect(t, checkout(t, r.commit), addr, "b NoneType b\n")
+			expect(t, root, serve(t, released(t, r.commit), `{"method": "adaptive", "converter": {"num_rules": [{"key": "*", "type": "str"}]}}`), "b NoneType b\n")
+		}
+	})
 	for _, test := range [][4]string{
 		{"predict", "application/json", `{"id": 5}`, `],"probability":0.`},
 		{"predict", "application/x-ndjson", `{"id": 5}` + "\n", `],"probability":0.`},

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/token"
 )
 
@@ -57,7 +58,7 @@ func connect(t *testing.T) (near, far net.Conn) {
 	}
 	for _, c := range []net.Conn{near, far} {
 		t.Cleanup(func() { c.Close() })
-		if err := c.SetDeadline(time.Now().Add(10 * time.Second)); err != nil {
+		if err := c.SetDeadline(time.Now().Add(poll.Limit)); err != nil {
 			t.Fatal(err)
 		}
 	}

@@ -16,6 +16,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// SystemStateDir has the data of the system's service. Only tests change it.
+var SystemStateDir = "/var/lib/jubatus"
+
 // StateDir returns where programs keep their state by default:
 // $XDG_STATE_HOME/jubatus, or ~/.local/state/jubatus.
 func StateDir() (string, error) {

@@ -12,20 +12,20 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/proxy"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-const waitLimit = 20 * time.Second
+const waitLimit = poll.Limit
 
 // tolerance is how much doubles may differ, relative to their size.
 const tolerance = 1e-9

@@ -9,10 +9,10 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -21,7 +21,7 @@ import (
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // waitLimit limits the wait for events that should happen immediately.
-const waitLimit = 20 * time.Second
+const waitLimit = poll.Limit
 
 // run serves HTTP for a service whose methods are set by the test.
 func run(t testing.TB, typ string, o Options, methods map[string]rpc.Handler) (addr string, s *rpc.Server) {

@@ -50,21 +50,21 @@ func (m *Machine) LocalGateway() string {
 
 const machineFile = "machine.json"
 
-// systemDir is where programs look if this user runs no cluster.
-const systemDir = "/var/lib/jubatus/up"
+// systemDir returns where programs look if this user runs no cluster.
+func systemDir() string { return filepath.Join(files.SystemStateDir, "up") }
 
 // MachineDir returns the default directory, which is the system's for a user without a home. It may be a link.
 func MachineDir() string {
 	if state, err := files.StateDir(); err == nil {
 		return filepath.Join(state, "up")
 	}
-	return systemDir
+	return systemDir()
 }
 
 // ThisMachine returns the description in the default directory or in
 // /var/lib/jubatus/up. It returns nil if there is none, or if this user cannot read it.
 func ThisMachine() *Machine {
-	for _, dir := range []string{MachineDir(), systemDir} {
+	for _, dir := range []string{MachineDir(), systemDir()} {
 		if m, err := ReadMachine(dir); m != nil && err == nil {
 			return m
 		}
@@ -86,8 +86,8 @@ func OfThisMachine(otherwise Location) Location {
 // there is another cluster.
 func (m *Machine) Publish() bool {
 	link := MachineDir()
-	if link == m.Dir || m.Dir == systemDir || link == systemDir {
-		return link == m.Dir || m.Dir == systemDir
+	if link == m.Dir || m.Dir == systemDir() || link == systemDir() {
+		return link == m.Dir || m.Dir == systemDir()
 	}
 	if _, err := os.Stat(link); errors.Is(err, fs.ErrNotExist) {
 		_ = os.Remove(link) // a link to a directory that was deleted

@@ -8,6 +8,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // Link forwards connections of clients to a server. A test can cut it, and end
@@ -131,7 +133,7 @@ func (l *Link) expire() error {
 		return err
 	}
 	defer conn.Close()
-	conn.SetDeadline(time.Now().Add(10 * time.Second))
+	conn.SetDeadline(time.Now().Add(poll.Limit))
 	connect := make([]byte, 4+8)              // version, last transaction seen
 	connect = append(connect, reply[8:40]...) // timeout, session, password
 	if err := writeFrame(conn, connect); err != nil {

@@ -9,10 +9,12 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // waitLimit limits the wait for events that should happen immediately.
-const waitLimit = 10 * time.Second
+const waitLimit = poll.Limit
 
 // pair returns both ends of a TCP connection.
 func pair(t testing.TB) (near, far net.Conn) {

@@ -18,6 +18,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -25,7 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { goleak.VerifyTestMain(envtest.Isolate(m)) }
 
 // execute runs the command and returns its exit code and output. The package cli
 // has global variables, so it must not run in parallel.

@@ -29,6 +29,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
@@ -56,7 +57,7 @@ func TestMain(m *testing.M) {
 		r.survey = func(context.Context) *member.Survey { return &member.Survey{Ensemble: &member.Ensemble{}} }
 		return do()
 	}
-	os.Exit(m.Run())
+	os.Exit(envtest.Isolate(m).Run())
 }
 
 // Random pairs of commands run at once and are interrupted, keepers crash and machines are lost, while clients
