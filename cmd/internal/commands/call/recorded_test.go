@@ -1,0 +1,22 @@
+package call
+
+import (
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
+)
+
+func TestRecordedOutcomes(t *testing.T) {
+	outcometest.Check(t, "call", func(err error) string {
+		update := stream{request: request{method: "train", named: true}}
+		query := stream{request: request{method: "classify", named: true}}
+		code := string(outcomeOf(err))
+		switch {
+		case update.repeatable(err):
+			return code + ",retry"
+		case query.repeatable(err):
+			return code + ",retry query"
+		}
+		return code
+	})
+}

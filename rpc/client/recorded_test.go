@@ -1,0 +1,28 @@
+package client
+
+import (
+	"errors"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+func TestRecordedOutcomes(t *testing.T) {
+	outcometest.Check(t, "go", func(err error) string {
+		treatment := "error"
+		switch explained := new(network).explain(err); {
+		case errors.Is(explained, rpc.ErrTimeout):
+			treatment = "ErrTimeout"
+		case errors.Is(explained, rpc.ErrClosed):
+			treatment = "ErrClosed"
+		}
+		switch {
+		case worthRepeating(err, false):
+			return treatment + ",retry"
+		case worthRepeating(err, true):
+			return treatment + ",retry query"
+		}
+		return treatment
+	})
+}
