@@ -52,7 +52,7 @@ func TestArchitecture(t *testing.T) {
 
 // atBottom reports whether a package is one of the small ones that all others may use.
 func atBottom(name string) bool {
-	return within(name, "internal") && !within(name, "internal/wire", "internal/cluster", "internal/testkit")
+	return name == "internal/wire/outcome" || within(name, "internal") && !within(name, "internal/wire", "internal/cluster", "internal/testkit")
 }
 
 // encodes reports whether a package is at the bottom, or defines calls or configurations.

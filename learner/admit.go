@@ -6,7 +6,7 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -78,11 +78,11 @@ type refusedError string
 
 func (e refusedError) Error() string { return string(e) }
 
-const (
+var (
 	errLeaving = refusedError(service.Leaving)
 	errHeld    = refusedError(service.NotReady + ": its model is being loaded or moved; see jubatus model list")
 
-	errReplacing = refusedError(service.NotReady + manifest.Replacing)
+	errReplacing = refusedError(outcome.Replacing.Error())
 )
 
 // held returns an error if the cluster's manifest keeps the node from executing a client's call.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/handover"
@@ -31,7 +32,7 @@ func (c *cluster) NextID(ctx context.Context) (uint64, error) {
 func (c *cluster) Owners(ctx context.Context, key []byte, n int) ([]engine.Peer, error) {
 	owners, err := c.owners(ctx, key, n)
 	if err == nil && len(owners) == 0 {
-		err = config.RuntimeError("no server found in cht: " + c.Name)
+		err = config.RuntimeError(outcome.NoOwner.With(c.Name).Error())
 	}
 	return owners, err
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -125,7 +126,7 @@ func (g *growth) check(read func() heap, collect func(), s sharing) {
 	}
 	var full error
 	if h.live >= g.max {
-		full = fmt.Errorf("the model has %d MB, and may have %d (--max_model): data must be deleted before it can learn more", h.live>>20, g.max>>20)
+		full = fmt.Errorf("%w: data must be deleted before it can learn more", outcome.ModelFull.With(h.live>>20, g.max>>20))
 	}
 	g.report(h.live, full)
 	if mixed || !s.unshared {

@@ -3,10 +3,8 @@ package proxy
 import (
 	"errors"
 	"strconv"
-	"strings"
 	"syscall"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -16,17 +14,17 @@ import (
 
 // Errors for clients. Scripts look for these texts.
 var (
-	errConnect        = errors.New("connect error in proxy")
-	errStopping       = errors.New(service.NotReady + ": the proxy is stopping")
-	errMethodNotFound = errors.New("jubatus::server::common::mprpc::rpc_method_not_found")
+	errConnect        error = outcome.ProxyConnect
+	errStopping             = errors.New(service.NotReady + ": the proxy is stopping")
+	errMethodNotFound error = outcome.ProxyNoMethod
 )
 
 func errNoServer(name []byte) error {
-	return errors.New("no server found: " + string(name))
+	return outcome.NoServer.With(string(name))
 }
 
 func errNoRing(key []byte) error {
-	return errors.New("failed to fetch list of CHT entry: " + string(key))
+	return outcome.NoRing.With(string(key))
 }
 
 // mainFailure returns the one of several failures that the client receives: the
@@ -66,14 +64,15 @@ func clientError(err error) error {
 // that its error does not describe.
 func mayHaveExecuted(err error) bool {
 	if isRemote(err) {
-		return outcome.Unknown(remoteText(err))
+		return outcome.Of(err).Effect == outcome.UnknownEffect
 	}
 	return !rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect)
 }
 
 // uncertain returns the error for the client of a call that may have been executed, whose text says so.
 func uncertain(err error) error {
-	if outcome.Unknown(err.Error()) {
+	// Clients of earlier releases take ResultBusy for a refusal.
+	if k := outcome.OfText(err.Error()); k.Effect == outcome.UnknownEffect && k != outcome.ResultBusy {
 		return err
 	}
 	return errors.New(err.Error() + outcome.Partial)
@@ -81,7 +80,7 @@ func uncertain(err error) error {
 
 // serverError translates an error that a server returned.
 func serverError(remote *rpc.RemoteError) error {
-	const prefix = "rpc_server error: "
+	const prefix = outcome.ProxyPrefix
 	r := mpack.NewReader(remote.Object)
 	if s, err := r.Raw(); err == nil {
 		return errors.New(prefix + `"` + string(s) + `"`)
@@ -104,35 +103,16 @@ func serverError(remote *rpc.RemoteError) error {
 
 // notExecuted reports whether a server has refused a call without any effect, because it is
 // not ready, leaves its cluster or cannot record updates.
-func notExecuted(err error) bool {
-	text := remoteText(err)
-	return text == service.Leaving ||
-		strings.HasPrefix(text, service.NotReady) || strings.HasPrefix(text, service.Restoring) ||
-		notLearning(err) && strings.HasSuffix(text, service.NotExecuted)
-}
+func notExecuted(err error) bool { return isRemote(err) && outcome.Of(err).Retry == outcome.Elsewhere }
 
 // outdated reports whether a server has refused a call because it has a later manifest.
-func outdated(err error) bool { return remoteText(err) == manifest.ErrOutdated.Error() }
+func outdated(err error) bool { return outcome.Has(err, outcome.Outdated) }
 
 // replacing reports whether a server has refused a call because a load or a rollback is in progress.
-func replacing(err error) bool { return remoteText(err) == service.NotReady+manifest.Replacing }
+func replacing(err error) bool { return outcome.Has(err, outcome.Replacing) }
 
 // notLearning reports whether a call has failed because its server cannot record updates.
-func notLearning(err error) bool { return strings.HasPrefix(remoteText(err), service.NotLearning) }
-
-// remoteText returns the text of an error that a server returned, or "" for any other error.
-func remoteText(err error) string {
-	var remote *rpc.RemoteError
-	if !errors.As(err, &remote) {
-		return ""
-	}
-	r := mpack.NewReader(remote.Object)
-	text, err := r.String()
-	if err != nil {
-		return ""
-	}
-	return text
-}
+func notLearning(err error) bool { return outcome.Has(err, outcome.NotLearning) }
 
 // answered reports whether a server has executed a call that ended with err, which may be nil.
 func answered(err error) bool { return err == nil || isRemote(err) && !notExecuted(err) }

@@ -2,11 +2,11 @@ package proxy
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -89,7 +89,7 @@ func (p *Proxy) choosing(methods map[*service.Service]served) rpc.AsyncHandler {
 		}
 		m, ok := methods[model.Service]
 		if !ok {
-			reply.Fail(req.Batch, fmt.Errorf("the model %q has the type %s, which has no method %s", model.Name, model.Service.Type, req.Method))
+			reply.Fail(req.Batch, outcome.WrongType.With(model.Name, model.Service.Type, req.Method))
 			return
 		}
 		p.forward(ctx, req, reply, m, model)

@@ -142,7 +142,7 @@ func TestUnknownOutcomes(t *testing.T) {
 	p, c, servers, _ := setup(t, "burst", 2)
 	unknown := func(when string, want bool) {
 		t.Helper()
-		if _, err := c.CallArgs(t.Context(), "add_documents", "c", []any{}); err == nil || outcome.Unknown(err.Error()) != want {
+		if _, err := c.CallArgs(t.Context(), "add_documents", "c", []any{}); err == nil || (outcome.Of(err).Effect == outcome.UnknownEffect) != want {
 			t.Errorf("%s: %v", when, err)
 		}
 	}

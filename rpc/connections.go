@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 const (
@@ -31,7 +32,7 @@ type connections struct {
 
 // ErrConnections is the error for a connection above the limits. Its text begins the texts
 // of all such errors.
-var ErrConnections = errors.New("too many connections")
+var ErrConnections error = outcome.TooManyConnections
 
 // admit returns an error unless there may be one more connection when a number of them are
 // open, and a number from the same address.
@@ -119,11 +120,11 @@ func (c *conn) turnAway() error {
 
 // turnAwayHTTP is turnAway for a connection that speaks HTTP.
 func (c *conn) turnAwayHTTP() error {
-	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": "unavailable", "message": c.excess.Error()}})
+	text, err := json.Marshal(map[string]any{"error": map[string]string{"code": outcome.TooManyConnections.Code, "message": c.excess.Error()}})
 	if err != nil {
 		return err
 	}
-	const status = http.StatusServiceUnavailable
+	status := outcome.TooManyConnections.Status
 	c.out = fmt.Appendf(c.out, "HTTP/1.1 %d %s\r\nContent-Type: application/json\r\nContent-Length: %d\r\nConnection: close\r\n\r\n%s\n",
 		status, http.StatusText(status), len(text)+1, text)
 	c.rejected = true

@@ -9,24 +9,26 @@ import (
 	"os"
 	"syscall"
 
+	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/errno"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Kinds of errors of calls. Scripts search logs for these texts.
 var (
-	ErrConnect         = errors.New("connect failed")
-	ErrTimeout         = errors.New("request timed out")
-	ErrClosed          = errors.New("connection closed")
-	ErrMethodNotFound  = errors.New("no method error")
-	ErrArgument        = errors.New("argument error")
-	ErrTooManySessions = errors.New("too many session")
+	ErrConnect         error = outcome.Connect
+	ErrTimeout         error = outcome.Timeout
+	ErrClosed          error = outcome.Closed
+	ErrMethodNotFound  error = outcome.NoMethod
+	ErrArgument        error = outcome.BadArgument
+	ErrTooManySessions error = outcome.TooManySessions
 )
 
 // ErrServerClosed is returned by Serve after Shutdown or Close.
 var ErrServerClosed = errors.New("server closed")
 
-var errPanic = errors.New("internal error")
+var errPanic error = outcome.Internal
 
 // Codes of errors that are integers on the wire, and the result that comes
 // with an argument error.
@@ -101,7 +103,7 @@ type SystemError struct{ Errno syscall.Errno }
 
 // Error returns the text for logs.
 func (e *SystemError) Error() string {
-	return fmt.Sprintf("system error: %s (%d)", e.Text(), int(e.Errno))
+	return outcome.System.With(e.Text(), int(e.Errno)).Error()
 }
 
 // Text returns the system's message, such as "Connection reset by peer".
@@ -121,12 +123,23 @@ type CallError struct {
 
 func (e *CallError) Error() string { return e.Kind.Error() }
 
-// Unwrap returns the kind and the cause.
+// Unwrap returns the kind, the cause if there is one, and an internal error that says how far the call got.
 func (e *CallError) Unwrap() []error {
 	if e.Cause == nil {
-		return []error{e.Kind}
+		return []error{e.Kind, e.stage()}
 	}
-	return []error{e.Kind, e.Cause}
+	return []error{e.Kind, e.Cause, e.stage()}
+}
+
+func (e *CallError) stage() *outcome.Kind {
+	connecting := errors.Is(e.Kind, ErrConnect)
+	switch {
+	case connecting && cert.IsTLSError(e.Cause):
+		return outcome.Untrusted
+	case connecting, e.notSent:
+		return outcome.Unsent
+	}
+	return outcome.Unanswered
 }
 
 // NotSent reports whether err is the error of a call whose request the server

@@ -168,7 +168,7 @@ func TestInFlight(t *testing.T) {
 		p := NewPool(PoolOptions{Client: opt, Conns: 2})
 		defer p.Close()
 		var calls [3]Call
-		end := make(outcome, len(calls))
+		end := make(response, len(calls))
 		for i := range calls {
 			c, err := p.Client("a", uint64(i))
 			if err == nil {

@@ -2,11 +2,11 @@ package rpc
 
 import (
 	"bytes"
-	"errors"
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // maxFrame returns the largest message from any caller.
@@ -19,7 +19,7 @@ func (s *Server) maxFrame() uint64 {
 
 // ErrTooLarge is the error for a request above the limit. Its text begins the texts of all
 // such errors.
-var ErrTooLarge = errors.New("the request is too large")
+var ErrTooLarge error = outcome.TooLarge
 
 // tooLarge refuses the present message, unless it is from another node.
 func (c *conn) tooLarge() error {

@@ -9,6 +9,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 )
 
@@ -224,7 +225,7 @@ func (c *conn) checkCall(now, ago time.Duration) error {
 	}
 	if limit := c.s.callTimeout(); limit > 0 && now-t.began > limit {
 		c.s.stats.timedOut.Add(1)
-		t.failed = fmt.Errorf("the call took longer than %v (--call_timeout)", limit)
+		t.failed = fmt.Errorf("%w %v (--call_timeout)", outcome.CallTimeout, limit)
 		return t.failed
 	}
 	if !t.gone && now-t.connected >= ago {

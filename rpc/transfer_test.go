@@ -10,10 +10,10 @@ import (
 	"time"
 )
 
-// outcome receives the response to a call.
-type outcome chan error
+// response receives the response to a call.
+type response chan error
 
-func (o outcome) HandleResponse(_ *Batch, _ int, _ []byte, err error) { o <- err }
+func (o response) HandleResponse(_ *Batch, _ int, _ []byte, err error) { o <- err }
 
 // A call does not time out while its request or its response is moving, nor does a later one that
 // waits for that. It does time out when they stop.
@@ -43,7 +43,7 @@ func TestSlowTransfersDoNotTimeOut(t *testing.T) {
 					return client, nil
 				}})
 				defer c.Close()
-				ends := [2]outcome{make(outcome, 1), make(outcome, 1)}
+				ends := [2]response{make(response, 1), make(response, 1)}
 				var calls [2]Call
 				begin := time.Now()
 				for i, params := range [][]byte{tt.request, small} {

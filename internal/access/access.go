@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // Settings are those of users. The zero value is an open process.
@@ -143,7 +144,7 @@ type Denied struct {
 }
 
 // Prefix is the beginning of the text of a Denied error.
-const Prefix = "access denied: "
+const Prefix = outcome.DeniedText
 
 func (d *Denied) Error() string {
 	if d.Only != "" {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // Account is the memory of one owner. All but Refused must only be called by the owner,
@@ -39,7 +41,7 @@ func (b *Budget) Account(waits func() bool, interrupt func()) *Account {
 func (a *Account) Refused() bool { return a != nil && a.refused.Load() }
 
 // Refusal returns the error for the request that occupies the memory.
-func (a *Account) Refusal() error { return a.b.refuse("request") }
+func (a *Account) Refusal() error { return a.b.refuse(outcome.RequestBusy) }
 
 // Add counts n bytes that exist already, or no longer if n < 0.
 func (a *Account) Add(n int) {
@@ -95,7 +97,7 @@ func (a *Account) Acquire(ctx context.Context, n int) error {
 			return nil
 		}
 		if a.waits == nil {
-			return b.refuse("result")
+			return b.refuse(outcome.ResultBusy)
 		}
 		if timer == nil {
 			timer = time.NewTimer(patience)
@@ -108,11 +110,14 @@ func (a *Account) Acquire(ctx context.Context, n int) error {
 	if a.size == 0 {
 		a.refused.Store(false)
 	}
-	if !possible && a.waits != nil {
+	if a.waits == nil { // a response is arriving, so its call has been executed
+		return b.refuse(outcome.ResultBusy)
+	}
+	if !possible {
 		b.refused.Add(1)
 		return fmt.Errorf("%w for the request: requests and replies together may have %s (option --memory); send less at a time", ErrFull, Size(b.limit))
 	}
-	return b.refuse("request")
+	return b.refuse(outcome.RequestBusy)
 }
 
 // wait waits until memory is released. If that takes too long, it refuses requests. It

@@ -7,12 +7,13 @@
 package budget
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 const (
@@ -24,7 +25,7 @@ const (
 
 // ErrFull is the error of a request or a reply for which there is no memory. Its text
 // begins the texts of all such errors.
-var ErrFull = errors.New("not enough memory")
+var ErrFull error = outcome.NoMemory
 
 // Budget is the memory that all accounts together may have. nil has no limit.
 type Budget struct {
@@ -105,7 +106,7 @@ func (b *Budget) reply(n int64) error {
 		b.refused.Add(1)
 		return fmt.Errorf("%w for the result: it has more than %s, half of what option --memory allows; request less at a time", ErrFull, Size(b.limit/2))
 	case !fits(b.limit, b.used.Load()+n, n):
-		return b.refuse("result")
+		return b.refuse(outcome.ResultBusy)
 	}
 	return nil
 }
@@ -125,9 +126,9 @@ func (b *Budget) MaxReply() int {
 }
 
 // refuse counts a refusal and returns the error for it.
-func (b *Budget) refuse(what string) error {
+func (b *Budget) refuse(kind *outcome.Kind) error {
 	b.refused.Add(1)
-	return fmt.Errorf("%w for the %s: requests and replies together may have %s (option --memory); try again later", ErrFull, what, Size(b.limit))
+	return kind.With(Size(b.limit))
 }
 
 // Size returns a number of bytes as users write it.

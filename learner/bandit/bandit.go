@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"math"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
@@ -80,7 +81,7 @@ func (b *Bandit) Handlers() map[string]engine.Handler {
 }
 
 func needsAdaptive(*engine.Call) error {
-	return errors.New(`only the method "adaptive" knows contexts: "jubatus config bandit" prints its configuration`)
+	return fmt.Errorf(`%w: "jubatus config bandit" prints its configuration`, outcome.NoContexts)
 }
 
 func (b *Bandit) registerArm(name []byte) (bool, error) { return b.arms.register(name), nil }
@@ -172,7 +173,7 @@ func (b *Bandit) reward(c *engine.Call, player, name []byte, reward float64) (kn
 			return false, nil
 		}
 		b.own(player) // creates the player, so that reset finds it
-		return false, fmt.Errorf("arm_id is not registered: %s", name)
+		return false, outcome.UnknownArm.With(name)
 	}
 	gain := armInfo{weight: reward}
 	if b.method.gain != nil {

@@ -64,8 +64,8 @@ func (c *choices) draw(probabilities []float64, a *arms, available []uint32, con
 	return id, place
 }
 
-func readChoice(e waiting.Entry) (o outcome, number uint64) {
-	return outcome{arm: e.Answer[8:], context: e.Data, presumed: e.Settled}, binary.LittleEndian.Uint64(e.Answer)
+func readChoice(e waiting.Entry) (o feedback, number uint64) {
+	return feedback{arm: e.Answer[8:], context: e.Data, presumed: e.Settled}, binary.LittleEndian.Uint64(e.Answer)
 }
 
 // resume continues with the choices that the store has kept through a restart.
@@ -95,7 +95,7 @@ func (c *choices) resume() {
 
 // settle returns the outcome of a choice with the reward 0, and its sequence number. If it was open,
 // it no longer is.
-func (c *choices) settle(e waiting.Entry) (o outcome, number uint64) {
+func (c *choices) settle(e waiting.Entry) (o feedback, number uint64) {
 	o, number = readChoice(e)
 	if !o.presumed {
 		if i := number - c.first; i < uint64(len(c.queue)) {
@@ -112,12 +112,12 @@ var errNoChoice = errors.New("there is no open choice with this id: it has its r
 	"after reward_timeout or too many later choices, or the server was restarted without a state directory")
 
 // take ends the choice with an id.
-func (c *choices) take(id string, reward float64) (outcome, error) {
+func (c *choices) take(id string, reward float64) (feedback, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e, err := c.store.Take(id)
 	if err != nil {
-		return outcome{}, errNoChoice
+		return feedback{}, errNoChoice
 	}
 	o, number := c.settle(e)
 	c.late.reward(max(number, c.since)-c.since, reward)
@@ -125,7 +125,7 @@ func (c *choices) take(id string, reward float64) (outcome, error) {
 }
 
 // zeros returns choices that count as 0 from now on, because they have expired or been overtaken.
-func (c *choices) zeros() (list []outcome) {
+func (c *choices) zeros() (list []feedback) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.store.Expired(atOnce) {

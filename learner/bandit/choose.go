@@ -39,15 +39,15 @@ func withScratch(handle func(c *engine.Call, s *scratch) error) engine.Handler {
 	}
 }
 
-// outcome is a choice with its reward.
-type outcome struct {
+// feedback is a choice with its reward.
+type feedback struct {
 	arm      []byte
 	reward   float64
 	context  []byte // encoded
 	presumed bool   // whether it has been learned with the reward 0
 }
 
-func readOutcome(r *mpack.Reader) (o outcome, err error) {
+func readFeedback(r *mpack.Reader) (o feedback, err error) {
 	d := mpack.Decode(r)
 	d.ArrayOf(3)
 	o.arm, o.reward, o.context = d.Raw(), d.Float64(), mpack.Read(d, (*mpack.Reader).Object)
@@ -55,7 +55,7 @@ func readOutcome(r *mpack.Reader) (o outcome, err error) {
 	return o, d.Err()
 }
 
-func (o outcome) append(b []byte) []byte {
+func (o feedback) append(b []byte) []byte {
 	return append(mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendArrayHeader(b, 3), o.arm), o.reward), o.context...)
 }
 
@@ -142,7 +142,7 @@ func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 	if d.Fail(finite.Check("the reward", reward)); d.Err() != nil {
 		return d.Err()
 	}
-	o := outcome{presumed: true} // only corrections are replayed as this method
+	o := feedback{presumed: true} // only corrections are replayed as this method
 	if !c.Repeated() {
 		var err error
 		if o, err = a.choices.take(id, reward); err != nil {
@@ -165,7 +165,7 @@ func (a *adaptive) learnZeros(c *engine.Call, s *scratch) {
 
 // conclude learns the outcome of a choice, even if the client has disconnected. It is journaled as
 // a call of train, or if it corrects a presumed 0, as this call together with the choice.
-func (a *adaptive) conclude(c *engine.Call, o outcome, s *scratch) (learned bool, err error) {
+func (a *adaptive) conclude(c *engine.Call, o feedback, s *scratch) (learned bool, err error) {
 	v := s.vector
 	if o.presumed {
 		v = s.trial // the converter has learned the context
@@ -187,7 +187,7 @@ func (a *adaptive) conclude(c *engine.Call, o outcome, s *scratch) (learned bool
 }
 
 // learn learns an outcome whose context has the features v. It reports whether the arm exists.
-func (a *adaptive) learn(c *engine.Call, o outcome, v *fv.Vector, s *scratch) bool {
+func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) bool {
 	c.Lock()
 	defer c.Unlock()
 	arm, place := a.Model.arms.find(o.arm)
@@ -218,7 +218,7 @@ func (a *adaptive) train(c *engine.Call, s *scratch) error {
 	s.vector.Call = c
 	for range n {
 		list := c.Args.Rest()
-		o, err := readOutcome(&c.Args)
+		o, err := readFeedback(&c.Args)
 		if err == nil {
 			err = a.convert(o.context, s.vector, s)
 		}
@@ -234,7 +234,7 @@ func (a *adaptive) train(c *engine.Call, s *scratch) error {
 
 // check reads an outcome, and returns why it cannot be learned.
 func (a *adaptive) check(c *engine.Call, r *mpack.Reader, s *scratch) error {
-	o, err := readOutcome(r)
+	o, err := readFeedback(r)
 	if err != nil {
 		return err
 	}

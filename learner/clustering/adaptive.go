@@ -1,10 +1,10 @@
 package clustering
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/clustering/internal/online"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -104,8 +104,8 @@ func (c adaptive) push(a *arrivals) {
 }
 
 var (
-	errNoPoints = errors.New("there are no clusters yet: push some points first")
-	errNoKey    = errors.New("no key of the datum is known to the model, so no cluster is nearest; get_k_center shows the known keys")
+	errNoPoints = fmt.Errorf("%w yet: push some points first", outcome.NoClusters)
+	errNoKey    = fmt.Errorf("%w to the model, so no cluster is nearest; get_k_center shows the known keys", outcome.UnknownKeys)
 )
 
 // query is the memory of a query.

@@ -3,6 +3,8 @@ package clustering
 import (
 	"errors"
 	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // failure returns the error for a request that the method cannot answer, in the words of the edition.
@@ -18,12 +20,12 @@ func (m *model) explain(original error) error {
 	_, byDensity := m.method.(*density)
 	switch {
 	case !errors.Is(original, errNotPerformed):
-		return errors.New("the clusters of dbscan have no centers; get_core_members lists their points")
+		return fmt.Errorf("%w; get_core_members lists their points", outcome.NoCenters)
 	case m.revision == 0:
-		return fmt.Errorf("there are no clusters yet: they are found after every %d points (bucket_size), and the model has %d",
+		return fmt.Errorf("%w yet: they are found after every %d points (bucket_size), and the model has %d", outcome.NoClusters,
 			m.storage.bucketSize, len(m.points()))
 	case byDensity:
-		return errors.New("there are no clusters: no point had min_core_point neighbors within eps when they were last clustered")
+		return fmt.Errorf("%w: no point had min_core_point neighbors within eps when they were last clustered", outcome.NoClusters)
 	}
-	return errors.New("there are no clusters: the last clustering had fewer than k points, or failed as the log says")
+	return fmt.Errorf("%w: the last clustering had fewer than k points, or failed as the log says", outcome.NoClusters)
 }

@@ -1,9 +1,9 @@
 package clustering
 
 import (
-	"errors"
 	"fmt"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/clustering/dbscan"
 	"github.com/jubatus/jubatus-go/learner/clustering/sparse"
 	"github.com/jubatus/jubatus-go/learner/mt19937"
@@ -24,7 +24,7 @@ type method interface {
 }
 
 // errNotPerformed is the error for requests before there are clusters.
-var errNotPerformed = errors.New("clustering is not performed yet")
+var errNotPerformed error = outcome.NotClustered
 
 // centers are those of k-means or of a mixture of normal distributions.
 type centers interface {

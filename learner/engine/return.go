@@ -7,6 +7,8 @@ import (
 	"math"
 	"slices"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // Returner is an Engine whose nodes store data for each other, instead of sharing it through MIX.
@@ -29,11 +31,7 @@ type Home interface {
 }
 
 // ErrNotComparable is the error of a node that has no data to compare with those of the caller.
-var ErrNotComparable = errors.New("this server has another model")
-
-// noMethod is the text of the error of servers without a method: those of the original and of
-// earlier versions.
-const noMethod = "no method error"
+var ErrNotComparable error = outcome.NotComparable
 
 // Others are the nodes with which a Returner compares its data.
 type Others[T any] struct {
@@ -100,6 +98,8 @@ func (o *Other[T]) Call(ctx context.Context, method string, args ...[]byte) ([]b
 	return answer, err
 }
 
+// failed reports whether a call has failed, other than on a node that has nothing to compare or, like the
+// original, lacks the method. Implementations of Peers need to keep only the texts of errors.
 func failed(err error) bool {
-	return err != nil && err.Error() != noMethod && err.Error() != ErrNotComparable.Error()
+	return err != nil && !outcome.Has(outcome.OfText(err.Error()), outcome.NoMethod, outcome.NotComparable)
 }

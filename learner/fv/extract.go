@@ -1,10 +1,10 @@
 package fv
 
 import (
-	"errors"
 	"math"
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 )
@@ -12,7 +12,7 @@ import (
 // errDollar returns the error for a datum key that cannot be part of a feature
 // key.
 func errDollar(key []byte) error {
-	return errors.New("feature key cannot contain '$': " + string(key))
+	return outcome.BadKey.With(string(key))
 }
 
 // addStrings adds the features of text values. For each rule, the values come

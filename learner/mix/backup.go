@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -115,7 +116,7 @@ func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file i
 var ErrMixer = errors.New("this is only possible with " + LinearMixer)
 
 func supported(err error) error {
-	if err != nil && err.Error() == rpc.ErrMethodNotFound.Error() { // put_part exists, but not the method that it calls
+	if outcome.Has(err, outcome.NoMethod) { // put_part exists, but not the method that it calls
 		return ErrMixer
 	}
 	return err

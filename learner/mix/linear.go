@@ -239,7 +239,7 @@ func (m *linear) lead(ctx context.Context, r *member.Round, seal func(member.Rou
 	}
 	p := plan{filter: r.Reading, nodes: r.Nodes, certain: m.master.certain}
 	if seal != nil {
-		p.seal = func(o outcome) []engine.Change {
+		p.seal = func(o roundResult) []engine.Change {
 			r.From, r.Result = o.from, o.result
 			return seal(*r)
 		}

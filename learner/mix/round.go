@@ -51,11 +51,11 @@ type plan struct {
 	nodes   []coord.Identity
 	certain func(context.Context) error // returns an error unless this node is still the master
 	// seal may add to the description of the result, and returns the calls that this carries. It may be nil.
-	seal func(outcome) []engine.Change
+	seal func(roundResult) []engine.Change
 }
 
-// outcome is what a round has sent.
-type outcome struct {
+// roundResult is what a round has sent.
+type roundResult struct {
 	from   []coord.Identity // the nodes whose diffs are in the result
 	diffs  []changes.Diff   // the descriptions of these diffs, as far as they have one
 	result *changes.Result  // nil if no diff was described
@@ -67,7 +67,7 @@ var (
 )
 
 // run makes a round. Failures of single nodes are only logged; an error means that the round was abandoned.
-func (r *rounds) run(ctx context.Context, p plan) (o outcome, err error) {
+func (r *rounds) run(ctx context.Context, p plan) (o roundResult, err error) {
 	start := time.Now()
 	described := map[coord.Identity]changes.Diff{}
 	mixed, from, model := r.collect(ctx, p.nodes, described, p.filter)

@@ -3,6 +3,7 @@ package recommender
 import (
 	"errors"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
@@ -42,8 +43,8 @@ func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error
 }
 
 var (
-	errNoItems   = errors.New(`only the method "items" recommends items: "jubatus config recommender" prints its configuration`)
-	errNoColumns = errors.New(`the method "items" has no columns`)
+	errNoItems         = errors.New(`only the method "items" recommends items: "jubatus config recommender" prints its configuration`)
+	errNoColumns error = outcome.NoItemColumns
 )
 
 func (r Recommender) hasItems() bool { return r.converter == items{} }

@@ -19,7 +19,10 @@
 //	}
 package service
 
-import "github.com/jubatus/jubatus-go/internal/role"
+import (
+	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+)
 
 // Role is the purpose of a method, and the role that a caller needs.
 type Role = role.Role
@@ -93,25 +96,25 @@ type Method struct {
 
 // Leaving is the error of a server that is leaving its cluster and no longer
 // learns. The call was not executed, and can be sent to another server.
-const Leaving = "this server is leaving the cluster"
+const Leaving = outcome.LeavingText
 
 // Restoring and NotLearning begin the errors of a server with a state directory: it is not
 // ready yet, or it cannot record changes, and answers only queries.
 const (
-	Restoring   = "the server is restoring its model"
-	NotLearning = "the server learns nothing at present"
+	Restoring   = outcome.RestoringText
+	NotLearning = outcome.NotLearningText
 )
 
 // NotReady begins the error of a server that cannot answer correctly at present, for example
 // because it lacks its cluster's model. The reason follows. The call was not executed.
-const NotReady = "this server is not ready"
+const NotReady = outcome.NotReadyText
 
 // NotExecuted ends an error that begins with NotLearning if the call has had no effect.
-const NotExecuted = "; the call was not executed"
+const NotExecuted = outcome.NotExecuted
 
 // NotEvaluated is the error of get_evaluation if the server does not evaluate
 // its answers.
-const NotEvaluated = `evaluation is off: the configuration has "evaluate": false`
+const NotEvaluated = outcome.NotEvaluatedText
 
 // Service is one engine's interface.
 type Service struct {

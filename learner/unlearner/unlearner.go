@@ -3,10 +3,10 @@
 package unlearner
 
 import (
-	"fmt"
 	"math"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv/pattern"
@@ -52,7 +52,7 @@ type Unlearner interface {
 // Full returns the error for an id for which an unlearner has no room; kind is
 // what ids identify, such as "row".
 func Full(kind string, id []byte) error {
-	return fmt.Errorf("cannot add new %[1]s as number of sticky %[1]ss reached the maximum size of unlearner: %[2]s", kind, id)
+	return outcome.StickyFull.With(kind, kind, id)
 }
 
 // Parts returns the parts of a model, preceded by its unlearner unless that is

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"sync"
 	"time"
 
@@ -83,14 +82,14 @@ func worthRepeating(err error, repeatable bool) bool {
 	if !errors.As(err, &lost) || errors.Is(err, rpc.ErrTimeout) {
 		return false
 	}
-	return repeatable || rpc.NotSent(err)
+	return outcome.Of(err).Retryable(repeatable)
 }
 
 // explain adds to an error what its text lacks.
 func (n *network) explain(err error) error {
 	var lost *rpc.CallError
 	switch {
-	case !errors.As(err, &lost) && outcome.Unknown(err.Error()):
+	case !errors.As(err, &lost) && outcome.Of(err).Effect == outcome.UnknownEffect:
 		return unanswered{err}
 	case lost == nil:
 		return err // the server's message
@@ -107,7 +106,7 @@ type unanswered struct{ error }
 
 // Unwrap returns the *rpc.RemoteError, and rpc.ErrTimeout or rpc.ErrClosed.
 func (e unanswered) Unwrap() []error {
-	if strings.HasPrefix(outcome.Unquoted(e.Error()), rpc.ErrTimeout.Error()) {
+	if outcome.Has(e.error, outcome.Timeout) {
 		return []error{e.error, rpc.ErrTimeout}
 	}
 	return []error{e.error, rpc.ErrClosed}

@@ -5,11 +5,11 @@ import (
 	"fmt"
 	"hash/crc32"
 	"net/http"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -94,7 +94,7 @@ func (s *site) evaluate(ctx context.Context, of activity.Cluster) ([]byte, error
 	defer cancel()
 	t := target{Method: m, cluster: of.Name, named: true}
 	results, err := s.Overview.CallServers(ctx, of, m.Name, t.appendTail(t.appendHead(nil)))
-	if err != nil && strings.Contains(err.Error(), service.NotEvaluated) {
+	if outcome.Has(err, outcome.NotEvaluated) {
 		return []byte("null"), nil
 	}
 	if err != nil {

@@ -24,7 +24,6 @@ package web
 
 import (
 	"context"
-	"errors"
 	"log/slog"
 	"net"
 	"net/http"
@@ -180,14 +179,11 @@ func (s *site) service(typ, name string) (_ *service.Service, cluster string, _ 
 	if typ != "" {
 		name = typ + "/" + name
 	}
-	switch m, err := s.Models.Find([]byte(name)); {
-	case errors.Is(err, catalog.ErrUnknown):
-		return nil, "", &callError{status: http.StatusServiceUnavailable, Code: "unavailable", Message: err.Error()}
-	case err != nil:
-		return nil, "", &callError{status: http.StatusNotFound, Code: "no_cluster", Message: err.Error()}
-	default:
-		return m.Service, m.Key, nil
+	m, err := s.Models.Find([]byte(name))
+	if err != nil {
+		return nil, "", explain(err, "")
 	}
+	return m.Service, m.Key, nil
 }
 
 // path returns the path of a method.

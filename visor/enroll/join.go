@@ -18,6 +18,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -116,7 +117,7 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	}
 	result, err := client.CallArgs(ctx, method, secret, request, hostName(), address)
 	if errors.As(err, new(*rpc.RemoteError)) {
-		return refused(err)
+		return refused(markForwarded(err))
 	}
 	if err != nil {
 		return fmt.Errorf("join the cluster at %s: %w", i.Addr, err)
@@ -128,7 +129,7 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	if i.shared == "" {
 		answer.Tuple(&certificate, &members)
 	} else if answer.Tuple(&certificate, &members, &secret); !hmac.Equal(secret, admissionProof(i.shared, certificate, members)) {
-		answer.Fail(errors.New("the answer is not from a machine that knows the secret"))
+		answer.Fail(outcome.WrongSecret.Mark(errors.New("the answer is not from a machine that knows the secret")))
 	}
 	if err := answer.Err(); err != nil {
 		return refused(err)
@@ -179,4 +180,14 @@ func (i Invitation) config(authority *[]byte) *tls.Config {
 			return errors.New("this is not the cluster of the token")
 		},
 	}
+}
+
+// markForwarded restores the kind of a wrong secret. An agent that has forwarded the call puts the
+// other agent's address before the error.
+func markForwarded(err error) error {
+	_, text, _ := strings.Cut(err.Error(), ": ")
+	if outcome.OfText(text) == outcome.WrongSecret {
+		return outcome.WrongSecret.Mark(err)
+	}
+	return err
 }

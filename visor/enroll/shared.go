@@ -3,10 +3,10 @@ package enroll
 import (
 	"crypto/hmac"
 	"crypto/sha256"
-	"errors"
 	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -40,7 +40,7 @@ func proof(secret string, parts ...string) []byte {
 func (s *Service) checkProof(given, request []byte, address string) error {
 	authority, err := cert.Read(filepath.Join(s.Certs.Dir(), cert.AuthorityFile))
 	if err == nil && (s.Secret == "" || !hmac.Equal(given, joinProof(s.Secret, authority.Raw, request, address))) {
-		err = errors.New("the cluster has another secret, or none")
+		err = outcome.WrongSecret
 	}
 	return err
 }

@@ -9,7 +9,6 @@ import (
 	"fmt"
 	"net"
 	"os"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -74,7 +73,7 @@ func (o Options) Dialer(d *net.Dialer) func(ctx context.Context, network, addr s
 // the handshake.
 func Explain(err error) error {
 	var call *rpc.CallError
-	if errors.As(err, &call) && call.Cause != nil && (errors.Is(err, rpc.ErrConnect) || strings.Contains(call.Cause.Error(), "tls: ")) {
+	if errors.As(err, &call) && call.Cause != nil && (errors.Is(err, rpc.ErrConnect) || cert.IsTLSError(call.Cause)) {
 		return fmt.Errorf("%w: %w", err, call.Cause)
 	}
 	return err

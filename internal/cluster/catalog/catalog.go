@@ -2,13 +2,13 @@
 package catalog
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -30,7 +30,7 @@ type state struct {
 }
 
 // ErrUnknown is the error of a catalog that has not been set.
-var ErrUnknown = errors.New(service.NotReady + ": the gateway does not know the models yet")
+var ErrUnknown = fmt.Errorf("%w: the gateway does not know the models yet", outcome.NotReady)
 
 // Set replaces the models. It leaves out those of unknown types.
 func (c *Catalog) Set(all []activity.Cluster) { c.set(all, false) }
@@ -68,13 +68,13 @@ func (c *Catalog) Find(name []byte) (*Model, error) {
 	case len(found) == 1:
 		return found[0], nil
 	case len(found) > 1:
-		return nil, fmt.Errorf("several models have the name %q: use the name %q or %q instead", name, found[0].Key, found[1].Key)
+		return nil, fmt.Errorf("%w %q: use the name %q or %q instead", outcome.AmbiguousModel, name, found[0].Key, found[1].Key)
 	case len(name) == 0:
-		return nil, errors.New("a call to a gateway needs the name of a model; jubatus model list shows them")
+		return nil, fmt.Errorf("%w; jubatus model list shows them", outcome.UnnamedModel)
 	case s.partial:
 		return nil, ErrUnknown
 	}
-	return nil, fmt.Errorf("there is no model %.200q; jubatus model list shows their names", name)
+	return nil, fmt.Errorf("%w %.200q; jubatus model list shows their names", outcome.NoModel, name)
 }
 
 // Resolve returns the model that a name or a key means, even if Find finds none. Then the type is

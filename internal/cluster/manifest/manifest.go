@@ -54,9 +54,6 @@ type Manifest struct {
 	Restores uint64 `json:"restores,omitempty"`
 }
 
-// Replacing ends the error for a call that a server refuses because of Manifest.Replacing.
-const Replacing = ": its model is being replaced; see jubatus model list"
-
 // Epoch is the time between two replacements of a cluster's model.
 type Epoch struct {
 	// Number is 0 at first. Later epochs are numbered by their start in Unix microseconds, so

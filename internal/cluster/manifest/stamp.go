@@ -2,8 +2,9 @@ package manifest
 
 import (
 	"encoding/binary"
-	"errors"
 	"hash/crc32"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // Stamp says by which manifest a call was routed. Proxies and servers append it to the cluster's
@@ -24,7 +25,7 @@ const (
 
 // ErrOutdated is the error of a call that was not executed because the server has a later manifest
 // than its caller.
-var ErrOutdated = errors.New("this server is not ready: the call was routed by an earlier manifest")
+var ErrOutdated error = outcome.Outdated
 
 func (m Manifest) stamp() Stamp {
 	return Stamp{crc32.ChecksumIEEE([]byte(m.Cluster)), m.Epoch.Number, m.Ring.Version}

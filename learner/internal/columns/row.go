@@ -3,15 +3,16 @@ package columns
 import (
 	"bytes"
 	"cmp"
-	"errors"
+	"fmt"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/datum"
 )
 
 // ErrUnknown is the error for a datum without a value in any column that a model has learned from.
-var ErrUnknown = errors.New("no key of the datum is known to the model, or all their values are missing; get_columns lists the known keys")
+var ErrUnknown = fmt.Errorf("%w to the model, or all their values are missing; get_columns lists the known keys", outcome.UnknownKeys)
 
 // Row is a datum as a table has read it. It refers to the datum's memory. The zero Row is ready
 // to use, and can be reused for other data.

@@ -1,13 +1,13 @@
 package columns
 
 import (
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -123,7 +123,7 @@ func (t *Table) Status(set func(key, value string)) {
 }
 
 // ErrNone is the error of get_columns in edition 1.
-var ErrNone = errors.New(`the model records no columns: that needs "edition": 3 in the configuration`)
+var ErrNone = fmt.Errorf(`%w: that needs "edition": 3 in the configuration`, outcome.NoColumns)
 
 // AppendList appends the answer of get_columns: the declared and the recorded columns in the order
 // of their keys, each as [key, kind, declared, data, low, high, length, [[value, count]…]].

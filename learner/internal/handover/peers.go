@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -74,7 +73,7 @@ func (h *Handover) Stamp(ctx context.Context) manifest.Stamp {
 func (h *Handover) Called(ctx context.Context, m *service.Method, result []byte, err error) error {
 	var remote *rpc.RemoteError
 	lost := err != nil && m != nil && m.Lock != service.Analysis &&
-		(!errors.As(err, &remote) || strings.HasPrefix(err.Error(), service.NotLearning))
+		(!errors.As(err, &remote) || outcome.Has(err, outcome.NotLearning))
 	if x := passOf(ctx); x != nil {
 		if h.received.Add(uint64(len(result))); lost && remote != nil && !x.releasing {
 			return nil // that server collects for itself when its disk has space again

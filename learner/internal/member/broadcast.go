@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/membership"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
@@ -141,7 +142,7 @@ func (c *committer) Broadcast(ctx context.Context, call engine.Change) ([]byte, 
 			switch {
 			case !b.pending():
 			case sent:
-				return nil, fmt.Errorf("not all servers have confirmed the call, so repeat it: %w", failure)
+				return nil, fmt.Errorf("%w, so repeat it: %w", outcome.Unconfirmed, failure)
 			default:
 				return nil, fmt.Errorf("%w: %w", ErrNotBroadcast, failure)
 			}

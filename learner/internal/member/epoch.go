@@ -254,7 +254,7 @@ func (r replacer) announce(ctx context.Context, serving bool) error {
 	nodes := r.watchNodes(ctx)
 	waiting, err := r.others(ctx)
 	if err != nil {
-		return fmt.Errorf("the model is replaced, but other servers may not know that yet: %w", err)
+		return fmt.Errorf("%w other servers may not know that yet: %w", outcome.PartlyReplaced, err)
 	}
 	entered := make(chan manifest.Server, len(waiting))
 	for _, s := range waiting {
@@ -265,7 +265,7 @@ func (r replacer) announce(ctx context.Context, serving bool) error {
 		})
 	}
 	if _, err := r.followManifest(argument, func() {}); err != nil {
-		return fmt.Errorf("the model is replaced, but not on this server yet: %w", err)
+		return fmt.Errorf("%w not on this server yet: %w", outcome.PartlyReplaced, err)
 	}
 	for len(waiting) > 0 {
 		select {
@@ -276,7 +276,7 @@ func (r replacer) announce(ctx context.Context, serving bool) error {
 				waiting = membership.Awaited(waiting, nil, left)
 			}
 		case <-ctx.Done():
-			return fmt.Errorf("the model is replaced, but the server %s has not confirmed that: %w", waiting[0].Identity.Addr(), ctx.Err())
+			return fmt.Errorf("%w the server %s has not confirmed that: %w", outcome.PartlyReplaced, waiting[0].Identity.Addr(), ctx.Err())
 		}
 	}
 	return nil

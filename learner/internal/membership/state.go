@@ -1,6 +1,11 @@
 package membership
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+)
 
 // State is all that decides whether a server with the linear mixer serves.
 type State struct {
@@ -22,9 +27,9 @@ type State struct {
 
 // The reasons for which a server refuses calls, or a step of the protocol fails.
 var (
-	ErrFloor = errors.New("this cluster has learned more than the running servers have, so they do not answer calls yet: " +
-		"start its other servers, too, which have it on their disks. If these are lost, run jubatus cluster forget --accept_loss, " +
-		"or start one server with --accept_loss: the cluster then continues with what is left, which can be nothing")
+	ErrFloor = fmt.Errorf("%w, so they do not answer calls yet: "+
+		"start its other servers, too, which have it on their disks. If these are lost, run jubatus cluster forget --accept_loss, "+
+		"or start one server with --accept_loss: the cluster then continues with what is left, which can be nothing", outcome.BelowFloor)
 	ErrEpoch        = errors.New("the cluster has begun another epoch")
 	ErrForeign      = errors.New("its model belongs to another cluster with the same name")
 	ErrOtherConfig  = errors.New("the cluster has another configuration now: restart this server")

@@ -6,18 +6,17 @@
 package prequential
 
 import (
-	"errors"
 	"fmt"
 	"log/slog"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // ErrOff is the error of get_evaluation if evaluation is off.
-var ErrOff = errors.New(service.NotEvaluated)
+var ErrOff error = outcome.NotEvaluated
 
 // The latest examples for which there are figures of their own.
 const (

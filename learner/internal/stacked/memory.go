@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/layers"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked/linear"
@@ -163,8 +164,7 @@ func (m *Model) Overflow() error {
 	if m.limit == 0 || float64(size) < usable(m.limit)/2 {
 		return nil
 	}
-	return fmt.Errorf("the model has %d labels, which are too many for %d MB (--max_model): labels must be deleted before it can learn more",
-		m.Labels(), m.limit>>20)
+	return fmt.Errorf("%w: labels must be deleted before it can learn more", outcome.TooManyLabels.With(m.Labels(), m.limit>>20))
 }
 
 // memoryStatus reports the keys of get_status about the limit.

@@ -12,13 +12,12 @@
 package mixrows
 
 import (
-	"errors"
-
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // ErrFull is returned if there is no room for another row.
-var ErrFull = errors.New("there is no room for another row")
+var ErrFull error = outcome.RowsFull
 
 // Layout encodes records in models and messages.
 type Layout interface {

@@ -7,8 +7,7 @@
 package rowtable
 
 import (
-	"errors"
-
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/points"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/rowids"
@@ -17,7 +16,7 @@ import (
 
 // ErrFull is returned if a table has no room for another row: the limit is 2^32
 // - 2 rows or 16 GB of ids.
-var ErrFull = errors.New("the table is full")
+var ErrFull error = outcome.TableFull
 
 // Column is the type of a column.
 type Column struct {

@@ -15,7 +15,8 @@ export async function unknown(datum, signal) {
 }
 
 // unknownKeys says so if an error is that the server knows no key of a datum.
-export const unknownKeys = e => (e.message.includes('no key of the datum is known') ? 'None of these fields has been taught.' : '');
+export const unknownKeys = e => (/^(rpc_server error: ")?no key of the datum is known/.test(e.message)
+  ? 'None of these fields has been taught.' : '');
 
 // reasons returns by how much each word of a text speaks for a label.
 export async function reasons(datum, key, label, signal) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -30,9 +31,9 @@ func inspect(ctx context.Context, client *rpc.Client, name string) (*target, err
 	switch {
 	case errors.Is(err, rpc.ErrMethodNotFound):
 		return nil, errors.New("this is not a server or proxy of Jubatus")
-	case err != nil && strings.Contains(err.Error(), "no server found") && name == "":
+	case outcome.Has(err, outcome.NoServer) && name == "":
 		return nil, errors.New("this is a proxy: add the name of a cluster")
-	case err != nil && strings.Contains(err.Error(), "no server found"):
+	case outcome.Has(err, outcome.NoServer):
 		return nil, fmt.Errorf("this proxy has no running server of a cluster named %q; jubactl -c list shows their names", name)
 	case err != nil:
 		return nil, fmt.Errorf("get_status: %w", err)

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -194,8 +195,7 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 
 // repeatable reports whether a call may succeed later, and would count once.
 func (s *stream) repeatable(err error) bool {
-	o := outcomeOf(err)
-	return o == unavailable || o == unknown && s.readsOnly() && !errors.Is(err, rpc.ErrTimeout)
+	return outcome.Of(err).Retryable(s.readsOnly() && !errors.Is(err, rpc.ErrTimeout))
 }
 
 func (s *stream) printRate() {

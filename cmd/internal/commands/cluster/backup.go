@@ -3,16 +3,15 @@ package cluster
 import (
 	"errors"
 	"fmt"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // backup saves all configurations, and the models of all clusters or of those that were named.
@@ -113,8 +112,8 @@ func (r *run) withServers(f func(coord.Coordinator, *backup.Servers) error) erro
 	return err
 }
 
-// denied reports whether a server has refused a call for the caller's role. The protocol carries only an error's text.
-func denied(err error) bool { return err != nil && strings.Contains(err.Error(), access.Prefix) }
+// denied reports whether a server has refused a call for the caller's role.
+func denied(err error) bool { return outcome.Has(err, outcome.Denied) }
 
 func parseClusters(names []string) (clusters []backup.Cluster, err error) {
 	for _, name := range names {

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
@@ -56,9 +57,10 @@ func summarize(system modelfile.System, cfg *config.Value, model *mpack.Reader) 
 	}
 	calls := handlers(e.Handlers())
 	getters := client.New(calls).Classifier("") // get_columns is the same for all types
-	// The call fails for a model without columns, which depends on its type, method and edition.
 	if columns, err := getters.GetColumns(context.Background()); err == nil {
 		result["columns"] = describeColumns(columns)
+	} else if !outcome.LacksColumns(err) {
+		return nil, "", err
 	}
 	omitted = contents[system.Type]
 	storage := object{}
@@ -131,7 +133,7 @@ type handlers map[string]engine.Handler
 func (h handlers) Call(ctx context.Context, method string, _ []byte, _ bool) ([]byte, error) {
 	handle, ok := h[method]
 	if !ok {
-		return nil, fmt.Errorf("there is no method %s", method)
+		return nil, outcome.NoMethod
 	}
 	c := engine.Call{Context: ctx}
 	c.Begin(new(sync.RWMutex), service.Analysis)

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -137,7 +138,7 @@ func (r *run) comparison(t trial) (c comparison, err error) {
 	if failed != nil {
 		err = fmt.Errorf("the challenger: %w", failed)
 	}
-	if err != nil && strings.Contains(err.Error(), service.NotEvaluated) {
+	if outcome.Has(err, outcome.NotEvaluated) {
 		return c, err
 	}
 	if c = decide(current, challenger); err != nil {

@@ -235,7 +235,7 @@ func (r *run) awaitRemoval(m machine) error {
 		record, err := wanted.Read(ctx, r.c)
 		switch {
 		case err == nil:
-		case !self || !r.network.Certs.Revoked(m.Name) && !strings.Contains(err.Error(), "tls: bad certificate"):
+		case !self || !r.network.Certs.Revoked(m.Name) && !cert.IsRejection(err):
 			return err.Error(), nil
 		case drained: // the agents have taken the last steps between two looks
 			return "", nil

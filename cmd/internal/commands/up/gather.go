@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -102,7 +103,7 @@ func (r *run) gatherOnce(ctx context.Context, mayFound bool) (done bool, reason 
 		case err != nil:
 			reasons = append(reasons, addr+" does not answer")
 		case joined:
-			if err = r.joinCluster(ctx, enroll.SharedInvitation(addr, r.secret)); err == nil || strings.Contains(err.Error(), "secret") {
+			if err = r.joinCluster(ctx, enroll.SharedInvitation(addr, r.secret)); err == nil || outcome.Has(err, outcome.WrongSecret) {
 				return true, "", err
 			}
 			reasons = append(reasons, err.Error())

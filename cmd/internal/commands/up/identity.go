@@ -59,7 +59,7 @@ func identify(ctx context.Context, certs *cert.Folder, addrs ...string) []peer {
 			// In TLS 1.3, a server's refusal arrives in place of its first answer.
 			_, _ = io.WriteString(c, "GET /healthz HTTP/1.0\r\n\r\n")
 			_, err = c.Read(make([]byte, 1))
-			peers[i] = peer{certs.Caller(c.ConnectionState()).Name, err != nil && strings.HasSuffix(err.Error(), "tls: bad certificate")}
+			peers[i] = peer{certs.Caller(c.ConnectionState()).Name, cert.IsRejection(err)}
 		})
 	}
 	all.Wait()

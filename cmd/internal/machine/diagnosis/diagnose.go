@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
@@ -103,7 +104,7 @@ func (o Observation) diagnoseServer(s manifest.Server) (what, do string) {
 	case a.err != nil:
 		return fmt.Sprintf("%s is registered, but does not answer: %v", addr, a.err),
 			"see its log, and check the network between this machine and it. If it hangs, kill it and start it again"
-	case strings.Contains(reason, "--accept_loss"):
+	case outcome.OfText(reason) == outcome.BelowFloor:
 		return addr + " does not serve, because it lacks updates that the cluster has acknowledged", o.resolveStuck()
 	case lifecycle != "" && lifecycle != "serving":
 		return transition(addr, a)

@@ -62,7 +62,7 @@ func TestDiagnose(t *testing.T) {
 		}
 		noDisk change = func(o *Observation) { o.manifest.Roster["b"] = manifest.Member{Address: addrB} }
 	)
-	joining, stuck := set("lifecycle", "joining"), set("lifecycle_reason", "start one server with --accept_loss")
+	joining, stuck := set("lifecycle", "joining"), set("lifecycle_reason", "this cluster has learned more than the running servers have, so they do not answer calls yet")
 	prompt, late := set("interval_sec", "1"), set("unshared_age", "14.2")
 	const forgetB = "jubatus cluster forget 'classifier/my spam' b"
 	type want struct{ what, do string }

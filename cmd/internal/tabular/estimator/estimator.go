@@ -16,10 +16,10 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -106,8 +106,8 @@ func Continue(path, dir string) (*Model, error) {
 func Dial(ctx context.Context, addr, name string, options ...client.Option) (*Model, error) {
 	m := &Model{Client: client.New(limited{client.Dial(addr, options...).Transport()}), Remote: true, name: name}
 	status, err := m.Classifier(name).GetStatus(ctx) // which all types have
-	if err != nil && strings.Contains(err.Error(), "no server found") {
-		err = fmt.Errorf("%s is %w of a cluster named %q; --name sets the name", addr, errNoServers, name)
+	if outcome.Has(err, outcome.NoServer) {
+		err = outcome.NoServer.Mark(fmt.Errorf("%s is a proxy without servers of a cluster named %q; --name sets the name", addr, name))
 	}
 	for _, values := range status {
 		m.Type = values["type"]
@@ -126,7 +126,7 @@ func Dial(ctx context.Context, addr, name string, options ...client.Option) (*Mo
 // lacks the method, or answers that it needs edition 2.
 func (m *Model) columns(ctx context.Context) (all []client.Column, known bool, err error) {
 	all, err = m.Classifier(m.name).GetColumns(ctx) // which the other types have, too
-	if err != nil && (errors.Is(err, rpc.ErrMethodNotFound) || strings.Contains(err.Error(), "the model records no columns") || strings.Contains(err.Error(), "has no columns")) {
+	if outcome.LacksColumns(err) {
 		return nil, false, nil
 	}
 	return all, err == nil, err
@@ -267,7 +267,7 @@ func (m *Model) Knowledge(ctx context.Context) (k *examples.Knowledge, err error
 
 // isUnknown reports whether a model has refused a datum because it knows none of its keys.
 func isUnknown(err error) bool {
-	return err != nil && strings.Contains(err.Error(), "no key of the datum is known")
+	return outcome.Has(err, outcome.UnknownKeys)
 }
 
 // scores returns the answers of an anomaly detector. It is NaN for a row without a value that the model knows.

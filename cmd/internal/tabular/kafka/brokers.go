@@ -184,13 +184,3 @@ func (e errOutOfRange) Error() string {
 		"To continue with the records that remain, run the command with --since and a new TIME, such as that of the last record that was processed",
 		e.partition, e.topic, e.offset)
 }
-
-// sleep waits for a time, and reports whether the context has not ended meanwhile.
-func sleep(ctx context.Context, d time.Duration) bool {
-	select {
-	case <-ctx.Done():
-		return false
-	case <-time.After(d):
-		return true
-	}
-}

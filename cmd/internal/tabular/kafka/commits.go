@@ -13,6 +13,8 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // The metadata of a commit begin with one of these marks. The value of --since follows, if it is set.
@@ -86,7 +88,7 @@ func (b brokers) rewind(ctx context.Context, log *slog.Logger) error {
 		if !slices.ContainsFunc([]error{kerr.UnknownMemberID, kerr.IllegalGeneration, kerr.RebalanceInProgress}, func(e error) bool { return errors.Is(err, e) }) {
 			return err
 		}
-		if time.Since(begin) > t.sinceWait || !sleep(ctx, retryPause) {
+		if time.Since(begin) > t.sinceWait || !wait.Sleep(ctx, retryPause) {
 			return fmt.Errorf("the group %s has running consumers; stop them first, or choose another --group", t.group)
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 const (
@@ -115,13 +116,15 @@ func (c *consumer) run(ctx context.Context) error {
 		more, err := c.step(ctx)
 		switch p, paused := errors.AsType[pause](err); {
 		case paused:
-			if c.status.setPaused(p.error); sleep(ctx, retryPause) && p.model {
+			c.status.setPaused(p.error)
+			if wait.Sleep(ctx, retryPause) && p.model {
 				err = c.connect(ctx) // a server that hangs would later execute each further attempt
 			} else {
 				err = nil
 			}
 		case err == nil:
-			if c.status.setPaused(nil); !more {
+			c.status.setPaused(nil)
+			if !more {
 				err = c.poll(ctx)
 			}
 		}
@@ -141,7 +144,8 @@ func (c *consumer) connect(ctx context.Context) (err error) {
 		if f := estimator.FailureOf(err); f != estimator.Unavailable && f != estimator.Uncertain {
 			return err
 		}
-		if c.status.setPaused(err); !sleep(ctx, retryPause) {
+		c.status.setPaused(err)
+		if !wait.Sleep(ctx, retryPause) {
 			return err
 		}
 	}

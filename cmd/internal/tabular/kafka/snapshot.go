@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // Open returns a table with the records that the topic has now, in the order of their timestamps.
@@ -119,7 +120,7 @@ func (s *snapshot) fill() error {
 				progressed = time.Time{}
 			case progressed.IsZero():
 				progressed, s.metadata = time.Now(), nil
-			case isPermanent(err) || time.Since(progressed) > snapshotPatience || !sleep(s.ctx, retryPause):
+			case isPermanent(err) || time.Since(progressed) > snapshotPatience || !wait.Sleep(s.ctx, retryPause):
 				return fmt.Errorf("read partition %d at offset %d: %w", p.number, p.next, cmp.Or(err, errIncomplete))
 			default:
 				s.metadata = nil

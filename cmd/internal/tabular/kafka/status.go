@@ -23,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/internal/metrics"
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 var (
@@ -121,7 +122,7 @@ func (s *status) watch(b brokers, line *progress.Line) (stop func(), err error) 
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	running.Go(func() {
-		for before, then := int64(0), time.Now(); sleep(ctx, time.Second); {
+		for before, then := int64(0), time.Now(); wait.Sleep(ctx, time.Second); {
 			s.measure(ctx, b)
 			done, now := s.processed.Load(), time.Now()
 			line.Set(s.progress(float64(done-before) / now.Sub(then).Seconds()))

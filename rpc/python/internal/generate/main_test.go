@@ -23,7 +23,7 @@ func TestUpToDate(t *testing.T) {
 			return err
 		}
 		text, err := os.ReadFile(filepath.Join(folder, name))
-		if _, generated := want[name]; !generated && strings.HasPrefix(string(text), "# Code generated") {
+		if _, generated := want[name]; !generated && strings.HasPrefix(string(text), "# Code generated from the service tables") {
 			t.Errorf("%s was generated, but is not any more", name)
 		}
 		return err

@@ -1,11 +1,13 @@
 """The base class of the clients of all services."""
 
 import functools
+import re
 from typing import Any, Callable, Type, TypeVar
 
 from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
 from ..rpc import Address
 from ..rpc import Client as Connection
+from ._outcomes import FORWARDED, KINDS, PARTIAL, QUOTE
 from .methods import Methods
 from .types import check_types, int_types, string_types
 
@@ -65,12 +67,17 @@ class ConvertingClient(Client):
         return kind.convert(value)
 
 
-# A proxy quotes the errors of servers.
-_QUOTE = 'rpc_server error: "'
-# These begin the errors of calls that may have been executed.
-_LOSSES = ("connection closed", "not all servers have confirmed the call", "the model is replaced, but",
-           "Connection reset by peer", "Broken pipe", "Connection timed out", "Software caused connection abort",
-           "No route to host", "Network is unreachable", "the call took longer than")
+def _kind(text: str) -> str:
+    """Returns the kind of an error's text, as named in KINDS."""
+    if text.startswith(QUOTE) and text.endswith('"'):
+        text = text[len(QUOTE):-1]
+    forwarded = re.match(FORWARDED, text)
+    if forwarded:
+        text = forwarded.group(1)
+    kind = next((name for name, pattern in KINDS if re.match(pattern, text)), "refused")
+    if kind == "refused" and text.endswith(PARTIAL) or kind == "timeout" and forwarded:
+        return "lost"
+    return kind
 
 
 def _fail(method: str, error: Any) -> None:
@@ -79,13 +86,10 @@ def _fail(method: str, error: Any) -> None:
         raise UnknownMethod("the server has no method " + method)
     if error == 2:
         raise TypeMismatch("the server does not accept the arguments of " + method)
-    text = str(RPCError(error))
-    if text.startswith(_QUOTE) and text.endswith('"'):
-        text = text[len(_QUOTE):-1]
-    if text.startswith("request timed out"):
+    kind = _kind(str(RPCError(error)))
+    if kind == "timeout":
         raise TimeoutError(error)
-    if (text.startswith(_LOSSES) or text.endswith("; the call may have been executed")
-            or text.startswith("the server learns nothing at present") and not text.endswith("; the call was not executed")):
+    if kind == "lost":
         raise TransportError(error)
     raise RPCError(error)
 
