@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/plain"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -84,26 +85,15 @@ func (o *StartOptions) fields() [startFields]any {
 }
 
 // Append appends the encoded options.
-func (o StartOptions) Append(b []byte) []byte {
-	n := startFields
+func (o StartOptions) Append(b []byte) []byte { return plain.Append(b, o.elements()) }
+
+// elements returns the array that is sent.
+func (o StartOptions) elements() []any {
+	all := o.fields()
 	if o.Intervals {
-		n++
+		return append(all[:], true)
 	}
-	b = mpack.AppendArrayHeader(b, n)
-	for _, field := range o.fields() {
-		switch v := field.(type) {
-		case *int:
-			b = mpack.AppendInt(b, int64(*v))
-		case *string:
-			b = mpack.AppendRaw(b, *v)
-		case *bool:
-			b = mpack.AppendBool(b, *v)
-		}
-	}
-	if o.Intervals {
-		b = mpack.AppendBool(b, true)
-	}
-	return b
+	return all[:]
 }
 
 // read decodes options. Missing elements at the end keep their values,
@@ -142,24 +132,19 @@ func (o *StartOptions) read(r *mpack.Reader) error {
 // AppendStart appends the params of start. n is the total number of processes
 // of the target that should run on the agent's machine.
 func AppendStart(b []byte, target string, n uint32, o StartOptions) []byte {
-	b = mpack.AppendArrayHeader(b, 3)
-	b = mpack.AppendRaw(b, target)
-	b = mpack.AppendUint(b, uint64(n))
-	return o.Append(b)
+	return plain.Append(b, []any{target, n, o.elements()})
 }
 
 // AppendStop appends the params of stop. All agents ignore n and stop all
 // processes of the target.
 func AppendStop(b []byte, target string, n uint32) []byte {
-	b = mpack.AppendArrayHeader(b, 2)
-	b = mpack.AppendRaw(b, target)
-	return mpack.AppendUint(b, uint64(n))
+	return plain.Append(b, []any{target, n})
 }
 
 // AppendServer appends the params of stop_server and restart_server: the
 // server's ip_port.
 func AppendServer(b []byte, id string) []byte {
-	return mpack.AppendRaw(mpack.AppendArrayHeader(b, 1), id)
+	return plain.Append(b, []string{id})
 }
 
 // ReadCode reads the result of any method except list. Values other than 0 are
@@ -197,28 +182,38 @@ type Child struct {
 	Output   string    // the last lines of that process
 }
 
-// append appends the encoded child, a map of strings to strings.
+// listedChild is a Child on the wire, a map of strings to strings.
+type listedChild struct {
+	Program  string `msgpack:"program"`
+	Type     string `msgpack:"type"`
+	Name     string `msgpack:"name"`
+	ID       string `msgpack:"id"`
+	Port     string `msgpack:"port"`
+	PID      string `msgpack:"pid"`
+	State    string `msgpack:"state"`
+	Restarts string `msgpack:"restarts"`
+	Started  string `msgpack:"started"`
+	Adopted  string `msgpack:"adopted"`
+	Error    string `msgpack:"error"`
+	Output   string `msgpack:"output"`
+}
+
+// append appends the encoded child.
 func (c Child) append(b []byte) []byte {
-	entries := [...][2]string{
-		{"program", c.Program},
-		{"type", c.Type},
-		{"name", c.Name},
-		{"id", c.ID},
-		{"port", strconv.Itoa(c.Port)},
-		{"pid", strconv.Itoa(c.PID)},
-		{"state", string(c.State)},
-		{"restarts", strconv.Itoa(c.Restarts)},
-		{"started", strconv.FormatInt(c.Started.Unix(), 10)},
-		{"adopted", strconv.FormatBool(c.Adopted)},
-		{"error", c.Error},
-		{"output", c.Output},
-	}
-	b = mpack.AppendMapHeader(b, len(entries))
-	for _, e := range entries {
-		b = mpack.AppendRaw(b, e[0])
-		b = mpack.AppendRaw(b, e[1])
-	}
-	return b
+	return plain.Append(b, listedChild{
+		Program:  c.Program,
+		Type:     c.Type,
+		Name:     c.Name,
+		ID:       c.ID,
+		Port:     strconv.Itoa(c.Port),
+		PID:      strconv.Itoa(c.PID),
+		State:    string(c.State),
+		Restarts: strconv.Itoa(c.Restarts),
+		Started:  strconv.FormatInt(c.Started.Unix(), 10),
+		Adopted:  strconv.FormatBool(c.Adopted),
+		Error:    c.Error,
+		Output:   c.Output,
+	})
 }
 
 // ReadChildren reads the result of list. Unknown entries are skipped, and

@@ -23,6 +23,7 @@ import (
 	"hash/crc32"
 
 	"github.com/jubatus/jubatus-go/internal/errno"
+	"github.com/jubatus/jubatus-go/internal/wire/plain"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -99,12 +100,7 @@ func failure(format string, args ...any) error {
 
 // Head returns what a file has before the packed model.
 func Head(s System, model []byte) []byte {
-	system := mpack.AppendArrayHeader(nil, 5)
-	system = mpack.AppendUint(system, SystemVersion)
-	system = mpack.AppendInt(system, s.Time)
-	system = mpack.AppendRaw(system, s.Type)
-	system = mpack.AppendRaw(system, s.ID)
-	system = mpack.AppendRaw(system, s.Config)
+	system := plain.Append(nil, []any{SystemVersion, s.Time, s.Type, s.ID, s.Config})
 
 	userHead := mpack.AppendArrayHeader(nil, 2)
 	userHead = mpack.AppendUint(userHead, UserVersion)

@@ -6,6 +6,23 @@
 // Values are written by appending to a byte slice, and read with a cursor.
 // Neither allocates, uses reflection or trusts declared lengths. The package
 // does not depend on networks, so engines can use it for their models.
+//
+// # Why not msgpack/v5
+//
+// The project encodes a few small messages with github.com/vmihailenco/msgpack/v5,
+// through package internal/wire/plain. Calls, models and all decoding use this
+// package, for three reasons:
+//
+//   - The library writes str8 and bin, which the original cannot read, so its
+//     output needs a second pass.
+//   - It has no limit on nesting, allocates for declared lengths, truncates
+//     integers that are out of range, and accepts nil for a text.
+//   - It takes about 25 times as long to write 100 features from structs, and 30
+//     times as long to read them, with two allocations for each.
+//
+// This command compares the two:
+//
+//	go test ./rpc/mpack -run '^$' -bench 'Append|Read|Skip|Library'
 package mpack
 
 import (
