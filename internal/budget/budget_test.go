@@ -10,6 +10,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 const mib = 1 << 20
@@ -209,5 +211,13 @@ func TestConcurrently(t *testing.T) {
 	wg.Wait()
 	if used := b.Stats().Used; used != 0 {
 		t.Errorf("finally %d bytes", used)
+	}
+}
+
+// A proxy that has no memory for a response must not report that the call was not executed.
+func TestRefusedResponse(t *testing.T) {
+	err := New(1<<20).Account(nil, nil).Acquire(t.Context(), 2<<20)
+	if !errors.Is(err, outcome.ResultBusy) || !errors.Is(err, ErrFull) {
+		t.Errorf("got %v", err)
 	}
 }

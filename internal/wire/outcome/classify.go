@@ -67,7 +67,7 @@ func LacksColumns(err error) bool {
 
 // OfText returns the kind of the text of a server's or proxy's error.
 func OfText(text string) *Kind {
-	text = Unquoted(text)
+	text = unquoted(text)
 	match := forwarded.FindStringSubmatch(text)
 	if match == nil {
 		return lookUp(text)
@@ -83,9 +83,15 @@ func OfText(text string) *Kind {
 	}
 }
 
-// Unquoted returns the text of a server's error without the quotation that a proxy adds. If the
+// Quoted reports whether an error is a server's that a proxy has passed on.
+func Quoted(err error) bool {
+	r, ok := errors.AsType[remote](err)
+	return ok && strings.HasPrefix(r.Error(), ProxyPrefix)
+}
+
+// unquoted returns the text of a server's error without the quotation that a proxy adds. If the
 // proxy has appended Partial, it returns the whole text.
-func Unquoted(text string) string {
+func unquoted(text string) string {
 	if inner, ok := strings.CutPrefix(text, ProxyPrefix+`"`); ok && strings.HasSuffix(inner, `"`) {
 		return strings.TrimSuffix(inner, `"`)
 	}

@@ -17,8 +17,10 @@ type line struct {
 	params  []byte
 	invalid error // why it has no params
 
-	call   *rpc.Pending
-	unsent error // why there is no call
+	conn       *rpc.Client
+	call       *rpc.Pending
+	unsent     error // why there is no call
+	turnedAway bool  // the server has refused conn, because it has too many
 }
 
 // lines converts an input to calls. When its context ends, it reads no more, but still delivers the

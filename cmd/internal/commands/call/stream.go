@@ -16,7 +16,9 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/exit"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -27,9 +29,6 @@ const (
 	window = 256
 	// reportEvery is the time between two reports of progress.
 	reportEvery = 5 * time.Second
-	// firstRetry and lastRetry are the shortest and the longest pause before a call is repeated.
-	firstRetry = 200 * time.Millisecond // in which a server that stops closes its connections
-	lastRetry  = time.Second
 )
 
 // stream makes one call for each line of its input, and prints one line for each call.
@@ -44,7 +43,8 @@ type stream struct {
 	pool     *rpc.Pool
 	stopped  context.Context // ends with a signal
 	pending  []*line         // sent and not printed, in order
-	draining bool            // a pending call was repeated, so later ones wait for all of them
+	draining bool            // a pending call is large or was repeated, so later ones wait for all of them
+	retrying bool            // one of them was repeated
 	absent   error           // why the stream has given up, or nil
 
 	calls, failed, unknown int
@@ -110,7 +110,8 @@ func (s *stream) execute(ctx context.Context, in *lines, stopReading func()) err
 			}
 			return fmt.Errorf("print result: %w", err)
 		}
-		if s.calls++; s.calls%64 == 0 && time.Since(s.reported) >= reportEvery {
+		s.calls++
+		if s.calls%64 == 0 && time.Since(s.reported) >= reportEvery {
 			s.printRate()
 		}
 	}
@@ -122,7 +123,10 @@ func (s *stream) execute(ctx context.Context, in *lines, stopReading func()) err
 
 // fill sends the lines that are ready. It waits for one only if no call is pending.
 func (s *stream) fill(ready <-chan *line) {
-	s.draining = s.draining && len(s.pending) > 0
+	if len(s.pending) == 0 {
+		s.draining = false
+		s.retrying = false
+	}
 	for !s.draining && len(s.pending) < window && (len(s.pending) == 0 || len(ready) > 0) {
 		l, ok := <-ready
 		if !ok {
@@ -132,13 +136,38 @@ func (s *stream) fill(ready <-chan *line) {
 			s.send(l)
 		}
 		s.pending = append(s.pending, l)
+		// A server that is short of memory refuses large requests first. Later updates must not overtake one.
+		s.draining = len(l.params) > budget.Small/2 && !s.readsOnly()
 	}
 }
 
 func (s *stream) send(l *line) {
-	if l.call, l.unsent = nil, s.absent; s.absent == nil {
-		l.call, l.unsent = s.pool.Send(s.addr, 0, s.method, l.params)
+	l.turnedAway = false
+	l.unsent = s.absent
+	if l.unsent == nil {
+		l.conn, l.unsent = s.pool.Client(s.addr, 0)
 	}
+	if l.unsent == nil {
+		l.call, l.unsent = l.conn.Send(s.method, l.params)
+	}
+}
+
+// receive returns the result of a line's latest attempt.
+func (s *stream) receive(ctx context.Context, l *line) ([]byte, error) {
+	if l.unsent != nil {
+		return nil, l.unsent
+	}
+	result, err := l.call.Wait(ctx)
+	switch {
+	case outcome.Has(err, outcome.TooManyConnections) && !outcome.Quoted(err):
+		for _, later := range s.pending {
+			later.turnedAway = later.turnedAway || later.conn == l.conn
+		}
+	case l.turnedAway && outcome.Has(err, outcome.Unanswered):
+		// The server answers only the first request of such a connection, and executes none.
+		return nil, outcome.TooManyConnections
+	}
+	return result, err
 }
 
 // result returns the output for a line.
@@ -154,7 +183,8 @@ func (s *stream) result(ctx context.Context, l *line, out *bufio.Writer) string 
 		}
 		code = string(outcomeOf(err))
 	}
-	if s.failed++; code == string(unknown) {
+	s.failed++
+	if code == string(unknown) {
 		s.unknown++
 	}
 	message := connect.Explain(err).Error()
@@ -168,23 +198,23 @@ func (s *stream) result(ctx context.Context, l *line, out *bufio.Writer) string 
 // await returns the result of a call, which it repeats while that is safe and may help.
 func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result []byte, err error) {
 	var began time.Time
-	for pause := firstRetry; ; pause = min(2*pause, lastRetry) {
-		if err = l.unsent; err == nil {
-			result, err = l.call.Wait(ctx)
-		}
+	for pause := retry.FirstPause; ; pause = min(2*pause, retry.LastPause) {
+		result, err = s.receive(ctx, l)
 		if err == nil || s.absent != nil || !s.repeatable(err) {
 			return result, err
 		}
 		if began.IsZero() {
 			began = time.Now()
-			if s.draining { // the reason may have ended while the line before was repeated
+			if s.retrying { // the reason may have ended while the line before was repeated
 				s.send(l)
 				continue
 			}
 			_ = out.Flush() // the next write returns its error
 			fmt.Fprintf(s.diag, "jubatus call: line %d: %s: %s; trying again for %v\n", l.number, s.addr, activity.Visible(err.Error(), maxError), s.retry)
 		}
-		if s.draining = true; time.Since(began) >= s.retry || s.stopped.Err() != nil {
+		s.draining = true
+		s.retrying = true
+		if time.Since(began) >= s.retry || s.stopped.Err() != nil {
 			s.absent = err
 			return nil, err
 		}

@@ -1,0 +1,64 @@
+package call
+
+import (
+	"context"
+	"errors"
+	"io"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// A large line that is refused for lack of memory is retried before the next one is executed.
+func TestStreamKeepsItsOrderWhenTheServerIsBusy(t *testing.T) {
+	input := func() io.Reader {
+		return strings.NewReader(`"` + strings.Repeat("x", budget.Small) + "\"\n\"small\"\n")
+	}
+	var executed []int
+	code, out, _ := simulate(t, "set_label", input, func(c *counter, _ *stream) {
+		until := time.Now().Add(5 * time.Second)
+		c.Server = rpc.NewServer(rpc.Options{})
+		c.Handle("set_label", func(_ context.Context, r *rpc.Request, out []byte) ([]byte, error) {
+			if len(r.Params) > budget.Small && time.Now().Before(until) {
+				return nil, outcome.RequestBusy.With("1 MB")
+			}
+			executed = append(executed, len(r.Params))
+			return out, nil
+		})
+		go c.Serve(nettest.Listen(c.T, 9199))
+	})
+	if code != 0 || len(executed) != 2 || executed[0] < executed[1] {
+		t.Errorf("exit code %d, output %q, executed sizes %v", code, out, executed)
+	}
+}
+
+// The lines that follow the first one on a refused connection get no response, but were not executed.
+func TestStreamWaitsForAFreeConnection(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		executed := 0
+		server := rpc.NewServer(rpc.Options{Limits: rpc.Limits{Connections: 1}})
+		server.Handle("set_label", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+			executed++
+			return out, nil
+		})
+		go server.Serve(nettest.Listen(t, 9199))
+		defer server.Close()
+		s := &stream{
+			request: request{addr: "127.0.0.1:9199", method: "set_label", named: true}, client: rpc.ClientOptions{Dial: nettest.Dialer(t)},
+			retry: time.Minute, in: labels(), out: io.Discard, diag: io.Discard,
+		}
+		other := rpc.NewClient(s.addr, s.client)
+		if _, err := other.CallArgs(t.Context(), "ping"); !errors.Is(err, rpc.ErrMethodNotFound) {
+			t.Fatal(err)
+		}
+		time.AfterFunc(5*time.Second, func() { other.Close() })
+		if err := s.run(t.Context()); err != nil || executed != manyLines {
+			t.Errorf("%d calls were executed: %v", executed, err)
+		}
+	})
+}
