@@ -474,16 +474,35 @@ func TestTakeOverHalfWay(t *testing.T) {
 	p.nodes[1].do("remove_edge", "3", int64(5))
 }
 
-// A peer that answers nonsense does no harm.
+// If peers answer nonsense, calls fail as if no server had the node or edge, and nothing is copied.
 func TestNonsenseOfPeers(t *testing.T) {
 	p := cluster(t)
 	g := p.Engines[0].(*Graph)
-	for _, answer := range []string{"\xc0", "\x93\x80\x90", "\x93\x01\x90\x90", "\x93\x80\x91\xa0\x90", "\x93\x80\x90\x91\xff", "\x93\x80\x91\x05\x90"} {
+	calls := map[string]list{
+		"update_node": {"3", goldentest.Map{}},
+		"remove_edge": {"3", int64(9)},
+		"create_edge": {"3", edgeOf(nil, "3", "4")},
+		"remove_node": {"3"},
+	}
+	healthy := cluster(t).nodes[0]
+	for _, answer := range []string{"\xc0", "\x93\x80\x90", "\x93\x01\x90\x90", "\x93\x80\x90\x91\xa0", "\x93\x80\x90\x91\xff", "\x93\x80\x90\x91\x05"} {
 		g.peers = nonsense{g.peers, []byte(answer)}
-		p.nodes[0].try("update_node", "3", goldentest.Map{})
-		p.nodes[0].try("remove_edge", "3", int64(9))
-		p.nodes[0].try("create_edge", "3", edgeOf(nil, "3", "4"))
-		p.nodes[0].try("remove_node", "3")
+		for method, args := range calls {
+			_, want := healthy.try(method, args...)
+			if _, got := p.nodes[0].try(method, args...); got == "" || got != want {
+				t.Errorf("%s after the answer %q: error %q, want %q", method, answer, got, want)
+			}
+			if g.nodes.get(3) != nil || g.edges.get(9) != nil {
+				t.Fatalf("%s has copied the answer %q", method, answer)
+			}
+		}
+	}
+	// Incoming edges are never copied, so their list does not matter.
+	for _, answer := range []string{"\x93\x80\x91\xa0\x90", "\x93\x80\x91\x05\x90"} {
+		g.peers = nonsense{g.peers, []byte(answer)}
+		p.nodes[0].want(true, "update_node", "3", goldentest.Map{})
+		p.nodes[0].want(list{goldentest.Map{}, list{}, list{}}, "get_node", "3")
+		p.nodes[0].want(true, "remove_node", "3")
 	}
 }
 

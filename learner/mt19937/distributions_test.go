@@ -89,11 +89,27 @@ func TestMoments(t *testing.T) {
 	}
 }
 
-// Whatever the shape, drawing ends.
+// Whatever the shape, drawing ends after a bounded number of outputs. Extreme shapes that are valid give
+// the limits of the distributions.
 func TestGammaEnds(t *testing.T) {
 	for _, shape := range []float64{0, -1, -1000, -1e300, math.Inf(-1), math.Inf(1), math.NaN(), 1e300, 1e-300} {
-		New(1).Gamma(shape)
-		New(1).Beta(1, shape)
+		s := New(1)
+		s.Gamma(shape)
+		next := s.Float64()
+		fresh := New(1)
+		for drawn := 0; fresh.Float64() != next; drawn++ {
+			if drawn == 2*maxTries {
+				t.Fatalf("Gamma(%v) draws more than %d numbers", shape, drawn)
+			}
+		}
+	}
+	for _, test := range []struct{ shape, gamma, beta float64 }{{1e-300, 0, 1}, {1e300, 1e300, 0}} {
+		if got := New(1).Gamma(test.shape); got != test.gamma {
+			t.Errorf("Gamma(%v) = %v, want %v", test.shape, got, test.gamma)
+		}
+		if got := New(1).Beta(1, test.shape); math.IsNaN(got) || math.Abs(got-test.beta) > 1e-290 {
+			t.Errorf("Beta(1, %v) = %v, want %v", test.shape, got, test.beta)
+		}
 	}
 }
 
