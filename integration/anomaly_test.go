@@ -171,7 +171,7 @@ func TestOddFlowersCluster(t *testing.T) {
 			config := writeFile(t, "config.json", anomalyConfig(method))
 			var clients []engineClient
 			for range 3 {
-				server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+				server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
 				g.servers = append(g.servers, server)
 				clients = append(clients, server.client(t, g.name))
 			}

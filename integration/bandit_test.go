@@ -118,7 +118,7 @@ func TestShop(t *testing.T) {
 // continues from there.
 func TestShopCluster(t *testing.T) {
 	t.Parallel()
-	g := startEngines(t, embedded(t), "bandit", seeded(t, "ts"), 3, true, expiring...)
+	g := startEngines(t, embedded(t), "bandit", seeded(t, "ts"), 3, true)
 	c := newCampaign(g.proxy.client(t, g.name))
 	for _, design := range slices.Sorted(maps.Keys(designs)) {
 		if ok := c.do("register_arm", design); ok != true {

@@ -215,7 +215,7 @@ func startStream(t *testing.T, location []string, n int) (g *group, join func() 
 	join = func() *server {
 		t.Helper()
 		s := g.start(t, "jubaburst", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(),
-			"-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+			"-f", config, "-s", "0", "-i", "0")
 		g.servers = append(g.servers, s)
 		return s
 	}

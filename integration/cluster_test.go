@@ -25,8 +25,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// sessionTimeout is only for processes whose sessions are to expire. It also limits how long they
-// wait for the coordination service when they start, which a busy machine can exceed.
+// sessionTimeout is for scenarios in which many sessions expire. A busy machine can exceed it, so
+// other tests keep the default, and wait until a killed server's nodes are deleted.
 const sessionTimeout = 2 * time.Second
 
 // expiring are the options of such a process.
@@ -201,6 +201,13 @@ func (g *group) owners(t testing.TB, c coord.Coordinator) []string {
 	return owners
 }
 
+// awaitExpiry waits until the session of a killed server has ended.
+func (g *group) awaitExpiry(t testing.TB, c coord.Coordinator, killed *server) {
+	t.Helper()
+	i := slices.Index(g.servers, killed)
+	poll.Until(t, "the killed server's node is deleted", func() bool { return g.owners(t, c)[i] == "" })
+}
+
 // complete waits until all servers are active in the tree, and their
 // configuration is locked by each.
 func (g *group) complete(t testing.TB, c coord.Coordinator) {
@@ -246,7 +253,7 @@ func BenchmarkGoalKilledServers(b *testing.B) { killedServers(b) }
 func killedServers(t testing.TB) {
 	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	location := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}
-	g := startGroup(t, location, clusterConfig, 3, expiring...)
+	g := startGroup(t, location, clusterConfig, 3)
 	if !strings.Contains(g.servers[0].out.String(), "hosting a slot") {
 		t.Fatal("the first server does not host the slot")
 	}
@@ -273,10 +280,8 @@ func killedServers(t testing.TB) {
 		x.moreAnalyzed(t, 1000)
 	}
 	// Only the sessions of the killed servers end.
-	poll.Until(t, "the killed servers' nodes are deleted", func() bool {
-		now := g.owners(t, c)
-		return now[0] == "" && now[1] == ""
-	})
+	g.awaitExpiry(t, c, g.servers[0])
+	g.awaitExpiry(t, c, g.servers[1])
 	if now := g.owners(t, c); now[2] != owners[2] || c.Session().ID != session {
 		t.Errorf("sessions were lost: %q, before %q", now, owners)
 	}

@@ -244,7 +244,7 @@ func startSociety(t *testing.T, location []string, n int) (g *group, join func()
 	join = func() {
 		t.Helper()
 		g.servers = append(g.servers, g.start(t, "jubagraph", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(),
-			"-f", path, "-s", "0", "-i", "0", "-c", "1", "-Z", seconds(sessionTimeout)))
+			"-f", path, "-s", "0", "-i", "0", "-c", "1"))
 	}
 	for range n {
 		join()

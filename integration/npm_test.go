@@ -61,8 +61,8 @@ func TestNodeClientsOwnTests(t *testing.T) {
 	dir := nodeClient(t)
 	bin := t.TempDir()
 	for _, s := range originals(t) {
-		// They do not specify the address to listen on.
-		script := fmt.Sprintf("#!/bin/sh\nexec %q juba%s --listen_addr 127.0.0.1 \"$@\"\n", binary(t), s.Type)
+		// They do not specify the address to listen on, or a folder for saved models.
+		script := fmt.Sprintf("#!/bin/sh\nexec %q juba%s --listen_addr 127.0.0.1 --datadir %q \"$@\"\n", binary(t), s.Type, t.TempDir())
 		if err := os.WriteFile(filepath.Join(bin, "juba"+s.Type), []byte(script), 0o700); err != nil {
 			t.Fatal(err)
 		}

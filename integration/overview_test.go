@@ -115,7 +115,8 @@ func TestOverview(t *testing.T) {
 	for kind, start := range services {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			g := startGroup(t, start(t).location, linear, 3, expiring...)
+			coordination := start(t)
+			g := startGroup(t, coordination.location, linear, 3)
 			agent := g.start(t, "jubavisor", porttest.Addr(t), "--state_dir", filepath.Join(t.TempDir(), "visor"))
 			all := append([]*server{g.proxy, agent}, g.servers...)
 			poll.Until(t, "all processes show each other", func() bool {
@@ -141,7 +142,10 @@ func TestOverview(t *testing.T) {
 			kill(t, victim.process)
 			p.until(t, "the killed server is away", victim.addr, away)
 			// Its registration ends with its session, but not its absence.
-			time.Sleep(2 * sessionTimeout)
+			g.awaitExpiry(t, coordination.tree(t), victim)
+			for len(p.views) > 0 {
+				<-p.views
+			}
 			p.until(t, "it is still away", victim.addr, away)
 			again := g.server(t, victim.addr, "--no_http") // others can ask it all the same
 			if back := p.until(t, "it is back", victim.addr, up); len(back.Away) != 1 {
@@ -170,14 +174,16 @@ func TestLostServer(t *testing.T) {
 	for kind, start := range services {
 		t.Run(kind, func(t *testing.T) {
 			t.Parallel()
-			g := startGroup(t, start(t).location, linear, 3, expiring...)
+			coordination := start(t)
+			g := startGroup(t, coordination.location, linear, 3)
 			g.servers[2].stop(t)
 			kill(t, g.servers[1].process)
-			time.Sleep(2 * sessionTimeout)
-			v := look(t, g.servers[0].addr)
-			if victim := find(v, g.servers[1].addr); !away(victim) {
-				t.Errorf("the killed server is %+v, want away", victim)
-			}
+			g.awaitExpiry(t, coordination.tree(t), g.servers[1])
+			var v *overview.View
+			poll.Until(t, "the killed server is away", func() bool {
+				v = look(t, g.servers[0].addr)
+				return away(find(v, g.servers[1].addr))
+			})
 			if left := find(v, g.servers[2].addr); !gone(left) {
 				t.Errorf("the stopped server is %+v, want none", left)
 			}

@@ -162,7 +162,7 @@ func TestRecommendPlayersCluster(t *testing.T) {
 			config := writeFile(t, "config.json", recommenderConfig(m.method, m.parameter))
 			var clients []*rowsClient
 			for range 2 {
-				server := g.start(t, "jubarecommender", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", seconds(sessionTimeout))
+				server := g.start(t, "jubarecommender", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
 				g.servers = append(g.servers, server)
 				clients = append(clients, &rowsClient{t: t, c: server.dial(t), name: g.name})
 			}

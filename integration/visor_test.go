@@ -234,8 +234,14 @@ func TestClusterManagement(t *testing.T) {
 			if s := x.await(t, 5); s.Servers[0] == one {
 				t.Errorf("%s is still there: %v", one, s.Servers)
 			}
-			x.ctl(t, "-c", "save", "-i", "kept")
-			x.ctl(t, "-c", "load", "-i", "kept")
+			id := fmt.Sprint("kept", os.Getpid())
+			t.Cleanup(func() { // the documented commands use the default folder
+				for _, server := range status.Servers {
+					os.Remove("/tmp/" + server + "_classifier_" + id + ".jubatus")
+				}
+			})
+			x.ctl(t, "-c", "save", "-i", id)
+			x.ctl(t, "-c", "load", "-i", id)
 			var sent string
 			for _, m := range x.machines {
 				sent += fmt.Sprintf("sending stop / jubaclassifier/tutorial to %s_%d...ok.\n", m.ip, visorPort)

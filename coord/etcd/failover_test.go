@@ -102,7 +102,7 @@ func cutOff(t testing.TB) {
 	r := startRelay(t, m.client)
 	near := r.Addr().String()
 	c, err := Open(t.Context(), Config{
-		Endpoints: []string{m.client, near}, Local: near, SessionTimeout: 5 * time.Second, Logger: quiet(),
+		Endpoints: []string{m.client, near}, Local: near, SessionTimeout: poll.Limit, Logger: quiet(),
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -147,10 +147,15 @@ func cutOff(t testing.TB) {
 	case <-time.After(poll.Limit):
 		t.Error("no notification by the watch")
 	}
-	for end := time.Now().Add(session.Timeout + time.Second); time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
-		if s := c.Session(); !s.Valid || s.ID != session.ID {
-			t.Fatalf("session %+v", s)
-		}
+	due := time.Now()
+	c.session.checkSoon()
+	poll.Until(t, "the next keepalive is answered", func() bool {
+		c.session.mu.Lock()
+		defer c.session.mu.Unlock()
+		return !c.session.confirmed.Before(due)
+	})
+	if s := c.Session(); !s.Valid || s.ID != session.ID {
+		t.Errorf("session %+v", s)
 	}
 }
 

@@ -25,7 +25,7 @@ def main():
     with tarfile.open(archive) as tar:
         files = {posixpath.normpath(member.name): tar.extractfile(member).read() for member in tar if member.isfile()}
 
-    classifier = Classifier("127.0.0.1", int(port), "tutorial", 10)
+    classifier = Classifier("127.0.0.1", int(port), "tutorial", 60)
     print(classifier.get_config())
     print(classifier.get_status())
     for label, text in documents(files, "train.dat"):

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // Backend is a running coordination service and its Coordinator.
@@ -35,12 +36,12 @@ type Backend interface {
 
 // limit is how long the suite waits for anything. The session timeouts of a
 // Backend should be a few seconds at most.
-const limit = 30 * time.Second
+const limit = poll.Limit
 
 // Session timeouts. Only tests that wait for the end of a session have a short one.
 const (
 	expiring = 3 * time.Second
-	lasting  = limit
+	lasting  = 30 * time.Second
 )
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
@@ -58,7 +59,7 @@ func Run(t *testing.T, open func(t *testing.T) Backend) {
 		{"Versions", testVersions, lasting},
 		{"Replace", testReplace, lasting},
 		{"ReplaceRace", testReplaceRace, lasting},
-		{"ReplaceInterrupted", testReplaceInterrupted, expiring},
+		{"ReplaceInterrupted", testReplaceInterrupted, lasting},
 		{"Delete", testDelete, lasting},
 		{"Children", testChildren, lasting},
 		{"List", testList, lasting},
