@@ -418,6 +418,7 @@ func TestViewThatFails(t *testing.T) {
 func TestProxyStatus(t *testing.T) {
 	p, c, _, _ := setup(t, "classifier", 2, func(o *Options) {
 		o.Program, o.Version, o.ZooKeeper, o.ZooKeeperTimeout = "jubaclassifier_proxy", "1.1.1", "localhost:2181", 10
+		o.InterconnectTimeout = 90 * time.Second
 	})
 	if _, err := c.CallArgs(t.Context(), "get_config", "c"); err != nil {
 		t.Fatal(err)
@@ -449,7 +450,7 @@ func TestProxyStatus(t *testing.T) {
 	for key, want := range map[string]string{
 		"PROGNAME": "jubaclassifier_proxy", "VERSION": "1.1.1", "threadnum": "4", "timeout": "0",
 		"zookeeper": "localhost:2181", "connected_zookeeper": "", "zookeeper_timeout": "10",
-		"interconnect_timeout": "10", "session_pool_expire": "60", "session_pool_size": "0",
+		"interconnect_timeout": "90", "session_pool_expire": "60", "session_pool_size": "0",
 		"logdir": "", "log_config": "", "request_count": "2", "forward_count": "1",
 	} {
 		if status[key] != want {
