@@ -208,7 +208,7 @@ func (s *Server) run(t testing.TB) {
 	t.Helper()
 	s.cmd = exec.Command("java",
 		"-Xmx128m", "-XX:+UseSerialGC", "-XX:TieredStopAtLevel=1", // a small, quickly started JVM
-		"-XX:-UsePerfData", // a killed JVM would leave that file in /tmp
+		"-XX:-UsePerfData",            // a killed JVM would leave that file in /tmp
 		"-Dzookeeper.forceSync=no",    // a killed process loses nothing by it
 		"-Dzookeeper.preAllocSize=64", // KB of the log, which Snapshot copies
 		"-Dreadonlymode.enabled=true",

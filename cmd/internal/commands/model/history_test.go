@@ -197,7 +197,7 @@ func TestCommandsKeepVersions(t *testing.T) {
 			s.refuses("--yes answers", "rollback", "main", "--to", fmt.Sprint(v.Number))
 			s.says("is back", "rollback", "main", "--to", timeOf(v), "--yes")
 			s.has(l, l.Len())
-			if o := s.outcome(); o.config != s.engine.Config {
+			if o := s.desired(); o.config != s.engine.Config {
 				s.t.Errorf("the configuration is %s", o.config)
 			}
 			time.Sleep(time.Second) // so that the times of versions differ

@@ -171,7 +171,7 @@ type action struct {
 	copy     string   // "exists", "is gone", or empty if it stays
 	replaces []string // the models that lose their later updates
 	removes  *simHost
-	effect   func(*outcome) // on the challenger; may be nil
+	effect   func(*desired) // on the challenger; may be nil
 
 	err  error
 	seen map[string]int // the lengths of the ledgers when it returned
@@ -226,18 +226,18 @@ func (s *schedule) choose(hosts []*simHost) *action {
 	return s.typed(action{removes: h}, "machine", "remove", "--yes", h.ip)
 }
 
-func noChallenge(o *outcome) { o.challenger = "" }
+func noChallenge(o *desired) { o.challenger = "" }
 
 // chooseForChallenger returns a command that is likely to apply.
 func (s *schedule) chooseForChallenger() *action {
 	switch n := s.random.IntN(6); {
 	case n == 0:
 		return s.typed(action{effect: noChallenge}, "model", "try", "main", "--stop")
-	case n == 1 || n < 5 && s.outcome().challenger == "":
-		start := func(o *outcome) { o.challenger = cmp.Or(o.challenger, s.engine.Config) }
+	case n == 1 || n < 5 && s.desired().challenger == "":
+		start := func(o *desired) { o.challenger = cmp.Or(o.challenger, s.engine.Config) }
 		return s.typed(action{effect: start}, "model", "try", "main", "--from", s.archive+".jubatus")
 	}
-	exchange := func(o *outcome) {
+	exchange := func(o *desired) {
 		if o.challenger != "" {
 			o.config, o.challenger = o.challenger, o.config
 		}
@@ -290,16 +290,16 @@ func (s *schedule) restoreOn(ctx context.Context, h *simHost) error {
 	return s.waiter().Model(ctx, "main", r.Models["main"].ID, nil)
 }
 
-// outcome is what commands determine.
-type outcome struct {
+// desired is the state that commands determine.
+type desired struct {
 	servers      int
 	config, copy string
 	challenger   string // its configuration; empty if there is none
 }
 
-func (s *schedule) outcome() outcome {
+func (s *schedule) desired() desired {
 	r, pair := s.pair()
-	o := outcome{servers: r.Models[pair.Current].Servers, copy: map[bool]string{true: "exists", false: "is gone"}[r.Has(s.engine.Type, "copy")]}
+	o := desired{servers: r.Models[pair.Current].Servers, copy: map[bool]string{true: "exists", false: "is gone"}[r.Has(s.engine.Type, "copy")]}
 	for cluster, to := range map[string]*string{pair.Current: &o.config, pair.Challenger: &o.challenger} {
 		if cluster != "" {
 			config, err := coord.ReadConfig(s.ctx, s.admin, s.engine.Type, cluster)
@@ -326,7 +326,7 @@ func (s *schedule) round() {
 	hosts := slices.DeleteFunc(slices.Clone(s.hosts), func(h *simHost) bool { return s.removed(h.name) })
 	lost := s.loseHost(hosts)
 	running := slices.DeleteFunc(slices.Clone(hosts), func(h *simHost) bool { return h == lost })
-	before, lengths, actions := s.outcome(), s.lengths(), []*action{s.choose(running), s.choose(running)}
+	before, lengths, actions := s.desired(), s.lengths(), []*action{s.choose(running), s.choose(running)}
 	_, pair := s.pair()
 	giveUp := func() {}
 	if lost != nil {
@@ -449,8 +449,8 @@ func (s *schedule) settle() {
 }
 
 // explain demands an order of the commands that leads to the present state. One that has failed may be left out.
-func (s *schedule) explain(before outcome, actions []*action) {
-	now, a, b := s.outcome(), actions[0], actions[1]
+func (s *schedule) explain(before desired, actions []*action) {
+	now, a, b := s.desired(), actions[0], actions[1]
 	for _, x := range actions {
 		if x.removes != nil && x.err == nil && !s.removed(x.removes.name) || strings.Contains(x.config, unstartable) && x.err == nil {
 			s.t.Errorf("%s has succeeded without effect", x.text)
@@ -460,7 +460,7 @@ func (s *schedule) explain(before outcome, actions []*action) {
 		o := before
 		for _, x := range order {
 			config := map[bool]string{true: x.config}[!strings.Contains(x.config, unstartable)]
-			o = outcome{cmp.Or(x.servers, o.servers), cmp.Or(config, o.config), cmp.Or(x.copy, o.copy), o.challenger}
+			o = desired{cmp.Or(x.servers, o.servers), cmp.Or(config, o.config), cmp.Or(x.copy, o.copy), o.challenger}
 			if x.effect != nil {
 				x.effect(&o)
 			}
@@ -476,7 +476,7 @@ func (s *schedule) explain(before outcome, actions []*action) {
 // has replaced it. earlier is the length of its ledger before the commands.
 func (s *schedule) count(name string, earlier int, actions []*action) {
 	l := s.ledgers[name]
-	if name == "copy" && s.outcome().copy != "exists" {
+	if name == "copy" && s.desired().copy != "exists" {
 		l.Drop(saved, l.Len())
 		return
 	}
