@@ -7,7 +7,7 @@ from typing import Any, Callable, Type, TypeVar
 from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
 from ..rpc import Address
 from ..rpc import Client as Connection
-from ._outcomes import FORWARDED, KINDS, PARTIAL, QUOTE
+from . import _outcomes
 from .methods import Methods
 from .types import check_types, int_types, string_types
 
@@ -68,14 +68,14 @@ class ConvertingClient(Client):
 
 
 def _kind(text: str) -> str:
-    """Returns the kind of an error's text, as named in KINDS."""
-    if text.startswith(QUOTE) and text.endswith('"'):
-        text = text[len(QUOTE):-1]
-    forwarded = re.match(FORWARDED, text)
+    """Returns the kind of an error's text, as named in _outcomes.KINDS."""
+    if text.startswith(_outcomes.QUOTE) and text.endswith('"'):
+        text = text[len(_outcomes.QUOTE):-1]
+    forwarded = re.match(_outcomes.FORWARDED, text)
     if forwarded:
         text = forwarded.group(1)
-    kind = next((name for name, pattern in KINDS if re.match(pattern, text)), "refused")
-    if kind == "refused" and text.endswith(PARTIAL) or kind == "timeout" and forwarded:
+    kind = next((name for name, pattern in _outcomes.KINDS if re.match(pattern, text)), "refused")
+    if kind == "refused" and text.endswith(_outcomes.PARTIAL) or kind == "timeout" and forwarded:
         return "lost"
     return kind
 
