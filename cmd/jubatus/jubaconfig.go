@@ -50,6 +50,7 @@ func jubaconfig(t coordination.Tool, args []string) int {
 	if err := o.Parse(args); err != nil {
 		return o.Explain(t.Stderr, err)
 	}
+	o.WarnOfIgnored(t.Stderr)
 	location, err := t.Locate(*zookeeper, *cluster, *tls)
 	if err != nil {
 		return t.UsageError(o, err.Error())

@@ -17,5 +17,6 @@ func jubaconv(args []string, stdout, stderr io.Writer) int {
 	if err := o.Parse(args); err != nil {
 		return o.Explain(stderr, err)
 	}
+	o.WarnOfIgnored(stderr)
 	return conv.Run(conv.Options{Input: *input, Output: *output, Config: *config}, os.Stdin, stdout, stderr)
 }

@@ -8,31 +8,27 @@ import (
 	"path/filepath"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 )
 
 // linkCommand creates symbolic links to this program, named like the original's
 // programs, which scripts and process agents use.
 func linkCommand(programs []string) *cli.Command {
-	return &cli.Command{
-		Name:      "link",
-		Usage:     "create a symbolic link for each program in a directory",
-		ArgsUsage: "DIR",
+	return command.New(command.Spec{
+		Name:  "link",
+		Usage: "create a symbolic link for each program in a directory",
+		Args:  "DIR",
 		Description: "Creates DIR/jubaclassifier, DIR/jubaconv and so on as links to this program. Existing\n" +
 			"links are replaced. Other files are not, and the command fails.",
-		Action: func(c *cli.Context) error {
-			if c.NArg() != 1 {
-				return cli.Exit("jubatus link: one argument is required: the directory", 1)
-			}
+		Run: func(_ *cli.Context, args []string) error {
 			self, err := os.Executable()
 			if err != nil {
-				return cli.Exit(fmt.Errorf("jubatus link: find own executable: %w", err), 1)
+				return fmt.Errorf("find own executable: %w", err)
 			}
-			if err := makeLinks(self, c.Args().First(), programs); err != nil {
-				return cli.Exit(fmt.Errorf("jubatus link: %w", err), 1)
-			}
-			return nil
+			return makeLinks(self, args[0], programs)
 		},
-	}
+	})
 }
 
 // makeLinks creates links that stay valid if the directory is moved or copied

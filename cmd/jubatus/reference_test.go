@@ -16,7 +16,9 @@ import (
 func TestReferenceIsCurrent(t *testing.T) {
 	var page strings.Builder
 	page.WriteString("# Options\n\nThese are the help texts of all commands. The servers of all engines have the options of `jubaclassifier`, and " +
-		"their proxies\nthose of `jubaclassifier_proxy`. `jubatus serve` passes further options to its server.\n")
+		"their proxies\nthose of `jubaclassifier_proxy`. `jubatus serve` also has those of its server.\n\n" +
+		"Options may precede or follow arguments, and `--` ends them. The address of a server is `HOST:PORT`, its URL, `HOST` for port\n" +
+		"9199, or `PORT` on this machine. Where a file or a model's name could stand instead, it needs a host and a port.\n")
 	var describe func(path []string, commands []*cli.Command)
 	describe = func(parent []string, commands []*cli.Command) {
 		for _, c := range commands {

@@ -1,5 +1,5 @@
-// Package connect has the options with which tools connect to servers: those for
-// certificates and tokens.
+// Package connect reads addresses and opens servers and clusters for commands. It has the options
+// for that: those for certificates, tokens, and the location of a cluster.
 package connect
 
 import (
@@ -9,9 +9,12 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"strings"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -21,51 +24,81 @@ import (
 // the machine can see.
 const TokenVariable = "JUBATUS_TOKEN"
 
-// Flags returns the options.
-func Flags() []cli.Flag {
+// ServerFlags returns the options for calling a server.
+func ServerFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "tls", Usage: "`DIR` with ca.crt, and with tls.crt and tls.key unless a token is used; default: " + coordination.TLSVariable},
 		&cli.StringFlag{Name: "token", Usage: "`TOKEN` that allows the calls; default: " + TokenVariable},
 	}
 }
 
-// Options are the values of the options.
-type Options struct {
+// Server is a server, proxy or agent, with the credentials for calling it.
+type Server struct {
+	Addr  string       // HOST:PORT
 	Certs *cert.Folder // nil: connections are not encrypted
 	Token string
 }
 
-// Parse returns the values of the options for calls to an address, and opens the
-// certificates: without options, those of this machine's cluster if the address is in it.
-func Parse(c *cli.Context, addr string) (Options, error) {
-	o := Options{Token: cmp.Or(c.String("token"), os.Getenv(TokenVariable))}
+// FindServer returns the process at an address, in any form that Address accepts. It opens the certificates
+// of ServerFlags, or else those of this machine's cluster if the address is in it.
+func FindServer(c *cli.Context, address string) (Server, error) {
+	addr, err := Address(address)
+	if err != nil {
+		return Server{}, err
+	}
+	s := Server{Addr: addr, Token: cmp.Or(c.String("token"), os.Getenv(TokenVariable))}
 	dir := cmp.Or(c.String("tls"), os.Getenv(coordination.TLSVariable))
-	if dir == "" && o.Token == "" {
+	if dir == "" && s.Token == "" {
 		dir = loopbackCertificates(coordination.ThisMachine(), addr)
 	}
 	if dir == "" {
 		dir = ownCertificates(c.Context, addr)
 	}
-	if dir == "" {
-		return o, nil
+	if dir != "" {
+		s.Certs, err = cert.OpenClient(dir)
+		return s, err
 	}
-	var err error
-	o.Certs, err = cert.OpenClient(dir)
-	return o, err
+	if strings.HasPrefix(strings.ToLower(address), "https://") {
+		return s, withoutTLS(c, s)
+	}
+	return s, nil
+}
+
+// withoutTLS handles a URL with https for which there are no certificates. Servers answer both on one port.
+func withoutTLS(c *cli.Context, s Server) error {
+	const advice = "https needs --tls DIR or " + coordination.TLSVariable + ", with the authority's ca.crt"
+	host, _, _ := net.SplitHostPort(s.Addr)
+	if s.Token != "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+		return errors.New("the token would not be encrypted: " + advice)
+	}
+	command.Warn(c, "the connection is not encrypted: "+advice)
+	return nil
 }
 
 // Client returns the options of an RPC client.
-func (o Options) Client() (c rpc.ClientOptions) {
-	o.Apply(&c)
+func (s Server) Client() (c rpc.ClientOptions) {
+	s.Apply(&c)
 	return c
 }
 
 // Apply is an option of the Go client.
-func (o Options) Apply(c *rpc.ClientOptions) { c.TLS, c.Token = o.Certs.Client, o.Token }
+func (s Server) Apply(c *rpc.ClientOptions) { c.TLS, c.Token = s.Certs.Client, s.Token }
+
+// Open returns a connected client. timeout limits connecting and each call, unless it is 0.
+func (s Server) Open(ctx context.Context, timeout time.Duration) (*rpc.Client, error) {
+	o := s.Client()
+	o.Timeout, o.ConnectTimeout = timeout, timeout
+	client := rpc.NewClient(s.Addr, o)
+	if err := client.Ready(ctx); err != nil {
+		client.Close()
+		return nil, fmt.Errorf("%s: %w", s.Addr, Explain(err))
+	}
+	return client, nil
+}
 
 // Dialer returns a function that connects to servers for HTTP.
-func (o Options) Dialer(d *net.Dialer) func(ctx context.Context, network, addr string) (net.Conn, error) {
-	dial := o.Certs.Dialer(func(ctx context.Context, addr string) (net.Conn, error) { return d.DialContext(ctx, "tcp", addr) })
+func (s Server) Dialer(d *net.Dialer) func(ctx context.Context, network, addr string) (net.Conn, error) {
+	dial := s.Certs.Dialer(func(ctx context.Context, addr string) (net.Conn, error) { return d.DialContext(ctx, "tcp", addr) })
 	return func(ctx context.Context, _, addr string) (net.Conn, error) { return dial(ctx, addr) }
 }
 

@@ -14,7 +14,7 @@ const TLSVariable = "JUBATUS_TLS"
 
 // DeclareTLS declares --tls.
 func DeclareTLS(o *option.Set) *string {
-	return o.String("tls", 0, "directory with ca.crt, tls.crt and tls.key, for encrypted connections only", "")
+	return o.String("tls", 0, aboutTLS, "")
 }
 
 // MachineWith returns the machine whose certificates are in a directory, given with --tls or by the

@@ -30,30 +30,32 @@ const DefaultZooKeeper = "localhost:2181"
 // Flags are the options that all processes of a cluster have, except for
 // --zookeeper, which each program declares itself with its own description.
 type Flags struct {
-	Cluster *string // the list of slots
-	Dir     *string // directory of slots; empty for the default
-	Slot    *string // this machine's slot; empty for the one with its address
-	TLS     *string // directory of certificates; empty for none
+	Cluster string // the list of slots
+	Dir     string // directory of slots; empty for the default
+	Slot    string // this machine's slot; empty for the one with its address
+	TLS     string // directory of certificates; empty for none
 
 	// Insecure is as in member.Config.
-	Insecure *bool
+	Insecure bool
 }
 
 // Declare declares the options, last in the usage text.
-func Declare(o *option.Set) *Flags {
-	return &Flags{
-		Cluster: DeclareCluster(o),
-		Dir:     o.String("coord_dir", 0, "directory of this machine's part of the cluster's coordination", ""),
-		Slot:    o.String("coord_slot", 0, "this machine's host:port in the cluster location, or none", ""),
-		TLS:     DeclareTLS(o),
-
-		Insecure: o.Bool("insecure", 0, "allow a cluster without certificates, which anyone who reaches it can change"),
-	}
+func (f *Flags) Declare(o *option.Set) {
+	o.StringVar(&f.Cluster, "cluster", 0, aboutCluster, "")
+	o.StringVar(&f.Dir, "coord_dir", 0, "directory of this machine's part of the cluster's coordination", "")
+	o.StringVar(&f.Slot, "coord_slot", 0, "this machine's host:port in the cluster location, or none", "")
+	o.StringVar(&f.TLS, "tls", 0, aboutTLS, "")
+	o.BoolVar(&f.Insecure, "insecure", 0, "allow a cluster without certificates, which anyone who reaches it can change")
 }
+
+const (
+	aboutCluster = "cluster location, instead of zookeeper: every node's host:port,..."
+	aboutTLS     = "directory with ca.crt, tls.crt and tls.key, for encrypted connections only"
+)
 
 // DeclareCluster declares only --cluster, for tools, which never host a slot.
 func DeclareCluster(o *option.Set) *string {
-	return o.String("cluster", 0, "cluster location, instead of zookeeper: every node's host:port,...", "")
+	return o.String("cluster", 0, aboutCluster, "")
 }
 
 // Location is the location of the coordination service. At most one of the

@@ -62,10 +62,9 @@ func (Tool) Locate(zookeeper, cluster, tls string) (Location, error) {
 	return l, err
 }
 
-// With connects to the coordination service, calls f and disconnects. Only
-// warnings about the connection are logged.
+// With connects to the coordination service, calls f and disconnects.
 func (t Tool) With(ctx context.Context, l Location, f func(c coord.Coordinator) error) (err error) {
-	c, err := t.open(ctx, l)
+	c, err := t.Connect(ctx, l)
 	if err != nil {
 		return err
 	}
@@ -73,7 +72,8 @@ func (t Tool) With(ctx context.Context, l Location, f func(c coord.Coordinator) 
 	return f(c)
 }
 
-func (t Tool) open(ctx context.Context, l Location) (coord.Coordinator, error) {
+// Connect connects to the coordination service. Only warnings about the connection are logged.
+func (t Tool) Connect(ctx context.Context, l Location) (coord.Coordinator, error) {
 	if t.Open != nil {
 		return t.Open(ctx, l)
 	}

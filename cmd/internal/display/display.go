@@ -1,4 +1,4 @@
-// Package display formats texts, numbers and warnings for a terminal.
+// Package display formats tables, sizes, numbers, texts and warnings for people.
 package display
 
 import (
@@ -8,8 +8,6 @@ import (
 	"io"
 	"strconv"
 	"strings"
-
-	"golang.org/x/text/width"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -23,34 +21,6 @@ func Quote(text string) string {
 		return text
 	}
 	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
-// Table writes lines with aligned columns.
-func Table(w io.Writer, lines [][]string) {
-	widths := make([]int, len(lines[0]))
-	for _, line := range lines {
-		for i, cell := range line {
-			widths[i] = max(widths[i], columns(cell))
-		}
-	}
-	for _, line := range lines {
-		var b strings.Builder
-		for i, cell := range line {
-			b.WriteString("  " + cell + strings.Repeat(" ", widths[i]-columns(cell)))
-		}
-		fmt.Fprintln(w, strings.TrimRight(b.String(), " "))
-	}
-}
-
-// columns returns the width of a text in a terminal.
-func columns(text string) (n int) {
-	for _, r := range text {
-		if k := width.LookupRune(r).Kind(); k == width.EastAsianWide || k == width.EastAsianFullwidth {
-			n++
-		}
-		n++
-	}
-	return n
 }
 
 // Cut returns at most n characters of a text from a file, in one line and without
@@ -70,6 +40,21 @@ func Count(n int) string {
 		digits = digits[:i] + "," + digits[i:]
 	}
 	return digits
+}
+
+// Size formats a number of bytes, in at most six characters below a terabyte.
+func Size(bytes int64) string {
+	if bytes <= 999e3 {
+		return fmt.Sprintf("%d kB", (bytes+999)/1000)
+	}
+	n, unit := float64(bytes)/1e6, "MB"
+	if n >= 999.5 {
+		n, unit = n/1e3, "GB"
+	}
+	if n < 9.95 {
+		return fmt.Sprintf("%.1f %s", n, unit)
+	}
+	return fmt.Sprintf("%.0f %s", n, unit)
 }
 
 // Number returns the shortest text for a number.

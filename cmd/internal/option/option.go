@@ -15,7 +15,7 @@
 // one may take a value from the next argument: -Tf conf.json works, -p9199
 // does not. The next argument is the value even if it looks like an option. If
 // an option is repeated, the last value is used. Arguments that do not belong
-// to an option are ignored.
+// to an option are ignored, and WarnOfIgnored reports them.
 package option
 
 import (
@@ -42,6 +42,7 @@ type Set struct {
 	program string
 	flags   []*flag
 	help    bool
+	ignored []string
 }
 
 // New returns a Set whose only option is --help, which is listed last. program
@@ -54,6 +55,7 @@ type flag struct {
 	about    string
 	kind     string // "int" or "string"; empty for an option without value
 	fallback string
+	choices  []string
 	required bool
 	given    bool
 	set      func(value string) bool // reports whether the value is valid
@@ -63,16 +65,28 @@ type flag struct {
 // Bool declares an option without value.
 func (s *Set) Bool(long string, short byte, about string) *bool {
 	v := new(bool)
+	s.BoolVar(v, long, short, about)
+	return v
+}
+
+// BoolVar is like Bool for a variable that exists.
+func (s *Set) BoolVar(v *bool, long string, short byte, about string) {
 	s.flags = append(s.flags, &flag{
 		long: long, short: short, about: about,
 		set: func(string) bool { *v = true; return true },
 	})
-	return v
 }
 
 // Int declares an option with a 32-bit number. valid may be nil.
 func (s *Set) Int(long string, short byte, about string, fallback int, valid func(int) bool) *int {
-	v := new(fallback)
+	v := new(int)
+	s.IntVar(v, long, short, about, fallback, valid)
+	return v
+}
+
+// IntVar is like Int for a variable that exists.
+func (s *Set) IntVar(v *int, long string, short byte, about string, fallback int, valid func(int) bool) {
+	*v = fallback
 	s.flags = append(s.flags, &flag{
 		long: long, short: short, about: about, kind: "int", fallback: strconv.Itoa(fallback),
 		set: func(text string) bool {
@@ -85,7 +99,6 @@ func (s *Set) Int(long string, short byte, about string, fallback int, valid fun
 		},
 		current: func() string { return strconv.Itoa(*v) },
 	})
-	return v
 }
 
 // Range accepts the numbers from low to high.
@@ -99,9 +112,16 @@ func Min(low int) func(int) bool { return Range(low, math.MaxInt32) }
 // String declares an option with a string value. If there are choices, the
 // value must be one of them.
 func (s *Set) String(long string, short byte, about, fallback string, choices ...string) *string {
-	v := new(fallback)
+	v := new(string)
+	s.StringVar(v, long, short, about, fallback, choices...)
+	return v
+}
+
+// StringVar is like String for a variable that exists.
+func (s *Set) StringVar(v *string, long string, short byte, about, fallback string, choices ...string) {
+	*v = fallback
 	s.flags = append(s.flags, &flag{
-		long: long, short: short, about: about, kind: "string", fallback: fallback,
+		long: long, short: short, about: about, kind: "string", fallback: fallback, choices: choices,
 		set: func(text string) bool {
 			if len(choices) > 0 && !slices.Contains(choices, text) {
 				return false
@@ -111,7 +131,6 @@ func (s *Set) String(long string, short byte, about, fallback string, choices ..
 		},
 		current: func() string { return *v },
 	})
-	return v
 }
 
 // Required declares a required option with a string value.
@@ -142,6 +161,8 @@ func (s *Set) Parse(args []string) error {
 			args = p.long(arg[2:], args)
 		case len(arg) > 1 && arg[0] == '-':
 			args = p.shorts(arg[1:], args)
+		case arg != "":
+			s.ignored = append(s.ignored, arg)
 		}
 	}
 	if missing := s.missing(); missing != "" {
@@ -154,6 +175,13 @@ func (s *Set) Parse(args []string) error {
 		return ErrHelp
 	}
 	return p.err
+}
+
+// WarnOfIgnored writes a warning for each argument that Parse has ignored.
+func (s *Set) WarnOfIgnored(w io.Writer) {
+	for _, arg := range s.ignored {
+		fmt.Fprintf(w, "warning: the argument %q is ignored\n", arg)
+	}
 }
 
 // missing returns the alphabetically first required option that was not given.

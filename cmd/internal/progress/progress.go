@@ -33,6 +33,14 @@ func New(out io.Writer, what string, whole int) *Bar {
 	return b
 }
 
+// Bars returns a function that shows a bar, and returns its Set and Clear.
+func Bars(out io.Writer) func(what string, whole int) (func(int), func()) {
+	return func(what string, whole int) (func(int), func()) {
+		b := New(out, what, whole)
+		return b.Set, b.Clear
+	}
+}
+
 // Step counts one completed step.
 func (b *Bar) Step() { b.Set(b.done + 1) }
 

@@ -7,25 +7,21 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"net"
 	"os/signal"
-	"slices"
-	"strings"
 	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/exit"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
-	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:      "bench",
 		Usage:     "measure how many calls a server answers, and how fast",
 		UsageText: "jubatus bench [OPTION...] ADDR [NAME]",
@@ -61,55 +57,49 @@ Exit codes: 0 success, 1 invalid usage or data, 2 the server returned errors onl
 			&cli.IntFlag{Name: "numbers", Value: 5, Usage: "`NUMBER` of numbers in each datum"},
 			&cli.IntFlag{Name: "labels", Value: 10, Usage: "`NUMBER` of labels, keys, arms or keywords"},
 			&cli.Uint64Flag{Name: "seed", Value: 1, Usage: "`NUMBER` that determines the data"},
-			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json"},
+			command.FormatFlag(""),
 			&cli.BoolFlag{Name: "progress", Usage: "report progress every second even if standard error is not a terminal"},
-		}, connect.Flags()...),
-		Action: option.Interleaved(action),
-	}
+		}, connect.ServerFlags()...),
+		Args: "ADDR [NAME]",
+		Run:  action,
+	})
 }
-
-func fail(err error, code int) error { return cli.Exit("jubatus bench: "+err.Error(), code) }
 
 func action(c *cli.Context, args []string) error {
 	s, err := parse(c, args)
 	if err != nil {
-		return fail(err, exit.Usage)
+		return err
 	}
-	connection, err := connect.Parse(c, s.Addr)
+	server, err := connect.FindServer(c, s.Addr)
 	if err != nil {
-		return fail(err, exit.Usage)
+		return err
 	}
+	s.Addr = server.Addr
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM)
 	defer stop()
-	b := bench{settings: s, client: connection.Client(), diag: c.App.ErrWriter, progress: c.Bool("progress") || progress.IsTerminal(c.App.ErrWriter)}
+	b := bench{settings: s, server: server, diag: c.App.ErrWriter, progress: c.Bool("progress") || progress.IsTerminal(c.App.ErrWriter)}
 	p, err := b.run(ctx)
 	if err != nil {
-		return fail(err, exit.Code(err))
+		return command.WithCode(err, outcome.Of(err).Exit)
 	}
 	if err := p.write(c.App.Writer, c.String("format")); err != nil {
-		return fail(fmt.Errorf("print the result: %w", err), exit.Usage)
+		return fmt.Errorf("print the result: %w", err)
 	}
 	if p.Calls == 0 && p.Failed > 0 {
-		return cli.Exit("", exit.Remote)
+		return command.Exit(outcome.ExitRemote)
 	}
 	return nil
 }
 
 // parse returns the settings of a command line.
 func parse(c *cli.Context, args []string) (settings, error) {
-	if len(args) < 1 || len(args) > 2 {
-		return settings{}, errors.New("ADDR is needed, and for a proxy NAME; see jubatus bench --help")
-	}
 	s := settings{
-		Addr: args[0], Name: strings.Join(args[1:], ""),
+		Addr: args[0], Name: command.Optional(args, 1),
 		Method: c.String("method"), Data: c.String("data"), Write: c.Bool("write"), ReadShare: c.Float64("read_share"),
 		Connections: c.Int("connections"), Pipeline: c.Int("pipeline"), Rate: c.Float64("rate"),
 		Duration: c.Duration("duration").Seconds(), Warmup: c.Duration("warmup").Seconds(), Timeout: c.Duration("timeout").Seconds(),
 		Seed:  c.Uint64("seed"),
 		shape: shape{Words: c.Int("words"), Numbers: c.Int("numbers"), Labels: c.Int("labels"), Batch: c.Int("batch")},
-	}
-	if _, _, err := net.SplitHostPort(s.Addr); err != nil && s.Addr != "" {
-		s.Addr = net.JoinHostPort(s.Addr, "9199")
 	}
 	switch {
 	case s.Connections < 1 || s.Pipeline < 1 || s.Batch < 1 || s.Labels < 1:
@@ -126,8 +116,6 @@ func parse(c *cli.Context, args []string) (settings, error) {
 		return s, errors.New("read_share must be from 0 to 1")
 	case s.Data != "" && s.Method == "":
 		return s, errors.New("data needs a method")
-	case !slices.Contains([]string{"text", "json"}, c.String("format")):
-		return s, errors.New("format must be text or json")
 	}
 	return s, nil
 }
@@ -135,7 +123,7 @@ func parse(c *cli.Context, args []string) (settings, error) {
 // bench is one execution of the command.
 type bench struct {
 	settings
-	client   rpc.ClientOptions
+	server   connect.Server
 	diag     io.Writer
 	progress bool
 }
@@ -144,14 +132,11 @@ func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Se
 
 // run measures a server.
 func (b *bench) run(ctx context.Context) (*report, error) {
-	b.client.ConnectTimeout = seconds(b.Timeout)
-	o := b.client
-	o.Timeout = seconds(b.Timeout)
-	client := rpc.NewClient(b.Addr, o)
-	defer client.Close()
-	if err := client.Ready(ctx); err != nil {
-		return nil, fmt.Errorf("%s: %w", b.Addr, connect.Explain(err))
+	client, err := b.server.Open(ctx, seconds(b.Timeout))
+	if err != nil {
+		return nil, err
 	}
+	defer client.Close()
 	server, err := inspect(ctx, client, b.Name)
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", b.Addr, err)
@@ -161,8 +146,10 @@ func (b *bench) run(ctx context.Context) (*report, error) {
 		return nil, err
 	}
 
+	options := b.server.Client()
+	options.ConnectTimeout = seconds(b.Timeout)
 	d := &driver{
-		addr: b.Addr, client: b.client, work: work,
+		addr: b.Addr, client: options, work: work,
 		connections: b.Connections, pipeline: b.Pipeline, rate: b.Rate, timeout: seconds(b.Timeout),
 	}
 	if err := d.connect(ctx); err != nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/urfave/cli/v2"
 	"go.uber.org/goleak"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/exit"
 	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nodetest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -189,7 +189,7 @@ func TestModelInUse(t *testing.T) {
 	if p := measure(t, "--duration", "10ms", f.addr); len(p.Methods) != 1 || p.Methods[0].Method != "classify" || p.Settings.Write {
 		t.Errorf("%+v", p)
 	}
-	if code, _, stderr := execute("--method", "train", f.addr); code != exit.Usage || !strings.Contains(stderr, "add --write") {
+	if code, _, stderr := execute("--method", "train", f.addr); code != outcome.ExitUsage || !strings.Contains(stderr, "add --write") {
 		t.Errorf("train: code %d, %s", code, stderr)
 	}
 	if p := measure(t, "--duration", "10ms", "--write", "--method", "train", f.addr); p.Methods[0].Method != "train" {
@@ -206,7 +206,7 @@ func TestUnsupportedMethod(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 	code, _, stderr := execute("--method", "classify", f.addr)
-	if code != exit.Remote || !strings.Contains(stderr, "classify: unsupported method") {
+	if code != outcome.ExitRemote || !strings.Contains(stderr, "classify: unsupported method") {
 		t.Errorf("classify: code %d, %s", code, stderr)
 	}
 }
@@ -230,21 +230,21 @@ func TestErrors(t *testing.T) {
 		code int
 		want string
 	}{
-		{"", exit.Usage, "ADDR"},
-		{f.addr + " --wirte", exit.Usage, "there is no option --wirte"},
-		{f.addr + " -r 0", exit.Usage, "rate must be"},
-		{unreachable + " --write", exit.NoAnswer, "connection refused"},
-		{unreachable, exit.NoAnswer, "connection refused"},
-		{f.addr + " news", exit.Usage, `no running server of a cluster named "news"`},
-		{"--method classif " + f.addr, exit.Usage, "did you mean classify?"},
-		{"--method set_label " + f.addr, exit.Usage, "give them with --data"},
-		{"--method classify --data none " + f.addr, exit.Usage, "no such file"},
-		{"--method classify --data " + data + " " + f.addr, exit.Usage, data + ":3: "},
-		{"--data " + data + " " + f.addr, exit.Usage, "data needs a method"},
-		{"--rate 0 " + f.addr, exit.Usage, "rate must be"},
-		{"--rate NaN " + f.addr, exit.Usage, "rate must be"},
-		{"--connections 0 " + f.addr, exit.Usage, "must be at least 1"},
-		{"--format xml " + f.addr, exit.Usage, "text or json"},
+		{"", outcome.ExitUsage, "ADDR"},
+		{f.addr + " --wirte", outcome.ExitUsage, "there is no option --wirte"},
+		{f.addr + " -r 0", outcome.ExitUsage, "rate must be"},
+		{unreachable + " --write", outcome.ExitNoAnswer, "connection refused"},
+		{unreachable, outcome.ExitNoAnswer, "connection refused"},
+		{f.addr + " news", outcome.ExitUsage, `no running server of a cluster named "news"`},
+		{"--method classif " + f.addr, outcome.ExitUsage, "did you mean classify?"},
+		{"--method set_label " + f.addr, outcome.ExitUsage, "give them with --data"},
+		{"--method classify --data none " + f.addr, outcome.ExitUsage, "no such file"},
+		{"--method classify --data " + data + " " + f.addr, outcome.ExitUsage, data + ":3: "},
+		{"--data " + data + " " + f.addr, outcome.ExitUsage, "data needs a method"},
+		{"--rate 0 " + f.addr, outcome.ExitUsage, "rate must be"},
+		{"--rate NaN " + f.addr, outcome.ExitUsage, "rate must be"},
+		{"--connections 0 " + f.addr, outcome.ExitUsage, "must be at least 1"},
+		{"--format xml " + f.addr, outcome.ExitUsage, "text or json"},
 	} {
 		code, stdout, stderr := execute(strings.Fields(test.args)...)
 		if code != test.code || stdout != "" || !strings.Contains(stderr, test.want) {
@@ -261,7 +261,7 @@ func TestFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, stdout, stderr := execute("--duration", "10ms", "--warmup", "0", "--method", "get_labels", "--data", data, f.addr)
-	if code != exit.Remote || !strings.Contains(stdout, "on purpose") {
+	if code != outcome.ExitRemote || !strings.Contains(stdout, "on purpose") {
 		t.Errorf("code %d, %s%s", code, stdout, stderr)
 	}
 }

@@ -9,10 +9,11 @@ import (
 	"sort"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 )
 
 // settings are the options of a run.
@@ -145,40 +146,46 @@ func (p *report) String() string {
 			round(p.Seconds), s.Connections, s.Pipeline)
 	}
 	b.WriteString("\n")
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', tabwriter.AlignRight)
-	fmt.Fprintln(w, "\tcalls\tcalls/s\tmean\tp50\tp90\tp99\tp99.9\tmax\t")
-	rows := p.Methods
-	if len(rows) > 1 {
-		all := p.figures
-		all.Method = "all"
-		rows = append(slices.Clone(rows), all)
-	}
-	for _, f := range rows {
-		fmt.Fprintf(w, "%s\t%d\t%.0f\t", f.Method, f.Calls, f.Rate)
-		for _, t := range []float64{f.Mean, f.P50, f.P90, f.P99, f.P999, f.Max} {
-			if f.Calls == 0 {
-				fmt.Fprint(w, "-\t")
-			} else {
-				fmt.Fprintf(w, "%s\t", round(t))
-			}
-		}
-		fmt.Fprintln(w)
-	}
-	w.Flush()
+	display.NumberTable(&b, p.latencyRows(), 9)
 	if len(p.Buckets) > 0 {
 		b.WriteString("\n")
-		for _, bucket := range p.Buckets {
-			share := float64(bucket.Calls) / float64(p.Calls)
-			fmt.Fprintf(w, "below %s\t%d\t%.2f %%\t", round(bucket.Below), bucket.Calls, 100*share)
-			if n := int(share*50 + 0.5); n > 0 {
-				fmt.Fprint(w, "  ", strings.Repeat("#", n))
-			}
-			fmt.Fprintln(w)
-		}
-		w.Flush()
+		display.NumberTable(&b, p.bucketRows(), 3)
 	}
 	p.explain(&b)
 	return b.String()
+}
+
+// latencyRows returns the table with the figures of each method.
+func (p *report) latencyRows() [][]string {
+	methods := p.Methods
+	if len(methods) > 1 {
+		all := p.figures
+		all.Method = "all"
+		methods = append(slices.Clone(methods), all)
+	}
+	rows := [][]string{{"", "calls", "calls/s", "mean", "p50", "p90", "p99", "p99.9", "max"}}
+	for _, f := range methods {
+		row := []string{f.Method, fmt.Sprint(f.Calls), fmt.Sprintf("%.0f", f.Rate)}
+		for _, t := range []float64{f.Mean, f.P50, f.P90, f.P99, f.P999, f.Max} {
+			if f.Calls == 0 {
+				row = append(row, "-")
+			} else {
+				row = append(row, fmt.Sprint(round(t)))
+			}
+		}
+		rows = append(rows, row)
+	}
+	return rows
+}
+
+// bucketRows returns the histogram of latencies.
+func (p *report) bucketRows() (rows [][]string) {
+	for _, bucket := range p.Buckets {
+		share := float64(bucket.Calls) / float64(p.Calls)
+		bar := strings.Repeat("#", int(share*50+0.5))
+		rows = append(rows, []string{fmt.Sprint("below ", round(bucket.Below)), fmt.Sprint(bucket.Calls), fmt.Sprintf("%.2f %%", 100*share), bar})
+	}
+	return rows
 }
 
 // explain adds what the figures do not show by themselves.

@@ -3,27 +3,27 @@
 package call
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"os"
 	"os/signal"
+	"slices"
 	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/exit"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:      "call",
 		Usage:     "call a method of a server or proxy, with JSON arguments and results",
 		UsageText: "jubatus call [OPTION...] ADDR NAME METHOD [JSON...]\njubatus call [OPTION...] ADDR NAME METHOD -\njubatus call --no-name [OPTION...] ADDR METHOD [JSON...]",
@@ -53,40 +53,64 @@ Exit codes: 0 success, 1 invalid usage or JSON, 2 error returned by the server,
 			&cli.DurationFlag{Name: "timeout", Value: 10 * time.Second, Usage: "time limit for connecting and for each call; 0 for no limit"},
 			&cli.DurationFlag{Name: "retry", Value: 5 * time.Minute, Usage: "with -, how long to retry a call that was not executed"},
 			&cli.BoolFlag{Name: "no-name", Usage: "omit NAME, for internal methods such as do_mix and get_diff"},
-		}, connect.Flags()...),
-		Action: action,
-	}
+		}, connect.ServerFlags()...),
+		Args:       "[WORD...]",
+		DashedArgs: true,
+		Run:        action,
+	})
 }
 
-func action(c *cli.Context) error {
-	request, args, err := parse(c)
+func action(c *cli.Context, words []string) error {
+	request, args, err := parse(words, !c.Bool("no-name"))
 	if err != nil {
-		return fail(err, exit.Usage)
+		return err
 	}
-	connection, err := connect.Parse(c, request.addr)
+	lines := slices.Equal(args, []string{"-"})
+	var params []byte
+	if !lines {
+		if params, err = request.encode(args); err != nil {
+			return fail(err, outcome.ExitUsage)
+		}
+	}
+	server, err := connect.FindServer(c, request.addr)
 	if err != nil {
-		return fail(err, exit.Usage)
+		return err
 	}
-	o := connection.Client()
+	request.addr = server.Addr
+	if lines {
+		return request.callLines(c, server)
+	}
+	return request.callOnce(c, server, params)
+}
+
+// callLines makes one call for each line of the input.
+func (r request) callLines(c *cli.Context, server connect.Server) error {
+	o := server.Client()
 	o.Timeout, o.ConnectTimeout = c.Duration("timeout"), c.Duration("timeout")
-	if len(args) == 1 && args[0] == "-" {
-		signals := make(chan os.Signal, 1)
-		signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
-		defer signal.Stop(signals)
-		s := stream{request: request, client: o, retry: c.Duration("retry"), signals: signals, in: c.App.Reader, out: c.App.Writer, diag: c.App.ErrWriter}
-		return s.run(c.Context)
-	}
-	client := rpc.NewClient(request.addr, o)
-	defer client.Close()
-	if err := client.Ready(c.Context); err != nil {
-		return fail(fmt.Errorf("%s: %w", request.addr, connect.Explain(err)), exit.NoAnswer)
-	}
-	result, err := request.once(c.Context, client, args)
+	signals := make(chan os.Signal, 1)
+	signal.Notify(signals, syscall.SIGTERM, syscall.SIGINT)
+	defer signal.Stop(signals)
+	s := stream{request: r, client: o, retry: c.Duration("retry"), signals: signals, in: c.App.Reader, out: c.App.Writer, diag: c.App.ErrWriter}
+	return s.run(c.Context)
+}
+
+// callOnce makes one call, and prints its result as JSON.
+func (r request) callOnce(c *cli.Context, server connect.Server, params []byte) error {
+	client, err := server.Open(c.Context, c.Duration("timeout"))
 	if err != nil {
-		return fail(connect.Explain(err), exit.Code(err))
+		return fail(err, outcome.ExitNoAnswer)
 	}
-	if _, err := fmt.Fprintf(c.App.Writer, "%s\n", result); err != nil {
-		return fail(fmt.Errorf("print result: %w", err), exit.Usage)
+	defer client.Close()
+	result, err := client.Call(c.Context, r.method, params)
+	if err != nil {
+		return fail(connect.Explain(err), outcome.Of(err).Exit)
+	}
+	text, err := render(result)
+	if err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintln(c.App.Writer, text); err != nil {
+		return fmt.Errorf("print result: %w", err)
 	}
 	return nil
 }
@@ -95,7 +119,7 @@ func action(c *cli.Context) error {
 const maxError = 4000
 
 func fail(err error, code int) error {
-	return cli.Exit("jubatus call: "+activity.Visible(err.Error(), maxError), code)
+	return command.WithCode(errors.New(activity.Visible(err.Error(), maxError)), code)
 }
 
 // request contains what all calls of one command have in common.
@@ -104,9 +128,9 @@ type request struct {
 	named              bool
 }
 
-func parse(c *cli.Context) (request, []string, error) {
-	args := c.Args().Slice()
-	r := request{named: !c.Bool("no-name")}
+// parse returns the request in the arguments of the command, and the arguments of its method.
+func parse(args []string, named bool) (request, []string, error) {
+	r := request{named: named}
 	switch {
 	case r.named && len(args) < 3:
 		return r, nil, errors.New("ADDR, NAME and METHOD are needed; see jubatus call --help")
@@ -121,21 +145,13 @@ func parse(c *cli.Context) (request, []string, error) {
 	}
 }
 
-// once makes one call and returns its result as JSON.
-func (r request) once(ctx context.Context, client *rpc.Client, args []string) (string, error) {
+// encode returns the parameters of a call with arguments in JSON.
+func (r request) encode(args []string) ([]byte, error) {
 	texts := make([][]byte, len(args))
 	for i, a := range args {
 		texts[i] = []byte(a)
 	}
-	params, err := r.params(texts)
-	if err != nil {
-		return "", err
-	}
-	result, err := client.Call(ctx, r.method, params)
-	if err != nil {
-		return "", err
-	}
-	return render(result)
+	return r.params(texts)
 }
 
 func render(result []byte) (string, error) {

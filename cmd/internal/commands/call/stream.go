@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/exit"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -73,15 +72,15 @@ func (s *stream) run(ctx context.Context) error {
 	watching.Wait()
 	switch number, _ := received.(syscall.Signal); {
 	case err != nil:
-		return fail(err, exit.NoAnswer)
+		return fail(err, outcome.ExitNoAnswer)
 	case in.err != nil:
-		return fail(in.err, exit.Usage)
+		return fail(in.err, outcome.ExitUsage)
 	case s.absent != nil:
-		return fail(fmt.Errorf("%s: %w; input after line %d was not read", s.addr, s.absent, in.count), exit.NoAnswer)
+		return fail(fmt.Errorf("%s: %w; input after line %d was not read", s.addr, s.absent, in.count), outcome.ExitNoAnswer)
 	case s.unknown > 0:
-		return fail(fmt.Errorf("%d of %d calls got no response, and may have been executed", s.unknown, s.calls), exit.NoAnswer)
+		return fail(fmt.Errorf("%d of %d calls got no response, and may have been executed", s.unknown, s.calls), outcome.ExitNoAnswer)
 	case s.failed > 0:
-		return fail(fmt.Errorf("%d of %d calls failed", s.failed, s.calls), exit.Remote)
+		return fail(fmt.Errorf("%d of %d calls failed", s.failed, s.calls), outcome.ExitRemote)
 	case received != nil:
 		return fail(fmt.Errorf("%v after line %d", received, in.count), 128+int(number))
 	}

@@ -4,11 +4,9 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/urfave/cli/v2"
-
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
@@ -17,7 +15,7 @@ import (
 // backup saves all configurations, and the models of all clusters or of those that were named.
 func (r *run) backup() error {
 	without := r.cli.Bool("no_models")
-	if len(r.args) == 0 || without && len(r.args) > 1 {
+	if without && len(r.args) > 1 {
 		return errors.New("usage: jubatus cluster backup FILE [TYPE/NAME...], or jubatus cluster backup --no_models FILE")
 	}
 	file := r.args[0]
@@ -34,6 +32,9 @@ func (r *run) backup() error {
 	case r.cli.Bool("accept_loss"):
 		return errors.New("--accept_loss needs --zookeeper; for other clusters, see jubatus cluster forget")
 	}
+	if err := r.findSource(); err != nil {
+		return err
+	}
 	r.divert(file)
 	if err := stream.Write(r.ctx, file, func(path string) error { return write(path, named) }); err != nil {
 		return err
@@ -42,17 +43,18 @@ func (r *run) backup() error {
 	return err
 }
 
-// configureBackup is like configure, but needs no ensemble for a backup of ZooKeeper.
-func configureBackup(c *cli.Context) (member.Config, error) {
+// findSource is like find, but also accepts ZooKeeper.
+func (r *run) findSource() error {
 	switch {
-	case !c.IsSet("zookeeper"):
-		return configure(c)
-	case c.String("zookeeper") == "":
-		return member.Config{}, errors.New("--zookeeper is empty")
-	case given(c, "cluster") != "":
-		return member.Config{}, coordination.ErrBoth
+	case !r.cli.IsSet("zookeeper"):
+		return r.find()
+	case r.cli.String("zookeeper") == "":
+		return errors.New("--zookeeper is empty")
+	case r.cli.String("cluster") != "":
+		return coordination.ErrBoth
 	}
-	return member.Config{}, nil
+	r.cluster = connect.ZooKeeper(r.cli, r.cli.String("zookeeper"))
+	return nil
 }
 
 // backUpEtcd writes a backup with the models of the named clusters, or of all, to a path.
@@ -106,7 +108,7 @@ func (r *run) withServers(f func(coord.Coordinator, *backup.Servers) error) erro
 		defer s.Close()
 		return f(c, s)
 	})
-	if r.config.TLS == nil && denied(err) {
+	if r.cluster.TLS == nil && denied(err) {
 		return errors.New("servers accept this only from machines of their cluster: run it on one of them, or with --tls")
 	}
 	return err
@@ -128,9 +130,6 @@ func parseClusters(names []string) (clusters []backup.Cluster, err error) {
 
 // extract writes a whole model to a file.
 func (r *run) extract() error {
-	if len(r.args) != 3 {
-		return errors.New("usage: jubatus cluster extract " + r.cli.Command.ArgsUsage)
-	}
 	c, err := backup.ParseCluster(r.args[1])
 	if err != nil {
 		return err

@@ -28,10 +28,10 @@ const (
 // certificates returns the problems with the certificates of this machine, of agents on
 // machines without a member, and of slots that do not answer. The survey has those of the others.
 func (r *run) certificates(s *member.Survey) []member.Problem {
-	if r.config.TLS == nil {
+	if r.cluster.TLS == nil {
 		return nil
 	}
-	if own := r.config.TLS.Certificate(); cert.CheckTime(own, time.Now()) != nil {
+	if own := r.cluster.TLS.Certificate(); cert.CheckTime(own, time.Now()) != nil {
 		return []member.Problem{expiry("this machine", own, time.Now())} // others do not answer
 	}
 	var addrs []string
@@ -47,7 +47,7 @@ func (r *run) certificates(s *member.Survey) []member.Problem {
 	var all sync.WaitGroup
 	for i, addr := range addrs {
 		all.Go(func() {
-			if c := presented(r.ctx, r.config.TLS, addr); c != nil {
+			if c := presented(r.ctx, r.cluster.TLS, addr); c != nil {
 				problems[i] = expiry(addr, c, time.Now())
 			}
 		})

@@ -4,8 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/urfave/cli/v2"
-
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -13,6 +12,9 @@ import (
 )
 
 func (r *run) check() error {
+	if err := r.find(); err != nil {
+		return err
+	}
 	s := r.look()
 	problems := r.certificates(s) // first, because they can be why slots do not answer
 	switch {
@@ -32,7 +34,7 @@ func (r *run) check() error {
 			return err
 		}
 	}
-	return cli.Exit("", 1)
+	return command.Exit(1)
 }
 
 // servers returns the problems of the processes of all clusters.

@@ -27,7 +27,7 @@ const (
 
 // external reports whether an etcd answers at an address of the list, but no slot.
 func (r *run) external(s *member.Survey) bool {
-	return len(s.Answers) == 0 && slices.ContainsFunc(member.Inspect(r.ctx, r.config.TLS, r.config.Slots, memberLimit),
+	return len(s.Answers) == 0 && slices.ContainsFunc(member.Inspect(r.ctx, r.cluster.TLS, r.cluster.Slots, memberLimit),
 		func(m member.Report) bool { return m.Err == nil && m.Host == member.Process{} })
 }
 
@@ -70,7 +70,7 @@ func (r *run) exportDatabase(path string) error {
 
 // checkExternal returns the problems of the members in the list.
 func (r *run) checkExternal() (problems []member.Problem) {
-	for _, slot := range r.config.Slots {
+	for _, slot := range r.cluster.Slots {
 		var status *clientv3.StatusResponse
 		var failed error
 		err := r.withEtcd(func(ctx context.Context, c *clientv3.Client) error {

@@ -19,11 +19,14 @@ import (
 // forget removes lost servers from a cluster's roster, or accepts the loss of all that are away.
 func (r *run) forget() error {
 	all := r.cli.Bool("accept_loss")
-	if len(r.args) == 0 || all != (len(r.args) == 1) {
+	if all != (len(r.args) == 1) {
 		return errors.New("usage: jubatus cluster forget TYPE/NAME SERVER..., or jubatus cluster forget --accept_loss TYPE/NAME")
 	}
 	cluster, err := backup.ParseCluster(r.args[0])
 	if err != nil {
+		return err
+	}
+	if err := r.find(); err != nil {
 		return err
 	}
 	if r.serving().Ensemble == nil {

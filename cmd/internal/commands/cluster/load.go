@@ -14,7 +14,7 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
-	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/parts"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
@@ -38,8 +38,8 @@ func chosen(all []backup.Cluster, names []string) ([]backup.Cluster, error) {
 
 // load loads the models of all clusters in a backup, or of those that were named.
 func (r *run) load() error {
-	if len(r.args) == 0 {
-		return errors.New("usage: jubatus cluster load " + r.cli.Command.ArgsUsage)
+	if err := r.find(); err != nil {
+		return err
 	}
 	count := 1
 	for count < len(r.args) && isModelFile(r.args[count]) {
@@ -69,7 +69,7 @@ func (r *run) openSource(path string, files []string) (*backup.Archive, error) {
 	if err != nil {
 		return nil, err
 	}
-	merged, err := fleet.MergeFiles(r.ctx, []backup.Part{first}, files[1:], r.cli.App.ErrWriter)
+	merged, err := parts.Merge(r.ctx, []backup.Part{first}, files[1:], r.cli.App.ErrWriter)
 	if err != nil {
 		return nil, err
 	}

@@ -21,8 +21,8 @@ import (
 )
 
 func (r *run) restore() error {
-	if len(r.args) != 1 {
-		return errors.New("usage: jubatus cluster restore " + r.cli.Command.ArgsUsage)
+	if err := r.find(); err != nil {
+		return err
 	}
 	return r.withArchive(func(a *backup.Archive) error {
 		deployments, err := a.Deployments()
@@ -38,7 +38,7 @@ func (r *run) restore() error {
 
 // ownMachine returns the machine of "jubatus up" whose cluster the command is for, or nil.
 func (r *run) ownMachine() *coordination.Machine {
-	if own := coordination.MachineWith(given(r.cli, "tls")); own != nil && r.config.TLS != nil && own.Owns(r.config.TLS.Dir()) {
+	if own := coordination.MachineWith(r.cli.String("tls")); own != nil && r.cluster.TLS != nil && own.Owns(r.cluster.TLS.Dir()) {
 		return own
 	}
 	return nil
@@ -66,7 +66,7 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 			err = copyArchive(a, own.Sources(), source.File)
 		}
 		if err == nil {
-			slot, err = member.Restore(r.ctx, r.config, database, r.cli.Bool("force"))
+			slot, err = member.Restore(r.ctx, r.config(), database, r.cli.Bool("force"))
 		}
 		if err != nil && len(restored) > 0 {
 			_ = os.Remove(own.Sources().Path(source.File)) // the agent does it later
@@ -76,7 +76,7 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 	if err != nil {
 		return err
 	}
-	if r.config.TLS != nil {
+	if r.cluster.TLS != nil {
 		fmt.Fprintln(r.out, "tokens and certificates that were removed since the backup stay removed, unless all machines are new: "+
 			"check jubatus token list and jubatus cert list")
 	}
@@ -102,13 +102,13 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 	foreign := false
 	err = backup.EditKey(r.ctx, database, wanted.Path, func(get func(string) []byte) ([]byte, error) {
 		record, err := wanted.Parse(get(wanted.Path))
-		foreign = record.Authority != "" && record.Authority != r.config.TLS.Cluster()
+		foreign = record.Authority != "" && record.Authority != r.cluster.TLS.Cluster()
 		if err != nil || len(record.Models) == 0 {
 			return nil, err
 		}
 		configs := map[string]string{}
 		// If these machines have only lost their coordination service, their servers have later models.
-		repair := record.Authority == r.config.TLS.Cluster() && now.Ensemble == nil && !r.cli.Bool("force")
+		repair := record.Authority == r.cluster.TLS.Cluster() && now.Ensemble == nil && !r.cli.Bool("force")
 		for _, c := range a.Clusters() {
 			if key := record.Cluster(c.Type, c.Name); record.Has(c.Type, key) && !repair && !r.cli.Bool("no_models") {
 				configs[key] = string(get(coord.ConfigPath(c.Type, key)))

@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
@@ -14,13 +12,10 @@ import (
 
 // backUpZooKeeper writes a backup of the named clusters on ZooKeeper, or of all, to a path.
 func (r *run) backUpZooKeeper(path string, named []backup.Cluster) error {
-	hosts := r.cli.String("zookeeper")
-	tool := coordination.Tool{Stderr: r.cli.App.ErrWriter}
-	return tool.With(r.ctx, coordination.Location{ZooKeeper: hosts}, func(c coord.Coordinator) error {
-		c = fleet.Bounded{Coordinator: c}
+	return r.withCoordinator(func(c coord.Coordinator) error {
 		servers := r.network().Servers(c)
 		defer servers.Close()
-		servers.ZooKeeper = hosts
+		servers.ZooKeeper = r.cluster.ZooKeeper
 		servers.AcceptLoss = r.cli.Bool("accept_loss")
 		err := backup.Save(path,
 			func(database string) error { return r.exportConfigs(c, named, database) },

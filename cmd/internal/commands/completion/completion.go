@@ -10,36 +10,36 @@ import (
 	"strings"
 
 	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 )
 
 // Command returns the command. usage returns the usage text of a command whose
 // options the cli package does not parse, or "" for others.
 func Command(usage func(name string) string) *cli.Command {
-	return &cli.Command{
-		Name:      "completion",
-		Usage:     "print a script that completes commands and options in a shell",
-		ArgsUsage: "bash|zsh|fish",
+	return command.New(command.Spec{
+		Name:  "completion",
+		Usage: "print a script that completes commands and options in a shell",
+		Args:  "bash|zsh|fish",
 		Description: "To use it in every new shell, add the line for your shell to its configuration:\n\n" +
 			"   source <(jubatus completion bash)     # ~/.bashrc\n" +
 			"   source <(jubatus completion zsh)      # ~/.zshrc, after compinit\n" +
 			"   jubatus completion fish | source      # ~/.config/fish/config.fish",
-		Action: func(c *cli.Context) error {
-			write, ok := shells[c.Args().First()]
-			if !ok || c.NArg() != 1 {
-				return cli.Exit("jubatus completion: one argument is needed: bash, zsh or fish", 1)
+		Run: func(c *cli.Context, args []string) error {
+			write, ok := shells[args[0]]
+			if !ok {
+				return fmt.Errorf("the shell is bash, zsh or fish, not %q", args[0])
 			}
-			if _, err := io.WriteString(c.App.Writer, write(collect(c.App.Commands, usage))); err != nil {
-				return cli.Exit(fmt.Errorf("jubatus completion: %w", err), 1)
-			}
-			return nil
+			_, err := io.WriteString(c.App.Writer, write(collect(c.App.Commands, usage)))
+			return err
 		},
-	}
+	})
 }
 
-var shells = map[string]func([]command) string{"bash": bash, "zsh": zsh, "fish": fish}
+var shells = map[string]func([]entry) string{"bash": bash, "zsh": zsh, "fish": fish}
 
-// command contains the completions for a command.
-type command struct {
+// entry contains the completions for a command.
+type entry struct {
 	name     string // including the parent's, as in "cluster add"
 	about    string
 	program  bool // can also be called without "jubatus"
@@ -54,15 +54,15 @@ type option struct {
 }
 
 // collect lists all commands and their subcommands.
-func collect(commands []*cli.Command, usage func(name string) string) []command {
-	var all []command
+func collect(commands []*cli.Command, usage func(name string) string) []entry {
+	var all []entry
 	for _, c := range commands {
 		text := usage(c.Name)
-		top := command{name: c.Name, about: c.Usage, program: text != "", options: parse(text)}
+		top := entry{name: c.Name, about: c.Usage, program: text != "", options: parse(text)}
 		if text == "" {
 			top.options = flags(c.Flags)
 		}
-		if values := strings.Split(c.ArgsUsage, "|"); len(values) > 1 {
+		if values := strings.Split(c.ArgsUsage, "|"); len(values) > 1 && c.ArgsUsage == strings.ToLower(c.ArgsUsage) { // not placeholders
 			top.commands = values
 		}
 		for _, sub := range c.Subcommands {
@@ -70,7 +70,7 @@ func collect(commands []*cli.Command, usage func(name string) string) []command 
 				continue
 			}
 			top.commands = append(top.commands, sub.Name)
-			all = append(all, command{name: c.Name + " " + sub.Name, about: sub.Usage, options: flags(sub.Flags)})
+			all = append(all, entry{name: c.Name + " " + sub.Name, about: sub.Usage, options: flags(sub.Flags)})
 		}
 		all = append(all, top)
 	}
@@ -105,7 +105,7 @@ func parse(usage string) []option {
 }
 
 // words returns the commands and options that can follow a command.
-func (c *command) words() string {
+func (c *entry) words() string {
 	words := slices.Clone(c.commands)
 	for _, o := range c.options {
 		words = append(words, "--"+o.long)
@@ -115,7 +115,7 @@ func (c *command) words() string {
 
 // names returns the commands that can follow "jubatus", and the names of all
 // programs.
-func names(all []command) (commands, programs string) {
+func names(all []entry) (commands, programs string) {
 	var first, own []string
 	for _, c := range all {
 		if !strings.Contains(c.name, " ") {

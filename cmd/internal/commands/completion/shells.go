@@ -8,7 +8,7 @@ import (
 // cases returns the common part of the scripts for bash and zsh. It sets
 // choices according to the command, which is the name of a program or the words
 // after "jubatus".
-func cases(all []command) string {
+func cases(all []entry) string {
 	commands, _ := names(all)
 	var b strings.Builder
 	fmt.Fprintf(&b, "  case $command in\n    '') choices='%s --help --version' ;;\n", commands)
@@ -23,7 +23,7 @@ func cases(all []command) string {
 	return b.String()
 }
 
-func bash(all []command) string {
+func bash(all []entry) string {
 	_, programs := names(all)
 	return `_jubatus() {
   local current=${COMP_WORDS[COMP_CWORD]} command=${COMP_WORDS[0]##*/} choices=
@@ -37,7 +37,7 @@ func bash(all []command) string {
 complete -o default -F _jubatus jubatus ` + programs + "\n"
 }
 
-func zsh(all []command) string {
+func zsh(all []entry) string {
 	_, programs := names(all)
 	return `_jubatus() {
   local command=${words[1]:t} line=("${words[@]}") choices=
@@ -52,7 +52,7 @@ func zsh(all []command) string {
 compdef _jubatus jubatus ` + programs + "\n"
 }
 
-func fish(all []command) string {
+func fish(all []entry) string {
 	var b strings.Builder
 	for _, c := range all {
 		first, sub, nested := strings.Cut(c.name, " ")

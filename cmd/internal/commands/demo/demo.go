@@ -17,6 +17,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
@@ -35,7 +36,7 @@ const (
 
 // Command returns the command.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:  "demo",
 		Usage: "start, train and test a cluster of classifiers on this machine",
 		Description: `Starts a proxy and three nodes, each a server with an etcd member, on free ports of
@@ -47,19 +48,20 @@ and fails unless every server has every acknowledged update.`,
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "keep", Usage: "leave the cluster running, and show how to use it"},
 		},
-		Action: func(c *cli.Context) error {
-			ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
-			defer stop()
-			signal.Ignore(syscall.SIGPIPE) // a closed output must not end this process before the others
-			switch err := run(ctx, c.App.Writer, c.Bool("keep")); {
-			case err != nil && ctx.Err() != nil:
-				return cli.Exit("jubatus demo: interrupted", 1)
-			case err != nil:
-				return cli.Exit("jubatus demo: "+err.Error(), 1)
-			}
-			return nil
-		},
+		IgnoresSurplus: true,
+		Run:            action,
+	})
+}
+
+func action(c *cli.Context, _ []string) error {
+	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
+	defer stop()
+	signal.Ignore(syscall.SIGPIPE) // a closed output must not end this process before the others
+	err := run(ctx, c.App.Writer, c.Bool("keep"))
+	if err != nil && ctx.Err() != nil {
+		return errors.New("interrupted")
 	}
+	return err
 }
 
 // run runs the demonstration.

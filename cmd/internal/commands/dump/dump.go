@@ -25,6 +25,7 @@ func Run(args []string, stdout, stderr io.Writer) int {
 	if err := o.Parse(args); err != nil {
 		return o.Explain(stderr, err)
 	}
+	o.WarnOfIgnored(stderr)
 	err := stream.Read(context.Background(), *input, func(path string) error {
 		f, err := modelfile.Read(path)
 		if err != nil {

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -93,7 +93,7 @@ func load(typ string, cfg *config.Value, model *mpack.Reader) (engine.Engine, er
 	}
 	e, err := factory(cfg, engine.Env{Now: time.Now, Log: slog.New(slog.DiscardHandler)})
 	if err != nil {
-		return nil, starter.Explain(err)
+		return nil, configs.Explain(err)
 	}
 	commit, err := e.Unpack(model, engine.FromFile)
 	if err != nil {

@@ -12,39 +12,43 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name: "health", Usage: "exit with 0 if a process is ready, and otherwise print why not",
-		UsageText:   "jubatus health [--live] [HOST:PORT]",
+		UsageText:   "jubatus health [OPTION...] [ADDR]",
 		Description: "Without an address, it asks the gateway of \"jubatus up\" on this machine, or else localhost:9199.",
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "live", Usage: "ask only whether the process answers; without an address, the agent"},
 			&cli.DurationFlag{Name: "timeout", Value: 3 * time.Second, Usage: "how long to wait for the answer"},
 		},
-		Action: option.Action(func(c *cli.Context, args []string) error {
-			if len(args) > 1 {
-				return errors.New("at most one address is needed")
-			}
-			path, state := "/readyz", "ready"
-			if c.Bool("live") {
-				path, state = "/healthz", "alive"
-			}
-			addr := append(args, usual(coordination.MachineWith(""), c.Bool("live")))[0]
-			ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
-			defer cancel()
-			if err := probe(ctx, "http://"+addr+path); err != nil {
-				return fmt.Errorf("%s is not %s: %w", addr, state, err)
-			}
-			_, err := fmt.Fprintln(c.App.Writer, addr, "is", state)
-			return err
-		}),
+		Args: "[ADDR]",
+		Run:  run,
+	})
+}
+
+func run(c *cli.Context, args []string) error {
+	path, state := "/readyz", "ready"
+	if c.Bool("live") {
+		path, state = "/healthz", "alive"
 	}
+	addr, err := connect.Address(append(args, usual(coordination.MachineWith(""), c.Bool("live")))[0])
+	if err != nil {
+		return err
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
+	defer cancel()
+	if err := probe(ctx, "http://"+addr+path); err != nil {
+		return fmt.Errorf("%s is not %s: %w", addr, state, err)
+	}
+	_, err = fmt.Fprintln(c.App.Writer, addr, "is", state)
+	return err
 }
 
 // usual returns the default address. m may be nil.

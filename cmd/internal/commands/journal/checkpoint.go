@@ -2,7 +2,6 @@ package journal
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"log/slog"
@@ -15,6 +14,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/internal/childenv"
 )
 
@@ -48,26 +48,25 @@ func StartCheckpoint(ctx context.Context, dir, id string) error {
 
 // CheckpointCommand returns the command that such a process runs.
 func CheckpointCommand() *cli.Command {
-	return &cli.Command{
-		Name:   checkpointName,
-		Usage:  "used by servers to write a checkpoint",
-		Hidden: true,
-		Action: func(c *cli.Context) error {
-			if c.NArg() != 2 {
-				return errors.New("a directory and an id are needed")
-			}
+	return command.New(command.Spec{
+		Name:       checkpointName,
+		Usage:      "used by servers to write a checkpoint",
+		Hidden:     true,
+		Args:       "DIR ID",
+		DashedArgs: true,
+		Run: func(c *cli.Context, args []string) error {
 			go func() {
 				io.Copy(io.Discard, os.Stdin) //nolint:errcheck // until the server ends
 				os.Exit(1)
 			}()
 			yield()
-			store, err := newStore(c.Args().Get(0), c.Args().Get(1), slog.New(slog.DiscardHandler))
+			store, err := newStore(args[0], args[1], slog.New(slog.DiscardHandler))
 			if err != nil {
 				return err
 			}
 			return store.Repeat(c.Context)
 		},
-	}
+	})
 }
 
 // yield makes this process use only the processor time that others leave, and the first to end

@@ -9,13 +9,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
-	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:  "journal",
 		Usage: "show and check what a server has recorded, and go back to a point in time",
 		UsageText: `jubatus journal [--format FORMAT] DIR
@@ -40,21 +39,14 @@ The exit code is 1 if anything is damaged.`,
 			&cli.StringFlag{Name: "from", Usage: "list the records from this `POINT` on"},
 			&cli.StringFlag{Name: "until", Usage: "list or copy only the records before this `POINT`"},
 			&cli.StringFlag{Name: "method", Usage: "list only calls of this `METHOD`"},
-			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, which has complete arguments"},
+			command.FormatFlag("text or json, which has complete arguments"),
 			&cli.StringFlag{Name: "output", Usage: "the `PATH` of the state directory or model file to write, which must not exist"},
 			&cli.StringFlag{Name: "resume", Usage: "with --output, copy the records from this `POINT` on, too: only those in between are left out"},
 		},
-		Action: option.Interleaved(func(c *cli.Context, args []string) error {
-			if err := action(c, args); err != nil {
-				return cli.Exit("jubatus journal: "+activity.VisibleLines(err.Error(), maxError), 1)
-			}
-			return nil
-		}),
-	}
+		Args: "DIR",
+		Run:  action,
+	})
 }
-
-// maxError is the maximum length of a line of an error.
-const maxError = 4000
 
 func action(c *cli.Context, args []string) error {
 	var points [3]point
@@ -65,12 +57,8 @@ func action(c *cli.Context, args []string) error {
 		}
 	}
 	from, until, resume := points[0], points[1], points[2]
-	output, method, format := c.String("output"), c.String("method"), c.String("format")
+	output, method := c.String("output"), c.String("method")
 	switch {
-	case len(args) != 1:
-		return errors.New("one state directory is needed; see jubatus journal --help")
-	case format != "text" && format != "json":
-		return fmt.Errorf("--format is text or json, not %q", format)
 	case output != "" && (!from.zero() || method != ""):
 		return errors.New("--output cannot be combined with --from or --method")
 	case !resume.zero() && (output == "" || until.zero()):
@@ -86,8 +74,8 @@ func action(c *cli.Context, args []string) error {
 	}
 	defer s.journal.Close()
 	if from.zero() && until.zero() && method == "" {
-		return s.summarize(c.App.Writer, format == "json")
+		return s.summarize(c.App.Writer, command.WantsJSON(c))
 	}
-	l := lister{out: c.App.Writer, json: format == "json", service: s.service, from: from, until: until, method: method}
+	l := lister{out: c.App.Writer, json: command.WantsJSON(c), service: s.service, from: from, until: until, method: method}
 	return l.list(s)
 }

@@ -332,7 +332,7 @@ func TestUsage(t *testing.T) {
 		"--from 1 --output x":             "cannot be combined",
 		"--until 3 --output " + dir + "2": "there is no record 3",
 		"--output " + dir:                 "exists already",
-		"surplus":                         "one state directory",
+		"surplus":                         "unexpected argument",
 	} {
 		if _, err := run(t, dir, strings.Fields(options)...); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", options, err, want)

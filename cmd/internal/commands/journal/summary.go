@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 )
@@ -106,13 +107,13 @@ func (x *summary) String() string {
 		if i > 0 {
 			title = ""
 		}
-		fmt.Fprintf(&b, "%-12s  before record %d, %s, %s\n", title, c.Next, c.Time.Format(time.DateTime), size(c.Bytes))
+		fmt.Fprintf(&b, "%-12s  before record %d, %s, %s\n", title, c.Next, c.Time.Format(time.DateTime), display.Size(c.Bytes))
 	}
 	r := &x.Records
 	if r.Count == 0 {
 		b.WriteString("records:      none after these checkpoints\n")
 	} else {
-		fmt.Fprintf(&b, "records:      %d to %d, %s to %s, %s\n", r.First, r.Last, r.Begin.Format(timeFormat), r.End.Format(timeFormat), size(r.Bytes))
+		fmt.Fprintf(&b, "records:      %d to %d, %s to %s, %s\n", r.First, r.Last, r.Begin.Format(timeFormat), r.End.Format(timeFormat), display.Size(r.Bytes))
 	}
 	if r.Incomplete > 0 {
 		b.WriteString("              The last one is incomplete: it is being written, or the server was killed meanwhile.\n")
@@ -121,12 +122,4 @@ func (x *summary) String() string {
 		b.WriteString("Everything is intact.\n")
 	}
 	return b.String()
-}
-
-// size formats a number of bytes.
-func size(n int64) string {
-	if n < 1e6 {
-		return fmt.Sprintf("%.1f kB", float64(n)/1e3)
-	}
-	return fmt.Sprintf("%.1f MB", float64(n)/1e6)
 }

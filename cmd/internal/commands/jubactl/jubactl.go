@@ -48,6 +48,7 @@ func Run(t coordination.Tool, args []string) int {
 	o := option.New(t.Called)
 	s := declare(o)
 	err := o.Parse(args)
+	o.WarnOfIgnored(t.Stderr)
 	if s.beyondOneCluster() && errors.As(err, new(*option.MissingError)) {
 		err = nil
 	}

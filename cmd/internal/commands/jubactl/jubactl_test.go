@@ -144,7 +144,7 @@ func TestMembers(t *testing.T) {
 		{Slot: slots[2], Err: errors.New("unreachable")},
 	})
 	got := membersText(all)
-	for _, line := range []string{"10.0.0.1:2379  jubavisor (pid 42) since 2026-01-02 03:04:05  yes     3.7.3    20 KiB", "10.0.0.2:2379  another etcd", "30 MiB", "no answer", "unreachable\n"} {
+	for _, line := range []string{"10.0.0.1:2379  jubavisor (pid 42) since 2026-01-02 03:04:05  yes     3.7.3    21 kB", "10.0.0.2:2379  another etcd", "31 MB", "no answer", "unreachable\n"} {
 		if !strings.Contains(got, line) {
 			t.Errorf("%q is not in\n%s", line, got)
 		}
@@ -199,14 +199,6 @@ func TestEnvironment(t *testing.T) {
 		t.Setenv(variable, "localhost:1")
 		if code, stdout, _ := x.run("-c", "list"); code != 0 || !strings.HasPrefix(stdout, "TYPE") {
 			t.Errorf("code %d, %q", code, stdout)
-		}
-	}
-}
-
-func TestBytes(t *testing.T) {
-	for n, want := range map[int64]string{0: "0 B", 20 << 10: "20 KiB", 30 << 20: "30 MiB"} {
-		if got := bytesText(n); got != want {
-			t.Errorf("%d: %s, want %s", n, got, want)
 		}
 	}
 }

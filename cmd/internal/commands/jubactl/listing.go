@@ -3,10 +3,11 @@ package jubactl
 import (
 	"encoding/json"
 	"fmt"
+	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/visor/control"
@@ -62,24 +63,19 @@ func statusText(s control.Status, colored bool) string {
 	return b.String()
 }
 
-// table aligns the cells of lines, which end in tabs.
-func table(head string, lines []string) string {
+// table returns rows with aligned columns.
+func table(rows [][]string) string {
 	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, head)
-	for _, line := range lines {
-		fmt.Fprintln(w, line)
-	}
-	w.Flush() //nolint:errcheck // a Builder never fails
-	return activity.VisibleLines(b.String(), maxLine)
+	_ = display.Table(&b, rows) // a Builder never fails
+	return b.String()
 }
 
 func listText(all []control.Count) string {
-	var lines []string
+	rows := [][]string{{"TYPE", "NAME", "NODES", "ACTIVES", "PROXIES"}}
 	for _, c := range all {
-		lines = append(lines, fmt.Sprintf("%s\t%s\t%d\t%d\t%d", c.Type, c.Name, c.Nodes, c.Actives, c.Proxies))
+		rows = append(rows, []string{c.Type, c.Name, strconv.Itoa(c.Nodes), strconv.Itoa(c.Actives), strconv.Itoa(c.Proxies)})
 	}
-	return table("TYPE\tNAME\tNODES\tACTIVES\tPROXIES", lines)
+	return table(rows)
 }
 
 // slot describes a member of the ensemble.
@@ -113,10 +109,11 @@ func ensemble(reports []member.Report) (all []slot, complete bool) {
 }
 
 func membersText(all []slot) string {
-	var lines, errs []string
+	rows := [][]string{{"SLOT", "HOST", "LEADER", "VERSION", "DB SIZE"}}
+	var errs []string
 	for _, s := range all {
 		if s.Error != "" {
-			lines = append(lines, s.Slot+"\tno answer\t-\t-\t-")
+			rows = append(rows, []string{s.Slot, "no answer", "-", "-", "-"})
 			errs = append(errs, activity.Visible(s.Error, maxLine)+"\n")
 			continue
 		}
@@ -130,18 +127,7 @@ func membersText(all []slot) string {
 		case s.Learner:
 			leader = "learner"
 		}
-		lines = append(lines, fmt.Sprintf("%s\t%s\t%s\t%s\t%s", s.Slot, host, leader, s.Version, bytesText(s.Size)))
+		rows = append(rows, []string{s.Slot, host, leader, s.Version, display.Size(s.Size)})
 	}
-	return table("SLOT\tHOST\tLEADER\tVERSION\tDB SIZE", lines) + strings.Join(errs, "")
-}
-
-func bytesText(n int64) string {
-	switch {
-	case n >= 10<<20:
-		return fmt.Sprintf("%d MiB", n>>20)
-	case n >= 10<<10:
-		return fmt.Sprintf("%d KiB", n>>10)
-	default:
-		return fmt.Sprintf("%d B", n)
-	}
+	return table(rows) + strings.Join(errs, "")
 }

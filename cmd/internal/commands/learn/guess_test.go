@@ -2,7 +2,6 @@ package learn
 
 import (
 	"fmt"
-	"io"
 	"math"
 	"os"
 	"strconv"
@@ -100,7 +99,7 @@ func TestPredictFollowsModelBeyondGuesses(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := "tariff,country,y\npro,FR,c\n" + strings.Repeat("1,FR,d\n2,FR,a\n", 30)
-	file, err := table.Open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, table.Ahead{Bytes: table.Memory}, io.Discard)
+	file, err := table.Open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, table.Ahead{Bytes: table.Memory}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

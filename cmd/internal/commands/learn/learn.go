@@ -20,8 +20,10 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -35,7 +37,7 @@ import (
 
 // Command returns the command. called returns how to call another one.
 func Command(called func(name string) string) *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:      "learn",
 		Usage:     "train a model with the rows of a file, and show how good it is",
 		UsageText: "jubatus learn FILE... --label COLUMN [OPTION...]",
@@ -79,9 +81,10 @@ FILE can be a Kafka topic of JSON objects, which is read to its present end. Wit
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
-		}, table.Flags(), connect.Flags(), kafka.Flags()),
-		Action: option.Action(func(c *cli.Context, args []string) error { return action(c, args, called) }),
-	}
+		}, inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
+		Args: "[FILE...]",
+		Run:  func(c *cli.Context, args []string) error { return action(c, args, called) },
+	})
 }
 
 // run is one execution of the command.
@@ -111,14 +114,14 @@ type run struct {
 }
 
 func action(c *cli.Context, names []string, called func(string) string) error {
-	input, decimal, err := table.ParseFlags(c)
+	input, decimal, err := inputs.ParseFile(c)
 	if err != nil {
 		return err
 	}
 	r := &run{
 		Choices: examples.Choices{Label: c.String("label"), Weight: c.String("weight"), Type: c.String("type"), Text: c.StringSlice("text"),
 			Numbers: c.StringSlice("number"), Ignore: c.StringSlice("ignore"), Missing: input.Missing, Decimal: decimal},
-		test: c.String("test"), config: c.String("config"), from: c.String("from"), addr: estimator.WithPort(c.String("server")), name: c.String("name"),
+		test: c.String("test"), config: c.String("config"), from: c.String("from"), addr: c.String("server"), name: c.String("name"),
 		prefix: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"), linear: c.Bool("linear"),
 		keepOrder: c.Bool("keep_order"), clusters: c.Int("clusters"), input: input, called: called,
 		in: c.App.Reader, out: io.Discard, diag: c.App.ErrWriter,
@@ -126,7 +129,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	if err := r.parseRatings(c); err != nil {
 		return err
 	}
-	if r.topic, err = kafka.Parse(c, names, "server"); err != nil {
+	if r.topic, err = inputs.ParseTopic(c, names, "server"); err != nil {
 		return err
 	}
 	format := c.String("format")
@@ -154,9 +157,12 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	case r.compare && r.config != "":
 		return errors.New("--compare cannot be combined with --config")
 	}
-	connection, err := connect.Parse(c, r.addr)
-	if err != nil {
-		return err
+	var server connect.Server
+	if r.addr != "" {
+		if server, err = connect.FindServer(c, r.addr); err != nil {
+			return err
+		}
+		r.addr = server.Addr
 	}
 	r.files, r.file = names, table.NameOf(names)
 	if r.topic != nil {
@@ -166,12 +172,12 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		r.out = c.App.Writer
 	}
 	var stop func()
-	r.reading, stop = table.Interruptible(c.Context)
+	r.reading, stop = inputs.Interruptible(c.Context)
 	defer stop()
 	if r.topic != nil && r.addr != "" {
-		return r.consume(c, connection)
+		return r.consume(c, server)
 	}
-	p, err := r.run(c.Context, connection)
+	p, err := r.run(c.Context, server)
 	if err == nil && format == "json" {
 		e := json.NewEncoder(c.App.Writer)
 		e.SetIndent("", "  ")
@@ -184,10 +190,10 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 }
 
 // run checks the files and the model, and then learns.
-func (r *run) run(ctx context.Context, connection connect.Options) (_ *report.Report, err error) {
+func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report, err error) {
 	var existing *estimator.Model
 	if r.addr != "" {
-		existing, err = estimator.Dial(ctx, r.addr, r.name, connection.Apply)
+		existing, err = estimator.Dial(ctx, r.addr, r.name, inputs.Patience(r.reading, r.diag), server.Apply)
 	} else if r.from != "" {
 		existing, err = estimator.Continue(r.from, filepath.Dir(r.prefix))
 	}
@@ -210,7 +216,7 @@ func (r *run) run(ctx context.Context, connection connect.Options) (_ *report.Re
 		r.input.Missing = r.known.Missing()
 	}
 	// The user's configuration is not replaced by one with the kinds of the columns.
-	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile), Progress: r.diag}
+	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile), Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if typ := cmp.Or(r.Type, r.Server); typ == recommender {
 		return r.learnRatings(ctx, existing)
@@ -235,9 +241,9 @@ func (r *run) adopt(m *estimator.Model) error {
 // open opens the table to learn from.
 func (r *run) open(input dataset.Options, first table.Ahead) (*table.Table, error) {
 	if r.topic != nil {
-		return r.topic.Open(r.reading, input, first, r.diag)
+		return r.topic.Open(r.reading, input, first, progress.Bars(r.diag), r.diag)
 	}
-	return table.OpenAll(r.reading, r.files, r.in, input, first, r.diag)
+	return table.OpenAll(r.reading, r.files, r.in, input, first, progress.Bars(r.diag))
 }
 
 // knowledge returns what is known about the model before it learns.
@@ -354,7 +360,7 @@ func (r *run) openTests() error {
 	if t.Named() {
 		input.Names = t.Names()
 	}
-	tests, err := table.Open(r.reading, r.test, r.in, input, table.Ahead{Bytes: table.Memory}, r.diag)
+	tests, err := table.Open(r.reading, r.test, r.in, input, table.Ahead{Bytes: table.Memory}, progress.Bars(r.diag))
 	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
 		return fmt.Errorf("--test: there is no file %s; for a share, write %s%%", r.test, r.test)
 	} else if err == nil {

@@ -124,7 +124,7 @@ func (r *run) teachRatings(ctx context.Context, p *report.Report, model client.R
 		}
 	} else if r.test != "" {
 		tests, err := r.openRatings(func(input dataset.Options, first table.Ahead) (*table.Table, error) {
-			return table.Open(r.reading, r.test, r.in, input, first, r.diag)
+			return table.Open(r.reading, r.test, r.in, input, first, progress.Bars(r.diag))
 		})
 		if err == nil {
 			defer tests.Close()

@@ -11,6 +11,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -22,15 +24,15 @@ import (
 )
 
 // consume trains a server with the records of a topic, until a signal arrives.
-func (r *run) consume(c *cli.Context, connection connect.Options) error {
+func (r *run) consume(c *cli.Context, server connect.Server) error {
 	for _, flag := range []string{"test", "out", "force", "format"} {
 		if c.IsSet(flag) {
 			return fmt.Errorf("--%s is not for a topic with --server, which has no end and no report", flag)
 		}
 	}
 	r.topic.DefaultGroup("learn", cmp.Or(r.name, r.addr))
-	t := &trainer{run: r, connection: connection}
-	err := r.topic.Consume(r.reading, t, r.diag)
+	t := &trainer{run: r, server: server}
+	err := r.topic.Consume(r.reading, t, progress.NewLine(r.diag))
 	if t.model != nil {
 		t.model.Close()
 	}
@@ -40,8 +42,8 @@ func (r *run) consume(c *cli.Context, connection connect.Options) error {
 // trainer is the kafka.Job that trains a server.
 type trainer struct {
 	*run
-	connection connect.Options
-	model      *estimator.Model
+	server connect.Server
+	model  *estimator.Model
 
 	raters *ratings.Reader // for a recommender, instead of Rows
 	rated  ratings.Set     // for the next call
@@ -53,7 +55,7 @@ type trainer struct {
 // Connect implements kafka.Job.
 func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if t.model == nil {
-		if t.model, err = estimator.Dial(ctx, t.addr, t.name, t.connection.Apply); err != nil {
+		if t.model, err = estimator.Dial(ctx, t.addr, t.name, retry.Policy{}, t.server.Apply); err != nil {
 			return p, err
 		}
 	}

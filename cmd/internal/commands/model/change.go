@@ -9,7 +9,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
@@ -23,9 +23,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/durable"
 )
 
-// check is like starter.Check for the text of a file.
+// check is like configs.Check for the text of a file.
 func check(typ string, text []byte, file string) (*config.Value, error) {
-	v, err := starter.Check(typ, text)
+	v, err := configs.Check(typ, text)
 	if err != nil && file != "" {
 		err = fmt.Errorf("%s: %w", file, err)
 	}
@@ -93,6 +93,13 @@ func (r *run) withServers(f func(*backup.Servers) error) error {
 	return f(s)
 }
 
+func (r *run) validateScale() error {
+	if _, err := strconv.Atoi(r.args[1]); err != nil {
+		return fmt.Errorf("%q is not a number of servers", r.args[1])
+	}
+	return nil
+}
+
 // scale also applies to the challenger, so that both evaluate the same number of examples.
 func (r *run) scale() error {
 	m, err := r.findCurrent()
@@ -100,10 +107,7 @@ func (r *run) scale() error {
 		return err
 	}
 	name := r.args[0]
-	n, err := strconv.Atoi(r.args[1])
-	if err != nil {
-		return fmt.Errorf("%q is not a number of servers", r.args[1])
-	}
+	n, _ := strconv.Atoi(r.args[1]) // it has been validated
 	if m.Fixed() && n != m.Servers {
 		return fmt.Errorf("the values of stat do not move between servers: export %s, delete it, and create it --from the file with --servers %d", name, n)
 	}
@@ -141,16 +145,22 @@ func (r *run) awaitServers(m wanted.Model) error {
 	return err
 }
 
-func (r *run) update() error {
-	file, keep := r.cli.String("config"), r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for")
-	m, err := r.find()
-	switch {
-	case err != nil:
-		return err
-	case file == "" && keep:
-		return r.setPolicy()
-	case file == "":
+func (r *run) validateUpdate() error {
+	if r.cli.String("config") == "" && !r.changesPolicy() {
 		return errors.New("--config FILE is needed, or --keep_every or --keep_for; the method get_config returns the present configuration")
+	}
+	_, err := r.policy(versions.Default)
+	return err
+}
+
+func (r *run) update() error {
+	file := r.cli.String("config")
+	if file == "" {
+		return r.setPolicy()
+	}
+	m, err := r.find()
+	if err != nil {
+		return err
 	}
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -164,10 +174,8 @@ func (r *run) update() error {
 	if err == nil && m.Challenger {
 		err = cannotChallenge(m.Type, string(text))
 	}
-	if err == nil && keep { // first, so that it applies to the version before the change
-		if err = r.setPolicy(); err == nil {
-			m.Versions.Policy, err = r.policy(m.Versions.Policy)
-		}
+	if err == nil && r.changesPolicy() {
+		m.Versions.Policy, err = r.policy(m.Versions.Policy)
 	}
 	if err != nil {
 		return err
@@ -175,7 +183,7 @@ func (r *run) update() error {
 	return r.updateConfig(m, text, next)
 }
 
-// updateConfig gives a model a valid configuration.
+// updateConfig gives a model a valid configuration. Its policy changes only once the user has agreed.
 func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) error {
 	name := r.args[0]
 	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
@@ -183,6 +191,9 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 		return err
 	}
 	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
+		if err := r.setPolicy(); err != nil {
+			return err
+		}
 		if m.Fallback != nil { // and its servers may still reject it
 			return r.awaitConfig(m, string(before))
 		}
@@ -202,10 +213,13 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 		}
 	}
 	if r.cli.Bool("dry_run") {
-		return nil
+		return r.setPolicy() // which only prints it
 	}
 	if !kept {
 		err = r.confirm("Change the configuration?")
+	}
+	if err == nil {
+		err = r.setPolicy() // first, so that it applies to the version before the change
 	}
 	if err == nil && m.Versions.Keeps() {
 		// An update is also the repair of a model whose servers do not start.

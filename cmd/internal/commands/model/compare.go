@@ -9,6 +9,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -178,10 +179,6 @@ func (r *run) evaluate(typ, cluster string) (w windows, err error) {
 }
 
 func (r *run) compare() error {
-	asJSON, err := r.wantsJSON()
-	if err != nil {
-		return err
-	}
 	t, err := r.findTrial()
 	if err != nil {
 		return err
@@ -190,14 +187,14 @@ func (r *run) compare() error {
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if command.WantsJSON(r.cli) {
 		return json.NewEncoder(r.cli.App.Writer).Encode(c)
 	}
 	lines := [][]string{{"", "EXAMPLES", "MAE", "RMSE"}, c.Current.line("current"), c.Challenger.line("challenger")}
 	if t.Type == "classifier" {
 		lines[0] = []string{"", "EXAMPLES", "ACCURACY", "LOG LOSS"}
 	}
-	display.Table(r.cli.App.Writer, lines)
+	display.IndentedTable(r.cli.App.Writer, lines)
 	r.printf("%s", c.summary())
 	if c.Better == "challenger" {
 		r.printf("To let it answer: jubatus model promote %s\n", t.Name)

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/parts"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
@@ -21,7 +21,7 @@ import (
 // usualServers is the largest number of servers that a model gets by default.
 const usualServers = 3
 
-func (r *run) create() error {
+func (r *run) validateCreate() error {
 	name := r.args[0]
 	if len(r.args) > 1 && strings.HasSuffix(name, ".jubatus") {
 		return errors.New("the model's name must come before the files: jubatus model create NAME --from FILE FILE")
@@ -29,6 +29,26 @@ func (r *run) create() error {
 	if !wanted.ValidName(name) {
 		return fmt.Errorf("%q cannot be a name: %s", name, wanted.NameRule)
 	}
+	if r.cli.String("type") == "" && r.cli.String("from") == "" {
+		return errors.New("--type is needed: one of " + configs.Types())
+	}
+	_, err := r.policy(versions.Default)
+	return cmp.Or(r.validateSource(), err)
+}
+
+// validateSource checks the options and arguments that say with what a new model begins.
+func (r *run) validateSource() error {
+	switch from := r.cli.String("from"); {
+	case from == "" && len(r.args) > 1:
+		return fmt.Errorf("unexpected argument %q; model files follow --from", r.args[1])
+	case from != "" && r.cli.String("config") != "":
+		return errors.New("--from cannot be combined with --config: a model file has its own configuration")
+	}
+	return nil
+}
+
+func (r *run) create() error {
+	name := r.args[0]
 	m, content, err := r.newModel(r.cli.String("type"))
 	if err != nil {
 		return err
@@ -51,7 +71,7 @@ func (r *run) create() error {
 	case !policy.Keeps():
 	case outdated == nil:
 		m.Versions = wanted.Versions{ID: versions.NewID(name), Policy: policy}
-	case r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for"):
+	case r.changesPolicy():
 		return outdated
 	default:
 		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
@@ -115,17 +135,15 @@ func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []w
 	return err
 }
 
-// newModel returns the model that the options describe, without servers, and the content of its first file. typ may be empty.
+// newModel returns the model that the options describe, without servers, and the content of its first file. With --from, typ may be empty.
 func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
 	m = wanted.Model{ID: rand.Text(), Type: typ}
 	file, from := r.cli.String("config"), r.cli.String("from")
 	text, _ := docs.Starter(m.Type)
 	switch {
-	case file != "" && from != "":
-		return m, nil, errors.New("--from cannot be combined with --config: a model file has its own configuration")
 	case from != "":
 		files := r.fromFiles()
-		merged, err := fleet.MergeFiles(r.ctx, nil, files, r.cli.App.ErrWriter)
+		merged, err := parts.Merge(r.ctx, nil, files, r.cli.App.ErrWriter)
 		if err != nil {
 			return m, nil, err
 		}
@@ -134,8 +152,6 @@ func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
 		}
 		m.Type, m.NextConfig = merged.Type, merged.Config
 		return m, merged.Content, nil
-	case m.Type == "":
-		return m, nil, errors.New("--type is needed: one of " + starter.Types())
 	case file != "":
 		if text, err = os.ReadFile(file); err != nil {
 			return m, nil, err

@@ -8,11 +8,12 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
@@ -54,18 +55,17 @@ func (r *run) policy(before versions.Policy) (versions.Policy, error) {
 	return before.With(r.cli.String("keep_every"), r.cli.String("keep_for"))
 }
 
+// changesPolicy reports whether an option of keepFlags is given.
+func (r *run) changesPolicy() bool { return r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for") }
+
 func (r *run) history() error {
-	asJSON, err := r.wantsJSON()
-	if err != nil {
-		return err
-	}
 	m, err := r.open()
 	if err != nil {
 		return err
 	}
 	all, policy := m.entries()
 	switch {
-	case asJSON:
+	case command.WantsJSON(r.cli):
 		return json.NewEncoder(r.cli.App.Writer).Encode(versions.Public(all))
 	case !policy.Keeps():
 		r.printf("%s keeps no versions. %s\n", r.args[0], m.howToKeep())
@@ -74,24 +74,17 @@ func (r *run) history() error {
 		r.printf("%s has no version yet. While it changes, it keeps %s.\n", r.args[0], policy)
 		return nil
 	}
-	w := tabwriter.NewWriter(r.cli.App.Writer, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "VERSION\tTIME\tEXAMPLES\tSIZE\tQUALITY\tKEPT BEFORE")
+	rows := [][]string{{"VERSION", "TIME", "EXAMPLES", "SIZE", "QUALITY", "KEPT BEFORE"}}
 	for _, e := range all {
-		fmt.Fprintf(w, "%d\t%s\t%d\t%s\t%s\t%s\n", e.Number, timeOf(e.Version), e.Examples, size(e.Size), quality(e.Quality), cmp.Or(activity.Visible(e.Cause, 20), "-"))
+		cause := cmp.Or(activity.Visible(e.Cause, 20), "-")
+		rows = append(rows, []string{fmt.Sprint(e.Number), timeOf(e.Version), fmt.Sprint(e.Examples), display.Size(e.Size), quality(e.Quality), cause})
 	}
-	return w.Flush()
+	return display.Table(r.cli.App.Writer, rows)
 }
 
 // timeOf returns the local time of a version. It is rounded up, so that it selects the version as a TIME.
 func timeOf(v versions.Version) string {
 	return v.Time.Add(time.Second - 1).Local().Format(time.DateTime)
-}
-
-func size(bytes int64) string {
-	if bytes < 1e6 {
-		return fmt.Sprintf("%.0f kB", max(float64(bytes)/1e3, 1))
-	}
-	return fmt.Sprintf("%.1f MB", float64(bytes)/1e6)
 }
 
 // quality returns the main one of some figures.
@@ -158,10 +151,14 @@ func (r *run) confirmRollback(to versions.Version, consequence string) error {
 	return r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept as a version.\n%sGo back?", r.args[0], describe(to), consequence))
 }
 
-func (r *run) rollback() error {
+func (r *run) validateRollback() error {
 	if r.cli.String("to") == "" {
 		return errors.New("--to VERSION or --to TIME is needed; jubatus model history lists the versions")
 	}
+	return nil
+}
+
+func (r *run) rollback() error {
 	m, to, err := r.chosen("to")
 	if err != nil {
 		return err

@@ -210,6 +210,16 @@ func TestCommandsKeepVersions(t *testing.T) {
 	})
 }
 
+func TestRefusedUpdateKeepsThePolicy(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
+		other := s.file(`{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`)
+		s.refuses("nothing was changed", "update", "main", "--config", other, "--keep_for", "0")
+		s.says("no version yet", "history", "main")
+		s.says("new configuration", "update", "main", "--config", other, "--keep_for", "0", "--yes")
+		s.says("keeps no versions", "history", "main")
+	})
+}
+
 // stored returns how many machines that run have a version of main.
 func (s *schedule) stored(number uint64) (n int) {
 	for _, h := range s.hosts {

@@ -5,10 +5,9 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"text/tabwriter"
 
-	"github.com/urfave/cli/v2"
-
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
@@ -22,23 +21,7 @@ type status struct {
 	State   string   `json:"state"`   // ready, or what it waits for
 }
 
-func formatFlag() cli.Flag {
-	return &cli.StringFlag{Name: "format", Value: "text", Usage: "text or json"}
-}
-
-func (r *run) wantsJSON() (bool, error) {
-	format := r.cli.String("format")
-	if format != "text" && format != "json" {
-		return false, fmt.Errorf("--format is text or json, not %q", format)
-	}
-	return format == "json", nil
-}
-
 func (r *run) list() error {
-	asJSON, err := r.wantsJSON()
-	if err != nil {
-		return err
-	}
 	observed, err := diagnosis.Observe(r.ctx, r.c, r.network, "")
 	if err != nil {
 		return err
@@ -55,22 +38,20 @@ func (r *run) list() error {
 		all = append(all, s)
 	}
 	slices.SortStableFunc(all, func(a, b status) int { return strings.Compare(a.Name, b.Name) })
-	if asJSON {
+	if command.WantsJSON(r.cli) {
 		return json.NewEncoder(r.cli.App.Writer).Encode(all)
 	}
 	if len(all) == 0 {
 		r.printf("There are no models yet. Create one: jubatus model create NAME --type TYPE\n")
 		return nil
 	}
-	w := tabwriter.NewWriter(r.cli.App.Writer, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "NAME\tTYPE\tSERVERS\tSTATE\tADDRESSES")
+	rows := [][]string{{"NAME", "TYPE", "SERVERS", "STATE", "ADDRESSES"}}
 	for _, s := range all {
 		servers := fmt.Sprint(len(s.Servers))
 		if s.Wanted > 0 {
 			servers += fmt.Sprint("/", s.Wanted)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%s\n", activity.Visible(s.Name, 200), activity.Visible(s.Type, 200), servers,
-			activity.Visible(s.State, 300), strings.Join(s.Servers, " "))
+		rows = append(rows, []string{s.Name, s.Type, servers, activity.Visible(s.State, 300), strings.Join(s.Servers, " ")})
 	}
-	return w.Flush()
+	return display.Table(r.cli.App.Writer, rows)
 }

@@ -4,36 +4,19 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"net"
 	"slices"
+	"strconv"
 	"strings"
-	"text/tabwriter"
 
-	"github.com/urfave/cli/v2"
-
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord/member"
-	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
-
-// MachineCommand returns the command "jubatus machine".
-func MachineCommand() *cli.Command {
-	return &cli.Command{
-		Name: "machine", Usage: "list and remove the machines of a cluster",
-		Subcommands: []*cli.Command{
-			command("list", "list the machines with their members and servers", "", (*run).listMachines, formatFlag()),
-			command("remove", "move a machine's servers, data and member to the others, and revoke its certificate", "NAME|ADDRESS",
-				(*run).removeMachine, waitFlag(),
-				&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask"},
-				&cli.BoolFlag{Name: "gone", Usage: "the machine will never return: give up what only it has"},
-				&cli.BoolFlag{Name: "cancel", Usage: "keep a machine whose servers have not all moved yet"}),
-		},
-	}
-}
 
 // machine is the state of a machine.
 type machine struct {
@@ -176,26 +159,20 @@ func host(addr string) string {
 }
 
 func (r *run) listMachines() error {
-	asJSON, err := r.wantsJSON()
-	if err != nil {
-		return err
-	}
 	s, err := r.site(r.ctx)
 	if err != nil {
 		return err
 	}
-	if asJSON {
+	if command.WantsJSON(r.cli) {
 		return json.NewEncoder(r.cli.App.Writer).Encode(s.machines())
 	}
-	w := tabwriter.NewWriter(r.cli.App.Writer, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "NAME\tADDRESS\tRELEASE\tMEMBER\tSERVERS\tSTATE")
+	rows := [][]string{{"NAME", "ADDRESS", "RELEASE", "MEMBER", "SERVERS", "STATE"}}
 	all := s.machines()
 	for _, m := range all {
 		if len(neighbors(all, m)) > 0 {
 			m.Address = cmp.Or(m.agent, m.Address)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\t%d\t%s\n", activity.Visible(m.Name, 200), activity.Visible(cmp.Or(m.Address, "-"), 200),
-			activity.Visible(cmp.Or(m.Release, "-"), 200), m.Member, m.Servers, activity.Visible(m.State, 1000))
+		rows = append(rows, []string{m.Name, cmp.Or(m.Address, "-"), cmp.Or(m.Release, "-"), m.Member, strconv.Itoa(m.Servers), m.State})
 	}
-	return w.Flush()
+	return display.Table(r.cli.App.Writer, rows)
 }

@@ -129,8 +129,11 @@ func (r *run) keepBefore(cause string) error {
 	return nil
 }
 
-// setPolicy applies the options of keepFlags to the model in the first argument.
+// setPolicy applies the options of keepFlags, if there are any, to the model in the first argument.
 func (r *run) setPolicy() error {
+	if !r.changesPolicy() {
+		return nil
+	}
 	m, err := r.findCurrent()
 	if err != nil {
 		return err

@@ -48,14 +48,14 @@ func TestMain(m *testing.M) {
 	if !race.Enabled {
 		runtime.GOMAXPROCS(1) // waking another thread at each simulated event takes more time than it saves
 	}
-	connect = func(r *run, do func() error) error {
+	inCluster = func(r *run, act step) error {
 		parsing.Unlock()
 		defer parsing.Lock()
 		w := r.ctx.Value(worldKey{}).(*world)
 		r.c, r.network = slow{w.service.Open()}, w.network
 		defer r.c.Close()
 		r.survey = func(context.Context) *member.Survey { return &member.Survey{Ensemble: &member.Ensemble{}} }
-		return do()
+		return act(r)
 	}
 	os.Exit(envtest.Isolate(m).Run())
 }
@@ -246,7 +246,7 @@ func (s *schedule) chooseForChallenger() *action {
 }
 
 func (s *schedule) waiter() diagnosis.Waiter {
-	return diagnosis.Waiter{Coordinator: slow{s.admin}, Network: s.network, Progress: io.Discard}
+	return diagnosis.Waiter{Coordinator: slow{s.admin}, Network: s.network, Progress: io.Discard, Warnings: io.Discard}
 }
 
 // load does what "jubatus cluster load" does for a wanted model.

@@ -3,11 +3,8 @@ package model
 import (
 	"errors"
 	"fmt"
-	"net"
-	"strconv"
-	"strings"
 
-	tools "github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
@@ -15,33 +12,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// address returns the HOST:PORT in an argument, if that is the address of a server. Names of wanted models have no colon.
-func address(arg string) (addr string, ok bool) {
-	addr = strings.TrimSuffix(strings.TrimPrefix(strings.TrimPrefix(arg, "http://"), "https://"), "/")
-	_, port, err := net.SplitHostPort(addr)
-	if err == nil {
-		_, err = strconv.ParseUint(port, 10, 16)
-	}
-	return addr, err == nil && !strings.Contains(addr, "/")
-}
-
-// connectServer connects a run to a standalone server while it calls do.
-func connectServer(r *run, addr string, do func() error) error {
-	o, err := tools.Parse(r.cli, addr)
+// atServer connects a run to the standalone server in its first argument while it acts.
+func atServer(r *run, act step) error {
+	server, err := connect.FindServer(r.cli, r.args[0])
 	if err != nil {
 		return err
 	}
+	addr := server.Addr
 	var stop func()
 	r.ctx, stop = stream.Interruptible(r.ctx)
 	defer stop()
-	client := o.Client()
+	client := server.Client()
 	client.Timeout, client.ConnectTimeout = history.Limit, fleet.RequestLimit
 	r.server = func() *rpc.Client { return rpc.NewClient(addr, client) }
-	switch err := do(); {
+	switch err := act(r); {
 	case errors.Is(err, rpc.ErrMethodNotFound):
 		return fmt.Errorf("%s is not a server of jubatus serve of this release. For a model of a cluster, give its name", addr)
 	case errors.As(err, new(*rpc.CallError)):
-		return fmt.Errorf("%s: %w", addr, tools.Explain(err))
+		return fmt.Errorf("%s: %w", addr, connect.Explain(err))
 	default:
 		return err
 	}

@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -36,6 +37,22 @@ func cannotChallenge(typ, text string) error {
 	return nil
 }
 
+// refuseServer returns an error if the first argument is the address of a server, which cannot have a challenger.
+func (r *run) refuseServer() error {
+	if !connect.IsAddress(r.args[0]) {
+		return nil
+	}
+	return errors.New("a challenger needs the gateway of \"jubatus up\", which also runs on one machine. " +
+		"To move a server's model there: jubatus model export " + r.args[0] + " FILE, and jubatus model create NAME --from FILE")
+}
+
+func (r *run) validateTry() error {
+	if r.cli.Bool("stop") && r.cli.String("config")+r.cli.String("from") != "" {
+		return errors.New("--stop cannot be combined with --config or --from")
+	}
+	return cmp.Or(r.refuseServer(), r.validateSource())
+}
+
 func (r *run) try() error {
 	name := r.args[0]
 	m, err := r.findCurrent()
@@ -43,8 +60,6 @@ func (r *run) try() error {
 	switch {
 	case err != nil:
 		return err
-	case r.cli.Bool("stop") && file+from != "":
-		return errors.New("--stop cannot be combined with --config or --from")
 	case r.cli.Bool("stop"):
 		r.args[0] += wanted.ChallengerSuffix
 		return r.deleteModels(false)

@@ -16,10 +16,12 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -30,7 +32,7 @@ import (
 
 // Command returns the command that adds the answers of a model to the rows of a file.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:      "predict",
 		Usage:     "add the answers of a model to the rows of a file",
 		UsageText: "jubatus predict MODEL FILE [OPTION...]",
@@ -55,26 +57,25 @@ FILE can be a Kafka topic of JSON objects, which is read to its present end. Wit
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
 			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
-		}, table.Flags(), connect.Flags(), kafka.Flags()),
-		Action: option.Action(predict),
-	}
+		}, inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
+		Args: "MODEL FILE",
+		Run:  predict,
+	})
 }
 
 // firstToPredict are the rows from which predict takes the columns of its output.
 var firstToPredict = table.Ahead{Bytes: 4 << 20, Pause: 100 * time.Millisecond, Fields: true}
 
 func predict(c *cli.Context, args []string) error {
-	input, decimal, err := table.ParseFlags(c)
+	input, decimal, err := inputs.ParseFile(c)
 	switch format := c.String("format"); {
 	case err != nil:
 		return err
-	case len(args) != 2:
-		return errors.New("a MODEL and a FILE are needed, for example: jubatus predict iris.jubatus flowers.csv")
 	case format != "csv" && format != "json":
 		return fmt.Errorf("--format is csv or json, not %q; --input-format is for FILE", format)
 	}
 	choices := examples.Choices{Label: c.String("label"), Text: c.StringSlice("text"), Ignore: c.StringSlice("ignore"), Decimal: decimal}
-	topic, err := kafka.Parse(c, args[1:], "to")
+	topic, err := inputs.ParseTopic(c, args[1:], "to")
 	switch {
 	case err != nil:
 		return err
@@ -87,11 +88,11 @@ func predict(c *cli.Context, args []string) error {
 	}
 	open := func(ctx context.Context, input dataset.Options) (*table.Table, error) {
 		if topic != nil {
-			return topic.Open(ctx, input, firstToPredict, struct{ io.Writer }{c.App.ErrWriter}) // not a terminal, so without progress
+			return topic.Open(ctx, input, firstToPredict, nil, c.App.ErrWriter)
 		}
-		return table.Open(ctx, args[1], c.App.Reader, input, firstToPredict, io.Discard)
+		return table.Open(ctx, args[1], c.App.Reader, input, firstToPredict, nil)
 	}
-	m, err := locate(c.Context, c, args[0])
+	m, err := locate(c.Context, c, args[0], inputs.Patience(c.Context, c.App.ErrWriter))
 	if err != nil {
 		return err
 	}
@@ -107,7 +108,7 @@ func predict(c *cli.Context, args []string) error {
 		input.Missing = known.Missing()
 	}
 	input.Learned = known.Learned()
-	reading, stop := table.Interruptible(c.Context)
+	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()
 	t, err := open(reading, input)
 	if err != nil {
@@ -150,7 +151,7 @@ func knowledge(ctx context.Context, c *cli.Context, m *estimator.Model) (*exampl
 }
 
 // locate opens a model file, or connects to a server.
-func locate(ctx context.Context, c *cli.Context, where string) (*estimator.Model, error) {
+func locate(ctx context.Context, c *cli.Context, where string, patience retry.Policy) (*estimator.Model, error) {
 	_, err := os.Stat(where)
 	if isAddress := strings.Contains(where, ":") || where == "localhost"; !errors.Is(err, fs.ErrNotExist) || !isAddress {
 		if errors.Is(err, fs.ErrNotExist) {
@@ -158,11 +159,11 @@ func locate(ctx context.Context, c *cli.Context, where string) (*estimator.Model
 		}
 		return estimator.OpenFile(where)
 	}
-	connection, err := connect.Parse(c, estimator.WithPort(where))
+	server, err := connect.FindServer(c, where)
 	if err != nil {
 		return nil, err
 	}
-	return estimator.Dial(ctx, estimator.WithPort(where), c.String("name"), connection.Apply)
+	return estimator.Dial(ctx, server.Addr, c.String("name"), patience, server.Apply)
 }
 
 // prediction is one execution of the command.

@@ -9,6 +9,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -27,7 +28,7 @@ func recommend(c *cli.Context, model client.Recommender, open func(context.Conte
 		return err
 	}
 	input.Names = []string{name}
-	reading, stop := table.Interruptible(c.Context)
+	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()
 	t, err := open(reading, input)
 	if err != nil {

@@ -13,6 +13,9 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -27,10 +30,10 @@ func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Opt
 		return errors.New("the answers in a topic are JSON, so --to cannot be combined with --format csv")
 	}
 	topic.DefaultGroup("predict", cmp.Or(c.String("name"), filepath.Base(model)))
-	ctx, stop := table.Interruptible(c.Context)
+	ctx, stop := inputs.Interruptible(c.Context)
 	defer stop()
 	a := &answerer{cli: c, where: model, input: input, choices: choices}
-	err := topic.Consume(ctx, a, c.App.ErrWriter)
+	err := topic.Consume(ctx, a, progress.NewLine(c.App.ErrWriter))
 	if a.model != nil {
 		a.model.Close()
 	}
@@ -57,7 +60,7 @@ type answerer struct {
 // Connect implements kafka.Job.
 func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if a.model == nil {
-		if a.model, err = locate(ctx, a.cli, a.where); err != nil {
+		if a.model, err = locate(ctx, a.cli, a.where, retry.Policy{}); err != nil {
 			return p, err
 		}
 	}

@@ -11,12 +11,13 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
-	"text/tabwriter"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
@@ -24,51 +25,49 @@ const nothing = `no "jubatus serve" or "jubatus up" of this user is running`
 
 // StatusCommand returns the command "jubatus status".
 func StatusCommand() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name: "status", Usage: `list this user's running "jubatus serve" and "jubatus up"`, UsageText: "jubatus status",
-		Action: option.Action(func(c *cli.Context, args []string) error {
-			if len(args) > 0 {
-				return errors.New("this command takes no arguments")
-			}
+		Run: func(c *cli.Context, _ []string) error {
 			all, err := list()
-			if err == nil {
-				_, err = fmt.Fprintln(c.App.Writer, table(all))
+			if err != nil {
+				return err
 			}
+			_, err = fmt.Fprintln(c.App.Writer, table(all))
 			return err
-		}),
-	}
+		},
+	})
 }
 
 // StopCommand returns the command "jubatus stop".
 func StopCommand() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name: "stop", Usage: `stop a "jubatus serve" or "jubatus up", and wait until it has ended`,
 		UsageText: "jubatus stop [OPTION...] [PORT|ADDRESS:PORT]",
 		Description: `Without a port, it stops the only one that "jubatus status" lists. All data is kept.
 If "jubatus up" was killed, its port stands for the servers that it has left.`,
 		Flags: []cli.Flag{&cli.DurationFlag{Name: "wait", Value: 5 * time.Minute, Usage: "how long to wait"}},
-		Action: option.Action(func(c *cli.Context, args []string) error {
-			if len(args) > 1 {
-				return errors.New("at most one PORT is needed")
-			}
-			all, err := list()
-			if err != nil {
-				return err
-			}
-			chosen, err := choose(all, args)
-			if err != nil {
-				return err
-			}
-			// One after the other, because each server needs the member that one of them hosts.
-			for _, p := range chosen {
-				if err := p.stop(c.Duration("wait")); err != nil {
-					return err
-				}
-				fmt.Fprintf(c.App.Writer, "stopped %s on port %d\n", p.title(), p.Port)
-			}
-			return nil
-		}),
+		Args:  "[ADDR]",
+		Run:   stopChosen,
+	})
+}
+
+func stopChosen(c *cli.Context, args []string) error {
+	all, err := list()
+	if err != nil {
+		return err
 	}
+	chosen, err := choose(all, args)
+	if err != nil {
+		return err
+	}
+	// One after the other, because each server needs the member that one of them hosts.
+	for _, p := range chosen {
+		if err := p.stop(c.Duration("wait")); err != nil {
+			return err
+		}
+		fmt.Fprintf(c.App.Writer, "stopped %s on port %d\n", p.title(), p.Port)
+	}
+	return nil
 }
 
 // table returns the processes for users, without a final newline.
@@ -76,21 +75,20 @@ func table(all []Process) string {
 	if len(all) == 0 {
 		return nothing
 	}
-	var b strings.Builder
-	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
-	fmt.Fprint(w, "PORT\tADDRESS\tPID\tCOMMAND\tDIRECTORY")
+	rows := [][]string{{"PORT", "ADDRESS", "PID", "COMMAND", "DIRECTORY"}}
 	for _, p := range all {
-		command := cmp.Or(p.Command, "-")
+		started := cmp.Or(p.Command, "-")
 		if p.Agent != 0 {
-			command = fmt.Sprintf("up --port %d", p.Agent)
+			started = fmt.Sprintf("up --port %d", p.Agent)
 		}
 		if p.Server {
-			command = p.title() + ", left by " + command
+			started = p.title() + ", left by " + started
 		}
-		fmt.Fprintf(w, "\n%d\t%s\t%d\t%s\t%s", p.Port, cmp.Or(p.Address, "-"), p.pid, command, cmp.Or(p.Dir, "-"))
+		rows = append(rows, []string{strconv.Itoa(p.Port), cmp.Or(p.Address, "-"), strconv.Itoa(p.pid), started, cmp.Or(p.Dir, "-")})
 	}
-	w.Flush()
-	return b.String()
+	var b strings.Builder
+	_ = display.Table(&b, rows) // a Builder never fails
+	return strings.TrimSuffix(b.String(), "\n")
 }
 
 // title returns what the process is, for a sentence.
@@ -123,7 +121,9 @@ func choose(all []Process, args []string) ([]Process, error) {
 
 // at reports whether an argument names a port of the process.
 func (p Process) at(arg string, port int) bool {
-	return port != 0 && (arg == strconv.Itoa(port) || arg == net.JoinHostPort(p.Address, strconv.Itoa(port)))
+	addr, err := connect.Address(arg)
+	number := strconv.Itoa(port)
+	return err == nil && port != 0 && (addr == net.JoinHostPort("localhost", number) || addr == net.JoinHostPort(p.Address, number))
 }
 
 // stop signals the process, and waits until it has ended.

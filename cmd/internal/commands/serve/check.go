@@ -1,6 +1,7 @@
 package serve
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/netip"
@@ -11,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	configs "github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -31,8 +32,8 @@ func (p *process) fail(text string, code int) error {
 // quick reports whether the process is "jubatus serve", or its daemon.
 func (p *process) quick() bool { return p.listed != nil && p.up == nil }
 
-// name returns the prefix for messages on standard error.
-func (p *process) name() string {
+// prefix returns the prefix for messages on standard error.
+func (p *process) prefix() string {
 	if p.quick() {
 		return "jubatus serve"
 	}
@@ -47,8 +48,8 @@ func (p *process) reportFailure(exit *daemon.ExitError) {
 	}
 	if p.up != nil || p.starter != nil {
 		p.report(failed, reason)
-	} else if !p.printed && (p.quick() || *p.logFile != "") {
-		fmt.Fprintln(p.stderr, p.name()+": "+strings.TrimSpace(reason))
+	} else if !p.printed && (p.quick() || p.LogFile != "") {
+		fmt.Fprintln(p.stderr, p.prefix()+": "+strings.TrimSpace(reason))
 	}
 }
 
@@ -59,6 +60,9 @@ func (p *process) unlogged(err error) error {
 
 // usageError is like fail for errors in a command line that could be parsed.
 func (p *process) usageError(text string) error {
+	if p.listed != nil { // "jubatus serve" and "jubatus up" have another usage text
+		return &daemon.ExitError{Code: 1, Message: text}
+	}
 	return p.fail(text+"\n"+p.options.Usage(), 1)
 }
 
@@ -71,10 +75,10 @@ func (p *process) fatal(err error) error {
 func (p *process) identify() error {
 	var err error
 	switch {
-	case *p.listenAddr != "":
-		p.addr, p.bind = *p.listenAddr, *p.listenAddr
-	case *p.listenIf != "":
-		if p.addr, err = interfaceAddr(*p.listenIf); err != nil {
+	case p.ListenAddr != "":
+		p.addr, p.bind = p.ListenAddr, p.ListenAddr
+	case p.ListenIf != "":
+		if p.addr, err = interfaceAddr(p.ListenIf); err != nil {
 			return p.unlogged(err)
 		}
 		p.bind = p.addr
@@ -84,8 +88,8 @@ func (p *process) identify() error {
 		}
 		p.bind = daemon.AllIPv4
 	}
-	if *p.advertise != "" {
-		p.addr = *p.advertise
+	if p.Advertise != "" {
+		p.addr = p.Advertise
 	}
 	if ip, err := netip.ParseAddr(p.addr); !p.restricted() && (err != nil || ip.Is6()) {
 		p.bind = daemon.All
@@ -95,7 +99,7 @@ func (p *process) identify() error {
 
 // restricted reports whether the options say where to listen.
 func (p *process) restricted() bool {
-	return *p.listenAddr != "" || *p.listenIf != ""
+	return p.ListenAddr != "" || p.ListenIf != ""
 }
 
 // resolve makes a path absolute and resolves symbolic links. An empty path
@@ -132,4 +136,35 @@ func writable(dir string) error {
 		return errors.New(errno.Text(err))
 	}
 	return nil
+}
+
+// appendable returns an error if a file can neither be written nor created. An empty path is valid, and so is
+// one whose directory will exist once the directory planned does.
+func appendable(path, planned string) error {
+	if path == "" {
+		return nil
+	}
+	dir := filepath.Dir(path)
+	if _, err := os.Stat(dir); err != nil && contains(dir, planned) {
+		return nil
+	}
+	info, err := os.Stat(path)
+	if err != nil {
+		return writable(dir)
+	}
+	if info.IsDir() {
+		return errors.New(errno.Text(syscall.EISDIR))
+	}
+	if err := unix.Access(path, unix.W_OK); err != nil {
+		return errors.New(errno.Text(err))
+	}
+	return nil
+}
+
+// contains reports whether a path is a directory, or is within it. An empty path is in none.
+func contains(dir, path string) bool {
+	absoluteDir, dirErr := filepath.Abs(dir)
+	absolute, pathErr := filepath.Abs(path)
+	relative, err := filepath.Rel(absoluteDir, absolute)
+	return path != "" && cmp.Or(dirErr, pathErr, err) == nil && filepath.IsLocal(relative)
 }

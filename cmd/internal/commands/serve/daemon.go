@@ -130,7 +130,7 @@ func (s *starter) report(o outcome, reason string) {
 
 // background starts the program as a daemon and waits until it is ready.
 func (p *process) background() error {
-	if *p.logConfig == "" && *p.logFile == "" && term.IsTerminal(int(os.Stderr.Fd())) {
+	if p.LogConfig == "" && p.LogFile == "" && term.IsTerminal(int(os.Stderr.Fd())) {
 		p.logger.Warn("server logs will be lost because started in daemon mode without log config specified")
 	}
 	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
@@ -144,7 +144,7 @@ func (p *process) background() error {
 	case err != nil:
 		return p.fatal(err)
 	case r.Outcome == failed:
-		return p.fail(p.name()+": "+strings.TrimSpace(r.Reason), 1)
+		return p.fail(p.prefix()+": "+strings.TrimSpace(r.Reason), 1)
 	case r.Outcome == waiting:
 		fmt.Fprintf(p.stderr, "%s: not serving yet, continues in the background: %s\n", p.program, r.Reason)
 	}

@@ -78,15 +78,15 @@ func (r *agent) runGateway(ctx context.Context, c coord.Coordinator, started cha
 	view := coord.NewView(c, r.logger)
 	defer view.Close()
 	table := &routes.Table{
-		View: view, Coordinator: c, File: r.routesFile(), Obstacle: r.up.admission.obstacle,
-		Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(), Log: r.logger,
+		View: view, Coordinator: c, File: r.routesFile(), Obstacle: r.up.gate.Obstacle,
+		Agent: coord.Identity{Host: r.addr, Port: r.Port}.Addr(), Log: r.logger,
 	}
 	for ctx.Err() == nil {
 		l, err := daemon.Listen(bind, r.up.Gateway)
 		again := false
 		if err == nil {
 			l.Close()
-			again, err = r.up.admission.run(ctx, table, r.gateway(c, table, bind, func() { report(nil) }).Run)
+			again, err = r.up.gate.Run(ctx, table, r.gateway(c, table, bind, func() { report(nil) }).Run)
 		}
 		if report(err); !again {
 			wait.Sleep(ctx, gatewayPause)
@@ -130,8 +130,8 @@ func (r *agent) gateway(c coord.Coordinator, view proxy.View, bind string, servi
 		View: view, Coordinator: c, Program: "gateway", Version: version.Protocol,
 		Addr: r.addr, Bind: bind, Port: r.up.Gateway,
 		Threads: runtime.GOMAXPROCS(0), Timeout: gatewayIdle, PoolExpire: time.Minute,
-		InterconnectTimeout: time.Duration(*r.interconnectTimeout) * time.Second,
-		ZooKeeper:           r.location.String(), ZooKeeperTimeout: *r.zookeeperTimeout,
+		InterconnectTimeout: time.Duration(r.InterconnectTimeout) * time.Second,
+		ZooKeeper:           r.location.String(), ZooKeeperTimeout: r.ZooKeeperTimeout,
 		Limits: r.limits, Access: r.access, HTTP: r.http(), Overview: overview,
 		Serving: serving, Log: r.logger,
 	})

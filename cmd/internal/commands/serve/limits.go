@@ -16,16 +16,16 @@ import (
 )
 
 // declareMemory declares the options that limit what clients can use of the process.
-func (f *flags) declareMemory(o *option.Set) {
-	f.memory = o.String("memory", 0, "memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's", "")
-	f.maxConnections = o.Int("max_connections", 0, "maximum number of connections; one address may have half of them", rpc.DefaultConnections, option.Min(2))
+func (s *Settings) declareMemory(o *option.Set) {
+	o.StringVar(&s.Memory, "memory", 0, "memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's", "")
+	o.IntVar(&s.MaxConnections, "max_connections", 0, "maximum number of connections; one address may have half of them", rpc.DefaultConnections, option.Min(2))
 }
 
 // declareModelLimits declares the options that limit what clients can use of a server.
 func (r *server) declareModelLimits(o *option.Set) {
-	r.callTimeout = o.Int("call_timeout", 0, "time out of a call that converts data or searches (sec); 0: none", 60, option.Min(0))
-	r.maxModel = o.String("max_model", 0, "size of the model in memory at which it drops features or learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster", "")
-	r.maxModels = o.Int("max_models", 0, "maximum number of saved models; 0: no limit", saves.DefaultMax, option.Min(0))
+	o.IntVar(&r.callTimeout, "call_timeout", 0, "time out of a call that converts data or searches (sec); 0: none", 60, option.Min(0))
+	o.StringVar(&r.maxModel, "max_model", 0, "size of the model in memory at which it drops features or learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster", "")
+	o.IntVar(&r.maxModels, "max_models", 0, "maximum number of saved models; 0: no limit", saves.DefaultMax, option.Min(0))
 }
 
 // requestShare is the part of the memory that requests and replies may use.
@@ -36,7 +36,7 @@ func (p *process) settleMemory() (err error) {
 	if p.limit, err = p.setMemory(); err != nil {
 		return p.usageError(err.Error())
 	}
-	p.limits = rpc.Limits{Connections: *p.maxConnections}
+	p.limits = rpc.Limits{Connections: p.MaxConnections}
 	if p.limit > 0 {
 		p.limits.Memory = budget.New(p.limit / requestShare)
 	}
@@ -45,13 +45,13 @@ func (p *process) settleMemory() (err error) {
 
 // settleModelLimits determines the limits for the model and for its calls.
 func (r *server) settleModelLimits() (err error) {
-	r.limits.CallTimeout = orNone(time.Duration(*r.callTimeout) * time.Second)
+	r.limits.CallTimeout = orNone(time.Duration(r.callTimeout) * time.Second)
 	if r.limit > 0 {
 		paceGC()
 	}
 	r.modelSize = defaultMaxModel(r.limit, int64(procinfo.MemoryLimit()), !r.location.IsZero())
-	if *r.maxModel != "" {
-		if r.modelSize, err = parseSize(*r.maxModel); err != nil {
+	if r.maxModel != "" {
+		if r.modelSize, err = parseSize(r.maxModel); err != nil {
 			return r.usageError("max_model " + err.Error())
 		}
 	}
@@ -96,12 +96,12 @@ func limitsWithin(size int64) []string {
 
 // setMemory sets the limit that the Go runtime tries to keep, and returns it in bytes.
 // It returns 0 if there is none.
-func (f *flags) setMemory() (int64, error) {
+func (s *Settings) setMemory() (int64, error) {
 	limit := debug.SetMemoryLimit(-1) // GOMEMLIMIT
 	switch {
-	case *f.memory != "":
+	case s.Memory != "":
 		var err error
-		if limit, err = parseSize(*f.memory); err != nil {
+		if limit, err = parseSize(s.Memory); err != nil {
 			return 0, fmt.Errorf("memory %w", err)
 		}
 	case limit == math.MaxInt64:

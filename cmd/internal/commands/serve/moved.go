@@ -36,7 +36,7 @@ func (r *agent) awaitingDNS() (reachable <-chan struct{}, confirm func(context.C
 	return waiting.Done(), func(ctx context.Context, c coord.Coordinator) {
 		defer end()
 		defer context.AfterFunc(ctx, end)()
-		err := fleet.Network{Certs: r.certs}.AwaitReachable(waiting, c, coord.Identity{Host: r.addr, Port: *r.port}.Addr())
+		err := fleet.Network{Certs: r.certs}.AwaitReachable(waiting, c, coord.Identity{Host: r.addr, Port: r.Port}.Addr())
 		if ctx.Err() != nil {
 			return
 		}

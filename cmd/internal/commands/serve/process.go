@@ -37,12 +37,12 @@ import (
 
 // process is one execution of a program that runs until it is stopped.
 type process struct {
-	flags
+	Settings
 	program        string
 	options        *option.Set
 	stdout, stderr io.Writer
 	log            *logging.Log
-	logger         *slog.Logger
+	logger         *slog.Logger           // discards lines until the log is open
 	recent         *activity.Log          // what logger has written
 	files          os.FileMode            // permissions of new models and logs
 	starter        *starter               // nil unless this is a daemon
@@ -61,39 +61,40 @@ type process struct {
 	host     atomic.Pointer[member.Host] // nil before the process connects to its cluster
 }
 
-// newProcess returns a process without flags. called is the name by which the
+// newProcess returns a process without options. called is the name by which the
 // program was called.
 func newProcess(program, called string, stdout, stderr io.Writer) process {
-	return process{program: program, options: option.New(called), stdout: stdout, stderr: stderr}
+	return process{program: program, options: option.New(called), stdout: stdout, stderr: stderr, logger: slog.New(slog.DiscardHandler)}
 }
 
-// execute parses the command line, checks the settings, runs the program and returns
-// the exit code.
+// execute parses the command line of one of the original's programs, and starts it.
 func (p *process) execute(args []string, check, work func() error) int {
 	if err := p.options.Parse(args); err != nil {
 		return p.options.Explain(p.stderr, err)
 	}
-	if *p.version {
+	p.options.WarnOfIgnored(p.stderr)
+	return p.start(check, work)
+}
+
+// start checks the settings, runs the program and returns the exit code. The log is opened first,
+// because the original's programs log why they refuse to start.
+func (p *process) start(check, work func() error) int {
+	return p.run(p.identify, p.openLog, p.settleMemory, check, p.openAudit, work)
+}
+
+// run takes steps until one fails, and returns the exit code. With --version, it only prints that.
+func (p *process) run(steps ...func() error) int {
+	if p.Version {
 		fmt.Fprintf(p.stdout, "jubatus-%s (%s)\njubatus-go %s\n", version.Protocol, p.program, version.Program)
 		return 0
 	}
 	p.starter = newStarter()
-	err := p.identify()
-	if err == nil {
-		err = p.openLog()
+	for _, step := range steps {
+		if err := step(); err != nil {
+			return p.end(err)
+		}
 	}
-	if err == nil {
-		p.recent = &activity.Log{}
-		p.logger = p.recent.Logger(p.logger)
-		err = p.settleMemory()
-	}
-	if err == nil {
-		err = check()
-	}
-	if err == nil {
-		err = work()
-	}
-	return p.end(err)
+	return p.end(nil)
 }
 
 // end closes the log and returns the exit code.
@@ -118,6 +119,8 @@ func (p *process) end(err error) int {
 	return code
 }
 
+var errTwoLogs = errors.New("can't use both log_config and log_file")
+
 // openLog opens the log: stdout, a file, or as configured.
 func (p *process) openLog() error {
 	mode, err := p.mode()
@@ -126,11 +129,11 @@ func (p *process) openLog() error {
 	}
 	p.files = mode
 	switch {
-	case *p.logConfig != "" && *p.logFile != "":
-		return p.usageError("can't use both log_config and log_file")
-	case *p.logConfig != "":
+	case p.LogConfig != "" && p.LogFile != "":
+		return p.usageError(errTwoLogs.Error())
+	case p.LogConfig != "":
 		err = p.configureLog()
-	case *p.logFile != "":
+	case p.LogFile != "":
 		err = p.openLogFile()
 	default:
 		p.log = logging.New(p.stdout)
@@ -138,22 +141,23 @@ func (p *process) openLog() error {
 	if err != nil {
 		return err
 	}
-	p.log.Format = logging.Format(*p.logFormat)
-	p.logger = p.log.Logger()
+	p.log.Format = logging.Format(p.LogFormat)
+	p.recent = &activity.Log{}
+	p.logger = p.recent.Logger(p.log.Logger())
 	return nil
 }
 
 // configureLog opens the log as the log configuration says.
 func (p *process) configureLog() error {
-	if err := resolve(p.logConfig); err != nil {
+	if err := resolve(&p.LogConfig); err != nil {
 		return p.unlogged(err)
 	}
 	var err error
-	switch p.log, err = logging.Open(*p.logConfig, p.files, p.logVariable); {
+	switch p.log, err = logging.Open(p.LogConfig, p.files, p.logVariable); {
 	case err == logging.ErrEmpty:
-		return p.unlogged(&config.FileError{Path: *p.logConfig, Err: config.RuntimeError(err.Error())})
+		return p.unlogged(&config.FileError{Path: p.LogConfig, Err: config.RuntimeError(err.Error())})
 	case errors.Is(err, logging.ErrEmpty): // it cannot be read
-		return p.unlogged(&config.FileError{Path: *p.logConfig, Err: config.RuntimeError(logging.ErrEmpty.Error()), Cause: err})
+		return p.unlogged(&config.FileError{Path: p.LogConfig, Err: config.RuntimeError(logging.ErrEmpty.Error()), Cause: err})
 	case err != nil:
 		return p.fail(logging.ErrNoAppender.Error()+"\n"+err.Error(), 1)
 	}
@@ -162,13 +166,13 @@ func (p *process) configureLog() error {
 
 // openLogFile makes the path of the log file absolute and opens the file.
 func (p *process) openLogFile() error {
-	path, err := filepath.Abs(*p.logFile) // the file may not exist yet
+	path, err := filepath.Abs(p.LogFile) // the file may not exist yet
 	if err == nil {
-		*p.logFile = path
+		p.LogFile = path
 		p.log, err = logging.OpenFile(path, p.files)
 	}
 	if err != nil {
-		return p.fail("can't write to the log file "+*p.logFile+": "+err.Error(), 1)
+		return p.fail("can't write to the log file "+p.LogFile+": "+err.Error(), 1)
 	}
 	return nil
 }
@@ -191,7 +195,7 @@ func (p *process) logVariable(name string) string {
 	case "JUBATUS_HOST":
 		return p.addr
 	case "JUBATUS_PORT":
-		return strconv.Itoa(*p.port)
+		return strconv.Itoa(p.Port)
 	default:
 		return os.Getenv(name)
 	}
@@ -217,10 +221,10 @@ func (p *process) untilSignal(work func(context.Context) error) error {
 // not possible.
 func (p *process) reopening() string {
 	switch {
-	case *p.logConfig != "":
-		return "reloading log configuration: " + *p.logConfig
-	case *p.logFile != "":
-		return "reopening log file: " + *p.logFile
+	case p.LogConfig != "":
+		return "reloading log configuration: " + p.LogConfig
+	case p.LogFile != "":
+		return "reopening log file: " + p.LogFile
 	default:
 		return ""
 	}
@@ -228,19 +232,19 @@ func (p *process) reopening() string {
 
 // locate determines the coordination service.
 func (p *process) locate(env coordination.Environment, fallback coordination.Location) error {
-	given := coordination.Location{Cluster: *p.coordination.Cluster}
+	given := coordination.Location{Cluster: p.Coordination.Cluster}
 	if p.options.Given("zookeeper") {
-		given.ZooKeeper = *p.zookeeper
+		given.ZooKeeper = p.ZooKeeper
 	}
 	location, err := coordination.Locate(given, env, fallback)
 	if err != nil {
 		return p.usageError(err.Error())
 	}
-	if p.location, err = location.WithTLS(*p.coordination.TLS); err != nil {
+	if p.location, err = location.WithTLS(p.Coordination.TLS); err != nil {
 		return p.usageError(err.Error())
 	}
 	p.certs = p.location.TLS
-	if dir := p.coordination.Dir; *dir != "" {
+	if dir := &p.Coordination.Dir; *dir != "" {
 		// The directory may not exist yet, so do not resolve symbolic links.
 		if *dir, err = filepath.Abs(*dir); err != nil {
 			return p.fatal(err)
@@ -251,11 +255,11 @@ func (p *process) locate(env coordination.Environment, fallback coordination.Loc
 
 // checkCluster returns an error for settings that do not work in a cluster.
 func (p *process) checkCluster() error {
-	self := coord.Identity{Host: p.addr, Port: *p.port}
+	self := coord.Identity{Host: p.addr, Port: p.Port}
 	switch parsed, err := coord.ParseIdentity(self.String()); {
-	case *p.zookeeperTimeout < 1:
+	case p.ZooKeeperTimeout < 1:
 		return p.usageError("can't start with zookeeper_timeout less than 1")
-	case *p.interconnectTimeout < 1:
+	case p.InterconnectTimeout < 1:
 		return p.usageError("can't start with interconnect_timeout less than 1")
 	case err != nil || parsed != self || net.ParseIP(p.addr).IsUnspecified():
 		return p.usageError("can't register the address " + p.addr +
@@ -277,11 +281,11 @@ func environment() coordination.Environment {
 func (p *process) open(ctx context.Context, host bool) (coord.Coordinator, error) {
 	o := coordination.Options{
 		Location:       p.location,
-		Dir:            *p.coordination.Dir,
-		Slot:           *p.coordination.Slot,
+		Dir:            p.Coordination.Dir,
+		Slot:           p.Coordination.Slot,
 		Host:           host,
-		Insecure:       *p.coordination.Insecure,
-		SessionTimeout: time.Duration(*p.zookeeperTimeout) * time.Second,
+		Insecure:       p.Coordination.Insecure,
+		SessionTimeout: time.Duration(p.ZooKeeperTimeout) * time.Second,
 		Started:        p.host.Store,
 		Waiting:        func(reason string) { p.report(waiting, reason) },
 		Log:            p.logger,
@@ -321,10 +325,10 @@ func (p *process) overview() overview.Settings {
 
 // checkLogDir returns an error if logs cannot be written to their directory.
 func (p *process) checkLogDir() error {
-	if err := resolve(p.logDir); err != nil {
+	if err := resolve(&p.LogDir); err != nil {
 		return p.fatal(err)
 	}
-	if err := writable(*p.logDir); err != nil {
+	if err := writable(p.LogDir); err != nil {
 		return p.fail("can't write to the ZooKeeper log directory: "+err.Error(), 1)
 	}
 	return nil

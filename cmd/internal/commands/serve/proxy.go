@@ -31,7 +31,7 @@ type Proxy struct {
 type proxyServer struct {
 	process
 	service              *service.Service
-	poolExpire, poolSize *int
+	poolExpire, poolSize int
 }
 
 // Run executes the command and returns its exit code.
@@ -47,10 +47,10 @@ func (p Proxy) declare() *proxyServer {
 	r.declareAddress(o)
 	r.declareLimits(o, 4)
 	r.declareClusterTimeouts(o)
-	r.daemon = o.Bool("daemon", 'D', "launch in daemon mode")
-	r.zookeeper = o.String("zookeeper", 'z', "zookeeper location", coordination.DefaultZooKeeper)
-	r.poolExpire = o.Int("pool_expire", 'E', "session-pool expire time (sec)", 60, option.Min(0))
-	r.poolSize = o.Int("pool_size", 'S', "session-pool maximum size", 0, option.Min(0))
+	o.BoolVar(&r.Daemon, "daemon", 'D', "launch in daemon mode")
+	o.StringVar(&r.ZooKeeper, "zookeeper", 'z', "zookeeper location", coordination.DefaultZooKeeper)
+	o.IntVar(&r.poolExpire, "pool_expire", 'E', "session-pool expire time (sec)", 60, option.Min(0))
+	o.IntVar(&r.poolSize, "pool_size", 'S', "session-pool maximum size", 0, option.Min(0))
 	r.declareLog(o)
 	r.declareLast(o)
 	return r
@@ -72,7 +72,7 @@ func (r *proxyServer) check() error {
 
 // main runs the proxy.
 func (r *proxyServer) main() error {
-	if *r.daemon {
+	if r.Daemon {
 		return r.background()
 	}
 	r.logStartup()
@@ -82,22 +82,22 @@ func (r *proxyServer) main() error {
 // logStartup logs the settings.
 func (r *proxyServer) logStartup() {
 	var b strings.Builder
-	fmt.Fprintf(&b, "starting %s %s RPC server at %s:%d", r.program, version.Protocol, r.addr, *r.port)
+	fmt.Fprintf(&b, "starting %s %s RPC server at %s:%d", r.program, version.Protocol, r.addr, r.Port)
 	for _, line := range []struct {
 		name  string
 		value any
 	}{
 		{"pid", os.Getpid()},
 		{"user", procinfo.User()},
-		{"timeout", *r.timeout},
-		{"zookeeper timeout", *r.zookeeperTimeout},
-		{"interconnect timeout", *r.interconnectTimeout},
-		{"thread", *r.threads},
-		{"logdir", *r.logDir},
-		{"log config", *r.logConfig},
+		{"timeout", r.Timeout},
+		{"zookeeper timeout", r.ZooKeeperTimeout},
+		{"interconnect timeout", r.InterconnectTimeout},
+		{"thread", r.Threads},
+		{"logdir", r.LogDir},
+		{"log config", r.LogConfig},
 		{"zookeeper", r.location},
-		{"pool expire", *r.poolExpire},
-		{"pool size", *r.poolSize},
+		{"pool expire", r.poolExpire},
+		{"pool size", r.poolSize},
 		{"program version", version.Program},
 	} {
 		fmt.Fprintf(&b, "\n    %-21s: %v", line.name, line.value)
@@ -112,7 +112,7 @@ func (r *proxyServer) serve(ctx context.Context) (err error) {
 		return &daemon.ExitError{Code: 1, Message: "stopped during start-up", Err: ctx.Err()}
 	}
 	if err != nil {
-		return r.failed(config.Unreachable(r.location.String(), *r.zookeeperTimeout, err))
+		return r.failed(config.Unreachable(r.location.String(), r.ZooKeeperTimeout, err))
 	}
 	defer func() {
 		if closing := coordinator.Close(); closing != nil {
@@ -133,18 +133,18 @@ func (r *proxyServer) serve(ctx context.Context) (err error) {
 
 		Addr: r.addr,
 		Bind: r.bind,
-		Port: *r.port,
+		Port: r.Port,
 
-		Threads:             *r.threads,
-		Timeout:             time.Duration(*r.timeout) * time.Second,
-		InterconnectTimeout: time.Duration(*r.interconnectTimeout) * time.Second,
-		PoolExpire:          time.Duration(*r.poolExpire) * time.Second,
-		PoolSize:            *r.poolSize,
+		Threads:             r.Threads,
+		Timeout:             time.Duration(r.Timeout) * time.Second,
+		InterconnectTimeout: time.Duration(r.InterconnectTimeout) * time.Second,
+		PoolExpire:          time.Duration(r.poolExpire) * time.Second,
+		PoolSize:            r.poolSize,
 
-		LogDir:           *r.logDir,
-		LogConfig:        *r.logConfig,
+		LogDir:           r.LogDir,
+		LogConfig:        r.LogConfig,
 		ZooKeeper:        r.location.String(),
-		ZooKeeperTimeout: *r.zookeeperTimeout,
+		ZooKeeperTimeout: r.ZooKeeperTimeout,
 
 		Limits:     r.limits,
 		Access:     r.access,

@@ -6,7 +6,7 @@ import (
 	"os"
 	"time"
 
-	configs "github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -14,8 +14,8 @@ import (
 
 // connect connects a server to its cluster. A test only reads from that.
 func (r *server) connect(ctx context.Context) (coord.Coordinator, error) {
-	c, err := r.open(ctx, !*r.configTest)
-	if err != nil || !*r.replaceConfig || *r.configTest {
+	c, err := r.open(ctx, !r.configTest)
+	if err != nil || !r.replaceConfig || r.configTest {
 		return c, err
 	}
 	if err := r.replace(ctx, c); err != nil {
@@ -27,7 +27,7 @@ func (r *server) connect(ctx context.Context) (coord.Coordinator, error) {
 // replace stores the server's configuration in place of another one, as soon as no server uses that.
 // Meanwhile, the process hosts its part of the coordination service.
 func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
-	text, err := os.ReadFile(*r.configPath)
+	text, err := os.ReadFile(r.configPath)
 	if err != nil {
 		return nil //nolint:nilerr // the node reports what is wrong with its file
 	}
@@ -36,7 +36,7 @@ func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
 		return nil //nolint:nilerr // likewise
 	}
 	for logged := false; ; logged = true {
-		stored, err := coord.ReadConfig(ctx, c, r.typ, *r.name)
+		stored, err := coord.ReadConfig(ctx, c, r.typ, r.name)
 		if errors.Is(err, coord.ErrNoNode) {
 			return nil
 		} else if err != nil {
@@ -45,8 +45,8 @@ func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
 		if v, err := config.Parse(stored); err == nil && config.Equal(v, own) {
 			return nil
 		}
-		if err = coord.WriteConfig(ctx, c, r.typ, *r.name, text); err == nil {
-			r.logger.Warn("replaced the cluster's configuration with " + *r.configPath)
+		if err = coord.WriteConfig(ctx, c, r.typ, r.name, text); err == nil {
+			r.logger.Warn("replaced the cluster's configuration with " + r.configPath)
 			return nil
 		}
 		if !logged {

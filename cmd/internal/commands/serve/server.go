@@ -38,17 +38,17 @@ type server struct {
 	prompt  bool   // share updates at once
 	serving func() // is called when it answers calls; may be nil
 
-	dataDir                    *string
-	configPath, modelPath      *string
-	configTest                 *bool
-	name, mixer                *string
-	intervalSec, intervalCount *int
-	callTimeout, maxModels     *int
-	maxModel                   *string
+	dataDir                    string
+	configPath, modelPath      string
+	configTest                 bool
+	name, mixer                string
+	intervalSec, intervalCount int
+	callTimeout, maxModels     int
+	maxModel                   string
 	modelSize                  int64 // the maximum
-	state, sync                *string
-	keepEvery, keepFor         *string
-	acceptLoss, replaceConfig  *bool
+	state, sync                string
+	keepEvery, keepFor         string
+	acceptLoss, replaceConfig  bool
 	stateDir                   string // the state directory that is used; empty if there is none
 	defaultDir                 bool   // whether that is the default
 }
@@ -69,32 +69,32 @@ func (s Server) declare() *server {
 	o := r.options
 	r.declareAddress(o)
 	r.declareLimits(o, 2)
-	r.dataDir = o.String("datadir", 'd', "directory to save and load models", "/tmp")
+	o.StringVar(&r.dataDir, "datadir", 'd', "directory to save and load models", "/tmp")
 	r.declareLog(o)
-	r.configPath = o.String("configpath", 'f', "config option need to specify json file when standalone mode (without ZK mode)", "")
-	r.modelPath = o.String("model_file", 'm', "model data to load at startup", "")
-	r.daemon = o.Bool("daemon", 'D', "launch in daemon mode")
-	r.configTest = o.Bool("config_test", 'T', "run a configuration file syntax test and exit")
-	r.zookeeper = o.String("zookeeper", 'z', "zookeeper location", "")
-	r.name = o.String("name", 'n', "learning machine instance name", "")
-	r.mixer = o.String("mixer", 'x', "mixer strategy", "linear_mixer")
-	r.intervalSec = o.Int("interval_sec", 's', "mix interval by seconds", 16, option.Min(0))
-	r.intervalCount = o.Int("interval_count", 'i', "mix interval by update count", 512, option.Min(0))
+	o.StringVar(&r.configPath, "configpath", 'f', "config option need to specify json file when standalone mode (without ZK mode)", "")
+	o.StringVar(&r.modelPath, "model_file", 'm', "model data to load at startup", "")
+	o.BoolVar(&r.Daemon, "daemon", 'D', "launch in daemon mode")
+	o.BoolVar(&r.configTest, "config_test", 'T', "run a configuration file syntax test and exit")
+	o.StringVar(&r.ZooKeeper, "zookeeper", 'z', "zookeeper location", "")
+	o.StringVar(&r.name, "name", 'n', "learning machine instance name", "")
+	o.StringVar(&r.mixer, "mixer", 'x', "mixer strategy", "linear_mixer")
+	o.IntVar(&r.intervalSec, "interval_sec", 's', "mix interval by seconds", 16, option.Min(0))
+	o.IntVar(&r.intervalCount, "interval_count", 'i', "mix interval by update count", 512, option.Min(0))
 	r.declareClusterTimeouts(o)
 	r.declareLast(o)
 	r.declareModelLimits(o)
 	r.declareState(o)
 	r.declareVersions(o)
-	r.replaceConfig = o.Bool("replace_config", 0, "if the cluster has another configuration than configpath, wait until no server uses it, and replace it")
+	o.BoolVar(&r.replaceConfig, "replace_config", 0, "if the cluster has another configuration than configpath, wait until no server uses it, and replace it")
 	return r
 }
 
 // main runs the server, or does what the options say instead.
 func (r *server) main() error {
 	switch {
-	case *r.configTest:
+	case r.configTest:
 		return r.test()
-	case *r.daemon:
+	case r.Daemon:
 		err := r.background()
 		if err == nil && r.serving != nil {
 			r.serving()
@@ -108,7 +108,7 @@ func (r *server) main() error {
 // test checks the configuration. Only errors are logged.
 func (r *server) test() error {
 	r.logger = r.log.Errors()
-	if err := mix.Known(*r.mixer); err != nil {
+	if err := mix.Known(r.mixer); err != nil {
 		return r.fail("Configuration error:\n"+config.Diagnostic(err), 1)
 	}
 	n, err := r.node()
@@ -120,7 +120,7 @@ func (r *server) test() error {
 
 // serve answers calls until a signal stops it.
 func (r *server) serve() error {
-	if err := mix.Known(*r.mixer); err != nil {
+	if err := mix.Known(r.mixer); err != nil {
 		return r.fatal(err)
 	}
 	n, err := r.node()
@@ -140,40 +140,40 @@ func (r *server) node() (*learner.Node, error) {
 
 		Addr: r.addr,
 		Bind: r.bind,
-		Port: *r.port,
+		Port: r.Port,
 
-		Threads: *r.threads,
-		Timeout: time.Duration(*r.timeout) * time.Second,
+		Threads: r.Threads,
+		Timeout: time.Duration(r.Timeout) * time.Second,
 
 		Limits:    r.limits,
 		MaxModel:  r.modelSize,
-		MaxModels: orNone(*r.maxModels),
+		MaxModels: orNone(r.maxModels),
 
-		DataDir:    *r.dataDir,
+		DataDir:    r.dataDir,
 		FileMode:   r.files,
-		LogDir:     *r.logDir,
-		LogConfig:  *r.logConfig,
-		ConfigPath: *r.configPath,
-		ModelPath:  *r.modelPath,
+		LogDir:     r.LogDir,
+		LogConfig:  r.LogConfig,
+		ConfigPath: r.configPath,
+		ModelPath:  r.modelPath,
 
 		State:        r.stateDir,
 		DefaultState: r.defaultDir,
-		Sync:         durable.Sync(*r.sync),
+		Sync:         durable.Sync(r.sync),
 		Checkpoint:   journal.StartCheckpoint,
 
 		Coordinator:      r.location.String(),
-		ZooKeeperTimeout: *r.zookeeperTimeout,
-		Name:             *r.name,
+		ZooKeeperTimeout: r.ZooKeeperTimeout,
+		Name:             r.name,
 		Foreign:          r.location.Cluster == "",
 		Settings: mix.Settings{
-			Mixer:               *r.mixer,
-			IntervalSec:         *r.intervalSec,
-			IntervalCount:       *r.intervalCount,
-			InterconnectTimeout: *r.interconnectTimeout,
+			Mixer:               r.mixer,
+			IntervalSec:         r.intervalSec,
+			IntervalCount:       r.intervalCount,
+			InterconnectTimeout: r.InterconnectTimeout,
 			Prompt:              r.prompt,
-			AcceptLoss:          *r.acceptLoss,
+			AcceptLoss:          r.acceptLoss,
 		},
-		DrainTimeout: drainTimeout + time.Duration(*r.interconnectTimeout)*time.Second,
+		DrainTimeout: drainTimeout + time.Duration(r.InterconnectTimeout)*time.Second,
 
 		Access:     r.access,
 		HTTP:       r.http(),
@@ -198,31 +198,31 @@ func (r *server) started() {
 }
 
 // check returns an error for invalid settings and makes all paths absolute. It
-// must be called after identify and after opening the log.
+// must be called after identify and settleMemory, and changes no files.
 func (r *server) check() error {
 	if err := r.http().Check(); err != nil {
 		return r.usageError(err.Error())
 	}
-	ownModel := *r.configPath != "" || *r.modelPath != ""
-	env := coordination.ServerEnvironment(environment(), *r.name, ownModel)
+	ownModel := r.configPath != "" || r.modelPath != "" || r.quick() // which has a configuration for each type
+	env := coordination.ServerEnvironment(environment(), r.name, ownModel)
 	var fallback coordination.Location
-	if *r.name != "" && !ownModel {
+	if r.name != "" && !ownModel {
 		fallback = coordination.OfThisMachine(fallback)
 	}
 	if err := r.locate(env, fallback); err != nil {
 		return err
 	}
 	standalone := r.location.IsZero()
-	if !standalone && *r.name == "" {
+	if !standalone && r.name == "" {
 		return r.usageError("can't start multinode mode without name specified")
 	}
-	if *r.replaceConfig && (standalone || *r.configPath == "") {
+	if r.replaceConfig && (standalone || r.configPath == "") {
 		return r.usageError("replace_config needs a cluster and configpath")
 	}
 	if standalone && !ownModel {
 		return r.usageError("config path or model file must be specified for standalone mode")
 	}
-	for _, path := range []*string{r.configPath, r.modelPath} {
+	for _, path := range []*string{&r.configPath, &r.modelPath} {
 		if err := resolve(path); err != nil {
 			return r.fatal(err)
 		}
@@ -238,10 +238,10 @@ func (r *server) check() error {
 	if err := r.checkVersions(); err != nil {
 		return err
 	}
-	if err := resolve(r.dataDir); err != nil {
+	if err := resolve(&r.dataDir); err != nil {
 		return r.fatal(err)
 	}
-	if err := writable(*r.dataDir); err != nil {
+	if err := writable(r.dataDir); err != nil {
 		return r.usageError("can't use datadir: " + err.Error())
 	}
 	r.settlePace()
@@ -256,8 +256,8 @@ func (r *server) check() error {
 // two options to the nearest equivalent values, for the status and the log.
 func (r *server) settlePace() {
 	given := r.options.Given("interval_sec") || r.options.Given("interval_count")
-	if r.location.Cluster != "" && *r.mixer == mix.LinearMixer && !given {
+	if r.location.Cluster != "" && r.mixer == mix.LinearMixer && !given {
 		r.prompt = true
-		*r.intervalSec, *r.intervalCount = 1, 1
+		r.intervalSec, r.intervalCount = 1, 1
 	}
 }

@@ -1,11 +1,10 @@
 package serve
 
 import (
-	"crypto/sha256"
 	"fmt"
-	"net/url"
 	"path/filepath"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -18,25 +17,25 @@ const noState = "none"
 
 // declareState declares the options to keep what a server learns.
 func (r *server) declareState(o *option.Set) {
-	r.state = o.String("state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default", "")
-	r.sync = o.String("sync", 0, "what answered calls survive with a state directory: process (kill -9), second or always (power failures)",
+	o.StringVar(&r.state, "state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default", "")
+	o.StringVar(&r.sync, "sync", 0, "what answered calls survive with a state directory: process (kill -9), second or always (power failures)",
 		string(durable.Process), string(durable.Process), string(durable.Second), string(durable.Always))
-	r.acceptLoss = o.Bool("accept_loss", 0, "let the cluster continue with the newest model that is left, although its servers had more on disk before")
+	o.BoolVar(&r.acceptLoss, "accept_loss", 0, "let the cluster continue with the newest model that is left, although its servers had more on disk before")
 }
 
 // settleState checks these options and determines the state directory.
 func (r *server) settleState() (err error) {
 	switch {
-	case *r.state == "" && r.location.Cluster != "" && *r.mixer == mix.LinearMixer:
+	case r.state == "" && r.location.Cluster != "" && r.mixer == mix.LinearMixer:
 		return r.settleDefaultState()
-	case *r.state != "" && *r.state != noState:
-		if *r.state, err = filepath.Abs(*r.state); err != nil {
+	case r.state != "" && r.state != noState:
+		if r.state, err = filepath.Abs(r.state); err != nil {
 			return r.fatal(err)
 		}
-		r.stateDir = *r.state
+		r.stateDir = r.state
 	case r.options.Given("sync"):
 		return r.usageError("sync needs a state directory (--state)")
-	case *r.acceptLoss:
+	case r.acceptLoss:
 		return r.usageError("accept_loss needs a state directory (--state)")
 	}
 	return nil
@@ -44,7 +43,7 @@ func (r *server) settleState() (err error) {
 
 // settleDefaultState chooses a directory for a server whose user has not. The server waits until it can use it.
 func (r *server) settleDefaultState() (err error) {
-	if *r.configTest || *r.daemon { // the process in the background does it
+	if r.configTest || r.Daemon { // the process in the background does it
 		return nil
 	}
 	if r.stateDir, err = r.defaultState(); err != nil {
@@ -57,31 +56,13 @@ func (r *server) settleDefaultState() (err error) {
 // defaultState returns the default directory of this server. Like the state of agents, it is in the
 // directory of the coordination data if that is given.
 func (r *server) defaultState() (string, error) {
-	base := *r.coordination.Dir
+	base := r.Coordination.Dir
 	if base == "" {
 		var err error
 		if base, err = files.StateDir(); err != nil {
 			return "", err
 		}
 	}
-	self := coord.Identity{Host: r.addr, Port: *r.port}
-	return filepath.Join(stateFolder(base, r.typ, *r.name), self.String()), nil
-}
-
-// stateFolder returns the folder with the default directories of a cluster's servers.
-func stateFolder(base, typ, name string) string {
-	return filepath.Join(base, "servers", clusterFolder(typ, name))
-}
-
-// longestFolder is the length up to which the name of a folder has that of the cluster.
-const longestFolder = 200
-
-// clusterFolder returns the name of the folder for the servers of a cluster. All names are
-// different and valid, whatever characters the cluster's has.
-func clusterFolder(typ, name string) string {
-	folder := typ + "_" + url.QueryEscape(name)
-	if len(folder) > longestFolder {
-		folder = fmt.Sprintf("%s_%x", typ, sha256.Sum256([]byte(name)))
-	}
-	return folder
+	self := coord.Identity{Host: r.addr, Port: r.Port}
+	return filepath.Join(folders.States(base, r.typ, r.name), self.String()), nil
 }

@@ -4,9 +4,11 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"os/signal"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"sync/atomic"
@@ -16,8 +18,10 @@ import (
 	systemd "github.com/coreos/go-systemd/v22/daemon"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/running"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/admission"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
@@ -25,7 +29,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/version"
-	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/visor"
 	"github.com/jubatus/jubatus-go/visor/enroll"
@@ -33,6 +36,9 @@ import (
 
 // Up is what "jubatus up" adds to an agent.
 type Up struct {
+	Settings Settings // of the agent
+	StateDir string   // of the agent
+
 	Voters       int           // as in coordination.Options
 	ReplaceAfter time.Duration // as in coordination.Options
 	Lifetime     time.Duration // as in enroll.Options
@@ -54,14 +60,27 @@ type Up struct {
 	// gateway is the reason why that does not run, or nil.
 	Guide func(ctx context.Context, c coord.Coordinator, gateway error) string
 
-	admission   admission
+	gate        admission.Gate
 	waiting     string                            // the last reason that was printed
 	coordinator atomic.Pointer[coord.Coordinator] // nil until the agent is connected
 }
 
-// ServerOptions returns the options for all servers of the machine. policy and memory are the values of
-// --sync and --server_memory, or empty.
-func ServerOptions(policy, memory string) ([]string, error) {
+// AgentSettings returns the default settings of an agent.
+func AgentSettings() Settings { return Visor{}.declare().Settings }
+
+// Run runs the agent, and returns its exit code.
+func (u *Up) Run(stdout, stderr io.Writer) int {
+	r := Visor{Called: "jubatus up", Stdout: stdout, Stderr: stderr}.declare()
+	r.Settings = u.Settings
+	r.stateDir = u.StateDir
+	r.up = u
+	r.listed = r.describe
+	return r.start(r.check, r.main)
+}
+
+// ServerOptions returns the command line for all servers of the machine. memory is the value of
+// --server_memory, or empty. given has the values of servers' own options, which it validates.
+func ServerOptions(memory string, given map[string]string) ([]string, error) {
 	options := serverLimits(int64(procinfo.MemoryLimit()), os.Getenv("GOMEMLIMIT") != "")
 	if memory != "" {
 		size, err := parseSize(memory)
@@ -70,43 +89,47 @@ func ServerOptions(policy, memory string) ([]string, error) {
 		}
 		options = limitsWithin(size)
 	}
-	switch durable.Sync(policy) {
-	case "":
-		return options, nil
-	case durable.Process, durable.Second, durable.Always:
-		return append(options, "--sync", policy), nil
+	declared := Server{}.declare().options
+	for _, name := range slices.Sorted(maps.Keys(given)) {
+		if given[name] == "" {
+			continue
+		}
+		if err := declared.Default(name, given[name]); err != nil {
+			return nil, err
+		}
+		options = append(options, "--"+name, given[name])
 	}
-	return nil, fmt.Errorf("--sync is process, second or always, not %q", policy)
+	return options, nil
 }
 
 // describe returns the process of "jubatus up" for "jubatus status".
 func (r *agent) describe() running.Process {
-	return running.Process{Port: r.up.ListedPort, Agent: *r.port, Address: r.addr, Command: "up", Dir: r.machineDir()}
+	return running.Process{Port: r.up.ListedPort, Agent: r.Port, Address: r.addr, Command: "up", Dir: r.machineDir()}
 }
 
 // machineDir returns the --dir of "jubatus up".
-func (r *agent) machineDir() string { return filepath.Dir(*r.stateDir) }
+func (r *agent) machineDir() string { return filepath.Dir(r.stateDir) }
 
 // extend adds the management of certificates, the wanted models and the gateway to the agent.
 func (r *agent) extend(o *visor.Options) {
 	service := enroll.New(enroll.Options{
 		Certs: r.certs,
-		Self:  coord.Identity{Host: r.addr, Port: *r.port},
+		Self:  coord.Identity{Host: r.addr, Port: r.Port},
 		Hosts: r.http().Hosts, Secret: r.up.Secret,
-		Slot: *r.coordination.Slot, Keys: []string{etcd.MembersKey, etcd.LearnerKey},
+		Slot: r.Coordination.Slot, Keys: []string{etcd.MembersKey, etcd.LearnerKey},
 		Members:  r.up.Members,
 		Lifetime: r.up.Lifetime,
 		Log:      r.logger,
 	})
 	machine, network := r.certs.Certificate().Subject.CommonName, fleet.Network{Certs: r.certs}
-	histories := &history.Agent{Machine: machine, Store: versionsIn(*r.coordination.Dir), Sources: r.up.Sources, Network: network, Log: r.logger}
+	histories := &history.Agent{Machine: machine, Store: versionsIn(r.Coordination.Dir), Sources: r.up.Sources, Network: network, Log: r.logger}
 	o.Roles, o.Handle = enroll.Roles, func(s *rpc.Server) {
 		service.Handle(s)
 		fleet.Handle(s, r.up.Sources)
 		network.HandleCallBacks(s)
 		histories.Handle(s)
 	}
-	r.up.admission.removed = func() bool { return r.certs.Revoked(machine) }
+	r.up.gate.Removed = func() bool { return r.certs.Revoked(machine) }
 	reachable, confirm := r.awaitingDNS()
 	first := r.up.Gateway > 0 && !r.hasRoutes()
 	started := make(chan error, 1)
@@ -119,29 +142,29 @@ func (r *agent) extend(o *visor.Options) {
 		defer parts.Wait()
 		parts.Go(func() { service.Run(ctx, c) })
 		parts.Go(func() { confirm(ctx, c) })
-		r.up.admission.setJoining(first)
+		r.up.gate.SetJoining(first)
 		err := <-started
 		if first && err == nil {
 			r.awaitJoined(ctx, c)
 		}
-		r.up.admission.setJoining(false)
+		r.up.gate.SetJoining(false)
 		if ctx.Err() == nil {
 			r.report(serving, r.up.Guide(ctx, c, err))
 		}
 	}
-	models := modelFiles{saves: r.up.Models, states: *r.coordination.Dir, log: r.logger}
-	models.adoptShared()
+	models := folders.Models{Saves: r.up.Models, Base: r.Coordination.Dir, Log: r.logger}
+	models.AdoptShared()
 	o.Wanted = &wanted.Keeper{
 		Machine: wanted.Machine{
-			Name: machine, Agent: coord.Identity{Host: r.addr, Port: *r.port}.Addr(),
-			Joined: r.up.Joined, Release: version.Program, Slot: *r.coordination.Slot,
+			Name: machine, Agent: coord.Identity{Host: r.addr, Port: r.Port}.Addr(),
+			Joined: r.up.Joined, Release: version.Program, Slot: r.Coordination.Slot,
 		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,
-		Erase: models.erase, Saves: models,
-		Disks: func(typ, name string) []string { return fleet.Disks(stateFolder(*r.coordination.Dir, typ, name)) },
+		Erase: models.Erase, Saves: models,
+		Disks: func(typ, name string) []string { return fleet.Disks(folders.States(r.Coordination.Dir, typ, name)) },
 		Files: r.up.Sources, Ensemble: fleet.Ensemble{Certs: r.certs}, History: histories,
 		Transfer: &fleet.Transfer{Network: network, AdvanceIDs: fleet.Ensemble{Certs: r.certs}.AdvanceIDs},
-		Gateway:  &r.up.admission, Reachable: reachable,
+		Gateway:  &r.up.gate, Reachable: reachable,
 		DataDir: r.up.Models, Options: r.up.ServerOptions,
 	}
 	o.Gateway = r.up.Gateway

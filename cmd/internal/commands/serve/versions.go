@@ -20,13 +20,13 @@ func versionsIn(dir string) versions.Store { return versions.Store(filepath.Join
 
 // declareVersions declares the options for the versions of a standalone server.
 func (r *server) declareVersions(o *option.Set) {
-	r.keepEvery = o.String("keep_every", 0, "time between versions of a standalone model that changes, such as 10m; the state directory remembers it", "")
-	r.keepFor = o.String("keep_for", 0, "time for which versions are kept, such as 30d, or 0 for none; the state directory remembers it", "")
+	o.StringVar(&r.keepEvery, "keep_every", 0, "time between versions of a standalone model that changes, such as 10m; the state directory remembers it", "")
+	o.StringVar(&r.keepFor, "keep_for", 0, "time for which versions are kept, such as 30d, or 0 for none; the state directory remembers it", "")
 }
 
 // checkVersions checks these options. The state directory has been determined.
 func (r *server) checkVersions() error {
-	policy, err := versions.Policy{}.With(*r.keepEvery, *r.keepFor)
+	policy, err := versions.Policy{}.With(r.keepEvery, r.keepFor)
 	switch {
 	case err != nil:
 		return r.usageError(err.Error())
@@ -43,8 +43,8 @@ func (r *server) addVersions(o *learner.Options) {
 	switch connect := o.Connect; {
 	case r.stateDir == "":
 	case connect == nil:
-		o.Versions = versions.Options{Store: versionsIn(r.stateDir), Every: *r.keepEvery, For: *r.keepFor}
-	case r.certs != nil && *r.coordination.Dir != "": // as for the servers of "jubatus up"
+		o.Versions = versions.Options{Store: versionsIn(r.stateDir), Every: r.keepEvery, For: r.keepFor}
+	case r.certs != nil && r.Coordination.Dir != "": // as for the servers of "jubatus up"
 		var connected atomic.Pointer[history.Client]
 		o.Connect = func(ctx context.Context) (coord.Coordinator, error) {
 			c, err := connect(ctx)
@@ -52,10 +52,10 @@ func (r *server) addVersions(o *learner.Options) {
 			return c, err
 		}
 		o.Versions = versions.Options{
-			Store: versionsIn(*r.coordination.Dir), Name: wanted.Base(o.Name),
+			Store: versionsIn(r.Coordination.Dir), Name: wanted.Base(o.Name),
 			// Servers only call it while they have a session.
 			Keep: func(ctx context.Context, request versions.Request) error {
-				return connected.Load().KeepCluster(ctx, r.typ, *r.name, request)
+				return connected.Load().KeepCluster(ctx, r.typ, r.name, request)
 			},
 		}
 	}

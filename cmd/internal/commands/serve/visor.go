@@ -34,25 +34,20 @@ const (
 type Visor struct {
 	Called         string // the name by which it was called, for the usage text
 	Stdout, Stderr io.Writer
-
-	Up *Up // nil for jubavisor
 }
 
 // agent is one execution of the command.
 type agent struct {
 	process
-	leave    *bool
-	stateDir *string
-	allow    *string
+	leave    bool
+	stateDir string
+	allow    string
 	allowed  []string // resolved
 }
 
 // Run executes the command and returns its exit code.
 func (v Visor) Run(args []string) int {
 	r := v.declare()
-	if r.up = v.Up; r.up != nil {
-		r.listed = r.describe
-	}
 	if len(args) == 0 && environment() == (coordination.Environment{}) {
 		fmt.Fprint(v.Stderr, r.options.Usage()) // like programs with required options
 		return 0
@@ -64,20 +59,19 @@ func (v Visor) Run(args []string) int {
 func (v Visor) declare() *agent {
 	r := &agent{process: newProcess("jubavisor", v.Called, v.Stdout, v.Stderr)}
 	o := r.options
-	r.port = o.Int("rpc-port", 'p', "port number; processes get the next ones", 9198, option.Range(1, 65534))
-	r.listenAddr = o.String("listen_addr", 'b', "bind IP address, also of processes", "")
-	r.listenIf = o.String("listen_if", 'B', "bind network interface, also of processes", "")
-	r.zookeeper = o.String("zookeeper", 'z', "zookeeper location", "")
-	r.logDir = o.String("logdir", 'l', "directory to keep the output of processes, a file each (instead of the agent's log)", "")
-	r.logConfig = o.String("log_config", 'g', "log4cxx XML configuration file", "")
+	o.IntVar(&r.Port, "rpc-port", 'p', "port number; processes get the next ones", 9198, option.Range(1, 65534))
+	o.StringVar(&r.ListenAddr, "listen_addr", 'b', "bind IP address, also of processes", "")
+	o.StringVar(&r.ListenIf, "listen_if", 'B', "bind network interface, also of processes", "")
+	o.StringVar(&r.ZooKeeper, "zookeeper", 'z', "zookeeper location", "")
+	o.StringVar(&r.LogDir, "logdir", 'l', "directory to keep the output of processes, a file each (instead of the agent's log)", "")
+	o.StringVar(&r.LogConfig, "log_config", 'g', "log4cxx XML configuration file", "")
 	o.Int("timeout", 't', "time out (sec); not used", 10, nil)
-	r.daemon = o.Bool("daemon", 'd', "launch in daemon mode")
-	r.leave = o.Bool("leave-children", 0, "leave processes running when the agent is stopped")
-	r.stateDir = o.String("state_dir", 0, "directory to note the processes in", "")
-	r.allow = o.String("allow", 0, "directories that jubactl may choose for models, logs and log configurations: dir,...", "")
+	o.BoolVar(&r.Daemon, "daemon", 'd', "launch in daemon mode")
+	o.BoolVar(&r.leave, "leave-children", 0, "leave processes running when the agent is stopped")
+	o.StringVar(&r.stateDir, "state_dir", 0, "directory to note the processes in", "")
+	o.StringVar(&r.allow, "allow", 0, "directories that jubactl may choose for models, logs and log configurations: dir,...", "")
 	r.declareLast(o)
-	seconds := 10
-	r.zookeeperTimeout, r.interconnectTimeout = &seconds, &seconds
+	r.ZooKeeperTimeout, r.InterconnectTimeout = 10, 10 // seconds
 	return r
 }
 
@@ -106,26 +100,26 @@ func (r *agent) check() error {
 
 // settleAllowed resolves the directories that callers may choose.
 func (r *agent) settleAllowed() error {
-	r.allowed = strings.FieldsFunc(*r.allow, func(c rune) bool { return c == ',' })
+	r.allowed = strings.FieldsFunc(r.allow, func(c rune) bool { return c == ',' })
 	for i := range r.allowed {
 		if err := resolve(&r.allowed[i]); err != nil {
 			return err
 		}
 	}
-	*r.allow = strings.Join(r.allowed, ",")
+	r.allow = strings.Join(r.allowed, ",")
 	return nil
 }
 
 // settleStateDir determines the directory for the agent's state. By default, it is in
 // the directory of the coordination data if that is given.
 func (r *agent) settleStateDir() error {
-	dir := r.stateDir
+	dir := &r.stateDir
 	var err error
 	switch {
 	case *dir != "":
 		*dir, err = filepath.Abs(*dir)
-	case *r.coordination.Dir != "":
-		*dir = filepath.Join(*r.coordination.Dir, "visor")
+	case r.Coordination.Dir != "":
+		*dir = filepath.Join(r.Coordination.Dir, "visor")
 	default:
 		*dir, err = visor.DefaultStateDir()
 	}
@@ -134,8 +128,8 @@ func (r *agent) settleStateDir() error {
 
 // main runs the agent.
 func (r *agent) main() error {
-	if *r.daemon {
-		r.logger.Info(fmt.Sprintf("starting with daemon mode on port %d", *r.port))
+	if r.Daemon {
+		r.logger.Info(fmt.Sprintf("starting with daemon mode on port %d", r.Port))
 		return r.background()
 	}
 	executable, err := os.Executable()
@@ -157,16 +151,16 @@ func (r *agent) where() []string {
 	}
 	list := r.location.Cluster
 	if r.up != nil {
-		list = *r.coordination.Slot // servers find the current list in the machine's directory
+		list = r.Coordination.Slot // servers find the current list in the machine's directory
 	}
 	args = append(args, "--cluster", list)
-	if dir := *r.coordination.Dir; dir != "" {
+	if dir := r.Coordination.Dir; dir != "" {
 		args = append(args, "--coord_dir", dir)
 	}
-	if slot := *r.coordination.Slot; slot != "" {
+	if slot := r.Coordination.Slot; slot != "" {
 		args = append(args, "--coord_slot", slot)
 	}
-	if *r.coordination.Insecure {
+	if r.Coordination.Insecure {
 		args = append(args, "--insecure")
 	}
 	return args
@@ -203,7 +197,7 @@ func (r *agent) serve(ctx context.Context, executable string) error {
 		handDown = r.bind
 	}
 	o := visor.Options{
-		Host: r.addr, Bind: r.bind, Port: *r.port, Advertise: *r.advertise != "",
+		Host: r.addr, Bind: r.bind, Port: r.Port, Advertise: r.Advertise != "",
 
 		Programs:    programs,
 		Executable:  executable,
@@ -215,8 +209,8 @@ func (r *agent) serve(ctx context.Context, executable string) error {
 		Allow:      r.allowed,
 		FileMode:   r.files,
 		Limits:     r.limits,
-		LogDir:     *r.logDir,
-		StateDir:   *r.stateDir,
+		LogDir:     r.LogDir,
+		StateDir:   r.stateDir,
 		Access:     r.access,
 		HTTP:       r.http(),
 		Collectors: r.collectors(),
@@ -230,10 +224,10 @@ func (r *agent) serve(ctx context.Context, executable string) error {
 		r.extend(&o)
 	}
 	a := visor.New(o)
-	if *r.leave {
+	if r.leave {
 		a.LeaveChildren()
 	}
-	r.logger.Info(fmt.Sprintf(" starting with interactive mode on port %d", *r.port))
+	r.logger.Info(fmt.Sprintf(" starting with interactive mode on port %d", r.Port))
 	r.logger.Info("servers that can be started: " + strings.Join(slices.Sorted(maps.Keys(programs)), " "))
 	return a.Run(ctx)
 }

@@ -101,8 +101,8 @@ func TestVisorHandsOnWhereTheClusterIs(t *testing.T) {
 		if err := r.settleStateDir(); err != nil {
 			t.Fatal(err)
 		}
-		if got := r.where(); !slices.Equal(got, test.where) || *r.stateDir != test.state {
-			t.Errorf("%q: %q, %s", test.args, got, *r.stateDir)
+		if got := r.where(); !slices.Equal(got, test.where) || r.stateDir != test.state {
+			t.Errorf("%q: %q, %s", test.args, got, r.stateDir)
 		}
 	}
 }
@@ -118,9 +118,9 @@ func TestVisorAllowedDirectories(t *testing.T) {
 	t.Chdir(dir)
 	for given, want := range map[string]string{"": "", ".": dir, "a link,/": dir + ",/", ",": ""} {
 		r := Visor{Stdout: io.Discard, Stderr: io.Discard}.declare()
-		*r.allow = given
-		if err := r.settleAllowed(); err != nil || *r.allow != want || strings.Join(r.allowed, ",") != want {
-			t.Errorf("%q: %q, %q, %v", given, *r.allow, r.allowed, err)
+		r.allow = given
+		if err := r.settleAllowed(); err != nil || r.allow != want || strings.Join(r.allowed, ",") != want {
+			t.Errorf("%q: %q, %q, %v", given, r.allow, r.allowed, err)
 		}
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engines"
@@ -22,7 +23,7 @@ func run(args ...string) (string, error) {
 
 // There is a valid configuration for every type.
 func TestConfig(t *testing.T) {
-	for _, typ := range strings.Split(Types(), ", ") {
+	for _, typ := range strings.Split(configs.Types(), ", ") {
 		text, err := run(typ)
 		if err != nil {
 			t.Errorf("%s: %v", typ, err)

@@ -142,7 +142,7 @@ func row(v *overview.View, p *overview.Process, addr, bar int, most uint64) line
 	if p.Calls > 0 {
 		p50, p99 = millis(p.P50), millis(p.P99)
 	}
-	load := fmt.Sprintf(" %6s %3.0f%%", size(p.Memory), 100*p.CPU)
+	load := fmt.Sprintf(" %6s %3.0f%%", display.Size(p.Memory), 100*p.CPU)
 	l := line{name, {plain, fmt.Sprintf(" %7.0f %7s %7s", p.Calls, p50, p99)}}
 	switch {
 	case p.Kind == activity.Proxy:
@@ -181,7 +181,7 @@ func mixing(v *overview.View) []line {
 	r := v.Rounds[len(v.Rounds)-1]
 	return []line{{
 		{dim, "MIX           "},
-		{plain, fmt.Sprintf("%d at %s: %d servers, %d examples, %s, %.1f s", r.Version, clock(r.At), len(r.Servers), r.Examples, size(int64(r.Bytes)), r.Took)},
+		{plain, fmt.Sprintf("%d at %s: %d servers, %d examples, %s, %.1f s", r.Version, clock(r.At), len(r.Servers), r.Examples, display.Size(int64(r.Bytes)), r.Took)},
 	}}
 }
 

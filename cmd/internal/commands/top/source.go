@@ -35,7 +35,7 @@ type source struct {
 
 // newClient returns a client that does not use proxies of the environment, since clusters
 // are nearby.
-func newClient(o connect.Options) *http.Client {
+func newClient(o connect.Server) *http.Client {
 	return &http.Client{Transport: &http.Transport{
 		DialContext:           o.Dialer(&net.Dialer{Timeout: answerLimit}),
 		ResponseHeaderTimeout: answerLimit,

@@ -5,24 +5,22 @@ package top
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/signal"
-	"strings"
 	"syscall"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/term"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 )
 
 // Command returns the command.
 func Command() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name:      "top",
 		Usage:     "show what the processes of a cluster are doing",
 		UsageText: "jubatus top [OPTION...] [ADDR]",
@@ -35,38 +33,27 @@ DELAY is the age of its oldest update that is not shared yet. Calls, times and C
 those of the last ten seconds.`,
 		Flags: append([]cli.Flag{
 			&cli.BoolFlag{Name: "once", Usage: "print one table"},
-			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json; json is printed once"},
+			command.FormatFlag("text or json; json is printed once"),
 			&cli.StringFlag{Name: "type", Usage: "the type of the cluster, if ADDR is an agent"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is an agent or a proxy"},
-		}, connect.Flags()...),
-		Action: option.Action(action),
-	}
+		}, connect.ServerFlags()...),
+		Args: "[ADDR]",
+		Run:  action,
+	})
 }
 
 func action(c *cli.Context, args []string) error {
-	if len(args) > 1 {
-		return errors.New("there can be only one ADDR")
-	}
-	addr := strings.Join(args, "")
-	connection, err := connect.Parse(c, addr)
+	server, err := connect.FindServer(c, cmp.Or(command.Optional(args, 0), "localhost"))
 	if err != nil {
 		return err
 	}
-	s := source{
-		addr: cmp.Or(addr, "localhost:9199"), typ: c.String("type"), name: c.String("name"),
-		client: newClient(connection), token: connection.Token,
-	}
+	s := source{addr: server.Addr, typ: c.String("type"), name: c.String("name"), client: newClient(server), token: server.Token}
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
-	out, isFile := c.App.Writer.(*os.File)
-	switch format := c.String("format"); {
-	case format != "text" && format != "json":
-		return fmt.Errorf("format %q is neither text nor json", format)
-	case format == "json" || c.Bool("once") || !isFile || !term.IsTerminal(int(out.Fd())):
-		return once(ctx, c.App.Writer, s, format)
-	default:
-		return watch(ctx, out, s)
+	if command.WantsJSON(c) || c.Bool("once") || !progress.IsTerminal(c.App.Writer) {
+		return once(ctx, c.App.Writer, s, c.String("format"))
 	}
+	return watch(ctx, c.App.Writer.(*os.File), s)
 }
 
 // once prints the current state.

@@ -41,18 +41,6 @@ func millis(s float64) string {
 	}
 }
 
-// size formats a number of bytes.
-func size(n int64) string {
-	switch {
-	case n >= 1e9:
-		return fmt.Sprintf("%.1f GB", float64(n)/1e9)
-	case n >= 1e6:
-		return fmt.Sprintf("%d MB", n/1e6)
-	default:
-		return fmt.Sprintf("%d kB", (n+999)/1000)
-	}
-}
-
 // count formats a number in at most six characters.
 func count(n uint64) string {
 	switch {

@@ -10,12 +10,13 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"text/tabwriter"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -29,26 +30,47 @@ const timeFormat = "2006-01-02 15:04"
 
 // CertificateCommand returns the command "jubatus cert".
 func CertificateCommand() *cli.Command {
-	return &cli.Command{
+	return command.Group(&cli.Command{
 		Name:  "cert",
 		Usage: "show, issue and revoke the certificates of a cluster that \"jubatus up\" runs",
 		Subcommands: []*cli.Command{
-			command("show", "show this machine's certificate, and how to use it with etcdctl and curl", "", nil, (*tool).show),
-			command("token", "print the command with which another machine joins the cluster", "", nil, (*tool).invite),
-			command("issue", "write a certificate for a client to a directory", "DIR", []cli.Flag{
-				&cli.StringFlag{Name: "role", Usage: "what the client may do: read, write or admin", Value: "read"},
-				&cli.StringFlag{Name: "name", Usage: "`NAME` of the client, with which its certificate can be revoked; required"},
-				&cli.IntFlag{Name: "days", Usage: "how long the certificate is valid", Value: 365},
-			}, (*tool).issue),
-			command("create", "write certificates for all machines of a cluster without \"jubatus up\"", "DIR MACHINE...", []cli.Flag{
-				&cli.IntFlag{Name: "days", Usage: "how long the certificates are valid", Value: 365},
-			}, (*tool).create),
-			command("list", "list the machines and clients with a certificate", "", nil, (*tool).list),
-			command("remove", "exclude a machine or client from the cluster", "NAME", []cli.Flag{
-				&cli.BoolFlag{Name: "force", Usage: "also if the cluster loses its majority, or data that only this machine has"},
-			}, (*tool).revoke),
+			command.New(command.Spec{
+				Name: "show", Usage: "show this machine's certificate, and how to use it with etcdctl and curl",
+				Flags: flags(),
+				Run:   action((*tool).show),
+			}),
+			command.New(command.Spec{
+				Name: "token", Usage: "print the command with which another machine joins the cluster",
+				Flags: flags(),
+				Run:   action((*tool).invite),
+			}),
+			command.New(command.Spec{
+				Name: "issue", Usage: "write a certificate for a client to a directory", Args: "DIR",
+				Flags: flags(
+					&cli.StringFlag{Name: "role", Usage: "what the client may do: read, write or admin", Value: "read"},
+					&cli.StringFlag{Name: "name", Usage: "`NAME` of the client, with which its certificate can be revoked; required"},
+					&cli.IntFlag{Name: "days", Usage: "how long the certificate is valid", Value: 365}),
+				Run: action((*tool).issue),
+			}),
+			command.New(command.Spec{
+				Name: "create", Usage: "write certificates for all machines of a cluster without \"jubatus up\"", Args: "DIR MACHINE...",
+				Flags: flags(
+					&cli.IntFlag{Name: "days", Usage: "how long the certificates are valid", Value: 365}),
+				Run: action((*tool).create),
+			}),
+			command.New(command.Spec{
+				Name: "list", Usage: "list the machines and clients with a certificate",
+				Flags: flags(),
+				Run:   action((*tool).list),
+			}),
+			command.New(command.Spec{
+				Name: "remove", Usage: "exclude a machine or client from the cluster", Args: "NAME",
+				Flags: flags(
+					&cli.BoolFlag{Name: "force", Usage: "also if the cluster loses its majority, or data that only this machine has"}),
+				Run: action((*tool).revoke),
+			}),
 		},
-	}
+	})
 }
 
 func (t *tool) invite() error {
@@ -57,11 +79,11 @@ func (t *tool) invite() error {
 		return errors.New("run this on a machine on which \"jubatus up\" runs")
 	}
 	return t.with(func(ctx context.Context, c coord.Coordinator) error {
-		command, err := invite(ctx, c, m)
+		line, err := invite(ctx, c, m)
 		if err != nil {
 			return err
 		}
-		_, err = fmt.Fprintln(t.Stdout, command)
+		_, err = fmt.Fprintln(t.cli.App.Writer, line)
 		return err
 	})
 }
@@ -76,18 +98,18 @@ func (t *tool) issue() error {
 		return err
 	}
 	dir, name := t.args[0], t.cli.String("name")
-	if !t.cli.IsSet("name") { // the cli package would look for a required option only before DIR
+	if !t.cli.IsSet("name") {
 		return errors.New("--name is needed")
 	}
 	if _, err := os.Stat(filepath.Join(dir, cert.CertFile)); err == nil {
 		return fmt.Errorf("%s has a certificate already", dir)
 	}
 	return t.with(func(ctx context.Context, c coord.Coordinator) error {
-		err := enroll.IssueClient(ctx, c, t.location.TLS, dir, name, r, time.Duration(days)*24*time.Hour)
+		err := enroll.IssueClient(ctx, c, t.cluster.TLS, dir, name, r, time.Duration(days)*24*time.Hour)
 		if err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(t.Stdout, "%s can use the files in %s, with --tls or JUBATUS_TLS. To revoke them: jubatus cert remove %s\n", name, dir, name)
+		_, err = fmt.Fprintf(t.cli.App.Writer, "%s can use the files in %s, with --tls or JUBATUS_TLS. To revoke them: jubatus cert remove %s\n", name, dir, name)
 		return err
 	})
 }
@@ -98,16 +120,15 @@ func (t *tool) list() error {
 		if err != nil {
 			return err
 		}
-		w := tabwriter.NewWriter(t.Stdout, 0, 0, 2, ' ', 0)
-		fmt.Fprintln(w, "NAME\tROLE\tADDRESS\tEXPIRES")
+		rows := [][]string{{"NAME", "ROLE", "ADDRESS", "EXPIRES"}}
 		for _, one := range all {
 			expires := one.Expires.Local().Format(timeFormat)
 			if one.Revoked {
 				expires = "removed"
 			}
-			fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", one.Name, one.Role, cmp.Or(one.Address, "-"), expires)
+			rows = append(rows, []string{one.Name, one.Role, cmp.Or(one.Address, "-"), expires})
 		}
-		return w.Flush()
+		return display.Table(t.cli.App.Writer, rows)
 	})
 }
 
@@ -115,7 +136,7 @@ func (t *tool) show() error {
 	if err := t.locate(); err != nil {
 		return err
 	}
-	certs := t.location.TLS
+	certs := t.cluster.TLS
 	leaf := certs.Certificate()
 	validity := "valid until " + leaf.NotAfter.Local().Format(timeFormat)
 	if err := cert.CheckTime(leaf, time.Now()); err != nil {
@@ -123,13 +144,13 @@ func (t *tool) show() error {
 	}
 	endpoint, err := t.endpoint()
 	if err != nil {
-		fmt.Fprintln(t.Stderr, "the members may have changed, because the cluster does not answer: "+err.Error())
+		fmt.Fprintln(t.cli.App.ErrWriter, "the members may have changed, because the cluster does not answer: "+err.Error())
 	}
 	agent := "https://HOST:PORT"
 	if m := coordination.MachineWith(t.cli.String("tls")); m != nil {
 		agent = "https://" + coord.Identity{Host: m.Address, Port: m.Port}.Addr()
 	}
-	return show(t.Stdout, shown{
+	return show(t.cli.App.Writer, shown{
 		cluster: certs.Cluster(), name: leaf.Subject.CommonName, validity: validity,
 		fingerprint: fmt.Sprintf("%x", sha256.Sum256(leaf.Raw)),
 		dir:         certs.Dir(), endpoints: "https://" + endpoint, agent: agent,
@@ -139,7 +160,7 @@ func (t *tool) show() error {
 // endpoint returns the address of a single member, because some commands of etcdctl refuse several. It prefers this
 // machine's, and then any that answers. With an error, it returns the first one that is known.
 func (t *tool) endpoint() (addr string, err error) {
-	slot, _, _ := strings.Cut(t.location.Cluster, ",")
+	slot, _, _ := strings.Cut(t.cluster.Cluster, ",")
 	own := coordination.MachineWith(t.cli.String("tls"))
 	err = t.with(func(ctx context.Context, c coord.Coordinator) error {
 		if _, err := c.Get(ctx, etcd.MembersKey); err != nil {
@@ -149,7 +170,7 @@ func (t *tool) endpoint() (addr string, err error) {
 		if own == nil {
 			return nil
 		}
-		a := member.Ask(ctx, t.location.TLS, []string{own.Slot()})[own.Slot()]
+		a := member.Ask(ctx, t.cluster.TLS, []string{own.Slot()})[own.Slot()]
 		if a != nil && a.Member != nil && !a.Member.Learner {
 			slot = own.Slot()
 		}

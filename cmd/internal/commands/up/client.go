@@ -14,8 +14,9 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -25,33 +26,33 @@ import (
 
 // ClientCommand returns the command "jubatus client".
 func ClientCommand() *cli.Command {
-	return &cli.Command{
+	return command.New(command.Spec{
 		Name: "client", Usage: "print what a client on another machine needs: address, authority and a new token",
 		UsageText:   "jubatus client [OPTION...] [MODEL]",
 		Description: "The output is a shell script, with a call by curl and one in Python. The token is valid for all\nmodels, unless --only is given. \"jubatus token remove\" ends it.",
 		Flags: flags(append(tokenFlags("write"),
 			&cli.BoolFlag{Name: "only", Usage: "limit the token to the methods of MODEL"},
 			&cli.StringFlag{Name: "address", Usage: "`HOST:PORT` at which the client reaches a gateway; default: that of this machine"})...),
-		Action: option.Action(func(c *cli.Context, args []string) error {
-			if len(args) > 1 {
-				return errors.New("at most one MODEL is needed")
-			}
-			if c.Bool("only") && (len(args) == 0 || args[0] == "") {
-				return errors.New("--only needs a MODEL")
-			}
-			t := &tool{Tool: coordination.Tool{Stdout: c.App.Writer, Stderr: c.App.ErrWriter}, cli: c}
-			return t.client(append(args, "")[0])
-		}),
-	}
+		Args: "[MODEL]",
+		Run:  action((*tool).client),
+	})
 }
 
-// client prints the script for a model, or for the first one if the name is empty.
-func (t *tool) client(name string) error {
-	s := script{addr: t.cli.String("address"), name: name}
+// client prints the script for the model in the argument, or else for the first one.
+func (t *tool) client() (err error) {
+	s := script{name: command.Optional(t.args, 0)}
+	if t.cli.Bool("only") && s.name == "" {
+		return errors.New("--only needs a MODEL")
+	}
+	if address := t.cli.String("address"); address != "" {
+		if s.addr, err = clientAddress(address); err != nil {
+			return err
+		}
+	}
 	if m := coordination.MachineWith(t.cli.String("tls")); s.addr == "" && m != nil && m.Gateway() > 0 {
 		s.addr = coord.Identity{Host: m.Address, Port: m.Gateway()}.Addr()
 	}
-	err := t.with(func(ctx context.Context, c coord.Coordinator) error {
+	err = t.with(func(ctx context.Context, c coord.Coordinator) error {
 		if s.addr == "" {
 			return errors.New("this machine has no gateway: name one with --address")
 		}
@@ -60,7 +61,7 @@ func (t *tool) client(name string) error {
 	if err != nil {
 		return err
 	}
-	certs := t.location.TLS
+	certs := t.cluster.TLS
 	authority, err := os.ReadFile(filepath.Join(certs.Dir(), cert.AuthorityFile))
 	if err != nil {
 		return err
@@ -79,8 +80,17 @@ func (t *tool) client(name string) error {
 		}
 	}
 	s.authority, s.role = string(authority), t.cli.String("role")
-	_, err = fmt.Fprint(t.Stdout, s)
+	_, err = fmt.Fprint(t.cli.App.Writer, s)
 	return err
+}
+
+// clientAddress returns the value of --address without a URL's scheme. One without a port gets none,
+// because a load balancer may have that of https.
+func clientAddress(text string) (string, error) {
+	if !connect.IsAddress(text) {
+		return text, nil
+	}
+	return connect.Address(text)
 }
 
 // script is the output of "jubatus client".

@@ -39,7 +39,7 @@ func (t *tool) create() error {
 			return err
 		}
 	}
-	_, err = fmt.Fprintf(t.Stdout, `Copy the directory %s to its machine, and the others to theirs. Use them with --tls or JUBATUS_TLS.
+	_, err = fmt.Fprintf(t.cli.App.Writer, `Copy the directory %s to its machine, and the others to theirs. Use them with --tls or JUBATUS_TLS.
 They are valid for %d days. To renew them, run this command again, and replace the files.
 Keep %s secret: with it, anyone can join the cluster.
 `, filepath.Join(dir, machines[0]), days, filepath.Join(dir, cert.AuthorityKeyFile))

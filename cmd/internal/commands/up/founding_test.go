@@ -45,7 +45,7 @@ func TestInterruptedStart(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		r := &run{settings: settings{dir: m.Dir, address: m.Address, lifetime: time.Hour}, stderr: io.Discard}
+		r := &run{settings: &settings{dir: m.Dir, address: m.Address, lifetime: time.Hour}, stderr: io.Discard}
 		if err := r.prepare(t.Context()); !errors.Is(err, test.want) {
 			t.Errorf("%s: %v, want %v", test.name, err, test.want)
 		}

@@ -154,11 +154,8 @@ func (r *run) checkStep(ctx context.Context, next step, i *enroll.Invitation, sl
 }
 
 // prepare makes the machine a part of a cluster, unless it is already.
-func (r *run) prepare(ctx context.Context) error {
-	dir, err := r.directory()
-	if err != nil {
-		return err
-	}
+func (r *run) prepare(ctx context.Context) (err error) {
+	dir := r.dir
 	if o, ok := files.OwnerOf(filepath.Join(dir, "agent")); ok {
 		return fmt.Errorf("%s belongs to the user %d, who could not use what root writes there: run this as that user", dir, o.UID)
 	}

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/shell"
@@ -27,7 +26,7 @@ func (t *tool) revoke() error {
 		if err := enroll.Revoke(ctx, c, name); err != nil {
 			return err
 		}
-		_, err := fmt.Fprintf(t.Stdout, "%s cannot connect to the cluster any more\n", name)
+		_, err := fmt.Fprintf(t.cli.App.Writer, "%s cannot connect to the cluster any more\n", name)
 		return err
 	})
 }
@@ -42,11 +41,7 @@ func (t *tool) checkRevoke(ctx context.Context, c coord.Coordinator, name string
 	if err != nil {
 		return err
 	}
-	slots, err := member.ParseSlots(t.location.Cluster)
-	if err != nil {
-		return err
-	}
-	s := member.Look(ctx, t.location.TLS, slots)
+	s := t.cluster.Look(ctx)
 	if s.Ensemble == nil {
 		return errors.New("no majority of the members answers; see jubatus cluster check")
 	}
@@ -72,7 +67,7 @@ To exclude it at once and accept the loss, as when it was stolen: jubatus cert r
 
 // hosted returns at how many addresses a process of a machine answers.
 func (t *tool) hosted(ctx context.Context, name string, addrs []string) int {
-	return len(slices.DeleteFunc(identify(ctx, t.location.TLS, addrs...), func(p peer) bool { return p.name != name }))
+	return len(slices.DeleteFunc(identify(ctx, t.cluster.TLS, addrs...), func(p peer) bool { return p.name != name }))
 }
 
 // onlyCopies describes the data that no running server has but those of a machine.

@@ -8,12 +8,13 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"text/tabwriter"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -24,7 +25,7 @@ import (
 
 // TokenCommand returns the command "jubatus token".
 func TokenCommand() *cli.Command {
-	return &cli.Command{
+	return command.Group(&cli.Command{
 		Name:  "token",
 		Usage: "add, list and remove tokens, with which clients without a certificate use a cluster",
 		Description: "A client sends its token with each HTTP request, as in\n" +
@@ -32,13 +33,25 @@ func TokenCommand() *cli.Command {
 			"The tokens are those of the cluster that \"jubatus up\" runs. If you manage the certificates\n" +
 			"yourself, --tls DIR changes the file with the tokens in this directory.",
 		Subcommands: []*cli.Command{
-			command("add", "create a token and print it. It cannot be shown again", "", append(tokenFlags("read"),
-				&cli.StringSliceFlag{Name: "model", Usage: "limit the token to the methods of the model `NAME`; can be repeated; default: all models"},
-			), (*tool).addToken),
-			command("list", "list the tokens, without their secrets", "", nil, (*tool).listTokens),
-			command("remove", "remove a token", "NAME", nil, (*tool).removeToken),
+			command.New(command.Spec{
+				Name: "add", Usage: "create a token and print it. It cannot be shown again",
+				Flags: flags(append(tokenFlags("read"),
+					&cli.StringSliceFlag{Name: "model", Usage: "limit the token to the methods of the model `NAME`; can be repeated; default: all models"},
+				)...),
+				Run: action((*tool).addToken),
+			}),
+			command.New(command.Spec{
+				Name: "list", Usage: "list the tokens, without their secrets",
+				Flags: flags(),
+				Run:   action((*tool).listTokens),
+			}),
+			command.New(command.Spec{
+				Name: "remove", Usage: "remove a token", Args: "NAME",
+				Flags: flags(),
+				Run:   action((*tool).removeToken),
+			}),
 		},
-	}
+	})
 }
 
 // tokenFlags returns the options for a new token, with a default role.
@@ -57,7 +70,7 @@ func (t *tool) addToken() error {
 	}
 	_, secret, err := t.newToken(models...)
 	if err == nil {
-		_, err = fmt.Fprintln(t.Stdout, secret)
+		_, err = fmt.Fprintln(t.cli.App.Writer, secret)
 	}
 	return err
 }
@@ -117,16 +130,15 @@ func (t *tool) listTokens() error {
 	if err != nil {
 		return err
 	}
-	w := tabwriter.NewWriter(t.Stdout, 0, 0, 2, ' ', 0)
-	fmt.Fprintln(w, "NAME\tROLE\tEXPIRES\tMODELS")
+	rows := [][]string{{"NAME", "ROLE", "EXPIRES", "MODELS"}}
 	for _, token := range all {
 		expires := "never"
 		if !token.Expires.IsZero() {
 			expires = token.Expires.Local().Format(timeFormat)
 		}
-		fmt.Fprintf(w, "%s\t%s\t%s\t%s\n", token.Name, token.Role, expires, token.Models)
+		rows = append(rows, []string{token.Name, token.Role.String(), expires, fmt.Sprint(token.Models)})
 	}
-	return w.Flush()
+	return display.Table(t.cli.App.Writer, rows)
 }
 
 // file returns the file with the tokens if the operator manages the certificates. It is

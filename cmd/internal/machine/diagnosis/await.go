@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
@@ -33,7 +32,8 @@ var ErrContinues = errors.New("The change continues; see jubatus model list and 
 type Waiter struct {
 	Coordinator coord.Coordinator
 	Network     fleet.Network
-	Progress    io.Writer // for warnings and, if it is a terminal, for what a command waits for
+	Progress    io.Writer // gets a line when what it waits for changes
+	Warnings    io.Writer
 }
 
 // Until calls look until that returns an error or no state, or ctx ends. It reports the state from time to
@@ -52,7 +52,7 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 		if thorough && ctx.Err() == nil {
 			if report = time.Now().Add(reportPeriod); state != reported {
 				reported = state
-				fmt.Fprintln(progress.Writer(w.Progress), state)
+				fmt.Fprintln(w.Progress, state)
 			}
 		}
 		wait.Sleep(ctx, awaitPeriod)
@@ -126,7 +126,7 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 			return err.Error(), nil
 		}
 		if ask(ctx, w.Network, all[:1], nil); o.State() != Ready {
-			fmt.Fprintln(w.Progress, "warning: "+activity.Visible(o.State(), 1000))
+			fmt.Fprintln(w.Warnings, "warning: "+activity.Visible(o.State(), 1000))
 		}
 		return "", nil
 	})

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -44,7 +44,7 @@ func Handle(s *rpc.Server, files wanted.Files) {
 		if err := decode(req, &typ, &text); err != nil {
 			return out, err
 		}
-		if _, err := starter.Check(typ, text); err != nil {
+		if _, err := configs.Check(typ, text); err != nil {
 			return mpack.AppendRaw(out, err.Error()), nil
 		}
 		return mpack.AppendRaw(out, ""), nil

@@ -8,12 +8,12 @@ import (
 	"fmt"
 	"maps"
 	"math"
-	"net"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
@@ -27,13 +27,19 @@ import (
 // callTimeout limits the time of each call to a server.
 const callTimeout = time.Minute
 
-// limited is a transport with that limit.
-type limited struct{ client.Transport }
+// limited is a transport with that limit. It retries the calls that an overloaded server has refused.
+type limited struct {
+	client.Transport
+	patience retry.Policy
+}
 
 func (t limited) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
-	ctx, cancel := context.WithTimeout(ctx, callTimeout)
-	defer cancel()
-	return t.Transport.Call(ctx, method, params, repeatable)
+	overloaded := func(k *outcome.Kind) bool { return k.Retry == outcome.Soon }
+	return t.patience.Do(ctx, repeatable, overloaded, func() ([]byte, error) {
+		ctx, cancel := context.WithTimeout(ctx, callTimeout)
+		defer cancel()
+		return t.Transport.Call(ctx, method, params, repeatable)
+	})
 }
 
 // oneByOne is a transport for train, which asks the server to treat each example like a call of its own.
@@ -102,9 +108,9 @@ func Continue(path, dir string) (*Model, error) {
 	return open(embedded.Config{Type: system.Type, Model: path, Dir: dir}, k)
 }
 
-// Dial connects to a server, or to a proxy with the name of a cluster.
-func Dial(ctx context.Context, addr, name string, options ...client.Option) (*Model, error) {
-	m := &Model{Client: client.New(limited{client.Dial(addr, options...).Transport()}), Remote: true, name: name}
+// Dial connects to a server, or to a proxy with the name of a cluster. patience applies while that is overloaded.
+func Dial(ctx context.Context, addr, name string, patience retry.Policy, options ...client.Option) (*Model, error) {
+	m := &Model{Client: client.New(limited{client.Dial(addr, options...).Transport(), patience}), Remote: true, name: name}
 	status, err := m.Classifier(name).GetStatus(ctx) // which all types have
 	if outcome.Has(err, outcome.NoServer) {
 		err = outcome.NoServer.Mark(fmt.Errorf("%s is a proxy without servers of a cluster named %q; --name sets the name", addr, name))
@@ -231,15 +237,6 @@ func (m *Model) Labels(ctx context.Context) ([]string, error) {
 	}
 	counts, err := m.Classifier(m.name).GetLabels(ctx)
 	return slices.SortedFunc(maps.Keys(counts), func(a, b string) int { return cmp.Or(cmp.Compare(counts[b], counts[a]), cmp.Compare(a, b)) }), err
-}
-
-// WithPort adds the default port to an address without one, which may be a URL.
-func WithPort(addr string) string {
-	addr = strings.TrimSuffix(strings.TrimPrefix(addr, "http://"), "/")
-	if _, _, err := net.SplitHostPort(addr); err != nil && addr != "" {
-		return net.JoinHostPort(addr, "9199")
-	}
-	return addr
 }
 
 // Knowledge asks the model what it knows.

@@ -2,7 +2,6 @@ package examples
 
 import (
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"strings"
@@ -19,7 +18,7 @@ import (
 // read returns a table with a text.
 func read(t testing.TB, text string) *table.Table {
 	t.Helper()
-	all, err := table.Open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, table.Ahead{Bytes: table.Memory}, io.Discard)
+	all, err := table.Open(t.Context(), "-", strings.NewReader(text), dataset.Options{}, table.Ahead{Bytes: table.Memory}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -221,7 +220,7 @@ func TestLargeTable(t *testing.T) {
 	if err := os.WriteFile(path, []byte(text), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	large, err := table.Open(t.Context(), path, nil, dataset.Options{}, table.Ahead{Bytes: 20000}, io.Discard)
+	large, err := table.Open(t.Context(), path, nil, dataset.Options{}, table.Ahead{Bytes: 20000}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

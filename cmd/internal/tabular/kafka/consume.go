@@ -11,7 +11,6 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -49,9 +48,14 @@ type Plan struct {
 	Repeats  bool     // whether a call that is executed twice learns twice
 }
 
+// StatusLine receives the log of a consumer, and a text about its progress that replaces the previous one.
+type StatusLine interface {
+	io.Writer
+	Set(text string)
+}
+
 // Consume runs a job with the topic's records until the context ends.
-func (t *Topic) Consume(ctx context.Context, job Job, diag io.Writer) (err error) {
-	line := progress.NewLine(diag)
+func (t *Topic) Consume(ctx context.Context, job Job, line StatusLine) (err error) {
 	c := &consumer{job: job, member: member{log: logging.New(line).Logger()}}
 	c.status = newStatus(t, c.log)
 	b, err := t.connect(ctx)

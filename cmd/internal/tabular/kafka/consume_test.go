@@ -20,6 +20,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
@@ -160,7 +161,7 @@ func (s *scene) start(t *testing.T, set ...func(*Topic)) *running {
 	}
 	go func() {
 		defer close(r.done)
-		r.err = topic.Consume(ctx, &job{model: s.model, echo: topic.to != ""}, r)
+		r.err = topic.Consume(ctx, &job{model: s.model, echo: topic.to != ""}, progress.NewLine(r))
 	}()
 	t.Cleanup(func() {
 		if <-r.done; t.Failed() {

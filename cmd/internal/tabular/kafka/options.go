@@ -15,28 +15,19 @@ import (
 	"time"
 
 	"github.com/twmb/franz-go/pkg/kgo"
-	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 const scheme = "kafka://"
 
-// Flags returns the options for topics.
-func Flags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "group", Usage: "the `NAME` of Kafka's consumer group (default: jubatus-COMMAND-MODEL)"},
-		&cli.StringFlag{Name: "since", Usage: "start at the topic's records of this `TIME`, such as 2026-05-31T12:00:00Z, or 2h for two hours ago; a group does so only once"},
-		&cli.StringFlag{Name: "rejected", Usage: "the `TOPIC` for records that cannot be used (default: they are counted and logged)"},
-		&cli.StringFlag{Name: "port", Usage: "answer /healthz, /readyz and /metrics at `[HOST:]PORT` while consuming a topic"},
-		&cli.BoolFlag{Name: "kafka_tls", Usage: "connect to brokers with TLS, which the next three imply"},
-		&cli.StringFlag{Name: "kafka_ca", Usage: "`FILE` with the authority of the brokers' certificates (default: those of the system)"},
-		&cli.StringFlag{Name: "kafka_cert", Usage: "`FILE` with the client's certificate for brokers"},
-		&cli.StringFlag{Name: "kafka_key", Usage: "`FILE` with its key (default: that of --kafka_cert)"},
-		&cli.StringFlag{Name: "kafka_sasl", Usage: "the `MECHANISM` of SASL: plain, scram-sha-256 or scram-sha-512"},
-		&cli.StringFlag{Name: "kafka_user", Usage: "the `NAME` of its user"},
-		&cli.StringFlag{Name: "kafka_password_file", Usage: "`FILE` with its password; default: the value of " + passwordVariable},
-	}
+// Options say how to read a topic. All may be empty.
+type Options struct {
+	Group        string // the consumer group
+	To, Rejected string // the topics for answers, and for records that cannot be used
+	Since        string // a time, or a duration before now, at which to start
+	Port         string // [HOST:]PORT for health checks and metrics
+	Security
 }
 
 // Topic is a topic, and the options for reading it.
@@ -54,44 +45,24 @@ type Topic struct {
 	sinceWait    time.Duration // for the group to be without members; a killed one expires within it
 }
 
-// Parse returns the topic among the inputs of a command, or nil if they are files. endless is the
-// option with which the command consumes the topic as a member of a group.
-func Parse(c *cli.Context, inputs []string, endless string) (*Topic, error) {
-	if !slices.ContainsFunc(inputs, IsURL) {
-		for _, f := range Flags() {
-			if name := f.Names()[0]; c.IsSet(name) {
-				return nil, fmt.Errorf("--%s is for a topic, such as kafka://localhost:9092/clicks", name)
-			}
-		}
-		return nil, nil
-	} else if len(inputs) > 1 {
-		return nil, errors.New("a topic cannot be combined with other topics or files")
-	}
-	t, err := parseURL(inputs[0])
+// New returns the topic at a URL for which IsURL is true. It does not connect.
+func New(url string, o Options) (*Topic, error) {
+	t, err := parseURL(url)
 	if err != nil {
 		return nil, err
 	}
-	t.group, t.to, t.rejected, t.since = c.String("group"), c.String("to"), c.String("rejected"), c.String("since")
-	for _, name := range []string{"sheet", "header", "separator", "quotes", "skip", "bad-lines", "input-format"} {
-		if value := c.String(name); c.IsSet(name) && value != "json" && value != "skip" {
-			return nil, fmt.Errorf("--%s %s is not for a topic, whose records are JSON objects", name, value)
-		}
-	}
-	for _, name := range []string{"group", "port"} {
-		if c.IsSet(name) && c.String(endless) == "" {
-			return nil, fmt.Errorf("--%s needs --%s; without that, the topic is read once, up to its present end", name, endless)
-		}
-	}
+	t.group, t.since = o.Group, o.Since
+	t.to, t.rejected = o.To, o.Rejected
 	if err := cmp.Or(t.checkOutput("to", t.to), t.checkOutput("rejected", t.rejected)); err != nil {
 		return nil, err
 	}
-	if t.listen, err = parsePort(c.String("port")); err != nil {
+	if t.listen, err = parsePort(o.Port); err != nil {
 		return nil, err
 	}
 	if t.sinceTime, err = parseSince(t.since, time.Now()); err != nil {
 		return nil, err
 	}
-	t.security, err = parseSecurity(c)
+	t.security, err = o.clientOptions()
 	return t, err
 }
 
@@ -109,7 +80,7 @@ func parseURL(url string) (*Topic, error) {
 	t := &Topic{URL: url, Name: name, brokers: strings.Split(hosts, ","), sinceWait: sessionTimeout + 2*retryPause}
 	switch {
 	case strings.ContainsAny(url, "@?"):
-		return nil, fmt.Errorf("the URL of a topic has no user, password or parameters; use --kafka_user, and %s or --kafka_password_file", passwordVariable)
+		return nil, fmt.Errorf("the URL of a topic has no user, password or parameters; use --kafka_user, and %s or --kafka_password_file", PasswordVariable)
 	case !topicName.MatchString(name) || slices.ContainsFunc(t.brokers, func(b string) bool { return !brokerName.MatchString(b) }):
 		return nil, errors.New("a topic is written kafka://HOST:PORT/TOPIC, with commas between several brokers")
 	}

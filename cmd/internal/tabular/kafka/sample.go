@@ -37,7 +37,7 @@ func (c *consumer) begin(ctx context.Context) error {
 		return nil
 	}
 	first := sample(c.queue[:min(len(c.queue), maxBatch)])
-	t, err := table.OpenMessages(ctx, c.topic.URL, &first, io.NopCloser(nil), c.plan.Input, table.Ahead{Bytes: table.Memory}, io.Discard)
+	t, err := table.OpenMessages(ctx, c.topic.URL, &first, io.NopCloser(nil), c.plan.Input, table.Ahead{Bytes: table.Memory}, nil)
 	if errors.Is(err, table.ErrNoRows) {
 		return nil
 	} else if err != nil {

@@ -14,24 +14,32 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
-	"github.com/urfave/cli/v2"
 )
 
-// passwordVariable is the environment variable with the password for SASL. There is no option
+// PasswordVariable is the environment variable with the password for SASL. There is no option
 // for the password, because other users of the machine can see options.
-const passwordVariable = "JUBATUS_KAFKA_PASSWORD"
+const PasswordVariable = "JUBATUS_KAFKA_PASSWORD"
 
-// parseSecurity returns the client's options for TLS and SASL.
-func parseSecurity(c *cli.Context) (options []kgo.Opt, err error) {
-	if ca, cert, key := c.String("kafka_ca"), c.String("kafka_cert"), c.String("kafka_key"); c.Bool("kafka_tls") || ca+cert+key != "" {
-		config, err := tlsConfig(ca, cert, key)
+// Security says how to connect to brokers. The zero value uses neither TLS nor SASL.
+type Security struct {
+	TLS           bool   // is implied by the next three
+	CA, Cert, Key string // files
+
+	Mechanism, User string // of SASL
+	PasswordFile    string // replaces PasswordVariable
+}
+
+// clientOptions returns the client's options for TLS and SASL.
+func (s Security) clientOptions() (options []kgo.Opt, err error) {
+	if s.TLS || s.CA+s.Cert+s.Key != "" {
+		config, err := tlsConfig(s.CA, s.Cert, s.Key)
 		if err != nil {
 			return nil, err
 		}
 		options = append(options, kgo.DialTLSConfig(config))
 	}
-	if name, user, file := c.String("kafka_sasl"), c.String("kafka_user"), c.String("kafka_password_file"); name+user+file != "" {
-		m, err := mechanism(name, user, file)
+	if s.Mechanism+s.User+s.PasswordFile != "" {
+		m, err := mechanism(s.Mechanism, s.User, s.PasswordFile)
 		if err != nil {
 			return nil, err
 		}
@@ -97,7 +105,7 @@ func mechanism(name, user, file string) (m sasl.Mechanism, err error) {
 
 // readPassword returns the password in a file or, without one, in the environment.
 func readPassword(file string) (string, error) {
-	password := os.Getenv(passwordVariable)
+	password := os.Getenv(PasswordVariable)
 	if file != "" {
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -106,7 +114,7 @@ func readPassword(file string) (string, error) {
 		password = strings.TrimRight(string(text), "\r\n")
 	}
 	if password == "" {
-		return "", fmt.Errorf("--kafka_sasl needs a password, in %s or in the file of --kafka_password_file", passwordVariable)
+		return "", fmt.Errorf("--kafka_sasl needs a password, in %s or in the file of --kafka_password_file", PasswordVariable)
 	}
 	return password, nil
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // Open returns a table with the records that the topic has now, in the order of their timestamps.
-func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, diag io.Writer) (*table.Table, error) {
+func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, progress table.Progress, log io.Writer) (*table.Table, error) {
 	b, err := t.connect(ctx)
 	if err != nil {
 		return nil, err
@@ -32,11 +32,11 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 		b.Close()
 		return nil, err
 	}
-	s := &snapshot{output: newOutput(b, logging.New(diag).Logger()), ctx: ctx, decompressor: kgo.DefaultDecompressor()}
+	s := &snapshot{output: newOutput(b, logging.New(log).Logger()), ctx: ctx, decompressor: kgo.DefaultDecompressor()}
 	for _, p := range slices.Sorted(maps.Keys(from)) {
 		s.parts = append(s.parts, &part{number: p, next: from[p], end: end[p]})
 	}
-	rows, err := table.OpenMessages(ctx, t.URL, s, s, o, first, diag)
+	rows, err := table.OpenMessages(ctx, t.URL, s, s, o, first, progress)
 	if errors.Is(err, table.ErrNoRows) {
 		err = fmt.Errorf("%s has no records that can be read", t.URL)
 	}

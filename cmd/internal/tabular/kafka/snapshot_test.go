@@ -33,7 +33,7 @@ func readAll(t *testing.T, from *kafkatest.Topic, rejected string, set ...func(*
 	for _, f := range set {
 		f(topic)
 	}
-	rows, err := topic.Open(t.Context(), dataset.Options{}, table.Ahead{Bytes: 1}, io.Discard)
+	rows, err := topic.Open(t.Context(), dataset.Options{}, table.Ahead{Bytes: 1}, nil, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,7 +68,7 @@ func TestTableEndsWhereTheTopicEnded(t *testing.T) {
 		s.topic.Write(t, `{"text": "`+noise(900_000)+`"}`)
 	}
 	topic, _ := parseURL(s.topic.URL)
-	rows, err := topic.Open(t.Context(), dataset.Options{}, table.Ahead{Bytes: 1}, io.Discard)
+	rows, err := topic.Open(t.Context(), dataset.Options{}, table.Ahead{Bytes: 1}, nil, io.Discard)
 	if err != nil {
 		t.Fatal(err)
 	}

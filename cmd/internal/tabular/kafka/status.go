@@ -21,7 +21,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -110,7 +109,7 @@ func (s *status) totals() string {
 }
 
 // watch starts to measure the lag, to show progress, and to answer at the address of --port.
-func (s *status) watch(b brokers, line *progress.Line) (stop func(), err error) {
+func (s *status) watch(b brokers, line StatusLine) (stop func(), err error) {
 	var running sync.WaitGroup
 	server := &http.Server{Handler: s.handler(), ReadTimeout: 10 * time.Second, WriteTimeout: 10 * time.Second, MaxHeaderBytes: 64 << 10}
 	if s.topic.listen != "" {

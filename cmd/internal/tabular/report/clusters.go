@@ -68,7 +68,7 @@ func (p *Report) ShowClusters(ctx context.Context, path string) error {
 		lines = append(lines, line)
 	}
 	fmt.Fprint(p.out, "\nThe clusters, with the means of their numbers and times:\n\n")
-	display.Table(p.out, lines)
+	display.IndentedTable(p.out, lines)
 	for _, key := range best(words, places) {
 		showWords(p.out, key, p.Clusters)
 	}

@@ -120,7 +120,7 @@ func (p *Report) describe(w io.Writer, r *training.Trainer) {
 			lines[i] = slices.Delete(lines[i], 3, 4)
 		}
 	}
-	display.Table(w, lines)
+	display.IndentedTable(w, lines)
 	if more := len(p.Columns) - maxShown; more > 0 {
 		fmt.Fprintf(w, "  and %s more\n", display.Count(more))
 	}
@@ -232,5 +232,5 @@ func (p *Report) compare(w io.Writer, trials []*training.Trial) {
 		}
 		lines = append(lines, line)
 	}
-	display.Table(w, slices.Insert(lines, place, []string{constant, score.Format(p.Type, baseline.Main), "", ""}))
+	display.IndentedTable(w, slices.Insert(lines, place, []string{constant, score.Format(p.Type, baseline.Main), "", ""}))
 }

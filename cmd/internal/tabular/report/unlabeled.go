@@ -21,5 +21,5 @@ func (a *anomalies) write(w io.Writer) {
 	for _, row := range a.Highest {
 		lines = append(lines, []string{strings.TrimSpace(fmt.Sprint(row.File, " ", row.Line)), fmt.Sprintf("%.3g", row.Score)})
 	}
-	display.Table(w, lines)
+	display.IndentedTable(w, lines)
 }

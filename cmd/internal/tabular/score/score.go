@@ -322,7 +322,7 @@ func (s *Score) WriteLabels(w io.Writer) {
 		lines = append(lines, []string{display.Cut(r.Label, 40), display.Count(r.Rows), Format(s.typ, r.Recall), precision})
 	}
 	fmt.Fprintln(w)
-	display.Table(w, lines)
+	display.IndentedTable(w, lines)
 	if more := len(all) - maxLabelsShown; more > 0 {
 		fmt.Fprintf(w, "  and %s more, whose recall is no lower\n", display.Count(more))
 	}

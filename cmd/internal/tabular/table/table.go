@@ -8,13 +8,10 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"os/signal"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 )
 
@@ -51,9 +48,21 @@ type Ahead struct {
 	Sampled bool
 }
 
+// Progress begins to report a task with a number of rows, or 0 if that is not known. set gets the
+// number of completed rows, and end ends the report.
+type Progress func(task string, rows int) (set func(done int), end func())
+
+// Begin calls p. A nil Progress reports nothing.
+func (p Progress) Begin(task string, rows int) (set func(done int), end func()) {
+	if p == nil {
+		return func(int) {}, func() {}
+	}
+	return p(task, rows)
+}
+
 // Open opens a file, a directory of Parquet files, or stdin if the name is "-", and reads the first rows.
-func Open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
-	return OpenAll(ctx, []string{name}, stdin, o, first, diag)
+func Open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
+	return OpenAll(ctx, []string{name}, stdin, o, first, progress)
 }
 
 // NameOf returns the name of the table in some files, for messages.
@@ -65,7 +74,7 @@ func NameOf(files []string) string {
 }
 
 // OpenAll is like Open for several files or directories, which are one table. Only a single one can be stdin.
-func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
+func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
 	t := &Table{Closer: io.NopCloser(nil), Name: NameOf(names), ctx: ctx}
 	parts, err := t.find(names)
 	if err != nil {
@@ -86,22 +95,22 @@ func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Opt
 			return nil, err
 		}
 	}
-	return t.begin(err, first, diag)
+	return t.begin(err, first, progress)
 }
 
 // OpenMessages is like Open for the messages of a topic. Closing the table closes the closer.
-func OpenMessages(ctx context.Context, name string, source dataset.Messages, closer io.Closer, o dataset.Options, first Ahead, diag io.Writer) (*Table, error) {
+func OpenMessages(ctx context.Context, name string, source dataset.Messages, closer io.Closer, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
 	o.NoFields = !first.Fields
 	t := &Table{Reader: dataset.OpenMessages(source, o), Closer: closer, Name: name, ctx: ctx}
-	return t.begin(nil, first, diag)
+	return t.begin(nil, first, progress)
 }
 
 // begin reads the first rows, unless opening the table has failed with an error.
-func (t *Table) begin(err error, first Ahead, diag io.Writer) (*Table, error) {
+func (t *Table) begin(err error, first Ahead, progress Progress) (*Table, error) {
 	if err == nil {
-		bar := progress.New(diag, "reading rows", 0)
-		err = t.load(first, bar.Set)
-		bar.Clear()
+		set, end := progress.Begin("reading rows", 0)
+		err = t.load(first, set)
+		end()
 	}
 	if err != nil {
 		t.Close()
@@ -267,15 +276,3 @@ var ErrNoRows = errors.New("the file has no rows")
 
 // ErrInterrupted is why the rows end after a signal.
 var ErrInterrupted = errors.New("interrupted")
-
-// Interruptible returns a context that the first SIGINT or SIGTERM ends with ErrInterrupted. A second
-// signal ends the process.
-func Interruptible(parent context.Context) (context.Context, func()) {
-	ctx, cancel := context.WithCancelCause(parent)
-	signalled, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
-	context.AfterFunc(signalled, func() {
-		stop()
-		cancel(ErrInterrupted)
-	})
-	return ctx, stop
-}

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"fmt"
-	"io"
 	"math"
 	"math/rand/v2"
 	"runtime"
@@ -115,7 +114,7 @@ func BenchmarkRows(b *testing.B) {
 			runtime.GC()
 			start := cpu()
 			for b.Loop() {
-				t, err := table.Open(b.Context(), "-", bytes.NewReader(file), dataset.Options{}, table.Ahead{Bytes: table.Memory, Sampled: true}, io.Discard)
+				t, err := table.Open(b.Context(), "-", bytes.NewReader(file), dataset.Options{}, table.Ahead{Bytes: table.Memory, Sampled: true}, nil)
 				if err != nil {
 					b.Fatal(err)
 				}

@@ -6,16 +6,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/docs"
 )
 
@@ -24,7 +23,7 @@ type Trainer struct {
 	Rows, Tests *examples.Converter // Tests is nil if there are none
 	Dir         string              // where the models save their files
 	Verbatim    bool                // whether configurations must not get the kinds of the columns
-	Progress    io.Writer
+	Progress    table.Progress
 }
 
 // Stopped returns why the rows have ended before their file, or nil.
@@ -96,13 +95,14 @@ func (r *Trainer) try(ctx context.Context, method string, config []byte, limit t
 // the score of what it learned.
 func (r *Trainer) measure(ctx context.Context, t *Trial, limit time.Duration) error {
 	r.Rows.Reset()
-	m, bar := t.Model, progress.New(r.Progress, strings.TrimSpace("learning "+t.Method), r.Rows.Estimate())
-	defer func() { bar.Clear() }()
+	m := t.Model
+	step, end := r.Progress.Begin(strings.TrimSpace("learning "+t.Method), r.Rows.Estimate())
+	defer func() { end() }()
 	if !examples.Supervised(m.Type) {
-		return t.observe(ctx, r.Rows, bar.Set)
+		return t.observe(ctx, r.Rows, step)
 	}
 	begin := time.Now()
-	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: bar.Set, limit: limit, learn: true}
+	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: step, limit: limit, learn: true}
 	err := learn.run(ctx)
 	t.Learned, t.Skipped, t.Weightless, t.Warnings = learn.score, learn.skipped, learn.weightless, r.Rows.Warnings()
 	t.Labels = slices.Collect(maps.Keys(t.Learned.Labels))
@@ -122,12 +122,12 @@ func (r *Trainer) measure(ctx context.Context, t *Trial, limit time.Duration) er
 		known, err = m.Knowledge(ctx)
 	}
 	if err == nil && r.Tests != nil && r.Rows.Stopped == nil {
-		bar.Clear()
-		bar = progress.New(r.Progress, strings.TrimSpace("testing "+t.Method), r.Tests.Estimate())
+		end()
+		step, end = r.Progress.Begin(strings.TrimSpace("testing "+t.Method), r.Tests.Estimate())
 		t.Tested = score.New(m.Type)
 		t.Tested.CompareWith(t.Learned.Usual())
 		r.Tests.Follow(r.Rows, t.Labels, known)
-		test := pass{model: m, rows: r.Tests, score: t.Tested, step: bar.Set, limit: limit}
+		test := pass{model: m, rows: r.Tests, score: t.Tested, step: step, limit: limit}
 		if err = test.run(ctx); err == nil && t.Tested.Rows == 0 {
 			err = errors.New("no row of the test has a label")
 		}

@@ -1,4 +1,4 @@
-package serve
+package folders
 
 import (
 	"encoding/json"
@@ -16,31 +16,31 @@ import (
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
-// modelFiles are the files of the wanted models on a machine of "jubatus up". The names of saved files do
+// Models are the files of the wanted models on a machine of "jubatus up". The names of saved files do
 // not identify a model, so each model has a directory for them. It implements wanted.Saves.
-type modelFiles struct {
-	saves  string // has these directories
-	states string // the base of stateFolder
-	log    *slog.Logger
+type Models struct {
+	Saves string // has these directories
+	Base  string // as in States
+	Log   *slog.Logger
 }
 
 // idFile has the id of the model to which a directory of saves belongs. A state directory gets one when
 // another model takes its name.
 const idFile = "model-id"
 
-func (m modelFiles) dir(typ, name string) string {
-	return filepath.Join(m.saves, clusterFolder(typ, name))
+func (m Models) dir(typ, name string) string {
+	return filepath.Join(m.Saves, clusterFolder(typ, name))
 }
 
 // Dir implements wanted.Saves.
-func (m modelFiles) Dir(typ, name string) string {
+func (m Models) Dir(typ, name string) string {
 	dir := m.dir(typ, name)
 	_ = os.MkdirAll(dir, 0o700) // the server reports that it is missing
 	return dir
 }
 
 // Claim implements wanted.Saves.
-func (m modelFiles) Claim(typ, name, id string) error {
+func (m Models) Claim(typ, name, id string) error {
 	dir := m.dir(typ, name)
 	before, err := os.ReadFile(filepath.Join(dir, idFile))
 	if string(before) == id || err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -54,15 +54,15 @@ func (m modelFiles) Claim(typ, name, id string) error {
 		if err := os.Rename(dir, aside); err != nil {
 			return err
 		}
-		m.log.Warn(fmt.Sprintf("the saves of an earlier model with the name %s were moved to %s. "+
-			"They and its state directories in %s stay until you delete them", name, aside, stateFolder(m.states, typ, name)))
+		m.Log.Warn(fmt.Sprintf("the saves of an earlier model with the name %s were moved to %s. "+
+			"They and its state directories in %s stay until you delete them", name, aside, States(m.Base, typ, name)))
 	}
 	return files.Replace(filepath.Join(m.Dir(typ, name), idFile), []byte(id))
 }
 
 // markStates records a model's id in the state directories of its name that have none.
-func (m modelFiles) markStates(typ, name string, id []byte) (err error) {
-	folder := stateFolder(m.states, typ, name)
+func (m Models) markStates(typ, name string, id []byte) (err error) {
+	folder := States(m.Base, typ, name)
 	entries, _ := os.ReadDir(folder) // a machine that has never had a server has no folder
 	for _, e := range entries {
 		if dir := filepath.Join(folder, e.Name()); e.IsDir() && modelID(dir) == "" {
@@ -78,11 +78,11 @@ func modelID(dir string) string {
 	return string(id)
 }
 
-// erase deletes a model's state directories and saves. Those of other models that have had its name stay: a restore
+// Erase deletes a model's state directories and saves. Those of other models that have had its name stay: a restore
 // may have dropped their record, and then no command has deleted them.
-func (m modelFiles) erase(typ, name string) error {
-	own, states := modelID(m.dir(typ, name)), stateFolder(m.states, typ, name)
-	err := errors.Join(eraseMatches(m.saves, clusterFolder(typ, name)+"@*", own), eraseMatches(states, "*", own))
+func (m Models) Erase(typ, name string) error {
+	own, states := modelID(m.dir(typ, name)), States(m.Base, typ, name)
+	err := errors.Join(eraseMatches(m.Saves, clusterFolder(typ, name)+"@*", own), eraseMatches(states, "*", own))
 	if err != nil {
 		return err
 	}
@@ -102,17 +102,17 @@ func eraseMatches(folder, pattern, own string) error {
 	return err
 }
 
-// adoptShared moves the saves of release 1.3.0, which all models had in one directory, to those of their
+// AdoptShared moves the saves of release 1.3.0, which all models had in one directory, to those of their
 // models. A file whose model is deleted or uncertain stays, and no server loads it.
-func (m modelFiles) adoptShared() {
-	names, _ := fs.Glob(os.DirFS(m.saves), "*.jubatus") // the pattern is valid
+func (m Models) AdoptShared() {
+	names, _ := fs.Glob(os.DirFS(m.Saves), "*.jubatus") // the pattern is valid
 	for _, name := range names {
-		path := filepath.Join(m.saves, name)
+		path := filepath.Join(m.Saves, name)
 		if info, err := os.Stat(path); err == nil && info.IsDir() { // of a model with such a name
 			continue
 		}
 		folder, err := m.savedBy(path)
-		to := filepath.Join(m.saves, folder, name)
+		to := filepath.Join(m.Saves, folder, name)
 		if _, missing := os.Lstat(to); err == nil && missing == nil {
 			err = errors.New("its model has saved this id again")
 		}
@@ -123,14 +123,14 @@ func (m modelFiles) adoptShared() {
 			err = os.Rename(path, to)
 		}
 		if err != nil {
-			m.log.Warn(fmt.Sprintf("no model loads %s: %v. Delete it, or move it to the directory TYPE_NAME beside it", path, err))
+			m.Log.Warn(fmt.Sprintf("no model loads %s: %v. Delete it, or move it to the directory TYPE_NAME beside it", path, err))
 		}
 	}
 }
 
 // savedBy returns the clusterFolder of the model that has saved a file: of the state directories with the
 // file's type and port, the last one that was created before it. Their locks are written only then.
-func (m modelFiles) savedBy(path string) (folder string, err error) {
+func (m Models) savedBy(path string) (folder string, err error) {
 	system, err := modelfile.Describe(path)
 	if err != nil {
 		return "", modelfile.Detailed(err)
@@ -144,7 +144,7 @@ func (m modelFiles) savedBy(path string) (folder string, err error) {
 	if err != nil {
 		return "", errors.New("no server has saved it")
 	}
-	folders := filepath.Dir(stateFolder(m.states, "", ""))
+	folders := filepath.Dir(States(m.Base, "", ""))
 	locks, err := fs.Glob(os.DirFS(folders), fmt.Sprintf("%s_*/*_%d/lock", system.Type, server.Port))
 	var latest time.Time
 	for _, lock := range locks {

@@ -1,4 +1,6 @@
-package serve
+// Package admission decides whether load balancers should send clients to the gateway of "jubatus up"
+// while its machine joins or leaves the cluster.
+package admission
 
 import (
 	"context"
@@ -19,10 +21,9 @@ var (
 // end, so only several failed probes take it out of a load balancer.
 const removalNotice = 10 * time.Second
 
-// admission decides whether load balancers should send clients to the gateway of "jubatus up" while its machine
-// joins or leaves the cluster. It implements wanted.Gateway. Any goroutine may call its methods.
-type admission struct {
-	removed func() bool // reports whether the machine's certificate is revoked
+// Gate is the readiness of a machine's gateway. It implements wanted.Gateway. Any goroutine may call its methods.
+type Gate struct {
+	Removed func() bool // reports whether the machine's certificate is revoked
 
 	mu      sync.Mutex
 	joining bool
@@ -34,8 +35,8 @@ type admission struct {
 	restart func()        // likewise
 }
 
-// run calls serve, which runs a gateway until its context ends. It reports whether that is to start again at once.
-func (a *admission) run(ctx context.Context, table *routes.Table, serve func(context.Context) error) (again bool, err error) {
+// Run calls serve, which runs a gateway until its context ends. It reports whether that is to start again at once.
+func (a *Gate) Run(ctx context.Context, table *routes.Table, serve func(context.Context) error) (again bool, err error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	a.locked(func() { a.table, a.restart = table, func() { cancel(daemon.ErrPause) } })
@@ -44,21 +45,22 @@ func (a *admission) run(ctx context.Context, table *routes.Table, serve func(con
 	return ctx.Err() != nil, err
 }
 
-func (a *admission) locked(f func()) {
+func (a *Gate) locked(f func()) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	f()
 }
 
-func (a *admission) setJoining(joining bool) { a.locked(func() { a.joining = joining }) }
+// SetJoining sets whether the machine still lacks what the gateway needs.
+func (a *Gate) SetJoining(joining bool) { a.locked(func() { a.joining = joining }) }
 
-// obstacle returns why the gateway is not ready, whatever its routes are.
-func (a *admission) obstacle() error {
+// Obstacle returns why the gateway is not ready, whatever its routes are.
+func (a *Gate) Obstacle() error {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	a.probed = time.Now()
 	switch {
-	case a.removed():
+	case a.Removed():
 		return routes.ErrRemoved
 	case !a.leaving.IsZero():
 		return errLeaving
@@ -69,17 +71,17 @@ func (a *admission) obstacle() error {
 }
 
 // Ready implements wanted.Gateway.
-func (a *admission) Ready() error {
+func (a *Gate) Ready() error {
 	var table *routes.Table
 	a.locked(func() { table = a.table })
-	if err := a.obstacle(); err != nil || table == nil {
+	if err := a.Obstacle(); err != nil || table == nil {
 		return err
 	}
 	return table.Ready()
 }
 
 // Vacate implements wanted.Gateway. After the notice, a restart of the gateway makes its clients connect again.
-func (a *admission) Vacate() bool {
+func (a *Gate) Vacate() bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if a.leaving.IsZero() {
@@ -95,4 +97,4 @@ func (a *admission) Vacate() bool {
 }
 
 // Stay implements wanted.Gateway.
-func (a *admission) Stay() { a.locked(func() { a.leaving, a.vacated = time.Time{}, false }) }
+func (a *Gate) Stay() { a.locked(func() { a.leaving, a.vacated = time.Time{}, false }) }

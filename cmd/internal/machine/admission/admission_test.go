@@ -1,4 +1,4 @@
-package serve
+package admission
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 func TestAdmission(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		removed, starts := false, make(chan struct{}, 10)
-		a, table := &admission{removed: func() bool { return removed }}, new(routes.Table)
+		a, table := &Gate{Removed: func() bool { return removed }}, new(routes.Table)
 		expect := func(when string, want error, wantStarts int) {
 			t.Helper()
 			synctest.Wait()
@@ -26,7 +26,7 @@ func TestAdmission(t *testing.T) {
 		expect("without a gateway", nil, 0)
 		defer wait.Go(t.Context(), func(ctx context.Context) {
 			for again := true; again && ctx.Err() == nil; {
-				again, _ = a.run(ctx, table, func(ctx context.Context) error {
+				again, _ = a.Run(ctx, table, func(ctx context.Context) error {
 					starts <- struct{}{}
 					<-ctx.Done()
 					return nil
@@ -35,9 +35,9 @@ func TestAdmission(t *testing.T) {
 		})()
 		expect("without routes", catalog.ErrUnknown, 1)
 		table.Models.Set(nil)
-		a.setJoining(true)
+		a.SetJoining(true)
 		expect("while joining", errJoining, 1)
-		a.setJoining(false)
+		a.SetJoining(false)
 		expect("after joining", nil, 1)
 
 		for range removalNotice / time.Second {

@@ -1,18 +1,30 @@
-package table
+// Package inputs has the options with which "jubatus learn" and "jubatus predict" read files and topics.
+package inputs
 
 import (
+	"cmp"
+	"context"
 	"errors"
 	"fmt"
+	"io"
+	"os"
+	"os/signal"
 	"slices"
 	"strings"
+	"sync"
+	"syscall"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
-// Flags returns the options that say how a file is written.
-func Flags() []cli.Flag {
+// FileFlags returns the options that say how a file is written.
+func FileFlags() []cli.Flag {
 	return []cli.Flag{
 		&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm, vw, xlsx or parquet, if it is not recognized"},
 		&cli.StringFlag{Name: "sheet", Usage: "the `NAME` of the sheet of a workbook (default: the first one)"},
@@ -26,8 +38,8 @@ func Flags() []cli.Flag {
 	}
 }
 
-// ParseFlags reads the options of Flags.
-func ParseFlags(c *cli.Context) (o dataset.Options, decimal string, err error) {
+// ParseFile reads the options of FileFlags.
+func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
 	for _, choice := range [][3]string{{"header", "yes", "no"}, {"quotes", "yes", "no"}, {"decimal", "point", "comma"}, {"bad-lines", "error", "skip"}} {
 		if value := c.String(choice[0]); value != "" && !slices.Contains(choice[1:], value) {
 			return o, "", fmt.Errorf("--%s is %s or %s, not %q", choice[0], choice[1], choice[2], value)
@@ -47,9 +59,33 @@ func ParseFlags(c *cli.Context) (o dataset.Options, decimal string, err error) {
 	case len(separator) > 1 || strings.ContainsAny(separator, "\"\r\n"):
 		return o, "", fmt.Errorf("--separator is one character of ASCII, tab or space, not %q", separator)
 	case separator != "":
-		if o.Separator = separator[0]; o.Format == "" {
-			o.Format = dataset.CSV
-		}
+		o.Separator = separator[0]
+		o.Format = cmp.Or(o.Format, dataset.CSV)
 	}
 	return o, c.String("decimal"), nil
+}
+
+// Interruptible returns a context that the first SIGINT or SIGTERM ends with ErrInterrupted. A second
+// signal ends the process.
+func Interruptible(parent context.Context) (context.Context, func()) {
+	ctx, cancel := context.WithCancelCause(parent)
+	signalled, stop := signal.NotifyContext(parent, os.Interrupt, syscall.SIGTERM)
+	context.AfterFunc(signalled, func() {
+		stop()
+		cancel(table.ErrInterrupted)
+	})
+	return ctx, stop
+}
+
+// overloadLimit is how long a command retries a call that an overloaded server has refused.
+const overloadLimit = 5 * time.Minute
+
+// Patience returns how to retry such calls for the rows of a file, until a context ends. It warns once.
+func Patience(ctx context.Context, warnings io.Writer) retry.Policy {
+	var once sync.Once
+	return retry.Policy{Limit: overloadLimit, Stop: ctx.Done(), Notify: func(err error) {
+		once.Do(func() {
+			display.Warn(warnings, "the server", fmt.Sprintf("%v; trying again for %v", err, overloadLimit))
+		})
+	}}
 }

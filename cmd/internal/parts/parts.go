@@ -1,4 +1,5 @@
-package fleet
+// Package parts reads the model files that the servers of a cluster have saved, from files or pipes.
+package parts
 
 import (
 	"context"
@@ -9,9 +10,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/stream"
 )
 
-// MergeFiles merges the parts that have been read with those in files or pipes. It prints a warning if the model
+// Merge merges the parts that have been read with those in files or pipes. It prints a warning if the model
 // may be incomplete.
-func MergeFiles(ctx context.Context, parts []backup.Part, names []string, warnings io.Writer) (backup.Merged, error) {
+func Merge(ctx context.Context, parts []backup.Part, names []string, warnings io.Writer) (backup.Merged, error) {
 	for _, name := range names {
 		err := stream.Read(ctx, name, func(path string) error {
 			part, err := backup.ReadPart(name, path)

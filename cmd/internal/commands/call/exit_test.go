@@ -1,4 +1,4 @@
-package exit
+package call
 
 import (
 	"fmt"
@@ -6,11 +6,12 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/outcometest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // These are the exit codes of call and bench.
-func TestRecordedOutcomes(t *testing.T) {
+func TestRecordedExitCodes(t *testing.T) {
 	outcometest.Check(t, "exit", func(err error) string {
-		return strconv.Itoa(Code(fmt.Errorf("train: %w", err)))
+		return strconv.Itoa(outcome.Of(fmt.Errorf("train: %w", err)).Exit)
 	})
 }

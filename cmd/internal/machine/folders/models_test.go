@@ -1,4 +1,4 @@
-package serve
+package folders
 
 import (
 	"errors"
@@ -14,7 +14,7 @@ import (
 )
 
 func TestSavesOfModels(t *testing.T) {
-	m := modelFiles{saves: t.TempDir(), states: t.TempDir(), log: slog.New(slog.DiscardHandler)}
+	m := Models{Saves: t.TempDir(), Base: t.TempDir(), Log: slog.New(slog.DiscardHandler)}
 	must := func(errs ...error) {
 		t.Helper()
 		if err := errors.Join(errs...); err != nil {
@@ -23,12 +23,12 @@ func TestSavesOfModels(t *testing.T) {
 	}
 	at := func(path string, hour int64) error { return os.Chtimes(path, time.Time{}, time.Unix(hour*3600, 0)) }
 	state := func(name, path, text string, hour int64) {
-		path = filepath.Join(stateFolder(m.states, "stat", name), path)
+		path = filepath.Join(States(m.Base, "stat", name), path)
 		must(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, []byte(text), 0o600), at(path, hour))
 	}
 	has := func(pattern string, want ...string) {
 		t.Helper()
-		if got, _ := fs.Glob(os.DirFS(m.saves), pattern); !slices.Equal(got, want) {
+		if got, _ := fs.Glob(os.DirFS(m.Saves), pattern); !slices.Equal(got, want) {
 			t.Errorf("%s: %q, want %q", pattern, got, want)
 		}
 	}
@@ -37,10 +37,10 @@ func TestSavesOfModels(t *testing.T) {
 	state("a", "h_1/member.json", `{"leaving": true}`, 3)
 	state("b", "g_1/lock", "", 5)
 	for name, hour := range map[string]int64{"h_1_stat_a": 2, "h_1_stat_deleted": 4, "h_1_stat_b": 6, "h_2_stat_deleted": 6} {
-		path := filepath.Join(m.saves, name+".jubatus")
+		path := filepath.Join(m.Saves, name+".jubatus")
 		must(modelfile.Write(path, 0o600, modelfile.System{Type: "stat", Config: "{}"}, []byte{0x90}), at(path, hour))
 	}
-	m.adoptShared()
+	m.AdoptShared()
 	must(m.Claim("stat", "a", "1"), m.Claim("stat", "b", "2"), m.Claim("stat", "b", "2"))
 	has("*.jubatus", "h_1_stat_deleted.jubatus", "h_2_stat_deleted.jubatus")
 	has("*/*.jubatus", "stat_a/h_1_stat_a.jubatus", "stat_b/h_1_stat_b.jubatus")
@@ -48,17 +48,17 @@ func TestSavesOfModels(t *testing.T) {
 	must(m.Claim("stat", "b", "3")) // another model with the name
 	has("stat_b/*", "stat_b/"+idFile)
 	state("b", "g_2/lock", "", 7)
-	must(m.erase("stat", "b"), m.erase("stat", "b"))
+	must(m.Erase("stat", "b"), m.Erase("stat", "b"))
 	has("stat_b")
-	saves, _ := fs.Glob(os.DirFS(m.saves), "stat_b@*/*.jubatus")
-	states, _ := fs.Glob(os.DirFS(stateFolder(m.states, "stat", "b")), "*")
+	saves, _ := fs.Glob(os.DirFS(m.Saves), "stat_b@*/*.jubatus")
+	states, _ := fs.Glob(os.DirFS(States(m.Base, "stat", "b")), "*")
 	if len(saves) != 1 || !slices.Equal(states, []string{"g_1"}) {
 		t.Errorf("the saves %q and the states %q are left, want those of the earlier model", saves, states)
 	}
 
-	must(m.Claim("stat", "b", "2"), m.erase("stat", "b")) // a restore has brought the earlier model back
+	must(m.Claim("stat", "b", "2"), m.Erase("stat", "b")) // a restore has brought the earlier model back
 	has("*/*.jubatus", "stat_a/h_1_stat_a.jubatus")
-	if _, err := os.Stat(stateFolder(m.states, "stat", "b")); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Stat(States(m.Base, "stat", "b")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the state directories are left: %v", err)
 	}
 }

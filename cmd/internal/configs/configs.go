@@ -1,4 +1,5 @@
-package starter
+// Package configs checks the types and configurations of models, and explains what is wrong with them.
+package configs
 
 import (
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
+	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // Check parses a configuration, and returns an error unless servers of a type can start with it.
@@ -39,4 +41,13 @@ func Explain(err error) error {
 		return fmt.Errorf("%w; the methods are %s", err, strings.Join(c.Supported, ", "))
 	}
 	return err
+}
+
+// Types returns the types of models as a list for people.
+func Types() string {
+	var names []string
+	for _, s := range service.Services() {
+		names = append(names, s.Type)
+	}
+	return strings.Join(names, ", ")
 }

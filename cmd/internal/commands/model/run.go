@@ -1,0 +1,178 @@
+package model
+
+import (
+	"bufio"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// run is one execution of a command.
+type run struct {
+	ctx     context.Context
+	cli     *cli.Context
+	args    []string
+	network fleet.Network
+	c       coord.Coordinator
+	survey  func(context.Context) *member.Survey
+	cluster string             // of the model that find has returned; see wanted.Record.Name
+	server  func() *rpc.Client // replaces the cluster if the first argument is an address
+}
+
+// step is what a command does before or after it connects.
+type step func(*run) error
+
+// steps returns the function that executes a command. validate may be nil.
+func steps(validate step, open func(*run, step) error, act step) func(*cli.Context, []string) error {
+	return func(c *cli.Context, args []string) error {
+		r := &run{ctx: c.Context, cli: c, args: args}
+		if validate != nil {
+			if err := validate(r); err != nil {
+				return err
+			}
+		}
+		return open(r, act)
+	}
+}
+
+// inCluster connects a run to its cluster while it acts. Simulations replace it.
+var inCluster = func(r *run, act step) error {
+	cluster, err := connect.FindCluster(r.cli)
+	if err != nil {
+		return err
+	}
+	var stop func()
+	r.ctx, stop = stream.Interruptible(r.ctx)
+	defer stop()
+	r.network = cluster.Network()
+	r.survey = cluster.Look
+	return cluster.With(r.ctx, func(c coord.Coordinator) error {
+		r.c = c
+		return act(r)
+	})
+}
+
+// inClusterOrServer is like inCluster, unless the first argument is the address of a server.
+func inClusterOrServer(r *run, act step) error {
+	if connect.IsAddress(r.args[0]) {
+		return atServer(r, act)
+	}
+	return inCluster(r, act)
+}
+
+func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.cli.App.Writer, format, args...) }
+
+// find returns the wanted model with the name in the first argument.
+func (r *run) find() (wanted.Model, error) {
+	name := r.args[0]
+	record, err := wanted.Read(r.ctx, r.c)
+	r.cluster, _ = record.Find(name)
+	if m, ok := record.Models[r.cluster]; err != nil || ok && !m.Deleted {
+		return m, err
+	}
+	if base, is := strings.CutSuffix(name, wanted.ChallengerSuffix); is {
+		return wanted.Model{}, noChallenger(base)
+	}
+	if typ, err := r.configuredAs(name); err != nil || typ == "" || record.Has(typ, name) {
+		return wanted.Model{}, errors.Join(err, fmt.Errorf("there is no model %q; jubatus model list shows their names", name))
+	}
+	return wanted.Model{}, fmt.Errorf("%s was not created with jubatus model: use jubaconfig and jubactl, or export it and create another one --from the file", name)
+}
+
+// findCurrent is like find, but refuses a challenger.
+func (r *run) findCurrent() (wanted.Model, error) {
+	m, err := r.find()
+	if err == nil && m.Challenger {
+		err = fmt.Errorf("this does not apply to a challenger: name the model, %s", wanted.Base(r.cluster))
+	}
+	return m, err
+}
+
+var errOvertaken = errors.New("nothing was changed, because another command has changed the model meanwhile")
+
+// configuredAs returns a type that has a configuration with a name, or "".
+func (r *run) configuredAs(name string) (string, error) {
+	all, err := coord.ListConfigs(r.ctx, r.c)
+	if i := slices.IndexFunc(all, func(c coord.StoredConfig) bool { return c.Name == name }); i >= 0 {
+		return all[i].Type, nil
+	}
+	return "", err
+}
+
+// change changes a model that find has returned, unless a promotion has changed its role.
+func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) error) error {
+	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
+		now := record.Models[r.cluster]
+		if now.ID != m.ID || now.Deleted {
+			return diagnosis.ErrDeleted
+		}
+		if now.Challenger != m.Challenger {
+			return errOvertaken
+		}
+		err := change(*record, &now)
+		record.Models[r.cluster] = now
+		return err
+	})
+}
+
+// waiting returns a context that ends after the time of --wait, but leaves enough for one look.
+func (r *run) waiting() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(r.ctx, max(r.cli.Duration("wait"), time.Second))
+}
+
+func (r *run) waiter() diagnosis.Waiter {
+	return diagnosis.Waiter{Coordinator: r.c, Network: r.network, Progress: progress.Writer(r.cli.App.ErrWriter), Warnings: r.cli.App.ErrWriter}
+}
+
+// await waits until the model in the first argument is ready. overtaken returns an error if another command
+// has replaced this one's change.
+func (r *run) await(m wanted.Model, overtaken func(diagnosis.Observation) error) error {
+	ctx, cancel := r.waiting()
+	defer cancel()
+	return r.waiter().Model(ctx, r.args[0], m.ID, func(o diagnosis.Observation) error {
+		if o.Model.Deleted {
+			return diagnosis.ErrDeleted
+		}
+		return overtaken(o)
+	})
+}
+
+// confirm returns an error unless the user agrees to a loss.
+func (r *run) confirm(question string) error {
+	if r.cli.Bool("yes") {
+		return nil
+	}
+	fmt.Fprintf(r.cli.App.ErrWriter, "%s [y/N] ", question)
+	answers := make(chan string, 1)
+	go func() { // which ends with the process if a signal comes first
+		line, _ := bufio.NewReader(r.cli.App.Reader).ReadString('\n') // no answer means no
+		answers <- strings.ToLower(strings.TrimSpace(line))
+	}()
+	answer := ""
+	select {
+	case answer = <-answers:
+	case <-r.ctx.Done():
+	}
+	if !progress.IsTerminal(r.cli.App.Reader) {
+		fmt.Fprintln(r.cli.App.ErrWriter)
+	}
+	if answer != "y" && answer != "yes" {
+		return errors.New("nothing was changed; --yes answers the question")
+	}
+	return nil
+}

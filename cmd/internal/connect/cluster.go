@@ -1,0 +1,86 @@
+package connect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"os"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+)
+
+// ClusterFlags returns the options for the location of a cluster.
+func ClusterFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "cluster", Usage: "`HOST:PORT,...` of the members; default: " + coordination.ClusterVariable + ", or the cluster of this machine"},
+		&cli.StringFlag{Name: "tls", Usage: "`DIR` with certificates; default: " + coordination.TLSVariable + ", or those of \"jubatus up\""},
+	}
+}
+
+// Cluster is a coordination service, with the certificates for it and its servers.
+type Cluster struct {
+	coordination.Location
+	Slots []member.Slot // nil for ZooKeeper
+
+	// Own is this machine if the command has not named a cluster, and otherwise nil.
+	Own *coordination.Machine
+
+	tool coordination.Tool
+}
+
+var errNoCluster = errors.New(`this machine is in no cluster: start "jubatus up", or say where the cluster is, with --cluster HOST:PORT,... or ` +
+	coordination.ClusterVariable + `. Run this as the same user as "jubatus up"`)
+
+// FindCluster returns the cluster of ClusterFlags or the environment, or else that of this machine.
+// It opens the certificates, but no connection.
+func FindCluster(c *cli.Context) (Cluster, error) {
+	found := Cluster{tool: coordination.Tool{Stderr: c.App.ErrWriter}}
+	list := cmp.Or(c.String("cluster"), os.Getenv(coordination.ClusterVariable))
+	if list == "" {
+		found.Own = coordination.ThisMachine()
+		if found.Own == nil {
+			return found, errNoCluster
+		}
+		list = found.Own.Cluster()
+	}
+	_, err := member.ParseSlots(list)
+	if err != nil {
+		return found, err
+	}
+	found.Location, err = coordination.Location{Cluster: list}.WithTLS(c.String("tls"))
+	if err != nil {
+		return found, err
+	}
+	found.Slots, err = member.ParseSlots(found.Cluster)
+	return found, err
+}
+
+// ZooKeeper returns the cluster on the ZooKeeper at some hosts.
+func ZooKeeper(c *cli.Context, hosts string) Cluster {
+	return Cluster{Location: coordination.Location{ZooKeeper: hosts}, tool: coordination.Tool{Stderr: c.App.ErrWriter}}
+}
+
+// With connects to the coordination service, calls f and disconnects. Each request has a time limit.
+func (c Cluster) With(ctx context.Context, f func(coord.Coordinator) error) error {
+	coordinator, err := c.tool.Connect(ctx, c.Location)
+	if err != nil && ctx.Err() == nil && c.ZooKeeper == "" {
+		return fmt.Errorf("the coordination service does not answer, or this machine was removed; see jubatus cluster check: %w", err)
+	}
+	if err != nil {
+		return err
+	}
+	defer coordinator.Close() //nolint:errcheck // the session expires
+	return f(fleet.Bounded{Coordinator: coordinator})
+}
+
+// Look asks all members for their state.
+func (c Cluster) Look(ctx context.Context) *member.Survey { return member.Look(ctx, c.TLS, c.Slots) }
+
+// Network returns the client for the cluster's servers and agents.
+func (c Cluster) Network() fleet.Network { return fleet.Network{Certs: c.TLS} }
