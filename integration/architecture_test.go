@@ -50,6 +50,60 @@ func TestArchitecture(t *testing.T) {
 	}
 }
 
+// No package imports one of a higher layer in the table of docs/architecture.md.
+func TestLayers(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	layers := map[string]string{} // by folder
+	for _, row := range layerRows.FindAllStringSubmatch(read(t, "docs/architecture.md"), -1) {
+		for _, span := range codeSpans.FindAllStringSubmatch(row[2], -1) {
+			layers[span[1]] = row[1]
+		}
+	}
+	layer := func(name string) string {
+		for name != "." && layers[name] == "" {
+			name = path.Dir(name)
+		}
+		return layers[name]
+	}
+	for name, others := range ownPackages(t, "Imports") {
+		if within(name, "integration", "internal/testkit", "docs/internal") {
+			continue
+		}
+		if layer(name) == "" {
+			t.Errorf("%s is in no layer", name)
+		}
+		for _, other := range others {
+			if layer(other) > layer(name) && (name != "rpc/web" || other != "learner/evaluation") {
+				t.Errorf("%s, of layer %s, must not import %s, of layer %s", name, layer(name), other, layer(other))
+			}
+		}
+	}
+}
+
+// layerRows matches a layer's digit and its packages.
+var layerRows = regexp.MustCompile("(?m)^\\| (\\d) \\|[^|\n]+\\| (`[^|\n]+)\\|$")
+
+// The libraries in cmd know no command, option or terminal, and not each other.
+func TestLibrariesOfCommands(t *testing.T) {
+	need.Long(t)
+	t.Parallel()
+	for _, library := range []string{"cmd/internal/tabular", "cmd/internal/machine"} {
+		list := exec.CommandContext(t.Context(), "go", "list", "-deps", "./"+library+"/...")
+		list.Dir = ".."
+		out, err := list.Output()
+		if err != nil {
+			t.Fatal(err)
+		}
+		allowed := []string{library, "cmd/internal/configs", "cmd/internal/display", "cmd/internal/logging", "cmd/internal/retry"}
+		for _, name := range strings.Fields(strings.ReplaceAll(string(out), "github.com/jubatus/jubatus-go/", "")) {
+			if within(name, "cmd") && !within(name, allowed...) || within(name, "github.com/urfave", "golang.org/x/term") {
+				t.Errorf("%s must not depend on %s", library, name)
+			}
+		}
+	}
+}
+
 // atBottom reports whether a package is one of the small ones that all others may use.
 func atBottom(name string) bool {
 	return name == "internal/wire/outcome" || within(name, "internal") && !within(name, "internal/wire", "internal/cluster", "internal/testkit")
