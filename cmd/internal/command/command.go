@@ -7,6 +7,7 @@
 package command
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,6 +26,9 @@ type Spec struct {
 	// Args names the arguments, as in "FILE [TYPE/NAME...]". Those in brackets are optional, and
 	// one with three dots can be repeated.
 	Args string
+
+	// Hint replaces the usage in the error for a missing argument.
+	Hint string
 
 	// Flags are the options. The Action of a flag can validate its value.
 	Flags []cli.Flag
@@ -156,7 +160,7 @@ func (s Spec) count(c *cli.Context, args []string) ([]string, error) {
 	names := strings.Fields(s.Args)
 	usage := strings.TrimSpace("usage: " + called(c) + " [OPTION...] " + s.Args)
 	if len(args) < len(names) && !strings.HasPrefix(names[len(args)], "[") {
-		return nil, fmt.Errorf("%s is missing; %s", strings.TrimSuffix(names[len(args)], "..."), usage)
+		return nil, fmt.Errorf("%s is missing; %s", strings.TrimSuffix(names[len(args)], "..."), cmp.Or(s.Hint, usage))
 	}
 	if len(args) <= len(names) || strings.Contains(s.Args, "...") {
 		return args, nil

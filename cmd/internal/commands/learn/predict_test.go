@@ -113,7 +113,7 @@ func TestPredictMisuse(t *testing.T) {
 	folder(t, map[string]string{"iris.csv": string(docs.Iris), "a.csv": "a,b\n1,2\n", "short.csv": "1,2\n", "bad.csv": string(docs.Iris) + "1,2,3,4,5,6\n"})
 	outcomes(t, "", "iris.csv", "--label", "species")
 	for args, want := range map[string]string{
-		"iris.jubatus":                       "FILE is missing; usage: jubatus predict [OPTION...] MODEL FILE",
+		"iris.jubatus":                       "FILE is missing; for example",
 		"x.jubatus iris.csv":                 "there is no file x.jubatus",
 		"iris.csv iris.jubatus":              "iris.csv is not a model file",
 		"iris.jubatus a.csv":                 "the file has none of the model's columns",

@@ -59,6 +59,7 @@ FILE can be a Kafka topic of JSON objects, which is read to its present end. Wit
 			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
 		}, inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
 		Args: "MODEL FILE",
+		Hint: "for example: jubatus predict iris.jubatus flowers.csv",
 		Run:  predict,
 	})
 }

@@ -44,6 +44,7 @@ TYPE is one of ` + configs.Types() + `.
 
 It also takes the options of the original's servers: see jubatus jubaclassifier --help.`,
 		Args:           "TYPE|MODEL",
+		Hint:           "for example: jubatus serve classifier. The types are " + configs.Types(),
 		IgnoresSurplus: true,
 		Flags: append(q.options.Flags(map[string]option.Feature{
 			"rpc-port":   {Name: "port", Usage: "the `PORT` to listen on"},

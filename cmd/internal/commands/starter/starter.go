@@ -18,6 +18,7 @@ func Command() *cli.Command {
 		Name:  "config",
 		Usage: "print a configuration to start with for a type of server",
 		Args:  "TYPE",
+		Hint:  "the types are " + configs.Types(),
 		Description: "Prints the configuration of the recommended method, for --configpath:\n\n" +
 			"   jubatus config classifier > classifier.json\n" +
 			"   jubaclassifier --configpath classifier.json\n\n" +
