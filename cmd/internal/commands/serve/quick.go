@@ -183,6 +183,7 @@ func (q *quick) createHome() error {
 		if err != nil {
 			return err
 		}
+		q.configPath = file // also in place of an empty option
 		if err := q.options.Default("configpath", file); err != nil {
 			return err
 		}
