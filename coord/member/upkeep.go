@@ -84,7 +84,7 @@ func (u *upkeep) makeRoom(ctx context.Context, write int) bool {
 	if s := u.usage(); write > smallWrite && s.inUse >= s.quota/2 {
 		u.server.Backend().ForceCommit() // the usage lacks what is not committed yet
 	}
-	if err := u.compactUnless(ctx, hasRoom); err != nil {
+	if err := u.compactUnless(ctx, hasRoom, true); err != nil {
 		u.logger.Warn("the member could not delete old revisions", "error", err)
 	}
 	return hasRoom(u.usage())
@@ -130,7 +130,7 @@ func (u *upkeep) check(ctx context.Context) error {
 			return err
 		}
 		// Before writes have to wait for that.
-		if err := u.compactUnless(ctx, func(s usage) bool { return !s.stale(afterWhile) }); err != nil {
+		if err := u.compactUnless(ctx, func(s usage) bool { return !s.stale(afterWhile) }, false); err != nil {
 			return err
 		}
 	}
@@ -180,7 +180,10 @@ func (u *upkeep) pad(ctx context.Context, n int) {
 
 // compactUnless deletes all old revisions in all members, unless enough space is
 // free or there are none. It waits a moment until enough is free in this one.
-func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool) error {
+//
+// If a write still has no room, further compactions pause. A precautionary one must not cause that pause:
+// concurrent writes can keep it from its goal, and would then be refused although only old revisions fill the quota.
+func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool, forWrite bool) error {
 	if enough(u.usage()) {
 		return nil
 	}
@@ -207,7 +210,8 @@ func (u *upkeep) compactUnless(ctx context.Context, enough func(usage) bool) err
 		u.server.Backend().ForceCommit()
 	}
 	u.compacted = revision
-	if now := time.Now(); !enough(u.usage()) { // there is too much current data
+	if forWrite && !enough(u.usage()) { // there is too much current data
+		now := time.Now()
 		u.rest = now.Add(10 * now.Sub(began))
 	}
 	u.kept.Store(u.server.Backend().SizeInUse())
