@@ -1,10 +1,12 @@
 package integration
 
 import (
+	"context"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"syscall"
 	"testing"
 	"time"
@@ -36,18 +38,43 @@ func newTrainer(b *testing.B, addr string) trainer {
 	return c
 }
 
+const largeSize = 200e6
+
+// largeMethod is a classifier whose model can have largeSize.
+type largeMethod struct {
+	name, config string
+	datum        func(words []string) []byte
+}
+
+var largeMethods = []largeMethod{
+	{"adaptive", `{"edition": 3, "method": "adaptive"}`, func(words []string) []byte { return strDatum("text", strings.Join(words, " ")) }},
+	{"AROW", arowWords, func(words []string) []byte { return numDatum(words...) }},
+}
+
+// writeLarge returns a file with such a model.
+func (m largeMethod) writeLarge(b *testing.B) string {
+	file := filepath.Join(b.TempDir(), "large.jubatus")
+	s := serve(b, "jubaclassifier", m.config, "--state", filepath.Join(b.TempDir(), "state"), "--keep_every", "1d")
+	c, blocks := newTrainer(b, s.addr), 0
+	for have, goal := int64(0), 100; have < largeSize; goal = int(float64(blocks)*largeSize/float64(have)) + 5 {
+		for ; blocks < goal; blocks++ {
+			for i := range 3 {
+				c.train(pair(fmt.Sprint((blocks+i)%4), m.datum(wordsOf(blocks, 2000))))
+			}
+		}
+		says(b, 0, "saved", "model", "export", s.addr, file)
+		all := historyOf(b, s.addr)
+		have = all[len(all)-1].Size
+	}
+	s.stop(b)
+	return file
+}
+
 // The longest update while versions of a model of 200 MB are kept. A child process replays the journal
 // for them, because a plain copy of that much memory can take longer than the goal.
 func BenchmarkGoalVersionPause(b *testing.B) {
-	const size = 200e6
-	for _, method := range []struct {
-		name, config string
-		datum        func(words []string) []byte
-	}{
-		{"adaptive", `{"edition": 3, "method": "adaptive"}`, func(words []string) []byte { return strDatum("text", strings.Join(words, " ")) }},
-		{"AROW", arowWords, func(words []string) []byte { return numDatum(words...) }},
-	} {
-		file := filepath.Join(b.TempDir(), "large.jubatus")
+	machine := startSingle(b)
+	for _, method := range largeMethods {
 		// measure demands that the model has the size, and updates it until it has three more versions.
 		measure := func(b *testing.B, what, model, addr string) {
 			c, example := newTrainer(b, addr), pair("0", method.datum(wordsOf(0, 20)))
@@ -60,34 +87,20 @@ func BenchmarkGoalVersionPause(b *testing.B) {
 					longest = max(longest, c.train(example))
 				}
 			}
-			if v := historyOf(b, model)[0]; v.Size < size {
+			if v := historyOf(b, model)[0]; v.Size < largeSize {
 				b.Errorf("the version has only %d bytes", v.Size)
 			}
 			goal.Time(b, "the longest update during versions of 200 MB, "+method.name+", "+what, longest, 50*time.Millisecond)
 		}
 		b.Run(method.name, func(b *testing.B) {
-			state := filepath.Join(b.TempDir(), "state")
-			s := serve(b, "jubaclassifier", method.config, "--state", state, "--keep_every", "1d")
-			c, blocks := newTrainer(b, s.addr), 0
-			for have, goal := int64(0), 100; have < size; goal = int(float64(blocks)*size/float64(have)) + 5 {
-				for ; blocks < goal; blocks++ {
-					for i := range 3 {
-						c.train(pair(fmt.Sprint((blocks+i)%4), method.datum(wordsOf(blocks, 2000))))
-					}
-				}
-				says(b, 0, "saved", "model", "export", s.addr, file)
-				all := historyOf(b, s.addr)
-				have = all[len(all)-1].Size
-			}
-			s.stop(b)
-
-			s = quickServer(b, file, "--keep_every", "10s", "--timeout", "0")
+			file := method.writeLarge(b)
+			s := quickServer(b, file, "--keep_every", "10s", "--timeout", "0")
 			measure(b, "standalone", s.addr, s.addr)
 			s.stop(b)
 
-			machine := startSingle(b)
 			says(b, 0, "m answers", "model", "create", "m", "--from", file, "--servers", "1", "--keep_every", "10s")
 			measure(b, "in a cluster", "m", machine.gateway)
+			says(b, 0, "deleted", "model", "delete", "m", "--yes")
 		})
 	}
 }
@@ -119,4 +132,48 @@ func BenchmarkGoalFrozenChallenger(b *testing.B) {
 		b.Error("the challenger has missed nothing: ", out)
 	}
 	goal.Median(b, "p99 of train with a frozen challenger, against none", ratios, 1.1)
+}
+
+// The longest update during a rollback of 200 MB. No call may fail.
+func BenchmarkGoalRollbackPause(b *testing.B) {
+	machine := startSingle(b)
+	for _, method := range largeMethods {
+		b.Run(method.name, func(b *testing.B) {
+			file := method.writeLarge(b)
+			measure := func(what, model, addr string) {
+				c, example := newTrainer(b, addr), pair("0", method.datum(wordsOf(0, 20)))
+				c.train(example)
+				poll.Within(b, 5*time.Minute, "there is a version", func() bool { return len(historyOf(b, model)) > 0 })
+				c.train(example)
+				syscall.Sync()
+				var longest time.Duration
+				var clients sync.WaitGroup
+				ctx, done := context.WithCancel(b.Context())
+				clients.Go(func() {
+					for ; ctx.Err() == nil; time.Sleep(time.Millisecond) {
+						longest = max(longest, c.train(example))
+					}
+				})
+				clients.Go(func() {
+					query, params := newTrainer(b, addr), listOf(mpack.AppendRaw(nil, "m"), listOf(method.datum(wordsOf(0, 20))))
+					for ; ctx.Err() == nil; time.Sleep(10 * time.Millisecond) {
+						if _, err := query.Call(b.Context(), "classify", params); err != nil {
+							b.Error(err)
+						}
+					}
+				})
+				says(b, 0, "To undo that", "model", "rollback", model, "--to", fmt.Sprint(historyOf(b, model)[0].Number), "--yes")
+				done()
+				clients.Wait()
+				goal.Time(b, "the longest update during a rollback of 200 MB, "+method.name+", "+what, longest, time.Second)
+			}
+			s := quickServer(b, file, "--keep_every", "10s", "--timeout", "0")
+			measure("standalone", s.addr, s.addr)
+			s.stop(b)
+
+			says(b, 0, "m answers", "model", "create", "m", "--from", file, "--servers", "2")
+			measure("two servers", "m", machine.gateway)
+			says(b, 0, "deleted", "model", "delete", "m", "--yes")
+		})
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"syscall"
@@ -228,13 +229,37 @@ func TestPromotedModel(t *testing.T) {
 	}
 	promoted()
 
+	_, status := s.request("/v1/m/get_status", "")
+	id := regexp.MustCompile(`127.0.0.1_\d+`).FindString(status)
+	answering := &single{gateway: strings.Replace(id, "_", ":", 1)}
+	if _, out, _ := result(t, "", "jubactl", "-c", "save", "-s", "jubaclassifier", "-t", "classifier", "-n", "m"); !strings.Contains(out, id+"...ok") {
+		t.Errorf("%s answers, and jubactl prints: %s", id, out)
+	}
+	s.answers(t, "/metrics/targets", "", http.StatusOK, answering.gateway+`"],"labels":{"__scheme__":"https","cluster":"m",`)
+	auth := []string{"Authorization", "Bearer " + strings.TrimSpace(says(t, 0, "", "token", "add", "--model", "m"))}
+	poll.Until(t, "the server accepts the token", func() bool {
+		status, _ := answering.request("/v1/get_labels", "", auth...)
+		return status == http.StatusOK
+	})
+
 	backup := filepath.Join(t.TempDir(), "backup.tar")
 	says(t, 0, "classifier/m@challenger: configuration and model", "cluster", "backup", backup)
 	says(t, 0, "deleted", "model", "try", "m", "--stop")
-	says(t, 0, "loaded into", "cluster", "load", backup, "classifier/m")
+	says(t, 0, "left out, because the trial has ended", "cluster", "load", backup)
+	says(t, 0, "copy answers", "model", "create", "copy", "--from", writeBackupOf(t, "classifier/m"))
 	promoted()
 	says(t, 0, "m@challenger answers with the model of the backup", "cluster", "restore", "--force", backup)
 	promoted()
 	says(t, 0, "is back", "model", "rollback", "m", "--to", "1", "--yes") // to the model from before the promotion
 	s.answers(t, "/v1/m/get_labels", "", http.StatusOK, `"older":1`)
+	says(t, 1, "a promotion undoes that", "model", "promote", "m", "--yes")
+	says(t, 0, "with the configuration that it was learned with", "cluster", "load", backup, "classifier/m")
+	promoted()
+}
+
+// writeBackupOf returns a backup that has the model of one cluster.
+func writeBackupOf(t *testing.T, cluster string) string {
+	file := filepath.Join(t.TempDir(), "one.tar")
+	says(t, 0, "saved", "cluster", "backup", file, cluster)
+	return file
 }

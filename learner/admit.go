@@ -35,7 +35,7 @@ func kindOf(s *service.Service, m *service.Method) lifecycle.Call {
 // allows. That one is set before the node leaves lifecycle.Starting.
 func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 	kind := kindOf(n.service, m)
-	counted := n.cluster != nil && kind >= lifecycle.Update
+	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict") // a leaving node hands its predictions over
 	named := n.cluster != nil && m.Routing != service.Internal
 	holdable := named && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {

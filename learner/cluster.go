@@ -146,7 +146,8 @@ func (c *cluster) config(ctx context.Context, own string) (text, path string, er
 func (c *cluster) attach(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
-		Find: n.files.find, Unpack: n.unpack, Keep: c.keepVersion, Protocol: member.Unmanaged{},
+		Find: n.files.find, Unpack: n.unpack, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
+		Keep: c.keepVersion, Retired: n.retired, Previous: n.previousModel, Preserve: n.preservePredictions,
 	}
 	if c.entersRingLate() {
 		server.Ring = c.ringEntries()
@@ -169,8 +170,8 @@ func (c *cluster) attach(n *Node) (err error) {
 // while servers are away, and each server sets its model aside.
 func (c *cluster) keepVersion(ctx context.Context, cause string, epoch uint64) {
 	if keep := c.Versions.Keep; keep != nil {
-		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch}); err != nil {
-			c.Log.Warn(fmt.Sprintf("no version was kept before %s: %v", cause, err))
+		if err := keep(ctx, versions.Request{Cause: cause, Epoch: &epoch, Previous: cause == versions.Load}); err != nil {
+			c.Log.Warn(fmt.Sprintf("no version has the model from before %s: %v", cause, err))
 		}
 	}
 }
@@ -262,11 +263,11 @@ func (c *cluster) watch(own string) {
 }
 
 // stopMixing shares what the node has learned since the last MIX, and with leave removes it from the roster.
-// size is that of the model, in bytes.
-func (c *cluster) stopMixing(leave bool, size int64) {
+// size is that of its data, in bytes. bequeath hands over those that MIX does not carry.
+func (c *cluster) stopMixing(leave bool, size int64, bequeath func(context.Context) error) {
 	c.Log.Info("stopping mixer thread")
 	if c.DrainTimeout > 0 {
-		c.drain(leave, size)
+		c.drain(leave, size, bequeath)
 	}
 	c.stopHandover()
 	c.mixer.Stop()
@@ -293,7 +294,7 @@ const slowestHandover = 256 << 10
 
 // drain removes the node from the ring and shares what it has learned since the
 // last MIX. Leaving may take the longer the larger the model is.
-func (c *cluster) drain(leave bool, size int64) {
+func (c *cluster) drain(leave bool, size int64, bequeath func(context.Context) error) {
 	limit := c.DrainTimeout
 	if leave && c.member.Epochs {
 		limit += time.Duration(size/slowestHandover) * time.Second
@@ -315,8 +316,13 @@ func (c *cluster) drain(leave bool, size int64) {
 		c.handOver(ctx)
 		return
 	}
-	if c.mixer.Drain(ctx); leave && c.handover == nil {
-		c.membership.Protocol.Leave(ctx, nil)
+	c.mixer.Drain(ctx)
+	var obstacle error
+	if leave && !c.member.Cached().Legacy || !c.member.Server().Disk {
+		obstacle = bequeath(ctx)
+	}
+	if leave && c.handover == nil {
+		c.membership.Protocol.Leave(ctx, obstacle)
 	}
 }
 

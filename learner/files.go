@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -100,13 +101,18 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 		return "", err
 	}
 	n.log.Info("starting save to " + path)
-	system := modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.configText}
+	system := n.system(id)
 	if err := n.files.Save(ctx, path, system); err != nil {
 		return "", err
 	}
 	n.files.saved.Store(&event{system.Time, path, id})
 	n.log.Info("saved to " + path)
 	return path, nil
+}
+
+// system describes a file with the node's model that is written now.
+func (n *Node) system(id string) modelfile.System {
+	return modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: id, Config: n.configText}
 }
 
 // load handles the method load, which replaces the model with a saved one. If
@@ -116,16 +122,20 @@ func (n *Node) load(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
-	if err = n.protocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(id) }); err == nil {
+	if err = n.protocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(c.Context, id) }); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err
 }
 
 // loadSaved loads a saved model without a manifest.
-func (n *Node) loadSaved(id string) error {
+func (n *Node) loadSaved(ctx context.Context, id string) error {
 	path, err := n.files.find(id)
 	if err != nil {
+		return err
+	}
+	if n.history != nil && n.durable != nil {
+		_, err := n.history.replace(ctx, path, versions.Version{})
 		return err
 	}
 	n.files.loading.Lock()
@@ -166,21 +176,12 @@ func (n *Node) adopt(f *modelfile.File, path string, replaced func(before change
 		commit()
 		n.replica.Replace(nil, replaced(n.replica.Version()))
 	}
-	if n.history.keeps() {
-		return n.history.load(len(f.User), replace)
-	}
 	return n.journal.Replace(context.Background(), len(f.User), replace)
 }
 
 // unpack checks and decodes the model in a file. commit replaces the present one, which is locked.
 func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error) {
-	if err = f.CheckType(n.opts.Type); err == nil && !n.fits(f.System.Config) {
-		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
-	}
-	if err != nil {
-		return nil, err
-	}
-	r, err := f.Model()
+	r, err := n.modelIn(f)
 	if err != nil {
 		return nil, err
 	}
@@ -189,13 +190,53 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
+	id := f.System.ID // so that the file is not kept in memory
 	return func() {
-		if replace(); notFinite != nil {
+		replace()
+		if notFinite != nil {
 			n.dropUnusable(path, notFinite)
 		}
-		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, f.System.ID})
+		n.growth.replaced()
+		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
 	}, nil
+}
+
+// modelIn returns the model in a file, if that fits the node.
+func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
+	err := f.CheckType(n.opts.Type)
+	if err == nil && !n.fits(f.System.Config) {
+		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
+	}
+	if err != nil {
+		return mpack.Reader{}, err
+	}
+	return f.Model()
+}
+
+// loadsExactly reports whether the node has exactly the model of a file after loading it. An engine that generates ids
+// also keeps its last one, and numbers that are not finite are left out.
+func (n *Node) loadsExactly(f *modelfile.File) bool {
+	model, err := f.Model()
+	return err == nil && !n.service.IDs && finite.Scan(n.opts.Type, model.Rest()) == nil
+}
+
+// scratchEngine is member.Server.Scratch.
+func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
+	r, err := n.modelIn(f)
+	if err != nil || !n.loadsExactly(f) {
+		return nil, err
+	}
+	e, err := n.newEngine(n.config, false)
+	if err != nil {
+		return nil, err
+	}
+	commit, err := e.Unpack(&r, engine.FromFile)
+	if err != nil {
+		return nil, modelfile.Broken(err)
+	}
+	commit()
+	return e, nil
 }
 
 // getConfig handles the method get_config, which returns the text of the

@@ -141,6 +141,12 @@ func (g *growth) report(size int64, full error) {
 	g.refusal.Store(&full)
 }
 
+// replaced lets updates through until another model has been measured.
+func (g *growth) replaced() {
+	g.shrunk.Store(true)
+	g.refusal.Store(nil)
+}
+
 // full returns why the model is full, or nil.
 func (g *growth) full() error {
 	if err := g.refusal.Load(); err != nil {
@@ -221,7 +227,7 @@ func (n *Node) sharing() sharing {
 
 // replacing reports whether another model is being loaded.
 func (n *Node) replacing() bool {
-	if n.cluster != nil && !n.cluster.mixer.Active() || !n.files.loading.TryLock() {
+	if c := n.cluster; c != nil && (!c.mixer.Active() || c.membership.Staging.Load()) || !n.files.loading.TryLock() {
 		return true
 	}
 	n.files.loading.Unlock()

@@ -49,6 +49,7 @@ func (n *Node) registerMethods() {
 	if n.cluster != nil {
 		n.cluster.handover = n.newHandover()
 		n.registerRouting()
+		n.handlePredictions()
 	}
 }
 
@@ -71,8 +72,6 @@ func (n *Node) bindMethods() error {
 			*n.handlers[m.Name] = n.clearCluster(m, local)
 		case m.Commits && n.cluster != nil:
 			*n.handlers[m.Name] = n.broadcast(m, local)
-		case m.Routing == service.Issuer:
-			*n.handlers[m.Name] = n.withDatum(n.owning(m, local))
 		default:
 			*n.handlers[m.Name] = n.owning(m, local)
 		}
@@ -86,6 +85,7 @@ func (n *Node) bindMethods() error {
 		m, _ := n.service.Method(name)
 		*n.handlers[name] = n.handler(m, h)
 	}
+	n.enterTrials()
 	return nil
 }
 

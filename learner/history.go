@@ -5,16 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -25,6 +23,8 @@ type history struct {
 
 	// settings are set before the node serves. Afterwards, the keeper's turn guards all but the policy, which is constant.
 	settings versions.Standalone
+	origin   atomic.Pointer[versions.Replacement] // of the present model
+	exports  exports
 }
 
 // standaloneID is that of a standalone node's only history.
@@ -33,38 +33,50 @@ const standaloneID = "model"
 // handleVersions registers the methods for versions.
 func (n *Node) handleVersions() {
 	if n.cluster != nil {
-		versions.Handle(n.server, versions.MethodReport, n.reportModel)
+		versions.Handle(n.server, versions.MethodReport, n.handleReport)
 		return
 	}
 	h := &history{n: n, keeper: versions.Keeper{Store: n.opts.Versions.Store, ID: standaloneID}}
+	h.origin.Store(new(versions.Replacement))
 	n.history = h
 	versions.Handle(n.server, versions.MethodList, h.list)
 	versions.Handle(n.server, versions.MethodKeep, h.export)
 	versions.Handle(n.server, versions.MethodRollback, h.rollback)
-	versions.HandleRead(n.server, func(r versions.Request) string { return h.keeper.Store.Path(standaloneID, r.Number) })
+	versions.Handle(n.server, versions.MethodCopy, h.copyModel)
+	versions.HandleUpload(n.server, h.upload)
+	versions.HandleRead(n.server, func(r versions.Request, part []byte) (int, error) {
+		if r.ID != "" {
+			return h.exports.read(r.ID, part, r.Offset)
+		}
+		return h.keeper.Store.Read(standaloneID, r, part)
+	})
 }
 
-// storedVersions returns the versions that this node's disk has of its model.
-func (n *Node) storedVersions() []versions.Entry {
-	switch v := n.opts.Versions; {
-	case v.Store == "":
-		return nil
-	case n.cluster == nil:
-		return v.Store.List(standaloneID)
-	default:
-		return v.Store.Of(v.Name)
+// storedVersions returns the versions that this node's disk has of its model, and their lineage.
+func (n *Node) storedVersions() ([]versions.Entry, versions.Lineage) {
+	v, id := n.opts.Versions, standaloneID
+	if v.Store != "" && n.cluster != nil {
+		id = v.Store.HistoryOf(v.Name)
 	}
+	if v.Store == "" || id == "" {
+		return nil, nil
+	}
+	return v.Store.List(id), v.Store.Lineage(id)
 }
 
-// versionBefore returns the number of the last version that is not from after a time, or 0.
+// versionBefore returns the number of the last version from which the model at a time has descended, or 0.
 func (n *Node) versionBefore(t time.Time) uint64 {
-	e, _ := versions.At(n.storedVersions(), t)
+	entries, lineage := n.storedVersions()
+	e, _ := lineage.At(entries, t)
 	return e.Number
 }
 
 // start reads the policy, and follows it until stop is called. The state directory is locked.
 func (h *history) start(ctx context.Context) (stop func(), err error) {
 	o := h.n.opts.Versions
+	if h.n.durable != nil {
+		h.removeRemains(uploadPrefix+"*", "*"+stagedFile+"*", convertingDir)
+	}
 	if o.Store == "" || h.n.durable == nil {
 		return func() {}, nil
 	}
@@ -73,8 +85,12 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 	}
 	o.Store.Sweep()
 	if !h.settings.Keeps() {
+		if n := len(o.Store.List(standaloneID)); n > 0 {
+			h.n.log.Warn(fmt.Sprintf("the server keeps no versions anymore, and deletes the %d that it has", n))
+		}
 		return func() {}, o.Store.Erase(standaloneID)
 	}
+	h.origin.Store(new(o.Store.Lineage(standaloneID).Latest()))
 	h.n.log.Info(fmt.Sprintf("the server keeps %s, in %s", h.settings.Policy, o.Store))
 	return wait.Go(context.WithoutCancel(ctx), func(ctx context.Context) {
 		var guard sync.WaitGroup
@@ -87,11 +103,11 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 // schedule keeps the versions that are due, and deletes those that have expired.
 func (h *history) schedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
-		if !h.keeper.Due(h.settings.Policy, time.Now()) {
+		if !h.keeper.Due(h.settings.Policy, *h.origin.Load(), time.Now()) {
 			continue
 		}
 		err := h.during(ctx, versions.Scheduled, func(ctx context.Context) error {
-			_, _, err := h.keeper.Keep(ctx, checkpointed{h}, versions.Scheduled)
+			_, _, err := h.keeper.Keep(ctx, h, versions.Request{})
 			return err
 		})
 		if err == nil {
@@ -111,6 +127,9 @@ func (h *history) during(ctx context.Context, cause string, do func(context.Cont
 	}
 	defer end()
 	err = do(ctx)
+	if !h.keeps() {
+		return err
+	}
 	if _, failed := h.keeper.Store.Arrange(standaloneID, h.settings.Policy, nil); failed != nil {
 		h.n.log.Warn("old versions remain: " + failed.Error())
 	}
@@ -132,7 +151,13 @@ func (h *history) list(context.Context, versions.Request) (versions.Listing, err
 	if err := h.n.ready(); err != nil {
 		return versions.Listing{}, err
 	}
-	return versions.Listing{Entries: h.n.storedVersions(), Policy: h.settings.Policy}, nil
+	if !h.keeps() {
+		return versions.Listing{}, nil
+	}
+	l := h.keeper.Listing()
+	l.Policy = h.settings.Policy
+	l.Lineage = h.keeper.Store.Lineage(standaloneID)
+	return l, nil
 }
 
 // export handles versions.MethodKeep.
@@ -141,48 +166,40 @@ func (h *history) export(ctx context.Context, _ versions.Request) (v versions.Ve
 		return v, err
 	}
 	err = h.during(ctx, versions.Export, func(ctx context.Context) error {
-		e, _, err := h.keeper.Keep(ctx, checkpointed{h}, versions.Export)
+		e, _, err := h.keeper.Keep(ctx, h, versions.Request{Cause: versions.Export})
 		v = e.Version
 		return err
 	})
 	return v, err
 }
 
-// keepBefore keeps a version before a method replaces the model. The method works without one, as it does in
-// servers that keep none. The caller has the turn.
-func (h *history) keepBefore(ctx context.Context, cause string) {
-	if _, _, err := h.keeper.Keep(ctx, h, cause); err != nil {
-		h.n.log.Warn(fmt.Sprintf("no version was kept before %s: %v", cause, err))
+// replaced records that the model has been replaced. from is zero unless that was by a version. The caller has the turn.
+func (h *history) replaced(cause string, from versions.Version) {
+	if !h.keeps() {
+		return
+	}
+	h.settings.Epoch++
+	h.settings.Base = from.Examples
+	r, store := versions.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.keeper.Store
+	h.origin.Store(&r)
+	if err := errors.Join(store.Record(h.settings), store.SetLineage(standaloneID, store.Lineage(standaloneID).With(r))); err != nil {
+		h.n.log.Warn("a later rollback by time may select a version from before this " + cause + ": " + err.Error())
 	}
 }
 
-// replaced records that the model has been replaced by one with some examples. The caller has the turn.
-func (h *history) replaced(examples uint64) {
-	h.settings.Epoch, h.settings.Base = h.settings.Epoch+1, examples
-	_ = h.keeper.Store.Record(h.settings) // the next version records it, too
-}
-
-// replace is like Journal.Replace for a model with some examples, but first calls keep while updates wait. The caller
-// has the turn.
-func (h *history) replace(ctx context.Context, size int, examples uint64, keep func() error, commit func()) error {
-	committed := false
-	err := h.n.durable.ReplaceAfter(ctx, size, keep, func() { commit(); committed = true })
-	if committed { // even if it is not on disk yet
-		h.replaced(examples)
-	}
-	return err
-}
-
-// beforeClear returns a handler that keeps a version, and then calls that of the method clear.
+// beforeClear returns a handler that keeps a version, and then calls that of the method clear. That also works without
+// a version, as it does in servers that keep none.
 func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		if !h.keeps() {
 			return clear(ctx, req, out)
 		}
 		err = h.during(ctx, versions.Clear, func(keeping context.Context) (err error) {
-			h.keepBefore(keeping, versions.Clear)
+			if _, _, err := h.keeper.Keep(keeping, h, versions.Request{Cause: versions.Clear}); err != nil {
+				h.n.log.Warn("no version was kept before clear: " + err.Error())
+			}
 			if result, err = clear(ctx, req, out); err == nil {
-				h.replaced(0)
+				h.replaced(versions.Clear, versions.Version{})
 			}
 			return err
 		})
@@ -190,102 +207,38 @@ func (h *history) beforeClear(clear rpc.Handler) rpc.Handler {
 	}
 }
 
-// load is like Journal.Replace, and keeps a version with all updates before that.
-func (h *history) load(size int, commit func()) error {
-	return h.during(context.Background(), versions.Load, func(ctx context.Context) error {
-		return h.replace(ctx, size, 0, func() error { h.keepBefore(ctx, versions.Load); return nil }, commit)
-	})
-}
-
-// rollback handles versions.MethodRollback. Updates wait while the model is kept and replaced.
-func (h *history) rollback(ctx context.Context, r versions.Request) (replaced versions.Version, err error) {
-	if err := h.available(); err != nil {
-		return replaced, err
-	}
-	n, path := h.n, h.keeper.Store.Path(standaloneID, r.Number)
-	n.files.loading.Lock()
-	defer n.files.loading.Unlock()
-	target, ok := versions.Find(n.storedVersions(), r.Number)
-	f, err := modelfile.Read(path)
-	if !ok || errors.Is(err, fs.ErrNotExist) {
-		return replaced, versions.Missing(r.Number)
-	}
-	var commit func()
-	if err == nil {
-		commit, err = n.unpack(f, path)
-	}
-	if err != nil {
-		return replaced, fmt.Errorf("version %d cannot be loaded: %w", r.Number, detailed(err))
-	}
-	err = h.during(context.WithoutCancel(ctx), versions.Rollback, func(ctx context.Context) error {
-		keep := func() error {
-			e, _, err := h.keeper.Keep(ctx, h, versions.Rollback)
-			if replaced = e.Version; err != nil {
-				return fmt.Errorf("nothing was changed, because the present model cannot be kept: %w", err)
-			}
-			return nil
-		}
-		return h.replace(ctx, len(f.User), target.Examples, keep, func() {
-			commit()
-			n.replica.Replace(nil, changes.Model.Cleared(n.replica.Version()))
-			n.growth.shrunk.Store(true)
-		})
-	})
-	return replaced, err
-}
-
 // Reports implements versions.Model, like the next methods.
-func (h *history) Reports(ctx context.Context) ([]versions.Report, error) {
-	r, err := h.n.reportModel(ctx, versions.Request{})
+func (h *history) Reports(context.Context) ([]versions.Report, error) {
+	r, err := h.n.reportModel()
 	r.Epoch, r.Fresh = h.settings.Epoch, r.Fresh && h.n.opts.ModelPath == ""
 	return []versions.Report{r}, err
 }
 
-// Save copies the model, during which updates wait.
+// Save links a checkpoint, so that no call waits.
 func (h *history) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	n := h.n
-	r, err := n.reportModel(ctx, versions.Request{})
-	if err == nil {
-		err = n.durable.CheckMemory()
-	}
-	if err != nil {
-		return nil, err
-	}
-	model, err := n.files.Copies.Get(ctx)
-	if err != nil {
-		return nil, err
-	}
-	defer model.Release()
-	if err := room(int64(len(model.Bytes))); err != nil {
-		return nil, err
-	}
-	system := modelfile.System{Time: n.opts.Now().Unix(), Type: n.opts.Type, ID: "version", Config: n.configText}
-	return r.Examples, modelfile.Detailed(modelfile.Write(path, files.Private, system, model.Bytes))
-}
-
-func (h *history) Base(context.Context, []versions.Entry) uint64 { return h.settings.Base }
-
-func (h *history) Number(_ context.Context, above uint64) (uint64, error) {
-	h.settings.Last = max(h.settings.Last, above) + 1
-	return h.settings.Last, h.keeper.Store.Record(h.settings)
-}
-
-// checkpointed is the model of a standalone node for versions that are links to checkpoints, so that no call waits.
-type checkpointed struct{ *history }
-
-// Save implements versions.Model.
-func (c checkpointed) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
-	r, failed := c.n.reportModel(ctx, versions.Request{})
-	from, err := c.n.durable.Snapshot(ctx)
+	r, failed := h.n.reportModel()
+	from, err := h.n.durable.Snapshot(ctx)
 	if err = cmp.Or(failed, err); err != nil {
 		return nil, err
 	}
+	return r.Examples, linkVersion(from, path, room)
+}
+
+// linkVersion gives a model file the path of a version. room is as in versions.Model.Save.
+func linkVersion(from, path string, room func(int64) error) error {
 	info, err := os.Stat(from)
 	if err == nil {
 		err = room(info.Size())
 	}
-	if err == nil && os.Link(from, path) != nil { // some file systems have no links
-		return c.history.Save(ctx, path, room)
+	if err != nil {
+		return err
 	}
-	return r.Examples, err
+	return files.LinkOrCopy(from, path)
+}
+
+func (h *history) Base([]versions.Entry, uint64) uint64 { return h.settings.Base }
+
+func (h *history) Number(_ context.Context, above uint64) (uint64, error) {
+	h.settings.Last = max(h.settings.Last, above) + 1
+	return h.settings.Last, h.keeper.Store.Record(h.settings)
 }

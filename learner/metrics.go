@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
@@ -163,7 +164,7 @@ func (r *report) figures() map[*metrics.Metric]float64 {
 // standalone.
 func (n *Node) processes(ctx context.Context) ([]activity.Process, error) {
 	if n.cluster != nil {
-		return coord.Processes(ctx, n.cluster.coordinator)
+		return wanted.Processes(ctx, n.cluster.coordinator)
 	}
 	self := coord.Identity{Host: n.opts.Addr, Port: n.opts.Port}
 	return []activity.Process{{Addr: self.Addr(), Kind: activity.Server, Cluster: activity.Cluster{Type: n.opts.Type}}}, nil

@@ -28,6 +28,14 @@ func (n *Node) followNames(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) { n.others.Follow(ctx, n.cluster.coordinator, own) })
 }
 
+// modelName returns the name by which users know the node's model. Until that has been read, it is that of the cluster.
+func (n *Node) modelName() string {
+	if name, known := n.others.Own(); known {
+		return name
+	}
+	return n.opts.Name
+}
+
 // checkName returns an error if a call names another model. As with the original, clients may send any other name.
 func (n *Node) checkName(req *rpc.Request, kind lifecycle.Call) error {
 	r := mpack.NewReader(req.Params)

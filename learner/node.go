@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/names"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -61,12 +62,14 @@ type Node struct {
 
 	reported atomic.Pointer[report] // the last one
 
-	tally   *tally
-	history *history // nil in a cluster
-	files   modelFiles
-	drain   drain
-	growth  growth
-	scratch *footprint.Limit
+	tally      *tally
+	history    *history // nil in a cluster
+	files      modelFiles
+	previous   atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
+	converting waitlock.Mutex           // held while a previous model becomes a file
+	drain      drain
+	growth     growth
+	scratch    *footprint.Limit
 }
 
 // Server returns the RPC server with the node's methods.
@@ -100,7 +103,7 @@ func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
 		if _, ok := n.service.Method(method); ok {
-			own = activity.Cluster{Type: n.service.Type, Name: n.opts.Name}
+			own = activity.Cluster{Type: n.service.Type, Name: n.modelName()}
 		}
 		return own
 	}
@@ -123,7 +126,7 @@ func (n *Node) newServer() *rpc.Server {
 // receive only the text.
 func (n *Node) failed(req *rpc.Request, err error) {
 	level := slog.LevelWarn
-	if refused := refusedError(""); mpack.IsCast(err) || errors.As(err, &refused) {
+	if refused := refusedError(""); mpack.IsCast(err) || errors.As(err, &refused) || req.Relayed() && outcome.Has(err, outcome.NoPrediction, outcome.NoChoice) {
 		level = slog.LevelDebug // an error of the client, which receives it, or a call for another server
 	}
 	attrs := []any{"method", string(req.Method), "peer", req.Remote}

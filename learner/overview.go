@@ -23,9 +23,18 @@ func (n *Node) newOverview() *overview.Node {
 		Figures:  func(_ context.Context, f *activity.Figures) { f.Active = true },
 		Unshared: n.learned.Load,
 	}
-	o.Versions = func(context.Context, activity.Cluster) []versions.Version { return versions.Public(n.storedVersions()) }
+	o.Versions = func(context.Context, activity.Cluster) []versions.Version {
+		entries, lineage := n.storedVersions()
+		return lineage.Public(entries)
+	}
 	if n.cluster != nil {
-		o.Members = n.cluster.members
+		own := o.Cluster
+		o.Clusters = func(context.Context) ([]activity.Cluster, error) {
+			return []activity.Cluster{{Type: own.Type, Name: n.modelName()}}, nil
+		}
+		o.Members = func(ctx context.Context, _ activity.Cluster) ([]activity.Process, error) {
+			return n.cluster.members(ctx, own)
+		}
 		o.Figures = func(_ context.Context, f *activity.Figures) {
 			f.Active, f.Delay = n.ready() == nil, n.mixStats().Delay.Round(time.Millisecond).Seconds()
 		}

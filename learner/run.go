@@ -238,7 +238,11 @@ func (n *Node) shutdownCluster(leave bool) {
 		joined := n.life.State().Phase >= lifecycle.Joining
 		n.life.End(lifecycle.Draining)
 		if n.cluster.mixer != nil {
-			n.cluster.stopMixing(leave, n.growth.size.Load())
+			size := n.growth.size.Load()
+			if store := n.waiting(); store != nil {
+				size += store.Size()
+			}
+			n.cluster.stopMixing(leave, size, n.bequeathPredictions)
 		}
 		if joined {
 			n.reportUnshared()

@@ -53,11 +53,15 @@ func (n *Node) restore(ctx context.Context) error {
 	if n.cluster != nil {
 		n.waiting().SetMember(n.cluster.member.Server().ID)
 	}
-	err := n.waiting().Open(filepath.Join(n.opts.State, "waiting"), n.log)
-	if e, ok := n.engine.(waiting.Resumer); ok && err == nil {
+	err := n.waiting().Open(filepath.Join(n.opts.State, waitingDir), n.log)
+	if err != nil {
+		return err
+	}
+	if e, ok := n.engine.(waiting.Resumer); ok {
 		e.Resume()
 	}
-	return err
+	n.claimPredictions(ctx)
+	return nil
 }
 
 // closeState writes all that belongs into the state directory.

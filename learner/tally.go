@@ -1,7 +1,6 @@
 package learner
 
 import (
-	"context"
 	"crypto/rand"
 	"sync/atomic"
 
@@ -43,8 +42,8 @@ type counted interface{ Examples() uint64 }
 // qualityFigures are those of engine.Evaluated that a version records.
 var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true}
 
-// reportModel handles versions.MethodReport.
-func (n *Node) reportModel(context.Context, versions.Request) (r versions.Report, err error) {
+// reportModel describes the present model.
+func (n *Node) reportModel() (r versions.Report, err error) {
 	if !n.prepared() {
 		return r, n.ready()
 	}

@@ -34,7 +34,6 @@ type call struct {
 	// placement is set if the call is routed by the manifest. It may then take several rounds.
 	placement *manifest.Placement
 	rounds    *rounds // nil during a first round that goes to healthy owners only
-	relocated bool    // the roster has been consulted for its issuer
 
 	attempts []attempt
 	first    [4]attempt // memory for attempts
@@ -75,6 +74,7 @@ type outgoing struct {
 	params, key []byte // as in address
 	conn        uint64
 	deadline    time.Time
+	server      *backend // the first one to try for a call that any can execute; may be nil
 }
 
 // forward starts the call of a client. model is nil unless this is a gateway.
@@ -92,7 +92,8 @@ func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply,
 		p.forwardPair(ctx, req, reply, m, pair, key)
 		return
 	}
-	p.start(ctx, req.Batch, outgoing{m, req.Params, key, req.Conn, time.Now().Add(p.opt.InterconnectTimeout)}, p.cluster(name, model), reply)
+	r := outgoing{m: m, params: req.Params, key: key, conn: req.Conn, deadline: time.Now().Add(p.opt.InterconnectTimeout)}
+	p.start(ctx, req.Batch, r, p.cluster(name, model), reply)
 }
 
 // start sends a call to a cluster.
@@ -107,7 +108,9 @@ func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster
 		return
 	}
 	c.params = append(c.params[:0], r.params...)
-	if err := c.route(ctx, b, r.key); err != nil {
+	if r.server != nil {
+		c.add(r.server)
+	} else if err := c.route(ctx, b, r.key); err != nil {
 		if !c.relocate(nil, err) {
 			reply.Fail(b, err)
 		}
@@ -407,10 +410,10 @@ func (c *call) respond(b *rpc.Batch) {
 		return
 	}
 	if len(c.failures) > 0 && !c.failuresTolerable() {
-		c.logFailures()
 		failure := mainFailure(c.failures)
-		rejected := isRemote(failure) && !notExecuted(failure) && !c.touched() // by a server that is ready
-		if err := c.qualify(clientError(failure)); !rejected || !c.relocate(c.attempts[0].server, err) {
+		err := c.qualify(clientError(failure))
+		if c.touched() || !isRemote(failure) && !errors.Is(failure, rpc.ErrConnect) || !c.relocate(c.attempts[0].server, err) {
+			c.logFailures()
 			c.reply.Fail(b, err)
 		}
 		return
@@ -463,7 +466,7 @@ func (c *call) failuresTolerable() bool {
 }
 
 func (c *call) logFailures() {
-	if _, counted := c.reply.(copyInFlight); counted {
+	if _, counted := c.reply.(*duplicate); counted {
 		return
 	}
 	const maxLogged = 900 // characters of an error
@@ -496,7 +499,7 @@ func (c *call) release() {
 	if cap(c.params) > maxKept {
 		c.params = nil
 	}
-	c.reply, c.cluster, c.ring, c.placement, c.rounds, c.relocated = nil, nil, nil, nil, nil, false
+	c.reply, c.cluster, c.ring, c.placement, c.rounds = nil, nil, nil, nil, nil
 	clear(c.first[:min(c.used, len(c.first))])
 	clear(c.failures)
 	clear(c.tried)

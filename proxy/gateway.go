@@ -114,7 +114,7 @@ func (p *Proxy) modelsUpdated(changed []activity.Cluster) {
 		}
 	}
 	p.mu.Unlock()
-	p.mirrors.sweep()
+	p.contests.sweep()
 	for _, one := range changed {
 		if m, err := p.routes.Clusters.Find([]byte(one.Type + "/" + one.Name)); err == nil && m.Service.Ring {
 			p.spawn(func() { p.cluster(nil, m).refresh(p.ctx, nil, nil) })

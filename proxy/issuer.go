@@ -2,16 +2,25 @@ package proxy
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // A label or a reward goes to the server that issued its id. That may be days later, so the server may have
-// another address by then. If the call fails at the last known address, the proxy consults the roster.
+// another address by then, or may have handed its data over to another one. If the call fails at the last known
+// address, the proxy consults the roster, and then asks the other servers.
+
+// errIssuerLeft ends the error for an id whose server has left, and whose datum no other server has.
+var errIssuerLeft = errors.New("no other server has the datum, which has its label already or is gone. Only train can learn it then")
 
 // findIssuer returns the active server that issued an id, or why there is none. roster is nil if it is not known.
 // Ids come from clients, so only servers of the cluster are returned.
@@ -30,7 +39,7 @@ func findIssuer(cluster string, actives []*backend, roster *manifest.Placement, 
 	case len(actives) == 0:
 		return nil, errNoServer([]byte(cluster))
 	case known && !enrolled(roster, from) && (i < 0 || from.Member != ""):
-		return nil, fmt.Errorf("%s, %s, has left the cluster %s: the datum is gone, and only train can learn it", subject, from.Address, cluster)
+		return nil, fmt.Errorf("%s, %s, has left the cluster %s: %w", subject, from.Address, cluster, errIssuerLeft)
 	case i >= 0:
 		return actives[i], nil
 	case known:
@@ -50,39 +59,135 @@ func enrolled(roster *manifest.Placement, from issuer.Server) bool {
 	return false
 }
 
-// relocate continues a call whose issuer was not found, and reports whether it does. If a server has answered
-// with an error, that is refuser, and failure is its error for the client. Each call is relocated at most once.
+// lacksID reports whether the error of a server or of this proxy says that nothing waits under an id.
+func lacksID(err error) bool {
+	return errors.Is(err, errIssuerLeft) || outcome.Has(outcome.OfText(err.Error()), outcome.NoPrediction, outcome.NoChoice)
+}
+
+// relocate continues a call whose datum was not found, and reports whether it does. If a server has answered
+// with an error, that is refuser, and failure is its error for the client.
 func (c *call) relocate(refuser *backend, failure error) bool {
-	if c.m.Routing != service.Issuer || c.relocated {
+	if c.m.Routing != service.Issuer {
 		return false
 	}
-	if from, ok := issuer.Of(string(c.key)); !ok || refuser != nil && from.Member == "" {
+	if _, ok := issuer.Of(string(c.key)); !ok {
 		return false
 	}
 	next := c.continuation()
-	next.relocated = true
-	if !c.p.spawn(func() { next.sendToIssuer(refuser, failure) }) {
+	if !c.p.spawn(func() { next.search(refuser, failure) }) {
 		next.fail(failure)
 	}
 	return true
 }
 
-// sendToIssuer gets the current roster, and sends the call to the issuer unless that has refused it already.
-func (c *call) sendToIssuer(refuser *backend, failure error) {
+// errMoving is the result of a search while a server that may have the datum is leaving, or loading a model.
+var errMoving = fmt.Errorf("%w: the data of predictions and choices are moving between its servers", outcome.NotReady)
+
+// search answers a call by asking the servers in turn. At most one of them has the datum.
+func (c *call) search(refuser *backend, failure error) {
 	ctx, cancel := context.WithDeadline(c.p.ctx, c.deadline)
 	defer cancel()
-	actives := c.cluster.actives(ctx, nil)
-	server, err := findIssuer(c.cluster.name, actives, c.cluster.askRoster(ctx, actives, refuser), c.key)
-	switch {
-	case err != nil:
-		c.fail(err)
-	case server == refuser:
-		c.fail(failure)
-	default:
-		c.attempts = c.first[:0]
-		c.add(server)
-		c.sendAll(nil)
+	result, err := c.searchOnce(ctx, refuser, failure)
+	for errors.Is(err, errMoving) && time.Until(c.deadline) > c.p.opt.InterconnectTimeout/10 && wait.Sleep(ctx, replacePause) {
+		result, err = c.searchOnce(ctx, nil, nil)
 	}
+	if err != nil {
+		c.fail(err)
+		return
+	}
+	c.reply.Send(nil, result)
+	c.release()
+}
+
+// searchOnce asks the issuer, unless it is refuser, and then the other active servers.
+func (c *call) searchOnce(ctx context.Context, refuser *backend, failure error) ([]byte, error) {
+	actives := c.cluster.actives(ctx, nil)
+	roster := c.cluster.askRoster(ctx, actives, refuser)
+	server, err := findIssuer(c.cluster.name, actives, roster, c.key)
+	if err != nil {
+		server = c.unlistedIssuer(ctx, roster)
+	}
+	if server != nil && server == refuser {
+		err = failure
+	} else if server != nil {
+		result, refusal := c.ask(ctx, server)
+		if refusal == nil {
+			return result, nil
+		}
+		err = refusal
+	}
+	switch {
+	case server == nil, lacksID(err):
+	case outcome.Has(outcome.OfText(err.Error()), outcome.Leaving, outcome.Replacing):
+		return nil, errMoving
+	default:
+		return nil, err
+	}
+
+	if roster != nil && len(roster.Roster) > len(actives) && errors.Is(err, errIssuerLeft) {
+		err = fmt.Errorf("%w: a server that may have this prediction or choice is away; try again when it has rejoined the cluster %s",
+			outcome.NotReady, c.cluster.name)
+	}
+	if len(issuer.Key(string(c.key))) != issuer.KeyLength { // no server has made it
+		return nil, err
+	}
+	for _, heir := range actives {
+		if heir == server {
+			continue
+		}
+		if heir.state() != healthy {
+			err = fmt.Errorf("%w: the server %s may have this prediction or choice, and does not answer", outcome.NotReady, heir.addr)
+			continue
+		}
+		result, refusal := c.ask(ctx, heir)
+		if refusal == nil {
+			return result, nil
+		}
+		switch kind := outcome.OfText(refusal.Error()); {
+		case lacksID(refusal), outcome.Has(kind, outcome.NoMethod, outcome.ProxyNoMethod):
+		case outcome.Has(kind, outcome.Leaving, outcome.Replacing):
+			err = errMoving
+		case kind.Effect == outcome.NoEffect:
+			err = refusal
+		default:
+			return nil, refusal
+		}
+	}
+	return nil, err
+}
+
+// unlistedLimit is how long a server that is not active may take to show that it runs.
+const unlistedLimit = 200 * time.Millisecond
+
+// unlistedIssuer returns the issuer if it is in the roster and runs, although it is not active: it is about to leave.
+func (c *call) unlistedIssuer(ctx context.Context, roster *manifest.Placement) *backend {
+	from, _ := issuer.Of(string(c.key))
+	if roster == nil || !roster.Has(from.Member) {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, unlistedLimit)
+	defer cancel()
+	server := c.p.backends.get(roster.Identity(from.Member))
+	if ping(c.p.probes)(ctx, server.addr) != nil {
+		return nil
+	}
+	return server
+}
+
+// ask makes the call to one server, and returns its result or the error for the client.
+func (c *call) ask(ctx context.Context, server *backend) ([]byte, error) {
+	c.p.forwarded.Add(1)
+	result, err := c.p.pool.Call(ctx, server.addr, c.conn, c.m.Name, c.params)
+	if rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect) { // servers close idle connections
+		result, err = c.p.pool.Call(ctx, server.addr, c.conn, c.m.Name, c.params)
+	}
+	switch {
+	case err == nil:
+		return result, nil
+	case mayHaveExecuted(err):
+		return nil, uncertain(clientError(err))
+	}
+	return nil, clientError(err)
 }
 
 // askRoster returns the manifest of a server, or of any healthy one if that is nil. It returns nil if there is no answer.

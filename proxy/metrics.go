@@ -5,6 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 )
 
@@ -34,7 +35,7 @@ func (p *Proxy) metrics() metrics.Collector {
 		for c, n := range p.backends.conditions() {
 			set(servers, float64(n), condition(c).String())
 		}
-		p.mirrors.metrics(set)
+		p.contests.metrics(set)
 		session(set)
 	}
 }
@@ -53,7 +54,7 @@ func (s *backends) conditions() (n [unreachable + 1]int) {
 // registered.
 func (p *Proxy) processes(ctx context.Context) ([]activity.Process, error) {
 	if c := p.opt.Coordinator; c != nil {
-		return coord.Processes(ctx, c)
+		return wanted.Processes(ctx, c)
 	}
 	return []activity.Process{{Addr: p.id.Load().Addr(), Kind: activity.Proxy, Cluster: activity.Cluster{Type: p.typ}}}, nil
 }

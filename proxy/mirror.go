@@ -3,73 +3,109 @@ package proxy
 import (
 	"context"
 	"errors"
-	"maps"
-	"slices"
-	"sync"
+	"hash/fnv"
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cluster/routes"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// mirror sends copies of updates to one cluster. No client waits for it: a copy is missed if the queue is full, or if
+// mirror sends copies of calls to one cluster. No client waits for it: a copy is missed if the queue is full, or if
 // it has not succeeded within the time limit of a call.
 type mirror struct {
-	p            *Proxy
-	typ, cluster string
-	maxBytes     int64
-	stop         context.CancelFunc
+	contest  *contest
+	cluster  string
+	maxBytes int64
 
-	queue  chan *update
+	queue  chan *duplicate
 	window chan struct{} // has an element for each copy in flight
 
 	pending, bytes atomic.Int64 // of the copies that are queued or in flight
-	copied, missed atomic.Uint64
+	unanswered     atomic.Int64 // since when no copy has succeeded, in nanoseconds since 1970; 0 if none has been queued since
 }
 
 const (
 	maxQueued      = 1 << 16
 	maxQueuedBytes = 32 << 20 // or an eighth of the memory for calls, if that is less
 	maxInFlight    = 256
+	scoreBytes     = 96 // the memory of a trial.Score, roughly
 )
 
-// add queues the copy of an update. It has no params if they are unknown.
-func (m *mirror) add(u *update) {
-	size := int64(len(u.params))
-	u.client, u.deadline = nil, time.Now().Add(m.p.opt.InterconnectTimeout)
+// duplicate is the copy of a call. It implements replier.
+type duplicate struct {
+	m      served
+	params []byte       // nil if they are unknown
+	id     []byte       // of the prediction that it makes or labels
+	first  trial.Report // of the model that has executed the original
+
+	to       *mirror
+	deadline time.Time
+}
+
+func (c *duplicate) size() int64 {
+	return int64(len(c.params) + len(c.first.Datum) + scoreBytes*len(c.first.Scores))
+}
+
+// update reports whether the model lacks something without the copy.
+func (c *duplicate) update() bool { return c.m.Role != service.Read }
+
+// behind reports whether the queue is more than half full. The rest is reserved for what the model must learn.
+func (m *mirror) behind() bool {
+	return m.pending.Load() > maxQueued/2 || m.bytes.Load() > m.maxBytes/2
+}
+
+// stallLimit is how long a cluster may leave copies unanswered before the models are no longer compared.
+const stallLimit = time.Second
+
+// stalled reports whether a copy that is queued now would probably not succeed.
+func (m *mirror) stalled(now time.Time) bool {
+	since := m.unanswered.Load()
+	return m.behind() || since != 0 && m.pending.Load() > 0 && now.UnixNano()-since > int64(stallLimit)
+}
+
+// add queues a copy.
+func (m *mirror) add(c *duplicate) {
+	if !c.update() && m.behind() {
+		return
+	}
+	now := time.Now()
+	c.to = m
+	c.deadline = now.Add(m.contest.p.opt.InterconnectTimeout)
+	m.unanswered.CompareAndSwap(0, now.UnixNano())
 	m.pending.Add(1)
-	if before := m.bytes.Add(size) - size; size > 0 && (before == 0 || before+size <= m.maxBytes) {
+	size := c.size()
+	if before := m.bytes.Add(size) - size; c.params != nil && (before == 0 || before+size <= m.maxBytes) {
 		select {
-		case m.queue <- u:
+		case m.queue <- c:
 			return
 		default:
 		}
 	}
-	m.end(size, false)
+	m.end(c, nil, errMissed)
 }
 
+var errMissed = errors.New("the copy was not sent")
+
 // end counts a copy that is no longer pending.
-func (m *mirror) end(size int64, executed bool) {
-	if executed {
-		m.copied.Add(1)
-	} else if m.missed.Add(1) == 1 {
-		m.p.log.Warn("the challenger " + m.cluster + " has missed an update; jubatus model compare counts them")
+func (m *mirror) end(c *duplicate, result []byte, err error) {
+	if err == nil {
+		m.unanswered.Store(0)
 	}
-	m.bytes.Add(-size)
+	m.contest.count(c, result, err)
+	m.bytes.Add(-c.size())
 	m.pending.Add(-1)
 }
 
 // run sends the copies in their order until ctx is done.
 func (m *mirror) run(ctx context.Context) {
 	for {
-		var u *update
+		var c *duplicate
 		select {
-		case u = <-m.queue:
+		case c = <-m.queue:
 		case <-ctx.Done():
 			return
 		}
@@ -78,147 +114,69 @@ func (m *mirror) run(ctx context.Context) {
 		case <-ctx.Done():
 			return
 		}
-		m.send(ctx, u)
+		m.send(ctx, c)
 	}
 }
 
 // send starts a copy that has its place in the window. It waits while the cluster has no healthy server, so that
 // a restart misses nothing.
-func (m *mirror) send(ctx context.Context, u *update) {
-	sent := copyInFlight{m, u}
-	_, key, err := address(u.m.Method, u.params)
-	for err == nil && time.Now().Before(u.deadline) {
-		to := m.p.named(m.typ, m.cluster)
-		if slices.ContainsFunc(to.actives(ctx, nil), func(b *backend) bool { return b.state() == healthy }) {
-			m.p.start(ctx, nil, outgoing{u.m, u.params, key, 0, u.deadline}, to, sent)
+func (m *mirror) send(ctx context.Context, c *duplicate) {
+	p := m.contest.p
+	_, key, err := address(c.m.Method, c.params)
+	for err == nil && time.Now().Before(c.deadline) {
+		to := p.named(c.m.of.Type, m.cluster)
+		if server := healthyFor(c.id, to.actives(ctx, nil)); server != nil {
+			r := outgoing{m: c.m, params: c.params, key: key, deadline: c.deadline}
+			if c.id != nil {
+				r.server = server
+			}
+			p.start(ctx, nil, r, to, c)
 			return
 		}
 		if !wait.Sleep(ctx, replacePause) {
 			break
 		}
 	}
-	sent.end(false)
+	c.end(nil, errMissed)
 }
 
-// copyInFlight is the replier of a copy.
-type copyInFlight struct {
-	m *mirror
-	u *update
+// healthyFor returns a healthy server, or nil. By rendezvous hashing, all proxies choose the same one for an id, so
+// the copy of a label finds that of its prediction.
+func healthyFor(id []byte, servers []*backend) (best *backend) {
+	var highest uint64
+	for _, server := range servers {
+		h := fnv.New64a()
+		h.Write([]byte(server.addr))
+		h.Write(id)
+		if rank := h.Sum64(); server.state() == healthy && rank >= highest {
+			best, highest = server, rank
+		}
+	}
+	return best
 }
 
-func (c copyInFlight) end(executed bool) {
-	<-c.m.window
-	c.m.end(int64(len(c.u.params)), executed)
+func (c *duplicate) end(result []byte, err error) {
+	<-c.to.window
+	c.to.end(c, result, err)
 }
 
-func (c copyInFlight) Send(*rpc.Batch, []byte) { c.end(true) }
+// Send implements replier.
+func (c *duplicate) Send(_ *rpc.Batch, result []byte) { c.end(result, nil) }
 
 // Fail sends a copy again that has not reached a server, unless its order matters.
-func (c copyInFlight) Fail(_ *rpc.Batch, err error) {
-	p := c.m.p
-	again := func() { wait.Sleep(p.ctx, replacePause); c.m.send(p.ctx, c.u) }
-	if !errors.Is(err, errConnect) || c.u.m.Routing != service.Random || !p.spawn(again) {
-		c.end(false)
+func (c *duplicate) Fail(_ *rpc.Batch, err error) {
+	p := c.to.contest.p
+	again := func() {
+		wait.Sleep(p.ctx, replacePause)
+		c.to.send(p.ctx, c)
+	}
+	if !errors.Is(err, errConnect) || c.m.Routing != service.Random || !p.spawn(again) {
+		c.end(nil, err)
 	}
 }
 
-// mirrors has the mirrors of a proxy. Both clusters of a pair keep theirs through promotions.
-type mirrors struct {
-	p *Proxy
-
-	mu  sync.RWMutex
-	all map[target]*mirror
-}
-
-// target is a cluster while it belongs to a pair with a challenger.
-type target struct{ trial, cluster string }
-
-// of returns the mirror of a pair's cluster.
-func (s *mirrors) of(pair *wanted.Pair, cluster string) *mirror {
-	key := target{pair.Trial, cluster}
-	s.mu.RLock()
-	m := s.all[key]
-	s.mu.RUnlock()
-	if m != nil {
-		return m
-	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if m := s.all[key]; m != nil {
-		return m
-	}
-	s.dropEnded()
-	ctx, stop := context.WithCancel(s.p.ctx)
-	m = &mirror{
-		p: s.p, typ: pair.Type, cluster: cluster, maxBytes: maxQueuedBytes, stop: stop,
-		queue: make(chan *update, maxQueued), window: make(chan struct{}, maxInFlight),
-	}
-	if limit := s.p.opt.Limits.Memory.Stats().Limit; limit > 0 {
-		m.maxBytes = min(m.maxBytes, limit/8)
-	}
-	s.all[key] = m
-	s.p.spawn(func() { m.run(ctx) })
-	return m
-}
-
-// sweep stops the mirrors of challengers that were stopped.
-func (s *mirrors) sweep() {
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	s.dropEnded()
-}
-
-// dropEnded is sweep for a caller that holds the lock.
-func (s *mirrors) dropEnded() {
-	maps.DeleteFunc(s.all, func(key target, m *mirror) bool {
-		ended := !slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == key.trial }) && m.pending.Load() == 0
-		if ended {
-			m.stop()
-		}
-		return ended
-	})
-}
-
-// flush waits until no copy is pending, or ctx is done.
-func (s *mirrors) flush(ctx context.Context) {
-	s.mu.RLock()
-	all := slices.Collect(maps.Values(s.all))
-	s.mu.RUnlock()
-	for _, m := range all {
-		for m.pending.Load() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // it only waits
-		}
-	}
-}
-
-// each calls do with every pair, and with what its challenger has received.
-func (s *mirrors) each(do func(wanted.Pair, routes.Copies)) {
-	s.mu.RLock()
-	defer s.mu.RUnlock()
-	for _, pair := range s.p.pairs.All() {
-		var c routes.Copies
-		if m := s.all[target{pair.Trial, pair.Challenger}]; m != nil {
-			c = routes.Copies{Copied: m.copied.Load(), Missed: m.missed.Load(), Pending: uint64(max(m.pending.Load(), 0))}
-		}
-		do(pair, c)
-	}
-}
-
-// status reports the keys of get_proxy_status.
-func (s *mirrors) status(set func(key, value string)) {
-	s.each(func(pair wanted.Pair, c routes.Copies) {
-		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: c}.String())
-	})
-}
-
-var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
-	"Updates that the proxy has copied to a challenger, by outcome: executed or missed.", "model", "outcome")
-
-// metrics reports the figures for Prometheus.
-func (s *mirrors) metrics(set metrics.Set) {
-	s.each(func(pair wanted.Pair, c routes.Copies) {
-		if pair.Trial != "" {
-			set(copiedCalls, float64(c.Copied), pair.Name, "executed")
-			set(copiedCalls, float64(c.Missed), pair.Name, "missed")
-		}
-	})
+// refusal reports whether a copy has failed because of its data or the model, so that a client's call would fail, too.
+func refusal(err error) bool {
+	kind := outcome.OfText(err.Error())
+	return !errors.Is(err, errMissed) && !kind.Transient() && kind.Effect != outcome.UnknownEffect
 }

@@ -35,7 +35,7 @@ func (p *Proxy) newOverview() *overview.Node {
 				}
 				return nil, overview.ErrNoCluster
 			}
-			return view.Members(ctx, p.pairs.Current(of))
+			return view.Members(ctx, activity.Cluster{Type: of.Type, Name: p.pairs.Names().Cluster(of.Type, of.Name)})
 		}
 		o.Clusters = func(ctx context.Context) ([]activity.Cluster, error) {
 			all, err := view.Clusters(ctx, p.typ)

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
+	"github.com/jubatus/jubatus-go/internal/cluster/paired"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -76,7 +77,7 @@ type Proxy struct {
 	models   *catalog.Catalog // nil unless this is a gateway
 	routes   *routes.Table    // likewise
 	pairs    *routes.Pairs
-	mirrors  mirrors
+	contests contests
 	leaving  atomic.Bool // it still answers, but is not ready
 	log      *slog.Logger
 	server   *rpc.Server
@@ -119,7 +120,7 @@ func New(opt Options) *Proxy {
 		p.routes = routesOf(opt)
 		p.typ, p.models, p.pairs, p.opt.View = activity.Gateway, &p.routes.Models, &p.routes.Pairs, p.routes
 	}
-	p.mirrors.p, p.mirrors.all = p, map[target]*mirror{}
+	p.contests = contests{p: p, all: map[string]*contest{}}
 	p.ctx, p.stop = context.WithCancel(context.Background())
 	p.calls.New = func() any { return &call{p: p} }
 	p.id.Store(&coord.Identity{Host: opt.Addr, Port: opt.Port})
@@ -161,6 +162,7 @@ func New(opt Options) *Proxy {
 		}
 	}
 	p.server.HandleUnbounded("get_proxy_status", p.status)
+	p.server.HandleUnbounded(paired.Method, p.contests.handleTally)
 	p.overview = p.newOverview()
 	web.Attach(p.server, web.Options{
 		Settings: opt.HTTP, Service: opt.Service, Proxy: true, Models: p.models, Overview: p.overview, Ready: p.ready,
@@ -201,7 +203,7 @@ func (p *Proxy) Serve(l net.Listener) error {
 // ctx is done.
 func (p *Proxy) Shutdown(ctx context.Context) {
 	p.server.Shutdown(ctx) //nolint:errcheck // it has ended, one way or the other
-	p.mirrors.flush(ctx)
+	p.contests.flush(ctx)
 }
 
 // Close stops the proxy at once.

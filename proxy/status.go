@@ -38,7 +38,7 @@ func (p *Proxy) status(_ context.Context, _ *rpc.Request, out []byte) ([]byte, e
 	})
 	set := func(key, value string) { status[key] = value }
 	p.server.Status(set)
-	p.mirrors.status(set)
+	p.contests.status(set)
 	if certs := o.Access.Certs; certs != nil {
 		status["certificate_expires"] = number(certs.Certificate().NotAfter.Unix())
 	}

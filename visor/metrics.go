@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 )
 
@@ -53,7 +54,7 @@ func (a *Agent) session() coord.Coordinator {
 // processes returns the processes of all clusters.
 func (a *Agent) processes(ctx context.Context) ([]activity.Process, error) {
 	if c := a.session(); c != nil {
-		return coord.Processes(ctx, c)
+		return wanted.Processes(ctx, c)
 	}
 	return nil, a.connected()
 }

@@ -2,6 +2,7 @@ package visor
 
 import (
 	"context"
+	"slices"
 	"strings"
 	"time"
 
@@ -21,13 +22,18 @@ func (a *Agent) newOverview() *overview.Node {
 		Addr:     a.identity().Addr,
 		Clusters: func(ctx context.Context) ([]activity.Cluster, error) {
 			if v := a.view.Load(); v != nil {
-				return v.Clusters(ctx, "")
+				all, err := v.Clusters(ctx, "")
+				all, names := slices.Clone(all), a.Wanted.Names()
+				for i, c := range all {
+					all[i].Name = names.Model(c.Type, c.Name)
+				}
+				return all, err
 			}
 			return nil, a.connected()
 		},
 		Members: func(ctx context.Context, of activity.Cluster) ([]activity.Process, error) {
 			if v := a.view.Load(); v != nil {
-				return v.Members(ctx, of)
+				return v.Members(ctx, activity.Cluster{Type: of.Type, Name: a.Wanted.Names().Cluster(of.Type, of.Name)})
 			}
 			return nil, a.connected()
 		},
@@ -44,9 +50,9 @@ func (a *Agent) children(ctx context.Context) []activity.Child {
 	defer cancel()
 	var list []Child
 	a.do(ctx, func() { list = a.plan.list() })
-	children := make([]activity.Child, len(list))
+	children, names := make([]activity.Child, len(list)), a.Wanted.Names()
 	for i, c := range list {
-		children[i] = activity.Child{Server: c.Type + "/" + c.Name, State: string(c.State)}
+		children[i] = activity.Child{Server: c.Type + "/" + names.Model(c.Type, c.Name), State: string(c.State)}
 		if id, err := coord.ParseIdentity(c.ID); err == nil {
 			children[i].Addr = id.Addr()
 		}

@@ -24,7 +24,7 @@ func (a *Agent) readiness() error {
 }
 
 // resuming returns an error until the agent is connected and, with Options.Resume, its servers have all been
-// active once.
+// active once. Those of challengers answer no clients, and do not count.
 func (a *Agent) resuming() error {
 	if err := a.connected(); err != nil || !a.Resume || a.resumed.Load() {
 		return err
@@ -33,11 +33,11 @@ func (a *Agent) resuming() error {
 	defer cancel()
 	var starting []server
 	var held bool
-	view := a.view.Load()
+	view, names := a.view.Load(), a.Wanted.Names()
 	if view == nil || !a.do(ctx, func() {
 		held = a.plan.held
 		for _, c := range a.plan.children {
-			if c.State != Failed && c.State != Stopping && time.Since(a.created) < resumeLimit {
+			if c.State != Failed && c.State != Stopping && !names.Challenges(c.server.Type, c.server.Name) && time.Since(a.created) < resumeLimit {
 				starting = append(starting, c.server)
 			}
 		}

@@ -131,11 +131,15 @@ func (r *configTool) write(ctx context.Context, c coord.Coordinator) error {
 }
 
 func (r *configTool) read(ctx context.Context, c coord.Coordinator) error {
-	text, err := coord.ReadConfig(ctx, c, *r.typ, *r.name)
+	cluster, err := wanted.Resolve(ctx, c, *r.typ, *r.name)
 	if err != nil {
 		return err
 	}
-	r.log.Info("get config from zookeeper: " + coord.ConfigPath(*r.typ, *r.name))
+	text, err := coord.ReadConfig(ctx, c, *r.typ, cluster)
+	if err != nil {
+		return err
+	}
+	r.log.Info("get config from zookeeper: " + coord.ConfigPath(*r.typ, cluster))
 	return r.print(string(text))
 }
 
@@ -152,8 +156,12 @@ func (r *configTool) list(ctx context.Context, c coord.Coordinator) error {
 	if err != nil {
 		return err
 	}
+	names, err := wanted.ReadNames(ctx, c)
+	if err != nil {
+		return err
+	}
 	for _, stored := range all {
-		if err := r.print(fmt.Sprintf("type: %s, name: %s\n", stored.Type, stored.Name)); err != nil {
+		if err := r.print(fmt.Sprintf("type: %s, name: %s\n", stored.Type, names.Model(stored.Type, stored.Name))); err != nil {
 			return err
 		}
 		r.log.Info("get config from zookeeper: " + coord.ConfigPath(stored.Type, stored.Name))

@@ -40,7 +40,7 @@ func TestLabelsFollowTheirServer(t *testing.T) {
 			}
 			time.Sleep(10 * time.Second)
 		}
-		ofA, ofB, ofC := []string{predict(a), predict(a), predict(a)}, predict(b), predict(c)
+		ofA, ofB, ofC := []string{predict(a), predict(a), predict(a)}, predict(b), []string{predict(c), predict(c)}
 
 		restart([]*machine{a, b}, []*machine{b, a}) // they swap their addresses
 		label(ofA[0], "")
@@ -59,11 +59,13 @@ func TestLabelsFollowTheirServer(t *testing.T) {
 
 		s.end(c, nil)
 		time.Sleep(5 * time.Second)
-		label(ofC, "has left the cluster "+name)
+		label(ofC[0], "") // another server has inherited it
+		label(ofC[0], "has left the cluster "+name)
 		c.folder = s.newFolder() // another server takes the address
 		s.start(c, s.service)
 		time.Sleep(10 * time.Second)
-		label(ofC, "has left the cluster "+name)
+		label(ofC[1], "")
+		label(ofC[1], "has left the cluster "+name)
 		label(predict(c), "")
 	})
 }

@@ -106,6 +106,27 @@ func (r *Replacement) Discard() {
 	}
 }
 
+// LinkOrCopy gives a file that never changes a second path. Some file systems have no links.
+func LinkOrCopy(from, to string) error {
+	if os.Link(from, to) == nil {
+		return SyncDir(filepath.Dir(to))
+	}
+	in, err := os.Open(from)
+	if err != nil {
+		return err
+	}
+	defer in.Close()
+	out, err := Create(to, Private)
+	if err != nil {
+		return err
+	}
+	defer out.Discard()
+	if _, err := io.Copy(out, in); err != nil {
+		return err
+	}
+	return out.Commit()
+}
+
 const temporary = ".tmp"
 
 // RemoveRemains removes the replacements that processes have left when they were

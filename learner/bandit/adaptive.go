@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/mt19937"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -178,23 +179,17 @@ func (a *adaptive) clear(c *engine.Call) error {
 	return err
 }
 
-// Unpack implements engine.Engine. Choices of a model that is replaced by a file end with it.
-func (a *adaptive) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
-	replace, err := a.Engine.Unpack(r, from)
-	if err != nil || from != engine.FromFile {
-		return replace, err
-	}
-	return func() { replace(); a.choices.clear() }, nil
-}
-
 // Waiting implements waiting.Engine.
 func (a *adaptive) Waiting() *waiting.Store { return a.choices.store }
 
 // Resume implements waiting.Resumer.
 func (a *adaptive) Resume() { a.choices.resume() }
 
-// NewEpoch ends the choices of a model that the cluster has cleared or replaced.
-func (a *adaptive) NewEpoch() { a.choices.clear() }
+// NewEpoch is called when the model has been replaced.
+func (a *adaptive) NewEpoch() {
+	a.choices.modelReplaced()
+	(*prequential.Rewards)(a.quality).Restart()
+}
 
 // Status implements engine.Engine.
 func (a *adaptive) Status(set func(key, value string)) {

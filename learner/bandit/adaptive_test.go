@@ -185,17 +185,17 @@ func TestEachChoiceCountsOnce(t *testing.T) {
 	}
 }
 
-func TestClearEndsChoices(t *testing.T) {
+func TestOnlyClearEndsChoices(t *testing.T) {
 	n := adaptiveNode(t, "")
-	for name, clear := range map[string]func(){
-		"clear": func() { n.must("clear"); n.must("register_arm", "a") },
-		"load":  func() { goldentest.Load(t, n, n.Pack(nil), engine.FromFile) },
-	} {
-		id, _, _ := n.choose("a")
-		clear()
-		if _, err := n.try("reward", id, 1.0); err == nil {
-			t.Errorf("a choice is still open after %s", name)
-		}
+	id, _, _ := n.choose("a")
+	goldentest.Load(t, n, n.Pack(nil), engine.FromFile)
+	n.must("reward", id, 1.0)
+
+	id, _, _ = n.choose("a")
+	n.must("clear")
+	n.must("register_arm", "a")
+	if _, err := n.try("reward", id, 1.0); err == nil {
+		t.Error("a choice is still open after clear")
 	}
 }
 

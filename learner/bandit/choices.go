@@ -2,11 +2,12 @@ package bandit
 
 import (
 	"encoding/binary"
-	"errors"
+	"fmt"
 	"hash/crc32"
 	"math/rand/v2"
 	"sync"
 
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 )
@@ -24,6 +25,9 @@ type choices struct {
 
 	late  lateness
 	since uint64 // the choice that is the first one for late
+
+	// replaced is the value of first when the model was last replaced. The present one may lack the zeros of earlier choices.
+	replaced uint64
 }
 
 // atOnce limits the zeros that one call learns, unless the store is full.
@@ -97,7 +101,7 @@ func (c *choices) resume() {
 // it no longer is.
 func (c *choices) settle(e waiting.Entry) (o feedback, number uint64) {
 	o, number = readChoice(e)
-	if !o.presumed {
+	if !o.presumed && !e.Inherited {
 		if i := number - c.first; i < uint64(len(c.queue)) {
 			c.queue[i] = waiting.Key{}
 		}
@@ -108,8 +112,8 @@ func (c *choices) settle(e waiting.Entry) (o feedback, number uint64) {
 	return o, number
 }
 
-var errNoChoice = errors.New("there is no open choice with this id: it has its reward already, it has counted as 0 " +
-	"after reward_timeout or too many later choices, or the server was restarted without a state directory")
+var errNoChoice = fmt.Errorf("%w: it has its reward already, it has counted as 0 "+
+	"after reward_timeout or too many later choices, or the server was restarted without a state directory", outcome.NoChoice)
 
 // take ends the choice with an id.
 func (c *choices) take(id string, reward float64) (feedback, error) {
@@ -120,6 +124,10 @@ func (c *choices) take(id string, reward float64) (feedback, error) {
 		return feedback{}, errNoChoice
 	}
 	o, number := c.settle(e)
+	if e.Inherited { // its number is another server's
+		return o, nil
+	}
+	o.presumed = o.presumed && number >= c.replaced
 	c.late.reward(max(number, c.since)-c.since, reward)
 	return o, nil
 }
@@ -165,7 +173,20 @@ func (c *choices) count() (n int) {
 func (c *choices) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if c.store.Preserving() {
+		c.replaced = c.first
+		return
+	}
 	c.store.Clear()
 	clear(c.open)
-	c.first, c.queue, c.late, c.since = 0, nil, lateness{}, 0
+	c.queue = nil
+	c.late = lateness{}
+	c.first, c.since, c.replaced = 0, 0, 0
+}
+
+// modelReplaced is called when another model takes over the choices.
+func (c *choices) modelReplaced() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.replaced = c.first
 }

@@ -45,11 +45,29 @@ func ModelPath(dir string, next uint64) string { return path(dir, next, models) 
 // Write writes a checkpoint that contains all records before next. When it returns nil, the
 // checkpoint is on disk. If it fails or the process stops, there is none.
 func Write(dir string, next uint64, system modelfile.System, packed, rest []byte) error {
-	content := binary.LittleEndian.AppendUint32([]byte(magic), crc32.Checksum(rest, castagnoli))
-	if err := files.Replace(path(dir, next, states), append(content, rest...)); err != nil {
-		return fmt.Errorf("write a checkpoint: %w", err)
+	if err := writeState(dir, next, rest); err != nil {
+		return err
 	}
 	if err := modelfile.Write(path(dir, next, models), files.Private, system, packed); err != nil {
+		return fmt.Errorf("write a checkpoint: %w", err)
+	}
+	return nil
+}
+
+// Adopt is like Write for a model file in the directory that is on disk already. It renames that.
+func Adopt(dir string, next uint64, model string, rest []byte) error {
+	if err := writeState(dir, next, rest); err != nil {
+		return err
+	}
+	if err := os.Rename(model, path(dir, next, models)); err != nil {
+		return fmt.Errorf("write a checkpoint: %w", err)
+	}
+	return files.SyncDir(dir)
+}
+
+func writeState(dir string, next uint64, rest []byte) error {
+	content := binary.LittleEndian.AppendUint32([]byte(magic), crc32.Checksum(rest, castagnoli))
+	if err := files.Replace(path(dir, next, states), append(content, rest...)); err != nil {
 		return fmt.Errorf("write a checkpoint: %w", err)
 	}
 	return nil

@@ -58,6 +58,16 @@ func (c Classifier) scale() scoreScale {
 	return scoreScale{factor: 1}
 }
 
+// scaleOf is like scale for the scores of a prediction.
+func (c Classifier) scaleOf(p prequential.Prediction) scoreScale {
+	scale := c.scale()
+	extra := mpack.NewReader(p.Extra)
+	if factor, err := extra.Float64(); err == nil {
+		scale.factor = factor
+	}
+	return scale
+}
+
 // predict appends a prequential.Prediction. It has no scores if no key of the vector's datum is known. Its extra
 // bytes are the factor of the scores.
 func (c Classifier) predict(out []byte, v *fv.Vector, s *scratch) []byte {
@@ -123,12 +133,7 @@ func (a *adaptiveMethod) probability(scores []float64, best int) float64 {
 // the right one.
 func (c Classifier) learnLater(out, label, stored []byte, d *datum.Datum, v *fv.Vector, s *scratch) ([]byte, error) {
 	earlier := prequential.ReadPrediction(stored)
-	scale := c.scale()
-	extra := mpack.NewReader(earlier.Extra)
-	if factor, err := extra.Float64(); err == nil {
-		scale.factor = factor
-	}
-	x := s.decoded.judge(earlier.Answer, label, scale)
+	x := s.decoded.judge(earlier.Answer, label, c.scaleOf(earlier))
 	if c.quality != nil && c.quality.AddLate(label, x, earlier.Guess) {
 		c.quality.keepMistake(label, x, d, v, s)
 	}
@@ -140,6 +145,9 @@ func (c Classifier) learnLater(out, label, stored []byte, d *datum.Datum, v *fv.
 	}
 	return mpack.AppendBool(out, x.Right), nil
 }
+
+// NewEpoch is called when the model has been replaced.
+func (c Classifier) NewEpoch() { c.quality.answers().Restart() }
 
 var _ engine.Evaluated = Classifier{}
 

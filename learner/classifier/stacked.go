@@ -266,6 +266,9 @@ func (e *stackedEngine) clear() (bool, error) {
 	return true, nil
 }
 
+// NewEpoch is called when the model has been replaced.
+func (e *stackedEngine) NewEpoch() { e.quality.Restart() }
+
 // Quality implements engine.Evaluated.
 func (e *stackedEngine) Quality() []engine.Figure { return e.quality.Quality() }
 

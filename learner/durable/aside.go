@@ -4,23 +4,32 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
 
 // A model that is about to be replaced is set aside in a subdirectory, which is a state directory
 // itself. Its files are hard links, so that nothing is copied.
-const (
-	previousPrefix = "previous-" // of which the latest are kept
-	unmergedPrefix = "unmerged-" // which the server never deletes
-	keptPrevious   = 2
-)
+const unmergedPrefix = "unmerged-"
+
+// asides has the prefixes of these directories, and how many of the latest are kept.
+var asides = map[replica.Retention]struct {
+	prefix string
+	kept   int
+}{
+	replica.Previous: {"previous-", 2},
+	replica.Brief:    {"brief-", 1},
+	replica.Unmerged: {unmergedPrefix, math.MaxInt},
+}
 
 func stamp(t time.Time) string { return t.UTC().Format("20060102T150405.000000") }
 
@@ -28,40 +37,59 @@ func stamp(t time.Time) string { return t.UTC().Format("20060102T150405.000000")
 // it. That is empty if nothing has happened since the model was cleared. Unless forever is set,
 // later calls delete the directory.
 func (c *checkpointer) SetAside(ctx context.Context, forever bool) (dir string, err error) {
-	c.Model.RLock()
-	untouched := c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.since+1
-	c.Model.RUnlock()
-	if untouched {
-		return "", nil
-	}
-	if err := c.Flush(ctx); err != nil { // the files have what the server would restore
-		c.Log.Warn("the model that is set aside may lack its latest changes: " + err.Error())
-	}
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	x, err := c.cut(ctx)
-	if err != nil { // the last segment is shared then, and may also get what follows
-		x.next = c.rec.journal.Stats().Next
-	}
-	prefix := previousPrefix
+	keep := replica.Previous
 	if forever {
-		prefix = unmergedPrefix
+		keep = replica.Unmerged
 	}
-	if dir, err = c.link(prefix+stamp(c.Now()), x.next); err != nil {
-		return "", fmt.Errorf("set the model aside: %w", err)
-	}
-	return dir, c.prune()
+	aside, err := c.Retire(ctx, keep)
+	return aside.Dir, err
 }
 
-// prune deletes all but the latest directories with previous models.
-func (c *checkpointer) prune() error {
+// Retire is like SetAside for any retention.
+func (c *checkpointer) Retire(ctx context.Context, keep replica.Retention) (aside replica.Aside, err error) {
+	if c.untouched() {
+		return aside, nil
+	}
+	c.flushForAside(ctx)
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	return c.retire(keep, func() (checkpointed, error) { return c.cut(ctx) })
+}
+
+// untouched reports whether nothing has happened since the model was cleared.
+func (c *checkpointer) untouched() bool {
+	c.Model.RLock()
+	defer c.Model.RUnlock()
+	return c.Shared.Name == 0 && c.rec.journal.Stats().Next <= c.rec.since+1
+}
+
+// flushForAside makes the files have what the server would restore.
+func (c *checkpointer) flushForAside(ctx context.Context) {
+	if err := c.Flush(ctx); err != nil {
+		c.Log.Warn("the model that is set aside may lack its latest changes: " + err.Error())
+	}
+}
+
+// retire sets the model aside, up to a cut of the journal. The caller holds writing.
+func (c *checkpointer) retire(keep replica.Retention, cut func() (checkpointed, error)) (aside replica.Aside, err error) {
+	x, err := cut()
+	if err != nil {
+		aside.Shared = true
+		x.next = c.rec.journal.Stats().Next
+	}
+	kind := asides[keep]
+	if aside.Dir, err = c.link(kind.prefix+stamp(c.Now()), x.next); err != nil {
+		return replica.Aside{}, fmt.Errorf("set the model aside: %w", err)
+	}
+	return aside, c.prune(kind.prefix, kind.kept)
+}
+
+// prune deletes all but the latest directories with a prefix.
+func (c *checkpointer) prune(prefix string, kept int) error {
 	entries, err := os.ReadDir(c.Dir)
-	for i, found := len(entries)-1, 0; i >= 0; i-- {
-		if name := entries[i].Name(); strings.HasPrefix(name, previousPrefix) {
-			if found++; found > keptPrevious {
-				err = errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, name)))
-			}
-		}
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return !strings.HasPrefix(e.Name(), prefix) })
+	for _, e := range entries[:max(len(entries)-kept, 0)] {
+		err = errors.Join(err, os.RemoveAll(filepath.Join(c.Dir, e.Name())))
 	}
 	return err
 }

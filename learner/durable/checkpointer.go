@@ -11,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/saves"
 )
 
 // checkpointer decides when to write a checkpoint, writes it, and deletes what is no longer needed.
@@ -209,30 +208,6 @@ func (c *checkpointer) exclude(ctx context.Context, do func() error) error {
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	return c.rec.gate.exclude(ctx, do)
-}
-
-// Replace calls commit, which replaces the model with another one of the given size, with the
-// model locked, and writes a checkpoint: the journal does not lead to the new model. If that
-// fails, the server learns nothing until it works.
-func (c *checkpointer) Replace(ctx context.Context, size int, commit func()) error {
-	return c.ReplaceAfter(ctx, size, func() error { return nil }, commit)
-}
-
-// ReplaceAfter is like Replace, but first calls before, whose error prevents the replacement. No call
-// changes the model between the two.
-func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func() error, commit func()) error {
-	c.writing.Lock()
-	defer c.writing.Unlock()
-	if err := saves.CheckSpace(c.Dir, int64(size)); err != nil {
-		return err
-	}
-	return c.rec.gate.exclude(ctx, func() error {
-		if err := before(); err != nil {
-			return err
-		}
-		c.rec.replace(commit)
-		return c.save()
-	})
 }
 
 // take is like exclude for a function that adopts another server's model. The journal does not lead to

@@ -86,6 +86,11 @@ func (c *Client) Checkpoint(ctx context.Context, addr string) ([]byte, error) {
 	return model, supported(err)
 }
 
+// Previous is like Checkpoint for the model that a node had in the epoch before the present one.
+func (c *Client) Previous(ctx context.Context, addr string, epoch uint64) ([]byte, error) {
+	return c.transfers.call(ctx, c.pool, addr, "get_previous", mpack.AppendUint(nil, epoch), nil)
+}
+
 // NewGeneration describes a model that replaces that of a whole cluster. It is newer than all that
 // any server of the cluster has had, even if it is away: models are cleared less often than once in
 // a microsecond.
@@ -96,20 +101,32 @@ func NewGeneration(now time.Time) changes.Model {
 // Load replaces a node's model with that of a model file, which is size bytes long. It returns the
 // description that the model has then. All nodes must get the same, and no MIX may run meanwhile.
 func (c *Client) Load(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) (changes.Model, error) {
-	head := as.Append(nil)
-	argument := make([]byte, int64(len(head))+size)
-	copy(argument, head)
-	if _, err := io.ReadFull(file, argument[len(head):]); err != nil {
-		return as, fmt.Errorf("read the model: %w", err)
-	}
-	result, err := c.transfers.call(ctx, c.pool, addr, "load_model", argument, nil)
+	result, err := c.send(ctx, addr, "load_model", as.Append(nil), file, size)
 	if err != nil {
-		return as, supported(err)
+		return as, err
 	}
 	r := mpack.NewReader(result)
 	d := mpack.Decode(&r)
 	as.Read(d)
 	return as, d.Err()
+}
+
+// Stage lets a node of a cluster with a manifest prepare a Load while its model answers. That then needs no file.
+// Nodes before release 1.5.0 return ErrMixer.
+func (c *Client) Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error {
+	_, err := c.send(ctx, addr, "stage_backup", mpack.AppendUint(nil, as.Name), file, size)
+	return err
+}
+
+// send calls a method whose argument is a head and a file.
+func (c *Client) send(ctx context.Context, addr, method string, head []byte, file io.Reader, size int64) ([]byte, error) {
+	argument := make([]byte, int64(len(head))+size)
+	copy(argument, head)
+	if _, err := io.ReadFull(file, argument[len(head):]); err != nil {
+		return nil, fmt.Errorf("read the model: %w", err)
+	}
+	result, err := c.transfers.call(ctx, c.pool, addr, method, argument, nil)
+	return result, supported(err)
 }
 
 // ErrMixer is the error for nodes with another mixer, which do not copy whole models.

@@ -46,7 +46,8 @@ func newLinear(s Settings, n Node) *linear {
 		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
 		Running: m.running.Load, Changed: m.changed, FinishUpdates: n.FinishUpdates,
 		Exchange: &m.exchange, Settle: func() error { return settle(p.mixables) }, Reset: p.reset,
-		Master: m.master, Mix: m.mixWith, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
+		SettleScratch: func(e engine.Engine) error { return settle(e.Mixables()) },
+		Master:        m.master, Mix: m.mixWith, CatchUp: m.catchUp, Dial: m.dial, Limit: m.CallTimeout(),
 	}
 	floor := member.FloorOptions{Period: s.FloorPeriod, AcceptLoss: s.AcceptLoss}
 	if n.State != nil {

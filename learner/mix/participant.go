@@ -88,6 +88,9 @@ func (p *participant) serve() {
 	}
 	if p.server.Member.Epochs {
 		services["sync_model"] = &service{do: p.syncModel}
+		services["get_previous"] = &service{do: p.getPrevious}
+		services["get_previous"].long.Store(true)
+		services["stage_backup"].long.Store(true)
 		services["stage_model"].long.Store(true)
 		services["sync_model"].long.Store(true)
 	}

@@ -31,6 +31,8 @@ import (
 //	put_diff           diff, [included node…], changes.Result       nothing
 //	get_model          "compact"                                    nil, changes.Model, model
 //	get_checkpoint     nothing                                      model
+//	get_previous       epoch                                        model
+//	stage_backup       marker, model file                           nothing
 //	load_model         changes.Model, model file                    changes.Model
 //	get_pull_argument  nothing                                      argument of pull
 //	pull               argument of pull                             rows

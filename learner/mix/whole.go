@@ -84,6 +84,29 @@ func (p *participant) getCheckpoint(_ []byte, working func()) (payload, error) {
 	if err != nil {
 		return payload{}, err
 	}
+	return mappedModel(content, release)
+}
+
+// getPrevious handles the method get_previous, whose argument is the epoch of the model that was replaced last.
+func (p *participant) getPrevious(argument []byte, working func()) (payload, error) {
+	r := mpack.NewReader(argument)
+	epoch, err := r.Uint64()
+	if err != nil {
+		return payload{}, err
+	}
+	if p.server.Previous == nil {
+		return payload{}, errors.ErrUnsupported
+	}
+	working()
+	content, release, err := p.server.Previous(p.ctx, epoch)
+	if err != nil {
+		return payload{}, err
+	}
+	return mappedModel(content, release)
+}
+
+// mappedModel returns the model in a file that is mapped into memory.
+func mappedModel(content []byte, release func()) (payload, error) {
 	var model mpack.Reader
 	f, err := modelfile.Parse(content)
 	if err == nil {

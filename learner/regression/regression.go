@@ -206,6 +206,9 @@ func (e Regression) clear(call *engine.Call) error {
 	return nil
 }
 
+// NewEpoch is called when the model has been replaced.
+func (e Regression) NewEpoch() { e.quality.Restart() }
+
 var _ engine.Evaluated = Regression{}
 
 // Quality implements engine.Evaluated.

@@ -139,11 +139,11 @@ func (s *Service) RoleOf(method string) Role {
 		}
 	}
 	switch method {
-	case "get_activity", "get_manifest": // for HTTP's overview, and for proxies
+	case "get_activity", "get_manifest", "get_trial": // for HTTP's overview, proxies and "jubatus model compare"
 		return Read
 	case "missed_updates": // from proxies
 		return Write
-	case "list_versions", "read_version", "keep_version", "restore_version": // from "jubatus model"
+	case "list_versions", "read_version", "keep_version", "restore_version", "copy_model", "upload_model": // from "jubatus model"
 		return Admin
 	}
 	return Node

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/http"
@@ -100,7 +101,7 @@ func (s *site) forModel(next http.HandlerFunc, named func(*http.Request) (typ, n
 		case s.Proxy:
 			model = activity.Cluster{Type: s.Service.Type, Name: name}
 		default: // a server ignores the name
-			model = activity.Cluster{Type: s.Service.Type, Name: s.Name}
+			model = activity.Cluster{Type: s.Service.Type, Name: s.modelName(r.Context())}
 		}
 		if caller(r).Models.Has(model.Type, model.Name) {
 			next(w, r)
@@ -108,6 +109,15 @@ func (s *site) forModel(next http.HandlerFunc, named func(*http.Request) (typ, n
 			s.notForModels(w, r)
 		}
 	}
+}
+
+// modelName returns the name by which users know the model of a server. After a promotion, it is not that of its cluster.
+func (s *site) modelName(ctx context.Context) string {
+	if s.Name == "" || s.Overview == nil {
+		return s.Name
+	}
+	own, _ := s.Overview.Choose(ctx, "", "") // a server always knows its own
+	return cmp.Or(own.Name, s.Name)
 }
 
 // notForModels refuses a request with a token for some models.

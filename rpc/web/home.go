@@ -2,6 +2,7 @@ package web
 
 import (
 	"bytes"
+	"context"
 	"encoding/json"
 	"net/http"
 	"slices"
@@ -59,7 +60,7 @@ func info(f service.Field) fieldInfo { return fieldInfo{f.Name, f.Type.String(),
 func (s *site) overview(table *service.Service) *overview {
 	stats := s.server.Stats()
 	o := &overview{
-		Program: s.Program, Version: s.Version, Kind: "server", Cluster: s.Name,
+		Program: s.Program, Version: s.Version, Kind: "server", Cluster: s.modelName(context.Background()),
 		Ready: true, Uptime: int64(time.Since(s.started) / time.Second),
 		Connections: stats.Connections, Calls: stats.Requests, Failed: stats.Failed,
 		See: []string{"/healthz", "/readyz"}, Methods: []methodInfo{}, Structs: make(map[string][]fieldInfo),

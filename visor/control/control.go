@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/visor"
@@ -40,6 +41,13 @@ var ErrFailed = errors.New("something failed")
 
 // ErrNoServer is returned if there is no agent or server for an action.
 var ErrNoServer = errors.New("no server")
+
+// resolved returns a copy with the name of the cluster that answers for this one's. They differ after a promotion.
+func (c *Control) resolved(ctx context.Context) (_ *Control, err error) {
+	cluster := *c
+	cluster.Name, err = wanted.Resolve(ctx, c.Coordinator, c.Type, c.Name)
+	return &cluster, err
+}
 
 // target returns the cluster's name for calls of agents.
 func (c *Control) target() string { return c.Program + "/" + c.Name }
@@ -110,7 +118,11 @@ func (c *Control) Save(ctx context.Context, id string) error { return c.eachServ
 func (c *Control) Load(ctx context.Context, id string) error { return c.eachServer(ctx, "load", id) }
 
 func (c *Control) eachServer(ctx context.Context, method, id string) error {
-	servers, err := coord.FetchNodes(ctx, c.Coordinator, coord.NodesPath(c.Type, c.Name))
+	cluster, err := c.resolved(ctx)
+	if err != nil {
+		return err
+	}
+	servers, err := coord.FetchNodes(ctx, c.Coordinator, coord.NodesPath(c.Type, cluster.Name))
 	if err != nil {
 		return err
 	}
@@ -121,7 +133,7 @@ func (c *Control) eachServer(ctx context.Context, method, id string) error {
 	var failed error
 	for _, server := range servers {
 		c.printf("sending %s / %s to %s...", method, c.Name, server)
-		err := c.file(ctx, server, method, id)
+		err := cluster.file(ctx, server, method, id)
 		if !c.outcome(err, fmt.Sprintf("can't do '%s %s' in %s %d: ", method, c.Name, server.Host, server.Port)) {
 			failed = ErrFailed
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // Status lists the processes that serve a cluster. Each list is sorted.
@@ -42,6 +43,10 @@ func (c *Control) Known(ctx context.Context, s Status) (bool, error) {
 	if len(s.Servers) > 0 || len(s.Failed) > 0 {
 		return true, nil
 	}
+	c, err := c.resolved(ctx)
+	if err != nil {
+		return false, err
+	}
 	return c.configured(ctx)
 }
 
@@ -57,7 +62,12 @@ func (c *Control) configured(ctx context.Context) (bool, error) {
 // Status returns the status of the cluster. It does not contain failures of
 // agents that do not answer or do not have the method.
 func (c *Control) Status(ctx context.Context) (Status, error) {
-	s := Status{Type: c.Type, Name: c.Name, Failed: c.failures(ctx)}
+	s := Status{Type: c.Type, Name: c.Name}
+	c, err := c.resolved(ctx)
+	if err != nil {
+		return s, err
+	}
+	s.Failed = c.failures(ctx)
 	for _, part := range []struct {
 		list *[]string
 		path string
@@ -83,6 +93,10 @@ func List(ctx context.Context, c coord.Coordinator) ([]Count, error) {
 	if err != nil {
 		return nil, fmt.Errorf("listing %s: %w", coord.Actors, err)
 	}
+	models, err := wanted.ReadNames(ctx, c)
+	if err != nil {
+		return nil, err
+	}
 	for _, typ := range types {
 		proxies, err := count(ctx, c, coord.ProxiesPath(typ))
 		if err != nil {
@@ -101,7 +115,7 @@ func List(ctx context.Context, c coord.Coordinator) ([]Count, error) {
 			if err != nil {
 				return nil, err
 			}
-			all = append(all, Count{Type: typ, Name: name, Nodes: nodes, Actives: actives, Proxies: proxies})
+			all = append(all, Count{Type: typ, Name: models.Model(typ, name), Nodes: nodes, Actives: actives, Proxies: proxies})
 		}
 	}
 	return all, nil

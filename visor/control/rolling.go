@@ -20,6 +20,10 @@ const pollPeriod = 200 * time.Millisecond
 // waits until each is active again, so that clients of proxies are not
 // affected, and stops at the first failure.
 func (c *Control) Restart(ctx context.Context) error {
+	c, err := c.resolved(ctx)
+	if err != nil {
+		return err
+	}
 	servers, err := c.members(ctx, coord.NodesPath(c.Type, c.Name))
 	if err != nil {
 		return err

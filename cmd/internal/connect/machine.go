@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // lookLimit is how long a tool looks for an address in this machine's cluster.
@@ -64,7 +64,7 @@ func listProcesses(ctx context.Context, l coordination.Location) ([]activity.Pro
 		return nil, err
 	}
 	defer c.Close() //nolint:errcheck // the session expires
-	return coord.Processes(ctx, c)
+	return wanted.Processes(ctx, c)
 }
 
 // certified reports whether the process at an address presents a certificate of the cluster. Servers without TLS

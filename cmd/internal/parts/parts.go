@@ -29,3 +29,26 @@ func Merge(ctx context.Context, parts []backup.Part, names []string, warnings io
 	}
 	return merged, err
 }
+
+// Open calls use with the backup in a file or pipe, or with an archive of the model that some model files make together.
+func Open(ctx context.Context, names []string, warnings io.Writer, use func(*backup.Archive) error) error {
+	return stream.Read(ctx, names[0], func(path string) error {
+		first, err := backup.ReadPart(names[0], path)
+		if err != nil && len(names) == 1 {
+			a, err := backup.Open(path)
+			if err != nil {
+				return err
+			}
+			defer a.Close()
+			return use(a)
+		}
+		if err != nil {
+			return err
+		}
+		merged, err := Merge(ctx, []backup.Part{first}, names[1:], warnings)
+		if err != nil {
+			return err
+		}
+		return use(merged.Archive(names[0]))
+	})
+}

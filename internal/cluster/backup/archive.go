@@ -65,6 +65,7 @@ type Archive struct {
 	described map[string]description // see contents
 
 	deployments map[string]Deployment // see contents
+	merged      *Merged               // if the archive was made of that
 }
 
 // model is the model file of a server.
@@ -273,7 +274,7 @@ func readEntries(file *io.SectionReader) (names []string, entries map[string]*io
 // the caller must remove.
 func (a *Archive) ExtractDatabase() (name string, err error) {
 	if a.database == nil {
-		return "", errors.New("the backup lacks " + databaseName)
+		return "", errors.New("the file lacks " + databaseName + ": for a model file or a version, use jubatus cluster load or jubatus model create --from")
 	}
 	f, err := os.CreateTemp("", databaseName)
 	if err != nil {

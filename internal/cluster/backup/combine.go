@@ -1,9 +1,11 @@
 package backup
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -25,6 +27,53 @@ func (a *Archive) Extract(c Cluster, name string) error {
 		return err
 	}
 	return modelfile.Detailed(modelfile.Write(name, files.Private, system, model))
+}
+
+// Config returns the configuration with which the model of a cluster was learned.
+func (a *Archive) Config(c Cluster) (string, error) {
+	models, err := a.modelsOf(c)
+	if err != nil {
+		return "", err
+	}
+	f, err := read(models[0])
+	if err != nil {
+		return "", unloadable(models[0].name, err)
+	}
+	return f.System.Config, nil
+}
+
+// Whole returns the model file of a cluster.
+func (a *Archive) Whole(c Cluster) (Merged, error) {
+	models, err := a.modelsOf(c)
+	if err != nil {
+		return Merged{}, err
+	}
+	if a.merged != nil {
+		return *a.merged, nil
+	}
+	system, e, err := unpackAll(models, c.Type, &place{before: table(a.layout(c))})
+	if err != nil {
+		return Merged{}, err
+	}
+	return Merged{System: system, Content: fileOf(system, e)}, nil
+}
+
+// Choose returns the cluster whose model a command means: that with a name, or else the only one. typ may be empty.
+func (a *Archive) Choose(typ, name string) (Cluster, error) {
+	all := a.Clusters()
+	fitting := slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return typ != "" && c.Type != typ })
+	if named := slices.DeleteFunc(slices.Clone(fitting), func(c Cluster) bool { return c.Name != name }); len(named) == 1 {
+		return named[0], nil
+	}
+	switch {
+	case len(fitting) == 1:
+		return fitting[0], nil
+	case len(all) == 0:
+		return Cluster{}, errors.New("the backup has no models")
+	case len(fitting) == 0:
+		return Cluster{}, fmt.Errorf("the backup has no model of the type %s, only %s", typ, Arguments(all))
+	}
+	return Cluster{}, fmt.Errorf("the backup has the models %s: write one to a file with jubatus cluster extract, and use that", Arguments(fitting))
 }
 
 // combine returns the packed model for a place, which has what belongs there of the models of another

@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -90,8 +92,68 @@ func (s *Servers) AdvanceIDs(ctx context.Context, a *Archive, c Cluster, advance
 	return fmt.Errorf("the backup of %s has ids up to %d, which is far ahead of this machine's clock: check that", c, last)
 }
 
+// Staged is a load that the servers of a cluster have prepared. The zero value is none.
+type Staged struct {
+	as      changes.Model
+	servers manifest.Servers
+	layout  manifest.Layout
+}
+
+// fits reports whether the servers and their parts are still those of a load.
+func (p Staged) fits(now state, layout manifest.Layout) bool {
+	return len(p.servers) > 0 && slices.Equal(p.servers, now.registered) && maps.Equal(p.layout.Tokens, layout.Tokens)
+}
+
+// stager is a client that can stage models.
+type stager interface {
+	Stage(ctx context.Context, addr string, as changes.Model, file io.Reader, size int64) error
+}
+
+// Stage gives each server its part of the model in a backup, while the present one answers. It stages nothing if the
+// cluster has no manifest, or a server of an earlier release.
+func (s *Servers) Stage(ctx context.Context, a *Archive, c Cluster) (Staged, error) {
+	models, err := a.modelsOf(c)
+	if err != nil {
+		return Staged{}, err
+	}
+	now, err := s.read(ctx, c)
+	client, ok := s.client.(stager)
+	if err != nil || now.manifest.Legacy || !ok {
+		return Staged{}, err
+	}
+	p := Staged{as: mix.NewGeneration(time.Now()), servers: now.registered}
+	if p.layout, err = now.division(); err != nil {
+		return Staged{}, err
+	}
+	for _, server := range p.servers {
+		file, size, err := partFor(c, models, place{before: table(a.layout(c)), ring: table(p.layout), self: server})
+		if err != nil {
+			return Staged{}, err
+		}
+		addr := server.Identity.Addr()
+		if err := client.Stage(ctx, addr, p.as, file, size); errors.Is(err, mix.ErrMixer) {
+			return Staged{}, nil
+		} else if err != nil {
+			return Staged{}, fmt.Errorf("%s: %w", addr, err)
+		}
+	}
+	return p, nil
+}
+
 // Load replaces the model of a cluster's servers with that in a backup, and returns their number.
 func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) {
+	staged, err := s.Stage(ctx, a, c)
+	if err != nil {
+		return 0, err
+	}
+	return s.Switch(ctx, a, c, staged)
+}
+
+// lastMixLimit is how long a replacement waits for the last MIX of the old model.
+const lastMixLimit = 3 * time.Second
+
+// Switch is the rest of Load. It only sends the parts if they are not staged, or the servers have changed.
+func (s *Servers) Switch(ctx context.Context, a *Archive, c Cluster, staged Staged) (int, error) {
 	models, err := a.modelsOf(c)
 	if err != nil {
 		return 0, err
@@ -99,6 +161,11 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	located, err := s.locate(ctx, c)
 	if err != nil {
 		return 0, err
+	}
+	if now, err := s.read(ctx, c); err == nil && now.manifest.Replacing && len(now.registered) > 1 {
+		limited, cancel := context.WithTimeout(ctx, lastMixLimit)
+		_ = s.mix(limited, now) // so that any server sets the whole model aside; each keeps its own updates anyway
+		cancel()
 	}
 	// While this process has the lock, no MIX combines old and new models.
 	lock := coord.NewLock(s.coordinator, coord.MasterLockPath(c.Type, located.Name))
@@ -110,7 +177,9 @@ func (s *Servers) Load(ctx context.Context, a *Archive, c Cluster) (int, error) 
 	}
 	var loaded manifest.Servers
 	err = retry(ctx, func() (err error) {
-		if loaded, err = s.replace(ctx, c, models, a.layout(c)); err != nil && !errors.Is(err, errLayout) {
+		loaded, err = s.replace(ctx, c, models, a.layout(c), staged)
+		staged = Staged{}
+		if err != nil && !errors.Is(err, errLayout) {
 			return finalError{err}
 		}
 		return err
@@ -146,7 +215,7 @@ var errLayout = errors.New("its servers have changed meanwhile, and have only a 
 
 // replace replaces the models of all servers, while there is no MIX, and returns these.
 // saved is the layout to which the models belong.
-func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved manifest.Layout) (manifest.Servers, error) {
+func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved manifest.Layout, staged Staged) (manifest.Servers, error) {
 	before, err := s.read(ctx, c)
 	if err != nil {
 		return nil, err
@@ -155,10 +224,13 @@ func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved 
 	if err != nil {
 		return nil, err
 	}
-	as := mix.NewGeneration(time.Now())
+	as, prepared := staged.as, staged.fits(before, layout)
+	if !prepared {
+		as = mix.NewGeneration(time.Now())
+	}
 	for i, server := range before.registered {
 		p := place{before: table(saved), ring: table(layout), self: server}
-		if as, err = s.loadPart(ctx, c, models, p, as); err != nil && i > 0 {
+		if as, err = s.loadPart(ctx, c, models, p, as, prepared); err != nil && i > 0 {
 			return nil, fmt.Errorf("%w. Only %d of %s have loaded the model", err, i, Count(len(before.registered)))
 		} else if err != nil {
 			return nil, err
@@ -176,21 +248,33 @@ func (s *Servers) replace(ctx context.Context, c Cluster, models []model, saved 
 	return before.registered, nil
 }
 
-// loadPart gives the server at a place what belongs there, and returns the version of its model.
-func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.Model) (changes.Model, error) {
-	size := models[0].Size()
-	file := io.Reader(io.NewSectionReader(models[0], 0, size))
-	if c.combined() {
-		system, model, err := combine(models, c.Type, &p)
-		if err != nil {
-			return as, err
-		}
-		file, size = modelFile(system, model)
-	}
+// loadPart makes the server at a place load what belongs there, and returns the version of its model.
+func (s *Servers) loadPart(ctx context.Context, c Cluster, models []model, p place, as changes.Model, staged bool) (changes.Model, error) {
 	addr := p.self.Identity.Addr()
-	as, err := s.client.Load(ctx, addr, as, file, size)
+	if staged {
+		if loaded, err := s.client.Load(ctx, addr, as, strings.NewReader(""), 0); err == nil { // it may have restarted
+			return loaded, nil
+		}
+	}
+	file, size, err := partFor(c, models, p)
 	if err != nil {
+		return as, err
+	}
+	if as, err = s.client.Load(ctx, addr, as, file, size); err != nil {
 		return as, fmt.Errorf("%s: %w", addr, err)
 	}
 	return as, nil
+}
+
+// partFor returns the model file for the server at a place.
+func partFor(c Cluster, models []model, p place) (file io.Reader, size int64, err error) {
+	if !c.combined() {
+		return io.NewSectionReader(models[0], 0, models[0].Size()), models[0].Size(), nil
+	}
+	system, model, err := combine(models, c.Type, &p)
+	if err != nil {
+		return nil, 0, err
+	}
+	file, size = modelFile(system, model)
+	return file, size, nil
 }

@@ -71,7 +71,7 @@ type Merged struct {
 // Archive returns an archive with this model, for any cluster of its type. name is for messages.
 func (m Merged) Archive(name string) *Archive {
 	content := section(m.Content)
-	return &Archive{content: content, models: map[Cluster][]model{{Type: m.Type}: {{SectionReader: content, name: name}}}}
+	return &Archive{merged: &m, content: content, models: map[Cluster][]model{{Type: m.Type}: {{SectionReader: content, name: name}}}}
 }
 
 // Merge returns the whole model of one or more servers, or an error if servers could not load it.

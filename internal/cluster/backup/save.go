@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
@@ -37,7 +38,8 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 			return fmt.Errorf("there is no cluster %q; jubactl -c list shows their names", c)
 		}
 	}
-	if len(named) == 0 {
+	everything := len(named) == 0
+	if everything {
 		named = all
 	}
 	if s.ZooKeeper != "" { // from which clusters can move one at a time
@@ -46,17 +48,33 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	for _, c := range all {
 		text := c.String() + ": configuration only, because it was not named\n"
 		if slices.Contains(named, c) {
-			saved, err := s.save(ctx, c, to)
-			if err != nil {
+			optional := everything && strings.HasSuffix(c.Name, wanted.ChallengerSuffix) && record.Has(c.Type, record.Cluster(c.Type, c.Name))
+			if text, err = s.saveOne(ctx, c, to, optional); err != nil {
 				return fmt.Errorf("the model of %s: %w\nNo backup was written. %s", c, err, s.rest(named, c))
 			}
-			text = saved.report()
 		}
 		if _, err := io.WriteString(w, activity.VisibleLines(text, 1000)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// saveOne adds the model of a cluster, and returns the report. If that is optional, a failure only leaves it out.
+func (s *Servers) saveOne(ctx context.Context, c Cluster, to *Writer, optional bool) (report string, err error) {
+	rewind, err := to.mark()
+	if err != nil {
+		return "", err
+	}
+	saved, err := s.save(ctx, c, to)
+	switch {
+	case err == nil:
+		return saved.report(), nil
+	case !optional || ctx.Err() != nil:
+		return "", err
+	}
+	delete(to.contents.Clusters, c.String())
+	return fmt.Sprintf("%s: warning: configuration only, because the challenger cannot be saved: %v\n", c, err), rewind()
 }
 
 // SaveOnly writes an archive with the model of one cluster, and without a database. It reports to w like Save.

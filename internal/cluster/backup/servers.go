@@ -145,17 +145,21 @@ const (
 	retryLimit = 20 * time.Second
 	// leastAttempts are made even if each takes longer than that.
 	leastAttempts = 2
+	// firstPause is short, because calls may be waiting for a load.
+	firstPause = 20 * time.Millisecond
 )
 
 // retry repeats an attempt until it succeeds, returns a finalError, or has failed for too long.
 func retry(ctx context.Context, attempt func() error) error {
-	for began, n := time.Now(), 1; ; n++ {
+	began, pause := time.Now(), firstPause
+	for n := 1; ; n++ {
 		err := attempt()
 		if err == nil || errors.As(err, new(finalError)) || n >= leastAttempts && time.Since(began) > retryLimit {
 			return err
 		}
-		if !wait.Sleep(ctx, time.Second) {
+		if !wait.Sleep(ctx, pause) {
 			return ctx.Err()
 		}
+		pause = min(2*pause, time.Second)
 	}
 }

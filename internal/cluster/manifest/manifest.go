@@ -69,6 +69,16 @@ type Epoch struct {
 	Config string `json:"config"` // with which the model learns
 }
 
+// Began returns the time of the epoch's start.
+func (e Epoch) Began() time.Time { return time.UnixMicro(int64(e.Number)) }
+
+// Causes of epochs. That of the method load is "load ID".
+const (
+	Clear         = "clear"
+	Backup        = "backup" // a tool or an agent has sent the model
+	Configuration = "configuration"
+)
+
 // Member is an entry of the roster.
 type Member struct {
 	Address string `json:"address"` // the last one, as host:port

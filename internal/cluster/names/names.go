@@ -23,6 +23,15 @@ const retryPause = time.Second
 // Others follows the names of the other models. It keeps them while the coordination service does not answer.
 type Others struct {
 	names atomic.Pointer[map[string]bool] // nil until they have been read
+	own   atomic.Pointer[string]          // likewise
+}
+
+// Own returns the name by which users know the model of the server's cluster, and false until it has been read.
+func (o *Others) Own() (name string, known bool) {
+	if own := o.own.Load(); own != nil {
+		return *own, true
+	}
+	return "", false
 }
 
 // Has reports whether a client means another model by a name. known is false until the names have been read.
@@ -44,6 +53,7 @@ func (o *Others) Follow(ctx context.Context, c coord.Coordinator, own activity.C
 			wait.Sleep(ctx, retryPause)
 			continue
 		}
+		o.own.Store(new(t.pairs.Names().Model(own.Type, own.Name)))
 		o.names.Store(new(others(own, clusters, t.pairs.All())))
 		wait.For(ctx, t.changed)
 	}
@@ -140,15 +150,7 @@ func others(own activity.Cluster, clusters []activity.Cluster, pairs []wanted.Pa
 // aliases returns the names that mean a cluster, each with and without its type. After a promotion, the
 // cluster NAME is the challenger, and NAME means the other one.
 func aliases(c activity.Cluster, pairs []wanted.Pair) []string {
-	name := c.Name
-	for _, p := range pairs {
-		switch {
-		case p.Type == c.Type && p.Current == c.Name:
-			name = p.Name
-		case p.Type == c.Type && p.Challenger == c.Name:
-			name = p.Name + wanted.ChallengerSuffix
-		}
-	}
+	name := wanted.Names(pairs).Model(c.Type, c.Name)
 	all := []string{name, c.Type + "/" + name}
 	if isSecond(c) {
 		all = append(all, c.Name, c.Type+"/"+c.Name)

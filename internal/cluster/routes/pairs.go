@@ -3,7 +3,6 @@ package routes
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -27,6 +26,9 @@ func (p *Pairs) All() []wanted.Pair {
 // Set replaces the pairs.
 func (p *Pairs) Set(all []wanted.Pair) { p.all.Store(&all) }
 
+// Names returns the pairs for translating names.
+func (p *Pairs) Names() wanted.Names { return p.All() }
+
 // Find returns the pair of a name, or nil.
 func (p *Pairs) Find(typ string, name []byte) *wanted.Pair {
 	all := p.All()
@@ -38,23 +40,12 @@ func (p *Pairs) Find(typ string, name []byte) *wanted.Pair {
 	return nil
 }
 
-// Current returns the cluster that answers the calls for a model.
-func (p *Pairs) Current(model activity.Cluster) activity.Cluster {
-	if pair := p.Find(model.Type, []byte(model.Name)); pair != nil {
-		model.Name = pair.Current
-	}
-	return model
-}
-
 // Models returns what clients can call of some clusters: no challengers, and the others by their names.
 func (p *Pairs) Models(clusters []activity.Cluster) (models []activity.Cluster) {
-	all := p.All()
+	names := p.Names()
 	for _, c := range clusters {
-		i := slices.IndexFunc(all, func(p wanted.Pair) bool { return p.Type == c.Type && (p.Current == c.Name || p.Challenger == c.Name) })
-		if i < 0 {
-			models = append(models, c)
-		} else if all[i].Current == c.Name {
-			models = append(models, activity.Cluster{Type: c.Type, Name: all[i].Name})
+		if !names.Challenges(c.Type, c.Name) {
+			models = append(models, activity.Cluster{Type: c.Type, Name: names.Model(c.Type, c.Name)})
 		}
 	}
 	return models

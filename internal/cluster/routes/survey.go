@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -88,7 +89,7 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 	}
 	asking.Wait()
 
-	routes, unready := decide(t.known.Models, found)
+	routes, unready := decide(t.known.Models, found, t.Pairs.Names())
 	s := &surveyed{actives: map[string][]coord.Identity{}, rings: map[string]*coord.Ring{}, unready: unready}
 	var all []activity.Cluster
 	for _, m := range routes {
@@ -102,8 +103,8 @@ func (t *Table) survey(ctx context.Context, pool *rpc.Pool) {
 
 // decide returns the servers of the known models and of those that were found, and why the gateway is
 // not ready. A silent server keeps its place, so that a call for all servers does not succeed without
-// it. A model whose servers are certainly down does not affect readiness: no gateway can serve it.
-func decide(known []model, found map[coord.Identity]finding) (routes []model, unready error) {
+// it. A model whose servers are certainly down does not affect readiness: no gateway can serve it. Neither does a challenger.
+func decide(known []model, found map[coord.Identity]finding, names wanted.Names) (routes []model, unready error) {
 	answering := map[activity.Cluster][]coord.Identity{}
 	for id, f := range found {
 		if f.serves != (activity.Cluster{}) {
@@ -117,7 +118,7 @@ func decide(known []model, found map[coord.Identity]finding) (routes []model, un
 		servers := answering[m.Cluster]
 		delete(answering, m.Cluster)
 		silent := slices.DeleteFunc(slices.Clone(m.Servers), func(id coord.Identity) bool { return !found[id].silent })
-		if len(servers) == 0 && len(silent) > 0 && unready == nil {
+		if len(servers) == 0 && len(silent) > 0 && unready == nil && !names.Challenges(m.Type, m.Name) {
 			unready = errCutOff
 		}
 		routes = append(routes, model{m.Cluster, append(servers, silent...)})

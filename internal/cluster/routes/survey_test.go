@@ -6,6 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 func TestDecide(t *testing.T) {
@@ -27,8 +28,12 @@ func TestDecide(t *testing.T) {
 		"all are cut off":      {found{a: silent, b: silent, c: silent}, known, errNoServers},
 		"addresses are reused": {found{a: {serves: shop}, c: {serves: rows}}, []model{{mail, nil}, {shop, ids(a)}, {rows, ids(c)}}, nil},
 	} {
-		if routes, unready := decide(known, test.found); !reflect.DeepEqual(routes, test.routes) || unready != test.unready {
+		if routes, unready := decide(known, test.found, nil); !reflect.DeepEqual(routes, test.routes) || unready != test.unready {
 			t.Errorf("%s: got %v and %v, want %v and %v", name, routes, unready, test.routes, test.unready)
 		}
+	}
+	challenged := wanted.Names{{Type: "stat", Name: "mail", Current: "mail", Challenger: "shop"}}
+	if _, unready := decide(known, found{a: {serves: mail}, c: silent}, challenged); unready != nil {
+		t.Errorf("with a challenger that is cut off: %v", unready)
 	}
 }

@@ -1,5 +1,7 @@
 package versions
 
+import "time"
+
 // This file decides whether a model has changed since its last version, and how many examples it has.
 
 // Report is what a server says about its model.
@@ -13,6 +15,8 @@ type Report struct {
 	// Examples is nil unless the model counts them.
 	Examples *uint64            `json:"examples,omitempty"`
 	Quality  map[string]float64 `json:"quality,omitempty"`
+	// Ended is when the model was replaced, if it is not the present one.
+	Ended time.Time `json:"ended,omitzero"`
 }
 
 // Tally counts what a server has executed in a run.

@@ -1,9 +1,11 @@
 package versions
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"sync"
 	"time"
 
@@ -17,8 +19,8 @@ type Model interface {
 	// Save writes it to a file. It calls room with the size before it uses that much of the disk. It returns the
 	// examples that a server has counted since all have shared their updates, or nil.
 	Save(ctx context.Context, path string, room func(size int64) error) (examples *uint64, err error)
-	// Base returns the examples with which the present epoch has begun, as far as that is known.
-	Base(ctx context.Context, known []Entry) uint64
+	// Base returns the examples with which the epoch of its reports has begun, as far as that is known.
+	Base(known []Entry, epoch uint64) uint64
 	// Number returns a number above some other one that no version has had.
 	Number(ctx context.Context, above uint64) (uint64, error)
 }
@@ -34,6 +36,9 @@ type Keeper struct {
 	interrupt context.CancelFunc // of the last scheduled turn
 	commands  int                // that have or await the turn
 	next      time.Time          // see Due
+	origin    Replacement        // at the last call of Due
+	failure   error              // of the last attempt to keep a scheduled version
+	failures  int                // in a row
 }
 
 // Tick is the time between two calls of Due.
@@ -42,21 +47,54 @@ const Tick = 250 * time.Millisecond
 // probePeriod is the longest time between two looks at a model whose next version is due.
 const probePeriod = time.Minute
 
-// Due reports whether it is time to look for a change. The first look is a while after the first call.
-func (k *Keeper) Due(p Policy, now time.Time) bool {
+// Due reports whether it is time to look for a change. The first look is a while after the first call, or at once
+// after the replacement with which the model has begun.
+func (k *Keeper) Due(p Policy, origin Replacement, now time.Time) bool {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	pause := min(p.Every, probePeriod)
 	if k.next.IsZero() || k.next.Sub(now) > pause { // the policy has changed, or the clock
 		k.next = now.Add(pause)
 	}
-	if !p.Keeps() || now.Before(k.next) {
+	early := now.Before(k.next)
+	if !p.Keeps() || early && origin.Model == k.origin.Model && origin.Epoch == k.origin.Epoch {
 		return false
 	}
+	k.origin = origin
 	k.next = now.Add(pause)
 	all := k.Store.List(k.ID)
+	if origin.lacksVersion(all) {
+		return true
+	}
+	all = slices.DeleteFunc(all, func(e Entry) bool { return e.Cause != Scheduled }) // commands do not postpone the schedule
 	// A version has the time of its end, which would otherwise delay each next one by a whole pause.
-	return len(all) == 0 || now.Sub(all[len(all)-1].Time).Abs() >= p.Every-pause/2
+	return !early && (len(all) == 0 || now.Sub(all[len(all)-1].Time).Abs() >= p.Every-pause/2)
+}
+
+// lasting is the number of failures in a row that are not those of a server that restarts.
+const lasting = 3
+
+// Listing returns the versions, and what keeps the machine from following the policy.
+func (k *Keeper) Listing() Listing {
+	l := Listing{Entries: k.Store.List(k.ID)}
+	l.Disk, l.Stored = k.Store.usage()
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if k.failures >= lasting || errors.Is(k.failure, errNoRoom) {
+		l.Failure = k.failure.Error()
+	}
+	return l
+}
+
+// note records the outcome of an attempt to keep a scheduled version.
+func (k *Keeper) note(err error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.failure = err
+	k.failures++
+	if err == nil {
+		k.failures = 0
+	}
 }
 
 // ErrInterrupted is the error of a scheduled version that has given way to a command.
@@ -95,10 +133,13 @@ func (k *Keeper) Begin(ctx context.Context, cause string) (_ context.Context, en
 
 // Keep adds a version unless the model is as in the last one. It returns the version that has the model, which is
 // zero for one that has never learned anything, and whether it is new. The caller has the turn.
-func (k *Keeper) Keep(ctx context.Context, m Model, cause string) (e Entry, added bool, err error) {
+func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added bool, err error) {
+	cause := r.Cause
 	defer func() {
 		if err != nil && ctx.Err() != nil {
 			err = context.Cause(ctx)
+		} else if cause == Scheduled {
+			k.note(err)
 		}
 	}()
 	reports, err := m.Reports(ctx) // first, so that they count no change that the file lacks
@@ -114,15 +155,26 @@ func (k *Keeper) Keep(ctx context.Context, m Model, cause string) (e Entry, adde
 	if !now.changed(last, cause != Scheduled) {
 		return e, false, nil
 	}
+	var spared uint64
+	if r.Previous { // it may be the junk from which the user is recovering
+		spared = cmp.Or(r.Number, e.Number)
+	}
+	after := ""
+	if origin := k.Store.Lineage(k.ID).Latest(); cause == Scheduled && origin.lacksVersion(known) && time.Since(origin.Time) < probePeriod {
+		after = origin.Cause
+	}
 	err = k.Store.Add(k.ID, func(path string) (_ Entry, err error) {
-		if now.Examples, err = m.Save(ctx, path, func(size int64) error { return k.Store.makeRoom(k.ID, size) }); err != nil {
+		if now.Examples, err = m.Save(ctx, path, func(size int64) error { return k.Store.makeRoom(k.ID, size, spared) }); err != nil {
 			return e, err
 		}
 		info, err := os.Stat(path)
 		if err != nil {
 			return e, err
 		}
-		v := Version{Time: time.Now(), Examples: now.examples(last, m.Base(ctx, known)), Size: info.Size(), Quality: quality(reports), Cause: cause}
+		v := Version{
+			Time: cmp.Or(reports[0].Ended, time.Now()), Examples: now.examples(last, m.Base(known, now.Epoch)), Size: info.Size(),
+			Quality: quality(reports), Cause: cause, After: after,
+		}
 		v.Number, err = m.Number(ctx, e.Number)
 		e = Entry{Version: v, State: now}
 		return e, err

@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -22,18 +23,26 @@ const (
 	MethodRead   = "read_version"  // returns a part of its file, which is empty at the end
 	MethodKeep   = "keep_version"  // returns the Version that has the present model
 
-	MethodRollback = "restore_version" // of standalone servers; returns the Version that has the replaced model
+	// These are of standalone servers.
+	MethodRollback = "restore_version" // returns an Undo. With an ID, it loads that upload
+	MethodCopy     = "copy_model"      // returns a Copy, whose ID is for MethodRead
 )
+
+// MethodUpload adds a part to a file for MethodRollback. Its arguments are the file's id, which is empty at first, and
+// the part. It returns the id.
+const MethodUpload = "upload_model"
 
 // Request has the arguments of all methods.
 type Request struct {
-	ID     string `json:"id,omitempty"` // of the history; standalone servers have only one
+	ID     string `json:"id,omitempty"` // of the history. For a standalone server, of a copy or an upload
 	Number uint64 `json:"number,omitempty"`
 	Offset int64  `json:"offset,omitempty"`
 	Cause  string `json:"cause,omitempty"`
 
 	Hold  string  `json:"hold,omitempty"`  // that the model's manifest has
 	Epoch *uint64 `json:"epoch,omitempty"` // no version is needed once the model has left it
+	// Previous asks for the model that has ended with Epoch. Number is then the version that has replaced it, or 0.
+	Previous bool `json:"previous,omitempty"`
 }
 
 // Listing is the result of MethodList.
@@ -42,6 +51,37 @@ type Listing struct {
 	Policy  Policy  `json:"policy,omitzero"` // only of standalone servers
 	// Spreading is set while the last entry is being copied to other machines.
 	Spreading bool `json:"spreading,omitempty"`
+
+	Lineage Lineage `json:"lineage,omitempty"` // only of standalone servers
+	Disk    Disk    `json:"disk,omitzero"`
+	Stored  int64   `json:"stored,omitempty"`  // bytes of all versions on that
+	Failure string  `json:"failure,omitempty"` // why scheduled versions are not kept
+}
+
+// Shortfall returns why the machine does not keep the versions that a policy demands, or "". size is that of a version.
+func (l Listing) Shortfall(size int64) string {
+	switch {
+	case l.Failure != "":
+		return "no version is kept: " + l.Failure
+	case l.Disk.Free < size+min(l.Disk.Total/20, 1<<30) && l.Disk.Total > 0: // which checkpoints leave free
+		return "the disk is too full for another version"
+	case l.Disk.Total > 0 && l.Stored+size > l.Disk.room(l.Stored, size):
+		return "the disk has no room for another version, so the oldest are deleted early: " + errNoRoom.Error()
+	}
+	return ""
+}
+
+// Undo is the version that has a replaced model. That is zero if the model had learned nothing, or if it is Lacking
+// for a reason.
+type Undo struct {
+	Version
+	Lacking string `json:"lacking,omitempty"`
+}
+
+// Copy describes a model file in the memory of a server.
+type Copy struct {
+	ID   string `json:"id"`
+	Size int64  `json:"size"`
 }
 
 // Handle adds a method with a Request and a result in JSON to a server.
@@ -72,23 +112,60 @@ func handle(s *rpc.Server, method string, do func(context.Context, Request) ([]b
 // partSize is the size of the results of MethodRead.
 const partSize = 512 << 10
 
-// HandleRead adds MethodRead to a server. path returns that of the requested version.
-func HandleRead(s *rpc.Server, path func(Request) string) {
+// HandleRead adds MethodRead to a server. read fills a part of the requested file, and returns its length.
+func HandleRead(s *rpc.Server, read func(r Request, part []byte) (int, error)) {
 	handle(s, MethodRead, func(_ context.Context, r Request) ([]byte, error) {
-		f, err := os.Open(path(r))
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil, Missing(r.Number)
-		} else if err != nil {
-			return nil, err
-		}
-		defer f.Close()
 		part := make([]byte, partSize)
-		n, err := f.ReadAt(part, r.Offset)
-		if errors.Is(err, io.EOF) {
-			err = nil
-		}
+		n, err := read(r, part)
 		return part[:n], err
 	})
+}
+
+// Read is for HandleRead, and reads a version of a history.
+func (s Store) Read(id string, r Request, part []byte) (int, error) {
+	f, err := os.Open(s.Path(id, r.Number))
+	if errors.Is(err, fs.ErrNotExist) {
+		return 0, Missing(r.Number)
+	} else if err != nil {
+		return 0, err
+	}
+	defer f.Close()
+	n, err := f.ReadAt(part, r.Offset)
+	if errors.Is(err, io.EOF) {
+		err = nil
+	}
+	return n, err
+}
+
+// HandleUpload adds MethodUpload to a server.
+func HandleUpload(s *rpc.Server, add func(id string, part []byte) (string, error)) {
+	s.HandleUnbounded(MethodUpload, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		var id string
+		var part []byte
+		args := mpack.NewReader(req.Params)
+		d := mpack.Decode(&args)
+		d.Tuple(&id, &part)
+		if d.Err() != nil || id != "" && checkID(id) != nil {
+			return out, rpc.ErrArgument
+		}
+		id, err := add(id, part)
+		return mpack.AppendRaw(out, id), err
+	})
+}
+
+// Upload sends a model file to a standalone server, and returns its id.
+func Upload(ctx context.Context, c *rpc.Client, content []byte) (id string, err error) {
+	for part := range slices.Chunk(content, partSize) {
+		result, err := c.CallArgs(ctx, MethodUpload, id, part)
+		if err != nil {
+			return "", err
+		}
+		r := mpack.NewReader(result)
+		if id, err = r.String(); err != nil {
+			return "", err
+		}
+	}
+	return id, nil
 }
 
 // Missing returns the error for a version that does not exist.

@@ -46,14 +46,20 @@ func (p Policy) interval(age time.Duration) time.Duration {
 }
 
 // Disk is the size of a disk, and its free bytes. Some file systems have no size.
-type Disk struct{ Free, Total int64 }
+type Disk struct {
+	Free  int64 `json:"free"`
+	Total int64 `json:"total"`
+}
 
 // share is the part of a disk that versions may use.
 const share = 5
 
-// reserve returns the bytes that versions leave free: more than saves and checkpoints do, and room for the next
-// checkpoints of a model of some size.
-func (d Disk) reserve(model int64) int64 { return min(d.Total/10, 2<<30) + 2*model }
+// room returns the bytes that versions may have, of which some are stored. They leave more free than saves and checkpoints
+// do, and room for the next checkpoints of a model of some size. A twentieth of the free space matters to no journal.
+func (d Disk) room(stored, model int64) int64 {
+	available := stored + d.Free
+	return min(d.Total/share, max(available-min(d.Total/10, 2<<30)-2*model, available/20))
+}
 
 // fit returns the entries that a disk has room for, by history. stored is the size of the versions on it.
 // Each history keeps its last version before any keeps a second, and so on.
@@ -61,9 +67,9 @@ func fit(histories map[string][]Entry, d Disk, stored int64) map[string][]Entry 
 	if d.Total == 0 {
 		return histories
 	}
-	room := min(d.Total/share, stored+d.Free-d.reserve(0))
+	room := d.room(stored, 0)
 	ids := slices.SortedFunc(maps.Keys(histories), func(a, b string) int {
-		return cmp.Or(cmp.Compare(lastSize(histories[a]), lastSize(histories[b])), cmp.Compare(a, b))
+		return cmp.Or(cmp.Compare(LastSize(histories[a]), LastSize(histories[b])), cmp.Compare(a, b))
 	})
 	kept, used := map[string][]Entry{}, int64(0)
 	for rank := 1; len(ids) > 0; rank++ {
@@ -74,7 +80,7 @@ func fit(histories map[string][]Entry, d Disk, stored int64) map[string][]Entry 
 			}
 			next, left := all[len(all)-rank:], room
 			if rank == 1 { // the largest model so far
-				left = min(room, stored+d.Free-d.reserve(next[0].Size))
+				left = min(room, d.room(stored, next[0].Size))
 			}
 			if used+next[0].Size > left {
 				return true
@@ -86,7 +92,8 @@ func fit(histories map[string][]Entry, d Disk, stored int64) map[string][]Entry 
 	return kept
 }
 
-func lastSize(entries []Entry) int64 {
+// LastSize returns that of the last of some entries, or 0.
+func LastSize(entries []Entry) int64 {
 	if len(entries) == 0 {
 		return 0
 	}

@@ -63,18 +63,27 @@ func (s Store) Histories() (ids []string) {
 // NewID returns the id of a new history for the model with a name.
 func NewID(name string) string { return name + "@" + rand.Text() }
 
-// Of returns the versions of the model with a name. If an earlier model with the name has left some, the history
-// with the latest version counts.
-func (s Store) Of(name string) (latest []Entry) {
+// Of returns the versions of the model with a name.
+func (s Store) Of(name string) []Entry {
+	if id := s.HistoryOf(name); id != "" {
+		return s.List(id)
+	}
+	return nil
+}
+
+// HistoryOf returns the id of the history of the model with a name, or "". If an earlier model with the name has left versions,
+// the history with the latest one counts.
+func (s Store) HistoryOf(name string) (found string) {
+	var latest time.Time
 	for _, id := range s.Histories() {
 		if !strings.HasPrefix(id, name+"@") {
 			continue
 		}
-		if all := s.List(id); len(all) > 0 && (latest == nil || all[len(all)-1].Time.After(latest[len(latest)-1].Time)) {
-			latest = all
+		if all := s.List(id); len(all) > 0 && all[len(all)-1].Time.After(latest) {
+			found, latest = id, all[len(all)-1].Time
 		}
 	}
-	return latest
+	return found
 }
 
 // List returns the versions of a history in ascending order. It leaves out damaged ones, and those of a later format.
@@ -170,12 +179,12 @@ func (s Store) Sweep() {
 	}
 }
 
-// Reclaim deletes the oldest version, and reports whether there was one.
+// Reclaim deletes the oldest version, and reports whether there was one. A history loses the ancestor of its model last.
 func (s Store) Reclaim() bool {
 	var oldest *Entry
 	var of string
 	for _, id := range s.Histories() {
-		if all := s.List(id); len(all) > 0 && (oldest == nil || all[0].Time.Before(oldest.Time)) {
+		if all := s.Lineage(id).prioritized(s.List(id)); len(all) > 0 && (oldest == nil || all[0].Time.Before(oldest.Time)) {
 			oldest, of = &all[0], id
 		}
 	}
@@ -189,6 +198,17 @@ func (s Store) disk() (d Disk, err error) {
 	return d, err
 }
 
+// usage returns the disk, which is zero if it is unknown, and the size of all versions.
+func (s Store) usage() (d Disk, stored int64) {
+	d, _ = s.disk()
+	for _, id := range s.Histories() {
+		for _, e := range s.List(id) {
+			stored += e.Size
+		}
+	}
+	return d, stored
+}
+
 // plan returns the stored versions, and those that would fit the disk after a change of one history's.
 func (s Store) plan(id string, change func(stored []Entry) []Entry) (stored, fitting map[string][]Entry, err error) {
 	d, err := s.disk()
@@ -197,7 +217,7 @@ func (s Store) plan(id string, change func(stored []Entry) []Entry) (stored, fit
 	}
 	stored, size := map[string][]Entry{}, int64(0)
 	for _, other := range s.Histories() {
-		stored[other] = s.List(other)
+		stored[other] = s.Lineage(other).prioritized(s.List(other))
 		for _, e := range stored[other] {
 			size += e.Size
 		}
@@ -224,7 +244,14 @@ func (s Store) keepOnly(stored, kept map[string][]Entry) (deleted int, err error
 // Arrange deletes the versions of a history that a policy does not keep, and makes room for the entries that others
 // have. It returns those of them that are to be added, the latest first.
 func (s Store) Arrange(id string, p Policy, others []Entry) (missing []Entry, err error) {
-	stored, fitting, err := s.plan(id, func(own []Entry) []Entry { return p.Retain(Merge(own, others), time.Now()) })
+	stored, fitting, err := s.plan(id, func(own []Entry) []Entry {
+		all, lineage := Merge(own, others), s.Lineage(id)
+		kept := p.Retain(all, time.Now())
+		if ancestor, err := lineage.At(all, maxTime); err == nil && p.Keeps() { // it never expires, like the last one
+			kept = Merge(kept, []Entry{ancestor})
+		}
+		return lineage.prioritized(kept)
+	})
 	if err != nil {
 		return nil, err
 	}
@@ -237,15 +264,23 @@ func (s Store) Arrange(id string, p Policy, others []Entry) (missing []Entry, er
 	return missing, err
 }
 
+var errNoRoom = errors.New("versions use at most a fifth of it, and leave space for the journal")
+
 // makeRoom deletes earlier versions as far as a new one of some size needs that. If it cannot fit, nothing is deleted.
-func (s Store) makeRoom(id string, size int64) error {
+// Neither are the version spared and those after it, unless that is 0.
+func (s Store) makeRoom(id string, size int64, spared uint64) error {
 	stored, fitting, err := s.plan(id, func(own []Entry) []Entry { return append(slices.Clip(own), Entry{Version: Version{Size: size}}) })
-	if err == nil && len(fitting[id]) == 0 {
-		err = fmt.Errorf("the disk of %s has no room for a version of %d MB: versions use at most a fifth of it, and leave space for the journal", s, size>>20)
+	if err != nil {
+		return err
 	}
-	if err == nil {
-		_, err = s.keepOnly(stored, fitting)
+	displaced := func(e Entry) bool {
+		_, stays := Find(fitting[id], e.Number)
+		return spared != 0 && e.Number >= spared && !stays
 	}
+	if len(fitting[id]) == 0 || slices.ContainsFunc(stored[id], displaced) {
+		return fmt.Errorf("the disk of %s has no room for a version of %d MB: %w", s, size>>20, errNoRoom)
+	}
+	_, err = s.keepOnly(stored, fitting)
 	return err
 }
 

@@ -1,8 +1,8 @@
 // Package versions keeps earlier states of a model in files.
 //
 // A version is a backup of one model, or the model file of a standalone server. Pure functions decide whether a
-// model has changed (change.go) and which versions stay (retain.go). A Store has the files, a Keeper adds to them,
-// and remote.go lets other processes read them.
+// model has changed (change.go), from which version it descends (lineage.go) and which versions stay (retain.go). A Store
+// has the files, a Keeper adds to them, and remote.go lets other processes read them.
 package versions
 
 import (
@@ -24,7 +24,14 @@ type Version struct {
 	Quality  map[string]float64 `json:"quality,omitempty"`
 	// Cause is the command before which it was kept, or Scheduled.
 	Cause string `json:"cause,omitempty"`
+	// After is the command that has brought the model, if the version was kept only because it had none.
+	After string `json:"after,omitempty"`
+	// Discarded is set if the present model does not descend from the version. It is not stored.
+	Discarded bool `json:"discarded,omitempty"`
 }
+
+// When returns the local time of a version. It is rounded up, so that it is not before the version.
+func (v Version) When() string { return v.Time.Add(time.Second - 1).Local().Format(time.DateTime) }
 
 // The causes of a version.
 const (
@@ -33,6 +40,7 @@ const (
 	Load      = "load"
 	Update    = "update"
 	Rollback  = "rollback"
+	Restore   = "restore"
 	Promote   = "promote"
 	Export    = "export"
 )
@@ -42,15 +50,6 @@ type Entry struct {
 	Format uint64 `json:"format"`
 	Version
 	State State `json:"state"`
-}
-
-// Public returns what users see of some entries.
-func Public(entries []Entry) []Version {
-	all := make([]Version, len(entries))
-	for i, e := range entries {
-		all[i] = e.Version
-	}
-	return all
 }
 
 // Merge returns the entries of several lists in ascending order, each once.
@@ -64,16 +63,6 @@ func Merge(lists ...[]Entry) []Entry {
 func Find(entries []Entry, number uint64) (Entry, bool) {
 	if i := slices.IndexFunc(entries, func(e Entry) bool { return e.Number == number }); i >= 0 {
 		return entries[i], true
-	}
-	return Entry{}, false
-}
-
-// At returns the last of some ascending entries that is not from after a time.
-func At(entries []Entry, t time.Time) (Entry, bool) {
-	for _, e := range slices.Backward(entries) {
-		if !e.Time.After(t) {
-			return e, true
-		}
 	}
 	return Entry{}, false
 }

@@ -35,7 +35,7 @@ func TestDefaultRetention(t *testing.T) {
 	kept, now := live(Default, 30*day)
 	for ago := time.Duration(0); ago < 6*day; ago += 10 * time.Minute {
 		limit := map[bool]time.Duration{true: time.Hour, false: day}[ago <= 23*time.Hour]
-		if e, ok := At(kept, now.Add(-ago)); !ok || now.Add(-ago).Sub(e.Time) > limit {
+		if e, err := Lineage(nil).At(kept, now.Add(-ago)); err != nil || now.Add(-ago).Sub(e.Time) > limit {
 			t.Fatalf("%v ago, the last version is of %v", ago, e.Time)
 		}
 	}
@@ -93,8 +93,9 @@ func TestFit(t *testing.T) {
 		{"room for all", Disk{Free: 9000, Total: 10000}, 503, "[1 2 3 4 5 6 7 8 9 10] [1 2 3]"},
 		{"a fifth of the disk", Disk{Free: 900, Total: 1000}, 0, "[8 9 10] [1 2 3]"},
 		{"a tenth and two checkpoints stay free", Disk{Free: 700, Total: 10000}, 503, "[9 10] [1 2 3]"},
-		{"only the small model fits", Disk{Free: 600, Total: 10000}, 503, "[] [1 2 3]"},
-		{"full", Disk{Free: 0, Total: 10000}, 503, "[] []"},
+		{"only the small model fits", Disk{Free: 400, Total: 10000}, 503, "[] [1 2 3]"},
+		{"a twentieth of the rest", Disk{Free: 40, Total: 10000}, 3, "[] [2 3]"},
+		{"full", Disk{Free: 0, Total: 10000}, 3, "[] []"},
 		{"unknown size", Disk{}, 503, "[1 2 3 4 5 6 7 8 9 10] [1 2 3]"},
 	} {
 		kept := fit(histories, c.disk, c.stored)

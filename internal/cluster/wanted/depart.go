@@ -50,13 +50,22 @@ func (r *round) directGateway(record Record) {
 	}
 }
 
-// Uses returns the sorted names of the models that have servers or their source on a machine.
+// Uses returns the sorted clusters that have servers or their source on a machine.
 func (r Record) Uses(machine string) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
 		if m := r.Models[name]; m.Machines[machine] > 0 || m.Source != nil && m.Source.Machine == machine {
 			names = append(names, name)
 		}
 	}
+	return names
+}
+
+// Hosts is like Uses, and returns the names by which users know the models.
+func (r Record) Hosts(machine string) (names []string) {
+	for _, cluster := range r.Uses(machine) {
+		names = append(names, r.Name(r.Models[cluster].Type, cluster))
+	}
+	slices.Sort(names)
 	return names
 }
 

@@ -65,6 +65,17 @@ func (f Files) Add(file string, content io.Reader) error {
 	return out.Commit()
 }
 
+// Link adds a file of this machine that never changes. That usually needs no space.
+func (f Files) Link(file, path string) error {
+	if err := f.create(); err != nil {
+		return err
+	}
+	if err := files.LinkOrCopy(path, f.Path(file)); err != nil {
+		return err
+	}
+	return os.Chtimes(f.Path(file), time.Time{}, time.Now()) // so that it is not abandoned yet
+}
+
 // sweep deletes the files that are not needed, if they were before or are abandoned.
 func (f Files) sweep(needed, before []string) {
 	entries, _ := os.ReadDir(string(f)) // most machines have no directory

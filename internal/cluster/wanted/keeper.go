@@ -28,11 +28,14 @@ type Agent interface {
 
 // Saves are the files that the servers of a machine write for the method save.
 type Saves interface {
-	// Dir returns the directory for those of a model.
+	// Dir returns the directory for those of a model, given its cluster. A challenger shares it.
 	Dir(typ, name string) string
-	// Claim sets aside those of an earlier model with the name, which has another id. Keeper.Erase then spares that model.
+	// Claim sets aside those of an earlier model with the name, which has another FamilyID. Keeper.Erase then spares that model.
 	Claim(typ, name, id string) error
 }
+
+// SavesEraser is a Saves that can delete those of a name, given one of its clusters.
+type SavesEraser interface{ EraseSaves(typ, name string) error }
 
 // Keeper is the part of a machine that keeps wanted servers running.
 type Keeper struct {
@@ -91,6 +94,14 @@ func (k *Keeper) Has(typ, name string) bool {
 	}
 	r := k.record.Load()
 	return r != nil && (r.Has(typ, name) || r.Has(typ, r.Cluster(typ, name)))
+}
+
+// Names returns those of the wanted models, as far as known. Any goroutine may call it.
+func (k *Keeper) Names() Names {
+	if k == nil || k.record.Load() == nil {
+		return nil
+	}
+	return k.record.Load().Pairs()
 }
 
 const (
@@ -213,7 +224,7 @@ func (k *Keeper) claim(name string, m Model) {
 	if k.Saves == nil {
 		return
 	}
-	if err := k.Saves.Claim(m.Type, name, m.ID); err != nil {
+	if err := k.Saves.Claim(m.Type, name, m.FamilyID()); err != nil {
 		k.Log.Warn("the directory for the saves of " + name + ": " + err.Error())
 	}
 }
@@ -240,7 +251,7 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		var failed error
 		switch step.Verb {
 		case Erase:
-			failed = r.erase(ctx, step, record.Models[step.Name])
+			failed = r.erase(ctx, step, record)
 		case Revert:
 			failed = r.revert(ctx, record.Models[step.Name], own[slices.IndexFunc(own, func(s Server) bool { return s.ID == step.ID })])
 		default:
@@ -254,7 +265,8 @@ func (r *round) direct(ctx context.Context, record Record) error {
 }
 
 // erase deletes a model's data on this machine, and records that.
-func (r *round) erase(ctx context.Context, s Step, m Model) error {
+func (r *round) erase(ctx context.Context, s Step, record Record) error {
+	m := record.Models[s.Name]
 	r.claim(s.Name, m) // a machine that was absent may still have the files of an earlier model
 	if history := m.Versions.ID; history != "" && r.History != nil {
 		if err := r.History.Erase(history); err != nil {
@@ -263,6 +275,12 @@ func (r *round) erase(ctx context.Context, s Step, m Model) error {
 	}
 	if err := r.Erase(s.Type, s.Name); err != nil {
 		return err
+	}
+	other, exists := record.Models[Rival(s.Name)]
+	if saves, ok := r.Saves.(SavesEraser); ok && (!exists || other.Deleted) {
+		if err := saves.EraseSaves(s.Type, s.Name); err != nil {
+			return err
+		}
 	}
 	return Update(ctx, r.c, func(record *Record) error {
 		if m := record.Models[s.Name]; m.Deleted {

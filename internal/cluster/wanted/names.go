@@ -1,10 +1,19 @@
 package wanted
 
 import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
+	"time"
 	"unicode"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 )
 
 // A name belongs to a current model and perhaps a challenger. Servers cannot change the name of their cluster, so
@@ -34,6 +43,17 @@ func Base(name string) string {
 
 // Clusters returns the two clusters that a name can have.
 func Clusters(name string) [2]string { return [2]string{Base(name), Base(name) + second} }
+
+// Side returns the index of a cluster in Clusters.
+func Side(cluster string) int {
+	if strings.HasSuffix(cluster, second) {
+		return 1
+	}
+	return 0
+}
+
+// TalliesPath returns the node under which proxies record what they have counted in the trial of a name's challenger.
+func TalliesPath(name string) string { return coord.Root + "/trials/" + Base(name) }
 
 // Rival returns the other cluster of a cluster's name.
 func Rival(cluster string) string {
@@ -106,7 +126,97 @@ func (r Record) Pair(name string) (Pair, bool) {
 // Promote exchanges the roles of a challenger and its current model. The versions stay with the name.
 func (r Record) Promote(challenger string) {
 	next, earlier := r.Models[challenger], r.Models[Rival(challenger)]
-	next.Challenger, next.Receives, next.Versions = false, false, earlier.Versions
-	earlier.Challenger, earlier.Receives, earlier.Versions = true, true, Versions{}
+	next.Challenger, earlier.Challenger = false, true
+	next.Receives, earlier.Receives = false, true
+	next.Trial = Trial{}
+	next.Versions, earlier.Versions = earlier.Versions, Versions{}
+	next.Lineage, earlier.Lineage = earlier.Lineage, nil
 	r.Models[challenger], r.Models[Rival(challenger)] = next, earlier
+}
+
+// NotePromotion records when a cluster was promoted, and the trial with which the earlier model continues.
+func (r Record) NotePromotion(promoted string, t Trial, now time.Time) {
+	next, earlier := r.Models[promoted], r.Models[Rival(promoted)]
+	earlier.Trial = t
+	if next.Versions.ID != "" {
+		next.Lineage = next.Lineage.With(versions.Replacement{Time: now, Cause: versions.Promote, Model: next.ID, Epoch: t.Epochs[Side(promoted)]})
+	}
+	r.Models[promoted], r.Models[Rival(promoted)] = next, earlier
+}
+
+// FamilyID identifies the name of a model from its creation to its deletion, through all promotions.
+func (m Model) FamilyID() string { return cmp.Or(m.Family, m.ID) }
+
+// nameFamilies gives each cluster NAME@2 without a family that of the cluster NAME.
+func (r Record) nameFamilies() {
+	for cluster, m := range r.Models {
+		if first, ok := r.Models[Base(cluster)]; ok && Side(cluster) == 1 && m.Family == "" {
+			m.Family = first.FamilyID()
+			r.Models[cluster] = m
+		}
+	}
+}
+
+// Names translates between clusters and the names by which users know their models. It is the result of Record.Pairs.
+type Names []Pair
+
+// Model returns the name of a cluster's model.
+func (n Names) Model(typ, cluster string) string {
+	for _, p := range n {
+		switch {
+		case p.Type == typ && p.Current == cluster:
+			return p.Name
+		case p.Type == typ && p.Challenger == cluster && cluster != "":
+			return p.Name + ChallengerSuffix
+		}
+	}
+	return cluster
+}
+
+// Cluster reverses Model.
+func (n Names) Cluster(typ, name string) string {
+	for _, p := range n {
+		switch {
+		case p.Type == typ && p.Name == name:
+			return p.Current
+		case p.Type == typ && p.Challenger != "" && p.Name+ChallengerSuffix == name:
+			return p.Challenger
+		}
+	}
+	return name
+}
+
+// Challenges reports whether a cluster is a challenger.
+func (n Names) Challenges(typ, cluster string) bool {
+	return slices.ContainsFunc(n, func(p Pair) bool { return p.Type == typ && p.Challenger == cluster })
+}
+
+// Resolve returns the cluster that a type and a name mean now.
+func Resolve(ctx context.Context, c coord.Coordinator, typ, name string) (cluster string, err error) {
+	names, err := ReadNames(ctx, c)
+	return names.Cluster(typ, name), err
+}
+
+// ReadNames returns those in the coordination service. A record that is damaged or has a later format has none, so
+// that it does not keep tools from repairing the cluster.
+func ReadNames(ctx context.Context, c coord.Coordinator) (Names, error) {
+	node, err := c.Get(ctx, Path)
+	if err != nil && !errors.Is(err, coord.ErrNoNode) {
+		return nil, fmt.Errorf("read the wanted models: %w", err)
+	}
+	record, _ := Parse(node.Data)
+	return record.Pairs(), nil
+}
+
+// Processes is like coord.Processes, with the names of models instead of clusters.
+func Processes(ctx context.Context, c coord.Coordinator) ([]activity.Process, error) {
+	names, err := ReadNames(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	all, err := coord.Processes(ctx, c)
+	for i, p := range all {
+		all[i].Name = names.Model(p.Type, p.Name)
+	}
+	return all, err
 }

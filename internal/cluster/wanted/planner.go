@@ -100,7 +100,9 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 	case m.Paused() && len(registered) > 0, m.Deleted && slices.ContainsFunc(slices.Collect(maps.Keys(m.Machines)), connected):
 		return &m, nil
 	case m.Deleted:
-		return nil, p.ifUnchanged(ctx, name, m, func() error { return deleteCluster(ctx, p.c, m.Type, name) })
+		return nil, p.ifUnchanged(ctx, name, m, func() error {
+			return errors.Join(deleteTree(ctx, p.c, TalliesPath(name)), deleteCluster(ctx, p.c, m.Type, name))
+		})
 	case m.NextConfig != "":
 		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, store, m) })
 		if m.NextConfig = ""; m.Source != nil { // no server has data, so none is worth waiting for
@@ -128,13 +130,35 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		}
 	}
 	if placed, _ := f.placed(m); c.active > 0 && c.active >= placed {
-		m.Fallback, m.Receives = nil, m.Receives || m.Challenger && m.Source == nil
+		m.Fallback = nil
+		if m.Challenger && m.Source == nil && !m.Trial.Noted {
+			err = errors.Join(err, p.beginTrial(ctx, r, name, &m))
+		}
 	}
 	if machine := exporter(m, f, c); machine != "" {
 		m.Source = &Source{File: rand.Text(), Machine: machine, Export: true}
 	}
 	m.Machines = place(m, f, c)
 	return &m, err
+}
+
+// beginTrial lets a challenger receive updates, and notes the epochs of both models.
+func (p *planner) beginTrial(ctx context.Context, r Record, name string, m *Model) error {
+	if current := r.Models[Rival(name)]; current.Paused() || current.Source != nil && current.Source.File == current.Restored {
+		return nil // both are being restored
+	}
+	var epochs [2]uint64
+	for side, cluster := range Clusters(name) {
+		now, err := manifest.Store{Coordinator: p.c, Type: m.Type, Name: cluster}.Read(ctx)
+		if err != nil {
+			return err
+		}
+		epochs[side] = now.Epoch.Number
+	}
+	m.Trial.Answered = m.Trial.Answered || m.Receives && Side(name) == 0 // release 1.4.0 does not record it
+	m.Trial.Noted, m.Trial.Epochs = true, epochs
+	m.Receives = true
+	return nil
 }
 
 var errOutdated = errors.New("the model has just changed")

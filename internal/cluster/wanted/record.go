@@ -78,7 +78,8 @@ type Model struct {
 	Rejected string `json:"rejected,omitempty"`
 	// Source is set until a file has been loaded. With NextConfig, the model begins with that file.
 	Source *Source `json:"source,omitempty"`
-	// Loaded is the last source that was to replace the model. If it has an Error, it has changed nothing.
+	// Loaded is the last source that was to replace the model. If it has an Error, it has changed nothing. Otherwise, its Epoch
+	// is the one that it has begun.
 	Loaded *Source `json:"loaded,omitempty"`
 	// Deleted is set until the servers have ended and their data are deleted.
 	Deleted bool `json:"deleted,omitempty"`
@@ -87,8 +88,28 @@ type Model struct {
 	// updates from the time at which its servers were first active.
 	Challenger bool `json:"challenger,omitempty"`
 	Receives   bool `json:"receives,omitempty"`
+	// Trial is zero unless the model is a challenger.
+	Trial Trial `json:"trial,omitzero"`
+	// Family is the ID of the first model that had the name, if promotions have led from that to this one. Parse sets it for the
+	// records of release 1.4.0.
+	Family string `json:"family,omitempty"`
 	// Versions is zero for a challenger, and for a model that has never kept any.
 	Versions Versions `json:"versions,omitzero"`
+	// Lineage belongs to the Versions.
+	Lineage versions.Lineage `json:"lineage,omitempty"`
+}
+
+// Trial records how a challenger relates to the current model.
+type Trial struct {
+	// Epochs are those of both models when the trial or the last promotion was, by Side. They are valid if Noted is set.
+	Noted  bool      `json:"noted,omitempty"`
+	Epochs [2]uint64 `json:"epochs,omitzero"`
+	// Empty is set if the model had learned nothing when it became the challenger. The current one had EarlierRows then.
+	Empty       bool `json:"empty,omitempty"`
+	EarlierRows int  `json:"earlier_rows,omitempty"`
+	// Answered is set if the challenger has been the current model. It was then kept as a Version, unless that is 0.
+	Answered bool   `json:"answered,omitempty"`
+	Version  uint64 `json:"version,omitempty"`
 }
 
 // Versions describes the history of a name. Each machine with a server of the model has all of it.
@@ -114,11 +135,16 @@ type Source struct {
 	Replace bool   `json:"replace,omitempty"`
 	Begun   bool   `json:"begun,omitempty"`
 	Epoch   uint64 `json:"epoch,omitempty"`
-	// Version is the number of the one to which a rollback goes. Its Config is set if the model has another one.
-	// Undo is the version that has the replaced model.
+	// Version is the number of the one to which a rollback goes.
 	Version uint64 `json:"version,omitempty"`
-	Config  string `json:"config,omitempty"`
-	Undo    uint64 `json:"undo,omitempty"`
+	// Config is set if the servers must start again with it. That is also so if they are Broken, and cannot use the present model.
+	// The source is Restarted then, and no longer replaces anything.
+	Config    string `json:"config,omitempty"`
+	Broken    bool   `json:"broken,omitempty"`
+	Restarted bool   `json:"restarted,omitempty"`
+	// Undo is the version that has the replaced model, and NoUndo why there is none.
+	Undo   uint64 `json:"undo,omitempty"`
+	NoUndo string `json:"no_undo,omitempty"`
 
 	Error string `json:"error,omitempty"` // of the last attempt
 }
@@ -159,12 +185,25 @@ func (r Record) Restore(configs map[string]string, source Source) map[string]Mod
 			m = Model{
 				ID: m.ID, Type: m.Type, Servers: m.Servers, Machines: m.Machines,
 				Restored: source.File, NextConfig: cmp.Or(config, m.NextConfig), Source: &source,
-				Challenger: m.Challenger, Versions: m.Versions,
+				Challenger: m.Challenger, Family: m.Family, Versions: m.Versions, Lineage: m.Lineage,
+				Trial: m.Trial,
 			}
+			m.Trial.Noted = false
 			r.Models[name], restored[name] = m, m
 		}
 	}
 	return restored
+}
+
+// KeepHistories gives the models of a backup's record the histories that the models with their names have in the present one.
+func (r Record) KeepHistories(present Record) {
+	for cluster, m := range r.Models {
+		key, _ := present.Find(r.Name(m.Type, cluster))
+		if now := present.Models[key]; now.Type == m.Type && now.Versions.ID != "" && !now.Deleted {
+			m.Versions, m.Lineage = now.Versions, now.Lineage
+			r.Models[cluster] = m
+		}
+	}
 }
 
 // CheckSource returns an error if a source, which may be nil, is on a machine that is leaving.
@@ -215,6 +254,7 @@ func Parse(text []byte) (Record, error) {
 	if r.Leaving == nil {
 		r.Leaving = map[string]Departure{}
 	}
+	r.nameFamilies()
 	return r, nil
 }
 

@@ -12,10 +12,15 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // This file loads the sources that a machine has. While the manifest has a hold, no update is
 // acknowledged, so a load can be repeated after any failure. Clearing the hold completes it.
+//
+// A source that replaces a model is staged first, while that answers. The hold covers only the switch, in which the servers
+// set the old model aside. That becomes a version afterwards, if it can.
 
 // Transfer moves data between a file and the servers of a cluster.
 type Transfer interface {
@@ -26,6 +31,11 @@ type Transfer interface {
 	Load(ctx context.Context, s manifest.Store, hold, path string) error
 	// Close releases what Load keeps for the next model with the same file.
 	Close()
+}
+
+// Stager is a Transfer that can prepare the next Load of a cluster without a hold.
+type Stager interface {
+	Stage(ctx context.Context, s manifest.Store, hold, path string) error
 }
 
 const (
@@ -80,85 +90,168 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 	if m.Source.Export {
 		return k.export(ctx, s, m)
 	}
-	file := m.Source.File
+	if m.Source.Broken {
+		return restart(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAside})
+	}
 	now, err := s.Read(ctx)
 	if err != nil {
 		return err
 	}
 	begins := m.Source.Replace && !m.Source.Begun
-	if begins || now.Hold == file {
+	if begins || now.Hold == m.Source.File {
 		if placed, err := allRegistered(ctx, s, m); !placed {
 			return err
 		}
 	}
 	if begins {
-		if err := k.awaitHold(ctx, s, now.Hold); err != nil { // calls must not wait for the session of a server that has failed
-			return err
-		}
-		if err := setHold(ctx, s, "", file, true); err != nil {
-			return err
-		}
-		return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number })
+		return k.begin(ctx, s, m, now.Hold)
 	}
 	var failed error
-	undo := m.Source.Undo
-	if now.Hold == file {
-		if m.Source.Replace && now.Epoch.Number == m.Source.Epoch {
-			undo, failed = k.keepReplaced(ctx, s, m)
-		}
-		if failed == nil && m.Source.Config != "" { // the model begins again, with the version's configuration
-			return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
-				m.NextConfig, m.Fallback, m.Rejected = m.Source.Config, nil, ""
-				m.Source = &Source{File: file, Machine: m.Source.Machine, Version: m.Source.Version, Undo: undo}
-			})
-		}
-		if failed == nil {
-			failed = k.Transfer.Load(ctx, s, file, k.Files.Path(file))
-		}
-		if failed == nil {
-			err = setHold(ctx, s, file, "", false)
-		} else if !m.Source.Replace || ctx.Err() != nil {
+	switch {
+	case now.Hold == m.Source.File && m.Source.Config != "":
+		return restart(ctx, s, m, k.keepReplaced(ctx, s, m, versions.Request{Hold: now.Hold}))
+	case now.Hold == m.Source.File:
+		var pending bool
+		if pending, failed = k.load(ctx, s, m); pending {
 			return failed
-		} else if undone, err := abandon(ctx, s, m.Source); !undone {
-			return errors.Join(failed, err)
 		}
-	} else if m.Source.Replace && now.Epoch.Number == m.Source.Epoch {
+	case m.Source.Replace && now.Epoch.Number == m.Source.Epoch:
 		failed = errors.New("the load was given up; see the log of the machine " + k.Machine.Name)
 	}
+	return k.finish(ctx, s, m, failed)
+}
+
+// begin stages a source that replaces a model, puts the servers on hold, and continues. hold is the present one.
+func (k *Keeper) begin(ctx context.Context, s manifest.Store, m Model, hold string) error {
+	file := m.Source.File
+	if err := k.awaitHold(ctx, s, hold); err != nil { // calls must not wait for the session of a server that has failed
+		return err
+	}
+	if stager, ok := k.Transfer.(Stager); ok && m.Source.Config == "" {
+		if failed := stager.Stage(ctx, s, hold, k.Files.Path(file)); failed != nil {
+			return k.refuse(ctx, s, m, failed)
+		}
+	}
+	if err := setHold(ctx, s, "", file, true); err != nil {
+		return err
+	}
+	now, err := s.Read(ctx)
 	if err != nil {
 		return err
 	}
-	_ = k.awaitHold(ctx, s, "") // a server that does not answer reads the manifest before it serves
-	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) { m.Source.Undo = undo; m.end(failed) })
+	registered, err := s.Registered(ctx)
+	if err != nil {
+		return err
+	}
+	var begun Model
+	err = changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+		m.Source.Begun, m.Source.Epoch = true, now.Epoch.Number
+		if table, ok := service.Lookup(m.Type); ok && table.Divided && len(now.Away(registered)) > 0 {
+			m.Source.NoUndo = "a server with a part of it is away. " + setAside
+		}
+		begun = *m
+	})
+	if err != nil {
+		return err
+	}
+	if begun.Source == nil { // a restore has replaced the record
+		return setHold(ctx, s, file, "", false)
+	}
+	return k.follow(ctx, s, begun)
 }
 
-// keepReplaced keeps a version of a model that is on hold, so that it has every acknowledged update. Only a rollback
-// fails without one: a load may be the repair of a model that cannot be saved.
-func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model) (version uint64, err error) {
-	if k.History == nil || !m.Versions.Keeps() {
-		return 0, nil
+// refuse ends a source that could not be staged, unless that is due to a server which has stopped.
+func (k *Keeper) refuse(ctx context.Context, s manifest.Store, m Model, failed error) error {
+	if ctx.Err() != nil || errors.Is(failed, rpc.ErrConnect) || errors.Is(failed, rpc.ErrClosed) {
+		return failed
 	}
-	r := versions.Request{Cause: versions.Load, Hold: m.Source.File}
-	if m.Source.Version != 0 {
+	if _, err := abandon(ctx, s, m.Source); err != nil {
+		return errors.Join(failed, err)
+	}
+	return k.finish(ctx, s, m, failed)
+}
+
+// load loads a source into servers that are on hold, and clears that. If it fails, pending reports whether the hold remains.
+func (k *Keeper) load(ctx context.Context, s manifest.Store, m Model) (pending bool, failed error) {
+	file := m.Source.File
+	if m.Source.Replace {
+		failed = k.awaitHold(ctx, s, file) // so that the old model has every acknowledged update
+	}
+	if failed == nil {
+		failed = k.Transfer.Load(ctx, s, file, k.Files.Path(file))
+	}
+	if failed == nil {
+		failed = setHold(ctx, s, file, "", false)
+		return failed != nil, failed
+	}
+	if !m.Source.Replace || ctx.Err() != nil {
+		return true, failed
+	}
+	undone, err := abandon(ctx, s, m.Source)
+	return !undone, errors.Join(failed, err)
+}
+
+// finish removes a source whose hold is cleared. failed is why it has not been loaded, or nil.
+func (k *Keeper) finish(ctx context.Context, s manifest.Store, m Model, failed error) error {
+	_ = k.awaitHold(ctx, s, "") // a server that does not answer reads the manifest before it serves
+	now, err := s.Read(ctx)
+	if err != nil {
+		return err
+	}
+	undo := versions.Undo{Version: versions.Version{Number: m.Source.Undo}, Lacking: m.Source.NoUndo}
+	if m.Source.Replace && failed == nil && undo.Lacking == "" {
+		undo = k.keepReplaced(ctx, s, m, versions.Request{Previous: true, Epoch: &m.Source.Epoch})
+	}
+	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+		m.Source.Undo, m.Source.NoUndo = undo.Number, undo.Lacking
+		m.Source.Epoch = now.Epoch.Number
+		m.end(failed)
+	})
+}
+
+// restart makes a model begin again with its source, and with the configuration of that.
+func restart(ctx context.Context, s manifest.Store, m Model, undo versions.Undo) error {
+	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+		m.NextConfig = m.Source.Config
+		m.Fallback, m.Rejected = nil, ""
+		m.Source = &Source{
+			File: m.Source.File, Machine: m.Source.Machine, Version: m.Source.Version,
+			Restarted: true, Undo: undo.Number, NoUndo: undo.Lacking,
+		}
+	})
+}
+
+// setAside ends the reason why a replaced model is not a version.
+const setAside = "Its servers have set it aside in their state directories; see their logs"
+
+// keepReplaced keeps a version of the model that a source replaces. A failure does not prevent the replacement, which
+// may be the repair of a model that cannot be saved.
+func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model, r versions.Request) versions.Undo {
+	if k.History == nil || !m.Versions.Keeps() {
+		return versions.Undo{Lacking: "the model keeps none. " + setAside}
+	}
+	r.Cause, r.Number = versions.Load, m.Source.Version
+	if r.Number != 0 {
 		r.Cause = versions.Rollback
 	}
 	var kept versions.Version
-	if err = k.awaitHold(ctx, s, r.Hold); err == nil {
+	err := k.awaitHold(ctx, s, r.Hold)
+	if err == nil {
 		kept, err = k.History.Keep(ctx, s.Coordinator, Base(s.Name), r)
 	}
-	if err != nil && (r.Cause == versions.Rollback || ctx.Err() != nil) {
-		return 0, fmt.Errorf("nothing was changed, because the present model cannot be kept: %w", err)
-	} else if err != nil {
-		k.Log.Warn(fmt.Sprintf("no version of %s was kept before the load: %v", Base(s.Name), err))
+	if err != nil {
+		k.Log.Warn(fmt.Sprintf("no version has the model of %s from before the %s: %v", Base(s.Name), r.Cause, err))
+		return versions.Undo{Lacking: err.Error() + ". " + setAside}
 	}
-	return kept.Number, nil
+	return versions.Undo{Version: kept}
 }
 
 // end removes a model's source. failed is why it has not been loaded, or nil.
 func (m *Model) end(failed error) {
-	if m.Source.Replace || m.Source.Version != 0 {
-		if m.Loaded = (&Source{File: m.Source.File, Version: m.Source.Version, Undo: m.Source.Undo}); failed != nil {
-			m.Loaded.Error = failed.Error()
+	if s := m.Source; s.Replace || s.Restarted || s.Version != 0 {
+		m.Loaded = &Source{File: s.File, Version: s.Version, Epoch: s.Epoch, Undo: s.Undo, NoUndo: s.NoUndo}
+		if failed != nil {
+			m.Loaded = &Source{File: s.File, Error: failed.Error()}
 		}
 	}
 	m.Source = nil
@@ -241,6 +334,9 @@ func (k *Keeper) awaitHold(ctx context.Context, s manifest.Store, hold string) e
 
 // changeSource changes a model, unless it no longer has the source that it had.
 func changeSource(ctx context.Context, c coord.Coordinator, name string, before Model, change func(*Record, *Model)) error {
+	if err := ctx.Err(); err != nil { // the step may have been cut short
+		return err
+	}
 	return Update(ctx, c, func(r *Record) error {
 		if m := r.Models[name]; m.ID == before.ID && m.Source != nil && m.Source.File == before.Source.File {
 			change(r, &m)

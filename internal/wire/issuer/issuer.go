@@ -5,6 +5,10 @@ package issuer
 
 import "strings"
 
+// MethodHandOver makes a server pass the data of its ids to a server of another cluster of its type. Its arguments are
+// the names of both clusters.
+const MethodHandOver = "hand_over_predictions"
+
 // Server is the issuer of an id.
 type Server struct {
 	Address string // at the time of issue, such as 10.0.0.1_9199
@@ -31,6 +35,9 @@ func Of(id string) (s Server, ok bool) {
 	s.Address = id[:i]
 	return s, true
 }
+
+// KeyLength is that of the keys which servers make.
+const KeyLength = 32
 
 // Key returns the key of an id.
 func Key(id string) string { return id[strings.LastIndexAny(id, "-.")+1:] }

@@ -108,6 +108,8 @@ var (
 	NoItemColumns = define(failed, `the method "items" has no columns`)
 	NoContexts    = define(failed, `only the method "adaptive" knows contexts`)
 	UnknownKeys   = define(failed, "no key of the datum is known")
+	NoPrediction  = define(failed, "there is no prediction with this id")
+	NoChoice      = define(failed, "there is no open choice with this id")
 	NotComparable = define(failed, "this server has another model")
 	BelowFloor    = define(failed, "this cluster has learned more than the running servers have")
 	WrongSecret   = define(failed, "the cluster has another secret, or none")

@@ -34,7 +34,7 @@ type replacer struct {
 
 // Methods implements Protocol.
 func (r replacer) Methods() map[string]Handler {
-	return map[string]Handler{"follow_manifest": r.followManifest, "stage_model": r.stageModel}
+	return map[string]Handler{"follow_manifest": r.followManifest, "stage_model": r.stageModel, "stage_backup": r.stageBackup}
 }
 
 // presentEpoch returns the number of the epoch in the coordination service.
@@ -82,7 +82,7 @@ func (r replacer) Clear(ctx context.Context, alone func() error) error {
 	before, err := r.presentEpoch(ctx)
 	if err == nil {
 		r.keep(ctx, "clear", before)
-		err = r.begin(ctx, before, manifest.Epoch{Cause: "clear"})
+		err = r.begin(ctx, before, manifest.Epoch{Cause: manifest.Clear})
 	}
 	if err != nil {
 		return err
@@ -99,9 +99,6 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 	if err != nil {
 		return err
 	}
-	if path, err := r.Find(id); err == nil && exists(path) {
-		r.keep(ctx, "load", before)
-	}
 	cause := "load " + id
 	// The lock keeps servers from mixing or adopting before all have loaded their files.
 	err = r.Master.Lead(ctx, func(ctx context.Context) error {
@@ -115,6 +112,7 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 		marker := NewName()
 		files, err := r.stageAll(ctx, marker, id)
 		if err == nil {
+			_, _ = r.Mix(ctx, nil) // so that any server sets the whole model aside; each keeps its own updates anyway
 			err = r.begin(ctx, before, manifest.Epoch{Cause: cause, Marker: marker, Parts: files > 1})
 		}
 		if err == nil {
@@ -128,7 +126,11 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 	if err != nil {
 		return err
 	}
-	return r.announce(ctx, true)
+	if err := r.announce(ctx, true); err != nil {
+		return err
+	}
+	r.keep(ctx, "load", before)
+	return nil
 }
 
 // sameSave is the time within which servers write the files of one save.
@@ -161,7 +163,7 @@ func (r replacer) stageAll(ctx context.Context, marker uint64, id string) (files
 	r.log.Info("starting load from " + path)
 	file, err := modelfile.Read(path)
 	if err == nil {
-		err = r.follower.stage(ctx, marker, file, path)
+		err = r.follower.stage(ctx, marker, file, path, len(others) == 0)
 	}
 	if err != nil {
 		return 0, err
@@ -215,7 +217,35 @@ func (r replacer) stageModel(argument []byte, working func()) ([]byte, error) {
 	if apart := file.System.Time - savedAt; !r.Divided && max(apart, -apart) > sameSave {
 		return nil, errors.New("its file is from another save")
 	}
-	return []byte(name), r.follower.stage(r.Context, marker, file, path)
+	return []byte(name), r.follower.stage(r.Context, marker, file, path, false)
+}
+
+// stageBackup handles the method stage_backup, whose argument is a marker that a model file follows.
+func (r replacer) stageBackup(argument []byte, working func()) ([]byte, error) {
+	args := mpack.NewReader(argument)
+	marker, err := args.Uint64()
+	if err != nil {
+		return nil, err
+	}
+	working()
+	return nil, r.stageContent(marker, args.Rest())
+}
+
+// stageContent stages a model file. Without content, it only checks that it has been staged before.
+func (r replacer) stageContent(marker uint64, content []byte) error {
+	switch {
+	case !r.Life.State().Admits(lifecycle.Control):
+		return errors.New("the server is starting")
+	case len(content) == 0 && r.follower.has(marker):
+		return nil
+	case len(content) == 0:
+		return errors.New("the server no longer has the staged model")
+	}
+	file, err := modelfile.Parse(content)
+	if err != nil {
+		return err
+	}
+	return r.follower.stage(r.Context, marker, file, "a backup", true)
 }
 
 // LoadBackup implements Protocol.
@@ -223,15 +253,9 @@ func (r replacer) LoadBackup(marker uint64, content []byte, alone func() error) 
 	if done, err := r.follower.ifLegacy(alone); done {
 		return err
 	}
-	if !r.Life.State().Admits(lifecycle.Control) {
-		return errors.New("the server is starting")
-	}
-	file, err := modelfile.Parse(content)
+	err := r.stageContent(marker, content)
 	if err == nil {
-		err = r.follower.stage(r.Context, marker, file, "a backup")
-	}
-	if err == nil {
-		err = r.begin(r.Context, 0, manifest.Epoch{Cause: "backup", Marker: marker})
+		err = r.begin(r.Context, 0, manifest.Epoch{Cause: manifest.Backup, Marker: marker})
 	}
 	if err == nil {
 		err = r.follower.pass(r.Context, membership.Follow)

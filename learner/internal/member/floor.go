@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 )
 
 // FloorOptions are the settings for a cluster's floor.
@@ -126,7 +127,7 @@ func (f *Floor) Adopt(ctx context.Context, other *changes.Model) error {
 			return err
 		}
 		if err = f.write(ctx, r, a.Write); err == nil && a.Aside {
-			f.n.setAside(ctx, a.Forever, true, "the cluster's model lacks changes that this server has received")
+			_, _ = f.n.setAside(ctx, retention(a.Forever), true, "the cluster's model lacks changes that this server has received") // which logs
 		}
 		if !manifest.Conflict(err) {
 			return err
@@ -147,19 +148,27 @@ func (f *Floor) Start(ctx context.Context) error {
 	return f.write(ctx, r, next)
 }
 
+func retention(forever bool) replica.Retention {
+	if forever {
+		return replica.Unmerged
+	}
+	return replica.Previous
+}
+
 // setAside keeps the model, which is about to be replaced for a reason.
-func (n *node) setAside(ctx context.Context, forever, unexpected bool, reason string) {
-	dir, err := n.Journal.SetAside(ctx, forever)
-	switch {
+func (n *node) setAside(ctx context.Context, keep replica.Retention, unexpected bool, reason string) (replica.Aside, error) {
+	aside, err := replica.SwitcherOf(n.Journal).Retire(ctx, keep)
+	switch dir := aside.Dir; {
 	case err != nil:
 		n.log.Error(reason + ", and the model of this server cannot be kept: " + err.Error())
 	case dir == "":
 		n.log.Info(reason)
-	case forever:
+	case keep == replica.Unmerged:
 		n.log.Warn(reason + ": the model of this server is set aside in " + dir + " until you delete it")
 	case unexpected:
 		n.log.Warn(reason + ": the model of this server is set aside in " + dir)
 	default:
 		n.log.Info(reason + ": the previous model is set aside in " + dir)
 	}
+	return aside, err
 }

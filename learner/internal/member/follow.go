@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
 )
 
 // follower executes the passes that keep a server's model in the manifest's epoch, and the server in
@@ -155,17 +156,38 @@ func (f *follower) switchTo(ctx context.Context, epoch manifest.Epoch, first *st
 	}
 	f.Exchange.Lock()
 	defer f.Exchange.Unlock()
-	if r.NewEpoch && (r.Away || !f.transient(f.Replica.Current().Clears, epoch.Number)) {
-		f.setAside(ctx, r.Away, r.Away, fmt.Sprintf("the cluster has begun epoch %d (%s)", epoch.Number, epoch.Cause))
+	if r.NewEpoch {
+		f.retire(ctx, epoch, r.Away)
 	}
 	loaded := first != nil && f.load(ctx, first, epoch)
 	if !loaded && r.NewEpoch {
-		if err := f.Journal.Clear(ctx, epoch.Number); err != nil {
+		if err := f.empty(ctx, epoch); err != nil {
 			return r, err
 		}
 	}
 	f.Reset()
 	return f.step(membership.Event{Kind: membership.Switched, Staged: loaded, Resumed: loaded && first.resumed}), nil
+}
+
+// retire sets the model aside before the server enters an epoch. away is as in membership.Ready.
+func (f *follower) retire(ctx context.Context, next manifest.Epoch, away bool) {
+	keep := retention(away)
+	if !away && f.transient(f.Replica.Current().Clears, next.Number) {
+		keep = replica.Brief
+	}
+	aside, err := f.setAside(ctx, keep, away, fmt.Sprintf("the cluster has begun epoch %d (%s)", next.Number, next.Cause))
+	if err == nil && f.Retired != nil {
+		f.Retired(aside, next.Began())
+	}
+}
+
+// empty empties the model for an epoch. Only the method clear ends the predictions that wait for labels.
+func (f *follower) empty(ctx context.Context, epoch manifest.Epoch) error {
+	empty := func() error { return f.Journal.Clear(ctx, epoch.Number) }
+	if epoch.Cause == manifest.Clear || f.Preserve == nil {
+		return empty()
+	}
+	return f.Preserve(empty)
 }
 
 // briefEpoch is the length up to which an epoch may be one of several that a single command begins.

@@ -23,7 +23,7 @@ type Protocol interface {
 	Clear(ctx context.Context, alone func() error) error
 	// LoadSaved begins an epoch with the model that was saved with an id.
 	LoadSaved(ctx context.Context, id string, alone func() error) error
-	// LoadBackup loads a model file. The caller holds the master lock, and calls one server after the
+	// LoadBackup loads a model file, which is empty if stage_backup has staged it. The caller holds the master lock, and calls one server after the
 	// other with the same marker. The first one begins the epoch.
 	LoadBackup(marker uint64, file []byte, alone func() error) error
 

@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -34,13 +35,24 @@ type Server struct {
 	Find func(id string) (path string, err error)
 	// Unpack checks and decodes a model. commit replaces the present one, which is locked.
 	Unpack func(f *modelfile.File, source string) (commit func(), err error)
-	// Keep is called before clear or load ends an epoch, and returns when the model is kept as a version, if it
-	// has versions. cause is the method.
+	// Scratch returns a second engine with the model of a file. It returns nil if a server's model can differ from that of
+	// the file after it has loaded that. It may be nil itself.
+	Scratch func(f *modelfile.File) (engine.Engine, error)
+	// Keep returns when the model of an epoch is kept as a version, if it has versions. It is called before the method
+	// clear ends the epoch, and after load has. cause is the method.
 	Keep func(ctx context.Context, cause string, epoch uint64)
+	// Retired is called when the model is set aside, before it is replaced. Previous then returns a model file of it, given
+	// its epoch. Both may be nil.
+	Retired  func(aside replica.Aside, ended time.Time)
+	Previous func(ctx context.Context, epoch uint64) (content []byte, release func(), err error)
+	// Preserve calls a function that empties the model, and keeps the predictions that wait for labels. It may be nil.
+	Preserve func(empty func() error) error
 
 	Protocol Protocol
 	Status   *Status
 	Floor    *Floor
+
+	Staging atomic.Bool // whether a second model may be in memory
 }
 
 // Disk is what membership needs of a *durable.Store, which documents the methods.
@@ -67,6 +79,8 @@ type Mixer struct {
 	Exchange sync.Locker
 	Settle   func() error
 	Reset    func()
+	// SettleScratch is like Settle for an engine of Server.Scratch.
+	SettleScratch func(engine.Engine) error
 
 	Master Master
 	// Mix makes a MIX whose result seal completes, and CatchUp copies a model. The server is the master.

@@ -74,7 +74,7 @@ func Configure(now manifest.Manifest, config string, fits func(other string) boo
 	case fits(now.Epoch.Config):
 		now.Epoch.Config = config
 	default:
-		now = now.Begin(manifest.Epoch{Cause: "configuration", Config: config}, false, nil, at)
+		now = now.Begin(manifest.Epoch{Cause: manifest.Configuration, Config: config}, false, nil, at)
 	}
 	return now
 }

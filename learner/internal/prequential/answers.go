@@ -77,6 +77,14 @@ func (a *Answers) Clear() {
 	}
 }
 
+// Restart forgets the latest answers, which are those of a model that has been replaced. The totals stay.
+func (a *Answers) Restart() {
+	if a != nil {
+		a.latest = latest[verdict]{}
+		a.detector = detector{}
+	}
+}
+
 // Add records the answer to an example. It returns whether to call Explain,
 // because it is a mistake that will be kept.
 func (a *Answers) Add(label []byte, x Answer) (explain bool) { return a.AddLate(label, x, a.Guess()) }

@@ -24,6 +24,14 @@ func (r *Rewards) Clear() {
 	}
 }
 
+// Restart forgets the latest rewards, which are those of a model that has been replaced. The totals stay.
+func (r *Rewards) Restart() {
+	if r != nil {
+		r.latest = latest[float64]{}
+		r.scale, r.detector = scale{}, detector{}
+	}
+}
+
 // Add records the reward of a choice. Rewards that are not finite, or so large
 // that their sum might not be, do not count.
 func (r *Rewards) Add(reward float64) {

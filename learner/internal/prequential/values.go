@@ -46,6 +46,15 @@ func (v *Values) Clear() {
 	}
 }
 
+// Restart is like Answers.Restart.
+func (v *Values) Restart() {
+	if v != nil {
+		v.latest = latest[residual]{}
+		v.scale, v.detector = scale{}, detector{}
+		v.watched = 0
+	}
+}
+
 // Add records the estimate for an example. It returns whether to call Explain.
 // Examples whose error is not a number, or is too large to be squared, do not
 // count.

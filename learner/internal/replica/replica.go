@@ -57,7 +57,7 @@ func (r *Replica) Replace(commit func(), v changes.Model) {
 		commit()
 	}
 	if e, ok := r.Engine.(interface{ NewEpoch() }); ok && v.Clears != r.version.Clears {
-		e.NewEpoch() // it has missed a clear or a load
+		e.NewEpoch() // after a load, or a clear that the server has missed
 	}
 	*r.version = v
 }

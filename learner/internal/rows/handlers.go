@@ -1,9 +1,11 @@
 package rows
 
 import (
+	"context"
 	"slices"
 	"sync"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/prequential"
@@ -204,6 +206,33 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 		call.Out = out
 		return nil
 	})
+}
+
+// Weight returns that of an encoded datum. It is 1 unless a column states it.
+func (h *Handlers[H, S]) Weight(datum []byte) float64 {
+	if !h.weighted() {
+		return 1
+	}
+	weight := 1.0
+	read := h.handle(func(call *engine.Call, b *batch[H, S]) error {
+		err := b.read(call, &call.Args, &b.rows[0])
+		if err == nil {
+			weight = b.rows[0].Weight
+		}
+		return err
+	})
+	_ = read(&engine.Call{Context: context.Background(), Args: mpack.NewReader(datum)}) // the model refuses that datum, too
+	return weight
+}
+
+// weighted reports whether a column states the weight.
+func (h *Handlers[H, S]) weighted() bool {
+	for _, c := range h.Declarations {
+		if c.Kind == cell.Weight {
+			return true
+		}
+	}
+	return false
 }
 
 // Datum returns the row as it was sent.

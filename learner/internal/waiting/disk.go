@@ -2,9 +2,9 @@ package waiting
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
+	"iter"
 	"log/slog"
 	"os"
 	"path/filepath"
@@ -32,6 +32,7 @@ const (
 type disk struct {
 	dir      string
 	log      *slog.Logger
+	indexed  bool       // whether it finds entries by the secrets in their keys, instead of the positions
 	segments []*segment // the oldest first
 	active   *segment   // the last one, while it takes records
 	position int64      // where the next segment starts
@@ -54,7 +55,7 @@ func (d *disk) open(dir string, log *slog.Logger) error {
 		if err != nil || entry.Name() != fileName(int64(start)) {
 			continue
 		}
-		s := &segment{start: int64(start)}
+		s := d.newSegment(int64(start))
 		if s.file, err = os.OpenFile(filepath.Join(dir, entry.Name()), os.O_RDWR, 0); err != nil {
 			return err
 		}
@@ -69,13 +70,21 @@ func (d *disk) open(dir string, log *slog.Logger) error {
 	return nil
 }
 
+func (d *disk) newSegment(start int64) *segment {
+	s := &segment{start: start}
+	if d.indexed {
+		s.offsets = map[uint64]uint32{}
+	}
+	return s
+}
+
 func fileName(position int64) string { return fmt.Sprintf("%016x", position) }
 
 func (d *disk) close() (err error) {
 	for _, s := range d.segments {
 		err = errors.Join(err, s.file.Sync(), s.file.Close())
 	}
-	*d = disk{}
+	*d = disk{indexed: d.indexed}
 	return err
 }
 
@@ -90,11 +99,11 @@ func (d *disk) measure() {
 }
 
 // add returns the key of a new record, or false if the entry must be kept elsewhere.
-func (d *disk) add(e Entry, now int64, timeout time.Duration) (key Key, ok bool) {
+func (d *disk) add(e Entry, secret uint64, now int64, timeout time.Duration) (key Key, ok bool) {
 	if d.dir == "" || d.refused != 0 && now-d.refused < int64(retryPause) {
 		return key, false
 	}
-	record, secret := appendRecord(d.buffer[:0], e, now)
+	record := appendRecord(d.buffer[:0], e, secret)
 	if cap(record) <= 64<<10 {
 		d.buffer = record
 	}
@@ -118,7 +127,10 @@ func (d *disk) add(e Entry, now int64, timeout time.Duration) (key Key, ok bool)
 		return key, false
 	}
 	key = recordKey(s.end, secret)
-	s.end, s.last, s.waiting = s.end+size, max(s.last, now), s.waiting+1
+	s.index(secret)
+	s.end += size
+	s.last = max(s.last, e.At)
+	s.waiting++
 	d.position, d.bytes, d.waiting, d.refused = s.end, d.bytes+size, d.waiting+1, 0
 	return key, true
 }
@@ -143,7 +155,10 @@ func (d *disk) roll(now int64) error {
 		return err
 	}
 	end := d.position + int64(len(magic))
-	d.active = &segment{file: f, start: d.position, next: end, end: end, first: now}
+	d.active = d.newSegment(d.position)
+	d.active.file = f
+	d.active.first = now
+	d.active.next, d.active.end = end, end
 	d.segments, d.position = append(d.segments, d.active), end
 	if _, err = f.WriteString(magic); err != nil {
 		d.seal()
@@ -174,9 +189,22 @@ func (d *disk) clear() {
 	}
 }
 
-// advance is like Store.advance.
+// locate returns the key of the record with a secret in an indexed log, even if the record is taken.
+func (d *disk) locate(secret uint64) (Key, bool) {
+	for _, s := range slices.Backward(d.segments) {
+		if offset, ok := s.offsets[secret]; ok {
+			return recordKey(s.start+int64(offset), secret), true
+		}
+	}
+	return Key{}, false
+}
+
+// advance is like shelf.advance.
 func (d *disk) advance(key Key, oldest int64, to state) (Entry, bool) {
-	position := int64(binary.BigEndian.Uint64(key[:]))
+	if d.indexed {
+		key, _ = d.locate(key.secret()) // no entry has the zero key
+	}
+	position := key.position()
 	i, _ := slices.BinarySearchFunc(d.segments, position, func(s *segment, p int64) int { return cmp.Compare(s.end-1, p) })
 	if i == len(d.segments) || position < d.segments[i].next {
 		return Entry{}, false
@@ -217,7 +245,7 @@ func (d *disk) drop(oldest int64, lost *losses) {
 }
 
 // pop is like memory.pop.
-func (d *disk) pop(oldest int64) (e Entry, at int64, ok bool) {
+func (d *disk) pop(oldest int64) (e Entry, ok bool) {
 	for len(d.segments) > 0 && (d.front.state == 0 || d.front.at <= oldest || d.full()) {
 		s := d.segments[0]
 		position := s.next
@@ -232,24 +260,26 @@ func (d *disk) pop(oldest int64) (e Entry, at int64, ok bool) {
 		s.next, d.bytes, d.front = position+h.size(), d.bytes-h.size(), head{}
 		if h.state != taken {
 			if e, ok = s.entry(position, h); d.mark(s, position, taken) && ok {
-				return e, h.at, true
+				return e, true
 			}
 		}
 	}
-	return Entry{}, 0, false
+	return Entry{}, false
 }
 
-// each passes the entries that wait to a function, the oldest first.
-func (d *disk) each(yield func(Key, Entry)) {
-	for _, s := range d.segments {
-		position := s.next
-		for h, valid := s.head(position); valid; h, valid = s.head(position) {
-			if h.state != taken {
-				if e, intact := s.entry(position, h); intact {
-					yield(recordKey(position, h.secret), e)
+// from yields the entries that wait at a position or later, the oldest first.
+func (d *disk) from(first int64) iter.Seq2[Key, Entry] {
+	return func(yield func(Key, Entry) bool) {
+		for _, s := range d.segments {
+			position := max(s.next, first)
+			for h, valid := s.head(position); valid; h, valid = s.head(position) {
+				if h.state != taken {
+					if e, intact := s.entry(position, h); intact && !yield(recordKey(position, h.secret), e) {
+						return
+					}
 				}
+				position += h.size()
 			}
-			position += h.size()
 		}
 	}
 }

@@ -2,7 +2,6 @@ package waiting
 
 import (
 	"container/list"
-	"crypto/rand"
 	"math"
 )
 
@@ -26,28 +25,26 @@ type memory struct {
 type entry struct {
 	Entry
 	key Key
-	at  int64
 }
 
 func (e *entry) size() int { return len(e.Data) + len(e.Answer) + overhead }
 
-func (m *memory) add(e Entry, now int64) (key Key) {
-	rand.Read(key[:]) //nolint:errcheck // it never fails
+func (m *memory) add(key Key, e Entry) {
 	n := len(e.Data)
 	both := append(append(make([]byte, 0, n+len(e.Answer)), e.Data...), e.Answer...)
-	x := &entry{Entry{Data: both[:n:n], Answer: both[n:]}, key, now}
+	e.Data, e.Answer = both[:n:n], both[n:]
+	x := &entry{e, key}
 	if m.entries == nil {
 		m.entries = map[Key]*list.Element{}
 	}
 	m.entries[x.key] = m.byAge.PushBack(x)
 	m.bytes += x.size()
-	return x.key
 }
 
-// advance is like Store.advance.
+// advance is like shelf.advance.
 func (m *memory) advance(key Key, oldest int64, to state) (Entry, bool) {
 	found, ok := m.entries[key]
-	if !ok || found.Value.(*entry).at <= oldest {
+	if !ok || found.Value.(*entry).At <= oldest {
 		return Entry{}, false
 	}
 	x := found.Value.(*entry)
@@ -58,14 +55,13 @@ func (m *memory) advance(key Key, oldest int64, to state) (Entry, bool) {
 	return e, true
 }
 
-// pop removes the oldest entry if it is from before a time or beyond the limits, and returns it with its time.
-func (m *memory) pop(oldest int64) (e Entry, at int64, ok bool) {
+// pop removes the oldest entry if it is from before a time or beyond the limits, and returns it.
+func (m *memory) pop(oldest int64) (Entry, bool) {
 	first := m.byAge.Front()
-	if first == nil || first.Value.(*entry).at > oldest && m.bytes <= maxBytes && len(m.entries) <= maxCount {
-		return Entry{}, 0, false
+	if first == nil || first.Value.(*entry).At > oldest && m.bytes <= maxBytes && len(m.entries) <= maxCount {
+		return Entry{}, false
 	}
-	x := m.remove(first)
-	return x.Entry, x.at, true
+	return m.remove(first).Entry, true
 }
 
 func (m *memory) remove(at *list.Element) *entry {

@@ -3,7 +3,6 @@ package waiting
 import (
 	"bufio"
 	"bytes"
-	"crypto/rand"
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
@@ -40,15 +39,18 @@ func readHead(b []byte, room int64) (h head, valid bool) {
 	return h, h.state >= fresh && h.state <= taken && h.size() <= room
 }
 
-// appendRecord appends a fresh record with a random secret.
-func appendRecord(b []byte, e Entry, now int64) (record []byte, secret uint64) {
+// appendRecord appends the record of an entry.
+func appendRecord(b []byte, e Entry, secret uint64) []byte {
 	le, start := binary.LittleEndian, len(b)
-	b = append(b, byte(fresh), 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)
-	rand.Read(b[start+5:]) //nolint:errcheck // it never fails
-	b = le.AppendUint32(le.AppendUint32(le.AppendUint64(b, uint64(now)), uint32(len(e.Data))), uint32(len(e.Answer)))
+	state := fresh
+	if e.Settled {
+		state = settled
+	}
+	b = le.AppendUint64(append(b, byte(state), 0, 0, 0, 0), secret)
+	b = le.AppendUint32(le.AppendUint32(le.AppendUint64(b, uint64(e.At)), uint32(len(e.Data))), uint32(len(e.Answer)))
 	b = append(append(b, e.Data...), e.Answer...)
 	le.PutUint32(b[start+1:], crc32.Checksum(b[start+5:], castagnoli))
-	return b, le.Uint64(b[start+5:])
+	return b
 }
 
 // recordKey returns the key of a record. It has the position, so entries on disk need no memory.
@@ -65,6 +67,16 @@ type segment struct {
 	next        int64 // the position of the first record that pop has not passed
 	first, last int64 // the times of its oldest and its newest record
 	waiting     int   // records that are not taken
+
+	// offsets has the records by their secrets, if the keys are from another log. Otherwise it is nil.
+	offsets map[uint64]uint32
+}
+
+// index notes the record that is about to be added at the end.
+func (s *segment) index(secret uint64) {
+	if s.offsets != nil {
+		s.offsets[secret] = uint32(s.end - s.start)
+	}
 }
 
 // load reads the heads of a file, up to the first one that a power loss has damaged.
@@ -94,7 +106,10 @@ func (s *segment) load() error {
 		if !valid {
 			return nil
 		}
-		if skip, s.last = h.size(), max(s.last, h.at); h.state != taken {
+		skip = h.size()
+		s.last = max(s.last, h.at)
+		s.index(h.secret)
+		if h.state != taken {
 			s.waiting++
 		}
 	}
@@ -123,5 +138,5 @@ func (s *segment) entry(position int64, h head) (e Entry, intact bool) {
 		return Entry{}, false
 	}
 	b = b[headSize:]
-	return Entry{b[:h.data:h.data], b[h.data:], h.state == settled}, true
+	return Entry{Data: b[:h.data:h.data], Answer: b[h.data:], At: h.at, Settled: h.state == settled}, true
 }

@@ -3,15 +3,20 @@
 package waiting
 
 import (
+	"crypto/rand"
+	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"fmt"
 	"log/slog"
 	"strconv"
+	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -37,8 +42,8 @@ func ReadTimeout(cfg *config.Value) (timeout time.Duration, rest *config.Value, 
 }
 
 // ErrUnknown is the error for an id that has no entry.
-var ErrUnknown = errors.New("there is no prediction with this id: it has its label already, it is older than " + Member +
-	" (an hour by default), there were too many later ones, or the server was restarted without a state directory")
+var ErrUnknown = fmt.Errorf("%w: it has its label already, it is older than %s (an hour by default), there were too many later ones, "+
+	"or the server was restarted without a state directory", outcome.NoPrediction, Member)
 
 // Engine is an engine that has a store.
 type Engine interface {
@@ -55,7 +60,9 @@ type Resumer interface {
 // Entry is a datum and its answer, as they are encoded.
 type Entry struct {
 	Data, Answer []byte
-	Settled      bool // whether Settle was called
+	At           int64 // when the answer was given, in nanoseconds since 1970
+	Settled      bool  // whether Settle was called
+	Inherited    bool  // whether another store has issued its id
 }
 
 // Store keeps entries in memory or, after Open, on disk. It may be used concurrently.
@@ -64,11 +71,16 @@ type Store struct {
 	timeout time.Duration
 	keeps   bool // whether expired entries stay until Expired returns them
 
-	mu     sync.Mutex
-	server issuer.Server
-	memory memory // also has what the disk has refused
-	disk   disk
-	lost   losses
+	moving sync.RWMutex // held while entries are on their way to another store, so that none is taken twice
+
+	mu        sync.Mutex
+	server    issuer.Server
+	shelf     // of the entries whose ids the store has issued
+	inherited shelf
+	copies    shelf // of a challenger: its answers to the predictions of the current model
+	lost      losses
+
+	preserving atomic.Bool
 }
 
 // losses counts the entries that were removed without a label or reward.
@@ -88,12 +100,20 @@ func (l *losses) add(n int, overdue bool) {
 // New returns an empty store. Its ids begin with the name of the server, such as 10.0.0.1_9199. With keeps, the
 // store drops nothing by itself: the caller must call Expired after each Add.
 func New(server string, now func() time.Time, timeout time.Duration, keeps bool) *Store {
-	return &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps}
+	s := &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps}
+	s.inherited.disk.indexed = true
+	s.copies.disk.indexed = true
+	return s
 }
 
 // Key is the part of an id that a store reads. The server's name does not matter, since a server may restart
 // with another address. No entry has the zero key.
-type Key [16]byte
+type Key [issuer.KeyLength / 2]byte
+
+func (k Key) position() int64 { return int64(binary.BigEndian.Uint64(k[:])) }
+
+// secret returns the random part of a key.
+func (k Key) secret() uint64 { return binary.BigEndian.Uint64(k[8:]) }
 
 // KeyOf returns the key of an id, which is zero if that is not valid.
 func KeyOf(id string) (k Key) {
@@ -112,13 +132,20 @@ func (s *Store) SetMember(id string) {
 	s.server.Member = id
 }
 
-// Open continues with the entries in a directory, and keeps further ones there. It must be called after the
+// The suffixes of the directories beside that of a store's own entries.
+const (
+	inheritedSuffix = "-inherited"
+	copiesSuffix    = "-copies"
+)
+
+// Open continues with the entries in a directory and its siblings, and keeps further ones there. It must be called after the
 // journal's replay, which may clear the store.
 func (s *Store) Open(dir string, log *slog.Logger) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := s.disk.open(dir, log); err != nil {
-		return fmt.Errorf("read the predictions that wait for labels: %w", errors.Join(err, s.disk.close()))
+	err := errors.Join(s.disk.open(dir, log), s.inherited.disk.open(dir+inheritedSuffix, log), s.copies.disk.open(dir+copiesSuffix, log))
+	if err != nil {
+		return fmt.Errorf("read the predictions that wait for labels: %w", errors.Join(err, s.close()))
 	}
 	return nil
 }
@@ -127,7 +154,11 @@ func (s *Store) Open(dir string, log *slog.Logger) error {
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.disk.close()
+	return s.close()
+}
+
+func (s *Store) close() error {
+	return errors.Join(s.disk.close(), s.inherited.disk.close(), s.copies.disk.close())
 }
 
 // oldest returns the time, in nanoseconds since 1970, up to which entries are overdue.
@@ -137,11 +168,10 @@ func (s *Store) oldest() int64 { return s.now().UnixNano() - int64(s.timeout) }
 func (s *Store) Add(data, answer []byte) (id string) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	now, e := s.now().UnixNano(), Entry{Data: data, Answer: answer}
-	key, ok := s.disk.add(e, now, s.timeout)
-	if !ok {
-		key = s.memory.add(e, now)
-	}
+	var random Key
+	rand.Read(random[:]) //nolint:errcheck // it never fails
+	now := s.now().UnixNano()
+	key := s.add(random, Entry{Data: data, Answer: answer, At: now}, now, s.timeout)
 	s.drop(now - int64(s.timeout))
 	return s.server.ID(hex.EncodeToString(key[:]))
 }
@@ -155,21 +185,29 @@ const (
 	taken
 )
 
-// advance returns the entry with a key as it was, unless it is from before a time, and raises its state.
-func (s *Store) advance(key Key, oldest int64, to state) (Entry, bool) {
-	if e, ok := s.memory.advance(key, oldest, to); ok {
+// find is like shelf.advance for the entry with an id, on whichever shelf that is.
+func (s *Store) find(id string, oldest int64, to state) (Entry, bool) {
+	key := KeyOf(id)
+	if strings.HasPrefix(id, copyPrefix) {
+		return s.copies.advance(key, oldest, to)
+	}
+	if e, ok := s.advance(key, oldest, to); ok {
 		return e, true
 	}
-	return s.disk.advance(key, oldest, to)
+	e, ok := s.inherited.advance(key, oldest, to)
+	e.Inherited = ok
+	return e, ok
 }
 
 // Take returns the entry with an id and removes it.
 func (s *Store) Take(id string) (Entry, error) {
+	s.moving.RLock()
+	defer s.moving.RUnlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	oldest := s.oldest()
 	s.drop(oldest)
-	if e, ok := s.advance(KeyOf(id), oldest, taken); ok {
+	if e, ok := s.find(id, oldest, taken); ok {
 		return e, nil
 	}
 	return Entry{}, ErrUnknown
@@ -179,47 +217,77 @@ func (s *Store) Take(id string) (Entry, error) {
 func (s *Store) Peek(id string) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.advance(KeyOf(id), never, fresh)
+	return s.find(id, never, fresh)
 }
 
-// Settle is like Peek, and marks the entry for later calls.
+const copyPrefix = "copy-"
+
+// CopyID returns the id under which a store finds the entry that Copy has added for another id.
+func CopyID(id string) string { return copyPrefix + issuer.Key(id) }
+
+// Copy keeps this model's answer to a prediction that another model has made with an id.
+func (s *Store) Copy(id string, e Entry) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.copies.adopt(KeyOf(id), e, s.now().UnixNano(), s.timeout)
+	s.drop(s.oldest())
+}
+
+// Settle is like Peek for an entry that is not inherited, and marks it for later calls.
 func (s *Store) Settle(key Key) (Entry, bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.advance(key, never, settled)
 }
 
-// Stored passes the entries on disk to a function, the oldest first. That must not use the store.
+// Stored passes the entries on disk that are not inherited to a function, the oldest first. That must not use the store.
 func (s *Store) Stored(yield func(Key, Entry)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.disk.each(yield)
+	for key, e := range s.disk.from(0) {
+		yield(key, e)
+	}
 }
 
-// Clear removes all entries.
+// Clear removes all entries unless Preserve is running.
 func (s *Store) Clear() {
+	if s.Preserving() {
+		return
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.memory = memory{}
-	s.disk.clear()
+	s.clear()
+	s.inherited.clear()
+	s.copies.clear()
 }
+
+// Preserve calls a function that empties the model only to replace it, so that the entries must stay.
+func (s *Store) Preserve(empty func() error) error {
+	s.preserving.Store(true)
+	defer s.preserving.Store(false)
+	return empty()
+}
+
+// Preserving reports whether Preserve is running.
+func (s *Store) Preserving() bool { return s.preserving.Load() }
 
 // Expired removes and returns all entries beyond the limits, and up to n that are too old.
 func (s *Store) Expired(n int) (expired []Entry) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	oldest := s.oldest()
-	for _, pop := range [...]func(int64) (Entry, int64, bool){s.disk.pop, s.memory.pop} {
+	for _, from := range [...]*shelf{&s.shelf, &s.inherited} {
 		for {
 			limit := oldest
 			if len(expired) >= n {
 				limit = never
 			}
-			e, at, ok := pop(limit)
+			e, ok := from.pop(limit)
 			if !ok {
 				break
 			}
-			s.lost.add(1, at <= oldest)
+			s.lost.add(1, e.At <= oldest)
+			e.Inherited = from == &s.inherited
 			expired = append(expired, e)
 		}
 	}
@@ -231,10 +299,16 @@ func (s *Store) drop(oldest int64) {
 	if s.keeps {
 		return
 	}
-	for _, at, ok := s.memory.pop(oldest); ok; _, at, ok = s.memory.pop(oldest) {
-		s.lost.add(1, at <= oldest)
-	}
-	s.disk.drop(oldest, &s.lost)
+	s.shelf.drop(oldest, &s.lost)
+	s.inherited.drop(oldest, &s.lost)
+	s.copies.drop(oldest, new(losses)) // no client has their ids
+}
+
+// Size returns the bytes that HandOver would send.
+func (s *Store) Size() int64 {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return s.size() + s.inherited.size()
 }
 
 // Status removes what has expired or no longer fits the disk, and reports keys of get_status.
@@ -242,8 +316,10 @@ func (s *Store) Status(set func(key, value string)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.disk.measure()
+	s.inherited.disk.measure()
+	s.copies.disk.measure()
 	s.drop(s.oldest())
-	set("predictions_waiting", strconv.Itoa(len(s.memory.entries)+s.disk.waiting))
+	set("predictions_waiting", strconv.Itoa(s.count()+s.inherited.count()))
 	set("predictions_expired", strconv.Itoa(s.lost.expired))
 	set("predictions_displaced", strconv.Itoa(s.lost.displaced))
 }

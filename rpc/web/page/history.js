@@ -68,8 +68,8 @@ export function place(versions, points, named) {
 // before returns the last version that has none of the examples of the last drift's point.
 export const before = curve => versionAt(curve[curve.findLastIndex(p => p.drifts) - 1]?.until);
 
-// versionAt returns the last version that is not from after a time.
-export const versionAt = time => past.versions.findLast(v => v.at <= time);
+// versionAt returns the last ancestor of the present model that is not from after a time.
+export const versionAt = time => past.versions.findLast(v => v.at <= time && !v.discarded);
 
 // shiftTime returns when the labels' shares last jumped, if they have. The servers of a cluster each notice
 // the same jump, so of those within a minute the first counts.

@@ -1,11 +1,13 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -40,7 +42,13 @@ func (r *run) check() error {
 // servers returns the problems of the processes of all clusters.
 func (r *run) servers() (problems []member.Problem) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
-		problems, err = diagnosis.Problems(r.ctx, c, r.network())
+		if problems, err = diagnosis.Problems(r.ctx, c, r.network()); err != nil {
+			return err
+		}
+		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
+		defer cancel()
+		shortfalls, err := history.Client{Coordinator: c, Network: r.network()}.Problems(ctx)
+		problems = append(problems, shortfalls...)
 		return err
 	})
 	if err != nil {

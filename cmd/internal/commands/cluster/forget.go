@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -35,14 +36,18 @@ func (r *run) forget() error {
 	return r.withCoordinator(func(c coord.Coordinator) error {
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
 		defer cancel()
-		_, err := coord.ReadConfig(ctx, c, cluster.Type, cluster.Name)
+		name, err := wanted.Resolve(ctx, c, cluster.Type, cluster.Name)
+		if err != nil {
+			return err
+		}
+		store := manifest.Store{Coordinator: c, Type: cluster.Type, Name: name}
+		_, err = coord.ReadConfig(ctx, c, store.Type, store.Name)
 		if errors.Is(err, coord.ErrNoNode) {
 			return fmt.Errorf("there is no cluster %q; jubactl -c list shows their names", cluster)
 		}
 		if err != nil {
 			return err
 		}
-		store := manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}
 		var report string
 		if all {
 			report, err = acceptLoss(ctx, store, time.Now())

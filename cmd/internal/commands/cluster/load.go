@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,12 +13,15 @@ import (
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/cmd/internal/parts"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
-	"github.com/jubatus/jubatus-go/internal/stream"
 )
 
 // chosen returns the clusters with these names, or all that the backup has.
@@ -46,67 +48,27 @@ func (r *run) load() error {
 		count++
 	}
 	files, names := r.args[:count], r.args[count:]
-	return stream.Read(r.ctx, files[0], func(path string) error {
-		a, err := r.openSource(path, files)
-		if err != nil {
-			return err
-		}
-		defer a.Close()
+	return parts.Open(r.ctx, files, r.cli.App.ErrWriter, func(a *backup.Archive) error {
 		clusters, err := chosen(a.Clusters(), names)
 		if err != nil {
 			return err
 		}
-		return r.loadFrom(a, files, clusters)
+		return r.loadFrom(a, files, clusters, len(names) > 0)
 	})
 }
 
-// openSource opens a backup, or merges model files. The first file is at path.
-func (r *run) openSource(path string, files []string) (*backup.Archive, error) {
-	first, err := backup.ReadPart(files[0], path)
-	if err != nil && len(files) == 1 {
-		return backup.Open(path)
-	}
-	if err != nil {
-		return nil, err
-	}
-	merged, err := parts.Merge(r.ctx, []backup.Part{first}, files[1:], r.cli.App.ErrWriter)
-	if err != nil {
-		return nil, err
-	}
-	return merged.Archive(files[0]), nil
-}
-
-// loadFrom loads clusters from an archive that was made of some files.
-func (r *run) loadFrom(a *backup.Archive, files []string, clusters []backup.Cluster) error {
+// loadFrom loads clusters from an archive that was made of some files. named is set if the user has chosen them.
+func (r *run) loadFrom(a *backup.Archive, files []string, clusters []backup.Cluster, named bool) error {
 	again := "jubatus cluster load"
 	for _, file := range files {
 		again += " " + shell.Quote(file)
 	}
 	return r.withServers(func(c coord.Coordinator, s *backup.Servers) error {
-		stopped, err := r.checkLoad(s, a, clusters, again)
-		if err != nil {
+		l := &loading{run: r, archive: a, servers: s, client: replace.Client{Waiter: r.waiter(c)}, again: again}
+		if err := l.prepare(clusters, named); err != nil {
 			return err
 		}
-		running := slices.DeleteFunc(slices.Clone(clusters), func(c backup.Cluster) bool { return slices.Contains(stopped, c) })
-		recorded, err := r.network().RecordLoad(r.ctx, c, a, running)
-		if err != nil {
-			return err
-		}
-		ctx, cancel := r.waiting()
-		defer cancel()
-		failed, err := r.loadAll(clusters, func(cluster backup.Cluster) (int, error) {
-			if m, ok := recorded[cluster]; ok {
-				return r.waiter(c).Load(ctx, cluster.Name, m)
-			}
-			if slices.Contains(stopped, cluster) {
-				return 0, backup.ErrNoServers
-			}
-			return s.Load(r.ctx, a, cluster)
-		})
-		if err == nil && len(failed) > 0 {
-			err = fmt.Errorf("models are missing. When their servers are running and the cause is removed: %s %s", again, backup.Arguments(failed))
-		}
-		return err
+		return l.execute()
 	})
 }
 
@@ -116,32 +78,156 @@ func isModelFile(arg string) bool {
 	return strings.HasSuffix(arg, ".jubatus") && (err != nil || missing == nil)
 }
 
-// checkLoad returns the clusters that have no servers, and an error if any other cannot be loaded. It
-// advances the ids of the others. again is the command without its clusters.
-func (r *run) checkLoad(s *backup.Servers, a *backup.Archive, clusters []backup.Cluster, again string) (stopped []backup.Cluster, err error) {
+// loading is one execution of load.
+type loading struct {
+	*run
+	archive *backup.Archive
+	servers *backup.Servers
+	client  replace.Client
+	again   string // the command without its clusters
+
+	clusters []backup.Cluster
+	stopped  []backup.Cluster // those of them without servers
+	targets  []replace.Target // those that agents load; the command loads the others itself
+}
+
+// prepare returns an error if a cluster that has servers cannot be loaded. Otherwise it advances their ids.
+func (l *loading) prepare(clusters []backup.Cluster, named bool) error {
+	record, err := wanted.Read(l.ctx, l.client.Coordinator)
+	if err != nil {
+		return err
+	}
+	machines, err := wanted.Machines(l.ctx, l.client.Coordinator)
+	if err != nil {
+		return err
+	}
+	agents := len(machines) > 0 && wanted.CheckReleases(machines) == nil
 	var fit []backup.Cluster
 	for _, c := range clusters {
-		switch failed := s.Check(r.ctx, a, c); {
+		managed := record.Has(c.Type, record.Cluster(c.Type, c.Name))
+		if _, isPair := record.Pair(c.Name); !named && !managed && isPair && strings.HasSuffix(c.Name, wanted.ChallengerSuffix) {
+			fmt.Fprintf(l.out, "%s: left out, because the trial has ended\n", c)
+			continue
+		}
+		l.clusters = append(l.clusters, c)
+		switch failed := l.check(c, record, managed && agents); {
 		case failed == nil:
 			fit = append(fit, c)
 		case errors.Is(failed, backup.ErrNoServers):
-			stopped = append(stopped, c)
+			l.stopped = append(l.stopped, c)
 		default:
 			err = errors.Join(err, fmt.Errorf("%s: %w", c, failed))
 		}
 	}
 	if err != nil && len(fit) > 0 {
-		err = fmt.Errorf("%w\nTo load the other models: %s %s", err, again, backup.Arguments(fit))
+		err = fmt.Errorf("%w\nTo load the other models: %s %s", err, l.again, backup.Arguments(fit))
 	}
 	for _, c := range fit {
 		if err == nil {
-			err = s.AdvanceIDs(r.ctx, a, c, r.advanceIDs())
+			err = l.servers.AdvanceIDs(l.ctx, l.archive, c, l.advanceIDs())
 		}
 	}
 	if err != nil {
-		return nil, fmt.Errorf("nothing was loaded: %w", err)
+		return fmt.Errorf("nothing was loaded: %w", err)
 	}
-	return stopped, nil
+	return nil
+}
+
+// check returns an error if a cluster cannot be loaded. If agents are to do that, it adds the target.
+func (l *loading) check(c backup.Cluster, record wanted.Record, agents bool) error {
+	if !agents {
+		return l.servers.Check(l.ctx, l.archive, c)
+	}
+	learned, err := l.archive.Config(c)
+	if err != nil {
+		return err
+	}
+	t, err := l.client.Prepare(l.ctx, c.Name, learned, false)
+	switch {
+	case err != nil:
+	case t.Restart == "":
+		err = l.servers.Check(l.ctx, l.archive, c)
+	case t.Reconfigures() && !slices.Contains(l.archive.Clusters(), c) && !l.hadConfig(t, record):
+		err = fmt.Errorf("the model does not fit the cluster's configuration. It was learned with %.2000s\n"+
+			"To replace the configuration, too: jubatus model rollback %s --to FILE", strings.Join(strings.Fields(learned), " "), shell.Quote(t.Name))
+	default:
+		_, err = l.archive.Whole(c) // the servers cannot check it before they have restarted
+	}
+	if err == nil {
+		l.targets = append(l.targets, t)
+	}
+	return err
+}
+
+// hadConfig reports whether a version or the challenger of a target has the configuration that it needs. Otherwise, a
+// model file is probably that of another model.
+func (l *loading) hadConfig(t replace.Target, record wanted.Record) bool {
+	c := l.client.Coordinator
+	if rival := wanted.Rival(t.Cluster); record.Has(t.Model.Type, rival) {
+		if text, err := coord.ReadConfig(l.ctx, c, t.Model.Type, rival); err == nil && replace.Same(string(text), t.Restart) {
+			return true
+		}
+	}
+	found, _ := history.Client{Coordinator: c, Network: l.network()}.Find(l.ctx, t.Name) // without versions, it has not
+	return slices.ContainsFunc(found.Entries(), func(e versions.Entry) bool { return replace.Same(e.State.Config, t.Restart) })
+}
+
+// execute loads all clusters that have servers, and reports on each.
+func (l *loading) execute() error {
+	if len(l.targets) > 0 {
+		source, err := l.client.Upload(l.ctx, l.archive)
+		if err == nil {
+			err = l.client.Record(l.ctx, l.targets, *source)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	ctx, cancel := l.waiting()
+	defer cancel()
+	var failed []backup.Cluster
+	for _, c := range l.clusters {
+		text, err := l.loadOne(ctx, c)
+		if errors.Is(err, diagnosis.ErrContinues) || denied(err) {
+			return err
+		}
+		if err != nil {
+			text = fmt.Sprintf("not loaded: %v\n", err)
+			failed = append(failed, c)
+		}
+		if _, err := fmt.Fprintf(l.out, "%s: %s", c, text); err != nil {
+			return err
+		}
+	}
+	if len(l.targets)+len(l.stopped) < len(l.clusters) {
+		fmt.Fprintln(l.out, "servers with state directories have their earlier models in previous-TIME there")
+	}
+	if err := l.ctx.Err(); err != nil || len(failed) == 0 {
+		return err
+	}
+	return fmt.Errorf("models are missing. When their servers are running and the cause is removed: %s %s", l.again, backup.Arguments(failed))
+}
+
+// loadOne loads a cluster, or waits until its agent has, and returns the report.
+func (l *loading) loadOne(waiting context.Context, c backup.Cluster) (string, error) {
+	if slices.Contains(l.stopped, c) {
+		return "", backup.ErrNoServers
+	}
+	i := slices.IndexFunc(l.targets, func(t replace.Target) bool { return t.Model.Type == c.Type && t.Name == c.Name })
+	if i < 0 {
+		n, err := l.servers.Load(l.ctx, l.archive, c)
+		return "loaded into " + backup.Count(n) + "\n", err
+	}
+	t := l.targets[i]
+	result, err := l.client.Await(waiting, t)
+	text := "loaded into " + backup.Count(result.Servers)
+	if t.Reconfigures() {
+		text += ", with the configuration that it was learned with"
+	}
+	if t.Model.Challenger {
+		return text + "\n", err
+	}
+	return text + "\n" + l.client.ChallengerNote(l.ctx, t) + replace.Advice(t.Name, result.Undo), err
 }
 
 // advanceIDs returns a function that advances all id generators. It looks for the members when it is first called.
@@ -153,27 +239,4 @@ func (r *run) advanceIDs() func(context.Context) error {
 		}
 		return survey().AdvanceIDs(ctx)
 	}
-}
-
-// loadAll calls load for each cluster, which returns the number of its servers, and returns those that have failed.
-func (r *run) loadAll(clusters []backup.Cluster, load func(backup.Cluster) (int, error)) (failed []backup.Cluster, err error) {
-	for _, c := range clusters {
-		n, err := load(c)
-		text := fmt.Sprintf("%s: loaded into %s", c, backup.Count(n))
-		if errors.Is(err, diagnosis.ErrContinues) || denied(err) {
-			return nil, err
-		}
-		if err != nil {
-			text = fmt.Sprintf("%s: not loaded: %v", c, err)
-			failed = append(failed, c)
-		}
-		if _, err := fmt.Fprintln(r.out, text); err != nil {
-			return nil, err
-		}
-	}
-	if len(failed) < len(clusters) {
-		_, err = fmt.Fprintln(r.out, "jubatus model rollback undoes this for models that keep versions. "+
-			"Other servers have their earlier models in previous-TIME in their state directories")
-	}
-	return failed, cmp.Or(err, r.ctx.Err())
 }

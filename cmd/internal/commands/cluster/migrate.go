@@ -46,7 +46,7 @@ func (r *run) migrate(a *backup.Archive, deployments map[backup.Cluster]backup.D
 		fmt.Fprintf(r.out, "%q was left out: the backup has only its configuration, and its name is in use\n", c)
 	}
 	if len(plan.replace) > 0 {
-		err = r.loadFrom(a, r.args, plan.replace)
+		err = r.loadFrom(a, r.args, plan.replace, true)
 	}
 	if err = errors.Join(err, r.awaitRestored(plan.create)); err != nil {
 		return err

@@ -12,10 +12,14 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
@@ -57,7 +61,8 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 	var source wanted.Source
 	if own != nil {
 		source = wanted.Source{File: rand.Text(), Machine: r.network().Self()}
-		if restored, err = r.addSource(a, database, source, before); err != nil {
+		present := r.keepPresent(before)
+		if restored, err = r.addSource(a, database, source, before, present); err != nil {
 			return err
 		}
 	}
@@ -91,6 +96,42 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 	return r.awaitRestored(restored)
 }
 
+// keepPresent keeps a version of each wanted model that a restore with --force is about to replace, and returns their
+// record. That is empty if the coordination service does not answer.
+func (r *run) keepPresent(now *member.Survey) (present wanted.Record) {
+	if now.Ensemble == nil || !r.cli.Bool("force") {
+		return present
+	}
+	read := func(c coord.Coordinator) (err error) {
+		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
+		defer cancel()
+		present, err = wanted.Read(ctx, c)
+		return err
+	}
+	_ = r.withCoordinator(func(c coord.Coordinator) error { // a restore also repairs a service that has failed
+		if err := read(c); err != nil || r.cli.Bool("no_models") {
+			return err
+		}
+		for _, cluster := range slices.Sorted(maps.Keys(present.Models)) {
+			if m := present.Models[cluster]; m.Versions.Keeps() && !m.Deleted {
+				r.keepVersion(c, wanted.Base(cluster))
+			}
+		}
+		return read(c)
+	})
+	return present
+}
+
+func (r *run) keepVersion(c coord.Coordinator, name string) {
+	agents := history.Client{Coordinator: fleet.Bounded{Coordinator: c}, Network: r.network()}
+	switch v, err := agents.Keep(r.ctx, name, versions.Request{Cause: versions.Restore}); {
+	case err != nil:
+		fmt.Fprintf(r.cli.App.ErrWriter, "warning: no version of %s can be kept: %s\n", name, activity.Visible(err.Error(), 1000))
+	case v.Number != 0:
+		fmt.Fprintf(r.out, "The present model of %s is version %d.\n", name, v.Number)
+	}
+}
+
 // copyArchive gives a backup to this machine's agent, which need not be running.
 func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
 	return to.Add(file, io.NewSectionReader(a.Content(), 0, math.MaxInt64))
@@ -98,7 +139,8 @@ func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
 
 // addSource changes the wanted models in a backup's database so that they begin with the backup's models,
 // and returns those that do. It drops the certificates of another cluster, whose machines would be listed as absent.
-func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey) (restored map[string]wanted.Model, err error) {
+func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey, present wanted.Record,
+) (restored map[string]wanted.Model, err error) {
 	foreign := false
 	err = backup.EditKey(r.ctx, database, wanted.Path, func(get func(string) []byte) ([]byte, error) {
 		record, err := wanted.Parse(get(wanted.Path))
@@ -106,6 +148,7 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		if err != nil || len(record.Models) == 0 {
 			return nil, err
 		}
+		record.KeepHistories(present)
 		configs := map[string]string{}
 		// If these machines have only lost their coordination service, their servers have later models.
 		repair := record.Authority == r.cluster.TLS.Cluster() && now.Ensemble == nil && !r.cli.Bool("force")

@@ -2,7 +2,6 @@ package model
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -11,9 +10,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
-	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
@@ -58,22 +56,6 @@ func (r *run) machines() (wanted.Record, []wanted.Machine, error) {
 	return record, all, err
 }
 
-// checkReleases returns an error if a connected machine would refuse the edition of a valid configuration.
-func (r *run) checkReleases(text string) error {
-	v, err := config.Parse([]byte(text))
-	if edition, ok := v.Member("edition"); err != nil || !ok || edition.Int < 3 {
-		return err
-	}
-	machines, err := wanted.Machines(r.ctx, r.c)
-	for _, m := range machines {
-		if m.Release == "" {
-			return fmt.Errorf(`the machine %s runs release 1.3.0, which lacks edition 3: upgrade all machines first, `+
-				`or use --config with "edition": 2. jubatus cluster check lists them`, m.Name)
-		}
-	}
-	return err
-}
-
 // checkRoom returns an error unless the machines can run n servers of a model beside the others.
 func checkRoom(record wanted.Record, name string, n int, machines []wanted.Machine) error {
 	room := record.Room(machines) + record.Models[name].Servers
@@ -100,7 +82,7 @@ func (r *run) validateScale() error {
 	return nil
 }
 
-// scale also applies to the challenger, so that both evaluate the same number of examples.
+// scale also applies to the challenger, so that it can take over.
 func (r *run) scale() error {
 	m, err := r.findCurrent()
 	if err != nil {
@@ -169,7 +151,7 @@ func (r *run) update() error {
 	r.warnOfIgnored(text)
 	next, err := check(m.Type, text, file)
 	if err == nil {
-		err = settled(r.args[0], m)
+		err = replace.Settled(r.args[0], m)
 	}
 	if err == nil && m.Challenger {
 		err = cannotChallenge(m.Type, string(text))
@@ -200,7 +182,7 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 		r.printf("%s has this configuration already\n", name)
 		return nil
 	}
-	if err := r.checkConfig(m, string(text)); err != nil {
+	if err := r.network.CheckConfig(r.ctx, r.c, m, string(text)); err != nil {
 		return err
 	}
 	kept := durable.Keeps(m.Type, r.learnedWith(m, string(before)), next)
@@ -223,11 +205,11 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 	}
 	if err == nil && m.Versions.Keeps() {
 		// An update is also the repair of a model whose servers do not start.
-		if failed := r.keepBefore(versions.Update); failed != nil {
+		if _, failed := r.keepBefore(versions.Update); failed != nil {
 			if r.overtaken(string(before), string(text)) { // which is why its servers do not run
-				return errOvertaken
+				return replace.ErrOvertaken
 			}
-			fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(failed.Error(), 1000))
+			r.warn(failed.Error())
 			if err = r.ctx.Err(); err == nil && !kept {
 				err = r.confirm("Change the configuration all the same?")
 			}
@@ -248,7 +230,7 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 func (r *run) overtaken(before, text string) bool {
 	record, err := wanted.Read(r.ctx, r.c)
 	now, exists := record.Models[r.cluster]
-	return err == nil && exists && errors.Is(r.replaceConfig(&now, wanted.Fallback{Config: before}, text), errOvertaken)
+	return err == nil && exists && errors.Is(r.replaceConfig(&now, wanted.Fallback{Config: before}, text), replace.ErrOvertaken)
 }
 
 // learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
@@ -260,25 +242,6 @@ func (r *run) learnedWith(m wanted.Model, stored string) string {
 	return record.Epoch.Config
 }
 
-// checkConfig returns an error if a machine is certain to refuse a valid configuration for a model.
-func (r *run) checkConfig(m wanted.Model, text string) error {
-	if err := r.checkReleases(text); err != nil {
-		return err
-	}
-	_, machines, err := r.machines()
-	for _, machine := range machines {
-		if m.Machines[machine.Name] == 0 {
-			continue
-		}
-		ctx, cancel := context.WithTimeout(r.ctx, fleet.RequestLimit)
-		reason := r.network.Rejection(ctx, machine.Agent, m.Type, text)
-		if cancel(); reason != "" {
-			return fmt.Errorf("nothing was changed, because the servers on the machine %s could not start: %s", machine.Name, reason)
-		}
-	}
-	return err
-}
-
 // replaceConfig gives a model its next configuration, if it still has the one that the user has agreed to replace.
 func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string) error {
 	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
@@ -286,7 +249,7 @@ func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string
 	case err != nil, present == text:
 		return err
 	case present != before.Config || m.NextConfig != "" || m.Source != nil:
-		return errOvertaken
+		return replace.ErrOvertaken
 	case m.Fallback != nil: // the present configuration has never worked
 		before = wanted.Fallback{Config: m.Fallback.Config, Keeps: m.Fallback.Keeps && before.Keeps}
 	}
@@ -320,20 +283,25 @@ func (r *run) awaitConfig(m wanted.Model, text string) error {
 
 func advice(name string) string { return "To keep a copy first: jubatus model export " + name + "\n" }
 
-func (r *run) delete() error { return r.deleteModels(true) }
-
-// deleteModels deletes the challenger in the first argument, or the current model with its challenger.
-func (r *run) deleteModels(ask bool) error {
+func (r *run) delete() error {
 	name := r.args[0]
 	m, err := r.find()
-	if err == nil && ask {
+	if err == nil {
 		err = r.confirm(advice(name) + "Delete " + name + " and all that it has learned?")
+	}
+	if err == nil && m.Challenger {
+		err = r.handOver(m)
 	}
 	if err != nil {
 		return err
 	}
-	ids := []string{m.ID}
-	err = r.change(m, func(record wanted.Record, now *wanted.Model) error {
+	return r.deleteModel(m)
+}
+
+// deleteModel deletes the challenger in the first argument, or the current model with its challenger.
+func (r *run) deleteModel(m wanted.Model) error {
+	name, ids := r.args[0], []string{m.ID}
+	err := r.change(m, func(record wanted.Record, now *wanted.Model) error {
 		if other, ok := record.Models[wanted.Rival(r.cluster)]; ok && !m.Challenger {
 			other.Deleted, ids = true, append(ids, other.ID)
 			record.Models[wanted.Rival(r.cluster)] = other

@@ -12,7 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/cmd/internal/parts"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
@@ -59,7 +59,7 @@ func (r *run) create() error {
 	}
 	before, machines, err := r.machines()
 	if err == nil {
-		err = r.checkReleases(m.NextConfig)
+		err = fleet.CheckEdition(machines, m.NextConfig)
 	}
 	if err != nil {
 		return err
@@ -142,13 +142,9 @@ func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
 	text, _ := docs.Starter(m.Type)
 	switch {
 	case from != "":
-		files := r.fromFiles()
-		merged, err := parts.Merge(r.ctx, nil, files, r.cli.App.ErrWriter)
+		merged, err := r.readModel(r.fromFiles(), m.Type)
 		if err != nil {
 			return m, nil, err
-		}
-		if m.Type != "" && m.Type != merged.Type {
-			return m, nil, fmt.Errorf("%s has a model of the type %s, not %s", files[0], merged.Type, m.Type)
 		}
 		m.Type, m.NextConfig = merged.Type, merged.Config
 		return m, merged.Content, nil

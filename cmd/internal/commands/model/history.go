@@ -10,8 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/urfave/cli/v2"
-
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
@@ -25,14 +23,23 @@ import (
 
 // versioned is a model with versions.
 type versioned interface {
-	// entries returns the versions in ascending order, and the policy.
-	entries() ([]versions.Entry, versions.Policy)
+	listing() listing
 	// howToKeep says how to turn versions on.
 	howToKeep() string
 	// download writes the backup or model file of a version to a path.
 	download(v versions.Version, path string) error
-	// rollBack asks for confirmation, and replaces the model. It returns the version that has the replaced one.
-	rollBack(to versions.Entry) (replaced versions.Version, err error)
+	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
+	rollBack(to versions.Entry) (outcome string, err error)
+	// rollBackTo is like rollBack for a model file or a backup.
+	rollBackTo(file string) (outcome string, err error)
+}
+
+// listing describes the versions of a model.
+type listing struct {
+	entries    []versions.Entry // in ascending order
+	lineage    versions.Lineage
+	policy     versions.Policy
+	shortfalls []string // why the policy is not met
 }
 
 // open returns the model that the first argument names.
@@ -43,32 +50,24 @@ func (r *run) open() (versioned, error) {
 	return r.openWanted()
 }
 
-func keepFlags() []cli.Flag {
-	return []cli.Flag{
-		&cli.StringFlag{Name: "keep_every", Usage: "`TIME` between versions of a model that changes, such as 10m; new models: 1h"},
-		&cli.StringFlag{Name: "keep_for", Usage: "`TIME` for which versions are kept, such as 30d, or 0 for none; new models: 7d"},
-	}
-}
-
-// policy returns another one as the options of keepFlags change it.
-func (r *run) policy(before versions.Policy) (versions.Policy, error) {
-	return before.With(r.cli.String("keep_every"), r.cli.String("keep_for"))
-}
-
-// changesPolicy reports whether an option of keepFlags is given.
-func (r *run) changesPolicy() bool { return r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for") }
-
 func (r *run) history() error {
 	m, err := r.open()
 	if err != nil {
 		return err
 	}
-	all, policy := m.entries()
+	l := m.listing()
+	for _, text := range l.shortfalls {
+		r.warn(fmt.Sprintf("%s should keep %s, but %s", r.args[0], l.policy, text))
+	}
+	all, policy := l.lineage.Public(l.entries), l.policy
 	switch {
 	case command.WantsJSON(r.cli):
-		return json.NewEncoder(r.cli.App.Writer).Encode(versions.Public(all))
+		return json.NewEncoder(r.cli.App.Writer).Encode(all)
 	case !policy.Keeps():
 		r.printf("%s keeps no versions. %s\n", r.args[0], m.howToKeep())
+		return nil
+	case len(all) == 0 && len(l.shortfalls) > 0:
+		r.printf("%s has no version.\n", r.args[0])
 		return nil
 	case len(all) == 0:
 		r.printf("%s has no version yet. While it changes, it keeps %s.\n", r.args[0], policy)
@@ -77,14 +76,22 @@ func (r *run) history() error {
 	rows := [][]string{{"VERSION", "TIME", "EXAMPLES", "SIZE", "QUALITY", "KEPT BEFORE"}}
 	for _, e := range all {
 		cause := cmp.Or(activity.Visible(e.Cause, 20), "-")
-		rows = append(rows, []string{fmt.Sprint(e.Number), timeOf(e.Version), fmt.Sprint(e.Examples), display.Size(e.Size), quality(e.Quality), cause})
+		if e.After != "" {
+			cause = "(after " + activity.Visible(e.After, 20) + ")"
+		}
+		rows = append(rows, []string{fmt.Sprint(e.Number), l.timeOf(e), fmt.Sprint(e.Examples), display.Size(e.Size), quality(e.Quality), cause})
 	}
 	return display.Table(r.cli.App.Writer, rows)
 }
 
-// timeOf returns the local time of a version. It is rounded up, so that it selects the version as a TIME.
-func timeOf(v versions.Version) string {
-	return v.Time.Add(time.Second - 1).Local().Format(time.DateTime)
+// timeOf returns a local time that selects a version. It has whole seconds unless the model was replaced within one.
+func (l listing) timeOf(v versions.Version) string {
+	if t, ok := option.ParseTime(v.When(), v.Time); ok {
+		if e, _ := l.lineage.At(l.entries, t); e.Number == v.Number {
+			return v.When()
+		}
+	}
+	return v.Time.Add(time.Microsecond - 1).Local().Format(time.DateTime + ".000000")
 }
 
 // quality returns the main one of some figures.
@@ -98,34 +105,42 @@ func quality(figures map[string]float64) string {
 }
 
 // choose returns the version that the value of an option selects: its number, "last", a time, or how long ago.
-func choose(all []versions.Entry, flag, text string, now time.Time) (versions.Entry, error) {
+func (l listing) choose(flag, text string, now time.Time) (versions.Entry, error) {
 	if number, err := strconv.ParseUint(text, 10, 64); err == nil {
-		e, ok := versions.Find(all, number)
+		e, ok := versions.Find(l.entries, number)
 		if !ok {
 			return e, versions.Missing(number)
 		}
 		return e, nil
 	}
-	if text == "last" && len(all) > 0 {
-		return all[len(all)-1], nil
+	if text == "last" || len(l.entries) == 0 {
+		return l.lineage.Last(l.entries)
 	}
-	t, ok := option.ParseTime(text, now)
-	if ago, err := versions.ParseDuration(text); err == nil {
-		t, ok = now.Add(-ago), true
-	}
-	e, found := versions.At(all, t)
+	t, ok := parseMoment(text, now)
 	switch {
-	case len(all) == 0:
-		return e, errors.New("there is no version yet")
 	case !ok:
-		return e, fmt.Errorf(`--%s is the number of a version, last, a time such as "%s" or %s, or how long ago, such as 2h`,
+		return versions.Entry{}, fmt.Errorf(`--%s is the number of a version, last, a time such as "%s" or %s, or how long ago, such as 2h`,
 			flag, now.Format(time.DateTime), now.Format("15:04"))
 	case t.After(now.Add(time.Minute)):
-		return e, fmt.Errorf("%s is in the future; a time without a date means today", t.Format(time.DateTime))
-	case !found:
-		return e, fmt.Errorf("there is no version from %s or earlier: the first is %d, of %s", t.Local().Format(time.DateTime), all[0].Number, timeOf(all[0].Version))
+		return versions.Entry{}, fmt.Errorf("%s is in the future; a time without a date means today", t.Format(time.DateTime))
 	}
-	return e, nil
+	return l.lineage.At(l.entries, t)
+}
+
+// parseMoment reads a time, or how long ago it was.
+func parseMoment(text string, now time.Time) (time.Time, bool) {
+	if ago, err := versions.ParseDuration(text); err == nil {
+		return now.Add(-ago), true
+	}
+	return option.ParseTime(text, now)
+}
+
+// isFile reports whether the value of --to means a file.
+func isFile(text string) bool {
+	_, notNumber := strconv.ParseUint(text, 10, 64)
+	_, isMoment := parseMoment(text, time.Now())
+	_, missing := os.Stat(text)
+	return notNumber != nil && !isMoment && text != "last" && (missing == nil || strings.ContainsAny(text, "./"))
 }
 
 // chosen returns the model, and its version that an option selects.
@@ -134,21 +149,21 @@ func (r *run) chosen(flag string) (versioned, versions.Entry, error) {
 	if err != nil {
 		return nil, versions.Entry{}, err
 	}
-	all, policy := m.entries()
-	if !policy.Keeps() {
+	l := m.listing()
+	if !l.policy.Keeps() {
 		return nil, versions.Entry{}, fmt.Errorf("%s keeps no versions. %s", r.args[0], m.howToKeep())
 	}
-	e, err := choose(all, flag, r.cli.String(flag), time.Now())
+	e, err := l.choose(flag, r.cli.String(flag), time.Now())
 	return m, e, err
 }
 
 func describe(v versions.Version) string {
-	return fmt.Sprintf("version %d of %s, with %d examples", v.Number, timeOf(v), v.Examples)
+	return fmt.Sprintf("version %d of %s, with %d examples", v.Number, v.When(), v.Examples)
 }
 
-// confirmRollback asks whether to go back to a version. consequence is a further line, or empty.
-func (r *run) confirmRollback(to versions.Version, consequence string) error {
-	return r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept as a version.\n%sGo back?", r.args[0], describe(to), consequence))
+// confirmRollback asks whether to go back to a version or a file. consequence is a further line, or empty.
+func (r *run) confirmRollback(to, consequence string) error {
+	return r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept.\n%sGo back?", r.args[0], to, consequence))
 }
 
 func (r *run) validateRollback() error {
@@ -159,19 +174,27 @@ func (r *run) validateRollback() error {
 }
 
 func (r *run) rollback() error {
-	m, to, err := r.chosen("to")
-	if err != nil {
-		return err
+	to, outcome, err := r.rollBack(r.cli.String("to"))
+	if err == nil {
+		r.printf("%s is back at %s\n%s", r.args[0], to, outcome)
 	}
-	replaced, err := m.rollBack(to)
-	if err != nil {
-		return err
+	return err
+}
+
+// rollBack goes back to the value of --to, and describes that and the outcome.
+func (r *run) rollBack(value string) (to, outcome string, err error) {
+	if isFile(value) {
+		m, err := r.open()
+		if err == nil {
+			outcome, err = m.rollBackTo(value)
+		}
+		return "the model in " + value, outcome, err
 	}
-	r.printf("%s is back at %s\n", r.args[0], describe(to.Version))
-	if replaced.Number != 0 {
-		r.printf("To undo that: jubatus model rollback %s --to %d\n", r.args[0], replaced.Number)
+	m, e, err := r.chosen("to")
+	if err == nil {
+		outcome, err = m.rollBack(e)
 	}
-	return nil
+	return describe(e.Version), outcome, err
 }
 
 // export writes the present model, or a version, to a file.
@@ -203,7 +226,7 @@ func (r *run) exporter() (name string, write func(path string, report *strings.B
 		return r.versionExporter(m, e.Version, err)
 	}
 	if r.server != nil {
-		return r.versionExporter(r.presentStandalone())
+		return r.standaloneExporter()
 	}
 	c, err := backup.ParseCluster(r.args[0]) // which also names the clusters of jubactl
 	if err != nil {

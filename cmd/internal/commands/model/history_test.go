@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync"
@@ -71,6 +72,11 @@ func (s *schedule) versions() (all []versions.Version) {
 	s.t.Helper()
 	s.check(json.Unmarshal([]byte(s.says("[", "history", "main", "--format", "json")), &all))
 	return all
+}
+
+// shownTime returns the time of a version in the table of history.
+func (s *schedule) shownTime(v versions.Version) string {
+	return regexp.MustCompile(fmt.Sprintf(`(?m)^%d +(\S+ \S+)`, v.Number)).FindStringSubmatch(s.says("", "history", "main"))[1]
 }
 
 func (s *schedule) lastVersion() versions.Version {
@@ -190,12 +196,15 @@ func TestCommandsKeepVersions(t *testing.T) {
 			s.update(l, 2)
 			before := len(s.versions())
 			c.replace()
-			v := s.lastVersion()
-			if v.Cause != c.cause || v.Examples != uint64(l.Len()) || len(s.versions()) != before+1 || len(s.lacks(l)) == 0 {
+			time.Sleep(3 * time.Second)
+			added := s.versions()[before:]
+			v, want := added[0], map[bool]int{false: 1, true: 2}[c.cause == versions.Load] // a loaded model gets a version, too
+			if v.Cause != c.cause || v.Examples != uint64(l.Len()) || len(added) != want || len(s.lacks(l)) == 0 {
 				s.t.Fatalf("after %s of %d examples, the versions are %+v", c.cause, l.Len(), s.versions())
 			}
 			s.refuses("--yes answers", "rollback", "main", "--to", fmt.Sprint(v.Number))
-			s.says("is back", "rollback", "main", "--to", timeOf(v), "--yes")
+			s.says(fmt.Sprint("version ", v.Number, " of"), "export", "main", "--at", "last", filepath.Join(s.root, "last"))
+			s.says("is back", "rollback", "main", "--to", s.shownTime(v), "--yes")
 			s.has(l, l.Len())
 			if o := s.desired(); o.config != s.engine.Config {
 				s.t.Errorf("the configuration is %s", o.config)
@@ -272,7 +281,8 @@ func TestVersionsFollowTheModel(t *testing.T) {
 		s.says("is back", "rollback", "main", "--to", "1", "--yes") // with the other machine's copy
 
 		last := s.lastVersion().Number
-		s.says("keeps no versions", "update", "main", "--keep_for", "0")
+		s.refuses("--yes answers", "update", "main", "--keep_for", "0")
+		s.says("This deletes", "update", "main", "--keep_for", "0", "--yes")
 		if time.Sleep(2 * time.Second); s.stored(1) > 0 {
 			s.t.Error("--keep_for 0 has left a version")
 		}
@@ -320,11 +330,11 @@ func TestChoose(t *testing.T) {
 		all = append(all, versions.Entry{Version: versions.Version{Number: uint64(4 + i), Time: now.Add(-ago)}})
 	}
 	for text, want := range map[string]string{
-		"5": "5", "last": "6", "14:30": "6", "14:00": "5", "14:00:01": "6", timeOf(all[2].Version): "6", "2h": "5", "1d": "4", "2026-03-05": "4",
+		"5": "5", "last": "6", "14:30": "6", "14:00": "5", "14:00:01": "6", all[2].Version.When(): "6", "2h": "5", "1d": "4", "2026-03-05": "4",
 		all[1].Time.UTC().Format(time.RFC3339Nano): "5", "2026-03-05T12:00:00": "5",
 		"3": "there is no version 3", "2026-03-01": "the first is 4", "18:00": "in the future", "yesterday": "such as 2h", "-1h": "such as 2h",
 	} {
-		e, err := choose(all, "to", text, now)
+		e, err := listing{entries: all}.choose("to", text, now)
 		if got := fmt.Sprint(e.Number); err == nil && got != want || err != nil && (len(want) == 1 || !strings.Contains(err.Error(), want)) {
 			t.Errorf("%s selects %s, %v; want %s", text, got, err, want)
 		}

@@ -31,7 +31,7 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or give the model up with jubatus model delete %[1]s", name)
 		case all:
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
-				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%s", name, m.Type, cluster)
+				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%s", name, m.Type, name)
 		case len(ids) > 0 && (m.Fixed() || len(ids) > 1 && table != nil && table.Divided):
 			text += name + " loses the data that only this machine has.\n"
 		case len(ids) > 0:

@@ -79,9 +79,9 @@ func (s site) machines() []machine {
 	}
 	all := []machine{}
 	for name, m := range byName {
-		m.Name, m.Models = name, append([]string{}, s.record.Uses(name)...)
-		for _, model := range m.Models {
-			m.Servers += s.record.Models[model].Machines[name]
+		m.Name, m.Models = name, append([]string{}, s.record.Hosts(name)...)
+		for _, model := range s.record.Models {
+			m.Servers += model.Machines[name]
 		}
 		m.slot, m.Member = s.member(m)
 		_, leaves := s.record.Leaving[name]

@@ -19,7 +19,7 @@ func Command() *cli.Command {
 	yes := &cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask before a model is lost or replaced"}
 	from := &cli.GenericFlag{
 		Name: "from", Value: new(fileList),
-		Usage: "a model `FILE` to begin with, as from jubatus learn, or - for standard input. After a cluster's save, list the files of all its servers",
+		Usage: "a model `FILE` to begin with, as from jubatus learn, a backup, or - for standard input. After a cluster's save, list the files of all its servers",
 	}
 	token := &cli.StringFlag{Name: "token", Usage: "`TOKEN` for a server at HOST:PORT; default: " + connect.TokenVariable}
 	return command.Group(&cli.Command{
@@ -60,9 +60,9 @@ func Command() *cli.Command {
 				Run:   steps(nil, inClusterOrServer, (*run).history),
 			}),
 			command.New(command.Spec{
-				Name: "rollback", Usage: "go back to a version, while calls continue", Args: nameOrServer,
+				Name: "rollback", Usage: "go back to a version or a file, while calls continue", Args: nameOrServer,
 				Flags: flags(wait, yes, token,
-					&cli.StringFlag{Name: "to", Usage: "the `VERSION`, last, or a time such as 14:00 or 2h (ago) for the last version until then"}),
+					&cli.StringFlag{Name: "to", Usage: "the `VERSION`, last, a time such as 14:00 or 2h (ago) for the last version until then, or a model file or backup"}),
 				Run: steps((*run).validateRollback, inClusterOrServer, (*run).rollback),
 			}),
 			command.New(command.Spec{
@@ -78,13 +78,13 @@ func Command() *cli.Command {
 				Run: steps((*run).validateTry, inCluster, (*run).try),
 			}),
 			command.New(command.Spec{
-				Name: "compare", Usage: "say whether a model or its challenger is better on the latest examples", Args: "NAME",
+				Name: "compare", Usage: "say whether a model or its challenger is better on the same examples", Args: "NAME",
 				Flags: flags(command.FormatFlag("")),
 				Run:   steps((*run).refuseServer, inCluster, (*run).compare),
 			}),
 			command.New(command.Spec{
 				Name: "promote", Usage: "let the challenger answer; the earlier model becomes the challenger", Args: "NAME",
-				Flags: flags(wait, yes),
+				Flags: flags(wait, yes, &cli.BoolFlag{Name: "force", Usage: "even if that loses rows, or undoes a rollback or load"}),
 				Run:   steps((*run).refuseServer, inCluster, (*run).promote),
 			}),
 			command.New(command.Spec{

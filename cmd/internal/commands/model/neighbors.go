@@ -59,7 +59,7 @@ func (r *run) checkUnregistered(s site, m machine) error {
 			theirs[c.Port] = true
 		}
 	}
-	for _, name := range m.Models {
+	for _, name := range s.record.Uses(m.Name) {
 		registered, err := manifest.Store{Coordinator: r.c, Type: s.record.Models[name].Type, Name: name}.Registered(r.ctx)
 		if err != nil {
 			return err

@@ -220,7 +220,7 @@ func (r *run) obstacles(ctx context.Context, names []string) (text string) {
 	all, _ := diagnosis.Observe(ctx, r.c, r.network, "") // the caller reports a service that does not answer
 	for _, o := range all {
 		if state, _ := o.Pending(); slices.Contains(names, o.Cluster.Name) && o.Stuck() {
-			text += "; " + o.Cluster.Name + ": " + state
+			text += "; " + o.Name + ": " + state
 		}
 	}
 	return text

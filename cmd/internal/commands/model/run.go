@@ -14,9 +14,11 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -77,6 +79,10 @@ func inClusterOrServer(r *run, act step) error {
 
 func (r *run) printf(format string, args ...any) { fmt.Fprintf(r.cli.App.Writer, format, args...) }
 
+func (r *run) warn(text string) {
+	fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(text, 1000))
+}
+
 // find returns the wanted model with the name in the first argument.
 func (r *run) find() (wanted.Model, error) {
 	name := r.args[0]
@@ -103,8 +109,6 @@ func (r *run) findCurrent() (wanted.Model, error) {
 	return m, err
 }
 
-var errOvertaken = errors.New("nothing was changed, because another command has changed the model meanwhile")
-
 // configuredAs returns a type that has a configuration with a name, or "".
 func (r *run) configuredAs(name string) (string, error) {
 	all, err := coord.ListConfigs(r.ctx, r.c)
@@ -122,7 +126,7 @@ func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) e
 			return diagnosis.ErrDeleted
 		}
 		if now.Challenger != m.Challenger {
-			return errOvertaken
+			return replace.ErrOvertaken
 		}
 		err := change(*record, &now)
 		record.Models[r.cluster] = now

@@ -23,6 +23,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/integration/race"
@@ -256,9 +257,21 @@ func (s *schedule) load(ctx context.Context) error {
 		return err
 	}
 	defer a.Close()
-	models, err := s.network.RecordLoad(ctx, slow{s.admin}, a, a.Clusters())
+	client := replace.Client{Waiter: s.waiter()}
+	config, err := a.Config(a.Clusters()[0])
+	if err != nil {
+		return err
+	}
+	targets := make([]replace.Target, 1)
+	if targets[0], err = client.Prepare(ctx, "main", config, false); err != nil {
+		return err
+	}
+	source, err := client.Upload(ctx, a)
 	if err == nil {
-		_, err = s.waiter().Load(ctx, "main", models[a.Clusters()[0]])
+		err = client.Record(ctx, targets, *source)
+	}
+	if err == nil {
+		_, err = client.Await(ctx, targets[0])
 	}
 	return err
 }

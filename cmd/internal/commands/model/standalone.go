@@ -3,10 +3,12 @@ package model
 import (
 	"errors"
 	"fmt"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -45,7 +47,7 @@ func callServer[T any](r *run, method string, request versions.Request) (T, erro
 // standalone is the model of a standalone server. It implements versioned.
 type standalone struct {
 	*run
-	listing versions.Listing
+	listed versions.Listing
 }
 
 func (r *run) openStandalone() (standalone, error) {
@@ -53,17 +55,34 @@ func (r *run) openStandalone() (standalone, error) {
 	return standalone{r, l}, err
 }
 
-// presentStandalone returns a version that has the present model.
-func (r *run) presentStandalone() (versioned, versions.Version, error) {
+// standaloneExporter is exporter for the present model. That becomes a version if it can, which keeps no update waiting.
+func (r *run) standaloneExporter() (string, func(string, *strings.Builder) error, error) {
 	v, err := callServer[versions.Version](r, versions.MethodKeep, versions.Request{})
 	if err == nil && v.Number == 0 {
-		err = errors.New("the model has not learned anything yet")
+		return "", nil, errors.New("the model has not learned anything yet")
 	}
-	return standalone{run: r}, v, err
+	if !errors.As(err, new(*rpc.RemoteError)) {
+		return r.versionExporter(standalone{run: r}, v, err)
+	}
+	return "model", func(path string, _ *strings.Builder) error {
+		c := r.server()
+		defer c.Close()
+		copied, failed := versions.Call[versions.Copy](r.ctx, c, versions.MethodCopy, versions.Request{})
+		if errors.Is(failed, rpc.ErrMethodNotFound) { // of release 1.4.0
+			return err
+		} else if failed != nil {
+			return failed
+		}
+		return versions.Download(r.ctx, c, copied.ID, versions.Version{Size: copied.Size}, path)
+	}, nil
 }
 
-func (s standalone) entries() ([]versions.Entry, versions.Policy) {
-	return s.listing.Entries, s.listing.Policy
+func (s standalone) listing() listing {
+	l := listing{entries: s.listed.Entries, lineage: s.listed.Lineage, policy: s.listed.Policy}
+	if text := s.listed.Shortfall(versions.LastSize(l.entries)); text != "" {
+		l.shortfalls = []string{text}
+	}
+	return l
 }
 
 func (standalone) howToKeep() string { return "To keep them, start it with --keep_for 7d" }
@@ -74,9 +93,31 @@ func (s standalone) download(v versions.Version, path string) error {
 	return versions.Download(s.ctx, c, "", v, path)
 }
 
-func (s standalone) rollBack(to versions.Entry) (versions.Version, error) {
-	if err := s.confirmRollback(to.Version, ""); err != nil {
-		return versions.Version{}, err
+func (s standalone) rollBack(to versions.Entry) (outcome string, err error) {
+	if err := s.confirmRollback(describe(to.Version), ""); err != nil {
+		return "", err
 	}
-	return callServer[versions.Version](s.run, versions.MethodRollback, versions.Request{Number: to.Number})
+	return s.replace(versions.Request{Number: to.Number})
+}
+
+func (s standalone) rollBackTo(file string) (outcome string, err error) {
+	merged, err := s.readModel([]string{file}, "")
+	if err == nil {
+		err = s.confirmRollback("the model in "+file, "")
+	}
+	if err != nil {
+		return "", err
+	}
+	c := s.server()
+	defer c.Close()
+	id, err := versions.Upload(s.ctx, c, merged.Content)
+	if err != nil {
+		return "", err
+	}
+	return s.replace(versions.Request{ID: id})
+}
+
+func (s standalone) replace(r versions.Request) (outcome string, err error) {
+	undo, err := callServer[versions.Undo](s.run, versions.MethodRollback, r)
+	return replace.Advice(s.args[0], undo), err
 }

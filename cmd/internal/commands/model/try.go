@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
@@ -16,11 +18,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// This file starts, promotes and stops challengers.
+// This file starts and stops challengers.
 
 // cannotChallenge returns why a model could not learn correctly from copies of another one's updates, or nil.
 func cannotChallenge(typ, text string) error {
@@ -61,8 +64,7 @@ func (r *run) try() error {
 	case err != nil:
 		return err
 	case r.cli.Bool("stop"):
-		r.args[0] += wanted.ChallengerSuffix
-		return r.deleteModels(false)
+		return r.stopTrial()
 	case m.Type == "bandit":
 		return cannotChallenge(m.Type, "{}")
 	case file+from == "":
@@ -73,13 +75,18 @@ func (r *run) try() error {
 		err = cannotChallenge(m.Type, next.NextConfig)
 	}
 	if err == nil {
-		err = r.checkConfig(m, next.NextConfig)
+		err = r.network.CheckConfig(r.ctx, r.c, m, next.NextConfig)
 	}
 	if err != nil {
 		return err
 	}
 	current := r.cluster
-	next.Challenger, next.Servers, r.cluster = true, m.Servers, wanted.Rival(current)
+	r.cluster = wanted.Rival(current)
+	next.Challenger = true
+	next.Servers, next.Family = m.Servers, m.FamilyID()
+	if from == "" {
+		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, current)}
+	}
 	err = r.add(&next, content, func(record wanted.Record, machines []wanted.Machine) error {
 		switch now, other := record.Models[current], record.Models[r.cluster]; {
 		case other.ID != "" && !other.Deleted:
@@ -100,6 +107,77 @@ func (r *run) try() error {
 	}
 	r.printf("The challenger of %s learns from its updates, with %s. Next:\n   jubatus model compare %[1]s\n", name, backup.Count(next.Servers))
 	return nil
+}
+
+// warnOfRows returns the number of rows in a cluster, and warns that an empty challenger lacks them.
+func (r *run) warnOfRows(typ, cluster string) int {
+	if !hasMethod(typ, "get_all_rows") {
+		return 0
+	}
+	rows, _ := r.names(typ, cluster, "get_all_rows", readList) // promote looks again
+	if len(rows) > 0 {
+		r.warn(fmt.Sprintf("the challenger begins without the %d rows of %s: send them again before you promote it", len(rows), r.args[0]))
+	}
+	return len(rows)
+}
+
+// stopTrial deletes the challenger. It asks if that has answered clients, and no version has it.
+func (r *run) stopTrial() error {
+	name := r.args[0]
+	r.args[0] += wanted.ChallengerSuffix
+	m, err := r.find()
+	if err != nil {
+		return err
+	}
+	if m.Trial.Answered && !m.Trial.Empty && !r.hasVersion(name, m.Trial.Version) {
+		question := fmt.Sprintf("The challenger has answered for %s, and no version has it. %sDelete it?", name, advice(r.args[0]))
+		if err := r.confirm(question); err != nil {
+			return err
+		}
+	}
+	if err := r.handOver(m); err != nil {
+		return err
+	}
+	return r.deleteModel(m)
+}
+
+// hasVersion reports whether the model with a name has a version. Release 1.4.0 has recorded the number 0, and then any
+// from before a promotion counts.
+func (r *run) hasVersion(name string, number uint64) bool {
+	found, _ := r.agents().Find(r.ctx, name) // a version that cannot be reached does not count
+	return slices.ContainsFunc(found.Entries(), func(e versions.Entry) bool { return e.Number == number || number == 0 && e.Cause == versions.Promote })
+}
+
+// handOverLimit is how long a server may take to hand over its predictions.
+const handOverLimit = 10 * time.Minute
+
+// handOver moves the predictions that a challenger has made as the current model, and that still wait for labels, to the
+// present one. If that fails, it asks whether to give them up.
+func (r *run) handOver(challenger wanted.Model) error {
+	if !hasMethod(challenger.Type, "predict") {
+		return nil
+	}
+	all, err := diagnosis.Observe(r.ctx, r.c, r.network, r.cluster)
+	for _, o := range all {
+		if o.Model.ID != challenger.ID {
+			continue
+		}
+		if state := o.State(); state != diagnosis.Ready {
+			err = errors.New(state)
+			break
+		}
+		for _, server := range o.Active() {
+			c := r.network.Client(server.Addr(), handOverLimit)
+			_, failed := c.CallArgs(r.ctx, issuer.MethodHandOver, r.cluster, wanted.Rival(r.cluster))
+			c.Close()
+			err = errors.Join(err, failed)
+		}
+	}
+	if err == nil || r.ctx.Err() != nil || !challenger.Trial.Answered {
+		return r.ctx.Err()
+	}
+	r.warn("predictions from before the promotion may still wait for labels, and cannot move to the current model: " + err.Error())
+	return r.confirm("Give them up?")
 }
 
 // trial is a name with a challenger.
@@ -126,69 +204,6 @@ func noChallenger(name string) error {
 	return fmt.Errorf("%s has no challenger; jubatus model try %[1]s --config FILE starts one", name)
 }
 
-func (r *run) promote() error {
-	name := r.args[0]
-	t, err := r.findTrial()
-	if err == nil {
-		err = r.checkChallenger(t)
-	}
-	if err != nil {
-		return err
-	}
-	var verdict string
-	if c, err := r.comparison(t); err == nil {
-		verdict = c.summary()
-	} else if copies, _ := r.copies(t.Pair); copies.Missed > 0 {
-		verdict = missedText(copies.Missed)
-	}
-	if err := r.confirm(verdict + "Let the challenger answer the calls for " + name + "?"); err != nil {
-		return err
-	}
-	if err := r.keepBefore(versions.Promote); err != nil { // the earlier model stays, so nothing is lost
-		fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(err.Error(), 1000))
-	}
-	if err := r.checkChallenger(t); err != nil { // the user may have taken long to answer
-		return err
-	}
-	sent := false
-	err = wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
-		current, challenger := record.Models[t.Current], record.Models[t.Challenger]
-		switch {
-		case current.ID != t.current.ID || challenger.ID != t.challenger.ID || current.Deleted || challenger.Deleted:
-			return errOvertaken
-		case !challenger.Challenger && sent:
-			return nil
-		case !challenger.Challenger || !challenger.Receives || settled(name, challenger) != nil || current.Source != nil:
-			return errOvertaken
-		}
-		sent = true
-		record.Promote(t.Challenger)
-		return nil
-	})
-	if err == nil {
-		err = r.awaitProxies()
-	}
-	if err == nil {
-		r.printf("The challenger answers for %s now, and the earlier model continues as the challenger.\n"+
-			"To go back: jubatus model promote %[1]s\nTo end the earlier model: jubatus model try %[1]s --stop\n", name)
-	}
-	return err
-}
-
-// checkChallenger returns an error unless a challenger can answer calls.
-func (r *run) checkChallenger(t trial) error {
-	all, err := diagnosis.Observe(r.ctx, r.c, r.network, t.Name)
-	for _, o := range all {
-		if state := o.State(); o.Model.ID == t.challenger.ID && (state != diagnosis.Ready || !o.Model.Receives) {
-			if state == diagnosis.Ready {
-				state = "it is starting"
-			}
-			return fmt.Errorf("nothing was changed, because the challenger of %s is not ready: %s", t.Name, activity.Visible(state, 1000))
-		}
-	}
-	return err
-}
-
 // proxies returns what the gateways and proxies of a type say about a name, by their addresses. It leaves out those
 // that do not answer.
 func (r *run) proxies(ctx context.Context, typ, name string) (map[string]routes.Status, error) {
@@ -212,17 +227,6 @@ func (r *run) proxies(ctx context.Context, typ, name string) (map[string]routes.
 	}
 	calls.Wait()
 	return all, cmp.Or(err, failed)
-}
-
-// copies returns the sums of what proxies have counted for a challenger.
-func (r *run) copies(pair wanted.Pair) (sum routes.Copies, err error) {
-	all, err := r.proxies(r.ctx, pair.Type, pair.Name)
-	for _, s := range all {
-		if s.Pair == pair {
-			sum = routes.Copies{Copied: sum.Copied + s.Copied, Missed: sum.Missed + s.Missed, Pending: sum.Pending + s.Pending}
-		}
-	}
-	return sum, err
 }
 
 // awaitProxies waits until all proxies route the calls for the name in the first argument as the record says.

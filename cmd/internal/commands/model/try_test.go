@@ -3,16 +3,23 @@ package model
 import (
 	"encoding/json"
 	"fmt"
+	"math"
+	seeded "math/rand/v2"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/paired"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 // challenge starts a challenger with the present model of main.
@@ -102,8 +109,8 @@ func TestChallengerAndOtherCommands(t *testing.T) {
 		}
 		before := predict()
 		s.says("main@challenger", "list")
-		if c := s.compared(); c.Better != undecided || c.Copied != 1 || c.Missed != 0 {
-			s.t.Errorf("the comparison is %+v", c)
+		if c := s.compared(); c.Better != paired.Undecided || c.Copied != 1 || c.Missed != 0 {
+			s.t.Errorf("the comparison is %s", display.JSON(c))
 		}
 		s.says("is version 1", "promote", "main", "--yes")
 		label(before)
@@ -155,47 +162,104 @@ func TestDeadChallenger(t *testing.T) {
 			s.t.Errorf("the updates have taken %v", time.Since(began))
 		}
 		time.Sleep(11 * time.Second)
-		if c := s.compared(); c.Better != undecided || c.Missed != 20 || !strings.Contains(c.Reason, "no answer from the challenger") {
-			s.t.Errorf("the comparison is %+v", c)
+		if c := s.compared(); c.Better != paired.Undecided || c.Missed != 20 || !strings.Contains(c.Reason, "no answer from the challenger") {
+			s.t.Errorf("the comparison is %s", display.JSON(c))
 		}
 		s.refuses("is not ready", "promote", "main", "--yes")
 		s.has(l, 20)
+
+		var report strings.Builder
+		servers := s.network.Servers(s.admin)
+		defer servers.Close()
+		err := backup.Save(filepath.Join(s.root, "all"), func(path string) error { return os.WriteFile(path, nil, 0o600) },
+			func(to *backup.Writer) error { return servers.Save(s.ctx, to, nil, &report) })
+		if err != nil || !strings.Contains(report.String(), "main: configuration and model") || !strings.Contains(report.String(), "challenger: warning") {
+			s.t.Errorf("the backup reports %q, %v", report.String(), err)
+		}
 	})
 }
 
-func TestDecide(t *testing.T) {
-	right := func(few, many uint64, recent, all float64) windows {
-		return windows{window{Examples: few, Accuracy: &recent}, window{Examples: many, Accuracy: &all}}
-	}
-	long := func(w windows, key string, value float64) windows {
-		w.Many.Baselines = map[string]float64{key: value}
-		return w
-	}
-	off := func(mae, rmse float64) windows {
-		return windows{window{Examples: 500, MAE: &mae, RMSE: &rmse}, window{Examples: 5000, MAE: &mae, RMSE: &rmse}}
-	}
-	for _, c := range []struct {
-		name                string
-		current, challenger windows
-		want                string
-		examples            uint64
-	}{
-		{"no answers", windows{}, windows{}, undecided, 0},
-		{"too few", right(100, 100, 0.5, 0.5), right(100, 100, 1, 1), undecided, 100},
-		{"other examples", right(500, 5000, 0.5, 0.5), right(300, 300, 1, 1), undecided, 500},
-		{"only the short window is shared", right(500, 5000, 0.7, 0.99), right(500, 900, 0.9, 0.8), "challenger", 500},
-		{"the long window decides", right(500, 5000, 0.9, 0.9), right(500, 5000, 0.9, 0.87), "current", 5000},
-		{"updates on their way", right(500, 4000, 0.8, 0.8), right(500, 3990, 0.9, 0.9), "challenger", 4000},
-		{"chance", right(500, 5000, 0.9, 0.9), right(500, 5000, 0.9, 0.905), undecided, 5000},
-		{"chance in a sample", right(500, 5000, 0.9, 0.9), long(right(500, 5000, 0.9, 0.87), "sample_size", 156), undecided, 5000},
-		{"a large first call", right(500, 5000, 0.8, 0.8), long(right(500, 5000, 0.9, 0.72), "unanswered", 1000), "challenger", 500},
-		{"no estimates", off(10, 14), long(off(90, 99), "sample_size", 0), undecided, 5000},
-		{"both perfect", right(500, 5000, 1, 1), right(500, 5000, 1, 1), undecided, 5000},
-		{"smaller errors", off(10, 14), off(9, 13), "challenger", 5000},
-		{"a few huge errors", off(10, 200), off(9, 200), undecided, 5000},
-	} {
-		if got := decide(c.current, c.challenger); got.Better != c.want || got.Current.Examples != c.examples {
-			t.Errorf("%s: %s on %d examples, want %s on %d", c.name, got.Better, got.Current.Examples, c.want, c.examples)
+// With late labels, an exact copy of a model has its losses, except that MIX rounds. The tally outlasts promotions, and is recorded.
+func TestCopyIsEquivalent(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, _ *ledgertest.Ledger) {
+		call, random := s.call("main"), seeded.New(seeded.NewPCG(1, 2))
+		day := func() {
+			var ids, labels []string
+			for range 150 {
+				label := fmt.Sprint(random.IntN(2))
+				result, err := call("predict", []any{[]any{}, []any{[]any{"x" + label, random.Float64()}, []any{fmt.Sprint(random.IntN(9)), 1.0}}, []any{}})
+				s.check(err)
+				ids, labels = append(ids, fmt.Sprint(result.(goldentest.List)[0])), append(labels, label)
+			}
+			for i, id := range ids {
+				_, err := call("label", id, labels[i])
+				s.check(err)
+			}
+			time.Sleep(6 * time.Second)
 		}
-	}
+		s.says("1 server", "scale", "main", "1")
+		s.says("keeps what", "update", "main", "--config", s.file(strings.Replace(s.engine.Config, "1.0", "0.01", 1)))
+		day()
+		s.challenge()
+		day()
+		s.says("too early", "promote", "main", "--yes")
+		day()
+		c := s.compared()
+		if !c.Equivalent || c.Better != paired.Undecided || c.Current.Examples != 300 || math.Abs(*c.Current.LogLoss-*c.Challenger.LogLoss) > 1e-12 {
+			s.t.Errorf("the comparison is %s", display.JSON(c))
+		}
+		_, pair := s.pair()
+		if stored, err := paired.Recorded(s.ctx, s.admin, pair); err != nil || len(stored) != 1 {
+			s.t.Errorf("the recorded tallies are %+v, %v", stored, err)
+		}
+		s.says("deleted", "try", "main", "--stop")
+		if stored, _ := paired.Recorded(s.ctx, s.admin, pair); len(stored) > 0 {
+			s.t.Errorf("the tallies %+v remain", stored)
+		}
+	})
+}
+
+// Without versions, the earlier model is the only copy of what has answered clients.
+func TestStopAsksForTheOnlyCopy(t *testing.T) {
+	withModel(t, "classifier", []string{"--keep_for", "0"}, func(s *schedule, l *ledgertest.Ledger) {
+		s.update(l, saved)
+		s.says("learns from", "try", "main", "--config", s.file(s.engine.Config))
+		s.says("has learned from 0 examples", "promote", "main", "--yes")
+		s.refuses("--yes answers", "try", "main", "--stop")
+		s.says("deleted", "try", "main", "--stop", "--yes")
+	})
+}
+
+// The choices of a bandit take their rewards after a rollback, and while their servers leave.
+func TestChoicesSurvive(t *testing.T) {
+	withModel(t, "bandit", nil, func(s *schedule, _ *ledgertest.Ledger) {
+		must := (&sequence{schedule: s}).must
+		s.says("new configuration", "update", "main", "--yes", "--config", s.file(`{"edition": 2, "method": "adaptive"}`))
+		must("register_arm", "a")
+		file := filepath.Join(s.root, "arms.jubatus")
+		s.says("saved", "export", "main", file)
+		var ids []string
+		for range 60 {
+			ids = append(ids, fmt.Sprint(must("choose", someDatum).(goldentest.List)[0]))
+		}
+		s.says("is back", "rollback", "main", "--to", file, "--yes")
+		var scaling sync.WaitGroup
+		scaling.Go(func() { s.says("1 server", "scale", "main", "1") })
+		for _, id := range ids[:40] {
+			time.Sleep(50 * time.Millisecond)
+			if _, err := s.call("main")("reward", id, 1.0); err != nil && !outcome.Has(err, outcome.NotReady) { // a server may end before it has left
+				s.t.Errorf("a reward fails with %v", err)
+			} else if err != nil {
+				ids = append(ids, id)
+			}
+		}
+		scaling.Wait()
+		s.check(s.command(s.ctx, "machine", "remove", "--yes", s.holder().ip))
+		for _, id := range ids[40:] {
+			must("reward", id, 1.0)
+		}
+		if arms := fmt.Sprint(must("get_arms")); !strings.Contains(arms, "60 60") {
+			s.t.Errorf("the arms are %s", arms)
+		}
+	})
 }

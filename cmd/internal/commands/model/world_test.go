@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -210,7 +211,11 @@ func (h *simHost) enroll() error {
 
 func (h *simHost) files() wanted.Files { return wanted.Files(filepath.Join(h.dir, "sources")) }
 
-func (h *simHost) folder(typ, name string) string { return filepath.Join(h.dir, typ+"_"+name) }
+func (h *simHost) folder(typ, name string) string { return folders.States(h.dir, typ, name) }
+
+func (h *simHost) models() folders.Models {
+	return folders.Models{Saves: filepath.Join(h.dir, "models"), Base: h.dir, Log: h.logger(h.name)}
+}
 
 // keep runs a keeper until it crashes.
 func (h *simHost) keep(ctx context.Context) {
@@ -229,7 +234,7 @@ func (h *simHost) keep(ctx context.Context) {
 	defer view.Close()
 	(&wanted.Keeper{
 		Machine: wanted.Machine{Name: h.name, Agent: fmt.Sprint(h.ip, ":", h.port), Release: "1.4.0"}, Removed: h.removed, Log: log,
-		Erase: func(typ, name string) error { return os.RemoveAll(h.folder(typ, name)) },
+		Erase: h.models().Erase, Saves: h.models(),
 		Disks: func(typ, name string) []string { return fleet.Disks(h.folder(typ, name)) },
 		Files: h.files(), Ensemble: h.world, History: h.versions,
 		Transfer: &fleet.Transfer{Network: h.network, AdvanceIDs: h.advanceIDs},
@@ -297,7 +302,7 @@ func (h *simHost) start(typ, name string, fails bool) error {
 	}
 	l, session := nettest.Listen(h.t, port), h.service.Open()
 	n, err := learner.New(learner.Options{
-		Type: typ, Name: name, Program: "server", Addr: h.ip, Port: port, Threads: 2, DataDir: h.dir, Listener: l, Dial: h.network.Dial,
+		Type: typ, Name: name, Program: "server", Addr: h.ip, Port: port, Threads: 2, DataDir: h.models().Dir(typ, name), Listener: l, Dial: h.network.Dial,
 		State: filepath.Join(h.folder(typ, name), id), DefaultState: true, DrainTimeout: 13 * time.Second, Log: h.logger(id),
 		Coordinator: "fake", Connect: func(context.Context) (coord.Coordinator, error) { return session, nil },
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10},

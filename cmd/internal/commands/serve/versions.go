@@ -71,5 +71,5 @@ func (p *process) versions(ctx context.Context, of activity.Cluster) []versions.
 	if found.Type != of.Type {
 		return nil
 	}
-	return versions.Public(found.Entries())
+	return found.Lineage.Public(found.Entries())
 }

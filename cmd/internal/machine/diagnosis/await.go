@@ -63,8 +63,8 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 	return fmt.Errorf("%s: %s. %w", subject, state, ErrContinues)
 }
 
-// Load waits until the source that a model had is loaded, and returns the number of its servers.
-func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, err error) {
+// Load waits until the source that a model had is loaded, and returns the number of its servers and the outcome.
+func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, loaded wanted.Source, err error) {
 	err = w.Until(ctx, name+" is not loaded yet", func(bool) (string, error) {
 		all, err := Observe(ctx, w.Coordinator, nil, name)
 		if err != nil {
@@ -82,10 +82,10 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 		case now.Loaded.Error != "":
 			return "", errors.New(now.Loaded.Error)
 		}
-		servers = len(all[0].registered)
+		servers, loaded = len(all[0].registered), *all[0].Model.Loaded
 		return "", nil
 	})
-	return servers, err
+	return servers, loaded, err
 }
 
 // Model waits until the model with a name and an id has the servers that are wanted. check may be nil, and

@@ -42,7 +42,7 @@ func diagnose(clusters []Observation) (findings []finding) {
 	for _, o := range clusters {
 		add := func(addr, what, do string) {
 			if what != "" {
-				findings = append(findings, finding{subject{o.Cluster, addr}, member.Problem{What: o.Cluster.String() + ": " + what, Do: do}})
+				findings = append(findings, finding{subject{o.Cluster, addr}, member.Problem{What: o.model().String() + ": " + what, Do: do}})
 			}
 		}
 		if o.unreadable != nil {
@@ -130,7 +130,7 @@ func (o Observation) resolveStuck() string {
 		return "wait until it has copied the model of an active server, or see in its log why it cannot"
 	}
 	return "start the cluster's other servers. If their disks are lost, continue with the newest model that is left: " +
-		"jubatus cluster forget --accept_loss " + shell.Quote(o.Cluster.String())
+		"jubatus cluster forget --accept_loss " + shell.Quote(o.model().String())
 }
 
 // transition describes a server that is starting or stopping.
@@ -148,7 +148,7 @@ func (o Observation) diagnoseAway(id string) (what, do string) {
 	switch a := o.answers[addr]; {
 	case a.status["server_id"] != id:
 		return fmt.Sprintf("the server %s, last at %s, is away; its disk may have updates that no other server has", id, addr),
-			"start it again with its state directory. If that is lost: jubatus cluster forget " + shell.Quote(o.Cluster.String()) + " " + shell.Quote(id)
+			"start it again with its state directory. If that is lost: jubatus cluster forget " + shell.Quote(o.model().String()) + " " + shell.Quote(id)
 	case a.status["lifecycle"] == "serving":
 		return addr + " is running, but has no coordination session", "check the network between it and the members, and see its log"
 	default:
@@ -224,7 +224,7 @@ func diagnoseMachines(record wanted.Record, machines []wanted.Machine) (problems
 // Departure returns what the removal of a machine waits for, and what to do if that lasts.
 func Departure(r wanted.Record, name string, machines []wanted.Machine) (what, do string) {
 	const wait = "wait, and see jubatus model list"
-	switch d, uses := r.Leaving[name], r.Uses(name); {
+	switch d, uses := r.Leaving[name], r.Hosts(name); {
 	case !d.Gone && !d.Drained && !slices.ContainsFunc(machines, func(m wanted.Machine) bool { return m.Name == name }):
 		return "waiting for it to return", "start jubatus up there. If it will never return: jubatus machine remove --gone " + shell.Quote(name)
 	case d.Obstacle != "":

@@ -1,6 +1,7 @@
 package diagnosis
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -10,8 +11,11 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/visor"
 )
 
@@ -124,6 +128,19 @@ func (o Observation) Failure() *visor.Child {
 		}
 	}
 	return nil
+}
+
+// Broken reports whether no server can use the model that it has, so that only other data would help.
+func (o Observation) Broken() bool {
+	belowFloor := func(s manifest.Server) bool {
+		return outcome.OfText(o.answers[s.Identity.Addr()].status["lifecycle_reason"]) == outcome.BelowFloor
+	}
+	return len(o.actives) == 0 && (o.Failure() != nil || slices.ContainsFunc(o.registered, belowFloor))
+}
+
+// model returns the type and name by which users know the cluster.
+func (o Observation) model() backup.Cluster {
+	return backup.Cluster{Type: o.Cluster.Type, Name: cmp.Or(o.Name, o.Cluster.Name)}
 }
 
 // Stuck reports whether the model stays Pending until someone removes the cause.

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -10,7 +11,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -87,6 +90,41 @@ func (n Network) put(ctx context.Context, agent, file string, content io.ReaderA
 			return err
 		}
 	}
+}
+
+// CheckEdition returns an error if a connected machine would refuse the edition of a valid configuration.
+func CheckEdition(machines []wanted.Machine, text string) error {
+	v, err := config.Parse([]byte(text))
+	if edition, ok := v.Member("edition"); err != nil || !ok || edition.Int < 3 {
+		return err
+	}
+	for _, m := range machines {
+		if m.Release == "" {
+			return fmt.Errorf(`the machine %s runs release 1.3.0, which lacks edition 3: upgrade all machines first, `+
+				`or use --config with "edition": 2. jubatus cluster check lists them`, m.Name)
+		}
+	}
+	return nil
+}
+
+// CheckConfig returns an error if a machine is certain to refuse a valid configuration for a model.
+func (n Network) CheckConfig(ctx context.Context, c coord.Coordinator, m wanted.Model, text string) error {
+	machines, err := wanted.Machines(ctx, c)
+	if err := cmp.Or(err, CheckEdition(machines, text)); err != nil {
+		return err
+	}
+	for _, machine := range machines {
+		if m.Machines[machine.Name] == 0 {
+			continue
+		}
+		ctx, cancel := context.WithTimeout(ctx, RequestLimit)
+		reason := n.Rejection(ctx, machine.Agent, m.Type, text)
+		cancel()
+		if reason != "" {
+			return fmt.Errorf("nothing was changed, because the servers on the machine %s could not start: %s", machine.Name, reason)
+		}
+	}
+	return nil
 }
 
 // Rejection returns why the servers of a machine could not use a configuration, such as a dictionary that

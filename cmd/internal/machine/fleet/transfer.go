@@ -17,6 +17,8 @@ type Transfer struct {
 
 	archive *backup.Archive // the last one, because verifying it reads all its models
 	path    string
+
+	staged map[string]backup.Staged // of the archive, by cluster
 }
 
 // Hold implements wanted.Transfer.
@@ -43,14 +45,15 @@ func modelOf(ctx context.Context, s manifest.Store) (backup.Cluster, error) {
 	return backup.Cluster{Type: s.Type, Name: r.Name(s.Type, s.Name)}, err
 }
 
-// Load implements wanted.Transfer.
-func (t *Transfer) Load(ctx context.Context, s manifest.Store, hold, path string) (err error) {
+// withArchive calls do with the servers of a cluster, and the name that its model has in the archive at a path.
+func (t *Transfer) withArchive(ctx context.Context, s manifest.Store, hold, path string, do func(*backup.Servers, backup.Cluster) error) (err error) {
 	if t.archive == nil || t.path != path {
 		t.Close()
 		if t.archive, err = backup.Open(path); err != nil {
 			return err
 		}
 		t.path = path
+		t.staged = map[string]backup.Staged{}
 	}
 	c, err := modelOf(ctx, s)
 	if err != nil {
@@ -60,10 +63,28 @@ func (t *Transfer) Load(ctx context.Context, s manifest.Store, hold, path string
 	defer servers.Close()
 	servers.Hold = hold
 	advance := func(ctx context.Context) error { return t.AdvanceIDs(ctx, s.Coordinator) }
-	if err = servers.AdvanceIDs(ctx, t.archive, c, advance); err == nil {
-		_, err = servers.Load(ctx, t.archive, c)
+	if err := servers.AdvanceIDs(ctx, t.archive, c, advance); err != nil {
+		return err
 	}
-	return err
+	return do(servers, c)
+}
+
+// Stage implements wanted.Stager.
+func (t *Transfer) Stage(ctx context.Context, s manifest.Store, hold, path string) error {
+	return t.withArchive(ctx, s, hold, path, func(servers *backup.Servers, c backup.Cluster) (err error) {
+		t.staged[s.Name], err = servers.Stage(ctx, t.archive, c)
+		return err
+	})
+}
+
+// Load implements wanted.Transfer.
+func (t *Transfer) Load(ctx context.Context, s manifest.Store, hold, path string) error {
+	return t.withArchive(ctx, s, hold, path, func(servers *backup.Servers, c backup.Cluster) error {
+		staged := t.staged[s.Name]
+		delete(t.staged, s.Name) // another attempt begins another epoch
+		_, err := servers.Switch(ctx, t.archive, c, staged)
+		return err
+	})
 }
 
 // Close implements wanted.Transfer.

@@ -12,24 +12,25 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // Models are the files of the wanted models on a machine of "jubatus up". The names of saved files do
-// not identify a model, so each model has a directory for them. It implements wanted.Saves.
+// not identify a model, so each name has a directory for them, which stays through promotions. It implements wanted.Saves.
 type Models struct {
 	Saves string // has these directories
 	Base  string // as in States
 	Log   *slog.Logger
 }
 
-// idFile has the id of the model to which a directory of saves belongs. A state directory gets one when
+// idFile has the wanted.Model.FamilyID of the model to which a directory of saves belongs. A state directory gets one when
 // another model takes its name.
 const idFile = "model-id"
 
 func (m Models) dir(typ, name string) string {
-	return filepath.Join(m.Saves, clusterFolder(typ, name))
+	return filepath.Join(m.Saves, clusterFolder(typ, wanted.Base(name)))
 }
 
 // Dir implements wanted.Saves.
@@ -41,13 +42,34 @@ func (m Models) Dir(typ, name string) string {
 
 // Claim implements wanted.Saves.
 func (m Models) Claim(typ, name, id string) error {
+	if err := m.claim(typ, name, id); err != nil || wanted.Side(name) == 0 {
+		return err
+	}
+	return m.adoptSecond(typ, name)
+}
+
+// adoptSecond moves the saves that a cluster NAME@2 has written under release 1.4.0 to those of its name. If the other
+// cluster has saved the same file, both stay where they are.
+func (m Models) adoptSecond(typ, name string) (err error) {
+	from := filepath.Join(m.Saves, clusterFolder(typ, name))
+	names, _ := fs.Glob(os.DirFS(from), "*.jubatus") // the pattern is valid
+	for _, file := range names {
+		to := filepath.Join(m.dir(typ, name), file)
+		if _, missing := os.Lstat(to); missing != nil {
+			err = errors.Join(err, os.Rename(filepath.Join(from, file), to))
+		}
+	}
+	return err
+}
+
+func (m Models) claim(typ, name, id string) error {
 	dir := m.dir(typ, name)
 	before, err := os.ReadFile(filepath.Join(dir, idFile))
 	if string(before) == id || err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	if err == nil { // the machine was absent when that model was deleted, or a backup was restored
-		if err := m.markStates(typ, name, before); err != nil {
+		if err := errors.Join(m.markStates(typ, name, before), m.markStates(typ, wanted.Rival(name), before)); err != nil {
 			return err
 		}
 		aside := fmt.Sprintf("%s@%d", dir, time.Now().UnixMilli())
@@ -78,16 +100,24 @@ func modelID(dir string) string {
 	return string(id)
 }
 
-// Erase deletes a model's state directories and saves. Those of other models that have had its name stay: a restore
+// Erase deletes the state directories of a cluster. Those of other models that have had its name stay: a restore
 // may have dropped their record, and then no command has deleted them.
 func (m Models) Erase(typ, name string) error {
-	own, states := modelID(m.dir(typ, name)), States(m.Base, typ, name)
-	err := errors.Join(eraseMatches(m.Saves, clusterFolder(typ, name)+"@*", own), eraseMatches(states, "*", own))
-	if err != nil {
+	states := States(m.Base, typ, name)
+	if err := eraseMatches(states, "*", modelID(m.dir(typ, name))); err != nil {
 		return err
 	}
 	_ = os.Remove(states) // if it is empty
-	return os.RemoveAll(m.dir(typ, name))
+	return nil
+}
+
+// EraseSaves implements wanted.SavesEraser. Like Erase, it spares those of other models.
+func (m Models) EraseSaves(typ, name string) error {
+	clusters := wanted.Clusters(name)
+	if err := eraseMatches(m.Saves, clusterFolder(typ, clusters[0])+"@*", modelID(m.dir(typ, name))); err != nil {
+		return err
+	}
+	return errors.Join(os.RemoveAll(filepath.Join(m.Saves, clusterFolder(typ, clusters[1]))), os.RemoveAll(m.dir(typ, name)))
 }
 
 // eraseMatches deletes the entries of a folder that match a pattern, unless they have another model's id than own.

@@ -48,7 +48,7 @@ func TestSavesOfModels(t *testing.T) {
 	must(m.Claim("stat", "b", "3")) // another model with the name
 	has("stat_b/*", "stat_b/"+idFile)
 	state("b", "g_2/lock", "", 7)
-	must(m.Erase("stat", "b"), m.Erase("stat", "b"))
+	must(m.Erase("stat", "b"), m.EraseSaves("stat", "b"), m.Erase("stat", "b"), m.EraseSaves("stat", "b"))
 	has("stat_b")
 	saves, _ := fs.Glob(os.DirFS(m.Saves), "stat_b@*/*.jubatus")
 	states, _ := fs.Glob(os.DirFS(States(m.Base, "stat", "b")), "*")
@@ -56,7 +56,7 @@ func TestSavesOfModels(t *testing.T) {
 		t.Errorf("the saves %q and the states %q are left, want those of the earlier model", saves, states)
 	}
 
-	must(m.Claim("stat", "b", "2"), m.Erase("stat", "b")) // a restore has brought the earlier model back
+	must(m.Claim("stat", "b", "2"), m.Erase("stat", "b"), m.EraseSaves("stat", "b")) // a restore has brought the earlier model back
 	has("*/*.jubatus", "stat_a/h_1_stat_a.jubatus")
 	if _, err := os.Stat(States(m.Base, "stat", "b")); !errors.Is(err, fs.ErrNotExist) {
 		t.Errorf("the state directories are left: %v", err)

@@ -12,8 +12,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"maps"
-	"os"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -44,12 +42,17 @@ type history struct {
 	versions.Keeper
 	replicating waitlock.Mutex // held while versions are copied to this machine, handed over or erased
 	spreading   atomic.Bool    // see versions.Listing
+	undone      atomic.Int64   // when a replaced model was last kept, in nanoseconds since 1970
 
-	last struct { // the last version for a command; guarded by the keeper's turn
-		versions.Version
-		cause string
-		ended time.Time
-	}
+	last kept // guarded by the keeper's turn
+}
+
+// kept is the result of the last request for a version.
+type kept struct {
+	versions.Version
+	cause string
+	epoch uint64
+	ended time.Time
 }
 
 func (a *Agent) history(id string) *history {
@@ -77,6 +80,7 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 			if workers[id] == nil {
 				workers[id] = new(worker)
 			}
+			workers[id].watch(ctx, c, m)
 			if w := workers[id]; w.busy.CompareAndSwap(false, true) { // so that a slow model delays no other
 				running.Go(func() {
 					defer w.busy.Store(false)
@@ -84,7 +88,12 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 				})
 			}
 		}
-		maps.DeleteFunc(workers, func(id string, _ *worker) bool { _, ok := models[id]; return !ok })
+		for id, w := range workers {
+			if _, exists := models[id]; !exists {
+				w.unwatch()
+				delete(workers, id)
+			}
+		}
 		if time.Since(swept) >= time.Hour {
 			swept = time.Now()
 			orphans = a.eraseOrphans(models, orphans)
@@ -94,11 +103,36 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 
 // worker does the regular work for one history, one step at a time.
 type worker struct {
+	// Only Run uses these.
+	watched string // the cluster
+	changes <-chan struct{}
+	unwatch context.CancelFunc
+
+	untraced atomic.Bool // the manifest may have an epoch that the lineage lacks
+
 	busy atomic.Bool // guards the rest
 
 	seen   string    // the model's versions and machines when they were last replicated
 	next   time.Time // when to replicate them in any case
 	logged string    // the last error
+}
+
+// watch notes whether the manifest of a model has changed.
+func (w *worker) watch(ctx context.Context, c coord.Coordinator, m Model) {
+	if w.watched != m.Cluster {
+		if w.unwatch != nil {
+			w.unwatch()
+		}
+		w.watched = m.Cluster
+		ctx, w.unwatch = context.WithCancel(ctx)
+		w.changes = c.Watch(ctx, m.store(c).Path())
+		w.untraced.Store(true)
+	}
+	select {
+	case <-w.changes:
+		w.untraced.Store(true)
+	default:
+	}
 }
 
 const (
@@ -110,14 +144,20 @@ const (
 func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Model) {
 	var err error
 	h, worked := a.history(m.Versions.ID), false
-	if now := fmt.Sprint(m.Versions, m.Machines, m.holders()); now != w.seen || !time.Now().Before(w.next) {
+	if now := fmt.Sprint(m.Versions, m.Lineage.Latest(), m.Machines, m.holders()); now != w.seen || !time.Now().Before(w.next) {
 		w.seen, w.next, worked = now, time.Now().Add(min(m.Versions.Every, replicatePeriod)), true
 		if err = a.replicate(ctx, c, m); err != nil {
 			w.next = time.Now().Add(failurePause)
 			err = fmt.Errorf("the versions of %s are not on all of its machines yet: %w", m.Name, err)
 		}
 	}
-	if owner, ok := m.owner(); ok && owner.Name == a.Machine && !m.changing() && h.Due(m.Versions.Policy, time.Now()) {
+	owner, ok := m.owner()
+	owns := ok && owner.Name == a.Machine && !m.Paused() && m.Source == nil
+	if owns && m.Versions.Keeps() && w.untraced.Swap(false) {
+		if failed := trace(ctx, c, m); failed != nil {
+			w.untraced.Store(true)
+		}
+	} else if owns && !m.changing() && h.settled(m.Lineage.Latest()) && h.Due(m.Versions.Policy, m.Lineage.Latest(), time.Now()) {
 		worked = true
 		_, failed := a.keep(ctx, c, versions.Request{ID: m.Versions.ID})
 		if failed != nil && !errors.Is(failed, versions.ErrInterrupted) && !errors.Is(failed, errNone) {
@@ -130,6 +170,30 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 		w.logged = err.Error()
 		a.Log.Warn(w.logged)
 	}
+}
+
+// trace adds the present epoch of a model to its lineage.
+func trace(ctx context.Context, c coord.Coordinator, cached Model) error {
+	return wanted.Update(ctx, c, func(r *wanted.Record) error {
+		m := r.Models[cached.Cluster]
+		if m.Versions.ID != cached.Versions.ID || m.Paused() || m.Source != nil {
+			return errChanged
+		}
+		now, err := cached.store(c).Read(ctx)
+		m.Lineage = m.Traced(now.Epoch, time.Now())
+		r.Models[cached.Cluster] = m
+		return err
+	})
+}
+
+var errChanged = errors.New("the model has been replaced meanwhile")
+
+// undoDelay is how long the servers may take to ask for the version that undoes the method load.
+const undoDelay = 2 * time.Second
+
+// settled reports whether the version of a replaced model is no longer expected. That must precede those of the new one.
+func (h *history) settled(r versions.Replacement) bool {
+	return r.Cause != versions.Load || time.Since(r.Time).Abs() > undoDelay || h.undone.Load() > r.Time.UnixNano()
 }
 
 // eraseOrphans deletes the histories that no model has had for the default time of versions. The machine was absent
@@ -185,11 +249,11 @@ func (a *Agent) Handle(s *rpc.Server) {
 		if r.ID == "" { // the caller takes the agent for a standalone server
 			return l, rpc.ErrMethodNotFound
 		}
-		l.Entries = a.Store.List(r.ID)
+		l = a.history(r.ID).Listing()
 		l.Spreading = a.history(r.ID).spreading.Load()
 		return l, nil
 	})
-	versions.HandleRead(s, func(r versions.Request) string { return a.Store.Path(r.ID, r.Number) })
+	versions.HandleRead(s, func(r versions.Request, part []byte) (int, error) { return a.Store.Read(r.ID, r, part) })
 	versions.Handle(s, versions.MethodKeep, connected(a, a.keep))
 	versions.Handle(s, methodReplicate, connected(a, a.receive))
 	versions.Handle(s, methodStage, a.stage)
@@ -206,19 +270,15 @@ func connected[T any](a *Agent, do func(context.Context, coord.Coordinator, vers
 	}
 }
 
-// stage copies a version to the sources, so that a rollback does not depend on its retention.
+// stage adds a version to the sources, so that a rollback does not depend on its retention.
 func (a *Agent) stage(_ context.Context, r versions.Request) (file string, err error) {
 	if _, ok := versions.Find(a.Store.List(r.ID), r.Number); !ok {
 		return "", versions.Missing(r.Number)
 	}
-	f, err := os.Open(a.Store.Path(r.ID, r.Number))
-	if err != nil {
-		return "", err
-	}
-	defer f.Close()
-	if err := verify(f.Name()); err != nil {
+	path := a.Store.Path(r.ID, r.Number)
+	if err := verify(path); err != nil {
 		return "", err
 	}
 	file = rand.Text()
-	return file, a.Sources.Add(file, f)
+	return file, a.Sources.Link(file, path)
 }

@@ -1,18 +1,22 @@
 package history
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -93,6 +97,11 @@ func (c Client) Find(ctx context.Context, name string) (Found, error) {
 	} else if err != nil {
 		return Found{}, err
 	}
+	now, err := m.store(c.Coordinator).Read(ctx)
+	if err != nil {
+		return Found{}, err
+	}
+	m.Lineage = m.Traced(now.Epoch, time.Now()) // the owner may not have noticed a replacement yet
 	f := c.list(ctx, m)
 	if len(f.all()) == 0 && m.Versions.Last > 0 && !slices.ContainsFunc(m.holders(), func(x wanted.Machine) bool { _, ok := f.listings[x.Name]; return ok }) {
 		return f, errors.Join(fmt.Errorf("no machine with the versions of %s answers; see jubatus model list", name), f.err)
@@ -145,6 +154,45 @@ func (f Found) Entries() (all []versions.Entry) {
 	return all
 }
 
+// Shortfalls says for each machine of the model why it does not keep the versions that the policy demands.
+func (f Found) Shortfalls() (all []string) {
+	size := versions.LastSize(f.all())
+	for _, machine := range f.holders() {
+		if text := f.listings[machine.Name].Shortfall(size); text != "" && f.Versions.Keeps() {
+			all = append(all, "on the machine "+machine.Name+", "+text)
+		}
+	}
+	return all
+}
+
+// Problems returns the shortfalls of all models.
+func (c Client) Problems(ctx context.Context) (problems []member.Problem, err error) {
+	r, err := wanted.Read(ctx, c.Coordinator)
+	if err != nil {
+		return nil, err
+	}
+	machines, err := wanted.Machines(ctx, c.Coordinator)
+	if err != nil {
+		return nil, err
+	}
+	models := slices.SortedFunc(maps.Values(modelsWithVersions(r, machines)), func(a, b Model) int { return cmp.Compare(a.Name, b.Name) })
+	found := make([]Found, len(models))
+	var calls sync.WaitGroup
+	for i, m := range models {
+		calls.Go(func() { found[i] = c.list(ctx, m) })
+	}
+	calls.Wait()
+	for _, f := range found {
+		for _, text := range f.Shortfalls() {
+			problems = append(problems, member.Problem{
+				What: fmt.Sprintf("%s/%s should keep %s, but %s", f.Type, f.Name, f.Versions.Policy, text),
+				Do:   "remove the cause, or keep fewer versions: jubatus model update " + shell.Quote(f.Name) + " --keep_for TIME",
+			})
+		}
+	}
+	return problems, nil
+}
+
 // try calls do with one machine after another that has a version, until that succeeds.
 func (f Found) try(among []wanted.Machine, number uint64, do func(wanted.Machine) error) (err error) {
 	for _, m := range among {
@@ -188,7 +236,7 @@ func verify(path string) error {
 func (c Client) Stage(ctx context.Context, f Found, number uint64) (source *wanted.Source, err error) {
 	err = f.try(f.staying, number, func(m wanted.Machine) error {
 		file, err := call[string](ctx, c.Network, m.Agent, methodStage, versions.Request{ID: f.Versions.ID, Number: number})
-		source = &wanted.Source{File: file, Machine: m.Name, Replace: true, Version: number}
+		source = &wanted.Source{File: file, Machine: m.Name, Version: number}
 		return err
 	})
 	return source, err

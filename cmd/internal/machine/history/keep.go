@@ -11,11 +11,11 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // This file adds versions.
@@ -29,7 +29,7 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 	}
 	defer end()
 	// A proxy sends clear and load to all servers, and each of them asks.
-	if r.Epoch != nil && h.last.cause == r.Cause && h.last.ended.After(asked) {
+	if r.Epoch != nil && h.last.cause == r.Cause && (h.last.ended.After(asked) || r.Previous && h.last.epoch == *r.Epoch && h.last.Number != 0) {
 		return h.last.Version, nil
 	}
 	m, err := read(ctx, c, withID(r.ID))
@@ -37,21 +37,25 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 		return versions.Version{}, err
 	}
 	running := &servers{Model: m, c: c, network: a.Network, request: r}
-	if now, err := running.store().Read(ctx); err != nil || r.Epoch != nil && *r.Epoch != now.Epoch.Number {
+	if now, err := m.store(c).Read(ctx); err != nil || r.Epoch != nil && (*r.Epoch == now.Epoch.Number) == r.Previous {
 		return versions.Version{}, err
 	}
+	if r.Previous {
+		defer func() { h.undone.Store(time.Now().UnixNano()) }()
+	}
+	_ = a.Store.SetLineage(r.ID, m.Lineage) // replicate reports a failure
 	if all := a.Store.List(r.ID); len(all) == 0 || all[len(all)-1].Number < m.Versions.Last {
 		_ = a.fetch(ctx, c, m) // without the last version, the model counts as changed
 	}
 	running.numbered = func() { h.spreading.Store(true) }
 	defer h.spreading.Store(false)
-	e, added, err := h.Keep(ctx, running, r.Cause)
+	e, added, err := h.Keep(ctx, running, r)
 	if added {
 		a.Log.Info(fmt.Sprintf("kept version %d of the model %s", e.Number, m.Name))
 		a.spread(ctx, m, e.Size)
 	}
 	if err == nil {
-		h.last.Version, h.last.cause, h.last.ended = e.Version, r.Cause, time.Now()
+		h.last = kept{Version: e.Version, cause: r.Cause, epoch: e.State.Epoch, ended: time.Now()}
 	}
 	return e.Version, err
 }
@@ -81,16 +85,13 @@ type servers struct {
 	network  fleet.Network
 	request  versions.Request
 	numbered func() // is called before a new version is listed
-}
-
-func (s *servers) store() manifest.Store {
-	return manifest.Store{Coordinator: s.c, Type: s.Type, Name: s.Cluster}
+	epoch    uint64 // of the reports
 }
 
 func (s *servers) report(ctx context.Context, addr string) (versions.Report, error) {
 	ctx, cancel := context.WithTimeout(ctx, fleet.RequestLimit)
 	defer cancel()
-	r, err := call[versions.Report](ctx, s.network, addr, versions.MethodReport, versions.Request{})
+	r, err := call[versions.Report](ctx, s.network, addr, versions.MethodReport, versions.Request{Previous: s.request.Previous, Epoch: s.request.Epoch})
 	if err != nil {
 		err = fmt.Errorf("%s: %w", addr, err)
 	}
@@ -104,14 +105,17 @@ const sessionLimit = 15 * time.Second
 func (s *servers) Reports(ctx context.Context) ([]versions.Report, error) {
 	for end := time.Now().Add(sessionLimit); ; {
 		all, err := s.reports(ctx)
-		if err == nil || len(all) == 0 || s.request.Cause == versions.Scheduled || time.Now().After(end) || !wait.Sleep(ctx, time.Second) {
+		if err == nil {
+			s.epoch = all[0].Epoch
+		}
+		if err == nil || len(all) == 0 || s.request.Cause == versions.Scheduled || s.request.Previous || time.Now().After(end) || !wait.Sleep(ctx, time.Second) {
 			return all, err
 		}
 	}
 }
 
 func (s *servers) reports(ctx context.Context) (all []versions.Report, err error) {
-	registered, err := s.store().Registered(ctx)
+	registered, err := s.store(s.c).Registered(ctx)
 	if err == nil && len(registered) == 0 {
 		err = backup.ErrNoServers
 	}
@@ -122,13 +126,15 @@ func (s *servers) reports(ctx context.Context) (all []versions.Report, err error
 	return all, err
 }
 
-// Save writes a backup. That of a command is quick, and a scheduled one keeps no call waiting.
+// Save writes a backup. That before a command is quick, and the others keep no call waiting.
 func (s *servers) Save(ctx context.Context, path string, room func(int64) error) (examples *uint64, err error) {
 	client := mix.NewClientWithDial(s.network.Certs, s.network.Dial)
 	all, get := backup.Connect(s.c, client), client.Model
 	defer all.Close()
 	if s.request.Cause == versions.Scheduled {
 		get = client.Checkpoint
+	} else if s.request.Previous {
+		get = func(ctx context.Context, addr string) ([]byte, error) { return client.Previous(ctx, addr, s.epoch) }
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -138,7 +144,14 @@ func (s *servers) Save(ctx context.Context, path string, room func(int64) error)
 		if err != nil {
 			return nil, err
 		}
+		if r.Epoch != s.epoch {
+			cancel(errChanged)
+			return nil, errChanged
+		}
 		model, err := get(ctx, addr)
+		if err != nil && s.request.Previous && errors.As(err, new(*rpc.RemoteError)) {
+			cancel(fmt.Errorf("%s: %w", addr, err)) // another attempt would take as long, and fail too
+		}
 		if err != nil {
 			return nil, err
 		}
@@ -158,20 +171,15 @@ func (s *servers) Save(ctx context.Context, path string, room func(int64) error)
 	return examples, err
 }
 
-func (s *servers) Base(ctx context.Context, known []versions.Entry) uint64 {
-	now, err := s.store().Read(ctx)
-	if err != nil || s.Loaded == nil || s.Loaded.Error != "" || now.Epoch.Cause != "backup" {
-		return 0
-	}
-	e, _ := versions.Find(known, s.Loaded.Version)
-	return e.Examples
+func (s *servers) Base(known []versions.Entry, epoch uint64) uint64 {
+	return s.Lineage.Base(known, epoch)
 }
 
 func (s *servers) Number(ctx context.Context, above uint64) (number uint64, err error) {
 	err = wanted.Update(ctx, s.c, func(r *wanted.Record) error {
 		m := r.Models[s.Cluster]
 		if m.ID != s.ID || m.Versions.ID != s.Versions.ID || m.Deleted || m.Restored != s.Restored {
-			return errors.New("the model has been replaced meanwhile")
+			return errChanged
 		}
 		number = max(m.Versions.Last, above) + 1
 		m.Versions.Last = number

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
@@ -51,6 +52,10 @@ func read(ctx context.Context, c coord.Coordinator, is func(Model) bool) (Model,
 }
 
 func withID(id string) func(Model) bool { return func(m Model) bool { return m.Versions.ID == id } }
+
+func (m Model) store(c coord.Coordinator) manifest.Store {
+	return manifest.Store{Coordinator: c, Type: m.Type, Name: m.Cluster}
+}
 
 // holders returns the connected machines that are to have the model's versions.
 func (m Model) holders() []wanted.Machine {

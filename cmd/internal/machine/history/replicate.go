@@ -49,6 +49,7 @@ func (a *Agent) fetch(ctx context.Context, c coord.Coordinator, m Model) error {
 	}
 	defer h.replicating.Unlock()
 	found := client.list(ctx, m)
+	untraced := a.Store.SetLineage(id, m.Lineage)
 	missing, err := a.Store.Arrange(id, m.Versions.Policy, found.all())
 	for _, e := range missing {
 		err = errors.Join(err, a.Store.Add(id, func(path string) (versions.Entry, error) {
@@ -59,7 +60,7 @@ func (a *Agent) fetch(ctx context.Context, c coord.Coordinator, m Model) error {
 			return e, err
 		}))
 	}
-	return errors.Join(err, found.err)
+	return errors.Join(err, untraced, found.err)
 }
 
 // handOverLimit is how long a machine may take to copy the versions of another.

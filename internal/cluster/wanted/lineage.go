@@ -1,0 +1,35 @@
+package wanted
+
+import (
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+)
+
+// Traced returns the lineage of a current model, completed with the present epoch of its manifest. A replacement that
+// is under way does not count yet.
+func (m Model) Traced(e manifest.Epoch, now time.Time) versions.Lineage {
+	if m.Paused() || m.Source != nil {
+		return m.Lineage
+	}
+	r := versions.Replacement{Time: e.Began(), Model: m.ID, Epoch: e.Number}
+	last := m.Lineage.Latest()
+	switch {
+	case last.Model == "" && (e.Number == 0 || m.Versions.Last == 0): // no version is from before it
+		r.Time = time.Time{}
+	case m.Restored != "" && m.Loaded == nil && e.Cause == manifest.Backup && e.Began().After(last.Time):
+		r.Cause = versions.Restore
+	case last.Model != "" && last.Model != m.ID: // a command of release 1.4.0 has promoted it
+		r.Time, r.Cause = now, versions.Promote
+	case e.Cause == manifest.Clear:
+		r.Cause = versions.Clear
+	case e.Cause == manifest.Configuration:
+		r.Cause = versions.Update
+	case e.Cause == manifest.Backup && m.Loaded != nil && m.Loaded.Version != 0 && m.Loaded.Epoch == e.Number:
+		r.Cause, r.From = versions.Rollback, m.Loaded.Version
+	default:
+		r.Cause = versions.Load
+	}
+	return m.Lineage.With(r)
+}

@@ -1,0 +1,89 @@
+package durable
+
+import (
+	"context"
+	"os"
+
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/saves"
+)
+
+// This file replaces the model. The journal does not lead to the new one, so that needs a checkpoint. If that fails, the
+// server learns nothing until it works.
+
+// Replace calls commit, which replaces the model with another one of the given size, with the
+// model locked, and writes a checkpoint.
+func (c *checkpointer) Replace(ctx context.Context, size int, commit func()) error {
+	return c.ReplaceAfter(ctx, size, func() error { return nil }, commit)
+}
+
+// ReplaceAfter is like Replace, but first calls before, whose error prevents the replacement. No call
+// changes the model between the two.
+func (c *checkpointer) ReplaceAfter(ctx context.Context, size int, before func() error, commit func()) error {
+	return c.replace(ctx, replica.Switch{Size: size, Commit: commit}, before)
+}
+
+// Switch is like Replace, and returns the model that it has set aside. A failure of that does not prevent it.
+func (c *checkpointer) Switch(ctx context.Context, s replica.Switch) (aside replica.Aside, err error) {
+	if s.Keep != 0 {
+		c.flushForAside(ctx)
+	}
+	err = c.replace(ctx, s, func() error {
+		if s.Before != nil {
+			s.Before()
+		}
+		if s.Keep == 0 {
+			return nil
+		}
+		var failed error
+		if aside, failed = c.retire(s.Keep, func() (checkpointed, error) { return c.rec.cut(c.last.Load().next) }); failed != nil {
+			c.Log.Error("the model that is being replaced cannot be kept: " + failed.Error())
+			aside.Shared = aside.Shared || aside.Dir == ""
+		}
+		return nil
+	})
+	return aside, err
+}
+
+func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before func() error) error {
+	c.writing.Lock()
+	defer c.writing.Unlock()
+	if s.File == "" {
+		if err := saves.CheckSpace(c.Dir, int64(s.Size)); err != nil {
+			return err
+		}
+	}
+	return c.rec.gate.exclude(ctx, func() error {
+		if err := before(); err != nil {
+			return err
+		}
+		c.rec.replace(s.Commit)
+		if s.File == "" {
+			return c.save()
+		}
+		return c.rec.setUnsaved(c.adoptFile(s.File))
+	})
+}
+
+// adoptFile is like save for a file that has the present model.
+func (c *checkpointer) adoptFile(path string) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	stats := c.rec.journal.Stats()
+	x := checkpointed{next: stats.Next + 1, written: stats.Bytes, detours: c.rec.noteCut(), at: c.Now()}
+	c.Model.RLock()
+	o := Origin{c.Cluster, c.Foreign, *c.Shared, c.rec.since}
+	state := engine.AppendState(o.append(nil), c.Engine)
+	c.Model.RUnlock()
+	if err := checkpoint.Adopt(c.Dir, x.next, path, state); err != nil {
+		return err
+	}
+	x.size = info.Size() + int64(len(state))
+	x.mixed = o.Shared.Changes
+	c.finish(x)
+	return c.rec.journal.Skip()
+}

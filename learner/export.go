@@ -1,0 +1,84 @@
+package learner
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+// exports has a copy of a standalone node's model while a command reads it. That needs neither a version nor the disk.
+type exports struct {
+	mu      sync.Mutex
+	id      string
+	head    []byte // of the model file
+	model   []byte
+	release func()
+	expiry  *time.Timer
+}
+
+// exportPause is the time after which a copy that is not read is dropped.
+const exportPause = time.Minute
+
+// copyModel handles versions.MethodCopy.
+func (h *history) copyModel(ctx context.Context, _ versions.Request) (versions.Copy, error) {
+	n, e := h.n, &h.exports
+	if err := n.ready(); err != nil {
+		return versions.Copy{}, err
+	}
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.drop()
+	if n.durable != nil {
+		if err := n.durable.CheckMemory(); err != nil {
+			return versions.Copy{}, err
+		}
+	}
+	model, err := n.files.Copies.Get(ctx)
+	if err != nil {
+		return versions.Copy{}, err
+	}
+	id := rand.Text()
+	e.id = id
+	e.model, e.release = model.Bytes, model.Release
+	e.head = modelfile.Head(n.system("export"), e.model)
+	e.expiry = time.AfterFunc(exportPause, func() {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		if e.id == id {
+			e.drop()
+		}
+	})
+	return versions.Copy{ID: id, Size: int64(len(e.head) + len(e.model))}, nil
+}
+
+// drop releases the copy, if there is one. The caller holds the lock.
+func (e *exports) drop() {
+	if e.id != "" {
+		e.expiry.Stop()
+		e.release()
+		e.id = ""
+		e.head, e.model = nil, nil
+	}
+}
+
+// read fills part with bytes of the file of a copy, and returns their number. The copy is dropped after its last byte.
+func (e *exports) read(id string, part []byte, offset int64) (int, error) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	size := int64(len(e.head) + len(e.model))
+	if id != e.id || offset < 0 || offset >= size {
+		return 0, errors.New("another export has begun meanwhile, or this one has paused for a minute")
+	}
+	e.expiry.Reset(exportPause)
+	n := copy(part, e.head[min(offset, int64(len(e.head))):])
+	n += copy(part[n:], e.model[max(offset-int64(len(e.head)), 0):])
+	if offset+int64(n) == size {
+		e.drop()
+	}
+	return n, nil
+}

@@ -1,0 +1,137 @@
+package waiting
+
+import (
+	"crypto/rand"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file moves entries between stores. An entry keeps its id, which the receiver finds by the secret in it.
+
+// batchSize is the size in bytes after which a batch takes no further entry.
+const batchSize = 256 << 10
+
+// HandOver passes all entries except copies to send, in batches for another store's Inherit. It removes each batch for
+// which send has succeeded.
+func (s *Store) HandOver(send func(batch []byte) error) error {
+	for _, from := range [...]*shelf{&s.shelf, &s.inherited} {
+		for c := (cursor{shelf: from}); !c.done; {
+			if err := s.handOverBatch(&c, send); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// cursor reads a shelf in batches.
+type cursor struct {
+	shelf    *shelf
+	position int64 // on disk
+	done     bool
+}
+
+func (s *Store) handOverBatch(c *cursor, send func([]byte) error) error {
+	s.moving.Lock()
+	defer s.moving.Unlock()
+	s.mu.Lock()
+	keys, batch := c.next()
+	s.mu.Unlock()
+	if len(keys) == 0 {
+		c.done = true
+		return nil
+	}
+	if err := send(batch); err != nil {
+		return err
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, key := range keys {
+		c.shelf.advance(key, never, taken)
+	}
+	return nil
+}
+
+// next returns the next entries with their keys. Those in memory must be removed before the next call.
+func (c *cursor) next() (keys []Key, batch []byte) {
+	for key, e := range c.shelf.disk.from(c.position) {
+		keys, batch = append(keys, key), appendEntry(batch, key, e)
+		c.position = key.position() + headSize + int64(len(e.Data)+len(e.Answer))
+		if len(batch) >= batchSize {
+			break
+		}
+	}
+	for at := c.shelf.memory.byAge.Front(); at != nil && len(batch) < batchSize; at = at.Next() {
+		x := at.Value.(*entry)
+		keys, batch = append(keys, x.key), appendEntry(batch, x.key, x.Entry)
+	}
+	return keys, batch
+}
+
+// appendEntry appends [secret, time, settled, datum, answer]. A batch is a sequence of these.
+func appendEntry(b []byte, key Key, e Entry) []byte {
+	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 5), key.secret())
+	b = mpack.AppendBool(mpack.AppendInt(b, e.At), e.Settled)
+	return mpack.AppendRaw(mpack.AppendRaw(b, e.Data), e.Answer)
+}
+
+// Inherit adds a batch of another store's HandOver. A batch that arrives twice counts once.
+func (s *Store) Inherit(batch []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	r := mpack.NewReader(batch)
+	for r.Len() > 0 {
+		var secret uint64
+		var e Entry
+		d := mpack.Decode(&r)
+		d.Tuple(&secret, &e.At, &e.Settled, &e.Data, &e.Answer)
+		if err := d.Err(); err != nil {
+			return err
+		}
+		s.inherited.adopt(recordKey(0, secret), e, s.now().UnixNano(), s.timeout)
+	}
+	s.drop(s.oldest())
+	return nil
+}
+
+// claimedSuffix begins the suffix of a directory that a store has taken from another one, and not inherited yet.
+const claimedSuffix = "-claimed-"
+
+// Claim inherits the entries in the directories of stores that no server uses anymore, and removes those. It also
+// completes the claims of an earlier process. The store is open, and on the same file system.
+func (s *Store) Claim(abandoned []string) (err error) {
+	s.mu.Lock()
+	own, log := s.disk.dir, s.disk.log
+	s.mu.Unlock()
+	for _, dir := range abandoned {
+		for _, from := range []string{dir, dir + inheritedSuffix} {
+			// Of several servers that start at once, one succeeds.
+			if failed := os.Rename(from, own+claimedSuffix+rand.Text()); !errors.Is(failed, fs.ErrNotExist) {
+				err = errors.Join(err, failed)
+			}
+		}
+	}
+	names, _ := fs.Glob(os.DirFS(filepath.Dir(own)), filepath.Base(own)+claimedSuffix+"*") // the pattern is valid
+	for _, name := range names {
+		err = errors.Join(err, s.inheritDirectory(filepath.Join(filepath.Dir(own), name), log))
+	}
+	return err
+}
+
+func (s *Store) inheritDirectory(dir string, log *slog.Logger) error {
+	other := New("", time.Now, s.timeout, true)
+	err := other.disk.open(dir, log)
+	if err == nil {
+		err = other.HandOver(s.Inherit)
+	}
+	if err := errors.Join(err, other.Close()); err != nil {
+		return err
+	}
+	return os.RemoveAll(dir)
+}

@@ -1,0 +1,62 @@
+package waiting
+
+import "time"
+
+// shelf keeps entries on disk, and in memory if the disk refuses them.
+type shelf struct {
+	memory memory
+	disk   disk
+}
+
+// add keeps an entry with the secret of a key, and returns its own key.
+func (s *shelf) add(key Key, e Entry, now int64, timeout time.Duration) Key {
+	if stored, ok := s.disk.add(e, key.secret(), now, timeout); ok {
+		return stored
+	}
+	s.memory.add(key, e)
+	return key
+}
+
+// adopt adds an entry of another store to an indexed shelf, unless that has received it before.
+func (s *shelf) adopt(key Key, e Entry, now int64, timeout time.Duration) {
+	key = recordKey(0, key.secret())
+	if _, known := s.disk.locate(key.secret()); !known && s.memory.entries[key] == nil {
+		s.add(key, e, now, timeout)
+	}
+}
+
+// advance returns the entry with a key as it was, unless it is from before a time, and raises its state.
+func (s *shelf) advance(key Key, oldest int64, to state) (Entry, bool) {
+	if s.disk.indexed {
+		key = recordKey(0, key.secret())
+	}
+	if e, ok := s.memory.advance(key, oldest, to); ok {
+		return e, true
+	}
+	return s.disk.advance(key, oldest, to)
+}
+
+// pop is like memory.pop, and begins with the disk.
+func (s *shelf) pop(oldest int64) (Entry, bool) {
+	if e, ok := s.disk.pop(oldest); ok {
+		return e, true
+	}
+	return s.memory.pop(oldest)
+}
+
+// drop removes the entries that are from before a time or beyond the limits.
+func (s *shelf) drop(oldest int64, lost *losses) {
+	for e, ok := s.memory.pop(oldest); ok; e, ok = s.memory.pop(oldest) {
+		lost.add(1, e.At <= oldest)
+	}
+	s.disk.drop(oldest, lost)
+}
+
+func (s *shelf) clear() {
+	s.memory = memory{}
+	s.disk.clear()
+}
+
+func (s *shelf) count() int { return len(s.memory.entries) + s.disk.waiting }
+
+func (s *shelf) size() int64 { return int64(s.memory.bytes) + s.disk.bytes }

@@ -1,0 +1,151 @@
+package learner
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	records "github.com/jubatus/jubatus-go/learner/journal"
+	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+// A replacement only sets the old model aside, by hard links. This file makes a model file of that afterwards, for the
+// version that undoes the replacement.
+
+// previous is the model that the node had before its last replacement.
+type previous struct {
+	replica.Aside
+	report versions.Report // at its end
+}
+
+// convertingDir is the folder of a state directory in which withPrevious works.
+const convertingDir = "converting"
+
+// withPrevious calls use with the path of a file that has a previous model. The file is deleted afterwards.
+func (n *Node) withPrevious(ctx context.Context, p *previous, use func(path string) error) error {
+	if p.Shared {
+		return errors.New("the disk was full when the model was replaced")
+	}
+	if err := n.converting.LockContext(ctx); err != nil {
+		return err
+	}
+	defer n.converting.Unlock()
+	dir := filepath.Join(n.opts.State, convertingDir)
+	if err := errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700)); err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // the next call deletes it
+	path, err := n.convert(ctx, p.Dir, dir)
+	if err != nil {
+		return err
+	}
+	return use(path)
+}
+
+// convert replays a model that was set aside in another directory, and returns the path of the result there.
+func (n *Node) convert(ctx context.Context, aside, dir string) (string, error) {
+	if aside == "" {
+		return n.writeEmpty(filepath.Join(dir, "empty.jubatus"))
+	}
+	list, err := checkpoint.List(aside)
+	if err != nil || len(list) == 0 {
+		return "", errors.Join(err, errors.New("the earlier model is no longer in "+aside))
+	}
+	if err := errors.Join(checkpoint.Link(aside, list[0], dir), records.Link(aside, list[0], math.MaxUint64, dir)); err != nil {
+		return "", err
+	}
+	if child := n.opts.Checkpoint; child != nil {
+		err = child(ctx, dir, n.opts.id())
+	} else {
+		err = n.replay(ctx, dir)
+	}
+	if err != nil {
+		return "", err
+	}
+	if list, err = checkpoint.List(dir); err != nil {
+		return "", err
+	}
+	return checkpoint.ModelPath(dir, list[0]), nil
+}
+
+// offlineEngine returns an empty engine that has no part in the node.
+func (n *Node) offlineEngine() (engine.Engine, error) {
+	env := engine.Env{ID: n.opts.id(), Now: n.opts.Now, Log: slog.New(slog.DiscardHandler)}
+	if n.cluster != nil {
+		env.Cluster, env.Foreign, env.Peers = true, n.opts.Foreign, engine.Alone{}
+	}
+	return n.factory(n.config, env)
+}
+
+func (n *Node) writeEmpty(path string) (string, error) {
+	e, err := n.offlineEngine()
+	if err != nil {
+		return "", err
+	}
+	return path, modelfile.Detailed(modelfile.Write(path, files.Private, n.system("version"), e.Pack(nil)))
+}
+
+// replay does in this process what Options.Checkpoint does in another.
+func (n *Node) replay(ctx context.Context, dir string) error {
+	e, err := n.offlineEngine()
+	if err != nil {
+		return err
+	}
+	return durable.New(durable.Options{
+		Dir: dir, Service: n.service, Engine: e, Model: new(sync.RWMutex), Config: n.config, Text: n.configText, Now: n.opts.Now,
+		Log: slog.New(slog.DiscardHandler), Cluster: n.durable.Cluster, Foreign: n.opts.Foreign, Mixing: mix.Repeating,
+	}).Repeat(ctx)
+}
+
+// retired is member.Server.Retired.
+func (n *Node) retired(aside replica.Aside, ended time.Time) {
+	if r, err := n.reportModel(); err == nil && n.durable != nil {
+		r.Ended = ended.Add(-time.Microsecond) // so that this time still means the old model
+		n.previous.Store(&previous{aside, r})
+	}
+}
+
+// previousOf returns the previous model, if that has had an epoch.
+func (n *Node) previousOf(epoch uint64) (*previous, error) {
+	if p := n.previous.Load(); p != nil && p.report.Epoch == epoch {
+		return p, nil
+	}
+	return nil, errors.New("it has restarted since the model was replaced, or did not have that model")
+}
+
+// previousModel is member.Server.Previous.
+func (n *Node) previousModel(ctx context.Context, epoch uint64) (content []byte, release func(), err error) {
+	p, err := n.previousOf(epoch)
+	if err != nil {
+		return nil, nil, err
+	}
+	err = n.withPrevious(ctx, p, func(path string) (err error) {
+		content, release, err = files.Map(path)
+		return err
+	})
+	return content, release, err
+}
+
+// handleReport handles versions.MethodReport.
+func (n *Node) handleReport(_ context.Context, r versions.Request) (versions.Report, error) {
+	if !r.Previous || r.Epoch == nil {
+		return n.reportModel()
+	}
+	p, err := n.previousOf(*r.Epoch)
+	if err != nil {
+		return versions.Report{}, err
+	}
+	return p.report, nil
+}

@@ -1,0 +1,206 @@
+package learner
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/learner/saves"
+)
+
+// This file replaces the model of a standalone node that has a state directory, for load and rollback alike. It stages
+// the new model while the old one answers, sets that aside, switches, records the ancestor, and then makes a version of
+// the old model if it can. Updates wait only for the switch.
+
+// Files in the state directory that exist only during a replacement.
+const (
+	stagedFile   = "staged.jubatus"
+	uploadPrefix = "upload-"
+)
+
+// replace replaces the model with that of a file, which it only reads while no other load runs. from is zero unless
+// that is a version. replace returns the version that has the old model, or why there is none.
+func (h *history) replace(ctx context.Context, path string, from versions.Version) (undo versions.Undo, err error) {
+	cause := versions.Load
+	if from.Number != 0 {
+		cause = versions.Rollback
+	}
+	err = h.during(context.WithoutCancel(ctx), cause, func(ctx context.Context) error {
+		old := replaced{history: h, base: h.settings.Base}
+		if err := h.switchTo(ctx, path, &old.previous, func() { h.replaced(cause, from) }); err != nil {
+			return err
+		}
+		undo = h.keepReplaced(ctx, old, versions.Request{Cause: cause, Previous: true, Number: from.Number})
+		return nil
+	})
+	return undo, err
+}
+
+// switchTo stages the model in a file, and switches to it. It calls switched once that answers, even if it is not on disk yet.
+func (h *history) switchTo(ctx context.Context, path string, old *previous, switched func()) error {
+	n := h.n
+	n.files.loading.Lock()
+	defer n.files.loading.Unlock()
+	n.log.Info("starting load from " + path)
+	f, err := modelfile.Read(path)
+	if err != nil {
+		return err
+	}
+	commit, err := n.unpack(f, path)
+	if err != nil {
+		return err
+	}
+	s := replica.Switch{Size: len(f.User), Keep: replica.Previous}
+	if n.loadsExactly(f) {
+		s.File = filepath.Join(n.opts.State, stagedFile)
+		defer os.Remove(s.File) //nolint:errcheck // it has usually become a checkpoint
+		if err := n.writeStaged(s.File, f); err != nil {
+			return err
+		}
+	}
+	s.Before = func() {
+		reports, _ := h.Reports(ctx) // which only fails while the node starts
+		old.report = reports[0]
+		old.report.Ended = time.Now()
+	}
+	committed := false
+	s.Commit = func() {
+		commit()
+		n.replica.Replace(nil, n.replica.Version().Cleared())
+		committed = true
+	}
+	old.Aside, err = n.durable.Switch(ctx, s)
+	if committed {
+		switched()
+	}
+	return err
+}
+
+func (n *Node) writeStaged(path string, f *modelfile.File) error {
+	model, err := f.Model()
+	if err == nil {
+		err = member.CheckStaging(n.opts.State, len(f.User))
+	}
+	if err != nil {
+		return err
+	}
+	return modelfile.Write(path, files.Private, n.system("checkpoint"), model.Rest())
+}
+
+// keepReplaced makes a version of the old model. Its directory stays unless that succeeds.
+func (h *history) keepReplaced(ctx context.Context, old replaced, r versions.Request) (undo versions.Undo) {
+	if !h.keeps() {
+		undo.Lacking = "the server keeps no versions"
+	} else if e, _, err := h.keeper.Keep(ctx, old, r); err != nil {
+		undo.Lacking = err.Error()
+	} else {
+		_ = os.RemoveAll(old.Dir) // later replacements delete it
+		return versions.Undo{Version: e.Version}
+	}
+	if old.Dir != "" {
+		undo.Lacking += ". It is in " + old.Dir + ", of which jubatus journal --output makes a model file"
+	}
+	if text := "the replaced model is not a version, because " + undo.Lacking; h.keeps() {
+		h.n.log.Warn(text)
+	} else {
+		h.n.log.Info(text)
+	}
+	return undo
+}
+
+// replaced is the model that a standalone node had before a replacement. It implements versions.Model.
+type replaced struct {
+	*history
+	previous
+	base uint64
+}
+
+func (r replaced) Reports(context.Context) ([]versions.Report, error) {
+	return []versions.Report{r.report}, nil
+}
+
+func (r replaced) Save(ctx context.Context, path string, room func(int64) error) (*uint64, error) {
+	return r.report.Examples, r.n.withPrevious(ctx, &r.previous, func(from string) error { return linkVersion(from, path, room) })
+}
+
+func (r replaced) Base([]versions.Entry, uint64) uint64 { return r.base }
+
+// rollback handles versions.MethodRollback.
+func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Undo, error) {
+	if r.ID != "" {
+		path := h.uploadPath(r.ID)
+		defer os.Remove(path) //nolint:errcheck // the next start deletes it
+		if err := h.acceptsFiles(); err != nil {
+			return versions.Undo{}, err
+		}
+		undo, err := h.replace(ctx, path, versions.Version{})
+		return undo, detailed(err)
+	}
+	if err := h.available(); err != nil {
+		return versions.Undo{}, err
+	}
+	target, ok := versions.Find(h.keeper.Store.List(standaloneID), r.Number)
+	if !ok {
+		return versions.Undo{}, versions.Missing(r.Number)
+	}
+	undo, err := h.replace(ctx, h.keeper.Store.Path(standaloneID, r.Number), target.Version)
+	if err != nil {
+		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, detailed(err))
+	}
+	return undo, nil
+}
+
+// acceptsFiles returns an error unless the node serves, and can keep the model that a file would replace.
+func (h *history) acceptsFiles() error {
+	if err := h.n.ready(); err != nil || h.n.durable != nil {
+		return err
+	}
+	return errors.New("this server has no state directory: start it with the file instead")
+}
+
+func (h *history) uploadPath(id string) string { return filepath.Join(h.n.opts.State, uploadPrefix+id) }
+
+// upload handles versions.MethodUpload.
+func (h *history) upload(id string, part []byte) (string, error) {
+	if err := h.acceptsFiles(); err != nil {
+		return "", err
+	}
+	flags := os.O_WRONLY | os.O_APPEND
+	if id == "" {
+		h.removeRemains(uploadPrefix + "*") // of commands that were interrupted
+		id, flags = rand.Text(), flags|os.O_CREATE
+	}
+	if err := saves.CheckSpace(h.n.opts.State, int64(len(part))); err != nil {
+		h.removeRemains(uploadPrefix + "*")
+		return "", err
+	}
+	f, err := os.OpenFile(h.uploadPath(id), flags, files.Private)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", errors.New("another command has sent a file meanwhile")
+	}
+	if err != nil {
+		return "", err
+	}
+	_, err = f.Write(part)
+	return id, errors.Join(err, f.Close())
+}
+
+// removeRemains deletes the entries of the state directory that match some patterns.
+func (h *history) removeRemains(patterns ...string) {
+	for _, pattern := range patterns {
+		names, _ := fs.Glob(os.DirFS(h.n.opts.State), pattern) // the patterns are valid
+		for _, name := range names {
+			_ = os.RemoveAll(filepath.Join(h.n.opts.State, name)) // it only uses space
+		}
+	}
+}

@@ -1,0 +1,198 @@
+package learner
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/trial"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// scorer is an engine that can be compared with a challenger.
+type scorer interface {
+	// Measure returns the name of its query for a list of data, and the kind of its losses.
+	Measure() (query string, m trial.Measure)
+	// Score judges an answer of that query, or a waiting one. The model is locked for reading.
+	Score(x trial.Example, answer []byte) trial.Score
+}
+
+// contestant executes the calls with a trial.Request for a node whose engine is a scorer.
+type contestant struct {
+	n      *Node
+	engine scorer
+	budget scoringBudget
+
+	train, label, predict, query rpc.Handler // the usual ones
+}
+
+// enterTrials makes the handlers of the node understand a trial.Request.
+func (n *Node) enterTrials() {
+	e, ok := n.engine.(scorer)
+	if !ok || n.cluster == nil {
+		return
+	}
+	query, _ := e.Measure()
+	c := &contestant{n: n, engine: e, query: *n.handlers[query]}
+	c.train = c.intercept("train", c.reportTrain)
+	c.label = c.intercept("label", c.reportLabel)
+	c.predict = c.intercept("predict", c.copyPrediction)
+}
+
+// intercept passes the calls of a method that have a request to another handler, and returns the usual one.
+func (c *contestant) intercept(method string, handle func(context.Context, *rpc.Request, trial.Request, []byte) ([]byte, error)) rpc.Handler {
+	m, _ := c.n.service.Method(method)
+	usual := *c.n.handlers[method]
+	*c.n.handlers[method] = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		r, params, found := trial.Cut(req.Params, len(m.Args))
+		if !found {
+			return usual(ctx, req, out)
+		}
+		req.Params = params
+		return handle(ctx, req, r, out)
+	}
+	return usual
+}
+
+// arguments returns a reader at the arguments of a call that follow the name.
+func arguments(req *rpc.Request) mpack.Reader {
+	r := mpack.NewReader(req.Params)
+	d := mpack.Decode(&r)
+	d.Array()
+	d.Skip()
+	return r
+}
+
+// withArguments returns a call like another one, with some encoded arguments.
+func withArguments(req *rpc.Request, args ...[]byte) *rpc.Request {
+	other := *req
+	other.Params = mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1+len(args)), "")
+	for _, a := range args {
+		other.Params = append(other.Params, a...)
+	}
+	return &other
+}
+
+// report returns one without scores, and the model's epoch.
+func (c *contestant) report() (trial.Report, uint64) {
+	_, measure := c.engine.Measure()
+	epoch := c.n.replica.Current().Clears
+	return trial.Report{Model: trial.ModelID(epoch, c.n.configText), Measure: measure}, epoch
+}
+
+func (c *contestant) score(x trial.Example, answer []byte) trial.Score {
+	c.n.model.RLock()
+	defer c.n.model.RUnlock()
+	return c.engine.Score(x, answer)
+}
+
+// reportTrain answers a sample of the examples, and then learns all.
+func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+	sample := r.Sample(arguments(req))
+	report, _ := c.report()
+	if len(r.ID) == 0 {
+		report.Scores = c.answer(ctx, req, sample)
+		return c.train(ctx, req, report.Begin(out))
+	}
+	// The example is a late label. Without its own prediction, the model can only learn it.
+	id := waiting.CopyID(string(r.ID))
+	if _, predicted := c.n.waiting().Peek(id); predicted && len(sample) == 1 {
+		result, err := c.reportLabel(ctx, withArguments(req, mpack.AppendRaw(nil, id), sample[0].Head), trial.Request{}, out)
+		if !errors.Is(err, waiting.ErrUnknown) { // it has expired
+			return result, err
+		}
+	}
+	return c.train(ctx, req, report.Begin(out))
+}
+
+// maxChunk is the largest number of examples in one query.
+const maxChunk = 32
+
+// answer returns the scores for as many examples as there is time for.
+func (c *contestant) answer(ctx context.Context, req *rpc.Request, sample []trial.Example) (scores []trial.Score) {
+	now := c.n.opts.Now
+	began := now()
+	limit := c.budget.available(began)
+	defer func() { c.budget.charge(now().Sub(began)) }()
+	for size := 1; len(sample) > 0 && now().Sub(began) < limit; size = min(2*size, maxChunk) {
+		chunk := sample[:min(size, len(sample))]
+		sample = sample[len(chunk):]
+		data := mpack.AppendArrayHeader(nil, len(chunk))
+		for _, x := range chunk {
+			data = append(data, x.Datum...)
+		}
+		result, _ := c.query(ctx, withArguments(req, data), nil) // data that it refuses have no answer
+		answers := mpack.NewReader(result)
+		d := mpack.Decode(&answers)
+		d.Array()
+		for _, x := range chunk {
+			scores = append(scores, c.score(x, mpack.Read(d, (*mpack.Reader).Object)))
+		}
+	}
+	return scores
+}
+
+// reportLabel adds the datum of the prediction to the result of label, and its score unless an earlier model has made it.
+func (c *contestant) reportLabel(ctx context.Context, req *rpc.Request, _ trial.Request, out []byte) ([]byte, error) {
+	args := arguments(req)
+	d := mpack.Decode(&args)
+	id, head := d.String(), mpack.Read(d, (*mpack.Reader).Object)
+	e, found := c.n.waiting().Peek(id)
+	report, epoch := c.report()
+	report.Datum = e.Data
+	if found && !e.Inherited && !time.Unix(0, e.At).Before(manifest.Epoch{Number: epoch}.Began()) {
+		report.Scores = []trial.Score{c.score(trial.Example{Head: head, Datum: e.Data}, e.Answer)}
+	}
+	return c.label(ctx, req, report.Begin(out))
+}
+
+// copyPrediction makes a prediction, and keeps it under the id of the other model's.
+func (c *contestant) copyPrediction(ctx context.Context, req *rpc.Request, r trial.Request, out []byte) ([]byte, error) {
+	result, err := c.predict(ctx, req, nil)
+	if err != nil {
+		return nil, err
+	}
+	prediction := mpack.NewReader(result)
+	d := mpack.Decode(&prediction)
+	d.Array()
+	if e, err := c.n.waiting().Take(d.String()); err == nil {
+		c.n.waiting().Copy(string(r.ID), e)
+	}
+	return mpack.AppendNil(out), nil
+}
+
+// scoringBudget is a token bucket for the time that a server spends on answers for a comparison. Some methods need much
+// longer to answer an example than to learn it.
+type scoringBudget struct {
+	mu     sync.Mutex
+	spent  time.Duration
+	filled time.Time
+}
+
+const (
+	scoringBurst   = time.Second
+	scoringShare   = 10 // of the time, one in this many
+	scoringPerCall = 50 * time.Millisecond
+)
+
+// available returns how long a call may spend.
+func (b *scoringBudget) available(now time.Time) time.Duration {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.spent = max(b.spent-max(now.Sub(b.filled), 0)/scoringShare, 0)
+	b.filled = now
+	if b.spent >= scoringBurst {
+		return 0
+	}
+	return scoringPerCall
+}
+
+func (b *scoringBudget) charge(took time.Duration) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	b.spent += took
+}

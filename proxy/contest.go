@@ -1,0 +1,236 @@
+package proxy
+
+import (
+	"context"
+	"crypto/rand"
+	"maps"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/paired"
+	"github.com/jubatus/jubatus-go/internal/cluster/routes"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/metrics"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/trial"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// contest is a proxy's part in the trial of a challenger. It lasts through promotions.
+type contest struct {
+	p       *Proxy
+	name    string
+	mirrors [2]*mirror // by wanted.Side
+	stop    context.CancelFunc
+
+	recording sync.Mutex // held while the tally is written, so that the stored one never goes back
+
+	mu      sync.Mutex
+	tally   paired.Tally
+	changed bool // since the tally was recorded
+}
+
+// count adds the outcome of a copy to the tally.
+func (t *contest) count(c *duplicate, result []byte, err error) {
+	side := wanted.Side(c.to.cluster)
+	var reports [2]trial.Report
+	if len(c.first.Scores) > 0 && err == nil {
+		reports[1-side] = c.first
+		reports[side], _ = trial.Split(result)
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.changed = true
+	t.tally.Add(reports)
+	calls := &t.tally.Calls[side]
+	if err != nil && refusal(err) {
+		calls.Refused++
+		calls.Refusal = activity.Visible(strings.TrimPrefix(err.Error(), outcome.ProxyPrefix), 500)
+	}
+	switch {
+	case !c.update():
+	case err == nil:
+		calls.Copied++
+	default:
+		calls.Missed++
+		if calls.Missed == 1 {
+			t.p.log.Warn("the challenger " + c.to.cluster + " has missed an update; jubatus model compare counts them")
+		}
+	}
+}
+
+// recordPeriod is the time between two writes of a tally that changes.
+const recordPeriod = 5 * time.Second
+
+// record stores the tally if it has changed, so that it outlasts the proxy.
+func (t *contest) record(ctx context.Context) {
+	t.recording.Lock()
+	defer t.recording.Unlock()
+	c := t.p.opt.Coordinator
+	t.mu.Lock()
+	if !t.changed || c == nil || !c.Session().Valid {
+		t.mu.Unlock()
+		return
+	}
+	run, text := t.tally.Run, t.tally.Text()
+	t.changed = false
+	t.mu.Unlock()
+	ctx, cancel := context.WithTimeout(ctx, recordPeriod)
+	defer cancel()
+	if err := paired.Record(ctx, c, t.name, run, text); err != nil {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		t.changed = true
+	}
+}
+
+func (t *contest) pending() int64 { return t.mirrors[0].pending.Load() + t.mirrors[1].pending.Load() }
+
+// contests has those of a proxy.
+type contests struct {
+	p *Proxy
+
+	mu  sync.RWMutex
+	all map[string]*contest // by wanted.Pair.Trial
+}
+
+// find returns the contest of a trial, or nil if the proxy has copied no call yet.
+func (s *contests) find(trial string) *contest {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+	return s.all[trial]
+}
+
+// of returns the contest of a pair that has a trial.
+func (s *contests) of(pair *wanted.Pair) *contest {
+	if t := s.find(pair.Trial); t != nil {
+		return t
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if t := s.all[pair.Trial]; t != nil {
+		return t
+	}
+	s.dropEnded()
+	t := s.begin(*pair)
+	s.all[pair.Trial] = t
+	return t
+}
+
+// begin starts the goroutines of a new contest.
+func (s *contests) begin(pair wanted.Pair) *contest {
+	p := s.p
+	ctx, stop := context.WithCancel(p.ctx)
+	t := &contest{p: p, name: pair.Name, stop: stop, tally: paired.Tally{Trial: pair.Trial, Run: rand.Text()}}
+	maxBytes := int64(maxQueuedBytes)
+	if limit := p.opt.Limits.Memory.Stats().Limit; limit > 0 {
+		maxBytes = min(maxBytes, limit/8)
+	}
+	for side, cluster := range wanted.Clusters(pair.Name) {
+		m := &mirror{contest: t, cluster: cluster, maxBytes: maxBytes, queue: make(chan *duplicate, maxQueued), window: make(chan struct{}, maxInFlight)}
+		t.mirrors[side] = m
+		p.spawn(func() { m.run(ctx) })
+	}
+	p.spawn(func() {
+		for wait.Sleep(ctx, recordPeriod) {
+			if s.running(pair.Trial) {
+				t.record(ctx)
+			}
+		}
+	})
+	return t
+}
+
+// running reports whether a trial has not been stopped.
+func (s *contests) running(trial string) bool {
+	return slices.ContainsFunc(s.p.pairs.All(), func(p wanted.Pair) bool { return p.Trial == trial })
+}
+
+// sweep ends the contests of challengers that were stopped.
+func (s *contests) sweep() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.dropEnded()
+}
+
+// dropEnded is sweep for a caller that holds the lock.
+func (s *contests) dropEnded() {
+	maps.DeleteFunc(s.all, func(trial string, t *contest) bool {
+		ended := !s.running(trial) && t.pending() == 0
+		if ended {
+			t.stop()
+		}
+		return ended
+	})
+}
+
+// flush waits until no copy is pending and the tallies are recorded, or ctx is done.
+func (s *contests) flush(ctx context.Context) {
+	s.mu.RLock()
+	all := maps.Clone(s.all)
+	s.mu.RUnlock()
+	for trial, t := range all {
+		for t.pending() > 0 && wait.Sleep(ctx, firstPause) { //nolint:revive // it only waits
+		}
+		if s.running(trial) {
+			t.record(ctx)
+		}
+	}
+}
+
+// handleTally handles paired.Method.
+func (s *contests) handleTally(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	var trial string
+	r := mpack.NewReader(req.Params)
+	d := mpack.Decode(&r)
+	d.Tuple(&trial)
+	if d.Err() != nil {
+		return nil, rpc.ErrArgument
+	}
+	t := s.find(trial)
+	if t == nil {
+		return mpack.AppendRaw(out, new(paired.Tally).Text()), nil
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return mpack.AppendRaw(out, t.tally.Text()), nil
+}
+
+// copies returns what the challenger of a pair has received.
+func (s *contests) copies(pair wanted.Pair) routes.Copies {
+	t := s.find(pair.Trial)
+	if t == nil {
+		return routes.Copies{}
+	}
+	pending := uint64(max(t.pending(), 0)) // first, so that a copy that ends meanwhile is counted
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	calls := t.tally.Calls[wanted.Side(pair.Challenger)]
+	return routes.Copies{Copied: calls.Copied, Missed: calls.Missed, Pending: pending}
+}
+
+// status reports the keys of get_proxy_status.
+func (s *contests) status(set func(key, value string)) {
+	for _, pair := range s.p.pairs.All() {
+		set(routes.StatusKey(pair.Name), routes.Status{Pair: pair, Copies: s.copies(pair)}.String())
+	}
+}
+
+var copiedCalls = metrics.Counter("jubatus_challenger_updates_total",
+	"Updates that the proxy has copied to a challenger, by outcome: executed or missed.", "model", "outcome")
+
+// metrics reports the figures for Prometheus.
+func (s *contests) metrics(set metrics.Set) {
+	for _, pair := range s.p.pairs.All() {
+		if pair.Trial != "" {
+			c := s.copies(pair)
+			set(copiedCalls, float64(c.Copied), pair.Name, "executed")
+			set(copiedCalls, float64(c.Missed), pair.Name, "missed")
+		}
+	}
+}
