@@ -235,7 +235,7 @@ func TestPromotedModel(t *testing.T) {
 	if _, out, _ := result(t, "", "jubactl", "-c", "save", "-s", "jubaclassifier", "-t", "classifier", "-n", "m"); !strings.Contains(out, id+"...ok") {
 		t.Errorf("%s answers, and jubactl prints: %s", id, out)
 	}
-	s.answers(t, "/metrics/targets", "", http.StatusOK, answering.gateway+`"],"labels":{"__scheme__":"https","cluster":"m",`)
+	s.answers(t, "/targets", "", http.StatusOK, answering.gateway+`"],"labels":{"__scheme__":"https","cluster":"m",`)
 	auth := []string{"Authorization", "Bearer " + strings.TrimSpace(says(t, 0, "", "token", "add", "--model", "m"))}
 	poll.Until(t, "the server accepts the token", func() bool {
 		status, _ := answering.request("/v1/get_labels", "", auth...)

@@ -1,6 +1,7 @@
 package learner
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -94,7 +95,10 @@ func (n *Node) writeStaged(path string, f *modelfile.File) error {
 	if err != nil {
 		return err
 	}
-	return modelfile.Write(path, files.Private, n.system("checkpoint"), model.Rest())
+	if err := modelfile.Write(path, files.Private, n.system("checkpoint"), model.Rest()); err != nil {
+		return cmp.Or(saves.CheckSpace(n.opts.State, int64(len(f.User))), err) // which names the cause
+	}
+	return nil
 }
 
 // keepReplaced makes a version of the old model. Its directory stays unless that succeeds.

@@ -1,10 +1,12 @@
 package compat
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
+	"os"
 	"strings"
 	"sync"
 	"syscall"
@@ -14,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -57,7 +60,7 @@ func upgrade(t *testing.T, from release) {
 	load.awaitProgress(t)
 	for i, agent := range agents {
 		agent.stop(t, syscall.SIGKILL) // which leaves its server running
-		c.agent(t, now, i).ready(t)
+		agents[i] = c.agent(t, now, i).ready(t)
 		c.awaitHealth(t, now)
 		load.awaitProgress(t)
 	}
@@ -70,6 +73,12 @@ func upgrade(t *testing.T, from release) {
 	}
 	if out, err := now.try("cluster", "check", c.list); err == nil || strings.Count(out, "runs an earlier release") != len(before) {
 		t.Errorf("check does not name the old servers: %v: %s", err, out)
+	}
+	for _, agent := range agents { // each is briefly absent from the tree when the session of the killed one expires
+		poll.Within(t, deadline, "the agent has registered", func() bool {
+			log, _ := os.ReadFile(agent.log)
+			return bytes.Contains(log, []byte("supervisor created"))
+		})
 	}
 	old.run(t, "jubactl", "-c", "restart", "-s", "jubaclassifier", "--wait", deadline.Seconds(), cluster)
 	m := c.awaitManifest(t)

@@ -96,7 +96,7 @@ func Open(name string) (*Archive, error) {
 		if magic, _ := io.ReadAll(io.NewSectionReader(content, 0, 8)); string(magic) == "jubatus\x00" {
 			return nil, fmt.Errorf("%s is a damaged model file: %w", name, modelfile.Detailed(damaged))
 		}
-		return nil, fmt.Errorf("%s is not a backup, or is damaged: %w", name, err)
+		return nil, fmt.Errorf("%s is not a model file, and not a backup, or is damaged: %w", name, err)
 	}
 	return a, nil
 }

@@ -176,6 +176,16 @@ func TestVerdicts(t *testing.T) {
 				b.add(trial.Score{Loss: 2, Weight: 1}, trial.Score{None: true})
 			}
 		}, Undecided, "has no answer"},
+		{func(b *bench) {
+			for range mostSilent + 1 { // its converter ignores all columns
+				b.add(trial.Score{None: true}, trial.Score{Loss: 2, Weight: 1})
+			}
+		}, Challenger, "the current model has had no answer"},
+		{func(b *bench) {
+			for range mostSilent + 1 {
+				b.add(trial.Score{Loss: 2, Weight: 1}, trial.Score{None: true})
+			}
+		}, Undecided, "the challenger has had no answer"},
 	} {
 		b := &bench{measure: trial.AbsoluteError}
 		c.run(b)

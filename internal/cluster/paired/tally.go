@@ -57,6 +57,7 @@ type Side struct {
 	// Unanswered counts the examples to which only this model had no answer, once it has had any.
 	Unanswered uint64 `json:"unanswered"`
 	Trained    bool   `json:"trained"`
+	Silent     uint64 `json:"silent"` // the same before that
 }
 
 // Label counts the examples of a label, and how many of them each model has found.
@@ -110,8 +111,12 @@ func (p *Pairs) add(scores [2]trial.Score) {
 	for i, s := range scores {
 		side := &p.Sides[i]
 		side.Trained = side.Trained || !s.None
-		if s.None && side.Trained && !scores[1-i].None {
+		switch {
+		case !s.None || scores[1-i].None:
+		case side.Trained:
 			side.Unanswered++
+		default:
+			side.Silent++
 		}
 	}
 	weight := commonWeight(scores[0].Weight, scores[1].Weight)

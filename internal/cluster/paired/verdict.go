@@ -59,6 +59,8 @@ type Recall struct {
 const (
 	// leastExamples are needed for any verdict.
 	leastExamples = 200
+	// mostSilent is how many examples an empty model may leave unanswered before its first ones are learned.
+	mostSilent = 2000
 	// leastOthers of a classifier's examples must have another label than the most frequent one.
 	leastOthers = 10
 	// margin is the share of the current model's loss below which a difference has no practical value.
@@ -91,12 +93,15 @@ func Decide(t Trial, tallies []Tally) Verdict {
 		if counted := tally.Pairs.Models[t.Challenger]; counted == 0 || counted == t.Models[t.Challenger] {
 			v.Calls = v.Plus(tally.Calls[t.Challenger])
 		}
-		if tally.Pairs.Models == t.Models && tally.Pairs.Examples > 0 {
+		if tally.Pairs.Models == t.Models {
 			c.add(tally.Pairs)
 		}
 	}
 	v.Current, v.Challenger = c.figures(1-t.Challenger), c.figures(t.Challenger)
 	v.RareLabels = c.rareLabels()
+	if c.total.Examples == 0 && c.judgeSilence(&v) {
+		return v
+	}
 	if c.total.Examples < leastExamples {
 		v.Reason = "it is too early: the two have not answered enough of the same examples"
 		return v
@@ -111,7 +116,9 @@ func Decide(t Trial, tallies []Tally) Verdict {
 }
 
 func (c *comparison) add(p Pairs) {
-	c.parts = append(c.parts, p)
+	if p.Examples > 0 {
+		c.parts = append(c.parts, p)
+	}
 	c.total.Measure = p.Measure
 	c.total.Examples += p.Examples
 	c.total.Weight += p.Weight
@@ -121,6 +128,7 @@ func (c *comparison) add(p Pairs) {
 		to.Squares += s.Squares
 		to.Wrong += s.Wrong
 		to.Unanswered += s.Unanswered
+		to.Silent += s.Silent
 	}
 	for name, l := range p.Labels {
 		to := cmp.Or(c.total.Labels[name], new(Label))
@@ -184,6 +192,21 @@ func (c *comparison) margin() float64 {
 		return margin * current.Wrong / c.total.Weight
 	}
 	return margin * current.Loss / c.total.Weight
+}
+
+// judgeSilence completes a verdict without pairs if only one model answers at all, and reports whether that is so.
+func (c *comparison) judgeSilence(v *Verdict) bool {
+	current, challenger := c.total.Sides[1-c.Challenger].Silent, c.total.Sides[c.Challenger].Silent
+	switch {
+	case challenger > mostSilent:
+		v.Reason = fmt.Sprintf("there is no verdict, because the challenger has had no answer to any of %d examples", challenger)
+	case current > mostSilent && v.Refused == 0:
+		v.Better = Challenger
+		v.Reason = fmt.Sprintf("the challenger is better: the current model has had no answer to any of %d examples", current)
+	default:
+		return false
+	}
+	return true
 }
 
 // judge completes a verdict that has a difference.
