@@ -71,6 +71,14 @@ tasks:
     cmds:
       - .ci/deploy/run kubernetes {{.CLI_ARGS}}
 
+  kafka:
+    desc: Test consumers on three brokers of Apache Kafka, with TLS, SCRAM, ACLs and kill -9; needs Java 17 and Maven
+    env:
+      JUBATUS_TORTURE: "1"
+    cmds:
+      - .ci/install kafka
+      - go test -count=1 -timeout 20m -v -run TestApacheKafka ./integration
+
   systemd:
     desc: Test the package under load on three machines with systemd, in namespaces of their own; needs root and mmdebstrap
     cmds:

@@ -2,12 +2,18 @@ package integration
 
 import (
 	"encoding/json"
+	"fmt"
 	"maps"
 	"math/rand/v2"
+	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
@@ -55,4 +61,88 @@ func BenchmarkGoalKafka(b *testing.B) {
 	}
 	goal.Figure("consumer's resident MB", float64(before)/(1<<20))
 	goal.Share(b, "growth of its memory in 30 s without a server", float64(memory(b, consumer.Process.Pid))/float64(before)-1, 0.1)
+}
+
+// peakMegabytes returns the most resident memory that a process has had, including its program.
+func peakMegabytes(b *testing.B, s *server) float64 {
+	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Process.Pid))
+	peak := regexp.MustCompile(`VmHWM:\s+(\d+)`).FindSubmatch(status)
+	if peak == nil {
+		b.Skip("memory is read from /proc")
+	}
+	kilobytes, _ := strconv.ParseFloat(string(peak[1]), 64) // it has only digits
+	return kilobytes / 1024
+}
+
+// learnAll returns a consumer that has committed n records of a topic.
+func learnAll(b *testing.B, c *kafkatest.Cluster, topic *kafkatest.Topic, n int, options ...string) *server {
+	s := serve(b, "jubaclassifier", recommended("classifier"))
+	consumer := consume(b, topic, append([]string{"learn", "--label", "clicked", "--server", s.addr}, options...)...)
+	poll.Within(b, 5*time.Minute, "all is learned", func() bool {
+		time.Sleep(200 * time.Millisecond)
+		return c.Committed(b, topic.Name) == n
+	})
+	return consumer
+}
+
+// writeAll writes n records to the partitions of a topic in turn, 100 microseconds apart.
+func writeAll(b *testing.B, topic *kafkatest.Topic, partitions, n int, first time.Time, value func(i int) []byte) {
+	var chunk []*kgo.Record
+	for i := range n {
+		chunk = append(chunk, &kgo.Record{Value: value(i), Partition: int32(i % partitions), Timestamp: first.Add(time.Duration(i) * 100 * time.Microsecond)})
+		if len(chunk) == 20_000 || i == n-1 {
+			topic.WriteRecords(b, chunk...)
+			chunk = nil
+		}
+	}
+}
+
+// A consumer stays within 256 MB on 750 MB of Kafka Connect's records, which compress very well, and while a million
+// outcomes wait for their events.
+func BenchmarkGoalTopicMemory(b *testing.B) {
+	const limit, records, outcomes = 256, 300_000, 2_500_000
+	c, first := kafkatest.Start(b), time.Now().Add(-24*time.Hour)
+	c.Compress(b)
+	backlog := c.Topic(b, 48)
+	schema := `{"type":"struct","fields":[` + strings.Repeat(`{"type":"int32","optional":true,"field":"column"},`, 49) + `{}]}`
+	writeAll(b, backlog, 48, records, first, func(i int) []byte {
+		return fmt.Appendf(nil, `{"schema":%s,"payload":{"x":%d,"clicked":"%t"}}`, schema, i%10, i%3 == 0)
+	})
+	goal.AtMost(b, "consumer's peak MB on a compressed backlog", peakMegabytes(b, learnAll(b, c, backlog, records, "--record", "payload")), limit)
+
+	views, clicks := c.Topic(b, 12), c.Topic(b, 12)
+	const rest = 1_000_000 // outcomes in a window of 100 s
+	writeAll(b, clicks, 12, outcomes, first.Add(50*time.Second), func(i int) []byte { return fmt.Appendf(nil, `{"id":"view-%012d"}`, i) })
+	writeAll(b, views, 12, outcomes-rest/2, first, func(i int) []byte { return fmt.Appendf(nil, `{"id":"view-%012d","x":%d}`, i, i%10) })
+	consumer := learnAll(b, c, views, outcomes-rest/2, "--outcomes", clicks.Name, "--on", "id", "--within", "100s", "--otherwise", "no")
+	goal.AtMost(b, "the same with a million waiting outcomes", peakMegabytes(b, consumer), limit)
+}
+
+// Joining a click record with its outcome takes at most twice the CPU time of one that has its label.
+func BenchmarkGoalTopicJoin(b *testing.B) {
+	c, first := kafkatest.Start(b), time.Now().Add(-24*time.Hour)
+	labeled, views, clicks := c.Topic(b, 4), c.Topic(b, 4), c.Topic(b, 4)
+	var clicked []int
+	for _, topic := range []*kafkatest.Topic{labeled, views} {
+		random := rand.New(rand.NewPCG(1, 2))
+		writeAll(b, topic, 4, clickRows, first, func(i int) []byte {
+			row := newClick(random)
+			object := maps.Collect(row.columns)
+			if topic == labeled {
+				object["clicked"] = strconv.FormatBool(row.clicked)
+			} else {
+				object["id"] = fmt.Sprint("view-", i)
+			}
+			if topic == views && row.clicked {
+				clicked = append(clicked, i)
+			}
+			text, _ := json.Marshal(object) // it has only strings and finite numbers
+			return text
+		})
+	}
+	writeAll(b, clicks, 4, len(clicked), first.Add(time.Minute), func(i int) []byte { return fmt.Appendf(nil, `{"id":"view-%d"}`, clicked[i]) })
+	plain := cpu(b, learnAll(b, c, labeled, clickRows).Process.Pid).total()
+	joined := cpu(b, learnAll(b, c, views, clickRows, "--outcomes", clicks.Name, "--on", "id", "--within", "10m", "--otherwise", "no").Process.Pid).total()
+	goal.Figure("consumer's CPU time for a joined event, in µs", float64(joined/clickRows)/1000)
+	goal.AtMost(b, "the same over that for a labeled record", float64(joined)/float64(plain), 2)
 }

@@ -25,7 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// kafkaBatch is how many records a consumer may repeat.
+// kafkaBatch is how many records a consumer sends in one call.
 const kafkaBatch = 500
 
 // kcat runs that program, which shares no code with the consumer, and returns the lines of its output.
@@ -101,25 +101,19 @@ func (s *clickStream) writeUntil(t *testing.T, what string, holds func() bool) {
 	})
 }
 
-// check waits until all records are committed. None must be lost, and at most a number repeated.
-func (s *clickStream) check(t *testing.T, mayRepeat int) {
+// check waits until all records are committed. Each must have been learned once.
+func (s *clickStream) check(t *testing.T) {
 	t.Helper()
 	poll.Until(t, "all records are committed", func() bool { return s.cluster.Committed(t, s.topic.Name) == s.written })
-	learned, repeats := labelsAt(t, s.server), 0
-	for label, n := range s.labels {
-		if repeats += learned[label] - n; learned[label] < n {
-			t.Fatalf("%d of %d records with the label %s are learned", learned[label], n, label)
-		}
-	}
-	if repeats > mayRepeat {
-		t.Errorf("%d records are repeated, want at most %d", repeats, mayRepeat)
+	if diff := cmp.Diff(s.labels, labelsAt(t, s.server)); diff != "" {
+		t.Fatalf("labels (-written +learned):\n%s", diff)
 	}
 }
 
 // freeze stops the server, and gives the consumer a call that it cannot complete.
 func (s *clickStream) freeze(t *testing.T, consumer *server) {
 	s.write(t, 40)
-	s.check(t, 0)
+	s.check(t)
 	if err := s.server.Process.Signal(syscall.SIGSTOP); err != nil {
 		t.Fatal(err)
 	}
@@ -143,7 +137,7 @@ func TestKafkaRebalanceUnderLoad(t *testing.T) {
 	s.write(t, 4*kafkaBatch)
 	first.stop(t)
 	s.writeUntil(t, "it reads all", func() bool { return strings.Contains(second.out.String(), "[0 1 2 3]") })
-	s.check(t, 0)
+	s.check(t)
 	if second.stop(t); strings.Contains(first.out.String()+second.out.String(), "WARN") {
 		t.Error("a log has warnings")
 	}
@@ -158,9 +152,8 @@ func TestKafkaConsumerIsKilled(t *testing.T) {
 	first.Process.Kill()
 	first.exit(t)
 	s.server.Process.Signal(syscall.SIGCONT)
-	second := s.learner(t)
-	s.check(t, kafkaBatch)
-	second.awaitOutput(t, "did not stop cleanly: up to 500 records from offset 10 may be repeated")
+	s.learner(t)
+	s.check(t)
 }
 
 func TestKafkaServerIsKilled(t *testing.T) {
@@ -172,9 +165,8 @@ func TestKafkaServerIsKilled(t *testing.T) {
 	s.server.Process.Kill()
 	s.server.exit(t)
 	c.awaitOutput(t, "paused")
-	c.awaitOutput(t, "may be repeated")
 	s.server.process = launch(t, "jubaclassifier", s.server.Args[1:]...)
-	s.check(t, kafkaBatch)
+	s.check(t)
 	c.stop(t)
 }
 
@@ -192,7 +184,7 @@ func TestKafkaBrokerRestarts(t *testing.T) {
 	c.awaitOutput(t, "the brokers do not answer")
 	s.cluster = kafkatest.Imitate(t, options...)
 	s.write(t, 40)
-	s.check(t, 0)
+	s.check(t)
 	c.stop(t)
 }
 
@@ -361,7 +353,10 @@ func TestKafkaUnusualRecords(t *testing.T) {
 	bad := []string{`{"x": 1}`, `{"y": "a", "w": -1}`, large}
 	for i, value := range bad {
 		clicks.Write(t, value)
-		poll.Until(t, "the record is committed", func() bool { return c.Committed(t, clicks.Name) == i+1 })
+		rejected.Read(t, i+1)
+	}
+	if n := c.Committed(t, clicks.Name); n != 0 {
+		t.Errorf("%d records are committed before any was used", n)
 	}
 	kcat(t, c, nil, "-P", "-t", clicks.Name, writeFile(t, "record", large+`, "y": "a"}`))
 	clicks.Write(t, `{"y": "b", "x": 2, "late": 1}`, `{"y": "c", "x": 3, "w": 0}`)

@@ -124,7 +124,9 @@ func TestMonitoring(t *testing.T) {
 	m := startMonitored(t)
 	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
 
-	consumer := consume(t, kafkatest.Start(t).Topic(t, 1), "learn", "--label", "y", "--server", serve(t, "jubaclassifier", clusterConfig).addr)
+	brokers := kafkatest.Start(t)
+	consumer := consume(t, brokers.Topic(t, 1), "learn", "--label", "y", "--server", serve(t, "jubaclassifier", clusterConfig).addr,
+		"--outcomes", brokers.Topic(t, 1).Name, "--on", "id", "--within", "1m", "--otherwise", "no")
 	consumer.await(t)
 	poll.Until(t, "the consumer knows its lag", func() bool { return strings.Contains(consumer.get(t, "/metrics"), "\njubatus_kafka_lag_records{") })
 

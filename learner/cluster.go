@@ -43,6 +43,7 @@ type cluster struct {
 	membership   *member.Server               // nil before attach
 	stopHandover func()                       // set when the handover starts
 	losses       atomic.Pointer[coord.Losses] // set by register
+	readID       atomic.Pointer[string]       // set by serviceID
 
 	shutdownRequested chan struct{} // closed when the node must stop
 	requestShutdown   func()        // closes it
@@ -147,7 +148,7 @@ func (c *cluster) attach(n *Node) (err error) {
 	server := &member.Server{
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
 		Find: n.files.find, Unpack: n.unpack, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
-		Keep: c.keepVersion, Retired: n.retired, Previous: n.previousModel, Preserve: n.preservePredictions,
+		Keep: c.keepVersion, Retired: n.retired, Previous: n.previousModel, Preserve: n.emptyForReplacement,
 	}
 	if c.entersRingLate() {
 		server.Ring = c.ringEntries()
@@ -158,7 +159,7 @@ func (c *cluster) attach(n *Node) (err error) {
 	c.mixer, err = mix.New(c.Settings, mix.Node{
 		Type: c.Type, Name: c.Name, Self: c.self,
 		Coordinator: c.coordinator, Presence: c.presence, View: c.view,
-		Engine: n.engine, Model: &n.model, Server: n.server, Shared: &n.common, State: n.durable,
+		Engine: n.stored, Model: &n.model, Server: n.server, Shared: &n.common, State: n.durable,
 		Ready: n.mayMix, Load: n.loadBackup, FinishUpdates: n.finishUpdates, Shutdown: c.requestShutdown,
 		Dial: c.Dial, Log: c.Log, Membership: server,
 	})

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -186,7 +187,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		return nil, err
 	}
 	notFinite := finite.Scan(n.opts.Type, r.Rest())
-	replace, err := n.engine.Unpack(&r, engine.FromFile)
+	replace, err := n.stored.Unpack(&r, engine.FromFile)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
@@ -231,6 +232,7 @@ func (n *Node) scratchEngine(f *modelfile.File) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
+	e = positioned.Wrap(e)
 	commit, err := e.Unpack(&r, engine.FromFile)
 	if err != nil {
 		return nil, modelfile.Broken(err)

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
@@ -42,6 +43,10 @@ func (n *Node) registerMethods() {
 		m := &n.service.Methods[i]
 		register(m, n.callsPeers() || n.cluster != nil && (m.Name == "clear" || m.Commits))
 	}
+	for _, m := range positions.Methods(n.service) {
+		register(&m, m.Role == service.Read) // which may wait for the coordination service
+	}
+	n.registerLateLabels()
 	for name := range n.ownMethods() {
 		m, _ := n.service.Method(name) // every service has it
 		register(m, true)
@@ -85,6 +90,8 @@ func (n *Node) bindMethods() error {
 		m, _ := n.service.Method(name)
 		*n.handlers[name] = n.handler(m, h)
 	}
+	n.bindPositions()
+	n.bindLateLabels()
 	n.enterTrials()
 	return nil
 }

@@ -28,6 +28,7 @@ func (n *Node) Open(configuration string) error {
 	if err := n.bindMethods(); err != nil {
 		return err
 	}
+	n.learnLateLabelsInCalls()
 	n.life.Set(lifecycle.State{Phase: lifecycle.Serving})
 	return nil
 }

@@ -16,12 +16,14 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/footprint"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -44,14 +46,16 @@ type Node struct {
 	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 
 	// Set while the lifecycle is Starting, constant afterwards.
-	replica    *replica.Replica
-	journal    replica.Journal
-	durable    *durable.Store // the journal; nil if what the node learns is only in memory
-	config     *config.Value
-	configText string
-	configPath string // as get_status reports it
-	engine     engine.Engine
-	started    time.Time
+	replica     *replica.Replica
+	journal     replica.Journal
+	durable     *durable.Store // the journal; nil if what the node learns is only in memory
+	config      *config.Value
+	configText  string
+	configPath  string // as get_status reports it
+	engine      engine.Engine
+	stored      *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
+	started     time.Time
+	directoryID string // of a standalone node; set before it serves
 
 	model     sync.RWMutex   // guards the engine, and common
 	common    changes.Model  // the version of the model; only replica changes it
@@ -67,6 +71,8 @@ type Node struct {
 	files      modelFiles
 	previous   atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
 	converting waitlock.Mutex           // held while a previous model becomes a file
+	claims     positioned.Claims
+	late       lateLabels
 	drain      drain
 	growth     growth
 	scratch    *footprint.Limit
@@ -102,7 +108,7 @@ func (n *Node) Test(ctx context.Context, w io.Writer) error {
 func (n *Node) newServer() *rpc.Server {
 	policy := &access.Policy{Settings: n.opts.Access, Role: n.service.RoleOf, Log: n.log}
 	policy.Model = func(method string, _ []byte) (own activity.Cluster) {
-		if _, ok := n.service.Method(method); ok {
+		if _, ok := n.service.Method(method); ok || positions.Named(method) {
 			own = activity.Cluster{Type: n.service.Type, Name: n.modelName()}
 		}
 		return own

@@ -173,7 +173,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	opts.Program = filepath.Base(opts.Program)
 	n := &Node{opts: opts, service: s, factory: factory, log: opts.Log, life: lifecycle.New(), tally: newTally()}
 	n.files = modelFiles{opts: &n.opts, Saver: saves.Saver{
-		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.engine.Pack(b) }},
+		Copies: &packed.Copies{Model: &n.model, Pack: func(b []byte) []byte { return n.stored.Pack(b) }},
 		Prefix: filepath.Join(opts.DataDir, opts.id()+"_"+opts.Type+"_"), Max: opts.MaxModels, Mode: opts.FileMode,
 	}}
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory

@@ -165,11 +165,3 @@ func (n *Node) endedRival(ctx context.Context, own string) string {
 	}
 	return folder
 }
-
-// preservePredictions is member.Server.Preserve.
-func (n *Node) preservePredictions(empty func() error) error {
-	if store := n.waiting(); store != nil {
-		return store.Preserve(empty)
-	}
-	return empty()
-}

@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
@@ -242,7 +243,9 @@ func (n *Node) build(text, source string, remote bool) error {
 	for _, warning := range mecabopt.Warnings([]byte(text)) {
 		n.log.Warn(warning)
 	}
-	n.config, n.configText, n.engine, n.replica = v, text, e, replica.New(e, &n.model, &n.common)
+	n.config, n.configText = v, text
+	n.engine, n.stored = e, positioned.Wrap(e)
+	n.replica = replica.New(e, &n.model, &n.common)
 	return nil
 }
 

@@ -23,7 +23,7 @@ import (
 func (n *Node) newStore() *durable.Store {
 	o := durable.Options{
 		Dir: n.opts.State, Sync: n.opts.Sync, Period: n.opts.CheckpointPeriod,
-		Service: n.service, Engine: n.engine, Model: &n.model, Config: n.config, Text: n.configText,
+		Service: n.service, Engine: n.stored, Model: &n.model, Config: n.config, Text: n.configText,
 		Now: n.opts.Now, Log: n.log,
 		Build:  func(c *config.Value) (engine.Engine, error) { return n.newEngine(c, false) },
 		Locked: func() error { return member.Detach(n.opts.State) },
@@ -47,8 +47,14 @@ func (n *Node) newStore() *durable.Store {
 
 // restore continues with what the state directory has: the model, and the predictions that wait for labels.
 func (n *Node) restore(ctx context.Context) error {
-	if err := n.journal.Open(ctx); err != nil || n.durable == nil || n.waiting() == nil {
+	if err := n.journal.Open(ctx); err != nil || n.durable == nil {
 		return err
+	}
+	if n.cluster == nil {
+		n.identifyDirectory()
+	}
+	if n.waiting() == nil {
+		return nil
 	}
 	if n.cluster != nil {
 		n.waiting().SetMember(n.cluster.member.Server().ID)
@@ -113,14 +119,14 @@ func (n *Node) keep(m *service.Method, h engine.Handler) rpc.Handler {
 		if m.Name == "clear" {
 			h = n.clear(h)
 		}
-		return n.handler(m, h)
+		return n.handler(m, n.advancing(m, h, h))
 	}
 	if !durable.Records(m) {
 		return n.handler(m, h)
 	}
-	handle := n.handler(m, func(c *engine.Call) error {
+	handle := n.handler(m, n.advancing(m, h, func(c *engine.Call) error {
 		return replay.Record(n.durable, m.Name, n.durable.NextCall(), c, h)
-	})
+	}))
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		if err := n.durable.Begin(req); err != nil {
 			return nil, err

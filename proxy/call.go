@@ -128,7 +128,7 @@ func (c *call) route(ctx context.Context, b *rpc.Batch, key []byte) error {
 		if len(actives) == 0 {
 			return errNoServer([]byte(c.cluster.name))
 		}
-		server := chooseRandom(actives, nil)
+		server := chooseFor(key, actives)
 		if !c.reads() && server.readOnly() {
 			server = chooseWritable(actives, server)
 		}

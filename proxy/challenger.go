@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -79,6 +80,9 @@ func (o *original) start(ctx context.Context, b *rpc.Batch) {
 // Send implements replier.
 func (o *original) Send(b *rpc.Batch, result []byte) {
 	c := &duplicate{m: o.m, params: o.params}
+	if o.m.Routing == service.Random && o.key != nil {
+		positions.Uncheck(o.params)
+	}
 	if o.reported {
 		c.first, result = trial.Split(bytes.Clone(result))
 	}

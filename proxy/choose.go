@@ -33,6 +33,17 @@ func chooseRandom(actives, tried []*backend) *backend {
 	return lessLoaded(actives[i], actives[j])
 }
 
+// chooseFor returns the server for a call that any can execute. Calls with a key go to the same one while that is healthy,
+// so that it recognizes their retries.
+func chooseFor(key []byte, actives []*backend) *backend {
+	if len(key) > 0 {
+		if b := healthyFor(key, actives); b != nil {
+			return b
+		}
+	}
+	return chooseRandom(actives, nil)
+}
+
 // chooseWritable returns a healthy server that records updates, or else fallback.
 func chooseWritable(actives []*backend, fallback *backend) *backend {
 	readOnly := slices.DeleteFunc(slices.Clone(actives), func(b *backend) bool { return !b.readOnly() })

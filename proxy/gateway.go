@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -29,7 +30,7 @@ func methodsOf(only *service.Service) (all []served) {
 		services = []*service.Service{only}
 	}
 	for _, s := range services {
-		for _, m := range slices.Concat(service.Common(), s.Methods) {
+		for _, m := range slices.Concat(service.Common(), s.Methods, positions.Methods(s)) {
 			if m.Routing != service.Internal {
 				all = append(all, served{&m, s, len(all)})
 			}

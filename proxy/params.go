@@ -2,14 +2,15 @@ package proxy
 
 import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // address returns the parts of a call's params that routing needs: the name of
-// the cluster and, for a hashed method or one with an id, the first argument. Both alias params. Errors are
-// argument errors.
+// the cluster and, for a hashed method or one with an id, the first argument. For a
+// consumer's call, the key is its affinity. Both alias params. Errors are argument errors.
 func address(m *service.Method, params []byte) (name, key []byte, err error) {
 	r := mpack.NewReader(params)
 	n, err := r.ArrayHeader()
@@ -26,6 +27,9 @@ func address(m *service.Method, params []byte) (name, key []byte, err error) {
 		if key, err = r.Raw(); err != nil {
 			return nil, nil, err
 		}
+	}
+	if m.Routing == service.Random && n > 1+len(m.Args) {
+		key = positions.Affinity(params)
 	}
 	return name, key, nil
 }

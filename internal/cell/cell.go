@@ -4,7 +4,9 @@ package cell
 
 import (
 	"bytes"
+	"iter"
 	"slices"
+	"strings"
 )
 
 // Kind is what the values of a column are.
@@ -101,6 +103,22 @@ func Base[T string | []byte](key T) int {
 		n = i
 	}
 	return n
+}
+
+// Parents yields the keys of the objects and arrays around a value, from the inside: for a/b[0]/c, these are a/b[0], a/b and a.
+func Parents(key string) iter.Seq[string] {
+	return func(yield func(string) bool) {
+		for {
+			n := Base(key)
+			if n == len(key) {
+				n = strings.LastIndexByte(key, '/')
+			}
+			if n <= 0 || !yield(key[:n]) {
+				return
+			}
+			key = key[:n]
+		}
+	}
 }
 
 // LongArray is the length from which on an array of numbers is a vector. The numbers of a

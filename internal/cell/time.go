@@ -2,6 +2,7 @@ package cell
 
 import (
 	"math"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -43,6 +44,17 @@ func UnixTime(x float64) (time.Time, bool) {
 	}
 	return time.Time{}, false
 }
+
+// LikeUnixTime reports whether a number is a time from 2001 to 2039 in one of the units of UnixTime.
+func LikeUnixTime(x float64) bool {
+	t, ok := UnixTime(x)
+	return ok && 1e9 <= t.Unix() && t.Unix() < 2.2e9
+}
+
+var timeName = regexp.MustCompile(`(?i:time|date|stamp|epoch|created|updated|modified|(^|[^a-z])(t|ts|at|when)([^a-z]|$))|[a-z](At|Ts)$`)
+
+// NamesTime reports whether the key of a column suggests that it has times.
+func NamesTime(key string) bool { return timeName.MatchString(key[strings.LastIndexByte(key, '/')+1:]) }
 
 // Seconds returns a time in seconds since 1970, to the microsecond.
 func Seconds(t time.Time) float64 { return float64(t.UnixMicro()) / 1e6 }

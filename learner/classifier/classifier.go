@@ -64,6 +64,9 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 		return nil, err
 	}
 	store := waiting.New(env.ID, env.Now, timeout, false)
+	if cfg, err = readDefaultLabel(cfg, store); err != nil {
+		return nil, err
+	}
 	if stacked.Wanted(cfg) {
 		return newStacked(cfg, evaluate, store, env)
 	}

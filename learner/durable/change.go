@@ -19,7 +19,7 @@ var adjustable = map[string][]string{
 }
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
-// the adjustable parameters, "evaluate", "label_timeout" and the "max_keys" of stat may change.
+// the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change.
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -29,7 +29,7 @@ func keeps(typ string, before, after *config.Value) bool {
 		if parameter != nil && parameter.Kind == config.Object && len(parameter.Members) == 0 {
 			parameter = nil // so that a configuration without parameters can get some
 		}
-		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("max_keys")
+		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 	}
 	p, before := fixed(before)
 	q, after := fixed(after)

@@ -23,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -107,6 +108,7 @@ func New(o Options) *Store {
 	if o.Locked == nil {
 		o.Locked = func() error { return nil }
 	}
+	o.Engine = positioned.Wrap(o.Engine)
 	s := &Store{Options: o}
 	s.directory = directory{Options: &s.Options}
 	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared)}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/replay"
 	"github.com/jubatus/jubatus-go/learner/journal"
@@ -55,6 +56,9 @@ var errUnmixed = errors.New("the result of a MIX is missing")
 
 // method returns a method of the engine whose calls are recorded.
 func (r *restorer) method(name string) (*service.Method, bool) {
+	if name == positions.Set.Name {
+		return &positions.Set, true
+	}
 	m, ok := r.Service.Method(name)
 	return m, ok && Records(m) && r.handlers[name] != nil
 }

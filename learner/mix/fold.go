@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -72,10 +73,12 @@ func fold(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Id
 type accumulator struct {
 	folds   []engine.Fold // one per mixable
 	largest int           // diff so far
+
+	positions positions.Map // the furthest in the trailers of the diffs
 }
 
 func newAccumulator(mixables []engine.Mixable) *accumulator {
-	a := &accumulator{folds: make([]engine.Fold, len(mixables))}
+	a := &accumulator{folds: make([]engine.Fold, len(mixables)), positions: positions.Map{}}
 	for i, m := range mixables {
 		a.folds[i] = m.NewFold()
 	}
@@ -89,6 +92,10 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	reached, err := positions.ReadTrailer(diff)
+	if err != nil {
+		return false, err
+	}
 	defer catch(&err)
 	partial = true // if a fold panics
 	for i, f := range a.folds {
@@ -97,6 +104,7 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 			return true, err
 		}
 	}
+	a.positions.Merge(reached)
 	a.largest = max(a.largest, len(diff))
 	return false, nil
 }

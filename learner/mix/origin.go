@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
@@ -21,6 +22,8 @@ type origin struct {
 	with   bool            // whether this node's diff is in it
 	result *changes.Result // nil if it is not known
 	calls  []engine.Change // that a commit carries; they follow the description
+
+	positions positions.Map // of the nodes in topics; they follow the calls
 }
 
 // appendOrigin appends the nodes and the description, which is nil if it is not known.
@@ -37,6 +40,7 @@ func appendOrigin(b []byte, from []coord.Identity, r *changes.Result) []byte {
 
 // readOrigin reads what appendOrigin has written for a node, if anything.
 func readOrigin(args *mpack.Reader, node coord.Identity) (from origin) {
+	reached, _ := positions.ReadTrailer(args.Rest()) // every MIX carries all of them
 	d, self := mpack.Decode(args), node.String()
 	for range d.Array() {
 		from.with = string(d.Raw()) == self || from.with
@@ -50,6 +54,7 @@ func readOrigin(args *mpack.Reader, node coord.Identity) (from origin) {
 	}
 	if from.result != nil && args.Len() > 0 {
 		from.calls = replica.ReadCalls(d)
+		from.positions = reached
 	}
 	return from
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/member"
 	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
 	"github.com/jubatus/jubatus-go/learner/packed"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -25,6 +26,7 @@ import (
 type participant struct {
 	*mixer
 	mixables []engine.Mixable
+	stored   *positioned.Engine
 	journal  replica.Journal
 	encoder  encoder
 	copies   packed.Copies // for other nodes
@@ -38,6 +40,7 @@ var errConfigNotSet = errors.New("config_not_set")
 
 func newParticipant(m *mixer) *participant {
 	p := &participant{mixer: m, mixables: m.Engine.Mixables(), journal: replica.Memory(m.replica), encoder: newEncoder(m.Engine.Mixables())}
+	p.stored = positioned.Wrap(m.Engine)
 	if m.State != nil {
 		p.journal = m.State
 	}
@@ -148,6 +151,9 @@ func (p *participant) diff(compact bool, working func()) (b []byte, err error) {
 			b = d.Append(mpack.AppendNil(nil))
 		}
 		b = diff(p.mixables, b, compact)
+		if compact {
+			b = p.stored.Positions.AppendTrailer(b)
+		}
 	})
 	return b, nil
 }
@@ -226,6 +232,7 @@ func (p *participant) put(diff, message []byte, parts [][]byte, from origin, wor
 				return touched
 			})
 			if accepted {
+				p.stored.Positions.Merge(from.positions)
 				outcomes, made := p.replica.Execute(from.calls)
 				p.journal.Committed(message, verdict == changes.AddOwn, was, made)
 				p.server.Protocol.Executed(p.replica.Version().Name, outcomes)

@@ -40,8 +40,8 @@ import (
 //
 // "compact" is these seven bytes, not a MessagePack object; see compress.go. Without it, results have
 // only their last element. The calls of a commit follow the changes.Result, as
-// [[method, number of arguments, raw arguments, raw]…]. A node without put_part gets the original's
-// methods, whose payloads cannot exceed 4 GiB.
+// [[method, number of arguments, raw arguments, raw]…]. The trailer of package positions follows these calls, and the
+// diff of get_diff. A node without put_part gets the original's methods, whose payloads cannot exceed 4 GiB.
 
 const (
 	// partSize is the size of the parts in which payloads are sent. A message with one is

@@ -1,13 +1,16 @@
 package mix
 
 import (
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 )
 
 // Repeating returns functions that repeat what the linear mixer has done to an engine's model.
 func Repeating(e engine.Engine) durable.Mixing {
 	mixables := e.Mixables()
+	stored := positioned.Wrap(e)
 	return durable.Mixing{
 		Send: func() { diff(mixables, nil, true) },
 		Put: func(message []byte, with bool) (ok bool, err error) {
@@ -24,7 +27,12 @@ func Repeating(e engine.Engine) durable.Mixing {
 				requeue(mixables)
 			}
 			accepted, _, err := put(mixables, parts)
-			return accepted, err
+			if !accepted {
+				return false, err
+			}
+			reached, _ := positions.ReadTrailer(b) // as in readOrigin
+			stored.Positions.Merge(reached)
+			return true, nil
 		},
 	}
 }

@@ -140,9 +140,9 @@ func (f *File) Check(typ, text string, cfg *config.Value) error {
 	if err != nil {
 		return &Error{Text: err.Error(), Cause: err}
 	}
-	// Whether answers are evaluated, and how long they wait for labels, makes no difference to the model.
+	// Whether answers are evaluated, and how they wait for labels, makes no difference to the model.
 	essential := func(c *config.Value) *config.Value {
-		return edition.Implicit(c).Without("evaluate").Without("label_timeout")
+		return edition.Implicit(c).Without("evaluate").Without("label_timeout").Without("default_label")
 	}
 	if !config.Equal(essential(saved), essential(cfg)) {
 		return failure("server config mismatched: %s, expected %s", f.System.Config, text)

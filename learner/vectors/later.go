@@ -4,6 +4,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -66,6 +67,9 @@ func LearnLater[H, S any](
 	}, func(r *mpack.Reader, m *memory) (err error) {
 		if m.head, err = read(r); err != nil {
 			return err
+		}
+		if m.Call.Repeated() {
+			(*waiting.Store)(store).Replayed(m.id)
 		}
 		var entry pending.Entry
 		if entry.Data, err = m.Call.Bytes(func() ([]byte, error) {

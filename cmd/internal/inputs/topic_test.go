@@ -17,6 +17,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -31,7 +32,7 @@ func parse(args ...string) (topic *kafka.Topic, err error) {
 	app := &cli.App{ExitErrHandler: func(*cli.Context, error) {}, Writer: io.Discard, Commands: []*cli.Command{command.New(command.Spec{
 		Name: "test", Args: "INPUT...", Flags: slices.Concat(TopicFlags(), FileFlags(), []cli.Flag{&cli.StringFlag{Name: "to"}}),
 		Run: func(c *cli.Context, names []string) (err error) {
-			topic, err = ParseTopic(c, names, "to")
+			topic, err = ParseTopic(c, names, "to", join.Options{})
 			return err
 		},
 	})}}
@@ -49,16 +50,20 @@ func TestParseErrors(t *testing.T) {
 		"kafka://me:secret@b/t":       "has no user, password",
 		"kafka://b/t?password=secret": "has no user, password",
 		"kafka://b/t --to t":          "--to cannot be the topic that is read",
-		"kafka://b/t --rejected kafka://me:secret@b/u":  "--rejected needs just the name",
-		"kafka://b/t --group g":                         "--group needs --to",
-		"kafka://b/t --to u --port 0":                   "--port is a port",
-		"kafka://b/t --since yesterday":                 "--since is a time",
-		"kafka://b/t --input-format csv":                "is not for a topic",
-		"kafka://b/t --kafka_key k":                     "needs --kafka_cert",
-		"kafka://b/t --kafka_ca topic.go":               "has no certificate",
-		"kafka://b/t --kafka_user u":                    "--kafka_sasl must be",
-		"kafka://b/t --kafka_sasl plain":                "needs --kafka_user",
-		"kafka://b/t --kafka_sasl PLAIN --kafka_user u": "needs a password",
+		"kafka://b/t --rejected kafka://me:secret@b/u":     "--rejected needs just the name",
+		"kafka://b/t --group g":                            "--group needs --to",
+		"kafka://b/t --to u --port 0":                      "--port is a port",
+		"kafka://b/t --since yesterday":                    "--since is a time",
+		"kafka://b/t --exclude 2h..1h":                     "--exclude is a time and a later one",
+		"kafka://b/t --max_rejected 5":                     "--max_rejected needs --to",
+		"kafka://b/t --schema_registry registry:8081":      "is a URL",
+		"kafka://b/t --schema_registry http://me:secret@r": "has no password",
+		"kafka://b/t --input-format csv":                   "is not for a topic",
+		"kafka://b/t --kafka_key k":                        "needs --kafka_cert",
+		"kafka://b/t --kafka_ca topic.go":                  "has no certificate",
+		"kafka://b/t --kafka_user u":                       "--kafka_sasl must be",
+		"kafka://b/t --kafka_sasl plain":                   "needs --kafka_user",
+		"kafka://b/t --kafka_sasl PLAIN --kafka_user u":    "needs a password",
 	} {
 		if _, err := parse(strings.Fields(args)...); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "secret") {
 			t.Errorf("%s: got %v, want %q", args, err, want)

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/engines"
@@ -87,7 +88,7 @@ func combine(models []model, typ string, p *place) (system modelfile.System, pac
 }
 
 // unpackAll is like combine, but returns an engine with the model.
-func unpackAll(models []model, typ string, p *place) (system modelfile.System, e engine.Engine, err error) {
+func unpackAll(models []model, typ string, p *place) (system modelfile.System, e *unpacked, err error) {
 	add := func(m model) error {
 		f, err := read(m)
 		if err == nil {
@@ -101,10 +102,10 @@ func unpackAll(models []model, typ string, p *place) (system modelfile.System, e
 			return err
 		}
 		p.from = m.server
-		return unpack(e, f)
+		return e.add(f)
 	}
 	for _, p.strays = range []bool{false, true} {
-		if _, finds := e.(engine.Returner); p.strays && !finds {
+		if p.strays && !e.findsStrays() {
 			break // no server has found these data before either
 		}
 		for _, m := range models {
@@ -116,17 +117,40 @@ func unpackAll(models []model, typ string, p *place) (system modelfile.System, e
 	return system, e, nil
 }
 
-// unpack gives an engine the model in a file.
-func unpack(e engine.Engine, f *modelfile.File) error {
+// unpacked is an engine with the furthest positions in topics of the files that it has received.
+type unpacked struct {
+	engine.Engine
+	positions positions.Map
+}
+
+// Pack implements engine.Engine.
+func (e *unpacked) Pack(b []byte) []byte { return e.positions.AppendTrailer(e.Engine.Pack(b)) }
+
+// findsStrays reports whether servers with this engine find data that are not on their owners. e may be nil.
+func (e *unpacked) findsStrays() bool {
+	if e == nil {
+		return false
+	}
+	_, finds := e.Engine.(engine.Returner)
+	return finds
+}
+
+// add gives the engine the model in a file.
+func (e *unpacked) add(f *modelfile.File) error {
 	r, err := f.Model()
 	if err != nil {
 		return err
+	}
+	reached, err := positions.ReadTrailer(r.Rest())
+	if err != nil {
+		return modelfile.Broken(err)
 	}
 	commit, err := e.Unpack(&r, engine.FromFile)
 	if err != nil {
 		return modelfile.Broken(err)
 	}
 	commit()
+	e.positions.Merge(reached)
 	return nil
 }
 
@@ -139,12 +163,12 @@ func read(m model) (*modelfile.File, error) {
 }
 
 // newEngine returns an engine that combines models for a place.
-func newEngine(typ, text string, p *place) (engine.Engine, error) {
+func newEngine(typ, text string, p *place) (*unpacked, error) {
 	return buildEngine(typ, text, engine.Env{ID: p.self.Identity.String(), Cluster: p.ring != nil, Peers: p, Combine: true})
 }
 
 // buildEngine returns an engine that answers no calls. It completes env.
-func buildEngine(typ, text string, env engine.Env) (engine.Engine, error) {
+func buildEngine(typ, text string, env engine.Env) (*unpacked, error) {
 	cfg, err := config.Parse([]byte(text))
 	if err != nil {
 		return nil, err
@@ -156,7 +180,11 @@ func buildEngine(typ, text string, env engine.Env) (engine.Engine, error) {
 	env.Now = time.Now
 	env.Log = slog.New(slog.DiscardHandler)
 	env.RemoteConfig = true
-	return factory(cfg, env)
+	e, err := factory(cfg, env)
+	if err != nil {
+		return nil, err
+	}
+	return &unpacked{Engine: e, positions: positions.Map{}}, nil
 }
 
 // table returns the table of a layout, or nil if it is empty.

@@ -100,7 +100,7 @@ func Merge(parts []Part) (Merged, error) {
 	if err != nil {
 		return Merged{}, err
 	}
-	merged := Merged{System: system, Content: needed[0].content, Warning: incompleteness(e, parts)}
+	merged := Merged{System: system, Content: needed[0].content, Warning: incompleteness(e.Engine, parts)}
 	if len(needed) > 1 {
 		merged.Content = fileOf(system, e)
 	}

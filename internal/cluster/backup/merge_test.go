@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/calltest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -110,7 +111,7 @@ func (x *trio) answers(file []byte) (all []goldentest.Value) {
 	e := goldentest.Build(x.t, factory, x.system.Config, goldentest.Env(false))
 	f, err := modelfile.Parse(file)
 	if err == nil {
-		err = unpack(e, f)
+		err = (&unpacked{Engine: e, positions: positions.Map{}}).add(f)
 	}
 	if err != nil {
 		x.t.Fatal(err)

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -12,7 +13,8 @@ import (
 // mixParts returns the parts as their servers would have saved them after another MIX. Those that had mixed most
 // often come last. Only one model is unpacked at a time.
 func mixParts(parts []Part) ([]Part, error) {
-	folded, versions, err := foldParts(parts)
+	reached := positions.Map{}
+	folded, versions, err := foldParts(parts, reached)
 	if err != nil {
 		return nil, err
 	}
@@ -23,7 +25,7 @@ func mixParts(parts []Part) ([]Part, error) {
 			return nil, fmt.Errorf("%s and %s cannot be merged: they are not from one model, or it mixed while they were saved. "+
 				"Pause its updates, and save it again", parts[0].name, p.name)
 		}
-		if mixed[i].content, err = p.put(folded); err != nil {
+		if mixed[i].content, err = p.put(folded, reached); err != nil {
 			return nil, unloadable(p.name, err)
 		}
 	}
@@ -32,7 +34,8 @@ func mixParts(parts []Part) ([]Part, error) {
 }
 
 // foldParts returns the combined diff for each mixable, and the versions of the mixables by the name of each part.
-func foldParts(parts []Part) (folded [][]byte, versions map[string][]uint64, err error) {
+// It merges their positions into a map.
+func foldParts(parts []Part, reached positions.Map) (folded [][]byte, versions map[string][]uint64, err error) {
 	var folds []engine.Fold
 	versions = map[string][]uint64{}
 	for _, p := range parts {
@@ -40,6 +43,7 @@ func foldParts(parts []Part) (folded [][]byte, versions map[string][]uint64, err
 		if err != nil {
 			return nil, nil, unloadable(p.name, err)
 		}
+		reached.Merge(e.positions)
 		for i, m := range e.Mixables() {
 			if i == len(folds) {
 				folds = append(folds, m.NewFold())
@@ -58,7 +62,7 @@ func foldParts(parts []Part) (folded [][]byte, versions map[string][]uint64, err
 }
 
 // put returns the content of the part's file after a MIX with these results.
-func (p Part) put(folded [][]byte) ([]byte, error) {
+func (p Part) put(folded [][]byte, reached positions.Map) ([]byte, error) {
 	e, err := p.open()
 	if err != nil {
 		return nil, err
@@ -72,11 +76,12 @@ func (p Part) put(folded [][]byte) ([]byte, error) {
 			return nil, err
 		}
 	}
+	e.positions = reached
 	return fileOf(p.system, e), nil
 }
 
 // open returns an engine with the part's model, as its server had it.
-func (p Part) open() (engine.Engine, error) {
+func (p Part) open() (*unpacked, error) {
 	f, err := modelfile.Parse(p.content)
 	if err != nil {
 		return nil, err
@@ -89,5 +94,5 @@ func (p Part) open() (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	return e, unpack(e, f)
+	return e, e.add(f)
 }

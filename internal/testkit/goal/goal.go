@@ -57,6 +57,12 @@ func Median(t testing.TB, what string, ratios []float64, limit float64) {
 	report(t, what, fmt.Sprintf("%.2f", got), fmt.Sprint("at most ", limit), got <= limit)
 }
 
+// AtMost reports a figure that should not exceed a limit.
+func AtMost(t testing.TB, what string, got, limit float64) {
+	t.Helper()
+	report(t, what, fmt.Sprintf("%.3g", got), fmt.Sprintf("at most %.3g", limit), got <= limit)
+}
+
 // AtLeast reports a ratio that should be at least limit.
 func AtLeast(t testing.TB, what string, got, limit float64) {
 	t.Helper()

@@ -101,6 +101,9 @@ func Downloaded(t testing.TB, name string) string {
 	return path
 }
 
+// File returns the path of a file in the repository.
+func File(t testing.TB, name string) string { return filepath.Join(root(t), name) }
+
 // root returns the root of the repository.
 func root(t testing.TB) string {
 	t.Helper()

@@ -47,6 +47,7 @@ var (
 	NotReady        = define(notReady, NotReadyText)
 	Outdated        = define(notReady, NotReadyText+": the call was routed by an earlier manifest")
 	Replacing       = define(notReady, NotReadyText+": its model is being replaced; see jubatus model list")
+	Moved           = define(unavailable, "the model's position in the topic has changed")
 	Leaving         = define(notReady, LeavingText)
 	Restoring       = define(notReady, RestoringText)
 	ReadOnly        = define(notReady, NotLearningText+": %s"+NotExecuted)
@@ -93,12 +94,13 @@ var (
 	NoCenters      = define(unsupported, "the clusters of dbscan have no centers")
 
 	// The model has too many data for the call, or too few.
-	ModelFull     = define(blocked, "the model has %d MB, and may have %d (--max_model)")
-	TooManyLabels = define(blocked, "the model has %d labels, which are too many for %d MB (--max_model)")
-	RowsFull      = define(blocked, "there is no room for another row")
-	TableFull     = define(blocked, "the table is full")
-	NoClusters    = define(blocked, "there are no clusters")
-	NotClustered  = define(blocked, "clustering is not performed yet")
+	ModelFull      = define(blocked, "the model has %d MB, and may have %d (--max_model)")
+	TooManyLabels  = define(blocked, "the model has %d labels, which are too many for %d MB (--max_model)")
+	TooManySources = define(blocked, "the model has positions in too many partitions; at most %d are possible")
+	RowsFull       = define(blocked, "there is no room for another row")
+	TableFull      = define(blocked, "the table is full")
+	NoClusters     = define(blocked, "there are no clusters")
+	NotClustered   = define(blocked, "clustering is not performed yet")
 
 	Internal = define(internal, "internal error")
 

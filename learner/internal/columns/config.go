@@ -1,6 +1,7 @@
 package columns
 
 import (
+	"bytes"
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -14,6 +15,21 @@ type Declared map[string]declaration
 type declaration struct {
 	kind     cell.Kind
 	spelling *cell.Spelling // nil for plain numbers and the usual marks for missing values
+	target   bool
+}
+
+// of returns the declaration of a key, which is zero if there is none. The members of an ignored object are ignored.
+func (all Declared) of(key []byte) declaration {
+	d, own := all[string(key)]
+	if own || len(all) == 0 || bytes.IndexByte(key, '/') < 0 {
+		return d
+	}
+	for parent := range cell.Parents(string(key[:cell.Base(key)])) {
+		if around := all[parent]; around.kind == cell.Ignored && !around.target {
+			return declaration{kind: cell.Ignored}
+		}
+	}
+	return d
 }
 
 // marked reports whether the column has marks of its own for missing values.
@@ -32,7 +48,7 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 			return nil, nil, config.Invalid(fmt.Sprintf(`the column %.100q is "guessed" or a weight, which needs a classifier or regression `+
 				`with "edition": 3, the method "adaptive" and the converter "auto"`, c.Key))
 		}
-		d := declaration{kind: c.Kind}
+		d := declaration{kind: c.Kind, target: c.Target}
 		if s := c.Spelling; s.Notation != cell.Point || s.Unit != "" || s.Missing != nil {
 			d.spelling = &s
 		}

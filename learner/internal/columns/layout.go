@@ -132,7 +132,7 @@ func (l *layout) arrange(t *Table, d *datum.Datum) {
 		s := &l.slots[i]
 		key := s.key(d)
 		if first == nil || string(key[:s.base]) != string(first.key(d)[:first.base]) {
-			first, s.declaration = s, t.declared[string(key[:s.base])]
+			first, s.declaration = s, t.declared.of(key[:s.base])
 		}
 		l.sorted = l.sorted && s.index == next[s.form]
 		next[s.form]++

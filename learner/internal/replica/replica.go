@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -34,6 +35,7 @@ type Rejoin struct {
 
 // New returns the replica that consists of these parts. Several may share the same ones.
 func New(e engine.Engine, lock *sync.RWMutex, version *changes.Model) *Replica {
+	e = positioned.Unwrap(e)
 	r := &Replica{RWMutex: lock, Engine: e, version: version, handlers: sync.OnceValue(func() map[string]engine.Handler { return e.Handlers() })}
 	_, r.Rejoin.Keeps = e.(engine.Keeper)
 	r.Rejoin.Home, _ = e.(engine.Home)

@@ -183,6 +183,9 @@ func (h *Handlers[H, S]) Label(learn func(out []byte, head H, answer []byte, row
 		if err != nil {
 			return err
 		}
+		if call.Repeated() {
+			h.Pending.Replayed(id)
+		}
 		var entry waiting.Entry // the journal records it, because it is gone when the call is replayed
 		if entry.Data, err = call.Bytes(func() (_ []byte, err error) { entry, err = h.Pending.Take(id); return entry.Data, err }); err != nil {
 			return err

@@ -104,6 +104,8 @@ func (k *keys) named(name []byte) *Key {
 		if key.Array, key.spelling = a, a.spelling; a.kind == cell.Number || a.kind == cell.Time {
 			key.kind, key.guessed = a.kind, a.guessed
 		}
+	} else if k.inIgnored(key.Name) {
+		key.kind = cell.Ignored
 	}
 	if key.prepare(); k.byName == nil {
 		k.byName = map[string]*Key{}
@@ -111,6 +113,16 @@ func (k *keys) named(name []byte) *Key {
 	k.byName[key.Name] = key
 	k.bytes += keyBytes + len(name)
 	return key
+}
+
+// inIgnored reports whether the configuration declares an object around a key as ignored.
+func (k *keys) inIgnored(name string) bool {
+	for parent := range cell.Parents(name) {
+		if d := k.declarations[parent]; d != nil && d.Kind == cell.Ignored && !d.Guessed && !d.Target {
+			return true
+		}
+	}
+	return false
 }
 
 // trim forgets all keys if there are too many.

@@ -236,6 +236,11 @@ func (d *disk) mark(s *segment, position int64, to state) (ok bool) {
 
 func (d *disk) full() bool { return d.bytes > d.limit || d.waiting > maxRecords }
 
+// crowded reports whether the log is close to its limits.
+func (d *disk) crowded() bool {
+	return d.bytes > nearly(d.limit) || int64(d.waiting) > nearly(maxRecords)
+}
+
 // drop removes the segments that are from before a time or beyond the limit.
 func (d *disk) drop(oldest int64, lost *losses) {
 	for len(d.segments) > 0 && (d.segments[0].last <= oldest || d.full()) {
@@ -244,27 +249,51 @@ func (d *disk) drop(oldest int64, lost *losses) {
 	}
 }
 
-// pop is like memory.pop.
-func (d *disk) pop(oldest int64) (e Entry, ok bool) {
-	for len(d.segments) > 0 && (d.front.state == 0 || d.front.at <= oldest || d.full()) {
+// first returns the oldest entry if it is from before a time or the log is crowded. It passes the records that are taken
+// or damaged.
+func (d *disk) first(oldest int64, crowded func(*disk) bool) (key Key, e Entry, ok bool) {
+	for len(d.segments) > 0 && (d.front.state == 0 || d.front.at <= oldest || crowded(d)) {
 		s := d.segments[0]
-		position := s.next
-		h, valid := s.head(position)
+		h, valid := s.head(s.next)
 		if !valid { // also at the end
 			d.remove(s)
 			continue
 		}
-		if d.front = h; h.at > oldest && !d.full() {
+		d.front = h
+		if h.state != taken && h.at > oldest && !crowded(d) {
 			break
 		}
-		s.next, d.bytes, d.front = position+h.size(), d.bytes-h.size(), head{}
 		if h.state != taken {
-			if e, ok = s.entry(position, h); d.mark(s, position, taken) && ok {
-				return e, true
+			if e, ok = s.entry(s.next, h); ok {
+				return recordKey(s.next, h.secret), e, true
 			}
+			d.mark(s, s.next, taken)
+		}
+		d.pass()
+	}
+	return key, Entry{}, false
+}
+
+// pass moves on from the record that first has looked at last.
+func (d *disk) pass() {
+	d.segments[0].next += d.front.size()
+	d.bytes -= d.front.size()
+	d.front = head{}
+}
+
+// pop is like memory.pop.
+func (d *disk) pop(oldest int64) (Entry, bool) {
+	for {
+		key, e, ok := d.first(oldest, (*disk).full)
+		if !ok {
+			return Entry{}, false
+		}
+		marked := d.mark(d.segments[0], key.position(), taken)
+		d.pass()
+		if marked {
+			return e, true
 		}
 	}
-	return Entry{}, false
 }
 
 // from yields the entries that wait at a position or later, the oldest first.

@@ -20,7 +20,7 @@ const batchSize = 256 << 10
 // HandOver passes all entries except copies to send, in batches for another store's Inherit. It removes each batch for
 // which send has succeeded.
 func (s *Store) HandOver(send func(batch []byte) error) error {
-	for _, from := range [...]*shelf{&s.shelf, &s.inherited} {
+	for _, from := range [...]*shelf{&s.late.labels, &s.shelf, &s.inherited} { // no entry may arrive before its label
 		for c := (cursor{shelf: from}); !c.done; {
 			if err := s.handOverBatch(&c, send); err != nil {
 				return err
@@ -94,7 +94,11 @@ func (s *Store) Inherit(batch []byte) error {
 		if err := d.Err(); err != nil {
 			return err
 		}
-		s.inherited.adopt(recordKey(0, secret), e, s.now().UnixNano(), s.timeout)
+		to := &s.inherited
+		if !s.keeps && isLabel(e) { // the choice of a bandit may lack a datum, too
+			to = &s.late.labels
+		}
+		to.adopt(recordKey(0, secret), e, s.now().UnixNano(), s.timeout)
 	}
 	s.drop(s.oldest())
 	return nil
@@ -110,7 +114,7 @@ func (s *Store) Claim(abandoned []string) (err error) {
 	own, log := s.disk.dir, s.disk.log
 	s.mu.Unlock()
 	for _, dir := range abandoned {
-		for _, from := range []string{dir, dir + inheritedSuffix} {
+		for _, from := range []string{dir, dir + inheritedSuffix, dir + labelsSuffix} {
 			// Of several servers that start at once, one succeeds.
 			if failed := os.Rename(from, own+claimedSuffix+rand.Text()); !errors.Is(failed, fs.ErrNotExist) {
 				err = errors.Join(err, failed)

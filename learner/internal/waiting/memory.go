@@ -12,8 +12,8 @@ const (
 	overhead = 256 // bytes of an entry besides its content
 )
 
-// never is a time before all entries.
-const never = math.MinInt64
+// Times before and after all entries.
+const never, always = math.MinInt64, math.MaxInt64
 
 // memory keeps entries until the process ends. The zero value is empty.
 type memory struct {
@@ -63,6 +63,19 @@ func (m *memory) pop(oldest int64) (Entry, bool) {
 	}
 	return m.remove(first).Entry, true
 }
+
+// first returns the oldest entry if it is from before a time, or the memory is close to its limits.
+func (m *memory) first(oldest int64) (Key, Entry, bool) {
+	front := m.byAge.Front()
+	if front == nil {
+		return Key{}, Entry{}, false
+	}
+	x := front.Value.(*entry)
+	return x.key, x.Entry, x.At <= oldest || int64(m.bytes) > nearly(maxBytes) || int64(len(m.entries)) > nearly(maxCount)
+}
+
+// nearly returns the amount at which entries are learned before their time, so that none is dropped at a limit.
+func nearly(limit int64) int64 { return limit - limit/8 }
 
 func (m *memory) remove(at *list.Element) *entry {
 	x := m.byAge.Remove(at).(*entry)

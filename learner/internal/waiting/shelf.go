@@ -44,6 +44,14 @@ func (s *shelf) pop(oldest int64) (Entry, bool) {
 	return s.memory.pop(oldest)
 }
 
+// first is like memory.first, and begins with the disk.
+func (s *shelf) first(oldest int64) (Key, Entry, bool) {
+	if key, e, ok := s.disk.first(oldest, (*disk).crowded); ok {
+		return key, e, true
+	}
+	return s.memory.first(oldest)
+}
+
 // drop removes the entries that are from before a time or beyond the limits.
 func (s *shelf) drop(oldest int64, lost *losses) {
 	for e, ok := s.memory.pop(oldest); ok; e, ok = s.memory.pop(oldest) {

@@ -79,6 +79,7 @@ type Store struct {
 	inherited shelf
 	copies    shelf // of a challenger: its answers to the predictions of the current model
 	lost      losses
+	late      late
 
 	preserving atomic.Bool
 }
@@ -103,6 +104,7 @@ func New(server string, now func() time.Time, timeout time.Duration, keeps bool)
 	s := &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps}
 	s.inherited.disk.indexed = true
 	s.copies.disk.indexed = true
+	s.late.labels.disk.indexed = true
 	return s
 }
 
@@ -136,6 +138,7 @@ func (s *Store) SetMember(id string) {
 const (
 	inheritedSuffix = "-inherited"
 	copiesSuffix    = "-copies"
+	labelsSuffix    = "-labels"
 )
 
 // Open continues with the entries in a directory and its siblings, and keeps further ones there. It must be called after the
@@ -143,10 +146,12 @@ const (
 func (s *Store) Open(dir string, log *slog.Logger) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	err := errors.Join(s.disk.open(dir, log), s.inherited.disk.open(dir+inheritedSuffix, log), s.copies.disk.open(dir+copiesSuffix, log))
+	err := errors.Join(s.disk.open(dir, log), s.inherited.disk.open(dir+inheritedSuffix, log), s.copies.disk.open(dir+copiesSuffix, log),
+		s.late.labels.disk.open(dir+labelsSuffix, log))
 	if err != nil {
 		return fmt.Errorf("read the predictions that wait for labels: %w", errors.Join(err, s.close()))
 	}
+	s.finish(s.late.replayed)
 	return nil
 }
 
@@ -158,7 +163,7 @@ func (s *Store) Close() error {
 }
 
 func (s *Store) close() error {
-	return errors.Join(s.disk.close(), s.inherited.disk.close(), s.copies.disk.close())
+	return errors.Join(s.disk.close(), s.inherited.disk.close(), s.copies.disk.close(), s.late.labels.disk.close())
 }
 
 // oldest returns the time, in nanoseconds since 1970, up to which entries are overdue.
@@ -199,15 +204,18 @@ func (s *Store) find(id string, oldest int64, to state) (Entry, bool) {
 	return e, ok
 }
 
-// Take returns the entry with an id and removes it.
+// Take returns the entry with an id and removes it, unless it is the one that Due has returned.
 func (s *Store) Take(id string) (Entry, error) {
 	s.moving.RLock()
 	defer s.moving.RUnlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	oldest := s.oldest()
+	oldest, to := s.oldest(), taken
+	if id == s.late.learning && id != "" {
+		oldest, to = never, fresh // Finish removes it
+	}
 	s.drop(oldest)
-	if e, ok := s.find(id, oldest, taken); ok {
+	if e, ok := s.find(id, oldest, to); ok {
 		return e, nil
 	}
 	return Entry{}, ErrUnknown
@@ -259,6 +267,8 @@ func (s *Store) Clear() {
 	s.clear()
 	s.inherited.clear()
 	s.copies.clear()
+	s.late.labels.clear()
+	s.late.seen = labelsSeen{}
 }
 
 // Preserve calls a function that empties the model only to replace it, so that the entries must stay.
@@ -299,16 +309,19 @@ func (s *Store) drop(oldest int64) {
 	if s.keeps {
 		return
 	}
+	s.copies.drop(oldest, new(losses)) // no client has their ids
+	if s.learnsLate() {
+		oldest = never // Due returns the others
+	}
 	s.shelf.drop(oldest, &s.lost)
 	s.inherited.drop(oldest, &s.lost)
-	s.copies.drop(oldest, new(losses)) // no client has their ids
 }
 
 // Size returns the bytes that HandOver would send.
 func (s *Store) Size() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	return s.size() + s.inherited.size()
+	return s.size() + s.inherited.size() + s.late.labels.size()
 }
 
 // Status removes what has expired or no longer fits the disk, and reports keys of get_status.
@@ -318,6 +331,7 @@ func (s *Store) Status(set func(key, value string)) {
 	s.disk.measure()
 	s.inherited.disk.measure()
 	s.copies.disk.measure()
+	s.late.labels.disk.measure()
 	s.drop(s.oldest())
 	set("predictions_waiting", strconv.Itoa(s.count()+s.inherited.count()))
 	set("predictions_expired", strconv.Itoa(s.lost.expired))

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -45,7 +46,7 @@ func (l *lister) list(s *state) error {
 			return nil
 		case r.Method == "": // the end of a call that was recorded in parts
 			return nil
-		case durable.IsMix(r.Method) && l.method == "": // not what clients have done
+		case (durable.IsMix(r.Method) || r.Method == positions.Set.Name) && l.method == "": // not what clients have done
 			return nil
 		}
 		if l.json {

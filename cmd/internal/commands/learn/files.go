@@ -38,7 +38,7 @@ func (r *run) checkFiles() error {
 		path := filepath.Clean(r.prefix + kind)
 		switch ours, err := r.ours(kind); {
 		case r.addr != "" && kind != curveFile: // the server keeps these
-		case slices.ContainsFunc(r.files, func(file string) bool { return path == filepath.Clean(file) }) || path == filepath.Clean(r.test):
+		case slices.ContainsFunc(r.files, func(file string) bool { return path == filepath.Clean(file) }) || path == filepath.Clean(r.test) || path == filepath.Clean(r.join.Outcomes):
 			return fmt.Errorf("%s would be replaced, which is to be read. --out sets another name", path)
 		case path == filepath.Clean(r.config): // remains the same
 		case err != nil:
@@ -100,6 +100,9 @@ func idOf(t *training.Trial) string {
 
 // save writes the model and its configuration.
 func (r *run) save(ctx context.Context, p *report.Report, t *training.Trial) error {
+	if err := r.recordPositions(ctx, t.Model); err != nil {
+		return err
+	}
 	paths, err := t.Model.Classifier("").Save(ctx, idOf(t)+ratings.IDSuffix(r.ratings.User)) // which all types have
 	if err != nil {
 		return err

@@ -27,6 +27,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
@@ -55,10 +56,12 @@ recommender needs --user and --item instead.
 
 Ctrl-C ends the input, and keeps what was learned.
 
-FILE can be a Kafka topic of JSON objects, which is read to its present end. With
+FILE can be a Kafka topic of JSON or Avro, which is read to its present end. With
 --server, the command runs until it is stopped, and several share the partitions:
 
-   jubatus learn kafka://broker:9092/clicks --label clicked --server localhost:9197 --name ads`,
+   jubatus learn kafka://broker:9092/clicks --label clicked --server localhost:9197 --name ads
+If the labels come later or never, --outcomes joins them from another topic or file:
+   jubatus learn views.csv --label clicked --outcomes clicks.csv --on id --within 10m --otherwise no`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
 			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering or recommender"},
@@ -81,7 +84,7 @@ FILE can be a Kafka topic of JSON objects, which is read to its present end. Wit
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},
 			&cli.StringFlag{Name: "format", Value: "text", Usage: "text or json, for the result"},
-		}, inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
+		}, outcomeFlags(), inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
 		Args: "[FILE...]",
 		Run:  func(c *cli.Context, args []string) error { return action(c, args, called) },
 	})
@@ -101,6 +104,8 @@ type run struct {
 	clusters           int
 	input              dataset.Options
 	ratings            ratings.Columns
+	join               join.Options
+	outcomes           *join.Files // nil unless files are joined
 	called             func(name string) string
 
 	reading context.Context // ends the input, but not the calls of a model
@@ -129,7 +134,10 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	if err := r.parseRatings(c); err != nil {
 		return err
 	}
-	if r.topic, err = inputs.ParseTopic(c, names, "server"); err != nil {
+	if err := r.parseOutcomes(c, names); err != nil {
+		return err
+	}
+	if r.topic, err = inputs.ParseTopic(c, names, "server", r.join); err != nil {
 		return err
 	}
 	format := c.String("format")
@@ -243,6 +251,9 @@ func (r *run) open(input dataset.Options, first table.Ahead) (*table.Table, erro
 	if r.topic != nil {
 		return r.topic.Open(r.reading, input, first, progress.Bars(r.diag), r.diag)
 	}
+	if r.outcomes != nil {
+		input.Complete = r.outcomes.Completer(false)
+	}
 	return table.OpenAll(r.reading, r.files, r.in, input, first, progress.Bars(r.diag))
 }
 
@@ -298,6 +309,10 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 	if r.addr != "" && !strings.HasSuffix(r.test, "%") {
 		first.Pause = time.Second
 	}
+	if err := r.readOutcomes(input); err != nil {
+		return nil, err
+	}
+	defer r.reportOutcomes()
 	t, err := r.open(input, first)
 	if err != nil {
 		return nil, err
@@ -359,6 +374,9 @@ func (r *run) openTests() error {
 	}
 	if t.Named() {
 		input.Names = t.Names()
+	}
+	if r.outcomes != nil {
+		input.Complete = r.outcomes.Completer(true)
 	}
 	tests, err := table.Open(r.reading, r.test, r.in, input, table.Ahead{Bytes: table.Memory}, progress.Bars(r.diag))
 	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {

@@ -5,8 +5,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"runtime/debug"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -19,9 +22,14 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
+
+// joinGCPercent makes a consumer collect its garbage earlier than usual, because its outcomes are most of its memory.
+const joinGCPercent = 40
 
 // consume trains a server with the records of a topic, until a signal arrives.
 func (r *run) consume(c *cli.Context, server connect.Server) error {
@@ -30,12 +38,26 @@ func (r *run) consume(c *cli.Context, server connect.Server) error {
 			return fmt.Errorf("--%s is not for a topic with --server, which has no end and no report", flag)
 		}
 	}
+	if r.join.Outcomes != "" && os.Getenv("GOGC") == "" {
+		debug.SetGCPercent(joinGCPercent)
+	}
 	r.topic.DefaultGroup("learn", cmp.Or(r.name, r.addr))
 	t := &trainer{run: r, server: server}
 	err := r.topic.Consume(r.reading, t, progress.NewLine(r.diag))
 	if t.model != nil {
 		t.model.Close()
 	}
+	return err
+}
+
+// recordPositions tells a model of this process how far it has learned a topic, so that a consumer continues there once the
+// model is served. After an interruption, or with a share for testing, it has not learned all records up to any offset.
+func (r *run) recordPositions(ctx context.Context, m *estimator.Model) error {
+	if r.topic == nil || r.Stopped() != nil || strings.HasSuffix(r.test, "%") {
+		return nil
+	}
+	params := kafka.Reached(r.Rows.Table).Append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""))
+	_, err := m.Transport().Call(ctx, positions.Set.Name, params, false)
 	return err
 }
 
@@ -48,8 +70,9 @@ type trainer struct {
 	raters *ratings.Reader // for a recommender, instead of Rows
 	rated  ratings.Set     // for the next call
 
-	encoded, params []byte // the examples for the next call, and memory for its arguments
-	count           int    // of these examples
+	encoded      []byte // the examples for the next call
+	count        int    // of these
+	list, params []byte // memory for its arguments
 }
 
 // Connect implements kafka.Job.
@@ -97,27 +120,46 @@ func (t *trainer) Begin(first *table.Table, strict bool) (err error) {
 	return err
 }
 
+// Positions implements kafka.Job.
+func (t *trainer) Positions(ctx context.Context) (positions.State, error) {
+	result, err := t.model.Transport().Call(ctx, positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), t.name), true)
+	if outcome.Has(err, outcome.NoMethod, outcome.ProxyNoMethod, outcome.WrongType) { // release 1.4.0, or the original
+		return positions.State{}, nil
+	} else if err != nil {
+		return positions.State{}, err
+	}
+	return positions.ReadState(result)
+}
+
+// Reset implements kafka.Job.
+func (t *trainer) Reset() {
+	t.encoded, t.count = t.encoded[:0], 0
+	clear(t.rated)
+}
+
 // Add implements kafka.Job. It encodes the row at once, because a client.Datum would take most of the time.
-func (t *trainer) Add(row dataset.Row, _ []byte) error {
+func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 	if t.raters != nil {
 		skipped := t.raters.Skipped
 		if err := t.raters.Add(row, t.rated); err != nil || t.raters.Skipped == skipped {
-			return err
+			return false, err
 		}
-		return errors.New("the record lacks the user, the item or the rating")
+		return false, errors.New("the record lacks the user, the item or the rating")
 	}
 	x := examples.Example{Row: row}
-	switch t.Rows.Encode(&x); {
+	t.Rows.Encode(&x)
+	switch {
 	case x.Err != nil:
-		return x.Err
+		return false, x.Err
 	case !x.Labeled && t.Server == "regression":
-		return fmt.Errorf("the record has no number in the column %q", t.Label)
+		return false, fmt.Errorf("the record has no number in the column %q", t.Label)
 	case !x.Labeled && t.Server == "classifier":
-		return fmt.Errorf("the record has no label in the column %q", t.Label)
+		return false, fmt.Errorf("the record has no label in the column %q", t.Label)
 	case x.Weightless:
-		return nil
+		return false, nil
 	}
-	switch t.count++; t.Server {
+	t.count++
+	switch t.Server {
 	case "classifier":
 		t.encoded = mpack.AppendRaw(mpack.AppendArrayHeader(t.encoded, 2), x.Label)
 	case "regression":
@@ -126,32 +168,40 @@ func (t *trainer) Add(row dataset.Row, _ []byte) error {
 		t.encoded = mpack.AppendRaw(mpack.AppendArrayHeader(t.encoded, 2), strconv.Itoa(row.Line))
 	}
 	t.encoded = t.Rows.AppendDatum(t.encoded)
-	return nil
+	return true, nil
 }
 
-// Call implements kafka.Job.
-func (t *trainer) Call(ctx context.Context) ([][]byte, error) {
-	if t.raters != nil {
-		defer clear(t.rated)
-		return nil, t.rated.Teach(ctx, t.model.Recommender(t.name), func() {})
-	} else if t.count == 0 {
-		return nil, nil
+// Call implements kafka.Job. A recommender gets its positions after its rows, which are on different servers. Ratings that are
+// sent twice count once.
+func (t *trainer) Call(ctx context.Context, r *positions.Request) ([][]byte, error) {
+	if len(t.rated) > 0 {
+		if err := t.rated.Teach(ctx, t.model.Recommender(t.name), func() {}); err != nil {
+			return nil, err
+		}
 	}
 	method := cmp.Or(map[string]string{"anomaly": "add", "clustering": "push"}[t.Server], "train")
-	oneByOne := t.keepOrder && method == "train" // see optional.OneByOne
-	arguments := 2
-	if oneByOne {
-		arguments++
+	arguments := [][]byte{mpack.AppendRaw(nil, t.name)}
+	switch {
+	case t.count == 0 && r == nil:
+		return nil, nil
+	case t.count == 0:
+		method = positions.Set.Name
+	case method == "add":
+		arguments = append(arguments, t.encoded)
+	default:
+		t.list = append(mpack.AppendArrayHeader(t.list[:0], t.count), t.encoded...)
+		arguments = append(arguments, t.list)
 	}
-	t.params = mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], arguments), t.name)
-	if method != "add" {
-		t.params = mpack.AppendArrayHeader(t.params, t.count)
+	if t.keepOrder && method == "train" {
+		arguments = append(arguments, mpack.AppendBool(nil, true)) // see optional.OneByOne
 	}
-	t.params = append(t.params, t.encoded...)
-	if oneByOne {
-		t.params = mpack.AppendBool(t.params, true)
+	if r != nil {
+		arguments = append(arguments, r.Append(nil))
 	}
-	t.encoded, t.count = t.encoded[:0], 0
+	t.params = mpack.AppendArrayHeader(t.params[:0], len(arguments))
+	for _, a := range arguments {
+		t.params = append(t.params, a...)
+	}
 	_, err := t.model.Transport().Call(ctx, method, t.params, false)
 	return nil, err
 }

@@ -156,6 +156,11 @@ func (r *run) update() error {
 	if err == nil && m.Challenger {
 		err = cannotChallenge(m.Type, string(text))
 	}
+	if err == nil && hasDefaultLabel(next) {
+		if _, none := r.findTrial(); none == nil {
+			err = fmt.Errorf("%w. End the trial first: jubatus model try %s --stop", errDefaultLabel, r.args[0])
+		}
+	}
 	if err == nil && r.changesPolicy() {
 		m.Versions.Policy, err = r.policy(m.Versions.Policy)
 	}

@@ -75,6 +75,9 @@ func (c current) replace(what, config string, stage func(replace.Client) (*wante
 	case target.Broken:
 		consequence = "Its servers cannot use the present model, so they start again.\n"
 	}
+	if servers, _ := c.actives(c.model.Type, c.cluster); len(servers) > 0 { // a broken model has none
+		c.warnOfConsumers(c.network.Client(servers[0], positionsLimit))
+	}
 	if err := c.confirmRollback(what, consequence); err != nil {
 		return "", err
 	}

@@ -94,6 +94,7 @@ func (s standalone) download(v versions.Version, path string) error {
 }
 
 func (s standalone) rollBack(to versions.Entry) (outcome string, err error) {
+	s.warnOfConsumers(s.server())
 	if err := s.confirmRollback(describe(to.Version), ""); err != nil {
 		return "", err
 	}
@@ -103,6 +104,7 @@ func (s standalone) rollBack(to versions.Entry) (outcome string, err error) {
 func (s standalone) rollBackTo(file string) (outcome string, err error) {
 	merged, err := s.readModel([]string{file}, "")
 	if err == nil {
+		s.warnOfConsumers(s.server())
 		err = s.confirmRollback("the model in "+file, "")
 	}
 	if err != nil {

@@ -33,11 +33,30 @@ func cannotChallenge(typ, text string) error {
 	case typ == "bandit":
 		return errors.New("a bandit cannot have a challenger: rewards are only known for the arms that the current model has chosen, " +
 			"so a challenger would neither learn from its own choices nor be measured by them")
+	case hasDefaultLabel(v):
+		return errDefaultLabel
 	case table.IDs && (method == nil || method.Str != "tails"):
 		return fmt.Errorf("this %s model cannot be a challenger: it would number its data differently, so that the ids which clients have "+
 			"would mean other data", typ)
 	}
 	return nil
+}
+
+var errDefaultLabel = errors.New(`a trial cannot compare models with "default_label": the gateway sees only the labels that clients send, ` +
+	"so the verdict would favor the model that predicts these too often")
+
+func hasDefaultLabel(v *config.Value) bool {
+	_, has := v.Member("default_label")
+	return has
+}
+
+// cannotBeChallenged returns why a cluster with its stored configuration cannot have a challenger, or nil.
+func (r *run) cannotBeChallenged(m wanted.Model) error {
+	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
+	if v, _ := config.Parse([]byte(cmp.Or(m.NextConfig, string(stored)))); hasDefaultLabel(v) { // it has been checked
+		return errDefaultLabel
+	}
+	return err
 }
 
 // refuseServer returns an error if the first argument is the address of a server, which cannot have a challenger.
@@ -73,6 +92,9 @@ func (r *run) try() error {
 	next, content, err := r.newModel(m.Type)
 	if err == nil {
 		err = cannotChallenge(m.Type, next.NextConfig)
+	}
+	if err == nil {
+		err = r.cannotBeChallenged(m)
 	}
 	if err == nil {
 		err = r.network.CheckConfig(r.ctx, r.c, m, next.NextConfig)

@@ -25,6 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
@@ -44,7 +45,7 @@ and - is standard input:
 Each row is written with its answer as soon as it has arrived. If the file has the
 label, standard error shows how good the answers were.
 
-FILE can be a Kafka topic of JSON objects, which is read to its present end. With
+FILE can be a Kafka topic of JSON or Avro, which is read to its present end. With
 --to, the command runs until it is stopped, and several share the partitions:
 
    jubatus predict localhost:9197 kafka://broker:9092/visits --name ads --to scores`,
@@ -76,7 +77,7 @@ func predict(c *cli.Context, args []string) error {
 		return fmt.Errorf("--format is csv or json, not %q; --input-format is for FILE", format)
 	}
 	choices := examples.Choices{Label: c.String("label"), Text: c.StringSlice("text"), Ignore: c.StringSlice("ignore"), Decimal: decimal}
-	topic, err := inputs.ParseTopic(c, args[1:], "to")
+	topic, err := inputs.ParseTopic(c, args[1:], "to", join.Options{})
 	switch {
 	case err != nil:
 		return err

@@ -1,10 +1,8 @@
 package predict
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -12,7 +10,6 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
@@ -22,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 // consume writes an answer for each record of a topic to another one, until a signal arrives.
@@ -32,7 +30,7 @@ func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Opt
 	topic.DefaultGroup("predict", cmp.Or(c.String("name"), filepath.Base(model)))
 	ctx, stop := inputs.Interruptible(c.Context)
 	defer stop()
-	a := &answerer{cli: c, where: model, input: input, choices: choices}
+	a := &answerer{cli: c, where: model, input: input, choices: choices, envelope: envelope{path: input.Record.Path}}
 	err := topic.Consume(ctx, a, progress.NewLine(c.App.ErrWriter))
 	if a.model != nil {
 		a.model.Close()
@@ -47,6 +45,7 @@ type answerer struct {
 	where    string // the model's file or address
 	input    dataset.Options
 	choices  examples.Choices
+	envelope envelope
 	names    []string // of the answers
 	warnings []string // about the model
 
@@ -91,31 +90,36 @@ func (a *answerer) Begin(first *table.Table, strict bool) (err error) {
 	return err
 }
 
+// Positions implements kafka.Job. Answers do not belong to the model.
+func (*answerer) Positions(context.Context) (positions.State, error) { return positions.State{}, nil }
+
+// Reset implements kafka.Job.
+func (a *answerer) Reset() { a.batch, a.objects = nil, nil }
+
 // Add implements kafka.Job.
-func (a *answerer) Add(row dataset.Row, object []byte) error {
+func (a *answerer) Add(row dataset.Row, object []byte) (example bool, err error) {
 	var x examples.Example
 	if a.model.Type != "recommender" {
 		x = a.rows.Convert(row)
 	} else if x.Label = ratings.Name(row, a.column); x.Label == "" {
-		return errors.New("the record lacks the user")
+		return false, errors.New("the record lacks the user")
 	}
 	if x.Err == nil {
 		a.batch, a.objects = append(a.batch, x), append(a.objects, object)
 	}
-	return x.Err
+	return true, x.Err
 }
 
 // Call implements kafka.Job.
-func (a *answerer) Call(ctx context.Context) ([][]byte, error) {
+func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, error) {
 	batch, objects := a.batch, a.objects
-	a.batch, a.objects = nil, nil
 	if a.model.Type == "recommender" {
 		for i, x := range batch {
 			items, err := a.model.Recommender(a.cli.String("name")).RecommendFromID(ctx, x.Label, len(a.names))
 			if err != nil {
 				return nil, err
 			}
-			objects[i] = withAnswers(objects[i], a.names, itemValues(items, len(a.names)))
+			objects[i] = a.envelope.answer(objects[i], a.names, itemValues(items, len(a.names)))
 		}
 		return objects, nil
 	}
@@ -132,7 +136,7 @@ func (a *answerer) Call(ctx context.Context) ([][]byte, error) {
 			return nil, estimator.ErrUntrained
 		}
 		a.countBlank(&batch[i], answer)
-		objects[i] = withAnswers(objects[i], a.names, a.answerValues(answer))
+		objects[i] = a.envelope.answer(objects[i], a.names, a.answerValues(answer))
 	}
 	return objects, nil
 }
@@ -140,23 +144,4 @@ func (a *answerer) Call(ctx context.Context) ([][]byte, error) {
 // Warnings implements kafka.Job.
 func (a *answerer) Warnings() []string {
 	return slices.Concat(a.warnings, a.rows.Warnings(), a.blankWarnings())
-}
-
-// withAnswers returns a JSON object with further members. A name that it has already gets the suffix _2.
-func withAnswers(object []byte, names []string, values []any) []byte {
-	var members map[string]json.RawMessage
-	if bytes.Contains(object, []byte(`\u`)) || slices.ContainsFunc(names, func(name string) bool { return bytes.Contains(object, []byte(name)) }) {
-		json.Unmarshal(object, &members) //nolint:errcheck // it is valid
-	}
-	text := slices.Clip(bytes.TrimSpace(object[:len(object)-1]))
-	for i, name := range names {
-		for members[name] != nil {
-			name += "_2"
-		}
-		if len(text) > 1 {
-			text = append(text, ',')
-		}
-		text = append(text, display.JSON(name)+":"+answerLiteral(values[i])...)
-	}
-	return append(text, '}')
 }

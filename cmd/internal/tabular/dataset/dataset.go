@@ -59,6 +59,11 @@ type Options struct {
 	Names   []string // that some of its columns probably have
 	Missing []string // the marks for missing values; nil for the usual ones
 
+	Record Record // for JSON
+
+	// Complete, unless it is nil, changes each row. It needs OpenAll or OpenMessages.
+	Complete Completer
+
 	// For Vowpal Wabbit text, in which a is a:1. Learned has the columns of a model, with true for numbers and
 	// false for texts; they decide whether a feature is a number or a word. Unless the model is to learn
 	// the rows, which Learns says, the rows have no influence on that.
@@ -75,6 +80,9 @@ type Options struct {
 	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
 	Lazy         bool   // with NoFields, rows may have Plain instead of Values
 }
+
+// Completer adds values to a row that has no Plain. at is the Time of a message, or else 0.
+type Completer func(d *Reader, row *Row, at int64) error
 
 // Kind is what a file says about the type of a value.
 type Kind uint8
@@ -120,6 +128,7 @@ type Reader struct {
 	notes       notes
 	general     []string // notes that are not about a line
 	next        func() (Row, error)
+	complete    Completer // may be nil
 	categorical map[int32]bool
 	sparse      *sparseRow  // nil for other formats
 	chain       *chain      // nil for a single file
@@ -135,6 +144,8 @@ func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
 	}
 	d := &Reader{lines: lines, format: o.Format, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, repeated: map[string]int{}}
 	switch magic, _ := lines.text.Peek(4); {
+	case o.Record.Path != "" && !o.Record.Optional && (string(magic) == "PAR1" || string(magic) == "PK\x03\x04"):
+		return nil, errNoEnvelope
 	case o.Format == Parquet || string(magic) == "PAR1" && lines.binary():
 		d.format = Parquet
 		return d, d.openParquet(r, o)
@@ -159,6 +170,9 @@ func (d *Reader) openText(o Options) error {
 		return errors.New("the file is not text; save spreadsheets as xlsx or CSV, and extract archives first")
 	case d.format == "":
 		d.format = guessFormat(o.Name, d.lines.of(start))
+	}
+	if o.Record.Path != "" && !o.Record.Optional && d.format != JSON {
+		return errNoEnvelope
 	}
 	switch d.format {
 	case CSV, TSV:
@@ -194,6 +208,15 @@ func (d *Reader) Format() Format { return d.format }
 // different from each other, except that a feature can have the name of the label.
 func (d *Reader) Names() []string { return d.names }
 
+// Index returns that of a name in Names.
+func (d *Reader) Index(name string) (column int32, found bool) {
+	column, found = d.ids[name]
+	return column, found
+}
+
+// AddColumn returns the column with a name, and adds it if no row has had it. The Reader must be from OpenAll or OpenMessages.
+func (d *Reader) AddColumn(name string) (int32, error) { return d.column(name) }
+
 // Named reports whether the names are from the file. Otherwise they are column1,
 // column2 and so on.
 func (d *Reader) Named() bool { return d.named }
@@ -219,6 +242,8 @@ func (d *Reader) Notes() []string {
 	}
 	return slices.Concat(d.general, d.notes.texts())
 }
+
+var errNoEnvelope = errors.New("--record is for JSON and Avro, which this file is not")
 
 var errEmpty = errors.New("the file is empty")
 

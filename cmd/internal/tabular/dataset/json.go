@@ -29,6 +29,8 @@ type objects struct {
 	known          []string // the names of probable columns
 	lenient        bool     // malformed objects are skipped
 	bare           bool     // rows have no Fields
+	record         Record
+	unwrapped      []byte // the row in the object that was decoded last
 	started        bool
 	line           int               // in which the latest value began
 	pending        []json.RawMessage // the remaining rows of a value that is a whole table
@@ -40,7 +42,7 @@ type objects struct {
 }
 
 func (d *Reader) openJSON(start []byte, options Options) {
-	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields}
+	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields, record: options.Record}
 	o.values = splitter{text: d.lines.text, line: d.lines.number + 1, notes: &d.notes, byLine: o.lenient && d.lines.end == '\n' && isJSONLines(start)}
 	d.named, d.next, d.buffered = true, o.next, func() bool { return len(o.pending) > 0 }
 }
@@ -58,6 +60,7 @@ func (o *objects) next() (Row, error) {
 		switch bad, ok := errors.AsType[badRow](err); {
 		case err == nil || errors.Is(err, io.EOF):
 			return row, err
+		case errors.Is(bad.error, ErrNoRow):
 		case ok && o.lenient:
 			o.notes.add(malformed, o.line, string(bytes.TrimSpace(bad.text)))
 		default:
@@ -73,7 +76,7 @@ func (o *objects) row() (row Row, err error) {
 		if line := o.values.peekLine(); line != nil && o.decode(line) == nil {
 			defer o.values.text.Discard(len(line)) //nolint:errcheck // it has arrived
 			o.line = o.values.line
-			return o.decoded(line)
+			return o.decoded()
 		}
 	}
 	if len(o.pending) == 0 {
@@ -86,16 +89,16 @@ func (o *objects) row() (row Row, err error) {
 	if err := o.decode(one); err != nil {
 		return row, badRow{err, one}
 	}
-	return o.decoded(one)
+	return o.decoded()
 }
 
 // decoded returns the row of the object that was decoded last.
-func (o *objects) decoded(one []byte) (row Row, err error) {
+func (o *objects) decoded() (row Row, err error) {
 	if !o.bare {
-		row.Fields = literals(string(one))
+		row.Fields = literals(string(o.unwrapped))
 	}
 	row.Line = o.line
-	row.Values, err = o.valuesOf(one)
+	row.Values, err = o.valuesOf(o.unwrapped)
 	return row, err
 }
 
@@ -115,7 +118,7 @@ func (o *objects) read() (err error) {
 		return badRow{fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any))), one}
 	}
 	o.pending = []json.RawMessage{one}
-	if first {
+	if first && o.record.Path == "" {
 		if rows, among := tableRows(one, o.known); len(rows) > 0 && o.values.ended() {
 			if o.pending = rows; among != "" {
 				o.general = append(o.general, fmt.Sprintf("the rows are the objects in %q; the members beside it were skipped", short(among)))
@@ -130,7 +133,10 @@ func (o *objects) decode(text []byte) (err error) {
 	if text[0] != '{' {
 		return errNoObject
 	}
-	if o.encoded, err = jsonwire.AppendArg(o.encoded[:0], object, text); err != nil {
+	if o.unwrapped, err = o.unwrap(text); err != nil {
+		return err
+	}
+	if o.encoded, err = jsonwire.AppendArg(o.encoded[:0], object, o.unwrapped); err != nil {
 		return err
 	}
 	r := mpack.NewReader(o.encoded)

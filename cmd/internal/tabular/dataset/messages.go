@@ -15,6 +15,7 @@ type Message struct {
 	Text      []byte
 	Partition int32
 	Offset    int64
+	Time      int64 // in milliseconds since 1970
 }
 
 // Messages is a source of messages.
@@ -28,7 +29,8 @@ type Messages interface {
 // OpenMessages starts to read messages, each of which is like a line of a JSON Lines file.
 func OpenMessages(source Messages, o Options) *Reader {
 	d := &Reader{lines: &lines{input: &input{}}, format: JSON, named: true, spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}}
-	d.messages = &objects{Reader: d, bare: o.NoFields}
+	d.messages = &objects{Reader: d, bare: o.NoFields, record: o.Record}
+	d.complete = o.Complete
 	d.next = func() (Row, error) {
 		for {
 			m, err := source.Next()
@@ -38,7 +40,11 @@ func OpenMessages(source Messages, o Options) *Reader {
 			row, _, err := d.Parse(m)
 			if err == nil {
 				return row, nil
-			} else if err := source.Reject(err); err != nil {
+			}
+			if errors.Is(err, ErrNoRow) {
+				continue
+			}
+			if err := source.Reject(err); err != nil {
 				return Row{}, err
 			}
 		}
@@ -49,7 +55,7 @@ func OpenMessages(source Messages, o Options) *Reader {
 // The Line of a message's row has the partition in its low bits, and the offset above them.
 const partitionBits = 16
 
-// Parse returns the row of a message, and its object as valid JSON. The Reader must be from
+// Parse returns the row of a message, and its object as valid JSON, with any envelope. The Reader must be from
 // OpenMessages. The Values of the row are valid until the next call.
 func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 	o := d.messages
@@ -62,14 +68,11 @@ func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 		}
 	}
 	o.line = int(m.Offset<<partitionBits|int64(m.Partition)) + 1
-	row, err = o.decoded(object)
+	row, err = o.decoded()
+	if err == nil && d.complete != nil {
+		err = d.complete(d, &row, m.Time)
+	}
 	return row, object, err
-}
-
-// AddColumn adds a column that later messages may have.
-func (d *Reader) AddColumn(name string) error {
-	_, err := d.column(name)
-	return err
 }
 
 // repair decodes a message with the deviations from JSON that a file may have, such as NaN.
@@ -94,11 +97,9 @@ func (o *objects) repair(text []byte) (object []byte, err error) {
 
 // checkEncoding returns an error for a message in a binary encoding.
 func checkEncoding(text []byte) error {
-	const advice = "; only JSON objects can be read"
+	const advice = "; only JSON, and Avro with the prefix of a schema registry, can be read"
 	control := bytes.ContainsFunc(text, func(r rune) bool { return r < ' ' && r != '\t' && r != '\n' && r != '\r' })
 	switch {
-	case len(text) >= 5 && text[0] == 0:
-		return errors.New("the record begins with the id of a schema in a registry, so it is probably Avro or Protobuf" + advice)
 	case bytes.HasPrefix(text, []byte("Obj\x01")), bytes.HasPrefix(text, []byte("\xc3\x01")):
 		return errors.New("the record is Avro" + advice)
 	case (control || !utf8.Valid(text)) && !bytes.HasPrefix(bytes.TrimLeft(text, "\xef\xbb\xbf\x1e \t"), []byte("{")):

@@ -20,7 +20,6 @@ var messageCases = map[string]string{
 	`[{"a": 1}]`:                           "error: not a JSON object",
 	`5`:                                    "error: not a JSON object",
 	`{"a": 1} {"a": 2}`:                    "error: the record has more than one",
-	"\x00\x00\x00\x00\x01\x00\x08\x01":     "error: the record begins with the id of a schema in a registry, so it is probably Avro or Protobuf",
 	"Obj\x01\x04":                          "error: the record is Avro",
 	"\x08\x96\x01\x12\x03abc":              "error: the record is binary, possibly Avro or Protobuf",
 }
@@ -52,6 +51,36 @@ func FuzzParseMessage(f *testing.F) {
 		_, object, err := OpenMessages(nil, Options{}).Parse(Message{Text: text})
 		if err == nil && (!json.Valid(object) || object[0] != '{' || object[len(object)-1] != '}') {
 			t.Errorf("the object is %q", object)
+		}
+	})
+}
+
+func TestRecordInEnvelope(t *testing.T) {
+	d := OpenMessages(nil, Options{Record: Record{Path: "payload/after"}})
+	for text, want := range map[string]string{
+		`{"schema": {"payload": [{"after": 1}]}, "payload": {"before": {"a": 0}, "after": {"a": "}", "b": {"c": 2}}}}`: "[a \"}\" b/c 2]",
+		`{"payload": {"after": {"a": NaN, "b": 1}}}`: "[a null b 1]",
+		`{"payload": {"after": null}}`:               ErrNoRow.Error(),
+		`{"payload": null}`:                          ErrNoRow.Error(),
+		`{"payload": {"after": 5}}`:                  "is not an object",
+		`{"after": {"a": 1}}`:                        `has no member "payload/after"`,
+		`{"payload": {"after": {"a": 1}}, "x": }`:    "not JSON",
+	} {
+		row, _, err := d.Parse(Message{Text: []byte(text)})
+		if got := fmt.Sprint(row.Fields, err); !strings.Contains(got, want) {
+			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func FuzzSelect(f *testing.F) {
+	f.Add([]byte(`{"a": [{"b": "\"}"}], "b": {"c": {"d": 1e3}}}`), "b/c")
+	f.Fuzz(func(t *testing.T, text []byte, path string) {
+		if !json.Valid(text) || text[0] != '{' {
+			return
+		}
+		if at, found := Select(text, path); found && !json.Valid(text[at.Start:at.End]) {
+			t.Errorf("selected %q", text[at.Start:at.End])
 		}
 	})
 }

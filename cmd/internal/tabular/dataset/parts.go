@@ -30,15 +30,17 @@ var digits = regexp.MustCompile(`\d+`)
 // Parts returns the Parquet files in and below a directory, in the order of their names and the numbers in
 // these. Names that begin with . or _ are left out, as Spark and pyarrow do.
 func Parts(dir string) (all []Part, err error) {
-	if _, err := os.Stat(filepath.Join(dir, "_delta_log")); err == nil {
-		return nil, fmt.Errorf("%s is a table of Delta Lake, whose files also have deleted rows; export it first", dir)
+	if err := checkLakeAbove(dir); err != nil {
+		return nil, err
 	}
 	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
 		part := Part{Path: filepath.Join(dir, name)}
 		switch hidden := name != "." && strings.ContainsAny(filepath.Base(name)[:1], "._"); {
 		case hidden && e.IsDir():
 			return fs.SkipDir
-		case err != nil || hidden || e.IsDir() || !isParquet(part.Path):
+		case err == nil && e.IsDir():
+			return checkLake(part.Path)
+		case err != nil || hidden || !isParquet(part.Path):
 			return err
 		}
 		for folder := range strings.SplitSeq(filepath.Dir(name), "/") {
@@ -100,6 +102,7 @@ type chain struct {
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
 	o.Lazy = false // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
+	d.complete, o.Complete = o.Complete, nil
 	c := &chain{Reader: d, ctx: ctx, options: o, parts: parts}
 	d.chain, d.next = c, c.next
 	if err := c.open(); err != nil {
@@ -183,6 +186,9 @@ func (c *chain) next() (Row, error) {
 	part := &c.parts[c.opened-1]
 	if err == nil {
 		err = c.adapt(&row, part)
+	}
+	if err == nil && c.complete != nil {
+		err = c.complete(c.Reader, &row, 0)
 	}
 	if err != nil {
 		return Row{}, fmt.Errorf("%s: %w", part.Path, err)

@@ -102,6 +102,9 @@ func (c *Converter) column(id int32) *Column {
 	if c.Separator() != 0 || c.unlearned != nil && c.unlearned(c.Names()[id]) {
 		return &Column{Use: leftOut}
 	}
+	if use := c.inheritedUse(c.Names()[id]); use != "" {
+		return &Column{Name: c.Names()[id], Use: use, forced: true}
+	}
 	return &Column{Name: c.Names()[id], Use: asItComes, guessed: true}
 }
 

@@ -66,8 +66,8 @@ func (s *schema) arrays() map[string]cell.Kind {
 }
 
 // useKinds uses the columns that only models of edition 2 understand: times, and all elements of
-// sets and vectors.
-func (s *schema) useKinds() {
+// sets and vectors. Numbers only become times if the model will get declarations.
+func (s *schema) useKinds(declarable bool) {
 	arrays := s.arrays()
 	for i := range s.Columns {
 		c := &s.Columns[i]
@@ -78,6 +78,8 @@ func (s *schema) useKinds() {
 		case array == cell.Vector:
 			c.Use, c.Why = AsNumber, ""
 		case s.stats[i].isTime() && c.Why != alwaysTheSame:
+			c.Use, c.Why = AsTime, ""
+		case declarable && s.stats[i].isUnixTime() && cell.NamesTime(c.Name):
 			c.Use, c.Why = AsTime, ""
 		}
 	}
@@ -108,6 +110,7 @@ func (s *schema) listKinds() {
 			s.declarations = append(s.declarations, d)
 		}
 	}
+	s.declareIgnoredObjects(listed)
 }
 
 // PredictOptions returns those with which predict reads a file like the schema, if the model has no declarations.

@@ -47,7 +47,7 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if err := k.checkLabel(s); err != nil && want.Server != "" {
 		return nil, err
 	}
-	c = &Converter{schema: s, Table: t, known: newKnownLabels(k.Labels), doubts: slices.Concat(s.guesses(), s.storedAsStrings(), k.lacking(s, t))}
+	c = &Converter{schema: s, Table: t, known: newKnownLabels(k.Labels), doubts: slices.Concat(s.guesses(), s.storedAsStrings(), s.unixTimes(k.Kinds), k.lacking(s, t))}
 	if err := cmp.Or(c.checkWeights(), c.checkLists()); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}

@@ -54,7 +54,7 @@ func Configured(typ string, text []byte) (*Knowledge, error) {
 		converter, own := cfg.Member("converter")
 		k.Guessing = Supervised(typ) && k.Edition >= 3 && (!own || converter.Str == "auto")
 		k.Recommended = Supervised(typ) && (!tuned || len(parameter.Without("linear").Members) == 0) &&
-			len(cfg.Without("parameter").Without("edition").Without("columns").Without("label_timeout").Members) == 1
+			len(cfg.Without("parameter").Without("edition").Without("columns").Without("label_timeout").Without("default_label").Members) == 1
 	}
 	k.declared, err = declared.All(cfg)
 	return k, err

@@ -42,6 +42,9 @@ func (c *Converter) timeOrder() string {
 		for _, v := range row.Values {
 			if t, ok := cell.ParseTime([]byte(v.Text)); ok && c.stats[v.Column].isTime() {
 				times[v.Column] = append(times[v.Column], cell.Seconds(t))
+			} else if c.Columns[v.Column].Use == AsTime && c.stats[v.Column].isUnixTime() {
+				x, _ := cell.Point.Parse(Text(&v)) // the order is the same in all units
+				times[v.Column] = append(times[v.Column], x)
 			}
 		}
 	}

@@ -34,6 +34,8 @@ type schema struct {
 
 	unlearned func(name string) bool // reports whether to leave out a column that the first rows lack; may be nil
 
+	nested map[string]string // the uses that the user has chosen for objects and arrays, by name
+
 	declarations []declared.Column // for configurations of edition 2
 }
 
@@ -92,7 +94,7 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	}
 	s.listZeros(t.Format().Sparse())
 	if want.kinds {
-		s.useKinds()
+		s.useKinds(!want.Undeclared)
 	}
 	s.keepSome(want.kinds)
 	if !s.used() && !t.Endless {
@@ -141,30 +143,6 @@ func (s *schema) findLabel(t *table.Table, label string, needed bool) (names []s
 		err = errors.New("--label COLUMN is needed: which column is to be predicted? " + list(t))
 	}
 	return names, err
-}
-
-// chosenUses returns the use of each column that the user has chosen one for.
-func (s *schema) chosenUses(t *table.Table, want Choices) ([]string, error) {
-	uses := make([]string, len(t.Names()))
-	for use, columns := range map[string][]string{asText: want.Text, AsNumber: want.Numbers, leftOut: want.Ignore} {
-		for _, name := range columns {
-			i, err := s.find(t, name)
-			if err != nil {
-				return nil, err
-			}
-			if i == s.Label && use != asText || uses[i] != "" {
-				return nil, fmt.Errorf("the column %q cannot be used in two ways", name)
-			}
-			uses[i] = use
-		}
-	}
-	if err := s.findWeight(t, want.Weight, uses); err != nil {
-		return nil, err
-	}
-	if t.Format().Sparse() && s.Label == noLabel {
-		uses[0] = leftOut
-	}
-	return uses, nil
 }
 
 // decide chooses the type of the model.

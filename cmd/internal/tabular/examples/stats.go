@@ -289,5 +289,11 @@ func (s *stats) isCodes() bool {
 
 func (s *stats) isTime() bool { return s.mostly(s.times) }
 
+// isUnixTime reports whether a column has different numbers, all of which may count the time since 1970 in one unit.
+func (s *stats) isUnixTime() bool {
+	low, high := s.numbers.low, s.numbers.high
+	return s.isNumber() && low < high && high < 3*low && cell.LikeUnixTime(low) && cell.LikeUnixTime(high)
+}
+
 // others returns how many values are neither numbers nor placeholders.
 func (s *stats) others() int { return s.present - s.placeholders - s.numbers.n }

@@ -68,6 +68,17 @@ func (s *schema) guesses() []string {
 	return all
 }
 
+// unixTimes returns warnings about the columns that a model with kinds learns as numbers, although they look like times.
+func (s *schema) unixTimes(kinds bool) (all []string) {
+	for i, c := range s.Columns {
+		if kinds && c.Use == AsNumber && c.guessed && s.stats[i].isUnixTime() && len(all) < display.MaxWarnings {
+			all = append(all, fmt.Sprintf(`the column %q looks like times since 1970, but the model takes it for numbers, and learns no hours or weekdays from it. `+
+				`Declare it in the configuration, as in "columns": {%s: "time"}, or confirm it with --number`, display.Cut(c.Name, 40), display.JSON(display.Cut(c.Name, 200))))
+		}
+	}
+	return all
+}
+
 // storedAsStrings returns warnings about the columns that are read as numbers, although the file has strings.
 func (s *schema) storedAsStrings() (all []string) {
 	for i, c := range s.Columns {

@@ -3,9 +3,11 @@ package kafka
 import (
 	"cmp"
 	"context"
+	"encoding/base64"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 	"syscall"
@@ -14,17 +16,17 @@ import (
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
-// Limits of what the client holds in memory.
 const (
-	maxFetch        = 4 << 20   // bytes from a broker at a time, unless a single batch is larger
 	maxDecompressed = 256 << 20 // bytes in a batch
 	maxProduced     = 64 << 20  // bytes in a record that is written
 )
 
-// connectTimeout limits the first request to the brokers.
-const connectTimeout = 15 * time.Second
+// requestTimeout limits each request to the brokers, with its retries.
+const requestTimeout = 15 * time.Second
 
 // brokers is a client for a topic's cluster.
 type brokers struct {
@@ -34,10 +36,11 @@ type brokers struct {
 
 // client returns a new client, which has not connected yet.
 func (t *Topic) client(options ...kgo.Opt) (brokers, error) {
-	client, err := kgo.NewClient(slices.Concat(t.security, options, []kgo.Opt{
+	client, err := kgo.NewClient(slices.Concat(t.security, []kgo.Opt{
 		kgo.SeedBrokers(t.brokers...), kgo.ClientID("jubatus"), kgo.DisableClientMetrics(), kgo.MetadataMinAge(time.Second),
-		kgo.ProducerBatchMaxBytes(maxProduced), kgo.AllowIdempotentProduceCancellation(),
-	})...)
+		kgo.ProducerBatchMaxBytes(maxProduced), kgo.AllowIdempotentProduceCancellation(), kgo.RecordPartitioner(partitioner{}),
+		kgo.MaxDecompressBatchBytes(maxDecompressed),
+	}, options)...)
 	return brokers{client, t}, err
 }
 
@@ -47,12 +50,12 @@ func (t *Topic) connect(ctx context.Context) (brokers, error) {
 	if err != nil {
 		return b, err
 	}
-	ctx, cancel := context.WithTimeout(ctx, connectTimeout)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	if err = b.Ping(ctx); err != nil {
 		err = fmt.Errorf("connect to Kafka at %s: %w%s", strings.Join(t.brokers, ","), err, hint(err))
 	}
-	for _, name := range []string{t.Name, t.to, t.rejected} {
+	for _, name := range []string{t.Name, t.to, t.rejected, t.join.Outcomes} {
 		if name != "" && err == nil {
 			_, err = b.describe(ctx, name)
 		}
@@ -71,8 +74,33 @@ func hint(err error) string {
 	return ""
 }
 
+// layout is the metadata of a topic.
+type layout struct {
+	name       string
+	id         [16]byte // zero before Kafka 2.8
+	partitions map[int32]kmsg.MetadataResponseTopicPartition
+}
+
+// numbers returns those of the partitions, in order.
+func (l layout) numbers() []int32 { return slices.Sorted(maps.Keys(l.partitions)) }
+
+// identity distinguishes the topic from earlier ones with its name, and from those of other clusters.
+func (l layout) identity() string {
+	if l.id == [16]byte{} {
+		return l.name
+	}
+	return base64.RawURLEncoding.EncodeToString(l.id[:])
+}
+
+// source returns the name of a partition in a model's positions.
+func (l layout) source(partition int32) string {
+	return positions.Source(l.name, l.identity(), partition)
+}
+
 // describe returns the metadata of a topic.
-func (b brokers) describe(ctx context.Context, name string) (*kmsg.MetadataResponseTopic, error) {
+func (b brokers) describe(ctx context.Context, name string) (layout, error) {
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	request := kmsg.NewPtrMetadataRequest()
 	request.Topics = []kmsg.MetadataRequestTopic{{Topic: &name}}
 	response, err := request.RequestWith(ctx, b)
@@ -83,26 +111,15 @@ func (b brokers) describe(ctx context.Context, name string) (*kmsg.MetadataRespo
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
 	}
 	if errors.Is(err, kerr.UnknownTopicOrPartition) {
-		return nil, fmt.Errorf("the topic %s does not exist; create it first", name)
+		return layout{}, errNoTopic(name)
 	} else if err != nil {
-		return nil, fmt.Errorf("look up the topic %s: %w%s", name, err, hint(err))
+		return layout{}, fmt.Errorf("look up the topic %s: %w%s", name, err, hint(err))
 	}
-	return &response.Topics[0], nil
-}
-
-var errIncomplete = errors.New("the broker's response is incomplete")
-
-// partitions returns the numbers of the topic's partitions, in order.
-func (b brokers) partitions(ctx context.Context) (all []int32, err error) {
-	topic, err := b.describe(ctx, b.topic.Name)
-	if err != nil {
-		return nil, err
+	l := layout{name: name, id: response.Topics[0].TopicID, partitions: map[int32]kmsg.MetadataResponseTopicPartition{}}
+	for _, p := range response.Topics[0].Partitions {
+		l.partitions[p.Partition] = p
 	}
-	for _, p := range topic.Partitions {
-		all = append(all, p.Partition)
-	}
-	slices.Sort(all)
-	return all, nil
+	return l, nil
 }
 
 // offsets has an offset for each of some partitions.
@@ -122,9 +139,9 @@ var (
 	logEnd    = place{-1, 0}
 )
 
-// list returns the offsets of a place in some partitions.
-func (b brokers) list(ctx context.Context, partitions []int32, at place) (offsets, error) {
-	all, topic := offsets{}, kmsg.ListOffsetsRequestTopic{Topic: b.topic.Name}
+// list returns the offsets of a place in some partitions of a topic. After an error, it returns those that it has.
+func (b brokers) list(ctx context.Context, name string, partitions []int32, at place) (offsets, error) {
+	all, topic := offsets{}, kmsg.ListOffsetsRequestTopic{Topic: name}
 	if len(partitions) == 0 {
 		return all, nil
 	}
@@ -133,54 +150,36 @@ func (b brokers) list(ctx context.Context, partitions []int32, at place) (offset
 		one.Partition, one.Timestamp = p, at.timestamp
 		topic.Partitions = append(topic.Partitions, one)
 	}
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
+	defer cancel()
 	request := kmsg.NewPtrListOffsetsRequest()
 	request.IsolationLevel, request.Topics = at.isolation, []kmsg.ListOffsetsRequestTopic{topic}
 	response, err := request.RequestWith(ctx, b)
-	for i := 0; err == nil && i < len(response.Topics); i++ {
+	for i := 0; response != nil && i < len(response.Topics); i++ {
 		for _, p := range response.Topics[i].Partitions {
-			all[p.Partition], err = p.Offset, cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
+			if p.ErrorCode == 0 {
+				all[p.Partition] = p.Offset
+			}
+			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
 		}
 	}
 	if err == nil && len(all) != len(partitions) {
 		err = errIncomplete
 	}
 	if err != nil {
-		return nil, fmt.Errorf("list the offsets of %s: %w", b.topic.Name, err)
+		err = fmt.Errorf("list the offsets of %s: %w", name, err)
 	}
-	return all, nil
+	return all, err
 }
 
-// span returns the offsets of the first records to read, as --since says, and the present end of all partitions.
-func (b brokers) span(ctx context.Context) (from, end offsets, err error) {
-	partitions, err := b.partitions(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	if end, err = b.list(ctx, partitions, stableEnd); err != nil {
-		return nil, nil, err
-	}
-	start := logStart
-	if b.topic.since != "" {
-		start.timestamp = max(b.topic.sinceTime.UnixMilli(), 0)
-	}
-	from, err = b.list(ctx, partitions, start)
-	for p, offset := range from {
-		if offset < 0 { // all records are older
-			from[p] = end[p]
+// listSince is like list for the first records from a time on, in milliseconds. A partition without any has its end.
+func (b brokers) listSince(ctx context.Context, name string, partitions []int32, since int64) (offsets, error) {
+	end, err := b.list(ctx, name, partitions, stableEnd) // first, so that it is not after a record that arrives meanwhile
+	found, failed := b.list(ctx, name, slices.Collect(maps.Keys(end)), place{max(since, 0), readCommitted})
+	for p, offset := range found {
+		if offset < 0 {
+			found[p] = end[p]
 		}
 	}
-	return from, end, err
-}
-
-// errOutOfRange is the error for an offset that a partition does not have.
-type errOutOfRange struct {
-	topic     string
-	partition int32
-	offset    int64
-}
-
-func (e errOutOfRange) Error() string {
-	return fmt.Sprintf("partition %d of %s no longer has the offset %d: retention has deleted records before they were read, or the log was truncated. "+
-		"To continue with the records that remain, run the command with --since and a new TIME, such as that of the last record that was processed",
-		e.partition, e.topic, e.offset)
+	return found, cmp.Or(err, failed)
 }

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"os"
 	"slices"
@@ -29,6 +30,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -42,6 +45,30 @@ type model struct {
 	mu      sync.Mutex
 	learned map[int]int
 	fail    func(numbers []int) (learned int, err error) // replaces a call's success; may be nil
+	state   positions.State                              // zero for a model that stores none
+	order   []int
+	labels  map[int]string // the last value of each row with several
+}
+
+// store makes the model one that stores positions, as after a rollback to an empty version.
+func (m *model) store(id string) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	m.state = positions.State{Model: id, Epoch: m.state.Epoch + 1, Positions: positions.Map{}}
+	clear(m.learned)
+}
+
+// version returns the function that rolls the model back to its present state.
+func (m *model) version() (rollBack func()) {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	learned, stored := maps.Clone(m.learned), maps.Clone(m.state.Positions)
+	return func() {
+		m.mu.Lock()
+		defer m.mu.Unlock()
+		m.learned, m.state.Positions = learned, stored
+		m.state.Epoch++
+	}
 }
 
 func (m *model) setFailure(fail func([]int) (int, error)) {
@@ -51,6 +78,8 @@ func (m *model) setFailure(fail func([]int) (int, error)) {
 }
 
 func away([]int) (int, error) { return 0, estimator.ErrUntrained }
+
+func newModel() *model { return &model{learned: map[int]int{}, labels: map[int]string{}} }
 
 // count returns how many numbers were learned, and how many further times.
 func (m *model) count() (different, repeats int) {
@@ -88,25 +117,48 @@ func (*job) Connect(context.Context) (Plan, error) {
 func (*job) Begin(*table.Table, bool) error { return nil }
 func (*job) Warnings() []string             { return nil }
 
-func (j *job) Add(row dataset.Row, object []byte) error {
-	if j.numbers = append(j.numbers, int(row.Values[0].Number)); j.echo {
-		j.objects = append(j.objects, object)
-	}
-	return nil
-}
+func (j *job) Reset() { j.numbers, j.objects = nil, nil }
 
-func (j *job) Call(context.Context) (answers [][]byte, err error) {
+func (j *job) Positions(context.Context) (positions.State, error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
+	s := j.state
+	s.Positions = maps.Clone(s.Positions)
+	return s, nil
+}
+
+func (j *job) Add(row dataset.Row, object []byte) (bool, error) {
+	n := int(row.Values[0].Number)
+	j.numbers = append(j.numbers, n)
+	if j.echo {
+		j.objects = append(j.objects, object)
+	}
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	j.labels[n] = row.Values[len(row.Values)-1].Text
+	return true, nil
+}
+
+func (j *job) Call(_ context.Context, r *positions.Request) (answers [][]byte, err error) {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if r != nil && (r.Epoch != j.state.Epoch || r.Stale(j.state.Positions)) {
+		return nil, outcome.Moved
+	}
 	n := len(j.numbers)
-	if j.fail != nil {
+	if j.fail != nil && n > 0 {
 		n, err = j.fail(j.numbers)
 	}
 	for _, number := range j.numbers[:n] {
 		j.learned[number]++
+		j.order = append(j.order, number)
 	}
-	answers, j.numbers, j.objects = j.objects, nil, nil
-	return answers, err
+	if r != nil && n == len(j.numbers) {
+		j.state.Positions.Merge(r.Reached())
+	} else if r != nil {
+		j.state.Positions.Merge(r.ReachedBy(n))
+	}
+	return j.objects, err
 }
 
 // numbered returns the values of records with the numbers of a range.
@@ -125,7 +177,7 @@ type scene struct {
 }
 
 func newScene(t *testing.T, cluster *kafkatest.Cluster, partitions int) *scene {
-	return &scene{&model{learned: map[int]int{}}, cluster, cluster.Topic(t, partitions)}
+	return &scene{newModel(), cluster, cluster.Topic(t, partitions)}
 }
 
 // begin begins a parallel test with brokers.
@@ -136,6 +188,11 @@ func begin(t *testing.T, partitions int) *scene {
 }
 
 func (s *scene) committed(t *testing.T) int { return s.cluster.Committed(t, s.topic.Name) }
+
+func (s *scene) awaitCommitted(t *testing.T, n int) {
+	t.Helper()
+	poll.Until(t, fmt.Sprint(n, " records are committed"), func() bool { return s.committed(t) == n })
+}
 
 // running is a consumer.
 type running struct {
@@ -149,7 +206,7 @@ type running struct {
 
 // start starts a consumer, whose group has the name of the topic. set changes its options.
 func (s *scene) start(t *testing.T, set ...func(*Topic)) *running {
-	topic, err := parseURL(s.topic.URL)
+	topic, err := New(s.topic.URL, Options{MaxRejected: DefaultMaxRejected})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -302,9 +359,9 @@ func TestRefusedRecordsAreRejected(t *testing.T) {
 	}
 	origin := "} {jubatus.topic " + s.topic.Name + "} {jubatus.partition 0} {jubatus.offset "
 	want := []string{
+		`k "\x00\x00\x00\x00\a\x02" [{trace 1} {jubatus.reason the record begins with the id of a schema, ` +
+			`so it is probably Avro, which needs --schema_registry URL. Protobuf is not supported` + origin + "101}]",
 		` "{\"n\": 10}" [{jubatus.reason unlucky` + origin + "10}]", ` "{\"n\": 90}" [{jubatus.reason unlucky` + origin + "90}]",
-		`k "\x00\x00\x00\x00\a\x02" [{trace 1} {jubatus.reason the record begins with the id of a schema in a registry, ` +
-			`so it is probably Avro or Protobuf; only JSON objects can be read` + origin + "101}]",
 	}
 	if !slices.Equal(got, want) {
 		t.Errorf("rejected\n%s\nwant\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
@@ -374,7 +431,7 @@ func TestSinceNeedsAnIdleGroup(t *testing.T) {
 	first := s.writeMinutes(t, 30, 1)
 	r := s.start(t)
 	s.await(t, 30)
-	s.start(t, since(first), func(t *Topic) { t.sinceWait = retryPause }).ends(t, "has running consumers; stop them first")
+	s.start(t, since(first), func(t *Topic) { t.membersWait = retryPause }).ends(t, "has running consumers; stop them first")
 	r.stop(t)
 	s.check(t, 30, 0)
 }
@@ -401,7 +458,7 @@ func TestOffsetDeletedWhileRunning(t *testing.T) {
 	s.topic.Write(t, numbered(0, 1)...)
 	r := s.start(t)
 	r.awaitLog(t, "paused")
-	for n := 1; n < 8; n++ { // more than the client fetches ahead
+	for n := 1; n < 8; n++ {
 		s.topic.Write(t, fmt.Sprintf(`{"n": %d, "text": %q}`, n, noise(900_000)))
 	}
 	s.topic.Delete(t, 7)
@@ -417,27 +474,120 @@ func TestMissingColumn(t *testing.T) {
 	}
 }
 
-// Answers of a batch may have more bytes than a topic accepts at a time, but one that is too large is not skipped.
+// Answers of a batch may have more bytes than a topic accepts at a time. Only the one that is too large is rejected.
 func TestLargeAnswers(t *testing.T) {
 	s := begin(t, 1)
-	to := s.cluster.LimitedTopic(t, 1, 600_000)
-	for n := range 30 {
-		s.topic.Write(t, fmt.Sprintf(`{"n": %d, "text": %q}`, n, noise(50_000)))
+	to, rejected := s.cluster.LimitedTopic(t, 1, 100_000), s.cluster.LimitedTopic(t, 1, 100_000)
+	for n := range 31 {
+		s.topic.Write(t, fmt.Sprintf(`{"n": %d, "text": %q}`, n, noise(map[bool]int{false: 50_000, true: 200_000}[n == 12])))
 	}
-	r := s.start(t, func(t *Topic) { t.to = to.Name })
-	poll.Until(t, "the answers are committed", func() bool { return s.committed(t) == 30 })
-	s.topic.Write(t, fmt.Sprintf(`{"n": 30, "text": %q}`, noise(900_000)))
-	r.awaitLog(t, "Raise max.message.bytes")
-	r.cancel()
-	if r.ends(t, "1 records will be repeated"); s.committed(t) != 30 || len(to.Read(t, 30)) != 30 {
-		t.Errorf("%d records are committed", s.committed(t))
+	r := s.start(t, func(t *Topic) { t.to, t.rejected = to.Name, rejected.Name })
+	s.awaitCommitted(t, 31)
+	r.stop(t)
+	if n := len(to.Read(t, 30)); n != 30 || !r.logged("30 processed, 1 rejected") {
+		t.Errorf("%d answers", n)
+	}
+	if got := rejected.Read(t, 1)[0]; string(got.Key) != s.topic.Name+"/0/12" || !strings.Contains(string(got.Headers[0].Value), "MESSAGE_TOO_LARGE") {
+		t.Errorf("rejected %s with %s", got.Key, got.Headers)
 	}
 }
 
-func TestNoBatchBeforeTheLastIsCommitted(t *testing.T) {
+func TestAnswerHasThePlaceOfItsRecord(t *testing.T) {
+	s := begin(t, 3)
+	to, first := s.cluster.Topic(t, 3), s.writeMinutes(t, 30, 3)
+	s.start(t, func(t *Topic) { t.to = to.Name })
+	for _, answer := range to.Read(t, 30) {
+		n := int(answer.Timestamp.Sub(first) / time.Minute)
+		if string(answer.Value) != numbered(n, n+1)[0] || int(answer.Partition) != n%3 {
+			t.Errorf("%s is in partition %d at minute %d", answer.Value, answer.Partition, n)
+		}
+	}
+}
+
+// imitated begins a parallel test that controls its brokers.
+func imitated(t *testing.T, partitions int, options ...kfake.Opt) *scene {
 	need.Long(t)
 	t.Parallel()
-	s := newScene(t, kafkatest.Imitate(t), 1)
+	return newScene(t, kafkatest.Imitate(t, options...), partitions)
+}
+
+func TestLastingErrorEndsTheConsumer(t *testing.T) {
+	s := imitated(t, 1)
+	to := s.cluster.Topic(t, 1)
+	s.topic.Write(t, numbered(0, 5)...)
+	s.cluster.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: to.Name, Err: kerr.PolicyViolation, Count: -1})
+	s.start(t, func(t *Topic) { t.to = to.Name }).ends(t, "POLICY_VIOLATION")
+	if n := s.committed(t); n != 0 {
+		t.Errorf("%d records are committed", n)
+	}
+}
+
+func TestWriteWithoutReplicasPauses(t *testing.T) {
+	need.CI(t) // it waits for writeTimeout
+	s := imitated(t, 1)
+	to := s.cluster.Topic(t, 1)
+	s.topic.Write(t, numbered(0, 5)...)
+	fault := s.cluster.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Topic: to.Name, Err: kerr.NotEnoughReplicas, Count: -1})
+	r := s.start(t, func(t *Topic) { t.to = to.Name })
+	r.awaitPage(t, "/readyz", "in-sync replicas")
+	fault.Remove()
+	s.awaitCommitted(t, 5)
+	r.awaitPage(t, "/readyz", "200")
+}
+
+func TestOfflinePartitionHoldsBackNoOther(t *testing.T) {
+	s := imitated(t, 2)
+	s.store("m")
+	s.topic.Write(t, numbered(0, 10)...)
+	fault := s.cluster.Fake.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Fetch, kmsg.ListOffsets}, Topic: s.topic.Name, Partitions: []int32{1}, Err: kerr.LeaderNotAvailable, Count: -1})
+	r := s.start(t)
+	s.await(t, 5)
+	r.awaitPage(t, "/readyz", "read partition 1")
+	fault.Remove()
+	s.await(t, 10)
+	r.awaitPage(t, "/readyz", "200")
+	r.stop(t)
+	s.check(t, 10, 0)
+}
+
+func TestRecreatedTopic(t *testing.T) {
+	s := begin(t, 2)
+	s.store("m")
+	s.topic.Write(t, numbered(0, 10)...)
+	r := s.start(t)
+	s.awaitCommitted(t, 10)
+	s.topic.Recreate(t)
+	s.topic.Write(t, numbered(10, 40)...)
+	s.await(t, 40)
+	r.stop(t)
+	s.check(t, 40, 0)
+}
+
+func TestStreakOfRejectedRecordsIsNotCommitted(t *testing.T) {
+	s := begin(t, 2)
+	s.store("m")
+	bad := func(n int) []string { return slices.Repeat([]string{"not JSON"}, n) }
+	s.topic.Write(t, bad(conclusive)...)
+	s.start(t).ends(t, "20 records in a row cannot be used")
+	s.topic.Write(t, numbered(0, 10)...)
+	r := s.start(t)
+	s.awaitCommitted(t, 30)
+	s.topic.Write(t, bad(4)...)
+	s.awaitCommitted(t, 34)
+	s.topic.Write(t, bad(100)...)
+	r.awaitPage(t, "/readyz", "records in a row cannot be used")
+	s.topic.Write(t, bad(DefaultMaxRejected)...)
+	r.ends(t, "--max_rejected 0")
+	if n := s.committed(t); n > 30+conclusive {
+		t.Errorf("%d records are committed", n)
+	}
+	s.start(t, func(t *Topic) { t.maxRejected = 0 })
+	s.awaitCommitted(t, 634)
+	s.check(t, 10, 0)
+}
+
+func TestNoBatchBeforeTheLastIsCommitted(t *testing.T) {
+	s := imitated(t, 1)
 	var fault *kfake.FaultHandle
 	s.setFailure(func(numbers []int) (int, error) {
 		if fault == nil {
@@ -456,18 +606,18 @@ func TestNoBatchBeforeTheLastIsCommitted(t *testing.T) {
 }
 
 func TestEverNewKeysAreForgotten(t *testing.T) {
-	c := &consumer{job: &job{}, member: member{brokers: brokers{topic: &Topic{}}}}
+	s := &session{consumer: &consumer{job: &job{model: newModel()}, brokers: brokers{topic: &Topic{}}}, source: &source{}, limit: 1}
 	for n := range 3 * maxNames / 1000 {
 		var members []string
 		for i := range 1000 {
 			members = append(members, `"k`+strconv.Itoa(1000*n+i)+`": 1`)
 		}
-		c.queue = []*kgo.Record{{Value: []byte("{" + strings.Join(members, ",") + "}")}}
-		if err := c.begin(t.Context()); err != nil {
+		s.queue = []*item{{record: record{Record: &kgo.Record{}}, text: []byte("{" + strings.Join(members, ",") + "}")}}
+		if err := s.prepareParser(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		if reasons, added, _ := c.add(c.queue); len(added) != 1 || len(c.rows.Names()) > maxNames+2000 {
-			t.Fatalf("%d names, %v", len(c.rows.Names()), reasons)
+		if c, err := s.gather(); len(c.added) != 1 || len(s.parser.rows.Names()) > maxNames+2000 {
+			t.Fatalf("%d names, %v", len(s.parser.rows.Names()), err)
 		}
 	}
 }

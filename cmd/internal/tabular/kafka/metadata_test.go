@@ -2,11 +2,9 @@ package kafka
 
 import (
 	"testing"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 )
 
-// Brokers keep the metadata that release 1.4.0 has committed, so these texts must keep their meanings.
+// Brokers keep the metadata that releases have committed, so these texts must keep their meanings.
 func TestMetadataOfReleases(t *testing.T) {
 	type meaning struct {
 		active, processed bool
@@ -18,8 +16,11 @@ func TestMetadataOfReleases(t *testing.T) {
 		"jubatus released":          {false, true, ""},
 		"jubatus released since 2h": {false, true, "2h"},
 		"jubatus moved since 2h":    {false, false, "2h"},
+
+		"jubatus active topic since owner since origin 0 stored true":        {true, true, ""},
+		"jubatus released topic t owner - origin 7 stored false since 1 day": {false, false, "1 day"},
 	} {
-		c := commit{kgo.EpochOffset{Offset: 7}, metadata}
+		c := commit{7, metadata}
 		if got := (meaning{c.active(), c.processed(), c.since()}); got != want {
 			t.Errorf("%q means %+v, want %+v", metadata, got, want)
 		}

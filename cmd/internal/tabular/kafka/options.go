@@ -1,6 +1,7 @@
-// Package kafka reads the rows of a table from a Kafka topic. Topic.Consume does that without end, as
-// a member of a consumer group, and commits an offset only after its record has been processed.
-// Topic.Open reads up to the present end, and commits nothing.
+// Package kafka reads the rows of a table from a Kafka topic. Topic.Consume does that without end, as a member of a
+// consumer group, and commits an offset only after its record has been processed. Topic.Open reads up to the present
+// end, and commits nothing. Both get their records from a source: a reader that merges partitions by time, and
+// optionally the outcomes that label them.
 package kafka
 
 import (
@@ -16,6 +17,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -23,10 +25,14 @@ const scheme = "kafka://"
 
 // Options say how to read a topic. All may be empty.
 type Options struct {
-	Group        string // the consumer group
-	To, Rejected string // the topics for answers, and for records that cannot be used
-	Since        string // a time, or a duration before now, at which to start
-	Port         string // [HOST:]PORT for health checks and metrics
+	Group        string   // the consumer group
+	To, Rejected string   // the topics for answers, and for records that cannot be used
+	Since        string   // a time, or a duration before now, at which to start
+	Exclude      []string // periods whose records are skipped, as FROM..TO
+	MaxRejected  int      // the number of rejected records in a row at which a consumer stops; 0 for no limit
+	Port         string   // [HOST:]PORT for health checks and metrics
+	Registry     string   // the URL of a schema registry
+	Join         join.Options
 	Security
 }
 
@@ -35,14 +41,20 @@ type Topic struct {
 	URL  string
 	Name string
 
-	brokers      []string
-	security     []kgo.Opt
-	group        string // may be empty
-	to, rejected string // topics; may be empty
-	listen       string // the address for health checks and metrics; may be empty
-	since        string // as the user wrote it; may be empty
-	sinceTime    time.Time
-	sinceWait    time.Duration // for the group to be without members; a killed one expires within it
+	brokers             []string
+	security            []kgo.Opt
+	registry            *registry
+	group, defaultGroup string // the first may be empty
+	to, rejected        string // topics; may be empty
+	listen              string // the address for health checks and metrics; may be empty
+	since               string // as the user wrote it; may be empty
+	sinceTime           time.Time
+	excluded            periods
+	maxRejected         int
+	join                join.Options
+
+	membersWait time.Duration // for the group to be without members; a killed one expires within it
+	rivalsWait  time.Duration // for the consumers of another model to leave it
 }
 
 // New returns the topic at a URL for which IsURL is true. It does not connect.
@@ -53,8 +65,16 @@ func New(url string, o Options) (*Topic, error) {
 	}
 	t.group, t.since = o.Group, o.Since
 	t.to, t.rejected = o.To, o.Rejected
-	if err := cmp.Or(t.checkOutput("to", t.to), t.checkOutput("rejected", t.rejected)); err != nil {
+	t.maxRejected, t.join = o.MaxRejected, o.Join
+	t.join.Outcomes = strings.TrimPrefix(t.join.Outcomes, strings.TrimSuffix(url, t.Name))
+	if err := cmp.Or(t.checkOther("to", t.to), t.checkOther("rejected", t.rejected), t.checkOther("outcomes", t.join.Outcomes)); err != nil {
 		return nil, err
+	}
+	if t.rejected != "" && t.rejected == t.join.Outcomes {
+		return nil, errors.New("--rejected cannot be the topic of --outcomes")
+	}
+	if t.maxRejected < 0 {
+		return nil, errors.New("--max_rejected must not be negative")
 	}
 	if t.listen, err = parsePort(o.Port); err != nil {
 		return nil, err
@@ -62,7 +82,13 @@ func New(url string, o Options) (*Topic, error) {
 	if t.sinceTime, err = parseSince(t.since, time.Now()); err != nil {
 		return nil, err
 	}
-	t.security, err = o.clientOptions()
+	if t.excluded, err = parsePeriods(o.Exclude); err != nil {
+		return nil, err
+	}
+	if t.security, err = o.clientOptions(); err != nil {
+		return nil, err
+	}
+	t.registry, err = newRegistry(o.Registry, o.Security)
 	return t, err
 }
 
@@ -77,7 +103,7 @@ var (
 // parseURL reads kafka://BROKER,BROKER/TOPIC. Its errors do not quote the URL, which may have a password.
 func parseURL(url string) (*Topic, error) {
 	hosts, name, _ := strings.Cut(url[len(scheme):], "/")
-	t := &Topic{URL: url, Name: name, brokers: strings.Split(hosts, ","), sinceWait: sessionTimeout + 2*retryPause}
+	t := &Topic{URL: url, Name: name, brokers: strings.Split(hosts, ","), membersWait: sessionTimeout + 2*retryPause, rivalsWait: 3 * modelPeriod}
 	switch {
 	case strings.ContainsAny(url, "@?"):
 		return nil, fmt.Errorf("the URL of a topic has no user, password or parameters; use --kafka_user, and %s or --kafka_password_file", PasswordVariable)
@@ -87,8 +113,8 @@ func parseURL(url string) (*Topic, error) {
 	return t, nil
 }
 
-// checkOutput checks the topic of an option, which may be empty.
-func (t *Topic) checkOutput(option, name string) error {
+// checkOther checks the topic of an option, which may be empty.
+func (t *Topic) checkOther(option, name string) error {
 	switch {
 	case name != "" && !topicName.MatchString(name):
 		return fmt.Errorf("--%s needs just the name of a topic, which is on the brokers of the input", option)
@@ -118,20 +144,51 @@ func parseSince(text string, now time.Time) (time.Time, error) {
 	if t, ok := cell.ParseTime([]byte(text)); ok || text == "" {
 		return t, nil
 	}
-	if d, err := time.ParseDuration(text); err == nil && d >= 0 && text != "0" {
+	if d, ok := ParseDuration(text); ok {
 		return now.Add(-d), nil
 	}
-	if days, ok := strings.CutSuffix(text, "d"); ok {
-		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
-			return now.AddDate(0, 0, -int(n)), nil
-		}
-	}
 	return time.Time{}, fmt.Errorf("--since is a time such as 2026-05-31T12:00:00Z, or a duration such as 90m, 2h or 7d, not %q", text)
+}
+
+// ParseDuration reads a duration that is not negative, such as 90m or 7d.
+func ParseDuration(text string) (time.Duration, bool) {
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		n, err := strconv.ParseUint(days, 10, 16)
+		return time.Duration(n) * 24 * time.Hour, err == nil
+	}
+	d, err := time.ParseDuration(text)
+	return d, err == nil && d >= 0 && text != "0"
+}
+
+// period is the time from one moment up to another.
+type period struct{ from, to time.Time }
+
+type periods []period
+
+func (all periods) contain(t time.Time) bool {
+	return slices.ContainsFunc(all, func(p period) bool { return !t.Before(p.from) && t.Before(p.to) })
+}
+
+// parsePeriods reads the values of --exclude. They have no durations, which would mean other records after a restart.
+func parsePeriods(texts []string) (all periods, err error) {
+	for _, text := range texts {
+		first, second, _ := strings.Cut(text, "..")
+		from, hasFrom := cell.ParseTime([]byte(first))
+		to, hasTo := cell.ParseTime([]byte(second))
+		if !hasFrom || !hasTo || !from.Before(to) {
+			return nil, fmt.Errorf("--exclude is a time and a later one, such as 2026-05-31T12:00Z..2026-05-31T12:30Z, not %q", text)
+		}
+		all = append(all, period{from, to})
+	}
+	return all, nil
 }
 
 var notInGroups = regexp.MustCompile(`[^\w.-]`)
 
 // DefaultGroup names the consumer group after a command and a model, unless --group is set.
 func (t *Topic) DefaultGroup(command, model string) {
-	t.group = cmp.Or(t.group, "jubatus-"+command+"-"+notInGroups.ReplaceAllString(model, "_"))
+	t.defaultGroup = "jubatus-" + command + "-" + notInGroups.ReplaceAllString(model, "_")
 }
+
+// baseGroup returns the name of the group without an owner.
+func (t *Topic) baseGroup() string { return cmp.Or(t.group, t.defaultGroup) }

@@ -1,7 +1,7 @@
 package kafka
 
 import (
-	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,83 +15,212 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 )
 
-// messageOf returns the value of a record. It reports false for the markers of transactions, for
-// tombstones, and for blank values, which are like blank lines in a file.
-func messageOf(r *kgo.Record) (dataset.Message, bool) {
-	return dataset.Message{Text: r.Value, Partition: r.Partition, Offset: r.Offset}, !r.Attrs.IsControl() && len(bytes.TrimSpace(r.Value)) > 0
-}
+const (
+	// maxWrite is how many bytes are written at a time, unless a single record is larger. It keeps batches below the megabyte
+	// that a topic accepts by default.
+	maxWrite = 512 << 10
+	// writeTimeout is how long the brokers may take to acknowledge that.
+	writeTimeout = 10 * time.Second
+	// warningPeriod is the time between warnings about records, after the first ones.
+	warningPeriod = 10 * time.Second
+	// anyPartition leaves the choice of a partition to the record's key.
+	anyPartition = -1
+)
 
-// output collects the records to write: answers, and rejected records.
+// output writes answers and rejected records.
 type output struct {
 	brokers
 	log     *slog.Logger
 	logging rate.Sometimes
-	pending []*kgo.Record
+	tally   *tally
+	answers layout    // of the topic of --to
+	read    time.Time // when that was
 }
 
-func newOutput(b brokers, log *slog.Logger) *output {
-	return &output{brokers: b, log: log, logging: rate.Sometimes{First: display.MaxWarnings, Interval: 10 * time.Second}}
+func newOutput(b brokers, log *slog.Logger, counts *tally) *output {
+	return &output{brokers: b, log: log, tally: counts, logging: rate.Sometimes{First: display.MaxWarnings, Interval: warningPeriod}}
 }
 
-// answer adds the answer to a record.
-func (o *output) answer(r *kgo.Record, value []byte) {
-	o.pending = append(o.pending, &kgo.Record{Topic: o.topic.to, Key: r.Key, Value: value, Headers: r.Headers})
+// letter is a record to write, and the item that it is about.
+type letter struct {
+	kgo.Record
+	item *item
 }
 
-// reject logs why a record cannot be used, and adds it to those for the topic of --rejected, if there is one.
-func (o *output) reject(r *kgo.Record, reason error) {
-	text := display.Cut(reason.Error(), 500)
-	o.logging.Do(func() {
-		o.log.Warn(fmt.Sprintf("rejected the record at partition %d, offset %d of %s: %s", r.Partition, r.Offset, o.topic.Name, text))
+// answer writes the answers to some items of a topic with a number of partitions. An answer has the key, the headers and
+// the time of its record, and its partition if the topics have equally many. Each item ends as used or rejected, unless
+// there is an error.
+func (o *output) answer(ctx context.Context, items []*item, values [][]byte, partitions int) error {
+	if time.Since(o.read) > layoutPeriod {
+		l, err := o.describe(ctx, o.topic.to)
+		if err != nil {
+			return brokerFailure(err)
+		}
+		o.answers, o.read = l, time.Now()
+	}
+	letters := make([]letter, len(items))
+	for i, x := range items {
+		letters[i] = letter{kgo.Record{Topic: o.topic.to, Partition: anyPartition, Key: x.Key, Value: values[i], Headers: x.Headers, Timestamp: x.Timestamp}, x}
+		if len(o.answers.partitions) == partitions {
+			letters[i].Partition = x.Partition
+		}
+	}
+	return o.write(ctx, letters, func(l letter, refusal error) error {
+		l.item.fate = used
+		if refusal != nil {
+			l.item.reject(fmt.Errorf("the topic %s refuses the answer: %w", l.Topic, refusal))
+		}
+		return nil
 	})
-	if o.topic.rejected == "" {
-		return
-	}
-	o.pending = append(o.pending, &kgo.Record{Topic: o.topic.rejected, Key: r.Key, Value: r.Value, Headers: slices.Concat(r.Headers, []kgo.RecordHeader{
-		{Key: "jubatus.reason", Value: []byte(text)},
-		{Key: "jubatus.topic", Value: []byte(o.topic.Name)},
-		{Key: "jubatus.partition", Value: strconv.AppendInt(nil, int64(r.Partition), 10)},
-		{Key: "jubatus.offset", Value: strconv.AppendInt(nil, r.Offset, 10)},
-	})})
 }
 
-// maxWrite is how many bytes are written at a time, unless a single record is larger. It keeps
-// batches below the megabyte that a topic accepts by default.
-const maxWrite = 512 << 10
+// reasonOf returns why an item is rejected, in a length that suits a header.
+func reasonOf(x *item) string { return display.Cut(x.reason.Error(), 500) }
 
-// flush writes the pending records. Those that the brokers have not acknowledged remain pending.
-func (o *output) flush(ctx context.Context) (err error) {
-	for len(o.pending) > 0 && err == nil {
-		n, failed := fitting(o.pending, len(o.pending), maxWrite), []*kgo.Record(nil)
-		for _, result := range o.ProduceSync(ctx, o.pending[:n]...) {
-			if r := result.Record; result.Err != nil {
-				failed = append(failed, &kgo.Record{Topic: r.Topic, Key: r.Key, Value: r.Value, Headers: r.Headers})
-				err = fmt.Errorf("write to the topic %s: %w", r.Topic, result.Err)
-			}
-		}
-		o.pending = append(failed, o.pending[n:]...)
-	}
-	if errors.Is(err, kerr.MessageTooLarge) {
-		err = fmt.Errorf("%w Raise max.message.bytes of that topic", err)
-	}
-	return err
+// rejection returns the message about a rejected item.
+func rejection(x *item) string {
+	return fmt.Sprintf("rejected the record at partition %d, offset %d of %s: %s", x.Partition, x.Offset, x.Topic, reasonOf(x))
 }
 
-// fitting returns how many of the first records are within limits for their number and their bytes. The first one always is.
-func fitting(records []*kgo.Record, most, size int) (n int) {
-	const overhead = 32 // of a record or a header in a batch, at most
-	for _, r := range records[:min(len(records), most)] {
-		size -= len(r.Key) + len(r.Value) + overhead
-		for _, h := range r.Headers {
-			size -= len(h.Key) + len(h.Value) + overhead
+// report logs and counts the rejected items among some, once, and writes them to the topic of --rejected if there is one.
+func (o *output) report(ctx context.Context, items []*item) error {
+	var letters []letter
+	for _, x := range items {
+		switch {
+		case x.fate != rejected || x.reported:
+		case o.topic.rejected == "":
+			o.reported(x)
+		default:
+			letters = append(letters, letter{kgo.Record{Topic: o.topic.rejected, Partition: anyPartition, Key: x.Key, Value: x.Value, Headers: slices.Concat(x.Headers, origin(x))}, x})
 		}
-		if size < 0 && n > 0 {
-			break
-		}
-		n++
 	}
-	return n
+	return o.write(ctx, letters, func(l letter, refusal error) error {
+		if refusal != nil {
+			return o.reportBriefly(ctx, l.item)
+		}
+		o.reported(l.item)
+		return nil
+	})
 }
+
+// reportBriefly writes only where a rejected record is, because the topic of --rejected refuses the record itself.
+func (o *output) reportBriefly(ctx context.Context, x *item) error {
+	key := fmt.Appendf(nil, "%s/%d/%d", x.Topic, x.Partition, x.Offset)
+	brief := letter{kgo.Record{Topic: o.topic.rejected, Partition: anyPartition, Key: key, Value: []byte{}, Headers: origin(x)}, x}
+	return o.write(ctx, []letter{brief}, func(_ letter, refusal error) error {
+		if refusal != nil {
+			return fmt.Errorf("write to the topic %s: %w", brief.Topic, refusal)
+		}
+		o.reported(x)
+		return nil
+	})
+}
+
+func (o *output) reported(x *item) {
+	x.reported = true
+	o.tally.rejected.Add(1)
+	o.logging.Do(func() { o.log.Warn(rejection(x)) })
+}
+
+// origin returns the headers that say where a rejected record is, and why it is rejected.
+func origin(x *item) []kgo.RecordHeader {
+	return []kgo.RecordHeader{
+		{Key: "jubatus.reason", Value: []byte(reasonOf(x))},
+		{Key: "jubatus.topic", Value: []byte(x.Topic)},
+		{Key: "jubatus.partition", Value: strconv.AppendInt(nil, int64(x.Partition), 10)},
+		{Key: "jubatus.offset", Value: strconv.AppendInt(nil, x.Offset, 10)},
+	}
+}
+
+// write writes letters, and calls done for each that the brokers have acknowledged, or refused on its own.
+func (o *output) write(ctx context.Context, letters []letter, done func(l letter, refusal error) error) error {
+	for len(letters) > 0 {
+		n := 1
+		for room := maxWrite - size(&letters[0].Record); n < len(letters) && size(&letters[n].Record) <= room; n++ {
+			room -= size(&letters[n].Record)
+		}
+		if err := o.writeOrHalve(ctx, letters[:n], done); err != nil {
+			return err
+		}
+		letters = letters[n:]
+	}
+	return nil
+}
+
+// writeOrHalve is like write for letters that fit into one batch. A broker refuses a batch as a whole.
+func (o *output) writeOrHalve(ctx context.Context, letters []letter, done func(l letter, refusal error) error) error {
+	var refused []letter
+	var failure error
+	for i, err := range o.produce(ctx, letters) {
+		switch {
+		case err == nil || isRefusal(err) && len(letters) == 1:
+			failure = cmp.Or(failure, done(letters[i], err))
+		case isRefusal(err):
+			refused = append(refused, letters[i])
+		default:
+			failure = cmp.Or(failure, o.failure(letters[i].Topic, err))
+		}
+	}
+	if failure != nil || len(refused) == 0 {
+		return failure
+	}
+	half := (len(refused) + 1) / 2
+	if err := o.writeOrHalve(ctx, refused[:half], done); err != nil {
+		return err
+	}
+	return o.writeOrHalve(ctx, refused[half:], done)
+}
+
+// produce returns the result for each letter.
+func (o *output) produce(ctx context.Context, letters []letter) []error {
+	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
+	defer cancel()
+	records := make([]*kgo.Record, len(letters))
+	index := make(map[*kgo.Record]int, len(letters))
+	for i, l := range letters {
+		records[i] = new(l.Record) // the client changes it
+		index[records[i]] = i
+	}
+	errs := make([]error, len(letters))
+	for _, result := range o.ProduceSync(ctx, records...) {
+		errs[index[result.Record]] = result.Err
+	}
+	return errs
+}
+
+// failure returns the error for a write that has failed whatever its records.
+func (o *output) failure(topic string, err error) error {
+	if isAny(err, kerr.UnknownTopicID, kerr.UnknownTopicOrPartition) {
+		o.PurgeTopicsFromProducing(topic) // so that the client accepts a new topic of that name
+	}
+	if errors.Is(err, context.DeadlineExceeded) {
+		return pause{error: fmt.Errorf("write to the topic %s: no acknowledgment within %v; it may lack a leader or in-sync replicas: %w", topic, writeTimeout, err)}
+	}
+	return brokerFailure(fmt.Errorf("write to the topic %s: %w", topic, err))
+}
+
+// partitioner uses the partition that a record has. It places those with anyPartition as Kafka's own producer does.
+type partitioner struct{ kgo.TopicPartitioner }
+
+// ForTopic implements kgo.Partitioner.
+func (partitioner) ForTopic(name string) kgo.TopicPartitioner {
+	return partitioner{kgo.StickyKeyPartitioner(nil).ForTopic(name)}
+}
+
+// RequiresConsistency implements kgo.TopicPartitioner.
+func (p partitioner) RequiresConsistency(r *kgo.Record) bool {
+	return r.Partition != anyPartition || p.TopicPartitioner.RequiresConsistency(r)
+}
+
+// Partition implements kgo.TopicPartitioner.
+func (p partitioner) Partition(r *kgo.Record, n int) int {
+	if r.Partition != anyPartition && int(r.Partition) < n {
+		return int(r.Partition)
+	}
+	return p.TopicPartitioner.Partition(r, n)
+}
+
+// OnNewBatch implements kgo.TopicPartitionerOnNewBatch.
+func (p partitioner) OnNewBatch() { p.TopicPartitioner.(kgo.TopicPartitionerOnNewBatch).OnNewBatch() }

@@ -5,9 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
-
-	"github.com/twmb/franz-go/pkg/kgo"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
@@ -23,53 +22,92 @@ const (
 	followPeriod = 5 * time.Second
 )
 
-// begin gives the job the next batch as its first rows, if it has had none or they are outdated. Options that do not fit the
-// first records of a new group are an error. Later, no record can stop the group.
-func (c *consumer) begin(ctx context.Context) error {
+// parser is the table with which a job has begun. It is zero before the first record that can be read.
+type parser struct {
+	rows     *table.Table
+	names    int       // of its columns, when it was made
+	begun    time.Time // when that was
+	warnings int       // of the job, that have been logged
+}
+
+// reader returns the one that parses records.
+func (p parser) reader(input dataset.Options) *dataset.Reader {
+	if p.rows == nil {
+		return dataset.OpenMessages(nil, input) // which only finds out why a record cannot be read
+	}
+	return p.rows.Reader
+}
+
+// prepareParser gives the job the queue as its first rows, if it has had none or they are outdated.
+func (s *session) prepareParser(ctx context.Context) error {
+	p := &s.parser
 	switch {
-	case len(c.queue) == 0:
-		return nil
-	case c.plan.Follows && time.Since(c.begun) > followPeriod:
-		if _, err := c.job.Connect(ctx); err != nil {
+	case s.plan.Follows && time.Since(p.begun) > followPeriod:
+		if _, err := s.job.Connect(ctx); err != nil {
 			return pause{err, true}
 		}
-	case c.rows != nil && len(c.rows.Names()) <= c.names+maxNames:
+	case p.rows != nil && len(p.rows.Names()) <= p.names+maxNames:
 		return nil
 	}
-	first := sample(c.queue[:min(len(c.queue), maxBatch)])
-	t, err := table.OpenMessages(ctx, c.topic.URL, &first, io.NopCloser(nil), c.plan.Input, table.Ahead{Bytes: table.Memory}, nil)
+	first := sample(s.queue)
+	t, err := table.OpenMessages(ctx, s.topic.URL, &first, io.NopCloser(nil), s.source.options(s.plan.Input), table.Ahead{Bytes: table.Memory}, nil)
 	if errors.Is(err, table.ErrNoRows) {
 		return nil
 	} else if err != nil {
 		return err
 	}
+	if p.rows == nil && s.plan.Input.Record.Path == "" && slices.ContainsFunc(s.queue, func(x *item) bool { return isEnvelope(x.text) }) {
+		s.log.Warn(envelopeWarning)
+	}
 	t.Endless, t.Paused = true, true
-	strict := len(t.First) >= conclusive && !c.resumed && c.rows == nil
-	for i, name := range append(c.plan.Required, c.plan.Optional...) {
-		if _, err := examples.Find(t, name); err == nil || name == "" {
+	strict := len(t.First) >= conclusive && !s.resumed && p.rows == nil && !s.streak.useful && s.streak.limit > 0
+	if err := s.addColumns(t, strict); err != nil {
+		return err
+	}
+	p.rows, p.names = t, len(t.Names())
+	p.begun = time.Now()
+	return s.job.Begin(t, strict)
+}
+
+// addColumns adds those of the plan that a table lacks. Options that do not fit the first records of a new group are an error.
+func (s *session) addColumns(t *table.Table, strict bool) error {
+	for i, name := range slices.Concat(s.plan.Required, s.plan.Optional) {
+		required := i < len(s.plan.Required)
+		_, err := examples.Find(t, name)
+		switch {
+		case err == nil || name == "" || !required && examples.Covers(t, name):
 			continue
-		} else if strict && i < len(c.plan.Required) {
+		case strict && required:
 			return fmt.Errorf("%s: %w", t.Name, err)
-		} else if strict {
-			c.log.Warn(fmt.Sprintf("in the first records, %v", err))
+		case strict:
+			s.log.Warn(fmt.Sprintf("in the first records, %v", err))
 		}
-		if err := t.AddColumn(name); err != nil {
+		if _, err := t.AddColumn(name); err != nil {
 			return err
 		}
 	}
-	c.rows, c.names, c.accepted, c.begun = t, len(t.Names()), shapes{}, time.Now()
-	return c.job.Begin(t, strict)
+	return nil
 }
 
-// sample is the messages of some records.
-type sample []*kgo.Record
+// warnOfRows logs the job's new warnings.
+func (s *session) warnOfRows() {
+	if p := &s.parser; p.rows != nil {
+		for all := s.job.Warnings(); p.warnings < len(all); p.warnings++ {
+			s.log.Warn(all[p.warnings])
+		}
+	}
+}
+
+// sample is the messages of some items.
+type sample []*item
 
 // Next implements dataset.Messages.
 func (s *sample) Next() (dataset.Message, error) {
 	for len(*s) > 0 {
-		m, ok := messageOf((*s)[0])
-		if *s = (*s)[1:]; ok {
-			return m, nil
+		x := (*s)[0]
+		*s = (*s)[1:]
+		if x.fate == pending {
+			return x.message(), nil
 		}
 	}
 	return dataset.Message{}, io.EOF

@@ -25,7 +25,7 @@ func noise(n int) string {
 // readAll returns the first number in each row of a topic's table. set changes the options.
 func readAll(t *testing.T, from *kafkatest.Topic, rejected string, set ...func(*Topic)) (numbers []int) {
 	t.Helper()
-	topic, err := parseURL(from.URL)
+	topic, err := New(from.URL, Options{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -67,7 +67,7 @@ func TestTableEndsWhereTheTopicEnded(t *testing.T) {
 	for range 3 { // which takes several fetches
 		s.topic.Write(t, `{"text": "`+noise(900_000)+`"}`)
 	}
-	topic, _ := parseURL(s.topic.URL)
+	topic, _ := New(s.topic.URL, Options{})
 	rows, err := topic.Open(t.Context(), dataset.Options{}, table.Ahead{Bytes: 1}, nil, io.Discard)
 	if err != nil {
 		t.Fatal(err)

@@ -34,25 +34,38 @@ var (
 		"Records that could not be read, or that the model has refused.", "group", "topic")
 	repeatedMetric = metrics.Counter("jubatus_kafka_repeated_records_total",
 		"Records that may have been processed twice, after a kill or a call with an unknown outcome.", "group", "topic")
+	outcomesMetric = metrics.Counter("jubatus_kafka_outcomes_total",
+		"Outcomes with a new id that a consumer has read. Each consumer of a group reads all.", "group", "topic")
+	joinedMetric = metrics.Counter("jubatus_kafka_joined_records_total",
+		"Events that had an outcome in time. The other outcomes were late, or had no event.", "group", "topic")
 	readyMetric = metrics.Gauge("jubatus_kafka_ready",
 		"1 if a consumer is in its group, 0 if it is not, or waits for its server or the brokers.", "group", "topic")
 )
 
+// tally counts records.
+type tally struct {
+	processed, rejected, repeated atomic.Int64
+	outcomes, joined              atomic.Int64
+}
+
 // status is what a consumer reports about itself. It is safe for concurrent use.
 type status struct {
-	topic                         *Topic
-	log                           *slog.Logger
-	processed, rejected, repeated atomic.Int64
+	topic *Topic
+	log   *slog.Logger
+	tally
 
 	mu          sync.Mutex
+	group       string
 	next, end   offsets // of the assigned partitions; the end of a new one may be missing
-	joined      bool
-	paused      error // why the consumer waits
-	unreachable error // why the end is not known
+	member      bool    // whether it has joined the group
+	paused      error   // why the consumer waits
+	unreachable error   // why the end is not known
+	unreadable  error   // of a partition
+	rejecting   error   // of a long streak
 }
 
 func newStatus(t *Topic, log *slog.Logger) *status {
-	return &status{topic: t, log: log, next: offsets{}}
+	return &status{topic: t, log: log, group: t.baseGroup(), next: offsets{}}
 }
 
 func (s *status) locked(f func()) {
@@ -63,10 +76,25 @@ func (s *status) locked(f func()) {
 
 func (s *status) advance(p int32, offset int64) { s.locked(func() { s.next[p] = offset }) }
 func (s *status) forget(p int32)                { s.locked(func() { delete(s.next, p) }) }
-func (s *status) setJoined(joined bool)         { s.locked(func() { s.joined = joined }) }
+func (s *status) setJoined(joined bool)         { s.locked(func() { s.member = joined }) }
+func (s *status) setGroup(name string)          { s.locked(func() { s.group = name }) }
 
 // setPaused records why the consumer waits, or with nil that it does not.
 func (s *status) setPaused(reason error) { s.report(&s.paused, reason, "paused", "continuing") }
+
+// setUnreadable records why a partition cannot be read, or with nil that all can.
+func (s *status) setUnreadable(reason error) {
+	s.report(&s.unreadable, reason, "a partition is unavailable", "all partitions are available again")
+}
+
+// setRejecting records whether the latest records were rejected.
+func (s *status) setRejecting(latest streak) {
+	var reason error
+	if latest.long() {
+		reason = latest.err()
+	}
+	s.locked(func() { s.rejecting = reason })
+}
 
 // report sets an error of the status, and logs when it begins and ends.
 func (s *status) report(field *error, err error, begins, ends string) {
@@ -83,7 +111,7 @@ func (s *status) report(field *error, err error, begins, ends string) {
 func (s *status) ready() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := cmp.Or(s.paused, s.unreachable); err != nil || s.joined {
+	if err := cmp.Or(s.paused, s.unreachable, s.unreadable, s.rejecting); err != nil || s.member {
 		return err
 	}
 	return errors.New("the consumer has not joined its group")
@@ -105,7 +133,11 @@ func (s *status) lags() offsets {
 // totals describes the records so far.
 func (s *status) totals() string {
 	count := func(n *atomic.Int64) string { return display.Count(int(n.Load())) }
-	return fmt.Sprintf("%s processed, %s rejected, up to %s repeated", count(&s.processed), count(&s.rejected), count(&s.repeated))
+	text := fmt.Sprintf("%s processed, %s rejected, up to %s repeated", count(&s.processed), count(&s.rejected), count(&s.repeated))
+	if s.topic.join.Outcomes != "" {
+		text += fmt.Sprintf(", %s of %s outcomes joined", count(&s.joined), count(&s.outcomes))
+	}
+	return text
 }
 
 // watch starts to measure the lag, to show progress, and to answer at the address of --port.
@@ -136,17 +168,25 @@ func (s *status) watch(b brokers, line StatusLine) (stop func(), err error) {
 	}, nil
 }
 
-// measure asks the brokers for the ends of the partitions.
+// measure asks the brokers for the ends of the partitions. Events whose windows are open are no lag.
 func (s *status) measure(ctx context.Context, b brokers) {
 	var partitions []int32
 	s.locked(func() { partitions = slices.Collect(maps.Keys(s.next)) })
 	limited, cancel := context.WithTimeout(ctx, sessionTimeout)
 	defer cancel()
-	end, err := b.list(limited, partitions, stableEnd)
-	if len(partitions) == 0 {
+	var end offsets
+	var err error
+	switch window := s.topic.join.Within; {
+	case len(partitions) == 0:
 		err = b.Ping(limited)
-	} else if err == nil {
+	case window > 0:
+		end, err = b.listSince(limited, s.topic.Name, partitions, time.Now().Add(-window).UnixMilli())
+	default:
+		end, err = b.list(limited, s.topic.Name, partitions, stableEnd)
+	}
+	if len(end) > 0 { // the reader reports single partitions
 		s.locked(func() { s.end = end })
+		err = nil
 	}
 	if ctx.Err() == nil {
 		s.report(&s.unreachable, err, "the brokers do not answer", "the brokers answer again")
@@ -189,7 +229,13 @@ func (s *status) handler() http.Handler {
 }
 
 func (s *status) collect(set metrics.Set) {
-	group, topic := s.topic.group, s.topic.Name
+	var group string
+	s.locked(func() { group = s.group })
+	topic := s.topic.Name
+	if s.topic.join.Outcomes != "" {
+		set(outcomesMetric, float64(s.outcomes.Load()), group, topic)
+		set(joinedMetric, float64(s.joined.Load()), group, topic)
+	}
 	set(processedMetric, float64(s.processed.Load()), group, topic)
 	set(rejectedMetric, float64(s.rejected.Load()), group, topic)
 	set(repeatedMetric, float64(s.repeated.Load()), group, topic)

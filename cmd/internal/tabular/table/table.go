@@ -81,9 +81,11 @@ func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Opt
 		return nil, err
 	}
 	switch o.NoFields, o.Lazy = !first.Fields, true; {
+	case len(parts) == 0 && o.Complete != nil:
+		return nil, errors.New("--outcomes needs the events in a file or a topic, not in standard input")
 	case len(parts) == 0:
 		t.Reader, err = dataset.Open(ctx, stdin, o)
-	case len(parts) == 1 && parts[0].Path == t.Name:
+	case len(parts) == 1 && parts[0].Path == t.Name && o.Complete == nil:
 		f, failed := os.Open(t.Name)
 		if failed != nil {
 			return nil, failed

@@ -1,0 +1,82 @@
+package learn
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
+)
+
+// outcomeFlags returns the options that label events with their outcomes.
+func outcomeFlags() []cli.Flag {
+	return []cli.Flag{
+		&cli.StringFlag{Name: "outcomes", Usage: "take the labels from this `TOPIC` or file, such as clicks for views"},
+		&cli.StringFlag{Name: "on", Usage: "the `COLUMN` with the id that an event shares with its outcome, or EVENTS=OUTCOMES if its names differ"},
+		&cli.StringFlag{Name: "within", Usage: "the `DURATION` after an event in which an outcome counts, such as 10m or 2d"},
+		&cli.StringFlag{Name: "otherwise", Usage: "the `LABEL` of an event without an outcome"},
+		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with the times of events and outcomes in files, if it is not recognized; written like --on"},
+	}
+}
+
+// parseOutcomes reads these options. The id is no feature.
+func (r *run) parseOutcomes(c *cli.Context, names []string) error {
+	o := join.Options{
+		Outcomes: c.String("outcomes"), On: join.ParsePair(c.String("on")), Time: join.ParsePair(c.String("time")),
+		Label: r.Label, Otherwise: c.String("otherwise"),
+	}
+	if o.Outcomes == "" {
+		for _, f := range outcomeFlags() {
+			if name := f.Names()[0]; c.IsSet(name) {
+				return fmt.Errorf("--%s needs --outcomes with the name of a topic or a file", name)
+			}
+		}
+		return nil
+	}
+	within, valid := kafka.ParseDuration(c.String("within"))
+	switch topic := slices.ContainsFunc(names, kafka.IsURL); {
+	case o.Label == "" || o.On.Event == "" || o.Otherwise == "" || topic && !c.IsSet("within"):
+		return errors.New("--outcomes needs further options, as in: --label clicked --outcomes clicks --on id --within 10m --otherwise no")
+	case c.IsSet("within") && (!valid || within.Milliseconds() == 0):
+		return fmt.Errorf("--within is a duration such as 30s, 10m or 2d, not %q", c.String("within"))
+	case o.Label == o.On.Event || o.Label == o.On.Outcome:
+		return errors.New("--on cannot be the column of --label")
+	case topic && c.IsSet("time"):
+		return errors.New("--time is for files: the records of a topic have timestamps")
+	case !topic && (kafka.IsURL(o.Outcomes) || o.Outcomes == "-"):
+		return errors.New("the events are in a file, so --outcomes needs a file, too")
+	}
+	o.Within = within
+	r.join = o
+	if !slices.Contains(r.Text, o.On.Event) && !slices.Contains(r.Numbers, o.On.Event) {
+		r.Ignore = append(r.Ignore, o.On.Event)
+	}
+	return nil
+}
+
+// readOutcomes reads their file, if there is one.
+func (r *run) readOutcomes(input dataset.Options) (err error) {
+	if r.topic != nil || r.join.Outcomes == "" {
+		return nil
+	}
+	if r.outcomes, err = join.ReadFile(r.reading, r.join, input); err != nil {
+		return fmt.Errorf("--outcomes: %w", err)
+	}
+	return nil
+}
+
+// reportOutcomes says how many events have had one.
+func (r *run) reportOutcomes() {
+	if r.outcomes == nil {
+		return
+	}
+	if summary, warnings := r.outcomes.Report(); summary != "" {
+		display.Warn(r.diag, r.file, warnings...)
+		fmt.Fprintln(r.diag, summary+".")
+	}
+}

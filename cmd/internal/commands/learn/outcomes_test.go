@@ -1,0 +1,159 @@
+package learn
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/rpc/client"
+)
+
+func openClassifier(t *testing.T, file string) client.Classifier {
+	t.Helper()
+	m, err := embedded.Open(embedded.Config{Type: "classifier", Model: file})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(m.Close)
+	return m.Classifier("")
+}
+
+// kinds returns those of the columns that a model file has learned.
+func kinds(t *testing.T, file string) map[string]string {
+	t.Helper()
+	columns, err := openClassifier(t, file).GetColumns(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]string{}
+	for _, c := range columns {
+		if c.Count > 0 {
+			all[c.Key] = c.Kind
+		}
+	}
+	return all
+}
+
+// lines returns n lines.
+func lines(n int, line func(i int) string) string {
+	var b strings.Builder
+	for i := range n {
+		b.WriteString(line(i) + "\n")
+	}
+	return b.String()
+}
+
+func TestJoinFiles(t *testing.T) {
+	first := time.Date(2026, 5, 31, 12, 0, 0, 0, time.UTC)
+	viewed := func(i int) time.Time { return first.Add(time.Duration(i) * time.Minute) }
+	clicked := func(i int) time.Time { return viewed(4 * i).Add(time.Duration(1+i%2*20) * time.Minute) } // every second one is late
+	folder(t, map[string]string{
+		"views.csv":  "id,at,ad\n" + lines(200, func(i int) string { return fmt.Sprintf("%d,%s,a%d", i, viewed(i).Format(time.DateTime), i%4) }),
+		"clicks.csv": "id,at\n" + lines(50, func(i int) string { return fmt.Sprintf("%d,%s", 4*i, clicked(i).Format(time.RFC3339)) }),
+		"clicks.json": lines(50, func(i int) string {
+			return fmt.Sprintf(`{"view": %d, "ts": %d, "clicked": true}`, 4*i, clicked(i).UnixMilli())
+		}),
+		"ids.csv":   "id,clicked\n0,buy\n1,cart\n1,buy\n",
+		"twice.csv": "id,sent,seen\n0,2026-05-31 12:01,2026-05-31 13:00\n",
+	})
+	for options, c := range map[string]struct {
+		labels  map[string]uint64
+		message string
+	}{
+		"clicks.csv --on id --within 10m --otherwise no":                {map[string]uint64{"yes": 25, "no": 175}, "25 other outcomes were late"},
+		"clicks.csv --on id --otherwise no":                             {map[string]uint64{"yes": 50, "no": 150}, "50 events had an outcome"},
+		"clicks.json --on id=view --within 10m --otherwise false":       {map[string]uint64{"true": 25, "false": 175}, "25 events"},
+		"ids.csv --on id --within 10m --otherwise none":                 {map[string]uint64{"buy": 1, "cart": 1, "none": 198}, "--within has no effect"},
+		"twice.csv --on id --within 10m --otherwise no --time at=sent":  {map[string]uint64{"yes": 1, "no": 199}, ""},
+		"twice.csv --on id --within 10m --otherwise no":                 {nil, "several columns have times"},
+		"clicks.json --on id --within 10m --otherwise no":               {nil, `has no id in the column "id"`},
+		"clicks.json --on view --within 10m --otherwise no":             {nil, `there is no column "view", which --on names`},
+		"clicks.csv --on id --within 10m --otherwise none":              {nil, "the outcome has no label"},
+		"clicks.csv --on id --within 10 --otherwise no":                 {nil, "--within is a duration"},
+		"clicks.csv --on id":                                            {nil, "--outcomes needs further options"},
+		"kafka://localhost/clicks --on id --within 10m --otherwise no":  {nil, "needs a file"},
+		"clicks.csv --on ad=id --within 10m --otherwise no --ignore id": {nil, "no event has an outcome"},
+	} {
+		code, _, stderr := execute("", strings.Fields("views.csv --label clicked --outcomes "+options)...)
+		if (code == 0) != (c.labels != nil) || !strings.Contains(stderr, c.message) {
+			t.Errorf("%s: code %d, want %q:\n%s", options, code, c.message, stderr)
+		} else if code == 0 {
+			labels, err := openClassifier(t, "views.jubatus").GetLabels(t.Context())
+			if _, learned := kinds(t, "views.jubatus")["id"]; err != nil || !maps.Equal(labels, c.labels) || learned {
+				t.Errorf("%s: learned %v and %v, %v", options, labels, kinds(t, "views.jubatus"), err)
+			}
+		}
+	}
+}
+
+func TestNameCoversNestedValues(t *testing.T) {
+	folder(t, map[string]string{
+		"changes.json": lines(60, func(i int) string {
+			return fmt.Sprintf(`{"op": "u%d", "before": {"y": %d, "tags": [{"t": %[2]d}]}, "after": {"y": %[2]d, "x": %d}}`, i%3, i%2, i%7)
+		}),
+		"speeds.csv":  "km,km/h,y\n" + lines(60, func(i int) string { return fmt.Sprintf("%d,%d,%d", i%5, i%7, i%2) }),
+		"second.json": `{"edition": 2, "method": "adaptive", "columns": {"before": "ignored", "op": "ignored"}}`,
+		"third.json":  `{"edition": 3, "method": "adaptive", "columns": {"before": "ignored", "op": "ignored"}}`,
+	})
+	for args, want := range map[string]string{
+		"changes.json --label after/y --ignore before --ignore op": "after/x",
+		"changes.json --label y --record after":                    "x",
+		"changes.json --label after/y --config second.json":        "after/x",
+		"changes.json --label after/y --config third.json":         "after/x",
+		"speeds.csv --label y --ignore km":                         "km/h",
+	} {
+		outcomes(t, "", append(strings.Fields(args), "--out", "m", "--force")...)
+		if got := kinds(t, "m.jubatus"); len(got) != 1 || got[want] == "" {
+			t.Errorf("%s: learned %v, want %s", args, got, want)
+		}
+	}
+	outcomes(t, "", "changes.json", "--label", "after/y", "--ignore", "before", "--out", "m", "--force")
+	if text, _ := os.ReadFile("m.json"); !strings.Contains(string(text), `"before": "ignored"`) {
+		t.Errorf("later members of the object are not ignored:\n%s", text)
+	}
+}
+
+func TestTimesSince1970(t *testing.T) {
+	for _, c := range []struct {
+		name       string
+		unit       int64
+		kind, text string
+	}{
+		{"timestamp", 1, "time", ""}, {"createdAt", 1e3, "time", ""}, {"event_ts", 1e9, "time", ""},
+		{"serial", 1e3, "number", `"serial" looks like times`},
+	} {
+		folder(t, map[string]string{"views.csv": c.name + ",y\n" + lines(300, func(i int) string {
+			seconds := int64(1_790_000_000 + i*997)
+			return fmt.Sprint(seconds*c.unit, ",", seconds/3600%24 >= 18)
+		})})
+		_, _, stderr := execute("", "views.csv", "--label", "y")
+		if kind := kinds(t, "views.jubatus")[c.name]; kind != c.kind || strings.Contains(stderr, "looks like times") != (c.text != "") {
+			t.Errorf("%s has the kind %s:\n%s", c.name, kind, stderr)
+		}
+	}
+}
+
+func TestFoldersWithDeletedRows(t *testing.T) {
+	for name, c := range map[string]struct{ marker, read string }{
+		"Apache Iceberg, whose": {"t/metadata/00002-a1.metadata.json", "t"},
+		"Apache Iceberg":        {"t/metadata/v2.gz.metadata.json", "t/data/year=2026"},
+		"Apache Hudi":           {"t/.hoodie/hoodie.properties", "."},
+		"Delta Lake":            {"t/data/_delta_log/0.json", "t"},
+	} {
+		folder(t, nil)
+		for _, path := range []string{c.marker, "t/data/year=2026/0.parquet"} {
+			if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if code, _, stderr := execute("", c.read, "--label", "y"); code == 0 || !strings.Contains(stderr, "is a table of "+name) {
+			t.Errorf("%s: %s", c.marker, stderr)
+		}
+	}
+}

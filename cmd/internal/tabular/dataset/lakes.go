@@ -1,0 +1,53 @@
+package dataset
+
+import (
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// lakes are the table formats whose folders also have replaced or deleted rows. Each has patterns that all match in
+// such a folder.
+var lakes = []struct {
+	name     string
+	patterns []string
+}{
+	{"Delta Lake", []string{"_delta_log"}},
+	{"Apache Iceberg", []string{"metadata/*metadata.json*"}},
+	{"Apache Hudi", []string{".hoodie"}},
+	{"Apache Paimon", []string{"snapshot/snapshot-*", "schema/schema-*"}},
+	{"Apache Hive with transactions", []string{"delta_[0-9]*_[0-9]*"}},
+	{"Apache Hive with transactions", []string{"base_[0-9]*"}},
+}
+
+// checkLake returns an error if a folder is a table of one of the lakes.
+func checkLake(dir string) error {
+	for _, lake := range lakes {
+		found := true
+		for _, pattern := range lake.patterns {
+			matches, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
+			found = found && len(matches) > 0
+		}
+		if found {
+			return fmt.Errorf("%s is a table of %s, whose files also have deleted rows; export it first", dir, lake.name)
+		}
+	}
+	return nil
+}
+
+// checkLakeAbove returns an error if a folder is the data or a partition of such a table.
+func checkLakeAbove(dir string) error {
+	path, err := filepath.Abs(dir)
+	for err == nil && isInTable(filepath.Base(path)) {
+		path = filepath.Dir(path)
+		err = checkLake(path)
+	}
+	return err
+}
+
+// isInTable reports whether tables have folders with a name.
+func isInTable(name string) bool {
+	partition, _ := filepath.Match("?*=*", name) // the pattern is valid
+	return partition || name == "data"
+}

@@ -1,0 +1,184 @@
+package join
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// Files joins the rows of files, whose times are in columns. All outcomes are in memory.
+type Files struct {
+	outcomes    *Outcomes
+	time        string // the outcomes' column with times, or ""
+	ids, joined int
+	events      int
+	lacking     int // events without an id or a time
+	warnings    []string
+}
+
+// ReadFile reads the file with the outcomes. input is how to read that of the events.
+func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, error) {
+	own := dataset.Options{Missing: input.Missing, SkipBadLines: input.SkipBadLines, Names: []string{o.On.Outcome, o.Label}}
+	own.Record = dataset.Record{Path: input.Record.Path, Optional: true}
+	t, err := table.Open(ctx, o.Outcomes, nil, own, table.Ahead{Bytes: 1}, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer t.Close()
+	f := &Files{outcomes: New(o)}
+	if f.time, err = o.timeColumn(t.Reader, t.First.At(0), o.Time.Outcome, ""); err != nil {
+		return nil, fmt.Errorf("%s: %w", t.Name, err)
+	}
+	if f.time == "" && o.Within > 0 {
+		f.warnings = append(f.warnings, o.Outcomes+" has no column of times, so --within has no effect")
+		f.outcomes.Within = 0
+	}
+	for row, err := range t.All {
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", t.Name, err)
+		}
+		if err := f.add(t.Reader, row); err != nil {
+			return nil, fmt.Errorf("%s: %s: %w. %s", t.Name, t.Where(row.Line), err, columns(t.Reader))
+		}
+	}
+	for _, note := range t.Notes() {
+		f.warnings = append(f.warnings, o.Outcomes+": "+note)
+	}
+	return f, t.Stopped
+}
+
+func columns(rows *dataset.Reader) string { return "The columns are " + display.Some(rows.Names()) }
+
+func (f *Files) add(rows *dataset.Reader, row dataset.Row) error {
+	at, found := timeIn(valueIn(rows, row, f.time))
+	if !found && f.time != "" {
+		return fmt.Errorf("the outcome has no time in the column %q", f.time)
+	}
+	first, err := f.outcomes.Add(rows, row, at)
+	if first {
+		f.ids++
+	}
+	return err
+}
+
+// timeIn returns the time that a value stands for, which may be nil.
+func timeIn(v *dataset.Value) (at int64, ok bool) {
+	if v == nil {
+		return 0, false
+	}
+	if x, number := numberIn(v); number {
+		t, ok := cell.UnixTime(x)
+		return t.UnixMilli(), ok
+	}
+	t, ok := cell.ParseTime([]byte(v.Text))
+	return t.UnixMilli(), ok
+}
+
+func numberIn(v *dataset.Value) (float64, bool) {
+	if v.Kind == dataset.Number {
+		return v.Number, true
+	}
+	return cell.Point.Parse(v.Text)
+}
+
+// timeColumn returns the name of a table's column with times, given its first row, or "" if there is none. chosen is that
+// of --time, and other that of the other table. Both may be empty.
+func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, other string) (string, error) {
+	if _, found := timeIn(valueIn(rows, first, chosen)); chosen != "" && !found {
+		return "", fmt.Errorf("the first row has no time in the column %q of --time. %s", chosen, columns(rows))
+	}
+	if chosen != "" || o.Within == 0 {
+		return chosen, nil
+	}
+	var candidates []string
+	for i, v := range first.Values {
+		name := rows.Names()[v.Column]
+		_, isTime := cell.ParseTime([]byte(v.Text))
+		if x, number := numberIn(&first.Values[i]); number {
+			isTime = cell.LikeUnixTime(x) && (cell.NamesTime(name) || name == other)
+		}
+		if isTime && name != o.On.Event && name != o.On.Outcome {
+			candidates = append(candidates, name)
+		}
+	}
+	switch {
+	case slices.Contains(candidates, other):
+		return other, nil
+	case len(candidates) > 1:
+		return "", fmt.Errorf("several columns have times: %s. --time COLUMN chooses one, and --time EVENTS=OUTCOMES one for each file", display.Some(candidates))
+	case len(candidates) == 0:
+		return "", nil
+	}
+	return candidates[0], nil
+}
+
+// Completer returns the function that labels the rows of one table of events. With labeled, a table whose first row has
+// a label stays as it is.
+func (f *Files) Completer(labeled bool) dataset.Completer {
+	var label dataset.Completer
+	return func(rows *dataset.Reader, row *dataset.Row, _ int64) (err error) {
+		if label == nil {
+			if label, err = f.begin(rows, *row, labeled); err != nil {
+				return err
+			}
+		}
+		return label(rows, row, 0)
+	}
+}
+
+// begin is Completer, given the table's first row.
+func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (dataset.Completer, error) {
+	o := f.outcomes
+	if labeled && valueIn(rows, first, o.Label) != nil {
+		return func(*dataset.Reader, *dataset.Row, int64) error { return nil }, nil
+	}
+	if _, named := rows.Index(o.On.Event); !named {
+		return nil, fmt.Errorf("there is no column %q, which --on names. %s", o.On.Event, columns(rows))
+	}
+	if rows.Format().Sparse() {
+		return nil, errors.New("the rows of this format have labels, so they need no --outcomes")
+	}
+	column, err := o.timeColumn(rows, first, o.Time.Event, f.time)
+	if err == nil && column == "" && o.Within > 0 {
+		err = fmt.Errorf("--within needs the times of the events, too; --time COLUMN names them. %s", columns(rows))
+	}
+	return func(rows *dataset.Reader, row *dataset.Row, _ int64) error { return f.complete(rows, row, column) }, err
+}
+
+// complete labels an event whose time is in a column. One without an id or a time gets no label.
+func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string) error {
+	f.events++
+	at, timed := timeIn(valueIn(rows, *row, column))
+	if !timed && f.outcomes.Within > 0 || valueIn(rows, *row, f.outcomes.On.Event) == nil {
+		f.lacking++
+		label, err := rows.AddColumn(f.outcomes.Label)
+		row.Values = slices.DeleteFunc(row.Values, func(v dataset.Value) bool { return v.Column == label })
+		return err
+	}
+	joined, err := f.outcomes.Complete(rows, row, at)
+	if joined {
+		f.joined++
+	}
+	return err
+}
+
+// Report describes the events so far. The summary is empty if there were none.
+func (f *Files) Report() (summary string, warnings []string) {
+	if f.events == 0 {
+		return "", nil
+	}
+	warnings = slices.Clone(f.warnings)
+	if f.lacking > 0 {
+		warnings = append(warnings, fmt.Sprintf("events without an id or a time, which get no label: %s", display.Count(f.lacking)))
+	}
+	if f.joined == 0 {
+		warnings = append(warnings, f.outcomes.Mismatch())
+	}
+	return f.outcomes.Summary(f.ids, f.joined), warnings
+}

@@ -1,0 +1,65 @@
+package kafka
+
+import (
+	"encoding/base64"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"math"
+	"math/big"
+	"time"
+
+	"github.com/twmb/avro"
+)
+
+// avroToJSON returns the JSON object for an Avro record, as a producer of JSON would have written it.
+func avroToJSON(schema *avro.Schema, body []byte) ([]byte, error) {
+	var decoded any
+	rest, err := schema.Decode(body, &decoded)
+	if err != nil {
+		return nil, err
+	}
+	if len(rest) > 0 {
+		return nil, fmt.Errorf("%d bytes follow its end", len(rest))
+	}
+	if _, isObject := decoded.(map[string]any); !isObject {
+		return nil, errors.New("it is a single value, not a record with fields")
+	}
+	return json.Marshal(plainValue(decoded))
+}
+
+// plainValue replaces the decoded values for which encoding/json has no suitable form. A number that is not finite is missing.
+func plainValue(value any) any {
+	switch v := value.(type) {
+	case map[string]any:
+		for name, member := range v {
+			v[name] = plainValue(member)
+		}
+	case []any:
+		for i, element := range v {
+			v[i] = plainValue(element)
+		}
+	case float32:
+		if plainValue(float64(v)) == nil {
+			return nil
+		}
+	case float64:
+		if math.IsNaN(v) || math.IsInf(v, 0) {
+			return nil
+		}
+	case *big.Rat: // a decimal
+		digits, _ := v.FloatPrec()
+		return json.Number(v.FloatString(digits))
+	case time.Time:
+		return v.Format(time.RFC3339Nano)
+	case time.Duration: // a time of day
+		return v.Seconds()
+	case avro.Duration:
+		return v.String()
+	case [16]byte: // a UUID
+		return fmt.Sprintf("%x-%x-%x-%x-%x", v[:4], v[4:6], v[6:8], v[8:10], v[10:])
+	case []byte:
+		return map[string]string{"$base64": base64.StdEncoding.EncodeToString(v)}
+	}
+	return value
+}

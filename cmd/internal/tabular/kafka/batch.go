@@ -1,0 +1,190 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+)
+
+// This file gives the queue of a session to its job.
+
+// process sends the queue to the model, and commits it.
+func (s *session) process(ctx context.Context) (err error) {
+	if len(s.queue) == 0 {
+		return nil
+	}
+	if err := s.prepareParser(ctx); err != nil {
+		return err
+	}
+	for len(s.queue) > 0 && err == nil && ctx.Err() == nil && !s.doubtful {
+		err = s.call()
+	}
+	s.warnOfRows()
+	if s.source.outcomes != nil {
+		s.source.outcomes.warnOfMismatch()
+	}
+	if s.doubtful || errors.As(err, new(pause)) {
+		return err
+	}
+	return cmp.Or(err, s.settle())
+}
+
+// exact reports whether rows can be sent again after a failed call without counting twice.
+func (s *session) exact() bool { return s.storing() || !s.plan.Repeats }
+
+// chunk is the first items of the queue, which go to the job in one call.
+type chunk struct {
+	items    []*item
+	added    []*item // those that the job has taken
+	examples []*item // those of them for which it sends an example
+	streak   streak  // after the items
+}
+
+// gather gives the job the rows of the first items. It stops before a streak that is too long, and fails if it has no item then.
+func (s *session) gather() (c chunk, err error) {
+	s.job.Reset()
+	limit := s.limit
+	if s.plan.Singly {
+		limit = 1
+	}
+	c.streak = s.streak
+	useful := c // up to the last item that is not rejected
+	for i := 0; i < len(s.queue) && len(c.added) < limit; i++ {
+		x := s.queue[i]
+		if x.fate == pending {
+			s.add(x, &c)
+		}
+		c.items, c.streak = s.queue[:i+1], c.streak.after(x)
+		if c.streak.length == 0 {
+			useful = c
+		}
+		if c.streak.exceeded() || i == len(s.queue)-1 && s.hopeless(c.streak) {
+			if len(useful.items) == 0 {
+				return c, c.streak.err()
+			}
+			return useful, nil
+		}
+	}
+	return c, nil
+}
+
+// hopeless reports whether a new group has had only rejected records, and enough to show that the options are wrong.
+func (s *session) hopeless(after streak) bool {
+	return after.limit == DefaultMaxRejected && after.long() && !after.useful && !s.resumed
+}
+
+// add gives the job the row of an item, or skips or rejects it.
+func (s *session) add(x *item, c *chunk) {
+	row, object, err := s.parser.reader(s.source.options(s.plan.Input)).Parse(x.message())
+	example := false
+	if err == nil {
+		x.joined = s.source.joined
+		example, err = s.job.Add(row, object)
+	}
+	switch {
+	case errors.Is(err, dataset.ErrNoRow):
+		x.fate = skipped
+	case err != nil:
+		x.reject(err)
+	case example:
+		c.added, c.examples = append(c.added, x), append(c.examples, x)
+	default:
+		c.added = append(c.added, x)
+	}
+}
+
+// call processes a chunk. Rejected records are written before the model's positions pass them.
+func (s *session) call() error {
+	c, err := s.gather()
+	if err != nil {
+		return err
+	}
+	if err := s.out.report(s.work, c.items); err != nil {
+		return err
+	}
+	if len(c.added) > 0 {
+		answers, err := s.send(c)
+		if err != nil {
+			return s.failed(err, c.added)
+		}
+		if len(answers) > 0 { // the next chunk finds them used or rejected
+			return s.out.answer(s.work, c.added, answers, len(s.source.partitions))
+		}
+	}
+	for _, x := range c.items {
+		s.count(x)
+	}
+	s.streak = c.streak
+	clear(s.queue[:len(c.items)])
+	s.queue = s.queue[len(c.items):]
+	return nil
+}
+
+// send calls the job with a chunk.
+func (s *session) send(c chunk) (answers [][]byte, err error) {
+	reached := s.reached(len(c.items), c.streak)
+	r, ranges := s.request(reached)
+	for i := 0; r != nil && i < len(c.examples); i++ {
+		r.Steps = append(r.Steps, positions.Step{Range: ranges[c.examples[i].Partition], Offset: c.examples[i].Offset + 1})
+	}
+	if answers, err = s.job.Call(s.work, r); err != nil {
+		return nil, err
+	}
+	if r != nil {
+		s.record(reached)
+	}
+	if s.exact() {
+		s.limit = min(4*s.limit, maxBatch)
+	}
+	return answers, nil
+}
+
+// count counts an item that is done. A pending one has been learned.
+func (s *session) count(x *item) {
+	if x.fate != pending && x.fate != used {
+		return
+	}
+	s.status.processed.Add(1)
+	if x.joined {
+		s.status.joined.Add(1)
+	}
+}
+
+// failed decides what follows from the error of a call with some rows. Either its only row is rejected, or those that the
+// model lacks are sent again, unless there is an error.
+func (s *session) failed(cause error, rows []*item) error {
+	f := estimator.FailureOf(cause)
+	if f == estimator.Fatal || f == estimator.Refused && len(rows) == 0 {
+		return cause
+	}
+	if f == estimator.Refused && len(rows) == 1 {
+		if _, err := s.job.Connect(s.work); err != nil { // so the row is not to blame
+			return pause{err, true}
+		}
+		rows[0].reject(cause)
+		return nil
+	}
+	s.doubtful = s.storing()
+	if f == estimator.Refused || f == estimator.Uncertain && !s.exact() {
+		s.limit = 1 // the error does not say which row has caused it
+	}
+	if len(rows) > 0 && s.plan.Repeats && (!s.storing() && f != estimator.Unavailable || s.model.Shared && f == estimator.Uncertain) {
+		s.status.repeated.Add(int64(len(rows)))
+		s.log.Warn(fmt.Sprintf("it is unknown how much of a call was learned, so up to %d records from partition %d, offset %d may be repeated: %v",
+			len(rows), rows[0].Partition, rows[0].Offset, cause))
+	}
+	if f == estimator.Refused || outcome.Has(cause, outcome.Moved) && s.retryAtOnce() {
+		return nil
+	}
+	return pause{cause, true}
+}
+
+// retryAtOnce reports whether a call that the model's positions have overtaken needs no pause: they were read long ago.
+func (s *session) retryAtOnce() bool { return time.Since(s.read) > shortPoll }

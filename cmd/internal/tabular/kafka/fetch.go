@@ -1,0 +1,139 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kerr"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// This file makes the requests of a reader: one at a time for each broker.
+
+const (
+	// Limits of the compressed bytes in a response, unless a single batch is larger.
+	maxFetch, maxPartitionFetch = 4 << 20, 1 << 20
+	// maxFetches limits the responses in memory that are not waiting for new records.
+	maxFetches = 4
+	// refetchPause is the time after a failed fetch of a partition.
+	refetchPause = 250 * time.Millisecond
+)
+
+// fetched is the result of a request.
+type fetched struct {
+	broker   int32
+	parts    []*part // for which it was made
+	began    time.Time
+	response *kmsg.FetchResponse
+	err      error
+}
+
+// of returns the response for a partition.
+func (f fetched) of(number int32) (*kmsg.FetchResponseTopicPartition, error) {
+	if f.err != nil {
+		return nil, f.err
+	}
+	for _, topic := range f.response.Topics {
+		for i := range topic.Partitions {
+			if p := &topic.Partitions[i]; p.Partition == number {
+				return p, kerr.ErrorForCode(p.ErrorCode)
+			}
+		}
+	}
+	return nil, cmp.Or(kerr.ErrorForCode(f.response.ErrorCode), errIncomplete)
+}
+
+// empty reports whether the response has no batch.
+func (f fetched) empty() bool {
+	return !slices.ContainsFunc(f.parts, func(p *part) bool {
+		response, _ := f.of(p.number) // one with an error has none
+		return response != nil && len(response.RecordBatches) > 0
+	})
+}
+
+// demand is what the partitions of one broker need.
+type demand struct {
+	empty   []*part
+	behind  bool // whether one of these has records to fetch
+	holding bool // whether another one has records, so that it may soon need a fetch
+}
+
+// launch starts a request for each idle broker with partitions that have no records.
+func (r *reader) launch() {
+	now := time.Now()
+	demands := map[int32]demand{}
+	for _, p := range r.parts {
+		metadata, known := r.partitions[p.number]
+		d := demands[metadata.Leader]
+		switch {
+		case len(p.records)+len(p.batches) > 0:
+			d.holding = true
+		case p.fetching || p.ended() || now.Before(p.retry):
+		case !known || metadata.Leader < 0:
+			p.fail(kerr.LeaderNotAvailable, now)
+		default:
+			d.empty = append(d.empty, p)
+			d.behind = d.behind || p.behind()
+		}
+		demands[metadata.Leader] = d
+	}
+	for broker, d := range demands {
+		switch {
+		case len(d.empty) == 0 || r.busy[broker] || d.behind && r.backlogFetches() >= maxFetches:
+		case d.behind:
+			r.fetch(broker, d.empty, 0)
+		case !d.holding:
+			r.fetch(broker, d.empty, longPoll)
+		case now.Sub(r.polled[broker]) >= shortPoll:
+			r.fetch(broker, d.empty, 0)
+		}
+	}
+}
+
+// backlogFetches returns the number of healthy brokers that are sending older records.
+func (r *reader) backlogFetches() int {
+	leaders := map[int32]bool{}
+	for _, p := range r.parts {
+		if p.fetching && p.behind() && p.err == nil {
+			leaders[r.partitions[p.number].Leader] = true
+		}
+	}
+	return len(leaders)
+}
+
+// fetch starts a request that a broker may hold for some time until it has records.
+func (r *reader) fetch(broker int32, parts []*part, wait time.Duration) {
+	// A broker fills its response from the first partition on, and only that one can get an oversized batch.
+	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Compare(a.served, b.served) })
+	topic := kmsg.FetchRequestTopic{Topic: r.name, TopicID: r.id}
+	for _, p := range parts {
+		one := kmsg.NewFetchRequestTopicPartition()
+		one.Partition, one.FetchOffset = p.number, p.next
+		one.CurrentLeaderEpoch = r.partitions[p.number].LeaderEpoch
+		one.PartitionMaxBytes = int32(min(readerBudget/len(r.parts), maxPartitionFetch))
+		if len(topic.Partitions) == 0 || p.starved {
+			one.PartitionMaxBytes = maxPartitionFetch
+		}
+		topic.Partitions = append(topic.Partitions, one)
+		p.fetching = true
+	}
+	request := kmsg.NewPtrFetchRequest()
+	request.MinBytes, request.MaxBytes = 1, maxFetch
+	request.MaxWaitMillis = int32(wait.Milliseconds())
+	request.IsolationLevel = readCommitted
+	request.SessionEpoch = -1 // no session
+	request.Topics = []kmsg.FetchRequestTopic{topic}
+	result := fetched{broker: broker, parts: parts, began: time.Now()}
+	r.busy[broker], r.polled[broker] = true, result.began
+	r.fetches.Go(func() {
+		ctx, cancel := context.WithTimeout(r.fetching, requestTimeout)
+		defer cancel()
+		result.response, result.err = request.RequestWith(ctx, r.Broker(int(broker)))
+		select {
+		case r.results <- result:
+		case <-r.fetching.Done():
+		}
+	})
+}

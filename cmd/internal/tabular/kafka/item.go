@@ -1,0 +1,58 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+)
+
+// item is a record on its way to a job.
+type item struct {
+	record
+	text     []byte // its JSON
+	fate     fate
+	reason   error // why it is rejected
+	reported bool  // whether that has been logged, and written to the topic of --rejected
+	joined   bool  // whether it has an outcome
+}
+
+// fate is what becomes of a record.
+type fate uint8
+
+const (
+	pending fate = iota
+	used         // learned or answered
+	skipped      // without a message, like a blank line in a file
+	rejected
+)
+
+func (x *item) reject(reason error) { x.fate, x.reason = rejected, reason }
+
+func (x *item) message() dataset.Message {
+	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Time: x.at}
+}
+
+// admit returns the item for a record. Tombstones, blank values and the records of --exclude are skipped.
+func (t *Topic) admit(ctx context.Context, r record) (*item, error) {
+	x := &item{record: r}
+	if r.Topic == t.Name && t.excluded.contain(r.Timestamp) || len(bytes.TrimSpace(r.Value)) == 0 {
+		x.fate = skipped
+		return x, nil
+	}
+	text, reason, err := t.registry.text(ctx, r.Value)
+	x.text = text
+	if reason != nil {
+		x.reject(reason)
+	}
+	return x, err
+}
+
+// isEnvelope reports whether a text looks like Kafka Connect's JSON with a schema.
+func isEnvelope(text []byte) bool {
+	start, _, _ := bytes.Cut(text[:min(len(text), 20)], []byte(":"))
+	return bytes.HasSuffix(bytes.TrimSpace(start), []byte(`"schema"`)) && bytes.Contains(text, []byte(`"payload"`))
+}
+
+const envelopeWarning = "the records have the envelope of Kafka Connect, whose schema is no data. " +
+	"--record payload selects their rows, and --record payload/after those of Debezium"

@@ -1,0 +1,185 @@
+package kafka
+
+import (
+	"bytes"
+	"encoding/binary"
+	"slices"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
+)
+
+// record is a record of a topic with its time in milliseconds. A timestamp in the future counts as the present, so that
+// its record holds back no others.
+type record struct {
+	*kgo.Record
+	at int64
+}
+
+// size returns about how much memory a record needs.
+func size(r *kgo.Record) int {
+	const overhead, headerOverhead = 200, 48
+	n := len(r.Key) + len(r.Value) + overhead
+	for _, h := range r.Headers {
+		n += len(h.Key) + len(h.Value) + headerOverhead
+	}
+	return n
+}
+
+// part is what a reader has of a partition.
+type part struct {
+	number  int32
+	records []record
+	next    int64  // the offset after those records
+	batches []byte // from that offset on, as they were fetched
+	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction
+	lenient bool  // as in start, until a fetch has succeeded
+	limit   int64 // records from this offset on are not read
+
+	// Of the last fetch that has succeeded. Times are in milliseconds, and 0 if there was none.
+	checked          int64 // when it began
+	first, end, high int64 // the log's start, its last stable offset, and its high watermark
+	served           int64 // when a fetch last brought batches
+	starved          bool  // whether the last one brought none although there are some
+
+	fetching bool
+	err      error     // of the last fetch
+	failing  time.Time // since when
+	retry    time.Time
+}
+
+// position returns the offset of the next record.
+func (p *part) position() int64 {
+	if len(p.records) > 0 {
+		return p.records[0].Offset
+	}
+	return p.next
+}
+
+// take removes the first record.
+func (p *part) take() record {
+	first := p.records[0]
+	p.records[0] = record{}
+	p.records = p.records[1:]
+	return first
+}
+
+// located reports whether a broker has confirmed that the partition has the offset.
+func (p *part) located() bool { return p.checked != 0 }
+
+// behind reports whether there may be records to fetch.
+func (p *part) behind() bool { return !p.located() || p.next < p.end }
+
+func (p *part) ended() bool { return p.next >= p.limit }
+
+// offline reports whether the other partitions no longer wait for this one.
+func (p *part) offline() bool { return p.err != nil && time.Since(p.failing) > orderPatience }
+
+// fail records the result of a fetch that began at a time. The error may be nil.
+func (p *part) fail(err error, began time.Time) {
+	if p.err == nil {
+		p.failing = began
+	}
+	p.err = err
+	if err != nil {
+		p.retry = time.Now().Add(refetchPause)
+	}
+}
+
+// batchLength returns the length of the first batch in some bytes, or 0 if it is incomplete.
+func batchLength(b []byte) int {
+	const header = 12 // its offset, and the length of the rest
+	if len(b) <= header {
+		return 0
+	}
+	n := header + int64(binary.BigEndian.Uint32(b[8:]))
+	if n > int64(len(b)) {
+		return 0
+	}
+	return int(n)
+}
+
+// accept keeps the first batch of a response, and further ones within a budget.
+func (p *part) accept(response *kmsg.FetchResponseTopicPartition, began time.Time, budget int) {
+	p.checked = began.UnixMilli()
+	p.first, p.end, p.high = response.LogStartOffset, response.LastStableOffset, response.HighWatermark
+	p.lenient = false
+	all := response.RecordBatches
+	kept := batchLength(all)
+	for n := batchLength(all[kept:]); n > 0 && kept+n <= budget; n = batchLength(all[kept:]) {
+		kept += n
+	}
+	p.batches, p.aborted = bytes.Clone(all[:kept]), response.AbortedTransactions
+	p.starved = kept == 0 && p.behind()
+	if kept > 0 {
+		p.served = p.checked
+	}
+}
+
+// decode decodes batches until the records fill a budget. It keeps at least one record. The rest of a large batch is
+// decoded again later.
+func (p *part) decode(topic string, decompressor kgo.Decompressor, budget int) error {
+	now := time.Now().UnixMilli()
+	for left := budget; left > budget/2 && len(p.batches) > 0 && !p.ended(); {
+		n := batchLength(p.batches)
+		options := kgo.ProcessFetchPartitionOpts{
+			Topic: topic, Partition: p.number, Offset: p.next, IsolationLevel: kgo.ReadCommitted(), KeepControlRecords: true,
+		}
+		batch := kmsg.FetchResponseTopicPartition{Partition: p.number, RecordBatches: p.batches[:n], AbortedTransactions: p.aborted}
+		decoded, next := kgo.ProcessFetchPartition(options, &batch, decompressor, nil)
+		if decoded.Err != nil {
+			p.batches = nil
+			return decoded.Err
+		}
+		kept, used := fit(decoded.Records, left)
+		if len(kept) < len(decoded.Records) {
+			p.add(kept, decoded.Records[len(kept)].Offset, now)
+			break
+		}
+		p.add(kept, next, now)
+		p.batches = p.batches[n:]
+		left -= used
+	}
+	if len(p.batches) == 0 || len(p.batches) > budget || p.ended() {
+		p.batches = nil
+	}
+	return nil
+}
+
+// fit returns the first records of a batch that are within a budget, at least one, and their size. Unless these are all,
+// they are copies, which do not keep the batch in memory.
+func fit(batch []*kgo.Record, budget int) (kept []*kgo.Record, used int) {
+	n := 0
+	for ; n < len(batch) && (n == 0 || used+size(batch[n]) <= budget); n++ {
+		used += size(batch[n])
+	}
+	if n == len(batch) {
+		return batch, used
+	}
+	for _, r := range batch[:n] {
+		own := *r
+		own.Key, own.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
+		own.Headers = nil
+		for _, h := range r.Headers {
+			own.Headers = append(own.Headers, kgo.RecordHeader{Key: string([]byte(h.Key)), Value: bytes.Clone(h.Value)})
+		}
+		kept = append(kept, &own)
+	}
+	return kept, used
+}
+
+// add appends the records up to an offset, without the markers of transactions.
+func (p *part) add(records []*kgo.Record, next, now int64) {
+	for _, r := range records {
+		switch {
+		case r.Attrs.IsControl():
+			p.aborted = slices.DeleteFunc(p.aborted, func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
+				return t.ProducerID == r.ProducerID && t.FirstOffset <= r.Offset
+			})
+		case r.Offset < p.limit:
+			p.records = append(p.records, record{r, min(r.Timestamp.UnixMilli(), now)})
+		}
+	}
+	p.next = max(p.next, next)
+}

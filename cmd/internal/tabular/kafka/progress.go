@@ -1,0 +1,262 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+)
+
+// This file keeps a session's partitions in step with the model's positions and the group's offsets.
+
+const (
+	// modelPeriod is how often an idle consumer checks whether the model has been replaced.
+	modelPeriod = 2 * time.Second
+	// upgradePeriod is the same for servers that lack the method, and log each call.
+	upgradePeriod = time.Minute
+)
+
+const noPositions = "not all servers and proxies store positions, so only the group's offsets say what the model has learned; see docs/kafka.md"
+
+// partition is the state of an owned partition.
+type partition struct {
+	source    string
+	position  positions.Position // the model's; until recorded, where the reading began
+	recorded  bool               // whether the model has it
+	origin    int64              // as in claim
+	committed int64              // the offset of the last commit, or where the reading began
+	active    bool               // whether this session has committed it with markActive
+	unclean   bool               // whether the previous consumer may have processed records after that offset
+}
+
+// follow reads the model's positions if they may have changed, and finds out where to continue in new partitions.
+func (s *session) follow(ctx context.Context) error {
+	unknown := slices.ContainsFunc(s.numbers(), func(number int32) bool { return s.owned[number] == nil })
+	period := modelPeriod
+	if s.model.Model == "" {
+		period = upgradePeriod
+	}
+	if !unknown && !s.doubtful && time.Since(s.read) < period {
+		return nil
+	}
+	state, err := s.job.Positions(ctx)
+	if err != nil {
+		return modelFailure(err)
+	}
+	switch {
+	case state.Model != "" && state.Model != s.member.owner:
+		return fmt.Errorf("the server has another model now: %w", errRestart)
+	case state.Epoch != s.model.Epoch:
+		if err := s.connect(ctx); err != nil {
+			return err
+		}
+		if state.Epoch == 0 {
+			s.log.Warn(noPositions)
+		} else {
+			s.log.Info("the model has been replaced or restarted, so the consumer continues at its positions")
+		}
+		for _, number := range s.numbers() {
+			s.forget(number)
+		}
+		s.parser = parser{}
+	case s.storing():
+		s.reconcile(state.Positions)
+	}
+	s.model, s.read = state, time.Now()
+	s.doubtful = false
+	return s.resume(ctx)
+}
+
+// reconcile continues where the model is. Without a failed call, an earlier position only means that the server of a cluster
+// that has the later one is away.
+func (s *session) reconcile(stored positions.Map) {
+	for _, number := range s.numbers() {
+		p := s.owned[number]
+		if p == nil {
+			continue
+		}
+		switch now, has := stored[p.source]; {
+		case !has && !p.recorded, now == p.position:
+			p.recorded = has
+		case has && now.Generation == p.position.Generation && now.Offset > p.position.Offset && now.Offset <= s.source.part(number).position():
+			s.skipLearned(number, now.Offset)
+			p.position, p.recorded = now, true
+		case !has || now.After(p.position) || s.doubtful && p.recorded:
+			s.forget(number)
+		}
+	}
+}
+
+// skipLearned removes the records of a partition before an offset from the queue: a call that has failed has learned them.
+func (s *session) skipLearned(number int32, offset int64) {
+	s.queue = slices.DeleteFunc(s.queue, func(x *item) bool {
+		learned := x.Partition == number && x.Offset < offset
+		if learned {
+			s.count(x)
+		}
+		return learned
+	})
+}
+
+// resume starts to read the partitions that are new.
+func (s *session) resume(ctx context.Context) error {
+	numbers := slices.DeleteFunc(s.numbers(), func(number int32) bool { return s.owned[number] != nil })
+	if len(numbers) == 0 {
+		return nil
+	}
+	l, err := s.describe(ctx, s.topic.Name) // it may have gained partitions
+	if err != nil {
+		return brokerFailure(err)
+	}
+	if err := s.source.adopt(l); err != nil {
+		return err
+	}
+	commits, err := s.commits(ctx, s.member.group, l)
+	if err != nil {
+		return brokerFailure(err)
+	}
+	for _, number := range numbers {
+		k := known{owner: s.member.owner, storing: s.storing()}
+		if c, has := commits[number]; has {
+			k.commit = &c
+		}
+		if p, has := s.model.Positions[l.source(number)]; has {
+			k.position = &p
+		}
+		s.begin(number, k)
+	}
+	s.log.Info(fmt.Sprintf("reading the partitions %v of %s in the group %s", s.numbers(), s.topic.Name, s.member.group))
+	return nil
+}
+
+// begin starts to read a partition.
+func (s *session) begin(number int32, k known) {
+	r := k.resume()
+	if r.warning != "" {
+		s.log.Warn(fmt.Sprintf("partition %d: %s", number, r.warning))
+	}
+	p := &partition{source: s.source.source(number), origin: r.origin, committed: r.offset}
+	p.position = positions.Position{Generation: r.generation, Offset: r.offset, Since: r.since}
+	p.recorded = k.position != nil && *k.position == p.position
+	if k.commit != nil {
+		claim, _ := k.commit.claim()
+		p.unclean = k.commit.active() && !(claim.stored && k.storing)
+		s.resumed = s.resumed || k.commit.processed()
+	}
+	s.owned[number] = p
+	s.source.seek(number, r.start)
+	s.status.advance(number, r.offset)
+}
+
+// reached returns how far each partition can be committed once the first n items are done, after which there is a streak. It
+// lacks the partitions that no broker has answered for yet.
+func (s *session) reached(n int, after streak) offsets {
+	all := offsets{}
+	for _, p := range s.source.parts {
+		if p.located() {
+			all[p.number] = p.position()
+		}
+	}
+	for _, x := range s.queue[n:] {
+		all[x.Partition] = min(all[x.Partition], x.Offset)
+	}
+	for number, offset := range all {
+		p := s.owned[number]
+		all[number] = max(after.hold(number, offset), p.position.Offset, p.committed)
+	}
+	return all
+}
+
+// request returns the request for a call that reaches some offsets, with the index of each partition's range. It has all
+// partitions, so that a challenger gets all positions. It is nil unless the model stores positions.
+func (s *session) request(reached offsets) (r *positions.Request, ranges map[int32]int) {
+	if !s.storing() {
+		return nil, nil
+	}
+	r, ranges = &positions.Request{Epoch: s.model.Epoch}, map[int32]int{}
+	for _, part := range s.source.parts {
+		if offset, has := reached[part.number]; has {
+			p := s.owned[part.number]
+			to := p.position
+			to.Offset = offset
+			ranges[part.number] = len(r.Ranges)
+			r.Ranges = append(r.Ranges, positions.Range{Source: p.source, From: p.position.Offset, To: to})
+		}
+	}
+	return r, ranges
+}
+
+// record notes that a call has reached some offsets.
+func (s *session) record(reached offsets) {
+	for number, offset := range reached {
+		s.owned[number].position.Offset = offset
+		s.owned[number].recorded = true
+	}
+}
+
+// settle gives the model and then the group the offsets that are done, and marks new partitions as active.
+func (s *session) settle() error {
+	reached := s.reached(0, s.streak)
+	unrecorded := false
+	var uncommitted []int32
+	for number, offset := range reached {
+		p := s.owned[number]
+		unrecorded = unrecorded || !p.recorded || offset != p.position.Offset
+		if !p.active || offset != p.committed {
+			uncommitted = append(uncommitted, number)
+		}
+		s.warnOfUnclean(number)
+		s.status.advance(number, offset)
+	}
+	if r, _ := s.request(reached); r != nil && unrecorded {
+		s.job.Reset()
+		if _, err := s.job.Call(s.work, r); err != nil {
+			return s.failed(err, nil)
+		}
+	}
+	s.record(reached)
+	return brokerFailure(s.commit(uncommitted, true))
+}
+
+// warnOfUnclean reports once that records may be repeated in a partition whose end is known.
+func (s *session) warnOfUnclean(number int32) {
+	p := s.owned[number]
+	if n := min(s.source.part(number).end-p.committed, maxBatch); p.unclean && n > 0 {
+		s.status.repeated.Add(n)
+		s.log.Warn(fmt.Sprintf("the previous consumer of partition %d did not stop cleanly: up to %d records from offset %d may be repeated", number, n, p.committed))
+	}
+	p.unclean = false
+}
+
+// commit commits some partitions as far as they are done. Without active, it releases those that it has marked as active.
+func (s *session) commit(numbers []int32, active bool) error {
+	reached := s.reached(0, s.streak)
+	commits := map[int32]commit{}
+	for _, number := range numbers {
+		if p := s.owned[number]; p != nil && (active || p.active) {
+			c := claim{topic: s.source.identity(), owner: s.member.owner, origin: p.origin, stored: s.storing()}
+			commits[number] = commit{reached[number], c.metadata(active, s.topic.since)}
+		}
+	}
+	if len(commits) == 0 {
+		return nil
+	}
+	if err := s.member.commit(s.work, commits); err != nil {
+		return err
+	}
+	for number, c := range commits {
+		s.owned[number].committed, s.owned[number].active = c.offset, active
+	}
+	return nil
+}
+
+// uncommitted returns how many offsets of a partition the next consumer would process again.
+func (s *session) uncommitted(number int32) int {
+	p := s.owned[number]
+	if p == nil || !p.active || s.storing() {
+		return 0
+	}
+	return int(s.reached(0, s.streak)[number] - p.committed)
+}

@@ -1,0 +1,178 @@
+package kafka
+
+import (
+	"bytes"
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"encoding/binary"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"os"
+	"time"
+
+	"github.com/twmb/avro"
+	"github.com/twmb/franz-go/pkg/sr"
+)
+
+// RegistryPasswordVariable is the environment variable with the password for the user in the URL of a schema registry.
+const RegistryPasswordVariable = "JUBATUS_SCHEMA_REGISTRY_PASSWORD"
+
+const (
+	prefixSize    = 5 // a zero byte, and the id of a schema
+	maxSchemas    = 1000
+	maxReferences = 100
+	// unknownFor is how long the registry is not asked again for an id that it lacks.
+	unknownFor = time.Minute
+)
+
+// registry converts the values of records to JSON, with the schemas of a registry in Confluent's protocol.
+type registry struct {
+	client  *sr.Client // nil without --schema_registry
+	schemas map[uint32]schema
+}
+
+// schema is what a registry has for an id. All fields are zero for JSON.
+type schema struct {
+	avro    *avro.Schema
+	reason  error     // why its records cannot be read
+	expires time.Time // zero if never
+}
+
+// newRegistry returns the registry at a URL, which may be empty. Errors do not quote the URL, which may have a password.
+func newRegistry(address string, s Security) (*registry, error) {
+	r := &registry{schemas: map[uint32]schema{}}
+	if address == "" {
+		return r, nil
+	}
+	u, err := url.Parse(address)
+	if err != nil || u.Scheme != "http" && u.Scheme != "https" || u.Host == "" {
+		return nil, errors.New("--schema_registry is a URL such as http://registry:8081 or https://USER@registry")
+	}
+	if _, has := u.User.Password(); has {
+		return nil, fmt.Errorf("the URL of --schema_registry has no password, because other users can see options; set %s", RegistryPasswordVariable)
+	}
+	transport := http.DefaultTransport.(*http.Transport).Clone()
+	if transport.TLSClientConfig, err = registryTLS(s); err != nil {
+		return nil, err
+	}
+	options := []sr.ClientOpt{sr.HTTPClient(&http.Client{Transport: transport, Timeout: requestTimeout}), sr.UserAgent("jubatus")}
+	if u.User != nil {
+		options = append(options, sr.BasicAuth(u.User.Username(), os.Getenv(RegistryPasswordVariable)))
+		u.User = nil
+	}
+	r.client, err = sr.NewClient(append(options, sr.URLs(u.String()))...)
+	return r, err
+}
+
+// registryTLS returns the configuration for the brokers, which also trusts the authorities of the system.
+func registryTLS(s Security) (*tls.Config, error) {
+	config, err := tlsConfig(s.CA, s.Cert, s.Key)
+	if err != nil || s.CA == "" {
+		return config, err
+	}
+	text, err := os.ReadFile(s.CA)
+	if system, failed := x509.SystemCertPool(); failed == nil && system.AppendCertsFromPEM(text) {
+		config.RootCAs = system
+	}
+	return config, err
+}
+
+var (
+	errNoRegistry = errors.New("the record begins with the id of a schema, so it is probably Avro, which needs --schema_registry URL. Protobuf is not supported")
+	errProtobuf   = errors.New("the record is Protobuf, which is not supported: convert the topic to JSON or Avro")
+)
+
+// text returns the JSON of a record's value, or the reason why it has none. An error is that of the registry.
+func (r *registry) text(ctx context.Context, value []byte) (text []byte, reason, err error) {
+	if len(value) < prefixSize || value[0] != 0 {
+		return value, nil, nil
+	}
+	body := value[prefixSize:]
+	if r.client == nil {
+		if !bytes.HasPrefix(bytes.TrimSpace(body), []byte("{")) || !json.Valid(body) {
+			return nil, errNoRegistry, nil
+		}
+		return body, nil, nil
+	}
+	id := binary.BigEndian.Uint32(value[1:])
+	s, err := r.schema(ctx, id)
+	if err != nil || s.avro == nil {
+		return body, s.reason, err
+	}
+	if text, reason = avroToJSON(s.avro, body); reason != nil {
+		reason = fmt.Errorf("the record is not Avro with the schema %d: %w", id, reason)
+	}
+	return text, reason, nil
+}
+
+// schema returns the one with an id.
+func (r *registry) schema(ctx context.Context, id uint32) (schema, error) {
+	s, known := r.schemas[id]
+	if known && (s.expires.IsZero() || time.Now().Before(s.expires)) {
+		return s, nil
+	}
+	s, err := r.load(ctx, id)
+	response, answered := errors.AsType[*sr.ResponseError](err)
+	switch {
+	case answered && response.StatusCode == http.StatusNotFound:
+		s = schema{reason: fmt.Errorf("the schema registry has no schema %d: %.200w", id, err), expires: time.Now().Add(unknownFor)}
+	case answered && (response.StatusCode >= http.StatusInternalServerError || response.StatusCode == http.StatusTooManyRequests):
+		return s, pause{error: fmt.Errorf("the schema registry answers with status %d: %.200w", response.StatusCode, err)}
+	case answered:
+		return s, fmt.Errorf("the schema registry answers with status %d; check its user, and %s: %.200w", response.StatusCode, RegistryPasswordVariable, err)
+	case err != nil:
+		return s, brokerFailure(fmt.Errorf("ask the schema registry: %w", err))
+	}
+	if len(r.schemas) == maxSchemas {
+		clear(r.schemas)
+	}
+	r.schemas[id] = s
+	return s, nil
+}
+
+// load asks the registry for a schema and those to which it refers.
+func (r *registry) load(ctx context.Context, id uint32) (schema, error) {
+	stored, err := r.client.SchemaByID(ctx, int(id))
+	switch {
+	case err != nil || stored.Type == sr.TypeJSON:
+		return schema{}, err
+	case stored.Type == sr.TypeProtobuf:
+		return schema{reason: errProtobuf}, nil
+	}
+	texts, err := r.referenced(ctx, stored, map[sr.SchemaReference]bool{})
+	if err != nil {
+		return schema{}, err
+	}
+	var cache avro.SchemaCache
+	var s schema
+	for _, text := range texts {
+		if s.avro, s.reason = cache.Parse(text); s.reason != nil {
+			return schema{reason: fmt.Errorf("the schema %d is not valid Avro: %w", id, s.reason)}, nil
+		}
+	}
+	return s, nil
+}
+
+// referenced returns the texts of the schemas that one needs and that have not been seen, and then its own.
+func (r *registry) referenced(ctx context.Context, s sr.Schema, seen map[sr.SchemaReference]bool) (texts []string, err error) {
+	for _, reference := range s.References {
+		if seen[reference] || len(seen) == maxReferences { // parsing then names the type that is missing
+			continue
+		}
+		seen[reference] = true
+		other, err := r.client.SchemaByVersion(ctx, reference.Subject, reference.Version)
+		if err != nil {
+			return nil, err
+		}
+		needed, err := r.referenced(ctx, other.Schema, seen)
+		if err != nil {
+			return nil, err
+		}
+		texts = append(texts, needed...)
+	}
+	return append(texts, s.Schema), nil
+}

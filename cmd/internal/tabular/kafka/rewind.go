@@ -1,0 +1,78 @@
+package kafka
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+)
+
+// rewind moves a group to the time of --since. It does so only once, so that a restart or a further consumer with the same
+// options repeats nothing. Kafka allows it only while the group has no members.
+func (b brokers) rewind(ctx context.Context, group string, l layout, stored positions.Map, log *slog.Logger) error {
+	t := b.topic
+	for begin := time.Now(); ; {
+		commits, err := b.commits(ctx, group, l)
+		if err != nil {
+			return brokerFailure(err)
+		}
+		if hasMoved(t.since, l, commits, stored) {
+			log.Warn(fmt.Sprintf("the group %s has already started with --since %s, and continues at its offsets; another TIME moves it again", group, t.since))
+			return nil
+		}
+		if err := b.move(ctx, group, l, log); !isRebalance(err) {
+			return brokerFailure(err)
+		}
+		if time.Since(begin) > t.membersWait || !wait.Sleep(ctx, retryPause) {
+			return fmt.Errorf("--since: the group %s has running consumers; stop them first", group)
+		}
+	}
+}
+
+// hasMoved reports whether a value of --since has been applied. Only the model knows that once a group's offsets have expired.
+func hasMoved(since string, l layout, commits map[int32]commit, stored positions.Map) bool {
+	for number := range l.partitions {
+		c, committed := commits[number]
+		if committed && c.since() == since || len(commits) == 0 && stored[l.source(number)].Since == since {
+			return true
+		}
+	}
+	return false
+}
+
+func (b brokers) move(ctx context.Context, group string, l layout, log *slog.Logger) error {
+	t := b.topic
+	from, err := b.listSince(ctx, l.name, l.numbers(), t.sinceTime.UnixMilli())
+	if err != nil {
+		return err
+	}
+	moved := kmsg.OffsetCommitRequestTopic{Topic: l.name, TopicID: l.id}
+	for p, offset := range from {
+		one := kmsg.NewOffsetCommitRequestTopicPartition()
+		one.Partition, one.Offset = p, offset
+		one.Metadata = new(markMoved + markSince + t.since)
+		moved.Partitions = append(moved.Partitions, one)
+	}
+	request := kmsg.NewPtrOffsetCommitRequest()
+	request.Group, request.Topics = group, []kmsg.OffsetCommitRequestTopic{moved}
+	response, err := request.RequestWith(ctx, b)
+	if err == nil {
+		err = commitError(response)
+	}
+	if err != nil {
+		return fmt.Errorf("--since: move the group %s: %w", group, err)
+	}
+	log.Info(fmt.Sprintf("the group %s starts at the records since %s", group, t.sinceTime.UTC().Format(time.RFC3339)))
+	first, err := b.list(ctx, l.name, l.numbers(), logStart)
+	for p, offset := range first {
+		if offset > 0 && offset == from[p] {
+			log.Warn(fmt.Sprintf("retention has deleted the records before offset %d of partition %d, which may include some since that time", offset, p))
+		}
+	}
+	return err
+}

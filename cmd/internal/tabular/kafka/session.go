@@ -1,0 +1,228 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+)
+
+// session is a consumer's membership in the group of one topic and one model.
+type session struct {
+	*consumer
+	source *source
+
+	// mu is held during a step, so a rebalance happens between batches. It guards all that follows.
+	mu     sync.Mutex
+	member *member
+	owned  map[int32]*partition // the value is nil until it is known where to continue
+	queue  []*item              // records that have left the source, and are not done
+	streak streak
+	parser parser
+	limit  int // of the records in the next call
+
+	model    positions.State // as it was read last
+	read     time.Time       // when that was
+	doubtful bool            // whether a call has failed since, so that the model's positions are unknown
+
+	joined   time.Time // when the group first assigned partitions; zero before
+	admitted bool      // whether the group is known to have no consumers of another model
+	resumed  bool      // whether the group had processed records before a partition was assigned
+}
+
+// newSession joins the group. close must follow.
+func (c *consumer) newSession(ctx context.Context) (_ *session, err error) {
+	s := &session{consumer: c, owned: map[int32]*partition{}, streak: streak{limit: c.topic.maxRejected}, limit: maxBatch}
+	if s.model, err = c.job.Positions(ctx); err != nil {
+		return nil, modelFailure(err)
+	}
+	if s.source, err = newSource(ctx, c.brokers, c.plan.Input, c.log, &c.status.tally); err != nil {
+		return nil, brokerFailure(err)
+	}
+	if err := s.join(ctx); err != nil {
+		s.source.close()
+		return nil, err
+	}
+	return s, nil
+}
+
+// join applies --since, and starts to join the group.
+func (s *session) join(ctx context.Context) error {
+	owner := cmp.Or(s.topic.to, s.model.Model, noOwner)
+	group, err := s.groupFor(ctx, s.source.layout, owner)
+	if err != nil {
+		return err
+	}
+	s.status.setGroup(group)
+	if s.topic.since != "" && !s.moved {
+		if err := s.rewind(ctx, group, s.source.layout, s.model.Positions, s.log); err != nil {
+			return err
+		}
+		s.moved = true
+	}
+	if s.plan.Repeats && !s.storing() {
+		s.log.Info(noPositions)
+	}
+	s.mu.Lock() // the callbacks need the member
+	defer s.mu.Unlock()
+	s.member, err = s.topic.joinGroup(s.work, group, owner, s)
+	return err
+}
+
+// storing reports whether the model stores positions.
+func (s *session) storing() bool { return s.model.Epoch != 0 }
+
+// assigned implements assignee.
+func (s *session) assigned(numbers []int32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, number := range numbers {
+		s.forget(number)
+		s.owned[number] = nil
+	}
+	if s.joined.IsZero() {
+		s.joined = time.Now()
+	}
+	s.status.setJoined(true)
+}
+
+// revoked implements assignee.
+func (s *session) revoked(numbers []int32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.release(numbers, s.commit(numbers, false))
+}
+
+// lost implements assignee.
+func (s *session) lost(numbers []int32) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.status.setJoined(false)
+	s.release(numbers, errors.New("the group's session has ended"))
+}
+
+// release gives up partitions. cause is why they are not committed, or nil.
+func (s *session) release(numbers []int32, cause error) {
+	for _, number := range numbers {
+		if n := s.uncommitted(number); n > 0 && cause != nil {
+			s.log.Warn(fmt.Sprintf("gave up partition %d without a commit, so up to %d records will be repeated: %v", number, n, cause))
+		}
+		s.forget(number)
+		delete(s.owned, number)
+	}
+}
+
+// forget drops what the session has of a partition, so that it resumes it again if it owns it.
+func (s *session) forget(number int32) {
+	if _, owns := s.owned[number]; owns {
+		s.owned[number] = nil
+	}
+	s.source.drop(number)
+	s.streak = s.streak.without(number)
+	s.queue = slices.DeleteFunc(s.queue, func(x *item) bool { return x.Partition == number })
+	s.status.forget(number)
+}
+
+// numbers returns those of the partitions that the session owns.
+func (s *session) numbers() []int32 { return slices.Sorted(maps.Keys(s.owned)) }
+
+// close commits all partitions and leaves the group. It fails if records will be repeated.
+func (s *session) close() error {
+	s.mu.Lock()
+	err := s.commit(s.numbers(), false)
+	repeated := 0
+	for _, number := range s.numbers() {
+		repeated += s.uncommitted(number)
+	}
+	if s.streak.long() || s.streak.limit > 0 && s.streak.length > 0 && !s.streak.useful {
+		s.log.Warn(fmt.Sprintf("the last %d records were rejected and are not committed, so the next consumer reads them again", s.streak.length))
+	}
+	s.release(s.numbers(), nil)
+	s.mu.Unlock()
+	s.member.leave(s.work)
+	s.source.close()
+	s.status.setJoined(false)
+	if repeated > 0 && err != nil {
+		return fmt.Errorf("up to %d records will be repeated: %w", repeated, err)
+	}
+	return nil
+}
+
+// step waits briefly for a batch, and processes and commits it. No batch begins before the last one is committed.
+func (s *session) step(ctx context.Context) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	defer func() { s.status.setRejecting(s.streak) }()
+	if err := s.member.failure(s.log); err != nil {
+		return err
+	}
+	if err := s.checkRivals(ctx); err != nil {
+		return err
+	}
+	if err := s.follow(ctx); err != nil {
+		return err
+	}
+	if err := s.fill(ctx); err != nil {
+		return err
+	}
+	if err := s.settle(); err != nil || s.doubtful {
+		return err
+	}
+	return s.process(ctx)
+}
+
+// checkRivals fails if the group has had consumers for another model or output since this one joined it. Those of a model
+// that has just been created again leave by themselves.
+func (s *session) checkRivals(ctx context.Context) error {
+	if s.admitted || s.joined.IsZero() {
+		return nil
+	}
+	found, err := s.member.hasRival(ctx)
+	if err != nil || !found {
+		s.admitted = err == nil
+		return err
+	}
+	err = fmt.Errorf("the group %s has consumers for another model or another --to, so each would get only a part of the records; choose another --group", s.member.group)
+	if time.Since(s.joined) < s.topic.rivalsWait {
+		return pause{error: err}
+	}
+	return err
+}
+
+// fill takes a batch from the source, unless the queue has one. It waits only briefly, so that rebalances and signals are not
+// held up.
+func (s *session) fill(ctx context.Context) error {
+	if len(s.queue) > 0 {
+		return nil
+	}
+	if !s.exact() {
+		s.limit = maxBatch
+	}
+	defer func() { s.status.setUnreadable(s.source.trouble(orderPatience)) }()
+	for bytes, began := 0, time.Now(); len(s.queue) < maxBatch && bytes < examples.MaxBatchBytes && ctx.Err() == nil; {
+		x, d, err := s.source.next(ctx, len(s.queue) == 0)
+		switch {
+		case err != nil && len(s.queue) > 0 && errors.As(err, new(pause)):
+			return nil
+		case err != nil:
+			return err
+		case x != nil:
+			s.queue = append(s.queue, x)
+			bytes += len(x.Key) + max(len(x.Value), len(x.text))
+		case d.reader == nil, len(s.queue) > 0 && !d.brief, time.Since(began) > shortPoll && !d.brief, time.Since(began) > longPoll:
+			return nil
+		default:
+			if err := d.reader.await(ctx); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,260 @@
+package integration
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+)
+
+// writeLabeled writes n records with a label and a timestamp to all of a topic's three partitions.
+func writeLabeled(t *testing.T, topic *kafkatest.Topic, n int, label string, at time.Time) {
+	var all []*kgo.Record
+	for i := range n {
+		all = append(all, &kgo.Record{Value: fmt.Appendf(nil, `{"y": %q, "x": %d}`, label, i%7), Partition: int32(i % 3), Timestamp: at})
+	}
+	topic.WriteRecords(t, all...)
+}
+
+// awaitCounts waits until a path of get_labels has exactly some counts.
+func (s *single) awaitCounts(t *testing.T, path string, want map[string]int) {
+	t.Helper()
+	var got map[string]int
+	defer func() {
+		if t.Failed() {
+			t.Logf("the last counts were %v", got)
+		}
+	}()
+	poll.Until(t, fmt.Sprint("the counts are ", want), func() bool {
+		got = nil
+		_, text := s.request(path, "")
+		return json.Unmarshal([]byte(text), &got) == nil && cmp.Equal(got, want)
+	})
+}
+
+// A consumer follows a model of two servers through a rollback, a promotion, a backup and clear.
+func TestKafkaPositionsInACluster(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	const labels = "/v1/m/get_labels"
+	s, topic := startSingle(t), kafkatest.Start(t).Topic(t, 3)
+	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "2")
+	learn := func(more ...string) *process {
+		return launch(t, "jubatus", append([]string{"learn", topic.URL, "--label", "y", "--server", s.gateway, "--name", "m"}, more...)...)
+	}
+	noon := time.Date(2026, 5, 31, 12, 0, 0, 0, time.UTC)
+	first := learn()
+	writeLabeled(t, topic, 600, "old", noon.Add(-time.Hour))
+	s.awaitCounts(t, labels, map[string]int{"old": 600})
+	file, archive := filepath.Join(t.TempDir(), "m.jubatus"), filepath.Join(t.TempDir(), "backup.tar")
+	says(t, 0, "", "model", "export", "m", file)
+
+	writeLabeled(t, topic, 300, "bad", noon.Add(time.Minute))
+	writeLabeled(t, topic, 900, "good", noon.Add(time.Hour))
+	s.awaitCounts(t, labels, map[string]int{"old": 600, "bad": 300, "good": 900})
+	second := learn("--exclude", "2026-05-31T12:00Z..2026-05-31T12:30Z")
+	second.awaitOutput(t, "reading the partitions")
+	(&server{process: first}).stop(t)
+	says(t, 0, "--exclude", "model", "rollback", "m", "--to", file, "--yes")
+	want := map[string]int{"old": 600, "good": 900}
+	s.awaitCounts(t, labels, want)
+
+	says(t, 0, "", "cluster", "backup", archive)
+	says(t, 0, "learns from", "model", "try", "m", "--config", writeFile(t, "new.json", clusterConfig))
+	writeLabeled(t, topic, 30, "tried", noon.Add(2*time.Hour))
+	want["tried"] = 30
+	s.awaitCounts(t, labels, want)
+	says(t, 0, "answers for m now", "model", "promote", "m", "--yes")
+	writeLabeled(t, topic, 60, "promoted", noon.Add(3*time.Hour))
+	s.awaitCounts(t, labels, map[string]int{"tried": 30, "promoted": 60})
+	says(t, 0, "", "model", "try", "m", "--stop", "--yes")
+
+	says(t, 0, "", "model", "rollback", "m", "--to", archive, "--yes")
+	want["promoted"] = 60
+	s.awaitCounts(t, labels, want)
+	says(t, 0, "true", "call", s.gateway, "m", "clear")
+	writeLabeled(t, topic, 3, "cleared", noon.Add(4*time.Hour))
+	s.awaitCounts(t, labels, map[string]int{"cleared": 3})
+	if log := second.out.String(); strings.Contains(log, "another model") {
+		t.Errorf("the consumer has changed its group:\n%s", log)
+	}
+}
+
+// Servers on ZooKeeper share their positions, so one that replaces all others continues the consumer's work.
+func TestKafkaPositionsOnZooKeeper(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	g, topic := startGroup(t, external(t).location, clusterConfig, 2), kafkatest.Start(t).Topic(t, 3)
+	learn := func(group string) *server {
+		s := &server{process: launch(t, "jubatus", "learn", topic.URL, "--label", "y", "--server", g.proxy.addr, "--name", g.name, "--group", topic.Name+group)}
+		s.awaitOutput(t, "reading the partitions")
+		return s
+	}
+	gateway, path := &single{gateway: g.proxy.addr}, "/v1/"+g.name+"/get_labels"
+	writeLabeled(t, topic, 600, "a", time.Now())
+	first := learn("-first")
+	gateway.awaitCounts(t, path, map[string]int{"a": 600})
+	first.stop(t)
+	g.servers[0].mix(t)
+	g.server(t, porttest.Addr(t)).active(t)
+	g.servers[0].stop(t)
+	g.servers[1].stop(t)
+	writeLabeled(t, topic, 30, "b", time.Now())
+	learn("-second")
+	gateway.awaitCounts(t, path, map[string]int{"a": 600, "b": 30})
+}
+
+// For each type, a consumer continues where the model file from the topic ends.
+func TestKafkaContinuesAModelFile(t *testing.T) {
+	need.NoRace(t, longScenario)
+	binary(t)
+	t.Parallel()
+	rows := func(n int) (all []string) {
+		for i := range n {
+			all = append(all, fmt.Sprintf(`{"x": %d, "y": %d.5, "user": "u%d", "item": "i%d"}`, i%11, i%13, i%5, i%7))
+		}
+		return all
+	}
+	for typ, options := range map[string][]string{
+		"regression": {"--label", "y"}, "anomaly": {"--type", "anomaly"}, "clustering": {"--type", "clustering"}, "recommender": {"--user", "user", "--item", "item"},
+	} {
+		t.Run(typ, func(t *testing.T) {
+			t.Parallel()
+			c, out := kafkatest.Start(t), filepath.Join(t.TempDir(), "m")
+			topic := c.Topic(t, 2)
+			topic.Write(t, rows(100)...)
+			says(t, 0, "", slices.Concat([]string{"learn", topic.URL, "--out", out}, options)...)
+			topic.Write(t, rows(20)...)
+			s := serve(t, "juba"+typ, recommended(typ), "--model_file", out+".jubatus")
+			consumer := consume(t, topic, slices.Concat([]string{"learn", "--server", s.addr}, options)...)
+			poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == 120 })
+			consumer.stop(t)
+			consumer.awaitOutput(t, "stopped: 20 processed")
+		})
+	}
+}
+
+// The session on the Kafka page works as shown, except for addresses and the names of the topics.
+func TestKafkaPage(t *testing.T) {
+	need.System(t)
+	need.Shell(t)
+	need.Tools(t, "kcat")
+	t.Parallel()
+	c := kafkatest.Start(t)
+	page := strings.NewReplacer("localhost:9092", c.Addr, "views", c.Topic(t, 3).Name, "clicks", c.Topic(t, 2).Name, "\\\n", "").Replace(read(t, "docs/kafka.md"))
+	blocks := consoles.FindAllStringSubmatch(page, -1)
+	s := session{bin: linked(t), dir: t.TempDir()}
+	for _, command := range regexp.MustCompile(`(?m)^\$ (.*)`).FindAllStringSubmatch(blocks[0][1], -1) {
+		if background, is := strings.CutSuffix(command[1], " &"); is {
+			launch(t, "jubatus", strings.Fields(strings.ReplaceAll(background, "localhost:9199", s.server.addr))[1:]...)
+		} else if out := s.enter(t, command[1]); out != "" {
+			t.Errorf("%s says %s", command[1], out)
+		}
+	}
+	command, want, _ := strings.Cut(strings.TrimPrefix(blocks[1][1], "$ "), "\n")
+	poll.Until(t, command+" says "+want, func() bool { return s.enter(t, command)+"\n" == want })
+}
+
+// avroProducer writes views with the serializer of confluent-kafka, which registers their schema. From the 100th on, they have
+// a further field.
+const avroProducer = `
+import datetime, decimal, json, sys
+from confluent_kafka import Producer
+from confluent_kafka.schema_registry import SchemaRegistryClient
+from confluent_kafka.schema_registry.avro import AvroSerializer
+from confluent_kafka.serialization import MessageField, SerializationContext
+
+brokers, topic, url = sys.argv[1:]
+fields = [
+    {"name": "clicked", "type": {"type": "enum", "name": "Answer", "symbols": ["no", "yes"]}},
+    {"name": "at", "type": {"type": "long", "logicalType": "timestamp-millis"}},
+    {"name": "price", "type": {"type": "bytes", "logicalType": "decimal", "precision": 6, "scale": 2}},
+    {"name": "user", "type": ["null", {"type": "record", "name": "User", "fields": [{"name": "city", "type": "string"}]}]},
+]
+registry, producer = SchemaRegistryClient({"url": url}), Producer({"bootstrap.servers": brokers, "compression.type": "lz4"})
+for extra in [], [{"name": "tags", "type": {"type": "array", "items": "string"}, "default": []}]:
+    serialize = AvroSerializer(registry, json.dumps({"type": "record", "name": "View", "fields": fields + extra}))
+    for i in range(100):
+        view = {
+            "clicked": "no" if i % 4 else "yes", "price": decimal.Decimal(i) / 4, "user": {"city": "Kyoto"} if i % 2 else None,
+            "at": datetime.datetime(2026, 5, 31, i % 24, tzinfo=datetime.timezone.utc), "tags": ["new"],
+        }
+        producer.produce(topic, serialize(view, SerializationContext(topic, MessageField.VALUE)))
+assert producer.flush(60) == 0
+`
+
+// schemaRegistry returns the URL of an imitation that registers schemas, and returns them by id.
+func schemaRegistry(t *testing.T) string {
+	var mu sync.Mutex
+	var schemas []map[string]any
+	mux := http.NewServeMux()
+	mux.HandleFunc("POST /subjects/{subject}/versions", func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		var schema map[string]any
+		if err := json.NewDecoder(r.Body).Decode(&schema); err != nil {
+			t.Error(err)
+		}
+		schemas = append(schemas, schema)
+		fmt.Fprintf(w, `{"id": %d}`, len(schemas))
+	})
+	mux.HandleFunc("GET /schemas/ids/{id}", func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		id, _ := strconv.Atoi(r.PathValue("id"))
+		_ = json.NewEncoder(w).Encode(schemas[id-1]) // the client reports it
+	})
+	registry := httptest.NewServer(mux)
+	t.Cleanup(registry.Close)
+	return registry.URL
+}
+
+func TestKafkaAvro(t *testing.T) {
+	need.System(t)
+	need.Tools(t, "python3")
+	t.Parallel()
+	c, registry := kafkatest.Start(t), schemaRegistry(t)
+	views, scores := c.Topic(t, 2), c.Topic(t, 2)
+	producer := exec.CommandContext(t.Context(), "python3", "-c", avroProducer, c.Addr, views.Name, registry)
+	producer.Env = append(os.Environ(), "PYTHONPATH="+need.Downloaded(t, "confluent-kafka-2.16.2"))
+	if out, err := producer.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+	s := serve(t, "jubaclassifier", recommended("classifier"))
+	learn := []string{"learn", views.URL, "--label", "clicked", "--server", s.addr, "--group", views.Name}
+	says(t, 1, "needs --schema_registry", learn...)
+	launch(t, "jubatus", append(learn, "--schema_registry", registry)...)
+	poll.Until(t, "all is committed", func() bool { return c.Committed(t, views.Name) == 200 })
+	var columns []struct {
+		Key, Kind string
+		Count     int
+	}
+	if err := json.Unmarshal([]byte(s.get(t, "/v1/get_columns")), &columns); err != nil {
+		t.Fatal(err)
+	}
+	if got := fmt.Sprint(labelsAt(t, s), columns); got != "map[no:150 yes:50] [{at time 200} {price number 200} {tags set 100} {user/city category 100}]" {
+		t.Errorf("learned %s", got)
+	}
+	launch(t, "jubatus", "predict", s.addr, views.URL, "--to", scores.Name, "--schema_registry", registry)
+	if answer := scores.Read(t, 200)[0].Value; !json.Valid(answer) || !strings.Contains(string(answer), `"prediction":`) {
+		t.Errorf("an answer is %s", answer)
+	}
+}

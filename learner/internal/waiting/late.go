@@ -1,0 +1,169 @@
+package waiting
+
+import (
+	"bytes"
+	"encoding/hex"
+	"fmt"
+)
+
+// With a default label, a label only marks its prediction, and the model learns each prediction when it expires. If it
+// learned labels on arrival, it would see the recent ones without the recent defaults, and overestimate their rate.
+
+// DefaultMember is the member of configurations with the label of the predictions that get none.
+const DefaultMember = "default_label"
+
+// Default says how to treat labels. Labels are encoded as in a call.
+type Default struct {
+	Label []byte
+	// Judge appends the result of the method label for the answer of an entry, or returns why the label is not valid.
+	Judge func(out, label, answer []byte) ([]byte, error)
+}
+
+// late is the state of a store for a default label.
+type late struct {
+	Default         // Label is nil if there is none
+	labels   shelf  // that wait for the end of their predictions; see labelEntry
+	learning string // the id that Due has returned last, until Finish
+	replayed string // the id of the last call of label in the journal
+	seen     labelsSeen
+}
+
+// labelEntry returns the entry for the label of a prediction. It has no datum, and its answer is the key and the label.
+func labelEntry(key Key, prediction Entry, label []byte) Entry {
+	return Entry{Answer: append(key[:], label...), At: prediction.At}
+}
+
+func isLabel(e Entry) bool { return len(e.Data) == 0 && len(e.Answer) > len(Key{}) }
+
+// SetDefault gives the store a default label. It must be called before any other method.
+func (s *Store) SetDefault(d Default) { s.late.Default = d }
+
+// HasDefault reports whether SetDefault was called.
+func (s *Store) HasDefault() bool { return s.late.Label != nil }
+
+// learnsLate reports whether overdue entries are still needed: also for the labels of an earlier configuration.
+func (s *Store) learnsLate() bool { return s.HasDefault() || s.late.labels.count() > 0 }
+
+// Mark keeps the label of a prediction until that expires, and appends the result of the method label.
+func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
+	s.moving.RLock()
+	defer s.moving.RUnlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key := KeyOf(id)
+	e, found := s.find(id, s.oldest(), fresh)
+	if _, marked := s.late.labels.advance(key, never, fresh); marked || !found || key.secret() == KeyOf(s.late.learning).secret() {
+		return nil, ErrUnknown
+	}
+	out, err := s.late.Judge(out, label, e.Answer)
+	if err == nil {
+		s.late.labels.adopt(key, labelEntry(key, e, label), s.now().UnixNano(), s.timeout)
+	}
+	return out, err
+}
+
+// Lesson is a prediction that the model must learn now, with the arguments for the method label.
+type Lesson struct {
+	ID     string
+	Label  []byte
+	Marked bool // whether a client has sent the label
+}
+
+// Due returns the oldest prediction if it has expired or the store is nearly full. It returns the same one until Finish is
+// called. Only one goroutine may use these two methods.
+func (s *Store) Due() (l Lesson, found bool) {
+	s.moving.RLock()
+	defer s.moving.RUnlock()
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	key, found := s.dueKey()
+	if !found {
+		s.late.labels.drop(s.oldest()-int64(s.timeout), new(losses)) // those whose predictions are gone
+		return l, false
+	}
+	l = Lesson{ID: s.server.ID(hex.EncodeToString(key[:])), Label: s.late.Label}
+	if e, marked := s.late.labels.advance(key, never, fresh); marked {
+		l.Label, l.Marked = e.Answer[len(key):], true
+	}
+	s.late.learning = l.ID
+	return l, true
+}
+
+// dueKey returns the key of the next lesson. Without a default label, all predictions with labels are due.
+func (s *Store) dueKey() (key Key, found bool) {
+	if !s.HasDefault() {
+		_, e, found := s.late.labels.first(always)
+		copy(key[:], e.Answer)
+		return key, found
+	}
+	if key, _, found = s.first(s.oldest()); !found {
+		key, _, found = s.inherited.first(s.oldest())
+	}
+	return key, found
+}
+
+// Finish removes the prediction that Due has returned, once the journal has it.
+func (s *Store) Finish(l Lesson) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	e, found := s.finish(l.ID)
+	if overdue := e.At <= s.oldest(); found && (!l.Marked || !overdue && s.HasDefault()) {
+		s.lost.add(1, overdue)
+	}
+	s.late.learning = ""
+}
+
+func (s *Store) finish(id string) (Entry, bool) {
+	e, found := s.find(id, never, taken)
+	s.late.labels.advance(KeyOf(id), never, taken)
+	return e, found
+}
+
+// Replayed notes the id of a call of label in the journal. If the process has ended between the last such call and
+// Finish, Open removes the prediction.
+func (s *Store) Replayed(id string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.late.replayed = id
+}
+
+// labelsSeen describes the labels that a store without a default label has received.
+type labelsSeen struct {
+	first   []byte
+	count   int
+	varied  bool
+	expired int // predictions before the first label
+}
+
+// oneSided is how many equal labels are no chance.
+const oneSided = 20
+
+// Note counts an encoded label that the model has learned.
+func (s *Store) Note(label []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seen := &s.late.seen
+	if seen.count == 0 {
+		seen.first = bytes.Clone(label)
+		seen.expired = s.lost.expired + s.lost.displaced
+	}
+	seen.count++
+	seen.varied = seen.varied || !bytes.Equal(label, seen.first)
+}
+
+// OneSided returns a warning if all labels have been equal while many predictions got none, or else "".
+func (s *Store) OneSided() string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	seen := s.late.seen
+	if seen.varied || seen.count < oneSided {
+		return ""
+	}
+	s.drop(s.oldest())
+	unlabeled := s.lost.expired + s.lost.displaced - seen.expired
+	if unlabeled < oneSided {
+		return ""
+	}
+	return fmt.Sprintf("all %d calls of label have had the same label, while %d predictions expired without one, so the model overestimates that label. "+
+		"If no label means another one, as with clicks, set %q in the configuration (docs/evaluation.md)", seen.count, unlabeled, DefaultMember)
+}
