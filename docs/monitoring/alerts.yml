@@ -228,7 +228,8 @@ groups:
         annotations:
           summary: "The consumer {{ $labels.instance }} processes no records of {{ $labels.topic }}"
           action: >-
-            Its log and /readyz say whether it waits for its server or for the brokers. It continues by itself.
+            Its log and /readyz say whether it waits for its server or for the brokers, and then continues by itself, or
+            whether it rejects all records.
 
       - alert: JubatusKafkaRejects
         expr: |

@@ -42,7 +42,8 @@ consumers: {}
 #    replicas: 2
 #    # A Secret with the keys ca.crt and token, which "jubatus client" prints, or with the files of "jubatus cert issue".
 #    secret: ads-client
-#    # An optional Secret. Its key "password" is for SASL, and all keys are files, as in --kafka_ca=/secrets/kafka/ca.crt.
+#    # An optional Secret. Its key "password" is for SASL, and "registry-password" for the schema registry.
+#    # All keys are also files, as in --kafka_ca=/secrets/kafka/ca.crt.
 #    kafkaSecret: kafka-client
 
 # For each consumer that has no key "resources".

@@ -46,6 +46,9 @@ spec:
             - name: JUBATUS_KAFKA_PASSWORD
               valueFrom:
                 secretKeyRef: {name: {{ . }}, key: password, optional: true}
+            - name: JUBATUS_SCHEMA_REGISTRY_PASSWORD
+              valueFrom:
+                secretKeyRef: {name: {{ . }}, key: registry-password, optional: true}
             {{- end }}
           ports:
             - {name: metrics, containerPort: 9196}
