@@ -73,6 +73,7 @@ func Apache(t testing.TB, n int, s Security) (*Cluster, []*Broker) {
 	}
 	c := &Cluster{Addr: strings.Join(addrs, ",")}
 	c.client = c.connect(t)
+	c.awaitCoordinator(t)
 	return c, brokers
 }
 

@@ -33,9 +33,21 @@ func Start(t testing.TB) *Cluster {
 	if addr := os.Getenv("JUBATUS_TEST_KAFKA"); addr != "" {
 		c := &Cluster{Addr: addr}
 		c.client = c.connect(t)
+		c.awaitCoordinator(t)
 		return c
 	}
 	return Imitate(t)
+}
+
+// awaitCoordinator waits for the topic of the groups' offsets, which a new cluster creates when it is first needed.
+func (c *Cluster) awaitCoordinator(t testing.TB) {
+	t.Helper()
+	poll.Until(t, "groups have a coordinator", func() bool {
+		request := kmsg.NewPtrOffsetFetchRequest()
+		request.Group = "any"
+		response, err := request.RequestWith(t.Context(), c.client)
+		return err == nil && response.ErrorCode == 0
+	})
 }
 
 // Imitate starts new brokers, for a test that must configure or control them.
