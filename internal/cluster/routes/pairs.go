@@ -53,14 +53,22 @@ func (p *Pairs) Models(clusters []activity.Cluster) (models []activity.Cluster) 
 
 // Read reads the pairs from the record of wanted models. They stay as they are if that is damaged, or has a later format.
 func (p *Pairs) Read(ctx context.Context, c coord.Coordinator) error {
+	_, err := p.read(ctx, c)
+	return err
+}
+
+// read is like Read, and returns the record, which is empty if the pairs have stayed.
+func (p *Pairs) read(ctx context.Context, c coord.Coordinator) (wanted.Record, error) {
 	node, err := c.Get(ctx, wanted.Path)
 	if err != nil && !errors.Is(err, coord.ErrNoNode) {
-		return err
+		return wanted.Record{}, err
 	}
-	if record, err := wanted.Parse(node.Data); err == nil {
-		p.Set(record.Pairs())
+	record, err := wanted.Parse(node.Data)
+	if err != nil {
+		return wanted.Record{}, nil
 	}
-	return nil
+	p.Set(record.Pairs())
+	return record, nil
 }
 
 // Follow reads the pairs after each change until ctx is done, for a proxy without a Table.

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"io/fs"
 	"log/slog"
+	"maps"
 	"os"
 	"slices"
 	"sync"
@@ -50,8 +51,9 @@ type Table struct {
 	surveyed atomic.Pointer[surveyed] // nil while the view has the routes of all models
 
 	// Only Run uses these fields.
-	known   record
-	written []byte // the content of File
+	known    record
+	written  []byte // the content of File
+	awaiting bool   // whether a listed model has no configuration
 }
 
 // ErrRemoved is why a gateway with a revoked certificate is not ready.
@@ -148,7 +150,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		case <-wake:
 			listed = false
 		case <-wantedChanges: // which are frequent while servers move, and rarely concern a pair
-			listed = listed && t.samePairs(ctx)
+			listed = listed && !t.awaiting && t.samePairs(ctx)
 		case <-time.After(period):
 		}
 	}
@@ -196,9 +198,13 @@ func (t *Table) read(ctx context.Context, list, recent bool) error {
 				all = append(all, activity.Cluster{Type: s.Type, Name: name})
 			}
 		}
-		if err := t.Pairs.Read(ctx, t.Coordinator); err != nil { // last, because a challenger is recorded before its configuration
+		record, err := t.Pairs.read(ctx, t.Coordinator) // last, because a challenger is recorded before its configuration
+		if err != nil {
 			return err
 		}
+		coming := unconfigured(record, all)
+		t.awaiting = len(coming) > 0
+		all = append(all, coming...)
 	}
 	next := record{Pairs: t.Pairs.All()}
 	for _, m := range all {
@@ -232,6 +238,18 @@ func (t *Table) read(ctx context.Context, list, recent bool) error {
 		t.Models.Set(t.Pairs.Models(all))
 	}
 	return nil
+}
+
+// unconfigured returns the wanted models that are not among the configured ones. A rollback to another configuration
+// deletes the present one first. Calls must then fail as for absent servers, or clients would give up on the model.
+func unconfigured(r wanted.Record, configured []activity.Cluster) (all []activity.Cluster) {
+	for _, name := range slices.Sorted(maps.Keys(r.Models)) {
+		m := r.Models[name]
+		if c := (activity.Cluster{Type: m.Type, Name: name}); !m.Deleted && !slices.Contains(configured, c) {
+			all = append(all, c)
+		}
+	}
+	return all
 }
 
 // reconnect returns to the routes of the view. If the session is recent, a model keeps its surveyed

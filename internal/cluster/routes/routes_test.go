@@ -2,14 +2,17 @@ package routes
 
 import (
 	"context"
+	"errors"
 	"log/slog"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
 type slowService struct {
@@ -43,5 +46,31 @@ func TestReadOutlastsASlowServiceButNotASilentOne(t *testing.T) {
 				t.Errorf("gave up after %v, want %v", took, readLimit)
 			}
 		})
+	}
+}
+
+// A rollback to another configuration leaves a model without one for a moment.
+func TestWantedModelExistsWithoutItsConfiguration(t *testing.T) {
+	c := coordtest.NewFake().Open()
+	defer c.Close()
+	err := wanted.Update(t.Context(), c, func(r *wanted.Record) error {
+		r.Models["mail"] = wanted.Model{Type: "classifier", Servers: 1}
+		r.Models["gone"] = wanted.Model{Type: "classifier", Servers: 1, Deleted: true}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	view := coord.NewView(c, slog.New(slog.DiscardHandler))
+	defer view.Close()
+	table := &Table{View: view, Coordinator: c}
+	if err := table.read(t.Context(), true, false); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := table.Models.Find([]byte("mail")); err != nil {
+		t.Error(err)
+	}
+	if _, err := table.Models.Find([]byte("gone")); !errors.Is(err, outcome.NoModel) {
+		t.Errorf("a deleted model: %v", err)
 	}
 }
