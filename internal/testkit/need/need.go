@@ -58,7 +58,7 @@ func debianPackage(program string) string {
 	}
 	return cmp.Or(map[string]string{
 		"etcd": "etcd-server", "etcdctl": "etcd-client", "ip": "iproute2", "nginx": "nginx-light", "node": "nodejs",
-		"promtool": "prometheus", "sh": "dash", "java": "default-jre-headless",
+		"promtool": "prometheus", "sh": "dash", "java": "default-jre-headless", "qemu-aarch64": "qemu-user",
 	}[program], program)
 }
 

@@ -13,7 +13,7 @@ type Term struct {
 }
 
 // The functions in this file are axpy and dot for many rows at once. Their versions in assembly
-// round in the same way, so that a journal gives the same model on any processor. The conversions
+// round in the same way, so that a model does not depend on which version runs. The conversions
 // prevent fused operations.
 
 // combineGo sets dst to the sum of the terms. dst may be one of their rows.

@@ -2,8 +2,8 @@ package linear
 
 import "math"
 
-// The kernels have versions in assembly that round in the same way, so that a journal gives the same
-// model on any processor. The conversions prevent fused operations. Lists of features have a multiple
+// The kernels have versions in assembly that round in the same way, so that a model does not depend
+// on which version runs. The conversions prevent fused operations. Lists of features have a multiple
 // of lanes elements.
 
 const lanes = 8

@@ -1,0 +1,115 @@
+package integration
+
+import (
+	"maps"
+	"math"
+	"math/rand/v2"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	goclient "github.com/jubatus/jubatus-go/rpc/client"
+)
+
+// forArm64 runs a command of go for arm64. Its flags are those of the stage quick, which has compiled the packages.
+func forArm64(t *testing.T, command string, args ...string) {
+	t.Helper()
+	need.System(t)
+	if runtime.GOOS != "linux" || runtime.GOARCH != "amd64" {
+		t.Skip("compares arm64 with this machine, which must have Linux and amd64")
+	}
+	need.Tools(t, "qemu-aarch64")
+	cmd := exec.CommandContext(t.Context(), "go", append([]string{command, "-gcflags=all=-l -dwarf=false", "-ldflags=-w"}, args...)...)
+	cmd.Dir = ".."
+	cmd.Env = append(os.Environ(), "GOARCH=arm64", "CGO_ENABLED=0")
+	if out, err := cmd.CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+}
+
+// The NEON kernels give the bits of the Go versions.
+func TestArm64Kernels(t *testing.T) {
+	t.Parallel()
+	forArm64(t, "test", "-exec", "qemu-aarch64", "./learner/internal/layers", "./learner/internal/stacked/linear")
+}
+
+// A server on arm64 opens a model file and replays a journal from this machine, and then gives its answers.
+func TestArm64OpensOurData(t *testing.T) {
+	t.Parallel()
+	program, state := filepath.Join(t.TempDir(), "jubatus"), filepath.Join(t.TempDir(), "state")
+	forArm64(t, "build", "-o", program, "./cmd/jubatus")
+	random := rand.New(rand.NewPCG(1, 2))
+	var examples []goclient.Example
+	var queries []goclient.Datum
+	for range 1000 {
+		c, d := newClick(random), goclient.Datum{}
+		for name, value := range c.columns {
+			d[name] = value
+		}
+		examples = append(examples, goclient.Example{Label: strconv.FormatBool(c.clicked), Data: d})
+		queries = append(queries, d)
+	}
+	classify := func(s *server) [][]goclient.LabelScore {
+		c := goclient.Dial(s.addr)
+		defer c.Close()
+		var scores [][]goclient.LabelScore
+		poll.Until(t, "the server is ready", func() bool {
+			var err error
+			scores, err = c.Classifier("").Classify(t.Context(), queries[:100]...)
+			return err == nil
+		})
+		return scores
+	}
+	own := serve(t, "jubaclassifier", recommended("classifier"), "--state", state)
+	c := goclient.Dial(own.addr)
+	defer c.Close()
+	if _, err := c.Classifier("").Train(t.Context(), examples[:500]...); err != nil {
+		t.Fatal(err)
+	}
+	saved, err := c.Classifier("").Save(t.Context(), "half")
+	if err != nil {
+		t.Fatal(err)
+	}
+	half := classify(own)
+	if _, err := c.Classifier("").Train(t.Context(), examples[500:]...); err != nil {
+		t.Fatal(err)
+	}
+	whole := classify(own)
+	if err := own.Process.Kill(); err != nil {
+		t.Fatal(err)
+	}
+	own.exit(t)
+
+	for _, test := range []struct {
+		want [][]goclient.LabelScore
+		args []string
+	}{
+		{half, []string{"-m", slices.Collect(maps.Values(saved))[0]}},
+		{whole, []string{"-f", writeFile(t, "config.json", recommended("classifier")), "--state", state}},
+	} {
+		s := &server{addr: porttest.Addr(t), process: &process{done: make(chan struct{})}}
+		_, port, _ := strings.Cut(s.addr, ":")
+		s.Cmd = exec.Command("qemu-aarch64", append([]string{program, "jubaclassifier", "-b", "127.0.0.1", "-p", port}, test.args...)...)
+		s.Env, s.Stdout, s.Stderr = environment(t), &s.out, &s.out
+		s.start(t)
+		s.await(t)
+		worst := 0.0
+		for i, scores := range classify(s) {
+			for j, want := range test.want[i] {
+				worst = max(worst, math.Abs(scores[j].Score-want.Score))
+			}
+		}
+		t.Logf("with %s, scores differ by up to %.2g", test.args[0], worst)
+		if !(worst < 1e-5) { // outside of the kernels, arm64 fuses multiplications and additions
+			t.Errorf("with %s, a score differs by %g", test.args[0], worst)
+		}
+	}
+}
