@@ -69,6 +69,36 @@ func TestPythonTables(t *testing.T) {
 	need.Missing(t, "Python needs pandas and scikit-learn (Debian: apt install python3-pandas python3-sklearn)")
 }
 
+// currentPython is like python with the current releases of pandas, Polars, Arrow, scikit-learn and msgpack.
+func currentPython(t testing.TB, args ...string) *exec.Cmd {
+	t.Helper()
+	cmd := python(t.Context(), t, args...)
+	cmd.Env = append(cmd.Env, "PYTHONPATH="+need.File(t, "rpc/python")+":"+need.Downloaded(t, "python-tables-1"))
+	return cmd
+}
+
+// The client's tests also pass with these packages, none of which they then skip.
+func TestPythonCurrentPackages(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	for _, args := range [][]string{{"python/tables.py"}, {"-m", "unittest", "discover", "-s", "../rpc/python/tests"}} {
+		if out, err := currentPython(t, args...).CombinedOutput(); err != nil || strings.Contains(string(out), "skipped=") {
+			t.Errorf("%v\n%s", err, out)
+		}
+	}
+}
+
+// A table that needs several calls is learned like one call, and an error says how much of it was learned.
+func TestPythonLargeTables(t *testing.T) {
+	need.Long(t)
+	need.NoRace(t, longScenario)
+	t.Parallel()
+	g := startEngines(t, embedded(t), "classifier", clusterConfig, 1, false)
+	if out, err := python(t.Context(), t, "-W", "error", "python/large.py", g.proxy.addr, g.name).CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
 // A process that forks while a thread is in a call, or while its own server runs, does not hang.
 func TestPythonFork(t *testing.T) {
 	t.Parallel()

@@ -10,6 +10,8 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -227,8 +229,17 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 			n.calls.Put(c)
 		}()
 		err = h(c)
+		if err != nil && argc > 1+len(m.Args) && optional.WantsCount(req.Params) && refusesExample(err) {
+			err = optional.Counted(err, c.Learned)
+		}
 		return c.Out, err
 	}
+}
+
+// refusesExample reports whether the error of an update is about one of its examples, and is sent as a text.
+func refusesExample(err error) bool {
+	kind := outcome.Of(err)
+	return !mpack.IsCast(err) && kind.Retry == outcome.WithOtherData && kind.Effect != outcome.UnknownEffect
 }
 
 // updated counts a call that has changed the model by learning examples.

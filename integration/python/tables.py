@@ -5,6 +5,7 @@ import copy
 import datetime
 import decimal
 import importlib
+import importlib.util
 import inspect
 import json
 import pathlib
@@ -24,7 +25,10 @@ from sklearn.preprocessing import StandardScaler
 from sklearn.utils.estimator_checks import check_estimator
 
 import jubatus
+from jubatus.common import _encoding
+from jubatus.common.types import TDatum, TList
 from jubatus.estimators import JubatusClassifier, JubatusRegressor
+from jubatus.msgpack import packb
 
 IRIS = pd.read_csv("../docs/iris.csv")
 X, y = IRIS.drop(columns="species"), IRIS["species"]
@@ -108,6 +112,25 @@ class Frames(unittest.TestCase):
         with jubatus.local({"edition": 3, "method": "adaptive"}) as services:
             services.regression.train(zip(range(150), table.to_dict("records")))
             self.assertEqual(services.regression.estimate(other), services.regression.estimate(table))
+
+    def test_columns_give_the_bytes_of_rows(self):
+        rows = 700  # several slices
+        pick = np.random.default_rng(0).integers(3, size=rows)
+        table = pd.DataFrame({
+            "float": np.array([0.1, np.nan, 2], dtype=np.float32)[pick], "int": pick, "long": pick + 10 ** 17,
+            "flag": pick > 0, "text": np.array(["a", None, "é\0b"])[pick], "category": pd.Categorical(pick),
+            "nullable": pd.array([1, None, 3], dtype="Int64")[pick], "string": pd.array(["a", None, ""])[pick],
+            "time": pd.to_datetime(["2024-05-01 10:30", None, "2025-01-01 00:00"])[pick],
+            "wait": pd.to_timedelta(pick, unit="s")}, index=pick)
+        forms = [table, table.assign(tags=[["x", "y"]] * rows), table[:0], table.to_numpy(), table[["int"]].to_numpy(),
+                 table[["time"]].to_numpy(), table.drop(columns="text").to_records(index=False)]
+        if importlib.util.find_spec("polars") and importlib.util.find_spec("pyarrow"):
+            forms += [need("pyarrow").Table.from_pandas(table), need("polars").from_pandas(table),
+                      table.convert_dtypes(dtype_backend="pyarrow")]
+        kind = TList(TDatum())
+        for i, form in enumerate(forms):
+            with self.subTest(i):
+                self.assertEqual(list(_encoding.rows(kind, form)), [packb(row) for row in kind.convert(form)])
 
     def test_polars(self):
         polars = need("polars")

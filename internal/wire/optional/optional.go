@@ -1,5 +1,5 @@
 // Package optional declares the fields that structs in results have gained since their release, and the
-// argument that train has gained.
+// arguments that train has gained.
 //
 // Released clients refuse a struct with more fields, so a server appends an optional field only if the
 // call has true as a surplus argument, which older servers and proxies ignore. It also leaves the
@@ -7,6 +7,9 @@
 package optional
 
 import (
+	"bytes"
+	"fmt"
+
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -73,3 +76,12 @@ func Wanted(args mpack.Reader, n int) bool {
 // OneByOne reports whether true follows the list in the n arguments of train. A classifier or regression
 // then treats each example like a call of its own, as releases before 1.5.0 always do.
 func OneByOne(args mpack.Reader, n int) bool { return n > 1 && Wanted(args, 1) }
+
+// count is an encoded last argument of train. It asks a server that refuses an example how many it has learned.
+const count = "\xadjubatus:count"
+
+// WantsCount reports whether the encoded arguments of a call with a surplus one end with the request for Counted.
+func WantsCount(args []byte) bool { return bytes.HasSuffix(args, []byte(count)) }
+
+// Counted adds the number of learned examples to the error of a call that has asked for it.
+func Counted(err error, learned int) error { return fmt.Errorf("%w [learned %d]", err, learned) }

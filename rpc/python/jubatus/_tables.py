@@ -1,11 +1,13 @@
 """Turns the tables that estimators receive into data, which are the same for every container."""
 
 import collections
+import itertools
 import re
 import warnings
-from typing import Any, Collection, Dict, Iterable, List, Mapping, Optional, Set, Union
+from typing import Any, Callable, Collection, Dict, Iterable, Iterator, List, Mapping, Optional, Set, Tuple, Union
 
-from .common import _values
+from .common import _encoding, _values
+from .common._frames import Column, Frame
 
 _NARROW = 100  # a table of up to this many columns keeps all its zeros
 _DENSE = 0.25  # in a wider one, a column keeps its zeros if this share of the rows has something else
@@ -13,10 +15,13 @@ _NUMERAL = re.compile(r"\s*[-+]?[0-9]*\.?[0-9]+\s*")
 
 
 class Table:
-    """The rows of a frame, a matrix, or a sequence of lists, dictionaries or texts."""
+    """The rows of a frame, a matrix, or a sequence of lists, dictionaries or texts. It does not copy their values."""
 
     def __init__(self, X: Any) -> None:
-        self.rows: List[Mapping[Any, Any]] = []  # the keys are names, or positions if names is None
+        self.frame = Frame.of(X)
+        # Without a frame, this yields the rows. Their keys are names, or positions if names is None.
+        self.rows: Callable[[], Iterator[Mapping[Any, Any]]] = lambda: iter(())
+        self.count = 0
         self.names: Optional[List[str]] = None
         self.width = 0
         self.ordered = True  # whether the columns have an order, which the keys of dictionaries do not
@@ -26,44 +31,45 @@ class Table:
         columns = _values.columns(X)
         if columns is not None:
             self.names = [_key(column) for column in columns]
-            self.width = len(columns)
-            self.rows = [dict(zip(self.names, row.values())) for row in _values.rows(X)]
+            self.count, self.width = len(X), len(columns)
             self.categories = [name for name, kind in zip(self.names, _types(X))
                                if str(kind).lower().startswith(("categor", "enum", "dictionary"))]
         elif self.sparse and X.ndim == 2:
-            self._read_sparse(X.tocsr(copy=True))
+            self._read_sparse(X.tocsr())
         elif getattr(X, "ndim", 0) == 2:
-            self.width = X.shape[1]
-            self.rows = [dict(enumerate(row)) for row in (X.tolist() if X.dtype.kind in "biuf" else X)]
+            self.count, self.width = X.shape
+            self.rows = lambda: (dict(enumerate(row.tolist() if X.dtype.kind in "biuf" else row)) for row in X)
         elif isinstance(X, (str, bytes, Mapping)) or not isinstance(X, Iterable):
             raise ValueError("X must be a table or a list of rows, not %s; pass one row as [row]" % type(X).__name__)
         else:
             self._read_rows(list(_values.rows(X)))
 
+    def keys(self) -> List[Any]:
+        """Returns those of a frame's columns."""
+        return list(range(self.width)) if self.names is None else list(self.names)
+
     def _read_sparse(self, matrix: Any) -> None:
-        matrix.sum_duplicates()
-        self.width = matrix.shape[1]
-        self.rows = [dict(zip(matrix.indices[start:end].tolist(), matrix.data[start:end].tolist()))
-                     for start, end in zip(matrix.indptr, matrix.indptr[1:])]
+        if not matrix.has_canonical_format:
+            matrix = matrix.copy()
+            matrix.sum_duplicates()
+        self.count, self.width = matrix.shape
+        self.rows = lambda: (dict(zip(matrix.indices[start:end].tolist(), matrix.data[start:end].tolist()))
+                             for start, end in zip(matrix.indptr, matrix.indptr[1:]))
 
     def _read_rows(self, rows: List[Any]) -> None:
+        self.count = len(rows)
         if all(_is_list(row) for row in rows):
             widths = sorted({len(row) for row in rows}) or [0]
             if len(widths) > 1:
                 raise ValueError("the rows of X differ in length, from %d to %d values" % (widths[0], widths[-1]))
             self.width = widths[0]
-            self.rows = [dict(enumerate(row)) for row in rows]
+            self.rows = lambda: (dict(enumerate(row)) for row in rows)
         elif all(isinstance(row, str) or _is_missing(row) for row in rows):
             self.width, self.texts = 1, True
-            self.rows = [{0: row} for row in rows]
+            self.rows = lambda: ({0: row} for row in rows)
         else:
-            for each in rows:
-                row = None if _is_list(each) else _values.row(each)
-                if row is None:
-                    raise ValueError("X must have two dimensions, or consist only of dictionaries or only of texts. "
-                                     "Reshape your data if it is a single row or column")
-                self.rows.append({_key(key): value for key, value in row.items()})
-            self.names = list(dict.fromkeys(key for row in self.rows for key in row))
+            self.rows = lambda: map(_named, rows)
+            self.names = list(dict.fromkeys(itertools.chain.from_iterable(self.rows())))
             self.width, self.ordered = len(self.names), False
 
 
@@ -72,7 +78,7 @@ class Columns:
 
     def __init__(self, table: Table, owner: str) -> None:
         if table.ordered and table.width == 0:
-            raise ValueError("X has 0 feature(s) (shape=(%d, 0)) while a minimum of 1 is required." % len(table.rows))
+            raise ValueError("X has 0 feature(s) (shape=(%d, 0)) while a minimum of 1 is required." % table.count)
         self.owner = owner  # the estimator's name in messages
         self.names = ["text"] if table.texts else table.names  # None if they are the positions
         self.named = table.names is not None
@@ -86,37 +92,72 @@ class Columns:
         if table.width > _NARROW:
             self.zeros = {self._name(key) for key in _dense(table)}
 
-    def data(self, table: Table, learn: bool) -> List[Dict[str, Any]]:
-        """Returns a datum for each row, or raises ValueError if the columns do not match."""
-        if not table.rows:
-            return []
+    def data(self, table: Table, learn: bool, rename: Callable[[str], str],
+             extra: Optional[Tuple[str, Any]] = None) -> Iterator[bytes]:
+        """Returns an encoded datum for each row, or raises ValueError if the columns do not match.
+
+        rename returns the key for a column's name. extra is the key and the array of a last column.
+        """
+        if not table.count:
+            return iter(())
         positions = self._match(table)
         if table.names is not None:
             lacking = self.usual - set(table.names)
             if lacking and set(table.names) - self.usual:
                 warnings.warn("X lacks keys that all learned rows had, and has others. It lacks " + _some(lacking))
-            if learn:
-                self.usual.intersection_update(*table.rows)
+            if learn and self.usual:
+                for row in table.rows() if table.frame is None else [table.names]:
+                    self.usual.intersection_update(row)
+        if table.frame is None:
+            return self._by_rows(table, positions, rename, extra)
+        names = [self._name(positions.get(key, key)) for key in table.keys()]
+        return self._by_columns(table.frame, names, rename, extra)
+
+    def _by_rows(self, table: Table, positions: Mapping[str, int], rename: Callable[[str], str],
+                 extra: Optional[Tuple[str, Any]]) -> Iterator[bytes]:
         omitted: Dict[str, float] = {}
         if table.sparse:
             omitted = dict.fromkeys(map(self._name, range(self.width)) if self.zeros is None else self.zeros, 0.0)
-        data = []
-        for row in table.rows:
-            datum = dict(omitted)
+        for i, row in enumerate(table.rows()):
+            values = dict(omitted)
             for key, value in row.items():
                 name = self._name(positions.get(key, key))
                 if self.zeros is None or name in self.zeros or not _is_zero(value):
-                    datum[name] = value
-            data.append(dict(sorted(datum.items())))  # in edition 1, the order of keys can change answers
-        return data
+                    values[name] = value
+            # In edition 1, the order of keys can change answers.
+            datum = {rename(name): values[name] for name in sorted(values)}
+            if extra is not None:
+                datum[extra[0]] = float(extra[1][i])
+            yield _encoding.datum(datum)
+
+    def _by_columns(self, frame: Frame, names: List[str], rename: Callable[[str], str],
+                    extra: Optional[Tuple[str, Any]]) -> Iterator[bytes]:
+        order = sorted(range(len(names)), key=names.__getitem__)  # as for rows
+        keys = [rename(names[i]) for i in order]
+        if extra is not None:
+            keys.append(extra[0])
+        start = 0
+        for part in frame.slices():
+            end = start + len(part[0])
+            columns = [part[i] if self.zeros is None or names[i] in self.zeros else _without_zeros(part[i])
+                       for i in order]
+            if extra is not None:
+                columns.append(extra[1][start:end].tolist())
+            yield from _encoding.columns(keys, columns)
+            start = end
 
     def declarations(self, table: Table) -> Dict[str, Any]:
         """Returns the kinds of the columns of the first table that a model cannot infer from their values."""
         numerals: Dict[Any, bool] = {}  # whether all values of a column are numbers in strings
-        for row in table.rows:
-            for key, value in row.items():
-                if numerals.get(key, True) and not _is_missing(value):
-                    numerals[key] = isinstance(value, str) and bool(_NUMERAL.fullmatch(value))
+        for columns in _parts(table):
+            for key, values in columns:
+                for value in values:
+                    if not numerals.get(key, True):
+                        break
+                    if not _is_missing(value):
+                        numerals[key] = isinstance(value, str) and bool(_NUMERAL.fullmatch(value))
+            if len(numerals) == table.width and not any(numerals.values()):
+                break
         kinds: Dict[str, Any] = {self._name(key): {"kind": "category", "guessed": True}
                                  for key, only in numerals.items() if only}
         kinds.update(dict.fromkeys(table.categories, "category"))
@@ -163,13 +204,37 @@ class Columns:
                              % (table.width, self.owner, self.width))
 
 
+def _parts(table: Table) -> Iterator[Iterable[Tuple[Any, Column]]]:
+    """Yields successive parts of a table, each as the keys and the values of its columns."""
+    if table.frame is None:
+        return (((key, [value]) for key, value in row.items()) for row in table.rows())
+    return (zip(table.keys(), part) for part in table.frame.slices())
+
+
 def _dense(table: Table) -> List[Any]:
     """Returns the keys of the columns that are not mostly zeros."""
-    others = collections.Counter(key for row in table.rows for key, value in row.items() if not _is_zero(value))
-    if not table.sparse:  # where an omitted value is missing, and so no zero
-        present = collections.Counter(key for row in table.rows for key in row)
-        others.update({key: len(table.rows) - count for key, count in present.items()})
-    return [key for key, count in others.items() if count >= _DENSE * len(table.rows)]
+    present: Dict[Any, int] = collections.Counter()
+    zeros: Dict[Any, int] = collections.Counter()
+    for columns in _parts(table):
+        for key, values in columns:
+            present[key] += len(values)
+            zeros[key] += sum(map(_is_zero, values))
+    # In a sparse matrix, an omitted value is 0. Elsewhere it is missing.
+    return [key for key, count in present.items()
+            if (count if table.sparse else table.count) - zeros[key] >= _DENSE * table.count]
+
+
+def _without_zeros(values: Column) -> List[Any]:
+    return [None if _is_zero(value) else value for value in values]
+
+
+def _named(row: Any) -> Mapping[str, Any]:
+    """Returns the values of a row by their names."""
+    values = None if _is_list(row) else _values.row(row)
+    if values is None:
+        raise ValueError("X must have two dimensions, or consist only of dictionaries or only of texts. "
+                         "Reshape your data if it is a single row or column")
+    return values if set(map(type, values)) <= {str} else {_key(key): value for key, value in values.items()}
 
 
 def _types(frame: Any) -> List[Any]:

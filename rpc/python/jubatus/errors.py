@@ -33,13 +33,15 @@ class RPCError(Error, _installed("RPCError")):
     """A call failed. The first argument is what the server answered."""
 
     CODE = ".RPCError"
+    _note = ""  # how many rows of a table were learned
 
     def __init__(self, message: Any = None) -> None:
         Exception.__init__(self, message)
 
     def __str__(self) -> str:
         message = self.args[0]
-        return message.decode("utf-8", "replace") if isinstance(message, bytes) else str(message)
+        text = message.decode("utf-8", "replace") if isinstance(message, bytes) else str(message)
+        return "%s; %s" % (text, self._note) if self._note else text
 
     @property
     def code(self) -> str:

@@ -7,14 +7,13 @@ import os
 import random
 import tempfile
 import weakref
-from typing import Any, Dict, Iterable, Iterator, List, Mapping, Optional, TypeVar, Union
+from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, TypeVar, Union
 
 from . import _tables
 from . import program as _program
-from .classifier.types import LabeledDatum as _LabeledDatum
-from .common import _values
-from .common import types as _types
-from .regression.types import ScoredDatum as _ScoredDatum
+from .common import _chunks, _values
+from .common.client import _first_argument
+from .msgpack import packb as _packb
 
 __all__ = ["JubatusClassifier", "JubatusRegressor"]
 
@@ -24,7 +23,6 @@ _validation: Any = importlib.import_module("sklearn.utils.validation")
 
 _Self = TypeVar("_Self", bound="_Estimator")
 
-_BATCH = 500  # rows in a call
 _WEIGHT = "jubatus:sample_weight"  # the key of an example's weight
 _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
@@ -40,13 +38,8 @@ def _label(value: Any) -> Optional[str]:
     return _values.name(int(value) if isinstance(value, (bool, _numpy.bool_)) else value)
 
 
-def _batches(values: Iterable[Any]) -> Iterator[List[Any]]:
-    rest = iter(values)
-    return iter(lambda: list(itertools.islice(rest, _BATCH)), [])
-
-
-def _weights(sample_weight: Any, rows: int) -> List[float]:
-    """Returns a weight for each row, or raises ValueError."""
+def _weights(sample_weight: Any, rows: int) -> Any:
+    """Returns an array with a weight for each row, or raises ValueError."""
     try:
         weights = _numpy.asarray(sample_weight, dtype=float)
     except (TypeError, ValueError) as error:
@@ -55,7 +48,7 @@ def _weights(sample_weight: Any, rows: int) -> List[float]:
         raise ValueError("sample_weight has the shape %s, but X has %d rows" % (weights.shape, rows))
     if not (_numpy.isfinite(weights) & (weights >= 0)).all():
         raise ValueError("sample_weight must be finite and not negative")
-    return list(_numpy.broadcast_to(weights, rows).tolist())
+    return _numpy.broadcast_to(weights, rows)
 
 
 def _declarable(config: Any) -> Optional[Dict[str, Any]]:
@@ -75,7 +68,6 @@ def _declarable(config: Any) -> Optional[Dict[str, Any]]:
 
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE = ""
-    _EXAMPLE: Any = None
     _CONFIG: Mapping[str, Any] = {}
 
     def __init__(self, config: Union[Mapping[str, Any], str, None] = None, passes: Optional[int] = None,
@@ -92,13 +84,10 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         sample_weight says how much each row counts; 0 leaves it out.
         """
         self.close()
-        examples = self._examples(X, y, sample_weight)
-        order = random.Random(0)
-        usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
-        for _ in range(self.passes or usual):
-            if self.shuffle:
-                order.shuffle(examples)
-            self._train(examples)
+        with _chunks.Spool() as examples:
+            examples.extend(self._examples(X, y, sample_weight))
+            usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
+            self._train(examples, self.passes or usual, self.shuffle)
         return self
 
     def close(self) -> None:
@@ -110,14 +99,15 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                      "classes_", "n_features_in_", "feature_names_in_", "is_fitted_"):
             self.__dict__.pop(name, None)
 
-    def _examples(self, X: Any, y: Any, sample_weight: Any) -> List[Any]:
+    def _examples(self, X: Any, y: Any, sample_weight: Any) -> Iterator[bytes]:
+        """Checks a table, and returns its encoded examples."""
         table, targets = _table(X), _validation.column_or_1d(y, warn=True)
-        if len(table.rows) != len(targets) or not table.rows:
+        if table.count != len(targets) or not table.count:
             raise ValueError("X has %d rows and y has %d; both need the same number, from 1"
-                             % (len(table.rows), len(targets)))
+                             % (table.count, len(targets)))
         weights = None if sample_weight is None else _weights(sample_weight, len(targets))
         if not hasattr(self, "is_fitted_"):
-            if weights is not None and not any(weights):
+            if weights is not None and not weights.any():
                 raise ValueError("sample_weight must have a weight that is not zero")
             self._columns = _tables.Columns(table, type(self).__name__)
             self._declare(table)
@@ -128,11 +118,10 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if weights is not None and not self.__dict__.get("_weighted"):
             raise ValueError('sample_weight needs a model with "edition": 3, "method": "adaptive", '
                              'no converter but "auto", and no weight column of its own')
-        data = self._data(table, learn=True)
-        examples = list(zip(self._targets(targets), data))
-        if weights is None:
-            return examples
-        return [(target, {**datum, _WEIGHT: weight}) for (target, datum), weight in zip(examples, weights) if weight]
+        data = self._columns.data(table, True, self._key, None if weights is None else (_WEIGHT, weights))
+        pairs = zip(self._targets(targets), _first_argument("train", data))
+        examples = (b"\x92" + _packb(target) + datum for target, datum in pairs)
+        return examples if weights is None else itertools.compress(examples, weights)
 
     def _declare(self, table: _tables.Table) -> None:
         """Adds the kinds of a table's columns and the column of weights to the configuration, if it can have them."""
@@ -152,30 +141,27 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         """Returns the key for a column. None has that of the weights, and no two have the same."""
         return name + "_" if name.startswith(_WEIGHT) and self.__dict__.get("_weighted") else name
 
-    def _data(self, table: _tables.Table, learn: bool) -> List[Dict[str, Any]]:
-        data = self._columns.data(table, learn)
-        if any(self._key(name) != name for name in itertools.chain(table.names or (), self._columns.names or ())):
-            return [{self._key(name): value for name, value in datum.items()} for datum in data]
-        return data
+    def _targets(self, y: Any) -> Iterable[Any]:
+        return map(float, _validation.check_array(y, ensure_2d=False, dtype=float, input_name="y"))
 
-    def _targets(self, y: Any) -> List[Any]:
-        return list(_validation.check_array(y, ensure_2d=False, dtype=float, input_name="y"))
-
-    def _train(self, examples: List[Any]) -> None:
-        types = [_types.TList(_types.TUserDef(self._EXAMPLE)), _types.TBool()]
-        for batch in _batches(examples):
-            self._client().jubatus_client.call("train", [batch, True], None, types)  # True keeps the order
+    def _train(self, examples: _chunks.Spool, passes: int, shuffle: bool) -> None:
+        indexes, order = examples.indexes(), random.Random(0)
+        for _ in range(passes if examples else 0):
+            if shuffle:
+                order.shuffle(indexes)
+            begin = self._client().jubatus_client._beginner("train", True, _chunks.COUNT)  # True keeps the order
+            _chunks.Update(begin, in_order=not shuffle).send(_chunks.split(examples.read(indexes)))
         self.is_fitted_ = True
 
-    def _train_more(self, examples: List[Any]) -> None:
-        if self.shuffle and self.__dict__.get("_declared"):
-            random.Random(0).shuffle(examples)
-        self._train(examples)
+    def _train_more(self, X: Any, y: Any, sample_weight: Any) -> None:
+        with _chunks.Spool() as examples:
+            examples.extend(self._examples(X, y, sample_weight))
+            self._train(examples, 1, bool(self.shuffle and self.__dict__.get("_declared")))
 
-    def _ask(self, method: str, X: Any) -> List[Any]:
-        _validation.check_is_fitted(self, "is_fitted_")
-        data = self._data(_table(X), learn=False)
-        return [answer for batch in _batches(data) for answer in getattr(self._client(), method)(batch)]
+    def _ask(self, method: str, X: Any, convert: Callable[[List[Any]], Any]) -> Any:
+        """Returns an array with the answers, given the function that returns it for the result of a call."""
+        data = _first_argument(method, self._columns.data(_table(X), False, self._key))
+        return _numpy.concatenate(_chunks.answers(self._client().jubatus_client._beginner(method), data, convert))
 
     def _client(self) -> Any:
         """Returns the client of the program, which it starts if necessary."""
@@ -226,7 +212,6 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     """
 
     _SERVICE = "classifier"
-    _EXAMPLE = _LabeledDatum
     _CONFIG = {"edition": 3, "method": "adaptive", "parameter": {"probabilities": True}}
 
     def partial_fit(self, X: Any, y: Any, classes: Optional[Iterable[Any]] = None,
@@ -237,12 +222,13 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         """
         if classes is not None:
             self._targets(_numpy.asarray(list(classes)))
-        self._train_more(self._examples(X, y, sample_weight))
+        self._train_more(X, y, sample_weight)
         return self
 
-    def _targets(self, y: Any) -> List[Any]:
-        labels = [_label(label) for label in y]
-        if None in labels:
+    def _targets(self, y: Any) -> Iterable[Any]:
+        shared: Dict[Optional[str], Optional[str]] = {}  # a text for each row would need much memory
+        labels = [shared.setdefault(label, label) for label in map(_label, y)]
+        if None in shared:
             raise ValueError("Unknown label type: labels are texts or integers, not %r" % y[labels.index(None)])
         known = self.__dict__.get("classes_")
         self.classes_: Any = _numpy.unique(y if known is None else _numpy.concatenate([known, y]))
@@ -250,10 +236,15 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
     def predict_proba(self, X: Any) -> Any:
         """Returns the probabilities of classes_ for each row; for other methods, the softmax of the scores."""
-        answers = [dict(scores) for scores in self._ask("classify", X)]
-        names = [_label(label) for label in self.classes_]
-        scores = _numpy.array([[each.get(name, -_numpy.inf) for name in names] for each in answers])
-        scores = scores.reshape(len(answers), len(names))
+        _validation.check_is_fitted(self, "is_fitted_")
+        names = [str(_label(label)).encode("utf-8", "surrogateescape") for label in self.classes_]
+
+        def matrix(answers: List[Any]) -> Any:
+            by_label: List[Dict[bytes, float]] = [dict(answer) for answer in answers]
+            rows = [[each.get(name, -_numpy.inf) for name in names] for each in by_label]
+            return _numpy.array(rows).reshape(len(answers), len(names))
+
+        scores = self._ask("classify", X, matrix)
         config, _ = json.JSONDecoder().raw_decode(self._client().get_config().lstrip())  # text may follow the JSON
         if (config.get("parameter") or {}).get("probabilities"):
             return _numpy.maximum(scores, 0)
@@ -270,14 +261,14 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
     """A regression, with the data and the parameters of JubatusClassifier."""
 
     _SERVICE = "regression"
-    _EXAMPLE = _ScoredDatum
     _CONFIG = {"edition": 3, "method": "adaptive"}
 
     def partial_fit(self, X: Any, y: Any, sample_weight: Any = None) -> "JubatusRegressor":
         """Learns the rows once. The default method shuffles them, unless shuffle is False."""
-        self._train_more(self._examples(X, y, sample_weight))
+        self._train_more(X, y, sample_weight)
         return self
 
     def predict(self, X: Any) -> Any:
         """Returns the estimate for each row."""
-        return _numpy.array(self._ask("estimate", X), dtype=float)
+        _validation.check_is_fitted(self, "is_fitted_")
+        return self._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))

@@ -13,6 +13,7 @@ __all__ = ["packb", "unpackb", "Unpacker"]
 version = (0, 4, 0)  # the version of the msgpack package whose format this is
 
 _double = struct.Struct(">Bd").pack
+_read_double = struct.Struct(">d").unpack_from
 
 
 def packb(value: Any, **_: Any) -> bytes:
@@ -49,8 +50,14 @@ def append(out: bytearray, value: Any) -> None:
         _append_int(out, value)
     elif kind is bytes:
         _append_raw(out, value)
+    elif kind is _Packed:
+        out += b"".join(value)
     else:
         _append_other(out, value)
+
+
+class _Packed(List[bytes]):
+    """The parts of a value that is MessagePack already."""
 
 
 def _append_other(out: bytearray, value: Any) -> None:
@@ -84,6 +91,14 @@ def _append_raw(out: bytearray, value: bytes) -> None:
     out += value
 
 
+def _raw_header(size: int) -> bytes:
+    return _BYTES[0xA0 | size] if size < 32 else _header(0xDA, size)
+
+
+def _array_header(size: int) -> bytes:
+    return _BYTES[0x90 | size] if size < 16 else _header(0xDC, size)
+
+
 def _append_int(out: bytearray, value: int) -> None:
     if 0 <= value < 0x80:
         out.append(value)
@@ -108,6 +123,7 @@ def _header(kind: int, size: int) -> bytes:
     raise ValueError("%d elements are too many for MessagePack" % size)
 
 
+_BYTES = [bytes([value]) for value in range(256)]
 _INTEGERS = ((0xCC, "B"), (0xCD, "H"), (0xCE, "I"), (0xCF, "Q"))
 _NEGATIVE = ((0xD0, "b"), (0xD1, "h"), (0xD2, "i"), (0xD3, "q"))
 _NUMBERS = {kind: struct.Struct(">" + layout) for kind, layout in
@@ -166,7 +182,7 @@ class Unpacker:
         if kind < 0x90:
             return self._map(kind & 0x0F)
         if kind < 0xA0:
-            return [self.unpack() for _ in range(kind & 0x0F)]
+            return self._array(kind & 0x0F)
         if kind < 0xC0:
             return self._raw(kind & 0x1F)
         if kind >= 0xE0:
@@ -179,10 +195,29 @@ class Unpacker:
         if kind in _RAWS:
             return self._raw(self._size(_RAWS[kind]))
         if kind in _ARRAYS:
-            return [self.unpack() for _ in range(self._size(_ARRAYS[kind]))]
+            return self._array(self._size(_ARRAYS[kind]))
         if kind in _MAPS:
             return self._map(self._size(_MAPS[kind]))
         raise ValueError("0x%02x begins no value that Jubatus uses" % kind)
+
+    def _array(self, size: int) -> list:
+        """Returns the next values. It has shortcuts for those in scores, if they have arrived whole."""
+        values = []
+        for _ in range(size):
+            data, at = self._data, self._at
+            kind = data[at] if at + 32 <= len(data) else 0
+            if kind == 0xCB:
+                values.append(_read_double(data, at + 1)[0])
+                self._at = at + 9
+            elif 0x90 <= kind < 0xA0:
+                self._at = at + 1
+                values.append(self._array(kind - 0x90))
+            elif 0xA0 <= kind < 0xC0 and not self._encoding:
+                self._at = end = at + kind - 0x9F
+                values.append(data[at + 1:end])
+            else:
+                values.append(self.unpack())
+        return values
 
     def _map(self, size: int) -> dict:
         result = {}

@@ -5,14 +5,16 @@ import selectors
 import socket
 import ssl
 import threading
+import time
 import weakref
 from typing import Any, Callable, Dict, NoReturn, Optional, Tuple
 
-from . import errors
+from . import _compiled, errors
 from .msgpack import Unpacker, append
 
 _REQUEST, _RESPONSE, _NOTIFY = 0, 1, 2
 _CHUNK = 1 << 16
+_FRESH = 0.1  # seconds for which a connection that was open is assumed to stay so
 _BLOCKED = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
 
 
@@ -92,6 +94,15 @@ class Future:
         self._callback: Optional[Callable[["Future"], Any]] = None
         self._error_handler: Optional[Callable[[Any], Any]] = None
         self._result_handler: Optional[Callable[[Any], Any]] = None
+        self._timeouts = 1  # how many of the client's timeouts the answer may take
+
+    def _start(self, timeouts: int) -> None:
+        """Sends the request now."""
+        self._timeouts = max(timeouts, 1)
+        client = self._client
+        if client is not None:
+            with client._lock:
+                client._flush()
 
     def join(self) -> None:
         """Waits for the answer."""
@@ -148,11 +159,17 @@ class Client:
         self._encoding = unpack_encoding
         self._lock = threading.RLock()
         self._socket: Optional[socket.socket] = None
-        self._unpacker = Unpacker(self._receive, unpack_encoding)
+        self._unpacker = self._new_unpacker()
         self._unsent = bytearray()
         self._waiting: Dict[int, Future] = {}
         self._last = 0
+        self._checked_at: Optional[float] = None  # when the connection was open, if nothing was sent since
         _clients.add(self)
+
+    def _new_unpacker(self) -> Any:
+        if self._encoding is None and _compiled.AVAILABLE:
+            return _compiled.Unpacker(self._receive)
+        return Unpacker(self._receive, self._encoding)
 
     def call(self, method: str, *args: Any) -> Any:
         """Calls the method and returns its result."""
@@ -168,8 +185,7 @@ class Client:
 
     def send_request(self, method: str, args: Any) -> Future:
         with self._lock:
-            if not self._waiting:
-                self.connect()
+            self._prepare()
             self._last = (self._last + 1) & 0xFFFFFFFF
             self._write([_REQUEST, self._last, method, args])
             future = self._waiting[self._last] = Future(self)
@@ -180,8 +196,7 @@ class Client:
     def notify(self, method: str, *args: Any) -> None:
         """Calls the method without an answer."""
         with self._lock:
-            if not self._waiting:
-                self.connect()
+            self._prepare()
             self._write([_NOTIFY, method, args])
             self._flush()
 
@@ -191,14 +206,32 @@ class Client:
             if self._socket is not None and (self._waiting or not self._ended(self._socket)):
                 return
             self.close()
-            try:
-                self._socket = self.address.socket(self._timeout)
-                if self._tls is not None:
-                    self._socket = self._tls.encrypt(self._socket)
-            except OSError as error:
-                self._fail(errors.TransportError("cannot connect to %s: %s" % (self.address, error)))
-            if self._token is not None:
-                self._authenticate(self._token)
+            self._open()
+
+    def _prepare(self) -> None:
+        """Connects before a request is written, so that a call fails at once without a server."""
+        if not self._waiting:
+            self.connect()
+            self._checked_at = time.monotonic()
+
+    def _refresh(self) -> None:
+        """Replaces the connection if its idle timeout has passed since _prepare, as while a large request is packed."""
+        checked_at, self._checked_at = self._checked_at, None
+        if checked_at is None or time.monotonic() - checked_at < _FRESH:
+            return
+        if self._socket is not None and self._ended(self._socket):
+            self._socket.close()
+            self._open()
+
+    def _open(self) -> None:
+        try:
+            self._socket = self.address.socket(self._timeout)
+            if self._tls is not None:
+                self._socket = self._tls.encrypt(self._socket)
+        except OSError as error:
+            self._fail(errors.TransportError("cannot connect to %s: %s" % (self.address, error)))
+        if self._token is not None:
+            self._authenticate(self._token)
 
     def _authenticate(self, token: str) -> None:
         """Presents the token on a new connection. Servers without certificates have no such method."""
@@ -239,6 +272,8 @@ class Client:
                 return  # another thread has read it
             try:
                 self._flush()
+                if future._timeouts > 1 and self._timeout and self._socket is not None:
+                    self._socket.settimeout(future._timeouts * self._timeout)  # until the next request
                 while future._client is not None:
                     message = self._unpacker.unpack()
                     if not isinstance(message, list) or len(message) != 4 or message[0] != _RESPONSE:
@@ -259,8 +294,9 @@ class Client:
         unsent, self._unsent = self._unsent, bytearray()
         if not unsent:
             return
-        assert self._socket is not None
         try:
+            self._refresh()
+            assert self._socket is not None
             self._socket.settimeout(0)
             rest = memoryview(unsent)
             while rest:
@@ -281,7 +317,7 @@ class Client:
             selector.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
             ready = selector.select(self._timeout)
         if not ready:
-            self._late()
+            self._late(self._timeout)
         if ready[0][1] & selectors.EVENT_READ:
             try:
                 data = connection.recv(_CHUNK)
@@ -295,7 +331,7 @@ class Client:
         try:
             return self._checked(self._socket.recv(_CHUNK))
         except socket.timeout:
-            self._late()
+            self._late(self._socket.gettimeout())
         except OSError as error:
             self._lost(error)
 
@@ -304,8 +340,8 @@ class Client:
             self._lost("the server closed it")
         return data
 
-    def _late(self) -> NoReturn:
-        self._fail(errors.TimeoutError("%s did not answer within %g seconds" % (self.address, self._timeout or 0)))
+    def _late(self, seconds: Optional[float]) -> NoReturn:
+        self._fail(errors.TimeoutError("%s did not answer within %g seconds" % (self.address, seconds or 0)))
 
     def _lost(self, reason: Any) -> NoReturn:
         self._fail(errors.TransportError("lost the connection to %s: %s" % (self.address, reason)))
@@ -319,8 +355,9 @@ class Client:
         if self._socket is not None:
             self._socket.close()
         self._socket = None
-        self._unpacker = Unpacker(self._receive, self._encoding)
+        self._unpacker = self._new_unpacker()
         self._unsent = bytearray()
+        self._checked_at = None
         waiting, self._waiting = self._waiting, {}
         for future in waiting.values():
             future.set(error)

@@ -5,6 +5,7 @@ import (
 	_ "embed"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"text/template"
 
@@ -21,6 +22,7 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"hint":    hint,
 	"accepts": accepts,
 	"lower":   lower,
+	"queries": queries,
 
 	"optional":    optional.Fields,
 	"hasOptional": func(m service.Method) bool { return optional.In(&m) },
@@ -48,6 +50,20 @@ func render(name string, data any) string {
 		panic(err) // the templates do not fit the tables
 	}
 	return strings.TrimLeft(b.String(), "\n")
+}
+
+// queries returns a Python set with the names of the methods that take only a list, and change nothing.
+func queries() string {
+	var names []string
+	for _, s := range service.Services() {
+		for _, m := range s.Methods {
+			if m.Role == service.Read && len(m.Args) == 1 && m.Args[0].Type.Kind == service.List {
+				names = append(names, strconv.Quote(m.Name))
+			}
+		}
+	}
+	slices.Sort(names)
+	return "{" + strings.Join(slices.Compact(names), ", ") + "}"
 }
 
 // public returns the methods that clients call.

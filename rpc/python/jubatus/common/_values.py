@@ -94,11 +94,17 @@ def columns(table: Any) -> Optional[List[Any]]:
     return list(_fields(table)) if _fields(table) else None
 
 
-def rows(table: Any) -> Any:
-    """Returns the rows of a table with names as dictionaries, an Arrow array as a list, and anything else unchanged."""
+def distinct_columns(table: Any) -> Optional[List[Any]]:
+    """Like columns, but raises ValueError if two have the same name."""
     names = columns(table)
     if names is not None and len({name(each) or each for each in names}) < len(names):
         raise ValueError("the columns of a table need different names")
+    return names
+
+
+def rows(table: Any) -> Any:
+    """Returns the rows of a table with names as dictionaries, an Arrow array as a list, and anything else unchanged."""
+    names = distinct_columns(table)
     if hasattr(table, "to_pylist"):
         return table.to_pylist()
     if names is None:

@@ -1,14 +1,17 @@
 """The base class of the clients of all services."""
 
 import functools
+import json
 import re
-from typing import Any, Callable, Type, TypeVar
+from typing import Any, Callable, Iterator, Optional, Type, TypeVar
 
 from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
 from ..rpc import Address
 from ..rpc import Client as Connection
-from . import _outcomes
-from .methods import Methods
+from . import _chunks, _encoding, _outcomes, _results
+from .methods import _QUERIES, Methods
+from .types import TString as _TString
+from .types import TUserDef as _TUserDef
 from .types import check_types, int_types, string_types
 
 __all__ = ["Client", "ClientBase", "InterfaceMismatch", "TypeMismatch", "UnknownMethod"]
@@ -36,8 +39,7 @@ class Client:
             try:
                 values.append(self.argument(kind, arg))
             except (TypeError, ValueError) as error:
-                raise (TypeError if isinstance(error, TypeError) else ValueError)(
-                    "argument %d of %s: %s" % (i + 1, method, error)) from error
+                raise _bad_argument(method, i, error) from error
         future = self.client.call_async(method, *values)
         future.attach_error_handler(functools.partial(_fail, method))
 
@@ -60,11 +62,67 @@ class Client:
 
 
 class ConvertingClient(Client):
-    """A Client that converts arguments, such as dictionaries to data."""
+    """A Client that converts arguments, such as dictionaries to data, and sends large tables in chunks."""
+
+    def call(self, method: str, args: Any, ret_type: Any, args_type: Any) -> Any:
+        """Calls the method and returns its result."""
+        if len(args) != 1 or len(args_type) != 1 or not _encoding.is_table(args_type[0]):
+            return super().call(method, args, ret_type, args_type)
+        rows = _first_argument(method, _encoding.rows(args_type[0], args[0]))
+        convert = functools.partial(_results.convert, ret_type)
+        if method in _QUERIES:
+            return _chunks.combined(_chunks.answers(self._beginner(method), rows, convert))
+        first, rows = _chunks.sole_chunk(rows)
+        if first is not None:
+            return convert(self._beginner(method)(_chunks.packed(first), 1)())
+        further = [_chunks.COUNT] if method == "train" else []
+        update = _chunks.Update(self._beginner(method, *further))
+        results = update.send_table(rows, functools.partial(self._shuffles, args_type[0].type))
+        return _chunks.combined(list(map(convert, results)))
+
+    def _shuffles(self, element: Any) -> bool:
+        """Reports whether the model learns the elements of a call in random order."""
+        if not isinstance(element, _TUserDef) or element.type.NAME not in ("labeled_datum", "scored_datum"):
+            return False
+        config = super().call("get_config", [], _TString(), [])
+        try:
+            settings, _ = json.JSONDecoder().raw_decode(config.lstrip())  # text may follow the JSON
+            return bool(settings["edition"] >= 3 and settings["method"] == "adaptive")
+        except (ValueError, TypeError, KeyError):
+            return False
+
+    def _beginner(self, method: str, *further: Any) -> _chunks.Begin:
+        """Returns the function that begins a call with some rows and further arguments. Results are not converted."""
+        def begin(rows: Any, timeouts: int) -> Any:
+            future = self.client.call_async(method, self.name, rows, *further)
+            future.attach_error_handler(functools.partial(_fail, method))
+            future._start(timeouts)
+            return future.get
+
+        return begin
 
     @staticmethod
     def argument(kind: Any, value: Any) -> Any:
+        if _encoding.is_table(kind):
+            return _chunks.packed(list(_encoding.rows(kind, value)))
         return kind.convert(value)
+
+
+def _first_argument(method: str, rows: Iterator[bytes]) -> Iterator[bytes]:
+    """Yields the rows of a table. An error names the argument, and the row if that is not in the first chunk."""
+    count = 0
+    try:
+        for count, row in enumerate(rows, 1):
+            yield row
+    except (TypeError, ValueError) as error:
+        raise _bad_argument(method, 0, error, count if count >= _chunks.CHUNK[0] else None) from error
+
+
+def _bad_argument(method: str, index: int, error: Exception, row: Optional[int] = None) -> Exception:
+    place = "argument %d of %s" % (index + 1, method)
+    if row is not None:
+        place += ", row %d" % row
+    return (TypeError if isinstance(error, TypeError) else ValueError)("%s: %s" % (place, error))
 
 
 def _kind(text: str) -> str:

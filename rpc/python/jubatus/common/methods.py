@@ -5,6 +5,8 @@ from typing import Any, Dict
 
 from .types import TBool, TMap, TString
 
+_QUERIES = {"classify", "estimate"}  # the methods that take a table and change nothing
+
 
 class Methods:
     """The methods that all services have."""

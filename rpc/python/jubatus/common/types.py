@@ -237,12 +237,15 @@ class TUserDef(_Type):
         return self.type.from_msgpack(m)
 
     def convert(self, m: Any) -> Any:
+        return self.type.TYPE.convert(self._tuple(m))
+
+    def _tuple(self, m: Any) -> Any:
         if isinstance(m, self.type):
             m = tuple(m)
         elif isinstance(m, abc.Mapping):
             m = tuple(self.type(**m))
         check_type(m, (tuple, list, dict))
-        return self.type.TYPE.convert(m)
+        return m
 
     def single(self, m: Any) -> bool:
         # The first member of every struct that is in lists of arguments is text or a number.
