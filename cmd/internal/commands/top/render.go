@@ -204,14 +204,13 @@ func coordination(e *activity.Ensemble) []line {
 	return []line{l}
 }
 
-// logged shows the last lines of the log without those of every MIX: most of them,
-// or ten if that is not positive.
-func logged(v *overview.View, most int) []line {
-	if most <= 0 {
-		most = 10
+// logged returns up to limit recent log lines, omitting routine ones. The default is ten.
+func logged(v *overview.View, limit int) []line {
+	if limit <= 0 {
+		limit = 10
 	}
 	var lines []line
-	for i := len(v.Log) - 1; i >= 0 && len(lines) < most; i-- {
+	for i := len(v.Log) - 1; i >= 0 && len(lines) < limit; i-- {
 		l := v.Log[i]
 		if l.Routine {
 			continue
