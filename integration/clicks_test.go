@@ -32,19 +32,22 @@ import (
 
 const clickRows, clickColumns = 300_000, len(click{}.numbers) + len(click{}.categories)
 
-// learn --linear takes no more CPU time than Vowpal Wabbit for the same rows.
+// learn --linear takes no longer than Vowpal Wabbit for the same rows, and no more CPU time.
 func BenchmarkGoalClicksLearn(b *testing.B) {
 	python := need.VowpalWabbit(b)
 	table, examples := clickFiles(b, clickRows, clickColumns)
 	const load = "import sys, vowpalwabbit"
 	const train = load + "; vowpalwabbit.Workspace(arg_list=sys.argv[1:]).finish()"
-	var ratios []float64
-	for range 3 {
+	var used, elapsed []float64
+	for range 7 {
 		own, _ := learnClicks(b, table)
-		peer := cpuOf(b, python, "-c", train, "--data", examples, "--bit_precision", "22", "--loss_function", "logistic", "--quiet")
-		ratios = append(ratios, float64(own)/float64(peer-cpuOf(b, python, "-c", load)))
+		peer := costOf(b, python, "-c", train, "--data", examples, "--bit_precision", "22", "--loss_function", "logistic", "--quiet")
+		start := costOf(b, python, "-c", load)
+		used = append(used, float64(own.cpu)/float64(peer.cpu-start.cpu))
+		elapsed = append(elapsed, float64(own.elapsed)/float64(peer.elapsed-start.elapsed))
 	}
-	goal.Median(b, "CPU time of learn --linear / Vowpal Wabbit", ratios, 1)
+	goal.Median(b, "elapsed time of learn --linear / Vowpal Wabbit", elapsed, 1)
+	goal.Median(b, "the same in CPU time", used, 1)
 }
 
 // learn with the network takes no more CPU time for 100,000 rows than LightGBM's training, which does
@@ -66,7 +69,7 @@ print(time.process_time() - began)`
 		table, _ := clickFiles(b, 100_000, columns)
 		var ratios []float64
 		for range 3 {
-			own := cpuOf(b, binary(b), "learn", table, "--label", "clicked", "--out", filepath.Join(b.TempDir(), "clicks"))
+			own := costOf(b, binary(b), "learn", table, "--label", "clicked", "--out", filepath.Join(b.TempDir(), "clicks")).cpu
 			out, err := exec.Command(python, "-c", train, table).Output()
 			peer, invalid := strconv.ParseFloat(strings.TrimSpace(string(out)), 64)
 			if err := errors.Join(err, invalid); err != nil {
@@ -193,19 +196,28 @@ func clickFiles(b *testing.B, rows, columns int) (table, examples string) {
 	return writeFile(b, "clicks.csv", csv.String()), writeFile(b, "clicks.vw", vw.String())
 }
 
-// learnClicks learns a linear model from a table. It returns the CPU time and the model's path.
-func learnClicks(b *testing.B, table string) (took time.Duration, model string) {
+// learnClicks learns a linear model from a table. It returns its cost and the model's path.
+func learnClicks(b *testing.B, table string) (took cost, model string) {
 	out := filepath.Join(b.TempDir(), "clicks")
-	return cpuOf(b, binary(b), "learn", table, "--label", "clicked", "--linear", "--out", out), out + ".jubatus"
+	return costOf(b, binary(b), "learn", table, "--label", "clicked", "--linear", "--out", out), out + ".jubatus"
 }
 
-// cpuOf runs a program and returns its CPU time.
-func cpuOf(b *testing.B, program string, args ...string) time.Duration {
-	command := exec.Command(program, args...)
-	if out, err := command.CombinedOutput(); err != nil {
-		b.Fatalf("%s %q: %v\n%s", program, args, err, out)
+// cost is the time that a program has taken.
+type cost struct{ cpu, elapsed time.Duration }
+
+// costOf runs a program, and discards its standard output.
+func costOf(b *testing.B, program string, args ...string) cost {
+	return costOfCommand(b, exec.Command(program, args...))
+}
+
+func costOfCommand(b *testing.B, command *exec.Cmd) cost {
+	var log bytes.Buffer
+	command.Stderr = &log
+	began := time.Now()
+	if err := command.Run(); err != nil {
+		b.Fatalf("%q: %v\n%s", command.Args, err, &log)
 	}
-	return command.ProcessState.UserTime() + command.ProcessState.SystemTime()
+	return cost{command.ProcessState.UserTime() + command.ProcessState.SystemTime(), time.Since(began)}
 }
 
 // exchange makes a call on a connection, which r reads, and waits for its result.

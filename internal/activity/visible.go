@@ -47,7 +47,11 @@ func VisibleLines(text string, limit int) string {
 
 // VisibleJSON returns equivalent JSON without characters that cannot be printed.
 func VisibleJSON(text string) string {
-	if !strings.ContainsFunc(text, hidden) {
+	plain := 0
+	for plain < len(text) && ' ' <= text[plain] && text[plain] <= '~' {
+		plain++
+	}
+	if !strings.ContainsFunc(text[plain:], hidden) {
 		return text
 	}
 	var b strings.Builder

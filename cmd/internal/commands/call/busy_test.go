@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"io"
+	"strconv"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // A large line that is refused for lack of memory is retried before the next one is executed.
@@ -61,4 +64,41 @@ func TestStreamWaitsForAFreeConnection(t *testing.T) {
 			t.Errorf("%d calls were executed: %v", executed, err)
 		}
 	})
+}
+
+// Large updates wait for each other, unless a proxy spreads them over several servers.
+func TestStreamKeepsAllServersBusy(t *testing.T) {
+	input := func() io.Reader {
+		return strings.NewReader(strings.Repeat(`[["a", {"text": "`+strings.Repeat("x", budget.Small)+`"}]]`+"\n", 12))
+	}
+	for servers, want := range map[int]int{1: 1, 3: 6} {
+		var mu sync.Mutex
+		var running, most int
+		code, out, _ := simulate(t, "train", input, func(c *counter, _ *stream) {
+			c.Server = rpc.NewServer(rpc.Options{})
+			c.Handle("get_status", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+				out = mpack.AppendMapHeader(out, servers)
+				for i := range servers {
+					out = mpack.AppendMapHeader(mpack.AppendRaw(out, strconv.Itoa(i)), 0)
+				}
+				return out, nil
+			})
+			c.HandleAsync("train", func(_ context.Context, _ *rpc.Request, reply *rpc.Reply) {
+				mu.Lock()
+				defer mu.Unlock()
+				running++
+				most = max(most, running)
+				time.AfterFunc(time.Second, func() {
+					mu.Lock()
+					running--
+					mu.Unlock()
+					reply.Send(nil, mpack.AppendUint(nil, 1))
+				})
+			})
+			go c.Serve(nettest.Listen(c.T, 9199))
+		})
+		if code != 0 || len(out) != 12 || most != want {
+			t.Errorf("%d servers: exit code %d, %d lines, %d calls at once", servers, code, len(out), most)
+		}
+	}
 }

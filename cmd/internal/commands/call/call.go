@@ -41,8 +41,9 @@ an exponent are doubles, and all others are integers.
 
 If the only argument is -, each line of standard input is one call: a JSON array
 of its arguments, or the body of an HTTP request. Blank lines are skipped. Calls
-are sent without waiting for responses and executed in order. One line is printed
-for each: its result, or {"error": {"code": ..., "line": ..., "message": ...}}.
+are sent without waiting for responses. A server executes them in order, but a
+proxy spreads them over its servers. One line is printed for each, in order:
+its result, or {"error": {"code": ..., "line": ..., "message": ...}}.
 Calls that were not executed are retried, for example while the server restarts.
 The code no_response means that a call may have been executed. After SIGTERM or
 SIGINT, the lines that were read are completed.
@@ -156,7 +157,7 @@ func (r request) encode(args []string) ([]byte, error) {
 
 func render(result []byte) (string, error) {
 	reader := mpack.NewReader(result)
-	text, err := jsonwire.AppendText(nil, &reader)
+	text, err := jsonwire.AppendText(make([]byte, 0, 2*len(result)), &reader)
 	if err != nil {
 		return "", fmt.Errorf("the answer cannot be shown: %w", err)
 	}

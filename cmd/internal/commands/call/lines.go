@@ -8,6 +8,8 @@ import (
 	"io"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -16,6 +18,7 @@ type line struct {
 	number  int
 	params  []byte
 	invalid error // why it has no params
+	large   bool  // whether it is an update that a server may refuse for its size
 
 	conn       *rpc.Client
 	call       *rpc.Pending
@@ -29,19 +32,35 @@ type lines struct {
 	ready chan *line // closed after the last one; then the other fields can be read
 	count int        // of lines, also blank ones
 	err   error      // of reading
+
+	ahead *semaphore.Weighted // has the weights of the lines that were delivered and not released
 }
 
+// Long lines are only read a little ahead, so that they stay in the processor's cache. A line counts with its size,
+// but leastAhead lines always fit, which keeps the servers behind a proxy busy.
+const (
+	bytesAhead = 1 << 20
+	leastAhead = 32
+)
+
+func (l *line) weight() int64 { return int64(min(len(l.params), bytesAhead/leastAhead)) }
+
+// release makes room for further lines.
+func (l *lines) release(done *line) { l.ahead.Release(done.weight()) }
+
 func newLines(ctx context.Context, in io.Reader, r request) *lines {
-	l := &lines{ready: make(chan *line, window)}
+	l := &lines{ready: make(chan *line, window), ahead: semaphore.NewWeighted(bytesAhead)}
 	go func() {
 		defer close(l.ready)
 		var text []byte
+		buffer := make([]byte, 64<<10)
 		for ctx.Err() == nil {
-			chunk, err := read(ctx, in)
+			chunk, err := read(ctx, in, buffer)
 			for part := range bytes.Lines(chunk) {
-				if text = append(text, part...); bytes.HasSuffix(part, []byte("\n")) {
+				text = append(text, part...)
+				if bytes.HasSuffix(part, []byte("\n")) {
 					l.add(r, text)
-					text = nil // an error refers to it
+					text = text[:0]
 				}
 			}
 			if errors.Is(err, io.EOF) && len(text) > 0 {
@@ -63,20 +82,24 @@ func (l *lines) add(r request, text []byte) {
 	}
 	if text = bytes.TrimRight(text, " \t\r\n"); len(text) > 0 {
 		params, err := r.lineParams(text)
-		l.ready <- &line{number: l.count, params: params, invalid: err}
+		if err != nil {
+			err = errors.New(err.Error()) // it may refer to the text, which the next line overwrites
+		}
+		next := &line{number: l.count, params: params, invalid: err}
+		_ = l.ahead.Acquire(context.Background(), next.weight()) // only a context makes it fail
+		l.ready <- next
 	}
 }
 
-// read returns the next bytes, or none if the context ends first. A read of standard input cannot be
-// interrupted, so it then continues until the process ends.
-func read(ctx context.Context, in io.Reader) ([]byte, error) {
+// read returns the next bytes in b, or none if the context ends first. A read of standard input cannot be
+// interrupted, so it then keeps b until the process ends.
+func read(ctx context.Context, in io.Reader, b []byte) ([]byte, error) {
 	type result struct {
 		chunk []byte
 		err   error
 	}
 	done := make(chan result, 1)
 	go func() {
-		b := make([]byte, 16<<10)
 		n, err := in.Read(b)
 		done <- result{b[:n], err}
 	}()

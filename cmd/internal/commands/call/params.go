@@ -1,6 +1,8 @@
 package call
 
 import (
+	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -32,33 +34,82 @@ func (r request) envelope(encoded []byte, n int) []byte {
 // request. Surplus arguments, which servers ignore, are the last reading: they may be further examples.
 func (r request) lineParams(line []byte) (params []byte, err error) {
 	methods := r.signatures()
+	if args := elements(line); args != nil && slices.ContainsFunc(methods, func(m *service.Method) bool { return len(m.Args) == len(args) }) {
+		if params, err := r.params(args); err == nil {
+			return params, nil
+		}
+	}
+	var asBody error
+	for _, m := range methods {
+		params, err := jsonwire.AppendArgs(slices.Grow(r.envelope(nil, len(m.Args)), len(line)), m, line)
+		if err == nil {
+			return params, nil
+		}
+		asBody = cmp.Or(asBody, err)
+	}
 	args, err := split(line)
 	if err == nil {
 		params, err = r.params(args)
 	}
-	if err == nil && slices.ContainsFunc(methods, func(m *service.Method) bool { return len(m.Args) == len(args) }) {
-		return params, nil
-	}
-	for i, m := range methods {
-		encoded, failed := jsonwire.AppendArgs(nil, m, line)
-		if failed == nil {
-			return r.envelope(encoded, len(m.Args)), nil
-		}
-		if i == 0 && err != nil && len(args) != len(m.Args) {
-			err = failed
-		}
+	if err != nil && asBody != nil && len(args) != len(methods[0].Args) {
+		err = asBody
 	}
 	return params, err
 }
 
+// elements returns those of a JSON array without checking them. If there are more than any method takes, the last one
+// has the rest. The result is nil if the text is certainly no array with elements.
+func elements(text []byte) (all [][]byte) {
+	const most = 8
+	text = bytes.Trim(text, blanks)
+	if len(text) < 3 || text[0] != '[' || text[len(text)-1] != ']' {
+		return nil
+	}
+	text = text[1 : len(text)-1]
+	start, depth := 0, 0
+	for i := 0; i < len(text) && len(all) < most; i++ {
+		switch text[i] {
+		case '"':
+			for i++; i < len(text) && text[i] != '"'; i++ {
+				if text[i] == '\\' {
+					i++
+				}
+			}
+		case '[', '{':
+			depth++
+		case ']', '}':
+			depth--
+		case ',':
+			if depth == 0 {
+				all = append(all, bytes.Trim(text[start:i], blanks))
+				start = i + 1
+			}
+		}
+	}
+	return append(all, bytes.Trim(text[start:], blanks))
+}
+
+const blanks = " \t\r\n"
+
+// spreads reports whether the method is known, and a proxy sends each call to any one of its servers.
+func (r request) spreads() bool {
+	return r.always(func(m *service.Method) bool { return m.Routing == service.Random })
+}
+
 // readsOnly reports whether the method is known, and changes nothing.
 func (r request) readsOnly() bool {
+	return r.always(func(m *service.Method) bool { return m.Role == service.Read })
+}
+
+// always reports whether the method is known, and has a property in all services.
+func (r request) always(has func(*service.Method) bool) bool {
 	known := false
 	for _, s := range service.Services() {
 		if m, ok := s.Method(r.method); ok && r.named {
-			if known = true; m.Role != service.Read {
+			if !has(m) {
 				return false
 			}
+			known = true
 		}
 	}
 	return known

@@ -1,6 +1,9 @@
 package call
 
 import (
+	"bytes"
+	"encoding/json"
+	"slices"
 	"strings"
 	"testing"
 
@@ -45,4 +48,21 @@ func TestParams(t *testing.T) {
 			t.Errorf("%s %s: %s, %v, want %s", test.method, test.line, got, err, test.want)
 		}
 	}
+}
+
+// The quick division of a line agrees with a parser of JSON.
+func FuzzElements(f *testing.F) {
+	for _, seed := range []string{`[1]`, ` [ "a,\"]", {"b": [1, 2]} , [] ] `, `["\\", 2]`, `[1,]`, `[1] [2]`, `[]`, `{"a": 1}`, `["`} {
+		f.Add([]byte(seed))
+	}
+	f.Fuzz(func(t *testing.T, line []byte) {
+		got := elements(line)
+		want, err := split(line)
+		if err == nil && len(want) > 0 && len(want) <= 8 && !slices.EqualFunc(got, want, bytes.Equal) {
+			t.Errorf("got %q, want %q", got, want)
+		}
+		if err != nil && got != nil && !slices.ContainsFunc(got, func(text []byte) bool { return !json.Valid(text) }) {
+			t.Errorf("%q is not valid, but its elements %q are", line, got)
+		}
+	})
 }

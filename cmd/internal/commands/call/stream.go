@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 const (
@@ -42,8 +43,9 @@ type stream struct {
 	pool     *rpc.Pool
 	stopped  context.Context // ends with a signal
 	pending  []*line         // sent and not printed, in order
-	draining bool            // a pending call is large or was repeated, so later ones wait for all of them
-	retrying bool            // one of them was repeated
+	retrying bool            // one of them was repeated, so later ones wait for all of them
+	large    int             // how many of them are large updates
+	width    int             // how many may be; 0 before the first
 	absent   error           // why the stream has given up, or nil
 
 	calls, failed, unknown int
@@ -92,10 +94,15 @@ func (s *stream) execute(ctx context.Context, in *lines, stopReading func()) err
 	out := bufio.NewWriter(s.out)
 	s.started = time.Now()
 	s.reported = s.started
-	for s.fill(in.ready); len(s.pending) > 0; s.fill(in.ready) {
+	for s.fill(ctx, in.ready); len(s.pending) > 0; s.fill(ctx, in.ready) {
 		l := s.pending[0]
+		s.pending[0] = nil
 		s.pending = s.pending[1:]
+		if l.large {
+			s.large--
+		}
 		text := s.result(ctx, l, out)
+		in.release(l)
 		if s.absent != nil {
 			stopReading()
 		}
@@ -105,7 +112,11 @@ func (s *stream) execute(ctx context.Context, in *lines, stopReading func()) err
 		}
 		if err != nil {
 			stopReading()
-			for range in.ready {
+			for _, l := range s.pending {
+				in.release(l)
+			}
+			for l := range in.ready {
+				in.release(l)
 			}
 			return fmt.Errorf("print result: %w", err)
 		}
@@ -121,23 +132,40 @@ func (s *stream) execute(ctx context.Context, in *lines, stopReading func()) err
 }
 
 // fill sends the lines that are ready. It waits for one only if no call is pending.
-func (s *stream) fill(ready <-chan *line) {
+func (s *stream) fill(ctx context.Context, ready <-chan *line) {
 	if len(s.pending) == 0 {
-		s.draining = false
 		s.retrying = false
 	}
-	for !s.draining && len(s.pending) < window && (len(s.pending) == 0 || len(ready) > 0) {
+	for !s.retrying && len(s.pending) < window && (s.large == 0 || s.large < s.width) && (len(s.pending) == 0 || len(ready) > 0) {
 		l, ok := <-ready
 		if !ok {
 			return
+		}
+		// A server that is short of memory refuses large requests first. Later updates must not overtake one.
+		l.large = len(l.params) > budget.Small/2 && !s.readsOnly()
+		if l.large {
+			s.large++
+			s.width = s.largeCalls(ctx)
 		}
 		if l.invalid == nil {
 			s.send(l)
 		}
 		s.pending = append(s.pending, l)
-		// A server that is short of memory refuses large requests first. Later updates must not overtake one.
-		s.draining = len(l.params) > budget.Small/2 && !s.readsOnly()
 	}
+}
+
+// largeCalls returns how many large updates may be pending. They have no order if a proxy spreads them over several
+// servers, each of which then gets one to work on and another that waits.
+func (s *stream) largeCalls(ctx context.Context) int {
+	if s.width > 0 || !s.spreads() {
+		return max(s.width, 1)
+	}
+	status, err := s.pool.Call(ctx, s.addr, 0, "get_status", s.envelope(nil, 0))
+	r := mpack.NewReader(status)
+	if servers := mpack.Decode(&r).Map(); err == nil && servers > 1 {
+		return 2 * servers
+	}
+	return 1
 }
 
 func (s *stream) send(l *line) {
@@ -211,7 +239,6 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 			_ = out.Flush() // the next write returns its error
 			fmt.Fprintf(s.diag, "jubatus call: line %d: %s: %s; trying again for %v\n", l.number, s.addr, activity.Visible(err.Error(), maxError), s.retry)
 		}
-		s.draining = true
 		s.retrying = true
 		if time.Since(began) >= s.retry || s.stopped.Err() != nil {
 			s.absent = err

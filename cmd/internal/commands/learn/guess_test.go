@@ -1,6 +1,7 @@
 package learn
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"os"
@@ -16,6 +17,8 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -83,7 +86,12 @@ func TestPredictFollowsModelBeyondGuesses(t *testing.T) {
 	for _, path := range paths {
 		got, _ := predicted(t, "tariff,country\npro,DE\n1,FR\n1,DE\n-,DE\n", path, "-")
 		for i, x := range later {
-			want, err := (&estimator.Model{Client: m, Type: "classifier"}).Answers(t.Context(), []examples.Example{{Data: x.Data}})
+			text, _ := json.Marshal(x.Data) // it has only texts and integers
+			encoded, err := jsonwire.AppendArg(nil, &service.Field{Type: &service.Type{Kind: service.Datum}}, text)
+			if err != nil {
+				t.Fatal(err)
+			}
+			want, err := (&estimator.Model{Client: m, Type: "classifier"}).Answers(t.Context(), []examples.Example{{Datum: encoded}})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -107,7 +115,7 @@ func TestPredictFollowsModelBeyondGuesses(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got := fmt.Sprint(rows.LabeledInMemory()[0].Data); got != "map[country:FR tariff:pro]" {
+	if got := fmt.Sprint(rows.LabeledInMemory()[0].Data()); got != "map[country:FR tariff:pro]" {
 		t.Errorf("the server gets %s", got)
 	}
 }

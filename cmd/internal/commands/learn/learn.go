@@ -224,7 +224,8 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		r.input.Missing = r.known.Missing()
 	}
 	// The user's configuration is not replaced by one with the kinds of the columns.
-	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile), Progress: progress.Bars(r.diag)}
+	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
+		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if typ := cmp.Or(r.Type, r.Server); typ == recommender {
 		return r.learnRatings(ctx, existing)

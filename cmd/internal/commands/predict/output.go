@@ -9,6 +9,8 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"unicode"
+	"unicode/utf8"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
@@ -24,10 +26,11 @@ type output struct {
 	places  map[string]int // of the input's columns in CSV
 	answers []string       // the names of further ones
 	record  []string
+	fields  []string // of the latest plain row
 }
 
 func newOutput(w io.Writer, format string, rows *examples.Converter, answers []string) *output {
-	o := &output{text: bufio.NewWriter(w), rows: rows, places: map[string]int{}, answers: answers}
+	o := &output{text: bufio.NewWriterSize(w, 64<<10), rows: rows, places: map[string]int{}, answers: answers}
 	var names []string
 	for _, name := range o.inputNames() {
 		if _, ok := o.places[name]; !ok {
@@ -66,6 +69,17 @@ func (o *output) inputNames() (names []string) {
 
 // write writes a row and its answers, which are strings or numbers. flush returns the error.
 func (o *output) write(row dataset.Row, answers []any) {
+	if o.csv != nil && o.rows.Separator() == ',' && row.Plain != "" && isVerbatim(row.Plain) {
+		// The writer of CSV shares this buffer.
+		o.text.WriteString(row.Plain) //nolint:errcheck // flush returns it
+		o.record = append(o.record[:0], "")
+		o.writeAnswers(answers)
+		return
+	}
+	if row.Plain != "" {
+		o.fields = slices.AppendSeq(o.fields[:0], strings.SplitSeq(row.Plain, string(rune(o.rows.Separator()))))
+		row.Fields = o.fields
+	}
 	if o.csv == nil {
 		o.writeObject(row, answers)
 		return
@@ -89,6 +103,11 @@ func (o *output) write(row dataset.Row, answers []any) {
 			}
 		}
 	}
+	o.writeAnswers(answers)
+}
+
+// writeAnswers completes and writes the record.
+func (o *output) writeAnswers(answers []any) {
 	for _, a := range answers {
 		field, ok := a.(string)
 		if !ok {
@@ -121,15 +140,49 @@ func (o *output) writeRecord(fields []string) {
 	o.csv.Write(fields) //nolint:errcheck // flush returns it
 }
 
+// isVerbatim reports whether a line with commas is written as it is: none of its fields needs quotes or is a formula.
+func isVerbatim(line string) bool {
+	if strings.Contains(line, `"`) || strings.Contains(line, "\r") {
+		return false
+	}
+	for i := range len(line) {
+		if harmless[line[i]] || i > 0 && line[i-1] != ',' {
+			continue
+		}
+		field, _, _ := strings.Cut(line[i:], ",")
+		first, _ := utf8.DecodeRuneInString(field)
+		if unicode.IsSpace(first) || first == '\\' || isFormula(field) {
+			return false
+		}
+	}
+	return true
+}
+
+// harmless has the bytes that need no attention at the start of a field, and are the most frequent elsewhere.
+var harmless = func() (set [256]bool) {
+	for b := range rune(utf8.RuneSelf) {
+		set[b] = unicode.IsLetter(b) || unicode.IsDigit(b) || b == ',' || b == '.'
+	}
+	return set
+}()
+
 // isFormula reports whether a spreadsheet may execute a field. Numbers with a sign are harmless.
 func isFormula(field string) bool {
+	if field == "" || harmless[field[0]] {
+		return false
+	}
+	if _, number := cell.ShortDecimal(field); number {
+		return false
+	}
 	field = strings.TrimLeft(field, " \t\r\n")
 	if field == "" || !strings.ContainsRune("=+-@＝＋－＠", []rune(field[:min(len(field), 4)])[0]) || cell.Placeholder(field) {
 		return false
 	}
-	_, plain := cell.Point.Parse(field)
+	if _, plain := cell.Point.Parse(field); plain {
+		return false
+	}
 	_, _, amount := cell.Amount(field)
-	return !plain && !amount
+	return !amount
 }
 
 func (o *output) writeObject(row dataset.Row, answers []any) {
@@ -150,6 +203,9 @@ func (o *output) writeObject(row dataset.Row, answers []any) {
 		row.Fields = nil
 		fallthrough
 	default:
+		if row.Plain != "" {
+			row.Values = o.rows.Split(row.Plain, nil)
+		}
 		for _, v := range written(row) {
 			member(o.rows.Names()[v.Column], o.literal(v))
 		}

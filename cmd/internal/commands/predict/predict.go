@@ -184,14 +184,26 @@ func (p *prediction) warn(warnings ...string) { display.Warn(p.diag, p.rows.Name
 
 func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	done, bar := 0, progress.New(status, "predicting", p.rows.Estimate())
-	err := p.rows.Batches(examples.MaxBatch, func(batch []examples.Example) error {
-		done += len(batch)
-		bar.Set(done)
+	flow := p.model.Flow(false)
+	flow.Values = true
+	err := p.rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
 		warnings, err := p.calibrate(ctx)
-		if p.warn(warnings...); err != nil {
+		p.warn(warnings...)
+		var answers []estimator.Answer
+		call := func() (err error) {
+			answers, err = p.answer(ctx, batch)
 			return err
 		}
-		return cmp.Or(p.answer(ctx, batch), p.out.flush())
+		finish := func(err error) error {
+			done += len(batch)
+			bar.Set(done)
+			p.write(batch, answers)
+			if err != nil {
+				err = fmt.Errorf("%s: %w", p.rows.Where(batch[len(answers)].Row.Line), err)
+			}
+			return cmp.Or(err, p.out.flush())
+		}
+		return examples.Task{Call: call, Finish: finish}, err
 	})
 	bar.Clear()
 	p.warn(append(p.rows.Warnings(), p.out.warnings()...)...)
@@ -214,32 +226,37 @@ func (p *prediction) calibrate(ctx context.Context) (warnings []string, err erro
 	return p.model.Calibrate(ctx)
 }
 
-// answer writes rows with their answers. If the model refuses one, it writes those before it.
-func (p *prediction) answer(ctx context.Context, batch []examples.Example) error {
+// answer returns the answers to some examples. If the model refuses one, it returns those before it.
+func (p *prediction) answer(ctx context.Context, batch []examples.Example) ([]estimator.Answer, error) {
 	answers, err := p.model.Answers(ctx, batch)
-	if err != nil && len(batch) > 1 && !errors.Is(err, context.DeadlineExceeded) {
-		if err := p.answer(ctx, batch[:len(batch)/2]); err != nil {
-			return err
-		}
-		return p.answer(ctx, batch[len(batch)/2:])
+	if err == nil {
+		return answers, nil
 	}
-	if err != nil {
-		return fmt.Errorf("%s: %w", p.rows.Where(batch[0].Row.Line), err)
+	if len(batch) == 1 || errors.Is(err, context.DeadlineExceeded) {
+		return nil, err
 	}
-	for i := range batch {
+	if answers, err = p.answer(ctx, batch[:len(batch)/2]); err != nil {
+		return answers, err
+	}
+	rest, err := p.answer(ctx, batch[len(batch)/2:])
+	return append(answers, rest...), err
+}
+
+// write writes the rows that have answers.
+func (p *prediction) write(batch []examples.Example, answers []estimator.Answer) {
+	for i, answer := range answers {
 		x := &batch[i]
 		if x.Labeled {
-			p.score.Add(x.Truth, answers[i])
+			p.score.Add(x.Truth, answer)
 		}
-		p.countBlank(x, answers[i])
-		p.out.write(x.Row, p.answerValues(answers[i]))
+		p.countBlank(x, answer)
+		p.out.write(x.Row, p.answerValues(answer))
 	}
-	return nil
 }
 
 // countBlank counts an example if the model can use none of its values.
 func (p *prediction) countBlank(x *examples.Example, a estimator.Answer) {
-	if len(x.Data) == 0 || p.model.Type == "anomaly" && math.IsNaN(a.Value) {
+	if x.Blank() || p.model.Type == "anomaly" && math.IsNaN(a.Value) {
 		p.firstBlank, p.blank = cmp.Or(p.firstBlank, x.Row.Line), p.blank+1
 	}
 }

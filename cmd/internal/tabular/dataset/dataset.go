@@ -78,7 +78,7 @@ type Options struct {
 	NoQuotes     bool   // quotation marks are ordinary characters
 	SkipBadLines bool   // instead of failing at a line that is malformed
 	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
-	Lazy         bool   // with NoFields, rows may have Plain instead of Values
+	Lazy         bool   // rows may have Plain instead of Values and Fields
 }
 
 // Completer adds values to a row that has no Plain. at is the Time of a message, or else 0.
@@ -110,7 +110,8 @@ type Row struct {
 	// Fields are the row as it was written. A table has one for each column, and Parquet one for each
 	// outside of lists and maps. JSON has a name and a literal for each value, and VW the tag, if any.
 	Fields []string
-	// Plain is the line of a row that has no Values yet, because Options.Lazy leaves that to Split.
+	// Plain is the line of a row whose fields are simply between its separators. With Options.Lazy, Read leaves it to the
+	// caller to find the Fields of such a row, and to get its Values from Split.
 	Plain string
 }
 

@@ -19,7 +19,7 @@ type table struct {
 	started bool
 	lenient bool // malformed lines are skipped
 	bare    bool // rows have no Fields
-	lazy    bool // plain rows have no Values
+	lazy    bool // plain rows have neither Values nor Fields
 
 	values    []Value // of the last row
 	held      *record // follows empty rows that have not been returned yet
@@ -49,7 +49,7 @@ func (d *Reader) openTable(start []byte, o Options) error {
 	default:
 		t.separator = guessSeparator(t.records, start)
 	}
-	t.lazy = o.Lazy && o.NoFields
+	t.lazy = o.Lazy
 	t.source, t.width = t.records.read, usualWidth(t.records.sample(start))
 	return t.begin(guessLayout(t.records.sample(start), t.width, o))
 }
@@ -149,7 +149,7 @@ func (d *Reader) name(header []string) error {
 
 // next implements Reader.Read.
 func (t *table) next() (Row, error) {
-	if t.lazy && t.started {
+	if t.lazy && t.started && t.held == nil {
 		line, err := t.records.lines.read()
 		if err != nil {
 			return Row{}, err

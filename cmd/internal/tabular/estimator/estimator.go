@@ -4,12 +4,10 @@ package estimator
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"math"
 	"slices"
-	"strconv"
 	"strings"
 	"time"
 
@@ -18,10 +16,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/embedded"
-	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/client"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // callTimeout limits the time of each call to a server.
@@ -42,19 +38,6 @@ func (t limited) Call(ctx context.Context, method string, params []byte, repeata
 	})
 }
 
-// oneByOne is a transport for train, which asks the server to treat each example like a call of its own.
-type oneByOne struct{ client.Transport }
-
-func (t oneByOne) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
-	args := mpack.NewReader(params)
-	n, err := args.ArrayHeader()
-	if err != nil {
-		return nil, err
-	}
-	params = slices.Concat(mpack.AppendArrayHeader(nil, n+1), args.Rest(), mpack.AppendBool(nil, true))
-	return t.Transport.Call(ctx, method, params, repeatable)
-}
-
 // Types are those of the models that files can train.
 var Types = []string{"classifier", "regression", "anomaly", "clustering", "recommender"}
 
@@ -68,10 +51,14 @@ type Model struct {
 	factor factor
 	times  []string // the keys in which an anomaly detector looks for gaps; set by Knowledge
 
-	// Predicted receives what the model answers to each example before it learns it. It is nil unless
-	// the model is in this process and has the recommended method from edition 2 on, which evaluates all
-	// examples and ignores the order of keys.
-	Predicted func(Answer)
+	servers  int  // that share the calls
+	anyOrder bool // whether the model ignores the order of a datum's keys
+
+	// Predicts is whether LearnAndAnswer works. It does if the model is in this process and has the recommended method from
+	// edition 2 on, which evaluates all examples.
+	Predicts  bool
+	predicted []Answer // during LearnAndAnswer
+	spare     []byte   // memory for its calls
 }
 
 // Open creates a model in this process, with a configuration of which k is the knowledge. Its files are saved in a folder.
@@ -80,14 +67,20 @@ func Open(typ string, config []byte, k *examples.Knowledge, dir string) (*Model,
 }
 
 func open(options embedded.Config, k *examples.Knowledge) (m *Model, err error) {
-	m = &Model{Type: options.Type}
-	if k.Recommended && k.Kinds {
-		m.Predicted = func(Answer) {}
-		options.Predicted = func(label string, value float64) { m.Predicted(Answer{Label: label, Value: value}) }
+	m = &Model{Type: options.Type, anyOrder: ignoresOrder(k), Predicts: k.Recommended && k.Kinds}
+	if m.Predicts {
+		options.Predicted = func(label string, value float64) {
+			if m.predicted != nil {
+				m.predicted = append(m.predicted, Answer{Label: label, Value: value})
+			}
+		}
 	}
 	m.Client, err = embedded.Open(options)
 	return m, err
 }
+
+// ignoresOrder reports whether the order of a datum's keys has no effect on a model.
+func ignoresOrder(k *examples.Knowledge) bool { return k.Recommended && k.Kinds }
 
 // OpenFile opens a saved model in this process.
 func OpenFile(path string) (*Model, error) { return Continue(path, "") }
@@ -115,6 +108,7 @@ func Dial(ctx context.Context, addr, name string, patience retry.Policy, options
 	if outcome.Has(err, outcome.NoServer) {
 		err = outcome.NoServer.Mark(fmt.Errorf("%s is a proxy without servers of a cluster named %q; --name sets the name", addr, name))
 	}
+	m.servers = len(status)
 	for _, values := range status {
 		m.Type = values["type"]
 	}
@@ -138,50 +132,6 @@ func (m *Model) columns(ctx context.Context) (all []client.Column, known bool, e
 	return all, err == nil, err
 }
 
-// Answer is what a model says about an example: a label or a number.
-type Answer struct {
-	Label string
-	Value float64 // of a classifier: the label's score
-	Share float64 // the softmax of that score, with the model's factor
-}
-
-// Answers returns the answers to some examples.
-func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer, error) {
-	switch m.Type {
-	case "anomaly":
-		return m.scores(ctx, batch)
-	case "clustering":
-		return m.nearestClusters(ctx, batch)
-	}
-	data, all := each(batch, func(x *examples.Example) client.Datum { return x.Data }), make([]Answer, len(batch))
-	if m.Type == "regression" {
-		values, err := m.Regression(m.name).Estimate(ctx, data...)
-		if err == nil && len(values) != len(batch) {
-			err = errWrongNumber
-		}
-		for i := range min(len(values), len(batch)) {
-			all[i].Value = values[i]
-		}
-		return all, err
-	}
-	results, err := m.Classifier(m.name).Classify(ctx, data...)
-	if err == nil && len(results) != len(batch) {
-		err = errWrongNumber
-	}
-	for i := range min(len(results), len(batch)) {
-		scores := make([]float64, len(results[i]))
-		for j, s := range results[i] {
-			scores[j] = s.Score * cmp.Or(m.factor.value, 1)
-		}
-		if best, _ := evaluation.Judge(scores, -1); best >= 0 {
-			all[i] = Answer{results[i][best].Label, results[i][best].Score, math.Exp(-evaluation.Loss(scores, scores[best], scores[best], true))}
-		}
-	}
-	return all, err
-}
-
-var errWrongNumber = errors.New("the server returned another number of answers than it was asked for")
-
 // Totals are the sums of a server's evaluation: its examples, the right answers or squared errors, and the absolute errors.
 type Totals struct{ Rows, Model, Off float64 }
 
@@ -196,34 +146,9 @@ func (m *Model) Totals(ctx context.Context) (Totals, error) {
 	return Totals{float64(e.Examples), float64(e.Right), 0}, err
 }
 
-// Learn trains a classifier, a regression or a clustering with some examples, in their order.
-func (m *Model) Learn(ctx context.Context, batch []examples.Example) (err error) {
-	ordered := client.New(oneByOne{m.Transport()})
-	switch m.Type {
-	case "regression":
-		_, err = ordered.Regression(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Observation { return client.Observation{Value: x.Value, Data: x.Data} })...)
-	case "clustering":
-		err = m.Clustering(m.name).Push(ctx, each(batch, func(x *examples.Example) client.Point {
-			return client.Point{ID: strconv.Itoa(x.Row.Line), Data: x.Data}
-		})...)
-	default:
-		_, err = ordered.Classifier(m.name).Train(ctx, each(batch, func(x *examples.Example) client.Example { return client.Example{Label: x.Label, Data: x.Data} })...)
-	}
-	return err
-}
-
-// each returns the result of f for each example.
-func each[T any](batch []examples.Example, f func(*examples.Example) T) []T {
-	all := make([]T, len(batch))
-	for i := range batch {
-		all[i] = f(&batch[i])
-	}
-	return all
-}
-
 // Add trains an anomaly detector with an example, and returns the score that it had before, or NaN if it has no value to learn.
 func (m *Model) Add(ctx context.Context, x *examples.Example) (float64, error) {
-	added, err := m.Anomaly(m.name).Add(ctx, x.Data)
+	added, err := m.Anomaly(m.name).Add(ctx, x.Data())
 	if isUnknown(err) {
 		return math.NaN(), nil
 	}
@@ -251,6 +176,7 @@ func (m *Model) Knowledge(ctx context.Context) (k *examples.Knowledge, err error
 	if k.Columns, k.Kinds, err = m.columns(ctx); err != nil {
 		return nil, err
 	}
+	m.anyOrder = ignoresOrder(k)
 	m.times = nil
 	for _, c := range k.Columns {
 		if c.Kind == cell.Time.String() && k.Gaps {
@@ -271,17 +197,16 @@ func isUnknown(err error) bool {
 func (m *Model) scores(ctx context.Context, batch []examples.Example) (all []Answer, err error) {
 	all = make([]Answer, len(batch))
 	for i := 0; i < len(batch) && err == nil; i++ {
-		if all[i].Value, err = m.Anomaly(m.name).CalcScore(ctx, m.backdated(batch[i].Data)); isUnknown(err) {
+		if all[i].Value, err = m.Anomaly(m.name).CalcScore(ctx, m.backdated(batch[i].Data())); isUnknown(err) {
 			all[i].Value, err = math.NaN(), nil
 		}
 	}
 	return all, err
 }
 
-// backdated returns a datum with its times 400 years earlier, which keeps their hours and weekdays. The rows of a
+// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. The rows of a
 // file are not learned, so each would otherwise follow a gap that begins with the model's last point.
 func (m *Model) backdated(d client.Datum) client.Datum {
-	d = maps.Clone(d)
 	for _, key := range m.times {
 		if t, ok := Time(d[key]); ok && t.Year() > 1400 {
 			d[key] = t.UTC().AddDate(-400, 0, 0).Format(time.RFC3339)
@@ -307,7 +232,7 @@ func Time(value any) (time.Time, bool) {
 func (m *Model) nearestClusters(ctx context.Context, batch []examples.Example) ([]Answer, error) {
 	all := make([]Answer, len(batch))
 	for i, x := range batch {
-		switch nearest, err := m.Clustering(m.name).GetNearestCluster(ctx, x.Data); {
+		switch nearest, err := m.Clustering(m.name).GetNearestCluster(ctx, x.Data()); {
 		case err == nil:
 			all[i].Value = float64(nearest.Cluster)
 		case isUnknown(err):

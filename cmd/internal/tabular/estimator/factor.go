@@ -5,15 +5,23 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 )
 
 // factor is the number by which the scores of adaptive are multiplied before their softmax is a
 // probability. A server continues to learn it.
 type factor struct {
-	value  float64 // 0 if the scores need none
+	value  atomic.Pointer[float64] // nil if the scores need none; calls read it while Calibrate runs
 	read   time.Time
 	warned bool
+}
+
+func (f *factor) get() float64 {
+	if value := f.value.Load(); value != nil {
+		return *value
+	}
+	return 1
 }
 
 const (
@@ -34,9 +42,10 @@ func (m *Model) Calibrate(ctx context.Context) (warnings []string, err error) {
 	if err != nil {
 		return nil, fmt.Errorf("read the factor for probabilities: %w", err)
 	}
-	var warning string
-	f.value, warning = meanFactor(status)
-	if f.read = time.Now(); warning != "" && !f.warned {
+	value, warning := meanFactor(status)
+	f.value.Store(&value)
+	f.read = time.Now()
+	if warning != "" && !f.warned {
 		f.warned, warnings = true, []string{warning}
 	}
 	return warnings, nil

@@ -144,7 +144,7 @@ func TestConvert(t *testing.T) {
 	var got []string
 	for _, row := range table.First[:4].All {
 		x := c.Convert(row)
-		got = append(got, fmt.Sprint(x.Label, x.Labeled, x.Data))
+		got = append(got, fmt.Sprint(x.Label, x.Labeled, x.Data()))
 	}
 	want := []string{"1true map[a:1 b:x c:5]", "2true map[b:z c:6]", "2true map[b:z c:6]", "false map[a:2 b:x c:7]"}
 	if diff := cmp.Diff(want, got); diff != "" {
@@ -161,7 +161,7 @@ func TestConvert(t *testing.T) {
 	} {
 		other := read(t, text)
 		x := (&Converter{schema: s, Table: other}).Convert(other.First.At(0))
-		if got := fmt.Sprint(x.Label, " ", x.Data); got != want {
+		if got := fmt.Sprint(x.Label, " ", x.Data()); got != want {
 			t.Errorf("%q: %s, want %s", text, got, want)
 		}
 	}
@@ -236,7 +236,7 @@ func TestLargeTable(t *testing.T) {
 	rows := 0
 	for row, err := range large.All {
 		x := c.Convert(row)
-		if want := fmt.Sprint(map[string]any{"a": rows * rows % 97}); err != nil || !x.Labeled || fmt.Sprint(map[string]any(x.Data)) != want {
+		if want := fmt.Sprint(map[string]any{"a": rows * rows % 97}); err != nil || !x.Labeled || fmt.Sprint(map[string]any(x.Data())) != want {
 			t.Fatalf("row %d: %+v, %v, want %s", rows, x, err, want)
 		}
 		rows++

@@ -1,7 +1,6 @@
 package examples
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -24,12 +23,32 @@ type Truth struct {
 // Example is a row to learn from, or to test with.
 type Example struct {
 	Truth
-	Data       client.Datum
-	size       int // about, in bytes
+	Datum      []byte // in MessagePack
 	Row        dataset.Row
 	Labeled    bool
 	Weightless bool  // it has the weight 0
 	Err        error // in its weight
+}
+
+// emptyDatum has no values.
+const emptyDatum = "\x93\x90\x90\x90"
+
+// Blank reports whether the datum has no values.
+func (x *Example) Blank() bool { return string(x.Datum) == emptyDatum }
+
+// Data returns the values of the datum.
+func (x *Example) Data() client.Datum {
+	var d datum.Datum
+	r := mpack.NewReader(x.Datum)
+	_ = d.Decode(&r) // a converter has encoded it
+	data := make(client.Datum, len(d.Strings)+len(d.Nums))
+	for _, p := range d.Strings {
+		data[string(p.Key)] = string(p.Value)
+	}
+	for _, n := range d.Nums {
+		data[string(n.Key)] = n.Value
+	}
+	return data
 }
 
 // Converter converts the rows of a table, which need not be the one that the schema
@@ -50,8 +69,8 @@ type Converter struct {
 	labels         map[string]string // by their spelling
 	count          int               // of the rows so far
 	texts, numbers pairs             // of the latest row
-	encoded        []byte
-	decoded        datum.Datum
+
+	textSorter, numberSorter sorter
 }
 
 // unknown is the index of a column that the schema lacks.
@@ -108,50 +127,13 @@ func (c *Converter) column(id int32) *Column {
 	return &Column{Name: c.Names()[id], Use: asItComes, guessed: true}
 }
 
-// Convert returns the example in a row.
+// Convert returns the example in a row, with the keys of its datum sorted.
 func (c *Converter) Convert(row dataset.Row) Example {
 	row.Values = slices.Clone(row.Values) // the next row reuses them
-	x := Example{Data: make(client.Datum, len(row.Values)), Row: row}
+	x := Example{Row: row}
 	c.Encode(&x)
-	c.encoded = c.AppendDatum(c.encoded[:0])
-	r := mpack.NewReader(c.encoded)
-	x.size, x.Err = len(c.encoded), cmp.Or(x.Err, c.decoded.Decode(&r))
-	for _, p := range c.decoded.Strings {
-		x.Data[string(p.Key)] = string(p.Value)
-	}
-	for _, n := range c.decoded.Nums {
-		x.Data[string(n.Key)] = n.Value
-	}
+	x.Datum = c.appendSorted(nil)
 	return x
-}
-
-// Batches calls process with the examples of all rows, with or without a label. A batch ends early if
-// the next row has not arrived yet.
-func (c *Converter) Batches(most int, process func([]Example) error) error {
-	var batch []Example
-	size := 0
-	flush := func() (err error) {
-		if len(batch) > 0 {
-			err = process(batch)
-		}
-		batch, size = batch[:0], 0
-		return err
-	}
-	for row, err := range c.All {
-		if err != nil {
-			return cmp.Or(flush(), err)
-		}
-		x := c.Convert(row)
-		if x.Err != nil {
-			return cmp.Or(flush(), x.Err)
-		}
-		if batch, size = append(batch, x), size+x.size; len(batch) >= most || size >= MaxBatchBytes || c.Waits() {
-			if err := flush(); err != nil {
-				return err
-			}
-		}
-	}
-	return flush()
 }
 
 // answer returns the label in a value.
@@ -172,11 +154,12 @@ const maxRequest = 2000
 // request returns the data of a row as JSON in the order of its columns, or "" if that is long.
 func (c *Converter) request(row dataset.Row) string {
 	x := c.Convert(row)
+	data := x.Data()
 	var members []string
 	add := func(name string) {
-		if value, ok := x.Data[name]; ok {
+		if value, ok := data[name]; ok {
 			members = append(members, display.JSON(name)+": "+display.JSON(value))
-			delete(x.Data, name)
+			delete(data, name)
 		}
 	}
 	for _, v := range row.Values {
@@ -190,12 +173,6 @@ func (c *Converter) request(row dataset.Row) string {
 	}
 	return ""
 }
-
-// Limits of a batch: rows that are sent together.
-const (
-	MaxBatch      = 500
-	MaxBatchBytes = 1 << 20
-)
 
 // LabeledInMemory returns the examples in memory that have a label.
 func (c *Converter) LabeledInMemory() (all []Example) {

@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"runtime"
 	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 )
@@ -59,15 +63,25 @@ func (c *Converter) leaks() (all []string) {
 		}
 	}
 	labels := ranks(truths)
+	leaking := make([]bool, len(c.Columns))
+	var examining errgroup.Group
+	examining.SetLimit(runtime.GOMAXPROCS(0))
 	for i, column := range c.Columns {
 		// A target that changes slowly is similar at adjacent times.
 		if !column.isInput() || column.Use == AsTime && c.Type != "classifier" {
 			continue
 		}
-		for j := range columns[i] {
-			columns[i][j].label = labels[j]
-		}
-		if determines(columns[i], c.Type == "classifier") && len(all) < display.MaxWarnings {
+		examining.Go(func() error {
+			for j := range columns[i] {
+				columns[i][j].label = labels[j]
+			}
+			leaking[i] = determines(columns[i], c.Type == "classifier")
+			return nil
+		})
+	}
+	_ = examining.Wait() // none fails
+	for i, column := range c.Columns {
+		if leaking[i] && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q gives the label away: it alone determines %s in nearly all rows. If it is not known before the label, add --ignore %s",
 				display.Cut(column.Name, 40), display.Cut(c.Columns[c.Label].Name, 40), display.Quote(display.Cut(column.Name, 200))))
 		}
@@ -91,7 +105,10 @@ func determines(rows []sighting, classes bool) bool {
 	rand.New(rand.NewPCG(5, 6)).Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
 	chance := unevenness(rows, classes)
 	slices.SortFunc(rows, func(a, b sighting) int {
-		return cmp.Or(cmp.Compare(a.place(), b.place()), cmp.Compare(a.text, b.text))
+		if order := cmp.Compare(a.place(), b.place()); order != 0 {
+			return order
+		}
+		return strings.Compare(a.text, b.text)
 	})
 	if !classes {
 		return len(rows) >= 2*many && unevenness(rows, false) < 0.002*chance

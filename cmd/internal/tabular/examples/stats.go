@@ -2,8 +2,10 @@ package examples
 
 import (
 	"math"
+	"runtime"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
@@ -106,27 +108,43 @@ func gather(t *table.Table, label int, want Choices) []stats {
 }
 
 // visit passes on the values of some columns in n rows of a table, each with the distance of its row from the one before.
+// f is called concurrently for different columns.
 func visit(t *table.Table, n int, wanted func(column int) bool, f func(v *dataset.Value, gap int)) {
-	chosen, number, only := make([]bool, len(t.Names())), 0, 0
-	for i := range chosen {
-		if chosen[i] = wanted(i); chosen[i] {
-			number, only = number+1, i
+	var chosen []int
+	for i := range t.Names() {
+		if wanted(i) {
+			chosen = append(chosen, i)
 		}
 	}
-	switch last := 0; {
-	case number == 1 && n == len(t.First):
-		for _, v := range t.First.Column(only) {
+	if len(chosen) == 1 && n == len(t.First) {
+		for _, v := range t.First.Column(chosen[0]) {
 			f(v, 1)
 		}
-	case number > 0:
-		for at, row := range t.First.Sample(n) {
-			for i := range row.Values {
-				if v := &row.Values[i]; chosen[v.Column] {
-					f(v, at-last)
-				}
+		return
+	}
+	const mostWorkers, leastColumns = 4, 4 // each worker splits all rows
+	workers := min(runtime.GOMAXPROCS(0), mostWorkers)
+	var visiting sync.WaitGroup
+	for columns := range slices.Chunk(chosen, max((len(chosen)+workers-1)/workers, leastColumns)) {
+		visiting.Go(func() { visitColumns(t, n, columns, f) })
+	}
+	visiting.Wait()
+}
+
+// visitColumns is visit in one goroutine.
+func visitColumns(t *table.Table, n int, columns []int, f func(v *dataset.Value, gap int)) {
+	own := make([]bool, len(t.Names()))
+	for _, i := range columns {
+		own[i] = true
+	}
+	last := 0
+	for at, row := range t.First.Sample(n) {
+		for i := range row.Values {
+			if v := &row.Values[i]; own[v.Column] {
+				f(v, at-last)
 			}
-			last = at
 		}
+		last = at
 	}
 }
 

@@ -57,7 +57,7 @@ func (p *packer) pack(row dataset.Row) packedRow {
 // unpack returns the row, with its values in the memory of spare, which may be nil.
 func (p *packedRow) unpack(spare []dataset.Value) dataset.Row {
 	if p.reader != nil {
-		return dataset.Row{Line: p.line, Values: p.reader.Split(p.text, spare)}
+		return dataset.Row{Line: p.line, Values: p.reader.Split(p.text, spare), Plain: p.text}
 	}
 	values := spare[:0]
 	for rest := p.text; rest != ""; {

@@ -197,7 +197,11 @@ func (a Ahead) cost(t *Table, row dataset.Row, packed packedRow) int {
 		row = packed.unpack(t.values)
 		t.values = row.Values
 	}
-	n := 56 + 32*len(row.Values) + 16*cap(row.Fields)
+	fields := cap(row.Fields)
+	if row.Plain != "" && a.Fields {
+		fields = len(t.Names())
+	}
+	n := 56 + 32*len(row.Values) + 16*fields
 	for i := range row.Values {
 		n += len(row.Values[i].Text)
 	}
@@ -217,7 +221,7 @@ func (t *Table) Explain(err error) error {
 	return errors.Join(err, t.Stopped)
 }
 
-// All yields all rows, once if not all of them are in memory. After an interruption of load, they
+// All yields every row. It can be called again only if the whole table is in memory. After an interruption of load, they
 // are those that it has read. The Values of a row are valid until the next one.
 func (t *Table) All(yield func(dataset.Row, error) bool) {
 	for i, row := range t.First.All {
@@ -240,7 +244,7 @@ func (t *Table) All(yield func(dataset.Row, error) bool) {
 		}
 		if row.Plain != "" {
 			t.values = t.Split(row.Plain, t.values)
-			row.Values, row.Plain = t.values, ""
+			row.Values = t.values
 		}
 		if errors.Is(err, io.EOF) || !yield(row, err) || err != nil {
 			return

@@ -14,101 +14,87 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 )
 
-// pass is one pass over the rows of a table.
-//
-// To learn, a model in this process predicts and learns one row after the other, unless it can stream.
-// Waiting for a server would take longer than that, so it gets many rows together. It
-// predicts each before it learns it, too, and keeps the sums.
+// pass is one pass over the rows of a table. It predicts the label of every row, and may learn the row after that.
 type pass struct {
-	model *estimator.Model
-	rows  *examples.Converter
-	score *score.Score
-	step  func(rows int) // is called with the number of rows that were processed
-	limit time.Duration  // ends the pass with an error; 0 for none
-	learn bool           // whether to learn the rows after predicting them
+	model     *estimator.Model
+	rows      *examples.Converter
+	score     *score.Score
+	step      func(rows int) // is called with the number of rows that were processed
+	limit     time.Duration  // ends the pass with an error; 0 for none
+	learn     bool
+	keepOrder bool // whether even the servers of a cluster get one batch after the other
 
-	skipped    int              // rows without a label
-	weightless int              // rows with the weight 0
-	before     estimator.Totals // of a server
-	latest     estimator.Totals // what the latest batch has added
+	began      time.Time
+	skipped    int // rows without a label
+	weightless int // rows with the weight 0
 }
 
-// run predicts the label of every row, and learns it after that.
 func (p *pass) run(ctx context.Context) error {
-	if p.learn && p.model.Predicted != nil && p.limit == 0 {
-		return p.stream(ctx)
+	p.began = time.Now()
+	flow, answer := p.model.Flow(true), p.oneByOne
+	switch {
+	case !p.learn:
+		flow, answer = p.model.Flow(false), p.model.Answers
+	case p.model.Remote:
+		return p.teach(ctx)
+	case p.model.Predicts:
+		answer = p.model.LearnAndAnswer
+	default:
+		flow.Batch = slowBatch
 	}
-	most, begin := examples.MaxBatch, time.Now()
-	if p.learn && !p.model.Remote {
-		most = 1
-	} else if p.learn {
-		if p.rows.Whole { // the rows of a batch share one result, so the last third needs several
-			most = min(most, len(p.rows.First)/30+1)
-		}
-		var err error
-		if p.before, err = p.model.Totals(ctx); err != nil {
+	return p.rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
+		batch = p.usable(batch)
+		var answers []estimator.Answer
+		call := func() (err error) {
+			if err = p.mayContinue(ctx); err == nil && len(batch) > 0 {
+				answers, err = answer(ctx, batch)
+			}
 			return err
 		}
-	}
-	return p.rows.Batches(most, func(batch []examples.Example) error {
-		if p.limit > 0 && time.Since(begin) > p.limit {
-			return errors.New("took too long")
+		finish := func(err error) error {
+			for i := 0; i < len(batch) && err == nil; i++ {
+				p.score.Add(batch[i].Truth, answers[i])
+			}
+			p.step(p.score.Rows + p.skipped + p.weightless)
+			return err
 		}
-		labeled := slices.DeleteFunc(batch, func(x examples.Example) bool { return !x.Labeled })
-		p.skipped += len(batch) - len(labeled)
-		weighty := slices.DeleteFunc(labeled, func(x examples.Example) bool { return x.Weightless })
-		p.weightless += len(labeled) - len(weighty)
-		return p.process(ctx, weighty)
+		return examples.Task{Call: call, Finish: finish}, nil
 	})
 }
 
-func (p *pass) process(ctx context.Context, batch []examples.Example) error {
-	if len(batch) == 0 {
-		return ctx.Err()
-	}
-	if p.learn && p.model.Remote {
-		if err := p.teach(ctx, batch); err != nil {
-			return err
-		}
-	} else {
-		answers, err := p.model.Answers(ctx, batch)
-		if err != nil {
-			return err
-		}
-		for i := range batch {
-			p.score.Add(batch[i].Truth, answers[i])
-		}
-		if p.learn {
-			if err := p.model.Learn(ctx, batch); err != nil {
-				return err
-			}
-		}
-	}
-	p.step(p.score.Rows + p.skipped + p.weightless)
-	return nil
+// slowBatch is the size of a batch for methods that may take milliseconds for a row, so that a signal ends them soon.
+const slowBatch = 32
+
+// usable removes and counts the examples without a label or a weight.
+func (p *pass) usable(batch []examples.Example) []examples.Example {
+	labeled := slices.DeleteFunc(batch, func(x examples.Example) bool { return !x.Labeled })
+	p.skipped += len(batch) - len(labeled)
+	weighty := slices.DeleteFunc(labeled, func(x examples.Example) bool { return x.Weightless })
+	p.weightless += len(labeled) - len(weighty)
+	return weighty
 }
 
-// teach trains a server, and adds to the score how good its answers were on average.
-// These are the answers to all clients.
-func (p *pass) teach(ctx context.Context, batch []examples.Example) error {
-	if err := p.model.Learn(ctx, batch); err != nil {
-		return err
+// mayContinue returns why the pass must end, or nil.
+func (p *pass) mayContinue(ctx context.Context) error {
+	if p.limit > 0 && time.Since(p.began) > p.limit {
+		return errors.New("took too long")
 	}
-	now, err := p.model.Totals(ctx)
-	if err != nil {
-		return err
+	return ctx.Err()
+}
+
+// oneByOne asks a model about each example, and then trains it with that.
+func (p *pass) oneByOne(ctx context.Context, batch []examples.Example) (all []estimator.Answer, err error) {
+	for one := range slices.Chunk(batch, 1) {
+		answers, err := p.model.Answers(ctx, one)
+		if err == nil {
+			err = p.model.Learn(ctx, one)
+		}
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, answers...)
 	}
-	// Slow methods evaluate only some examples, and the sums of a cluster become smaller
-	// when a server ends.
-	added := estimator.Totals{Rows: now.Rows - p.before.Rows, Model: now.Model - p.before.Model, Off: now.Off - p.before.Off}
-	if added.Rows > 0 && added.Model >= 0 && added.Off >= 0 {
-		p.latest = added
-	}
-	p.before = now
-	for i := range batch {
-		p.score.Count(batch[i].Truth, p.latest.Model/max(p.latest.Rows, 1), p.latest.Off/max(p.latest.Rows, 1))
-	}
-	return nil
+	return all, nil
 }
 
 // OddRow is a row, and the score that it had before it was learned.
@@ -121,26 +107,48 @@ type OddRow struct {
 // maxOddRows is how many rows with the highest scores are kept.
 const maxOddRows = 5
 
-// observe trains a model that needs no labels. step is as in a pass.
+// observe trains a model that needs no labels, in the order of the rows. step is as in a pass.
 func (t *Trial) observe(ctx context.Context, rows *examples.Converter, step func(int)) error {
-	err := rows.Batches(examples.MaxBatch, func(batch []examples.Example) error {
-		t.Rows += len(batch)
-		if step(t.Rows); t.Model.Type != "anomaly" {
-			return t.Model.Learn(ctx, batch)
-		}
-		for _, x := range batch {
-			oddity, err := t.Model.Add(ctx, &x)
-			if err != nil {
-				return fmt.Errorf("%s: %w", rows.Where(x.Row.Line), err)
-			} else if !math.IsNaN(oddity) {
-				file, line := rows.Locate(x.Row.Line)
-				t.Oddest = append(t.Oddest, OddRow{file, line, min(oddity, math.MaxFloat64)})
+	flow := t.Model.Flow(true)
+	flow.Tasks = 2 // a signal waits for them, and an anomaly detector may be slow
+	err := rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
+		var scores []float64
+		call := func() error {
+			if t.Model.Type != "anomaly" {
+				return t.Model.Learn(ctx, batch)
 			}
+			for i := range batch {
+				oddity, err := t.Model.Add(ctx, &batch[i])
+				if err != nil {
+					return err
+				}
+				scores = append(scores, oddity)
+			}
+			return nil
 		}
-		slices.SortStableFunc(t.Oddest, func(x, y OddRow) int { return cmp.Compare(y.Score, x.Score) })
-		t.Oddest = t.Oddest[:min(len(t.Oddest), maxOddRows)]
-		return nil
+		finish := func(err error) error {
+			if err != nil && t.Model.Type == "anomaly" {
+				return fmt.Errorf("%s: %w", rows.Where(batch[len(scores)].Row.Line), err)
+			}
+			t.Rows += len(batch)
+			step(t.Rows)
+			t.keepOddest(rows, batch, scores)
+			return err
+		}
+		return examples.Task{Call: call, Finish: finish}, nil
 	})
 	t.Warnings = rows.Warnings()
 	return err
+}
+
+// keepOddest updates the rows with the highest scores.
+func (t *Trial) keepOddest(rows *examples.Converter, batch []examples.Example, scores []float64) {
+	for i, oddity := range scores {
+		if !math.IsNaN(oddity) {
+			file, line := rows.Locate(batch[i].Row.Line)
+			t.Oddest = append(t.Oddest, OddRow{file, line, min(oddity, math.MaxFloat64)})
+		}
+	}
+	slices.SortStableFunc(t.Oddest, func(x, y OddRow) int { return cmp.Compare(y.Score, x.Score) })
+	t.Oddest = t.Oddest[:min(len(t.Oddest), maxOddRows)]
 }

@@ -23,6 +23,7 @@ type Trainer struct {
 	Rows, Tests *examples.Converter // Tests is nil if there are none
 	Dir         string              // where the models save their files
 	Verbatim    bool                // whether configurations must not get the kinds of the columns
+	KeepOrder   bool                // whether the servers of a cluster must not learn at the same time
 	Progress    table.Progress
 }
 
@@ -102,7 +103,7 @@ func (r *Trainer) measure(ctx context.Context, t *Trial, limit time.Duration) er
 		return t.observe(ctx, r.Rows, step)
 	}
 	begin := time.Now()
-	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: step, limit: limit, learn: true}
+	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: step, limit: limit, learn: true, keepOrder: r.KeepOrder}
 	err := learn.run(ctx)
 	t.Learned, t.Skipped, t.Weightless, t.Warnings = learn.score, learn.skipped, learn.weightless, r.Rows.Warnings()
 	t.Labels = slices.Collect(maps.Keys(t.Learned.Labels))

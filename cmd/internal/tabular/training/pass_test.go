@@ -20,7 +20,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/rpc/client"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // clicks returns a click log with 13 numbers and 26 categories in a format.
@@ -81,19 +80,15 @@ func clicks(b *testing.B, rows int, format string) []byte {
 	return out.Bytes()
 }
 
-// idle is a transport that answers each example of train at once.
-type idle struct{ *estimator.Model }
+// idle is a model that answers train at once.
+type idle struct{ client.Transport }
 
-func (m idle) Call(_ context.Context, _ string, params []byte, _ bool) ([]byte, error) {
-	r := mpack.NewReader(params[2:])
-	n, err := r.ArrayHeader()
-	for range n {
-		m.Predicted(estimator.Answer{Label: "no"})
+func (m idle) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
+	if method == "train" {
+		return nil, nil
 	}
-	return nil, err
+	return m.Transport.Call(ctx, method, params, repeatable)
 }
-
-func (idle) Close() {}
 
 // BenchmarkRows measures all that learn does for a row besides the model's work, in CPU time.
 func BenchmarkRows(b *testing.B) {
@@ -111,6 +106,7 @@ func BenchmarkRows(b *testing.B) {
 			if format == "vw" {
 				want.Label = ""
 			}
+			known := &examples.Knowledge{Kinds: true, Guessing: true, Recommended: true}
 			runtime.GC()
 			start := cpu()
 			for b.Loop() {
@@ -118,15 +114,20 @@ func BenchmarkRows(b *testing.B) {
 				if err != nil {
 					b.Fatal(err)
 				}
-				c, err := examples.ForTraining(t, &examples.Knowledge{Kinds: true, Guessing: true}, want)
+				c, err := examples.ForTraining(t, known, want)
 				if err != nil {
 					b.Fatal(err)
 				}
 				if _, err := c.Arrange(false, true, func() error { return nil }); err != nil {
 					b.Fatal(err)
 				}
-				m := &estimator.Model{Type: "classifier", Predicted: func(estimator.Answer) {}}
-				m.Client = client.New(idle{m})
+				m, err := estimator.Open("classifier", []byte(`{"edition": 3, "method": "adaptive"}`), known, b.TempDir())
+				if err != nil {
+					b.Fatal(err)
+				}
+				defer m.Close()
+				m.Client = client.New(idle{m.Transport()})
+				m.Remote = true
 				p := pass{model: m, rows: c, score: score.New(m.Type), step: func(int) {}, learn: true}
 				if err := p.run(b.Context()); err != nil || p.score.Rows != rows {
 					b.Fatal(p.score.Rows, err)

@@ -1,0 +1,164 @@
+package estimator
+
+import (
+	"context"
+	"errors"
+	"math"
+	"slices"
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/learner/vectors"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file has the calls with many examples. It copies their encoded data, because a client.Datum would take more time
+// than the model's work.
+
+// Flow returns how to send the rows of a table to the model. With ordered, it gets them one batch after the other.
+// Otherwise each server has a batch to work on and another that waits.
+func (m *Model) Flow(ordered bool) examples.Flow {
+	const mostServers = 32
+	f := examples.Flow{Batch: examples.MaxBatch, Tasks: 4, Ordered: ordered, AnyOrder: m.anyOrder}
+	if !ordered {
+		f.Tasks = max(f.Tasks, 2*min(m.servers, mostServers)+1)
+	}
+	return f
+}
+
+// Servers returns how many servers had the model when it was connected, or 0 for a model in this process.
+func (m *Model) Servers() int { return m.servers }
+
+// params returns the start of a call's parameters, up to the first element of its list, in the memory of spare.
+func (m *Model) params(spare []byte, arguments int, batch []examples.Example) []byte {
+	size := 16 + len(m.name)
+	for i := range batch {
+		size += len(batch[i].Datum) + len(batch[i].Label) + 16
+	}
+	b := mpack.AppendArrayHeader(slices.Grow(spare[:0], size), 1+arguments)
+	return mpack.AppendArrayHeader(mpack.AppendRaw(b, m.name), len(batch))
+}
+
+// Learn trains a classifier, a regression or a clustering with some examples, in their order.
+func (m *Model) Learn(ctx context.Context, batch []examples.Example) error {
+	method, params := m.learning(nil, batch)
+	_, err := m.Transport().Call(ctx, method, params, false)
+	return err
+}
+
+// learning returns the call for Learn, in the memory of spare.
+func (m *Model) learning(spare []byte, batch []examples.Example) (method string, params []byte) {
+	method, arguments := "train", 2
+	if m.Type == "clustering" {
+		method, arguments = "push", 1
+	}
+	b := m.params(spare, arguments, batch)
+	for i := range batch {
+		x := &batch[i]
+		b = mpack.AppendArrayHeader(b, 2)
+		switch m.Type {
+		case "regression":
+			b = mpack.AppendFloat64(b, x.Value)
+		case "clustering":
+			b = mpack.AppendRaw(b, strconv.Itoa(x.Row.Line))
+		default:
+			b = mpack.AppendRaw(b, x.Label)
+		}
+		b = append(b, x.Datum...)
+	}
+	if method == "train" {
+		b = mpack.AppendBool(b, true) // see optional.OneByOne
+	}
+	return method, b
+}
+
+// LearnAndAnswer is like Learn, and returns what the model has answered to each example before it learned it. It must not
+// be called concurrently.
+func (m *Model) LearnAndAnswer(ctx context.Context, batch []examples.Example) ([]Answer, error) {
+	m.predicted = make([]Answer, 0, len(batch))
+	defer func() { m.predicted = nil }()
+	for chunk := range slices.Chunk(batch, vectors.Chunk) { // an engine would decode a longer call twice, to check it first
+		method, params := m.learning(m.spare, chunk)
+		m.spare = params
+		if _, err := m.Transport().Call(ctx, method, params, false); err != nil {
+			return nil, err
+		}
+	}
+	if len(m.predicted) != len(batch) {
+		return nil, errWrongNumber
+	}
+	return m.predicted, nil
+}
+
+// Answer is what a model says about an example: a label or a number.
+type Answer struct {
+	Label string
+	Value float64 // of a classifier: the label's score
+	Share float64 // the softmax of that score, with the model's factor
+}
+
+var errWrongNumber = errors.New("the server returned another number of answers than it was asked for")
+
+// Answers returns the answers to some examples. It may be called concurrently.
+func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer, error) {
+	method := "classify"
+	switch m.Type {
+	case "anomaly":
+		return m.scores(ctx, batch)
+	case "clustering":
+		return m.nearestClusters(ctx, batch)
+	case "regression":
+		method = "estimate"
+	}
+	params := m.params(nil, 1, batch)
+	for i := range batch {
+		params = append(params, batch[i].Datum...)
+	}
+	result, err := m.Transport().Call(ctx, method, params, true)
+	if err != nil {
+		return nil, err
+	}
+	r := mpack.NewReader(result)
+	d := mpack.Decode(&r)
+	if d.Array() != len(batch) {
+		return nil, errWrongNumber
+	}
+	all, best := make([]Answer, len(batch)), bestLabel{factor: m.factor.get()}
+	for i := range all {
+		if m.Type == "regression" {
+			all[i].Value = d.Float64()
+		} else {
+			all[i] = best.read(d)
+		}
+	}
+	return all, d.Err()
+}
+
+// bestLabel finds the answers in the result of classify.
+type bestLabel struct {
+	factor         float64
+	labels         [][]byte
+	scores, scaled []float64
+}
+
+// read returns the answer in the scores for one datum. It is zero if the model has no labels.
+func (b *bestLabel) read(d *mpack.Decoder) Answer {
+	b.labels, b.scores, b.scaled = b.labels[:0], b.scores[:0], b.scaled[:0]
+	for n := d.Array(); n > 0 && d.Err() == nil; n-- {
+		fields := d.Array()
+		b.labels = append(b.labels, d.Raw())
+		score := d.Float64()
+		b.scores = append(b.scores, score)
+		b.scaled = append(b.scaled, score*b.factor)
+		for ; fields > 2 && d.Err() == nil; fields-- {
+			d.Skip()
+		}
+	}
+	best, _ := evaluation.Judge(b.scaled, -1)
+	if best < 0 {
+		return Answer{}
+	}
+	loss := evaluation.Loss(b.scaled, b.scaled[best], b.scaled[best], true)
+	return Answer{string(b.labels[best]), b.scores[best], math.Exp(-loss)}
+}

@@ -1,0 +1,158 @@
+package examples
+
+import (
+	"cmp"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+)
+
+// Limits of a batch: rows that are sent together.
+const (
+	MaxBatch      = 500
+	MaxBatchBytes = 1 << 20
+)
+
+// Flow says how the rows of a table go to a model.
+type Flow struct {
+	Batch    int  // the most rows in a task
+	Tasks    int  // how many may be unfinished
+	Ordered  bool // whether a task's call begins only when the previous one has succeeded
+	AnyOrder bool // whether the model ignores the order of a datum's keys
+	Values   bool // whether examples keep the values of their rows, unless these are plain
+}
+
+// Task is the work for a batch.
+type Task struct {
+	// Call runs in a goroutine of its own, so it must not use the converter.
+	Call func() error
+	// Finish gets the result of Call. The tasks finish in their order, in the goroutine of Process.
+	Finish func(error) error
+}
+
+// Process makes a task for each batch of rows, with or without a label, and reads the next rows while the calls run. If
+// a row has not arrived yet, it finishes all tasks before it waits. A batch is valid until its task has finished.
+// After an error, no further task is finished.
+func (c *Converter) Process(f Flow, begin func([]Example) (Task, error)) error {
+	q := queue{Flow: f, begin: begin, next: &batch{}}
+	defer q.wait()
+	for row, err := range c.All {
+		if err == nil {
+			err = q.next.add(c, row, f)
+		}
+		if err != nil {
+			return cmp.Or(q.flush(0), err)
+		}
+		switch {
+		case c.Waits():
+			err = q.flush(0)
+		case len(q.next.examples) >= f.Batch || len(q.next.data) >= MaxBatchBytes:
+			err = q.flush(f.Tasks)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return q.flush(0)
+}
+
+// batch is some examples and their memory, which is reused.
+type batch struct {
+	examples []Example
+	data     []byte
+	values   []dataset.Value
+}
+
+// add appends the example in a row, unless it has an error.
+func (b *batch) add(c *Converter, row dataset.Row, f Flow) error {
+	x := Example{Row: row}
+	if c.Encode(&x); x.Err != nil {
+		return x.Err
+	}
+	start := len(b.data)
+	if f.AnyOrder {
+		b.data = c.AppendDatum(b.data)
+	} else {
+		b.data = c.appendSorted(b.data)
+	}
+	x.Datum = b.data[start:]
+	x.Row.Values = nil // the next row reuses them
+	if f.Values && row.Plain == "" {
+		b.values = append(b.values, row.Values...)
+		x.Row.Values = b.values[len(b.values)-len(row.Values):]
+	}
+	b.examples = append(b.examples, x)
+	return nil
+}
+
+// queue has the unfinished tasks of Process.
+type queue struct {
+	Flow
+	begin   func([]Example) (Task, error)
+	next    *batch // is being filled
+	running []*call
+	free    []*batch
+}
+
+// call is a task that has begun.
+type call struct {
+	Task
+	batch *batch
+	done  chan struct{} // is closed when err is set
+	err   error
+}
+
+// flush starts the task for the next batch, and finishes tasks until fewer than a limit are left, or none.
+func (q *queue) flush(limit int) error {
+	failed := q.start()
+	for len(q.running) > 0 && (len(q.running) >= limit || failed != nil) {
+		c := q.running[0]
+		<-c.done
+		if err := c.Finish(c.err); err != nil {
+			return err
+		}
+		q.running = q.running[1:]
+		q.free = append(q.free, c.batch)
+	}
+	q.next = &batch{}
+	if last := len(q.free) - 1; last >= 0 {
+		b := q.free[last]
+		q.free = q.free[:last]
+		*q.next = batch{b.examples[:0], b.data[:0], b.values[:0]}
+	}
+	return failed
+}
+
+// start starts the call for the next batch, unless that is empty.
+func (q *queue) start() error {
+	if len(q.next.examples) == 0 {
+		return nil
+	}
+	task, err := q.begin(q.next.examples)
+	if err != nil {
+		return err
+	}
+	c := &call{Task: task, batch: q.next, done: make(chan struct{})}
+	var previous *call
+	if q.Ordered && len(q.running) > 0 {
+		previous = q.running[len(q.running)-1]
+	}
+	q.running = append(q.running, c)
+	go func() {
+		defer close(c.done)
+		if previous != nil {
+			<-previous.done
+			c.err = previous.err
+		}
+		if c.err == nil {
+			c.err = c.Call()
+		}
+	}()
+	return nil
+}
+
+// wait returns when no call runs.
+func (q *queue) wait() {
+	for _, c := range q.running {
+		<-c.done
+	}
+}
