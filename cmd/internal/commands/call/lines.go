@@ -53,7 +53,7 @@ func newLines(ctx context.Context, in io.Reader, r request) *lines {
 	go func() {
 		defer close(l.ready)
 		var text []byte
-		buffer := make([]byte, 64<<10)
+		buffer := make([]byte, 16<<10)
 		for ctx.Err() == nil {
 			chunk, err := read(ctx, in, buffer)
 			for part := range bytes.Lines(chunk) {
