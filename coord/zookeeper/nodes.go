@@ -69,19 +69,17 @@ func (c *Client) Replace(ctx context.Context, path string, data []byte, version 
 	return next, at(path, err)
 }
 
-// Create implements coord.Coordinator. If the answer for a sequential node is
-// lost, it returns an error, although the node may exist: another attempt could
-// create a second node.
+// Create implements coord.Coordinator.
 func (c *Client) Create(ctx context.Context, path string, data []byte, kind coord.Kind) (string, error) {
 	var flags int32
 	switch kind {
 	case coord.Ephemeral:
 		flags = zk.FlagEphemeral
 	case coord.Sequential:
-		flags = zk.FlagEphemeral | zk.FlagSequence
+		return c.createSequential(ctx, path, data)
 	}
 	retried := false
-	made, err := write(ctx, c, data, kind == coord.Sequential, func() (string, error) {
+	made, err := write(ctx, c, data, false, func() (string, error) {
 		made, err := c.create(c.full(path), notNil(data), flags)
 		if err == zk.ErrNodeExists && retried && kind == coord.Ephemeral && c.owns(path) {
 			return c.full(path), nil // an earlier attempt has created it
@@ -93,6 +91,37 @@ func (c *Client) Create(ctx context.Context, path string, data []byte, kind coor
 		return "", at(path, err)
 	}
 	return strings.TrimPrefix(made, c.root), nil
+}
+
+// createSequential creates a sequential node. If the answer is lost, it returns an error, although the node may exist:
+// another attempt could create a second node.
+//
+// If the context ends first, the node may still be created, even after the caller has looked for it. It is then deleted
+// again, or it would hold a lock until the session ends.
+func (c *Client) createSequential(ctx context.Context, prefix string, data []byte) (string, error) {
+	returned := make(chan error, 1)
+	path, err := write(ctx, c, data, true, func() (string, error) {
+		made, err := c.create(c.full(prefix), notNil(data), zk.FlagEphemeral|zk.FlagSequence)
+		if err != nil {
+			return "", err
+		}
+		path := strings.TrimPrefix(made, c.root)
+		c.wg.Go(func() {
+			if <-returned != nil {
+				c.discard(path)
+			}
+		})
+		return path, nil
+	})
+	returned <- err
+	return path, at(prefix, err)
+}
+
+// discard deletes a node that no caller knows of.
+func (c *Client) discard(path string) {
+	if err := c.Delete(c.ctx, path); err != nil && c.ctx.Err() == nil {
+		c.log.Warn("node of an unfinished call may be left until the session ends", "path", path, "error", err)
+	}
 }
 
 // owns reports whether a node belongs to the current session.

@@ -461,3 +461,28 @@ func TestLockWatches(t *testing.T) {
 		return err == nil && strings.Contains(answer, "Total watches:0\n")
 	})
 }
+
+// An attempt on a lock that is canceled at any moment leaves no node, which would exclude all others for good.
+func TestCanceledLockLeavesNoNode(t *testing.T) {
+	c := open(t, zktest.Start(t).Addr(), 10*time.Second, quiet)
+	if err := coord.CreateDirs(t.Context(), c, "/lock"); err != nil {
+		t.Fatal(err)
+	}
+	lock := coord.NewLock(c, "/lock")
+	for i := range 100 {
+		ctx, cancel := context.WithTimeout(t.Context(), time.Duration(i)*20*time.Microsecond)
+		_, _ = lock.Lock(ctx, coord.NoLimit) // either result will do
+		cancel()
+		if err := errors.Join(lock.Unlock(t.Context()), lock.Clean(t.Context())); err != nil {
+			t.Fatal(err)
+		}
+		// This needs as many requests as the canceled creation, so that is done afterwards.
+		if _, err := c.Create(t.Context(), fmt.Sprint("/after", i), nil, coord.Ephemeral); err != nil {
+			t.Fatal(err)
+		}
+		poll.Until(t, "the lock has no node", func() bool {
+			names, err := c.Children(t.Context(), "/lock")
+			return err == nil && len(names) == 0
+		})
+	}
+}
