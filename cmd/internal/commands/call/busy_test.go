@@ -75,6 +75,7 @@ func TestStreamKeepsAllServersBusy(t *testing.T) {
 		var mu sync.Mutex
 		var running, most int
 		code, out, _ := simulate(t, "train", input, func(c *counter, _ *stream) {
+			time.Sleep(time.Second) // so the first request for the status fails
 			c.Server = rpc.NewServer(rpc.Options{})
 			c.Handle("get_status", func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 				out = mpack.AppendMapHeader(out, servers)

@@ -45,7 +45,7 @@ type stream struct {
 	pending  []*line         // sent and not printed, in order
 	retrying bool            // one of them was repeated, so later ones wait for all of them
 	large    int             // how many of them are large updates
-	width    int             // how many may be; 0 before the first
+	width    int             // how many may be; 0 while that is unknown, which allows one
 	absent   error           // why the stream has given up, or nil
 
 	calls, failed, unknown int
@@ -155,14 +155,18 @@ func (s *stream) fill(ctx context.Context, ready <-chan *line) {
 }
 
 // largeCalls returns how many large updates may be pending. They have no order if a proxy spreads them over several
-// servers, each of which then gets one to work on and another that waits.
+// servers, each of which then gets one to work on and another that waits. It returns 0 if the status is not
+// available, for example while the proxy starts. The next large update then asks again.
 func (s *stream) largeCalls(ctx context.Context) int {
 	if s.width > 0 || !s.spreads() {
 		return max(s.width, 1)
 	}
 	status, err := s.pool.Call(ctx, s.addr, 0, "get_status", s.envelope(nil, 0))
+	if err != nil {
+		return 0
+	}
 	r := mpack.NewReader(status)
-	if servers := mpack.Decode(&r).Map(); err == nil && servers > 1 {
+	if servers := mpack.Decode(&r).Map(); servers > 1 {
 		return 2 * servers
 	}
 	return 1
