@@ -65,7 +65,8 @@ type batch struct {
 // add appends the example in a row, unless it has an error.
 func (b *batch) add(c *Converter, row dataset.Row, f Flow) error {
 	x := Example{Row: row}
-	if c.Encode(&x); x.Err != nil {
+	c.Encode(&x)
+	if x.Err != nil {
 		return x.Err
 	}
 	start := len(b.data)
