@@ -127,7 +127,7 @@ func (m Manifest) Admit(s Server, registered Servers) Manifest {
 	m = m.keep(func(id string, x Member) bool { return x.Disk || registered.Has(id) })
 	m.Roster[s.ID] = s.Member()
 	m.Volatile = m.Volatile && !s.Disk
-	return m
+	return m.withMachine(s)
 }
 
 // Forget removes a server from the roster. The floor stays.

@@ -13,11 +13,13 @@ type Ring struct {
 	// Version grows with each change of the layout, and whenever a member may have missed updates.
 	// Every owner then collects the data of its keys from all members.
 	Version uint64 `json:"version"`
-	// Layouts are the present layout, which is the last, and those under which an owner has last
-	// collected.
+	// Layouts are the present layout, which is the last, and all earlier ones back to the latest
+	// under which all owners have collected.
 	Layouts []Layout `json:"layouts"`
 	// Progress has an entry for each present owner, by its id.
 	Progress map[string]Progress `json:"progress"`
+	// Machines has the machine of each member, by its id. It is empty until all processes support that; see Locate.
+	Machines map[string]string `json:"machines,omitempty"`
 }
 
 // Layout is a set of owners.
@@ -26,6 +28,14 @@ type Layout struct {
 	// Tokens decide the owners' places on the ring, by their ids. A token is the address at which
 	// its server became an owner, so that the ring is that of the original, or else its id.
 	Tokens map[string]string `json:"tokens"`
+	// Machines has the machine of each owner, by its id. The second owner of a key is the next one on the
+	// ring that is on another machine than the first. Without Machines, it is simply the next one.
+	Machines map[string]string `json:"machines,omitempty"`
+}
+
+// SameOwners reports whether two layouts assign keys by the same tokens and machines.
+func (l Layout) SameOwners(other Layout) bool {
+	return maps.Equal(l.Tokens, other.Tokens) && maps.Equal(l.Machines, other.Machines)
 }
 
 // Progress has the versions of an owner's latest steps.
@@ -135,7 +145,9 @@ func (m Manifest) withLayout(tokens map[string]string) Manifest {
 		progress[id] = m.Ring.Progress[id]
 	}
 	m.Ring.Progress = progress
-	m.Ring.Layouts = append(slices.Clip(m.Ring.Layouts), Layout{m.Ring.Version, tokens})
+
+	layout := Layout{Since: m.Ring.Version, Tokens: tokens, Machines: m.Ring.layoutMachines(tokens)}
+	m.Ring.Layouts = append(slices.Clip(m.Ring.Layouts), layout)
 	return m.pruned()
 }
 
@@ -147,17 +159,16 @@ func (m Manifest) withProgress(id string, change func(*Progress)) Manifest {
 	return m.pruned()
 }
 
-// pruned drops the layouts that no owner's progress refers to.
+// pruned drops the earlier layouts once all owners have collected under the present one. Until then,
+// they record which members may have the only copies of a key; see Covered.
 func (m Manifest) pruned() Manifest {
-	oldest := m.Ring.Version
-	for _, p := range m.Ring.Progress {
-		if p.Collected > 0 && m.Ring.Copies > 1 {
-			oldest = min(oldest, p.Collected)
-		}
+	keep := maxLayouts
+	if m.Ring.Copies < 2 || m.Collected(m.Ring.Layout().Since) {
+		keep = 1
 	}
-	for l := m.Ring.Layouts; len(l) > maxLayouts || len(l) > 1 && l[1].Since <= oldest; l = l[1:] {
-		m.Ring.Layouts = l[1:]
-	}
+
+	surplus := max(len(m.Ring.Layouts)-keep, 0)
+	m.Ring.Layouts = m.Ring.Layouts[surplus:]
 	return m
 }
 
@@ -166,8 +177,11 @@ func (m Manifest) without(ids []string) Manifest {
 	if m.Ring.Copies == 0 || len(ids) == 0 {
 		return m
 	}
+
+	m.Ring.Machines = maps.Clone(m.Ring.Machines)
 	for _, id := range ids {
 		m = m.Resign(id)
+		delete(m.Ring.Machines, id)
 	}
 	return m.Renew()
 }

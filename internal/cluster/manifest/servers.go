@@ -9,6 +9,7 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 // Server is a registered server. Those of release e1f43a6 and of the original have no ID.
@@ -16,6 +17,8 @@ type Server struct {
 	Identity coord.Identity `json:"-"`
 	ID       string         `json:"id"`
 	Disk     bool           `json:"disk"`
+	// Machine is equal for servers that fail together. It is empty for releases before 1.6.0.
+	Machine string `json:"machine,omitempty"`
 }
 
 // Member returns the server's entry in the roster.
@@ -38,7 +41,7 @@ func (s Server) Entry() []byte {
 	}
 	text, err := json.Marshal(s)
 	if err != nil {
-		panic(err) // there is only a string and a flag
+		panic(err) // there are only strings and a flag
 	}
 	return text
 }
@@ -72,8 +75,28 @@ func (s Store) Registered(ctx context.Context) (Servers, error) {
 }
 
 // ProxyEntry is the data of the ephemeral node of a proxy that retries calls which a server
-// refuses because it is not ready.
-const ProxyEntry = `{"manifest":1}`
+// refuses because it is not ready. The number is the latest version of the manifest that it can read.
+const ProxyEntry = `{"manifest":2}`
+
+// ProxiesReadMachines reports whether all gateways, and all proxies of the cluster's type, can route by
+// a layout with machines.
+func (s Store) ProxiesReadMachines(ctx context.Context) (bool, error) {
+	for _, typ := range []string{s.Type, activity.Gateway} {
+		path := coord.ProxiesPath(typ)
+		proxies, err := s.Coordinator.List(ctx, path, nil)
+		if err != nil {
+			return false, fmt.Errorf("listing %s: %w", path, err)
+		}
+
+		for _, p := range proxies {
+			var entry struct{ Manifest uint64 }
+			if json.Unmarshal(p.Data, &entry) != nil || entry.Manifest < machinesVersion {
+				return false, nil
+			}
+		}
+	}
+	return true, nil
+}
 
 // Outdated returns the addresses of the servers and proxies that do not support manifests. While
 // there are any, a legacy record is not replaced.

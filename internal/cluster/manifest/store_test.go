@@ -90,7 +90,7 @@ func TestUpdateWithoutChange(t *testing.T) {
 
 func TestLaterVersionIsNotOverwritten(t *testing.T) {
 	s, fake := newStore(t)
-	create(t, s, s.Path(), `{"version":2}`)
+	create(t, s, s.Path(), `{"version": 3}`)
 	writes := fake.Writes()
 	if _, err := s.Update(t.Context(), admit(a)); err == nil || fake.Writes() != writes {
 		t.Errorf("%d writes: %v", fake.Writes()-writes, err)

@@ -3,13 +3,18 @@ package manifest
 import (
 	"encoding/json"
 	"fmt"
+	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/format"
 	"github.com/jubatus/jubatus-go/learner/changes"
 )
 
-// version is that of the format. The floor of release e1f43a6 has none.
-const version = 1
+// The versions of the format. The floor of release e1f43a6 has none.
+const (
+	firstVersion = 1
+	// machinesVersion has layouts with machines. Releases before 1.6.0 would send calls to the wrong owners.
+	machinesVersion = 2
+)
 
 // stored is the JSON form of a manifest. Release e1f43a6 expects a number for "clears", so its
 // servers refuse the record instead of overwriting it.
@@ -31,7 +36,7 @@ func Parse(text []byte) (Manifest, error) {
 		f, err := changes.ParseFloor(text)
 		return Manifest{Legacy: true, Epoch: Epoch{Number: f.Clears, Config: f.Config}, Floor: f.Changes}, err
 	}
-	if err := format.Check("the cluster's manifest", head.Version, version); err != nil {
+	if err := format.Check("the cluster's manifest", head.Version, machinesVersion); err != nil {
 		return Manifest{}, err
 	}
 	var s stored
@@ -41,7 +46,8 @@ func Parse(text []byte) (Manifest, error) {
 	return s.Manifest, nil
 }
 
-// Text returns the manifest as indented JSON, or a legacy record as release e1f43a6 wrote it.
+// Text returns the manifest as indented JSON in the earliest version that can express it, or a
+// legacy record as release e1f43a6 wrote it.
 func (m Manifest) Text() []byte {
 	if m.Legacy {
 		return m.LegacyFloor().Text()
@@ -50,6 +56,12 @@ func (m Manifest) Text() []byte {
 		m.Floor = changes.Set{}
 	}
 	m = m.keep(func(string, Member) bool { return true }) // never null
+
+	version := uint64(firstVersion)
+	if slices.ContainsFunc(m.Ring.Layouts, Layout.spread) {
+		version = machinesVersion
+	}
+
 	text, err := json.MarshalIndent(stored{version, "see epoch", m}, "", "  ")
 	if err != nil {
 		panic(err) // there are only numbers and strings

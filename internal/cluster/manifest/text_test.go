@@ -56,7 +56,7 @@ func TestParseRefuses(t *testing.T) {
 		}
 	}
 	var later *format.LaterError
-	if _, err := Parse([]byte(`{"version":2,"roster":[]}`)); !errors.As(err, &later) {
+	if _, err := Parse([]byte(`{"version": 3,"roster":[]}`)); !errors.As(err, &later) {
 		t.Errorf("a later version: %v", err)
 	}
 }
