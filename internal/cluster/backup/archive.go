@@ -149,8 +149,8 @@ func (a *Archive) layout(c Cluster) manifest.Layout {
 	if !c.keyed() || len(a.models[c]) < 2 {
 		return manifest.Layout{}
 	}
-	if tokens := a.described[c.String()].Tokens; len(tokens) > 0 {
-		return manifest.Layout{Tokens: tokens}
+	if d := a.described[c.String()]; len(d.Tokens) > 0 {
+		return manifest.Layout{Tokens: d.Tokens, Machines: d.Machines}
 	}
 	var servers manifest.Servers
 	for _, m := range a.models[c] {

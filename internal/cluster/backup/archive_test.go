@@ -145,7 +145,7 @@ func TestDamagedArchives(t *testing.T) {
 	if _, err := parse(bytes.Replace(whole, []byte("the database"), []byte("the dataBase"), 1)); !strings.Contains(fmt.Sprint(err), "checksum") {
 		t.Errorf("a changed byte: %v", err)
 	}
-	if _, err := parse(bytes.Replace(whole, []byte(`"version": 1`), []byte(`"version": 2`), 1)); !errors.As(err, new(*format.LaterError)) {
+	if _, err := parse(bytes.Replace(whole, []byte(`"version": 1`), []byte(`"version": 3`), 1)); !errors.As(err, new(*format.LaterError)) {
 		t.Errorf("a later version: %v", err)
 	}
 }

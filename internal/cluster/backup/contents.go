@@ -13,6 +13,9 @@ import (
 const (
 	// version is that of the format. Archives of release e1f43a6 have neither a version nor contents.
 	version = 1
+	// machinesVersion is that of contents in which a layout has machines. Releases before 1.6.0 would
+	// take rows from the wrong owners.
+	machinesVersion = 2
 
 	versionName  = "version.json"  // the first entry
 	contentsName = "contents.json" // the last one
@@ -41,6 +44,8 @@ type description struct {
 	// Tokens are the layout of the ring; see manifest.Layout. Without them, the ring was that of the
 	// servers' addresses.
 	Tokens map[string]string `json:"tokens,omitempty"`
+	// Machines belong to the layout, too.
+	Machines map[string]string `json:"machines,omitempty"`
 	// LastID is at least the last number that the cluster's id generator had issued.
 	LastID int64 `json:"last_id,omitempty"`
 	// Away has the last addresses of the members whose unshared updates are missing, by their ids.
@@ -58,7 +63,7 @@ func readContents(name string, entry *io.SectionReader) (c contents, err error) 
 		err = json.Unmarshal(text, &head)
 	}
 	if err == nil {
-		if err := format.Check("the backup", head.Version, version); err != nil {
+		if err := format.Check("the backup", head.Version, machinesVersion); err != nil {
 			return c, err
 		}
 		err = json.Unmarshal(text, &c)

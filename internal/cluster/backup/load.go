@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -101,7 +100,7 @@ type Staged struct {
 
 // fits reports whether the servers and their parts are still those of a load.
 func (p Staged) fits(now state, layout manifest.Layout) bool {
-	return len(p.servers) > 0 && slices.Equal(p.servers, now.registered) && maps.Equal(p.layout.Tokens, layout.Tokens)
+	return len(p.servers) > 0 && slices.Equal(p.servers, now.registered) && p.layout.SameOwners(layout)
 }
 
 // stager is a client that can stage models.

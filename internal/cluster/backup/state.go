@@ -143,7 +143,8 @@ func (s state) hasParts(loaded manifest.Servers) error {
 
 // describe returns what an archive records about the cluster.
 func (s state) describe() description {
-	d := description{Tokens: s.manifest.Ring.Layout().Tokens, LastID: s.lastID, Away: map[string]string{}}
+	layout := s.manifest.Ring.Layout()
+	d := description{Tokens: layout.Tokens, Machines: layout.Machines, LastID: s.lastID, Away: map[string]string{}}
 	for _, id := range s.manifest.Away(s.registered) {
 		d.Away[id] = s.manifest.Roster[id].Address
 	}
@@ -171,7 +172,7 @@ func (s state) divides(as manifest.Layout) bool {
 	if s.manifest.Ring.Copies == 0 {
 		return !s.keyed() || maps.Equal(byAddress(s.registered).Tokens, as.Tokens)
 	}
-	return maps.Equal(s.manifest.Ring.Layout().Tokens, as.Tokens)
+	return s.manifest.Ring.Layout().SameOwners(as)
 }
 
 // byAddress returns the layout of a cluster that has not recorded one.

@@ -70,6 +70,12 @@ func (w *Writer) entry(name string, size int64, content io.Reader) error {
 }
 
 func (w *Writer) json(name string, c contents) error {
+	for _, d := range c.Clusters {
+		if len(d.Machines) > 0 {
+			c.Version = machinesVersion
+		}
+	}
+
 	text, err := json.MarshalIndent(c, "", "  ")
 	if err != nil {
 		return err
