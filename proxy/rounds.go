@@ -166,7 +166,12 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 	for {
 		states := make([]candidate, len(all))
 		for i, b := range all {
-			states[i] = candidate{b.state(), slices.Contains(r.executed, b), slices.Contains(r.failed, b)}
+			states[i] = candidate{
+				condition: b.state(),
+				executed:  slices.Contains(r.executed, b),
+				failed:    slices.Contains(r.failed, b),
+				machine:   c.placement.MachineAt(b.addr),
+			}
 		}
 		chosen, skipped := pickOwners(states, n, c.reads() || c.m.Commits)
 		servers, passed = nil, nil

@@ -1,5 +1,7 @@
 package proxy
 
+import "github.com/jubatus/jubatus-go/internal/spread"
+
 // pickRandom chooses the server for a random call among those that are not
 // excluded: a healthy one if possible. random returns a number from 0 to n-1.
 // The result is the index of a server, or -1 if there is none.
@@ -97,37 +99,44 @@ func pickReplicas(dst []int, successors []condition, n int, reads bool) []int {
 // candidate is a server for a round of a call.
 type candidate struct {
 	condition
-	executed bool // it has executed the call in an earlier round
-	failed   bool // it has failed to
+	executed bool   // it has executed the call in an earlier round
+	failed   bool   // it has failed to
+	machine  string // empty if it is not known
 }
 
 // pickOwners chooses the servers for the next round of a call that n of these must execute. It
 // returns their indexes, and those of the servers before them that the call goes past.
 //
-// An update goes to the first n that can be reached. With one, a single answer is enough, so that
-// servers which may hang are only called if there are no others. If no server is known to be
-// reachable and none has executed the call, it tries the first n nevertheless.
+// An update goes to the first n that can be reached, on different machines if possible. With one, a
+// single answer is enough, so that servers which may hang are only called if there are no others. If no
+// server is known to be reachable and none has executed the call, it tries the first n nevertheless.
 func pickOwners(list []candidate, n int, one bool) (chosen, skipped []int) {
 	worst := suspect
 	if one {
 		worst = healthy
 	}
-	for ; worst <= unreachable; worst++ {
-		have := 0
-		chosen, skipped = nil, nil
+
+	var usable []int
+	for ; worst <= unreachable && len(usable) == 0; worst++ {
+		skipped = nil
 		for i, c := range list {
-			switch {
-			case have == n:
-			case c.executed:
-				have++
-			case c.failed || c.condition > worst:
+			reachable := !c.failed && c.condition <= worst
+			if c.executed || reachable {
+				usable = append(usable, i)
+			} else if len(usable) < n {
 				skipped = append(skipped, i)
-			default:
-				have, chosen = have+1, append(chosen, i)
 			}
 		}
-		if have > 0 {
-			break
+	}
+
+	// Stand-ins are reordered. The owners keep their places, even if a layout has them on one machine.
+	if len(skipped) > 0 {
+		spread.ByMachine(usable, func(i int) string { return list[i].machine })
+	}
+
+	for _, i := range usable[:min(n, len(usable))] {
+		if !list[i].executed {
+			chosen = append(chosen, i)
 		}
 	}
 	return chosen, skipped
