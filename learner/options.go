@@ -80,6 +80,10 @@ type Options struct {
 	Bind string // the address or host name to listen on
 	Port int
 
+	// Machine is equal for nodes that fail together, so that they do not get both copies of a row.
+	// The default is Addr.
+	Machine string
+
 	Threads int           // calls that execute at the same time
 	Timeout time.Duration // for idle connections; 0 means no timeout
 

@@ -166,8 +166,14 @@ func TestTwoServersLeaveAtOnce(t *testing.T) {
 
 // Servers keep their copies of the rows that they have handed over, and miss later changes of them.
 func TestBackupLacksOutdatedCopies(t *testing.T) {
+	t.Run("one host", func(t *testing.T) { backUpAfterJoins(t, "a") })
+	t.Run("two hosts", func(t *testing.T) { backUpAfterJoins(t, "b") })
+}
+
+func backUpAfterJoins(t *testing.T, host string) {
 	scenario(t, "recommender", 2, func(s *schedule) {
 		for _, m := range s.machines[2:] {
+			m.host = host
 			s.start(m, s.service)
 		}
 		time.Sleep(2 * time.Minute)

@@ -58,6 +58,7 @@ type world struct {
 // machine has one port and one folder of state directories.
 type machine struct {
 	port     int
+	host     string // the name of the computer, which several may share
 	folder   string
 	snapshot string  // an earlier copy of folder, or empty
 	server   *server // nil while none runs
@@ -98,8 +99,14 @@ func newWorld(t *testing.T, seed uint64, e engine) *world {
 	w.oracle.engine = &w.engine
 	w.client, w.admin = &process{network: w.network}, w.service.Open()
 	w.configure(w.admin)
+
+	// Seeds also choose the engine in turn, so the hosts need random numbers of their own.
+	hosts := "aaaa"
+	if seed > 0 {
+		hosts = []string{"aaaa", "aabb", "aabc", "abcd"}[rand.New(rand.NewPCG(seed, 2)).IntN(4)]
+	}
 	for i := range machines {
-		w.machines = append(w.machines, &machine{port: proxyPort + 1 + i, folder: w.newFolder()})
+		w.machines = append(w.machines, &machine{port: proxyPort + 1 + i, host: hosts[i : i+1], folder: w.newFolder()})
 	}
 	w.startProxy()
 	return w
@@ -182,6 +189,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 		State: filepath.Join(m.folder, "servers", fmt.Sprint("127.0.0.1_", m.port)), DefaultState: true, CheckpointPeriod: 4 * time.Second,
 		Coordinator: fmt.Sprintf("%p", in), Connect: s.connect, Listener: listener{l, s.process}, Dial: s.dial, DrainTimeout: 13 * time.Second,
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10, FloorPeriod: 2 * time.Second},
+		Machine:  m.host,
 		Log:      w.logger(fmt.Sprint(m.port), &w.log, &s.log),
 	}
 	for _, c := range change {

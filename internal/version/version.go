@@ -18,7 +18,10 @@ const Program = "1.6.0"
 const Protocol = "1.1.1"
 
 // Earlier reports whether a version precedes Program. So does one that is missing.
-func Earlier(v string) bool { return slices.Compare(parts(v), parts(Program)) < 0 }
+func Earlier(v string) bool { return Before(v, Program) }
+
+// Before reports whether a version precedes a release. So does one that is missing.
+func Before(v, release string) bool { return slices.Compare(parts(v), parts(release)) < 0 }
 
 func parts(v string) []int {
 	p := make([]int, 3)

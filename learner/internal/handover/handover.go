@@ -56,6 +56,10 @@ type Handover struct {
 	doubt    atomic.Bool   // another owner may have missed an update of this server
 	leaving  atomic.Bool
 
+	// covered is the latest version under which the server has collected from members that had copies of all
+	// data, although some were away. That is enough for reads, but is no receipt on which others may drop data.
+	covered atomic.Uint64
+
 	collecting atomic.Bool
 	received   atomic.Uint64 // bytes, in comparisons
 }
@@ -168,6 +172,8 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	if err != nil && !returning {
 		return 0, err
 	}
+	// Locating precedes the server's readiness, so that a new model has its final layout before it gets data.
+	recheck, unlocated := d.locate(ctx, registered)
 	incomplete := d.collect(ctx, registered, returning)
 	if errors.Is(incomplete, errMoved) {
 		return 0, incomplete
@@ -183,7 +189,10 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	if len(d.repeats) > 0 && (pause == 0 || time.Until(d.repeats[0]) < pause) {
 		pause = max(time.Until(d.repeats[0]), time.Millisecond)
 	}
-	return pause, errors.Join(unannounced, incomplete, err, d.renew(ctx))
+	if recheck > 0 && (pause == 0 || recheck < pause) {
+		pause = recheck
+	}
+	return pause, errors.Join(unannounced, unlocated, incomplete, err, d.renew(ctx))
 }
 
 // update changes the manifest while this server is in its roster.

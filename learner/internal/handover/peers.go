@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/spread"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -34,7 +35,11 @@ func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, view *coor
 	if n > h.Copies {
 		ids = append(ids, slices.DeleteFunc(slices.Sorted(maps.Keys(p.Roster)), p.Owner)...)
 	}
-	for _, id := range ids {
+	for i, id := range ids {
+		if i == n && len(owners) == n { // no owner needs a stand-in
+			return owners
+		}
+
 		at := p.Identity(id)
 		reached := at == h.Member.Identity || slices.Contains(running, at)
 		if x != nil {
@@ -45,15 +50,17 @@ func (h *Handover) Owners(ctx context.Context, p *manifest.Placement, view *coor
 		}
 		peer := engine.Peer{ID: at.String(), Addr: at.Addr(), Self: at == h.Member.Identity}
 		switch {
-		case len(owners) == n:
-			return owners
 		case reached && !slices.Contains(owners, peer):
 			owners = append(owners, peer)
 		case x != nil && n <= h.Copies:
 			owners = append(owners, engine.Peer{ID: id})
 		}
 	}
-	return owners
+
+	if x == nil && len(p.Ring.Layout().Machines) > 0 { // a stand-in must not share the other owner's machine either
+		spread.ByMachine(owners, func(peer engine.Peer) string { return p.MachineAt(peer.Addr) })
+	}
+	return owners[:min(n, len(owners))]
 }
 
 // Owns is engine.Peers.Owns for a recorded ring.

@@ -28,6 +28,7 @@ type Options struct {
 	Store    manifest.Store
 	Hosts    string // of the coordination service
 	Identity coord.Identity
+	Machine  string // see manifest.Server
 	// Epochs is set if the server supports manifests. Otherwise, it has no id and only uses
 	// legacy records, as in ZooKeeper clusters.
 	Epochs   bool
@@ -75,7 +76,7 @@ func (m *Member) newCard(service string) card {
 func (m *Member) Server() manifest.Server {
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != ""}
+	return manifest.Server{Identity: m.Identity, ID: m.card.ID, Disk: m.Dir != "", Machine: m.Machine}
 }
 
 // Cached returns the manifest that was read last. It does not wait.

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"time"
@@ -99,7 +98,7 @@ func (f *follower) keepsRing(ctx context.Context) bool {
 	}
 	registered, err := f.registered(ctx)
 	next := now.Begin(manifest.Epoch{Marker: 1}, true, registered, time.Now())
-	return err == nil && len(now.Ring.Layouts) == 1 && maps.Equal(next.Ring.Layout().Tokens, now.Ring.Layout().Tokens)
+	return err == nil && len(now.Ring.Layouts) == 1 && next.Ring.Layout().SameOwners(now.Ring.Layout())
 }
 
 // write writes the file of a staged model, if there is a state directory.

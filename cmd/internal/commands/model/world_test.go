@@ -26,6 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/mix"
@@ -233,7 +234,7 @@ func (h *simHost) keep(ctx context.Context) {
 	view := coord.NewView(c, log)
 	defer view.Close()
 	(&wanted.Keeper{
-		Machine: wanted.Machine{Name: h.name, Agent: fmt.Sprint(h.ip, ":", h.port), Release: "1.4.0"}, Removed: h.removed, Log: log,
+		Machine: wanted.Machine{Name: h.name, Agent: fmt.Sprint(h.ip, ":", h.port), Release: version.Program}, Removed: h.removed, Log: log,
 		Erase: h.models().Erase, Saves: h.models(),
 		Disks: func(typ, name string) []string { return fleet.Disks(h.folder(typ, name)) },
 		Files: h.files(), Ensemble: h.world, History: h.versions,

@@ -131,6 +131,20 @@ func (r *server) serve() error {
 	return r.untilSignal(n.Run)
 }
 
+// machineName returns the name of the machine of "jubatus up" whose certificate the server uses, or "".
+// Other certificates do not identify a machine, because several hosts may share one.
+func (r *server) machineName() string {
+	if r.certs == nil {
+		return ""
+	}
+
+	machine := coordination.MachineWith(r.certs.Dir())
+	if machine == nil || !machine.Owns(r.certs.Dir()) {
+		return ""
+	}
+	return r.certs.Certificate().Subject.CommonName
+}
+
 // node returns a node with these settings.
 func (r *server) node() (*learner.Node, error) {
 	o := learner.Options{
@@ -141,6 +155,8 @@ func (r *server) node() (*learner.Node, error) {
 		Addr: r.addr,
 		Bind: r.bind,
 		Port: r.Port,
+
+		Machine: r.machineName(),
 
 		Threads: r.Threads,
 		Timeout: time.Duration(r.Timeout) * time.Second,
