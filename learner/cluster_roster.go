@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/owning"
 )
 
@@ -17,28 +18,26 @@ func (c *cluster) Members() int {
 	return 0
 }
 
-// Collected implements owning.Roster.
-func (c *cluster) Collected(others []string) bool {
+// Covered implements owning.Roster.
+func (c *cluster) Covered(others []engine.Peer) bool {
 	p := c.handover.Placement()
-	return p == nil || collected(p.Manifest, func(id string) bool {
-		return id == c.ServerID() || slices.Contains(others, p.Identity(id).String())
+	return p == nil || p.Covered(func(id string) bool {
+		// The address of a member that is away may belong to a new one, which lacks its data.
+		return id == c.ServerID() || slices.ContainsFunc(others, func(o engine.Peer) bool { return p.MemberAt(o.Addr) == id })
 	})
 }
 
-// collected reports whether the members that answer have second copies of the data of one that does
-// not. The oldest layout decides, because no owner drops data until all have collected under a later one.
-func collected(m manifest.Manifest, answers func(id string) bool) (some bool) {
-	if len(m.Ring.Layouts) == 0 {
-		return false
+// Machine implements owning.Roster.
+func (c *cluster) Machine(of engine.Peer) string {
+	p := c.handover.Placement()
+	switch {
+	case p == nil:
+		return ""
+	case of.Self:
+		return p.Ring.Machines[c.ServerID()]
+	default:
+		return p.MachineAt(of.Addr)
 	}
-	oldest := m.Ring.Layouts[0]
-	for id := range oldest.Tokens {
-		if !m.Has(id) || answers(id) && m.Owner(id) && m.Ring.Progress[id].Collected < oldest.Since {
-			return false
-		}
-		some = some || answers(id)
-	}
-	return some
 }
 
 // Direct implements owning.Roster. Proxies stamp all calls that they route by a recorded ring.

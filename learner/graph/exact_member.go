@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/jubatus/jubatus-go/internal/spread"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -196,10 +197,10 @@ func liftID(id, floor uint64) uint64 {
 	return id + (floor-id+math.MaxUint32)>>32<<32
 }
 
-// replicate stores each record on the first two servers for its name that answer. It sends a
-// server all its records at once.
+// replicate stores each record on the first two servers for its name that answer, on two machines if
+// possible. It sends a server all its records at once.
 func (m *member) replicate(c *engine.Call, list []record) error {
-	candidates, copies := make([][]engine.Peer, len(list)), make([]int, len(list))
+	candidates := make([][]engine.Peer, len(list))
 	for i := range list {
 		var err error
 		if candidates[i], err = m.peers.inOrder(c.Context, list[i].name); err != nil {
@@ -207,33 +208,52 @@ func (m *member) replicate(c *engine.Call, list []record) error {
 		}
 	}
 	running := len(candidates[0])
+	machines := owning.Machines(m.env.Peers, candidates[0]...)
+
+	holders := make([][]engine.Peer, len(list))
 	var failure error
 	for i := range list {
-		for copies[i] < replicas && len(candidates[i]) > 0 {
-			to := candidates[i][0]
+		for len(holders[i]) < replicas && len(candidates[i]) > 0 {
+			to := m.nextHolders(holders[i], candidates[i])[0]
 			var batch []record
 			due := make([]bool, len(list))
 			for j := range list {
-				if at := slices.Index(candidates[j], to); at >= 0 && at < replicas-copies[j] {
-					batch, due[j] = append(batch, list[j]), true
+				due[j] = slices.Contains(m.nextHolders(holders[j], candidates[j]), to)
+				if due[j] {
+					batch = append(batch, list[j])
 				}
 			}
+
 			err := m.send(c, to, batch)
 			failure = cmp.Or(err, failure)
 			for j := range list {
 				if due[j] && err == nil {
-					copies[j]++
+					holders[j] = append(holders[j], to)
 				}
 				if due[j] || err != nil {
 					candidates[j] = slices.DeleteFunc(candidates[j], func(p engine.Peer) bool { return p == to })
 				}
 			}
 		}
-		if !enoughCopies(copies[i], running) {
+
+		separate := machines == 0 || enoughCopies(owning.Machines(m.env.Peers, holders[i]...), machines)
+		if !separate || !enoughCopies(len(holders[i]), running) {
 			return errors.Join(errUnconfirmed, failure)
 		}
 	}
 	return nil
+}
+
+// nextHolders returns the candidates that are to get the missing copies of a record. It prefers those
+// on machines without a copy.
+func (m *member) nextHolders(holders, candidates []engine.Peer) []engine.Peer {
+	if len(holders) == replicas {
+		return nil
+	}
+
+	all := slices.Concat(holders, candidates)
+	spread.ByMachine(all, func(p engine.Peer) string { return owning.Machine(m.env.Peers, p) })
+	return all[len(holders):min(replicas, len(all))]
 }
 
 var errUnconfirmed = errors.New("too few servers have confirmed the update, which may or may not take effect")

@@ -26,8 +26,8 @@ type mirror struct {
 
 func (x *mirror) reset() { x.graph, x.cursors = newNetwork(true), map[string]cursor{} }
 
-// enoughCopies reports whether an update is on enough of the running servers that every read
-// which enoughAnswers accepts finds it.
+// enoughCopies reports whether an update is on enough of the running servers, or machines, that every
+// read which enoughAnswers or enoughMachines accepts finds it.
 func enoughCopies(copies, running int) bool {
 	return copies >= replicas || copies == 1 && running <= replicas
 }
@@ -37,6 +37,12 @@ func enoughCopies(copies, running int) bool {
 func enoughAnswers(answered, running, members int) bool {
 	missing := max(members, running) - answered
 	return missing <= 0 || missing == 1 && (answered >= replicas || answered == running)
+}
+
+// enoughMachines reports whether all servers of one machine may be missing, given the number of machines
+// that have answered. Of two machines, each also accepts updates alone, so the other must not be running.
+func enoughMachines(answered int, allRunning bool) bool {
+	return answered >= replicas || answered == 1 && allRunning
 }
 
 func (m *member) read(c *engine.Call, do func(g *network) error) error {
@@ -93,9 +99,15 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 		return err
 	}
 	running, members := 1+len(others), owning.Members(m.env.Peers)
-	answered := []string{self.ID}
+	answered := []engine.Peer{self}
 	enough := func() bool {
-		return enoughAnswers(len(answered), running, members) && (len(answered) >= members || owning.Collected(m.env.Peers, answered[1:]))
+		if len(answered) >= max(members, running) {
+			return true
+		}
+
+		machines := owning.Machines(m.env.Peers, answered...)
+		quorum := enoughAnswers(len(answered), running, members) || enoughMachines(machines, len(answered) == running)
+		return quorum && owning.Covered(m.env.Peers, answered[1:])
 	}
 	var failure error
 	for _, p := range others {
@@ -104,7 +116,7 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 		}
 		switch err := m.fetch(c, p); {
 		case err == nil:
-			answered = append(answered, p.ID)
+			answered = append(answered, p)
 		case errors.Is(err, errRestarted), c.Context.Err() != nil:
 			return err
 		default:

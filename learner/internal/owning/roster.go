@@ -7,9 +7,11 @@ type Roster interface {
 	// Members returns the number of servers in the manifest's roster, including those that are
 	// away, or 0 if the ring is not recorded.
 	Members() int
-	// Collected reports whether this server and those with some ids, which are all members but one,
-	// have collected their copies of that one's data. It is true if the ring is not recorded.
-	Collected(others []string) bool
+	// Covered reports whether this server and some others have copies of the data of all remaining
+	// members. It is true if the ring is not recorded.
+	Covered(others []engine.Peer) bool
+	// Machine returns the name of a server's machine, or "" if the ring does not record it.
+	Machine(of engine.Peer) string
 	// Direct reports whether a call with a cluster's name is known to come from a client that
 	// calls only this server.
 	Direct(name []byte) bool
@@ -23,10 +25,28 @@ func Members(peers engine.Peers) int {
 	return 0
 }
 
-// Collected is like Roster.Collected for any peers.
-func Collected(peers engine.Peers, others []string) bool {
+// Covered is like Roster.Covered for any peers.
+func Covered(peers engine.Peers, others []engine.Peer) bool {
 	r, ok := peers.(Roster)
-	return !ok || r.Collected(others)
+	return !ok || r.Covered(others)
+}
+
+// Machine is like Roster.Machine for any peers.
+func Machine(peers engine.Peers, of engine.Peer) string {
+	if r, ok := peers.(Roster); ok {
+		return r.Machine(of)
+	}
+	return ""
+}
+
+// Machines returns the number of different machines that some servers are known to be on.
+func Machines(peers engine.Peers, servers ...engine.Peer) int {
+	names := map[string]bool{}
+	for _, server := range servers {
+		names[Machine(peers, server)] = true
+	}
+	delete(names, "")
+	return len(names)
 }
 
 // Direct is like Roster.Direct for any peers.
