@@ -56,7 +56,9 @@ func (h *Handover) Execute(c *Call, do func() error) error {
 		return do()
 	}
 	id := h.Member.Server().ID
-	complete := func() bool { return !h.behind() && p.Complete(id, c.Key) }
+	complete := func() bool {
+		return !h.behind() && (p.Complete(id, c.Key) || p.OwnedSince(id, c.Key, h.covered.Load()))
+	}
 	switch {
 	case !p.Owner(id), h.Copies == 1 && !p.Owns(id, c.Key, 1):
 		return errNoOwner

@@ -93,6 +93,9 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	if d.attempted = version; x.releasing {
 		d.released = version
 	}
+	if !all && p.Covered(x.members.Has) {
+		d.covered.Store(version)
+	}
 	if !all || !behind {
 		return nil
 	}

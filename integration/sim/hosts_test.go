@@ -1,0 +1,138 @@
+package sim
+
+import (
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+)
+
+// In these scenarios, several servers share a computer and fail together.
+
+// withRows runs f for each engine whose rows have two owners, in a world without servers.
+func withRows(t *testing.T, f func(s *schedule)) {
+	for _, typ := range []string{"anomaly", "recommender", "recommender/starter", "graph", "graph/starter"} {
+		t.Run(typ, func(t *testing.T) {
+			t.Parallel()
+			nettest.Simulate(t, func(t *testing.T) {
+				s := &schedule{world: newWorld(t, 0, engineOf(typ))}
+				defer s.close()
+				s.machines = nil
+				f(s)
+			})
+		})
+	}
+}
+
+// addServers starts one server on the host of each letter.
+func (s *schedule) addServers(hosts string) {
+	for _, host := range hosts {
+		m := &machine{port: proxyPort + 1 + len(s.machines), host: string(host), folder: s.newFolder()}
+		s.machines = append(s.machines, m)
+		s.start(m, s.service)
+	}
+	time.Sleep(5 * time.Second)
+}
+
+// writeRows is write. For anomaly, it also waits for a MIX, because any server answers with its list of rows.
+func (s *schedule) writeRows(n int) {
+	s.write(n)
+	if s.engine.typ == "anomaly" {
+		time.Sleep(2 * time.Second)
+	}
+}
+
+// killHost kills all servers of a host, and returns them.
+func (s *schedule) killHost(host string) (killed []*machine) {
+	for _, m := range s.machines {
+		if m.host == host && up(m) {
+			s.kill(m)
+			killed = append(killed, m)
+		}
+	}
+	return killed
+}
+
+func (s *schedule) forgetAway() {
+	_, err := s.store().Update(s.t.Context(), func(m manifest.Manifest, registered manifest.Servers) (manifest.Manifest, error) {
+		for _, id := range m.Away(registered) {
+			m = m.Forget(id)
+		}
+		return m, nil
+	})
+	check(s.t, err)
+	time.Sleep(5 * time.Second)
+}
+
+func TestRowsSurviveAHostAfterScaling(t *testing.T) {
+	withRows(t, func(s *schedule) {
+		s.addServers("aa")
+		s.writeRows(40)
+		s.addServers("bbcc")
+
+		s.killHost("a")
+		s.wantAll()
+
+		time.Sleep(2 * coordtest.FakeTimeout)
+		s.writeRows(20)
+		s.wantAll()
+	})
+}
+
+// Gateways route by the layout, so it must not change while one of them could not read it.
+func TestRowsMoveAfterTheLastUpgrade(t *testing.T) {
+	withRows(t, func(s *schedule) {
+		gateway := coord.ProxyPath(activity.Gateway, coord.Identity{Host: "127.0.0.1", Port: 1})
+		check(s.t, coord.CreateDirs(s.t.Context(), s.admin, coord.ProxiesPath(activity.Gateway)))
+		_, err := s.admin.Create(s.t.Context(), gateway, []byte(`{"manifest":1}`), coord.Persistent)
+		check(s.t, err)
+
+		s.addServers("aabc")
+		s.writeRows(40)
+		if s.manifest().Ring.Located() {
+			s.t.Fatal("the ring was located beside a gateway of release 1.5.0")
+		}
+
+		check(s.t, s.admin.Delete(s.t.Context(), gateway))
+		time.Sleep(10 * time.Second)
+		s.killHost("a")
+		s.wantAll()
+	})
+}
+
+// New servers gain keys whose other owner is on the lost host. They must answer before that is forgotten.
+func TestRowsAreReadWhileAHostIsReplaced(t *testing.T) {
+	for name, replace := range map[string]func(s *schedule, lost []*machine){
+		"by the others": func(s *schedule, _ []*machine) { s.addServers("ab") },
+		"with a new disk": func(s *schedule, lost []*machine) {
+			for _, m := range lost {
+				m.host = "d"
+				m.folder = s.newFolder()
+				s.start(m, s.service)
+			}
+			time.Sleep(5 * time.Second)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withRows(t, func(s *schedule) {
+				s.addServers("abcc")
+				s.writeRows(40)
+				lost := s.killHost("c")
+				time.Sleep(2 * coordtest.FakeTimeout)
+
+				replace(s, lost)
+				s.writeRows(20)
+				s.wantAll()
+
+				s.forgetAway()
+				s.killHost("a")
+				time.Sleep(2 * coordtest.FakeTimeout)
+				s.wantAll()
+			})
+		})
+	}
+}
