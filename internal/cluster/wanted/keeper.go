@@ -321,7 +321,7 @@ func (r *round) stranded(ctx context.Context, record Record) (names map[string]b
 		disks := r.Disks(m.Type, name)
 		here := func(id string) bool { return slices.Contains(disks, id) }
 		if slices.ContainsFunc(slices.Collect(maps.Keys(c.away)), here) { // which may have been forgotten since
-			away, failed := readAway(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name})
+			away, _, failed := readAway(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name})
 			names[name], err = slices.ContainsFunc(away, here), errors.Join(err, failed)
 		}
 	}

@@ -121,7 +121,8 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		return nil, err
 	}
 	table, _ := service.Lookup(m.Type)
-	if ids := forgettable(m, c, table == nil || table.Divided, f.replaceAfter); len(ids) > 0 {
+	divided := table == nil || table.Divided
+	if ids := forgettable(m, c, divided && !p.rosters.covered(m), f.replaceAfter); len(ids) > 0 {
 		return &m, p.forget(ctx, store, func(manifest.Manifest, manifest.Servers) []string { return ids })
 	}
 	for _, d := range r.Leaving {

@@ -26,6 +26,7 @@ type roster struct {
 	at                 time.Time
 	registered, active []coord.Identity     // at that time
 	away               map[string]time.Time // since when, by id
+	covered            bool                 // whether the running members have copies of all their rows
 }
 
 // retain forgets the models that are not in a record.
@@ -48,11 +49,11 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 	}
 	r, known := rs.known[m.ID]
 	if !known || !slices.Equal(r.registered, registered) || !slices.Equal(r.active, active) || len(r.away) > 0 && now.Sub(r.at) >= awayPeriod {
-		away, err := readAway(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
+		away, covered, err := readAway(ctx, manifest.Store{Coordinator: rs.c, Type: m.Type, Name: name})
 		if err != nil {
 			return census{}, err
 		}
-		next := roster{now, registered, active, map[string]time.Time{}}
+		next := roster{now, registered, active, map[string]time.Time{}, covered}
 		for _, id := range away {
 			next.away[id] = cmp.Or(r.away[id], now)
 		}
@@ -68,12 +69,15 @@ func (rs *rosters) count(ctx context.Context, name string, m Model, now time.Tim
 	return c, nil
 }
 
-// readAway returns the ids of the members that have no session.
-func readAway(ctx context.Context, s manifest.Store) ([]string, error) {
+// covered reports whether, at the last count, a model's running servers had copies of all rows of those that are away.
+func (rs *rosters) covered(m Model) bool { return rs.known[m.ID].covered }
+
+// readAway returns the ids of the members that have no session, and whether the others have copies of their rows.
+func readAway(ctx context.Context, s manifest.Store) (away []string, covered bool, err error) {
 	servers, err := s.Registered(ctx) // first, so that a server which has just left does not seem to be away
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	record, err := s.Read(ctx)
-	return record.Away(servers), err
+	return record.Away(servers), record.Covered(servers.Has), err
 }
