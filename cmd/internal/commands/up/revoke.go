@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -89,6 +90,14 @@ func (t *tool) onlyCopies(ctx context.Context, c coord.Coordinator, name string)
 		for _, id := range actives {
 			addrs = append(addrs, id.Addr())
 		}
+		elsewhere := func(id string) bool {
+			return record.Ring.Machines[id] != name && slices.Contains(addrs, record.Roster[id].Address)
+		}
+		recorded := slices.Contains(slices.Collect(maps.Values(record.Ring.Machines)), name)
+		if recorded && record.Covered(elsewhere) {
+			continue
+		}
+
 		s, ok := service.Lookup(config.Type)
 		if ok && losesData(record.Manifest, s.Divided && s.Ring, len(addrs), t.hosted(ctx, name, addrs)) {
 			losses = append(losses, "data of "+config.Name)
