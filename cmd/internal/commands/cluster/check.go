@@ -3,7 +3,7 @@ package cluster
 import (
 	"context"
 	"fmt"
-	"slices"
+	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
@@ -19,30 +19,55 @@ func (r *run) check() error {
 	}
 	s := r.look()
 	problems := r.certificates(s) // first, because they can be why slots do not answer
-	switch {
-	case r.external(s):
-		problems = slices.Concat(problems, r.checkExternal(), r.servers())
-	case s.Ensemble != nil && s.Ensemble.Open:
-		problems = slices.Concat(problems, s.Check(), r.servers())
-	default:
+	external := r.external(s)
+	if external {
+		problems = append(problems, r.checkExternal()...)
+	} else {
 		problems = append(problems, s.Check()...)
 	}
-	if len(problems) == 0 {
-		_, err := fmt.Fprintln(r.out, "nothing is wrong")
+
+	var risks []activity.Risk
+	if external || s.Ensemble != nil && s.Ensemble.Open {
+		var ofServers []member.Problem
+		ofServers, risks = r.servers(s)
+		problems = append(problems, ofServers...)
+	}
+
+	if _, err := fmt.Fprint(r.out, checkReport(problems, risks)); err != nil {
 		return err
 	}
-	for _, p := range problems {
-		if _, err := fmt.Fprint(r.out, activity.VisibleLines(fmt.Sprintf("%s\n    %s\n", p.What, p.Do), 1000)); err != nil {
-			return err
-		}
+	if len(problems) > 0 {
+		return command.Exit(1)
 	}
-	return command.Exit(1)
+	return nil
 }
 
-// servers returns the problems of the processes of all clusters.
-func (r *run) servers() (problems []member.Problem) {
+// checkReport returns the output of check. Warnings come last, because scripts read the first line.
+func checkReport(problems []member.Problem, risks []activity.Risk) string {
+	var text strings.Builder
+	add := func(what, remedy string) {
+		text.WriteString(activity.VisibleLines(fmt.Sprintf("%s\n    %s\n", what, remedy), 1000))
+	}
+
+	if len(problems) == 0 {
+		text.WriteString("nothing is wrong\n")
+	}
+	for _, p := range problems {
+		add(p.What, p.Do)
+	}
+	for _, risk := range risks {
+		add("warning: "+risk.What, risk.Remedy)
+	}
+	return text.String()
+}
+
+// servers returns the problems of the processes of all clusters, and what the failure of a machine would cost.
+func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []activity.Risk) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
 		if problems, err = diagnosis.Problems(r.ctx, c, r.network()); err != nil {
+			return err
+		}
+		if risks, err = diagnosis.Risks(r.ctx, c, s); err != nil {
 			return err
 		}
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
@@ -57,5 +82,5 @@ func (r *run) servers() (problems []member.Problem) {
 			Do:   "repair the coordination service if it has a problem, and check again",
 		})
 	}
-	return problems
+	return problems, risks
 }

@@ -1,0 +1,222 @@
+package diagnosis
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"net"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/shell"
+	"github.com/jubatus/jubatus-go/learner/service"
+)
+
+// Risks returns what the loss of one machine would cost. It calls no servers or agents.
+// A cluster of a single machine has none, because it cannot be expected to survive that.
+func Risks(ctx context.Context, c coord.Coordinator, survey *member.Survey) ([]activity.Risk, error) {
+	clusters, err := Observe(ctx, c, nil, "")
+	if err != nil {
+		return nil, err
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, recordLimit)
+	defer cancel()
+	connected, err := wanted.Machines(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+
+	return assess(clusters, votersOf(survey), len(connected)), nil
+}
+
+// voter is a voting member of the coordination service.
+type voter struct {
+	host    string
+	running bool
+}
+
+// votersOf returns none for an etcd that Jubatus does not host.
+func votersOf(s *member.Survey) (voters []voter) {
+	if s.Ensemble == nil {
+		return nil
+	}
+
+	for _, slot := range s.Ensemble.Wanted {
+		answer := s.Answers[slot]
+		joining := answer != nil && (answer.Member == nil || answer.Member.Learner)
+		if !joining {
+			voters = append(voters, voter{host: hostOf(slot), running: answer != nil})
+		}
+	}
+	return voters
+}
+
+// assess returns the risks of a cluster in which some machines of "jubatus up" are connected.
+func assess(clusters []Observation, voters []voter, connected int) (risks []activity.Risk) {
+	hosts := map[string]bool{}
+	for _, v := range voters {
+		hosts[v.host] = true
+	}
+	for _, o := range clusters {
+		for _, addr := range o.addresses() {
+			hosts[hostOf(addr)] = true
+		}
+	}
+	if max(connected, len(hosts)) < 2 {
+		return nil
+	}
+
+	if risk, found := coordinationRisk(voters); found {
+		risks = append(risks, risk)
+	}
+	for _, o := range clusters {
+		if risk, found := o.risk(); found {
+			model := o.model()
+			risk.Cluster = activity.Cluster{Type: model.Type, Name: model.Name}
+			risks = append(risks, risk)
+		}
+	}
+	return risks
+}
+
+// coordinationRisk reports whether the voters would lose their majority with one machine.
+func coordinationRisk(voters []voter) (risk activity.Risk, found bool) {
+	votes := map[string]int{} // of running voters, by host
+	running := 0
+	for _, v := range voters {
+		if v.running {
+			votes[v.host]++
+			running++
+		}
+	}
+
+	majority := len(voters)/2 + 1
+	needed := slices.DeleteFunc(slices.Sorted(maps.Keys(votes)), func(host string) bool { return running-votes[host] >= majority })
+	if len(needed) == 0 {
+		return risk, false
+	}
+
+	risk = activity.Risk{
+		Cost:   activity.CostCoordination,
+		What:   losing(needed) + " would stop the coordination service, and with it MIX and all changes of models",
+		Remedy: "join machines until three of them vote; jubatus cluster members lists the voters",
+	}
+	if running < len(voters) {
+		risk.Remedy = restoreMachines
+	}
+	return risk, true
+}
+
+const restoreMachines = "start the machines that are away, or replace them"
+
+// risk reports whether a model would lose data with one machine.
+func (o Observation) risk() (risk activity.Risk, found bool) {
+	servers := o.activeByMachine()
+	machines := slices.Sorted(maps.Keys(servers))
+	table, known := service.Lookup(o.Cluster.Type)
+	if !known || len(machines) == 0 || o.Model.Deleted {
+		return risk, false
+	}
+
+	if (wanted.Model{Type: o.Cluster.Type}).Fixed() {
+		return activity.Risk{
+			Cost:   activity.CostKeys,
+			What:   fmt.Sprintf("%s would lose values of %s, which has a single copy of each key", losing(machines), o.model()),
+			Remedy: "run jubatus cluster backup regularly; more servers add no copies",
+		}, true
+	}
+
+	if len(machines) == 1 {
+		return activity.Risk{
+			Cost:   activity.CostModel,
+			What:   fmt.Sprintf("%s would lose %s, which runs on no other machine", losing(machines), o.model()),
+			Remedy: o.resolveSingleCopy(),
+		}, true
+	}
+
+	if !table.Divided || !table.Ring { // MIX gives each server the whole model
+		return risk, false
+	}
+	needed := slices.DeleteFunc(machines, func(machine string) bool { return o.keepsRowsWithout(servers[machine]) })
+	if len(needed) == 0 {
+		return risk, false
+	}
+	return activity.Risk{
+		Cost:   activity.CostRows,
+		What:   fmt.Sprintf("%s could lose rows of %s, because some have no copy on another running machine", losing(needed), o.model()),
+		Remedy: o.resolveRows(),
+	}, true
+}
+
+// activeByMachine returns the active servers by the name of their machine. It uses hosts instead while
+// any server runs a release that does not report its machine.
+func (o Observation) activeByMachine() map[string]manifest.Servers {
+	unnamed := slices.ContainsFunc(o.registered, func(s manifest.Server) bool { return s.Machine == "" })
+
+	servers := map[string]manifest.Servers{}
+	for _, s := range o.registered {
+		machine := s.Machine
+		if unnamed {
+			machine = s.Identity.Host
+		}
+		if slices.Contains(o.actives, s.Identity) {
+			servers[machine] = append(servers[machine], s)
+		}
+	}
+	return servers
+}
+
+// keepsRowsWithout reports whether the other running servers have a copy of every row.
+func (o Observation) keepsRowsWithout(lost manifest.Servers) bool {
+	if o.manifest.Ring.Copies == 0 { // the original's ring gives a row to any two servers
+		return len(lost) < 2
+	}
+	return o.manifest.Covered(func(id string) bool { return o.registered.Has(id) && !lost.Has(id) })
+}
+
+// resolveSingleCopy returns the remedy for a model that runs on one machine.
+func (o Observation) resolveSingleCopy() string {
+	switch {
+	case o.Model.ID == "":
+		return "start one of its servers on another machine"
+	case len(o.machines) < 2, len(o.absent()) > 0:
+		return restoreMachines
+	case o.Model.Servers < 2:
+		return fmt.Sprintf("jubatus model scale %s %d", shell.Quote(wanted.Base(o.Name)), min(len(o.machines), 3))
+	default:
+		return "wait until a server is active on another machine; see jubatus model list"
+	}
+}
+
+// resolveRows returns the remedy for rows whose copies are on one machine.
+func (o Observation) resolveRows() string {
+	switch {
+	case o.manifest.Ring.Copies == 0:
+		return "run at most one of its servers on each machine"
+	case len(o.manifest.Away(o.registered)) > 0:
+		return restoreMachines
+	case !o.manifest.Ring.Located():
+		return "upgrade all machines and proxies; the rows then move by themselves"
+	default:
+		return "wait until its servers have copied the rows"
+	}
+}
+
+// losing begins a sentence about the loss of any one of some machines.
+func losing(machines []string) string {
+	if len(machines) == 1 {
+		return "the failure of the machine " + machines[0]
+	}
+	return "the failure of any of the machines " + strings.Join(machines, ", ")
+}
+
+func hostOf(addr string) string {
+	host, _, _ := net.SplitHostPort(addr) // recorded addresses always have a port
+	return host
+}

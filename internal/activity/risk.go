@@ -1,0 +1,17 @@
+package activity
+
+// Risk is what the failure of one machine would cost. It is a warning: nothing has failed yet.
+type Risk struct {
+	Cluster        // the model; empty for the coordination service
+	Cost    string `json:"cost"` // one of the constants below
+	What    string `json:"what"`
+	Remedy  string `json:"remedy"`
+}
+
+// The kinds of costs.
+const (
+	CostModel        = "model"        // all of its servers are on one machine
+	CostRows         = "rows"         // some have no copy on a second machine
+	CostKeys         = "keys"         // the engine keeps a single copy of each
+	CostCoordination = "coordination" // the voters would lose their majority
+)
