@@ -27,6 +27,7 @@ import (
 type single struct {
 	*process
 	gateway string
+	agent   string
 	options []string
 }
 
@@ -42,6 +43,7 @@ func startSingleAt(t testing.TB, host string, options ...string) *single {
 		"up", "--address", host, "--log_file", "-",
 		"--gateway_port", strconv.Itoa(port), "--coord_port", strconv.Itoa(port + 1), "--port", strconv.Itoa(port + 3),
 	}}
+	s.agent = fmt.Sprint(host, ":", port+3)
 	s.options = append(s.options, options...)
 	s.start(t)
 	return s

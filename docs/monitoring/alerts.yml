@@ -209,6 +209,17 @@ groups:
 
   - name: kafka
     rules:
+      - alert: JubatusSinglePointOfFailure
+        expr: max by (job, model, cost) (jubatus_single_point_of_failure) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The failure of one machine would cost the {{ $labels.cost }} {{ $labels.model }}"
+          action: >-
+            jubatus cluster check names the machine and the remedy. Give a model a second server with jubatus model scale,
+            and coordination a third machine. Rows need all machines running and upgraded. The keys of stat always have a
+            single copy: schedule backups, and silence this alert for that model.
+
       - alert: JubatusKafkaLag
         expr: |
           sum by (group, topic) (jubatus_kafka_lag_records) > 1000

@@ -215,3 +215,12 @@ tests:
       - {series: 'jubatus_kafka_rejected_records_total', values: 0+5x30}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaRejects"}', value: 1}]}
+
+  - name: two agents report a model with a single copy, and rows that move for a while
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_single_point_of_failure{instance="a", model="classifier/mail", cost="model"}', values: 1x30}
+      - {series: 'jubatus_single_point_of_failure{instance="b", model="classifier/mail", cost="model"}', values: 1x30}
+      - {series: 'jubatus_single_point_of_failure{instance="a", model="graph/roads", cost="rows"}', values: _x20 1x10}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSinglePointOfFailure"}', value: 1}]}

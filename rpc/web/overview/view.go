@@ -16,6 +16,8 @@ type View struct {
 	Log       []Line             `json:"log"`       // the last 200 lines of all processes
 	// Problem is the state that "jubatus model list" shows, unless that is ready. Only "jubatus up" knows it.
 	Problem string `json:"problem,omitempty"`
+	// Risks are the warnings of "jubatus cluster check", for all models. Only "jubatus up" knows them.
+	Risks []activity.Risk `json:"risks,omitempty"`
 }
 
 // The states of a process.

@@ -45,6 +45,7 @@ type watch struct {
 	clusters  []activity.Cluster
 	ensemble  *activity.Ensemble
 	problem   string
+	risks     []activity.Risk
 	now       float64
 	full      []byte // the current view as JSON; nil until it is needed
 	listeners map[*Listener]struct{}
@@ -260,10 +261,15 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 		if w.node.Problem != nil {
 			asking.Go(func() { problem = w.node.Problem(ctx, w.cluster) })
 		}
+		var risks []activity.Risk
+		if w.node.Risks != nil {
+			asking.Go(func() { risks = w.node.Risks(ctx) })
+		}
 		e := w.node.Ensemble(ctx)
 		asking.Wait()
 		w.mu.Lock()
 		w.ensemble, w.problem = e, problem
+		w.risks = risks
 		w.mu.Unlock()
 		if first {
 			close(known)
@@ -276,6 +282,7 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 func (w *watch) encode(v *View) []byte {
 	v.Now, v.Self = round(w.now, 3), w.node.Addr()
 	v.Cluster, v.Clusters, v.Ensemble, v.Problem = w.cluster, w.clusters, w.ensemble, w.problem
+	v.Risks = w.risks
 	text, _ := json.Marshal(v) // it has only text and finite numbers
 	return slices.Clip(text)
 }

@@ -1,6 +1,7 @@
 // The view Cluster: what each server has learned and not shared yet, who took part
 // in each MIX, the coordination and the log.
 import {h, choice} from './draw.js';
+import {risks} from './risks.js';
 import {server} from './server.js';
 import {health} from './health.js';
 import {lane, speed, select, selected} from './lanes.js';
@@ -110,7 +111,7 @@ export function view() {
   const c = server.cluster;
   if (!c) return null;
   const {title, text} = server.lost ? disconnected(c) : health(c);
-  return [h('h1', {'aria-live': 'assertive'}, title), h('p', {class: 'sub'}, text),
+  return [h('h1', {'aria-live': 'assertive'}, title), h('p', {class: 'sub'}, text), risks(c),
     c.processes.some(p => p.kind !== 'agent') ? table(c) : null,
     h('div', {class: 'low'}, coordination(c), log(c))];
 }

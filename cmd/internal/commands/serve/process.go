@@ -305,6 +305,9 @@ func (p *process) collectors() []prometheus.Collector {
 		if p.certs != nil {
 			set(certificateExpiry, float64(p.certs.Certificate().NotAfter.Unix()))
 		}
+		if p.up != nil {
+			p.reportRisks(set)
+		}
 	})}
 }
 
@@ -319,6 +322,7 @@ func (p *process) overview() overview.Settings {
 	}
 	if p.up != nil {
 		s.Problem, s.Versions = p.problem, p.versions
+		s.Risks = p.risks
 	}
 	return s
 }

@@ -119,6 +119,7 @@ func render(v *overview.View, width, height int) []line {
 	if shared := append(mixing(v), coordination(v.Ensemble)...); len(shared) > 0 {
 		lines = append(append(lines, line{}), shared...)
 	}
+	lines = append(lines, warnings(v.Risks, width)...)
 	lines = append(lines, logged(v, height-len(lines)-1)...)
 	for i := range lines {
 		lines[i] = lines[i].cut(width)
@@ -127,6 +128,29 @@ func render(v *overview.View, width, height int) []line {
 		lines = lines[:height]
 	}
 	return lines
+}
+
+// warnings shows what the failure of one machine would cost, and the remedies.
+func warnings(risks []activity.Risk, width int) (lines []line) {
+	for _, risk := range risks {
+		lines = append(lines, line{})
+		lines = append(lines, wrapped(yellow, "Warning: "+risk.What, width)...)
+		lines = append(lines, wrapped(plain, "Remedy: "+risk.Remedy, width)...)
+	}
+	return lines
+}
+
+// wrapped breaks a text into lines at its spaces; a width of 0 means any width.
+func wrapped(s style, text string, width int) (lines []line) {
+	for width > 0 && len(text) > width {
+		end := strings.LastIndexByte(text[:width+1], ' ')
+		if end < 0 {
+			break
+		}
+		lines = append(lines, line{{s, text[:end]}})
+		text = text[end+1:]
+	}
+	return append(lines, line{{s, text}})
 }
 
 // row shows a process.

@@ -159,3 +159,16 @@ func TestExplanations(t *testing.T) {
 		}
 	}
 }
+
+func TestWarningsFitTheTerminal(t *testing.T) {
+	v := &overview.View{Risks: []activity.Risk{{What: "the failure of the machine a would lose \x1b[2Jmail", Remedy: "add a server"}}}
+	var out []byte
+	for _, l := range render(v, 40, 24) {
+		out = append(l.append(out, false), '\n')
+	}
+
+	want := "Warning: the failure of the machine a\nwould lose " + clean("\x1b") + "[2Jmail\nRemedy: add a server\n"
+	if !strings.Contains(string(out), want) {
+		t.Errorf("got\n%s\nwant\n%s", out, want)
+	}
+}
