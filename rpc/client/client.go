@@ -30,6 +30,13 @@
 // that cannot do harm: methods that change nothing always, others only if the
 // server certainly has not received the call. Calls have no time limit except
 // their context's.
+//
+// # Several gateways
+//
+// With the addresses of several gateways of one cluster, a Client spreads its
+// calls over them, avoids those that fail or hang, and uses them again when they
+// return. A query then always moves to another gateway, and an update if it was
+// certainly not executed.
 package client
 
 import (
@@ -60,8 +67,9 @@ type Transport interface {
 	Close()
 }
 
-// Dial returns a Client for a server or a proxy at host:port. It always
-// succeeds, because the connection is made when it is first needed.
+// Dial returns a Client for a server or a proxy at host:port, or for several
+// gateways of a cluster, whose addresses are separated by commas. It always
+// succeeds, because connections are made when they are first needed.
 func Dial(addr string, options ...Option) *Client { return New(newNetwork(addr, options...)) }
 
 // New returns a Client that makes its calls through t.

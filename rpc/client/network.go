@@ -7,12 +7,10 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
 )
-
-// connections is how many connections a client makes to its server at most.
-const connections = 8
 
 // expire is how long a connection without calls is kept: less than servers do,
 // so that they do not close one on which a call is being sent.
@@ -21,12 +19,11 @@ const expire = 5 * time.Second
 // pauses are the times between the attempts of a call.
 var pauses = []time.Duration{0, 50 * time.Millisecond, 200 * time.Millisecond, 800 * time.Millisecond}
 
-// network is the Transport to a server at an address.
+// network is the Transport to a server, or to the gateways of a cluster.
 type network struct {
 	addr     string
 	pauses   []time.Duration
-	pool     *rpc.Pool
-	balancer balancer
+	gateways *gateways.Client
 	closed   chan struct{}
 	close    func()
 }
@@ -38,7 +35,7 @@ func newNetwork(addr string, options ...Option) *network {
 	}
 	n := &network{
 		addr: addr, pauses: pauses, closed: make(chan struct{}),
-		pool: rpc.NewPool(rpc.PoolOptions{Client: o, Expire: expire, Conns: connections}),
+		gateways: gateways.New(gateways.Split(addr), o, expire),
 	}
 	n.close = sync.OnceFunc(func() { close(n.closed) })
 	return n
@@ -47,22 +44,20 @@ func newNetwork(addr string, options ...Option) *network {
 // Close implements Transport.
 func (n *network) Close() {
 	n.close()
-	n.pool.Close()
+	n.gateways.Close()
 }
 
 // Call implements Transport.
 func (n *network) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
-	conn := n.balancer.take()
-	defer n.balancer.leave(conn)
 	for attempt := 0; ; attempt++ {
-		result, err := n.pool.Call(ctx, n.addr, uint64(conn), method, params)
+		result, err := n.gateways.Call(ctx, method, params, repeatable)
 		if err == nil {
 			return result, nil
 		}
 		if ctx.Err() != nil {
 			return nil, fmt.Errorf("%s: %w", n.addr, ctx.Err())
 		}
-		if attempt == len(n.pauses) || !worthRepeating(err, repeatable) {
+		if attempt == len(n.pauses) || !n.retries(err, repeatable) {
 			return nil, n.explain(err)
 		}
 		select {
@@ -73,6 +68,15 @@ func (n *network) Call(ctx context.Context, method string, params []byte, repeat
 			return nil, n.explain(err)
 		}
 	}
+}
+
+// retries reports whether a failed call gets another attempt. With several gateways, that includes the errors that they
+// answer while the cluster recovers from the loss of a machine. A call that has timed out has waited long enough.
+func (n *network) retries(err error, repeatable bool) bool {
+	if !n.gateways.Several() {
+		return worthRepeating(err, repeatable)
+	}
+	return gateways.Retryable(err, repeatable) && !outcome.Has(err, outcome.Timeout, outcome.Untrusted)
 }
 
 // worthRepeating reports whether a call that failed may succeed next time and
@@ -96,7 +100,7 @@ func (n *network) explain(err error) error {
 	case errors.Is(err, rpc.ErrConnect) && lost.Cause != nil:
 		return fmt.Errorf("%w: %v", err, lost.Cause)
 	default:
-		return fmt.Errorf("%s: %w", n.addr, err)
+		return fmt.Errorf("%s: %w", lost.Addr, err)
 	}
 }
 
@@ -110,31 +114,4 @@ func (e unanswered) Unwrap() []error {
 		return []error{e.error, rpc.ErrTimeout}
 	}
 	return []error{e.error, rpc.ErrClosed}
-}
-
-// balancer distributes concurrent calls over the connections. Sequential calls
-// use the same connection.
-type balancer struct {
-	mu    sync.Mutex
-	calls [connections]int
-}
-
-// take returns the first of the connections with the fewest calls.
-func (l *balancer) take() int {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	best := 0
-	for i, n := range l.calls {
-		if n < l.calls[best] {
-			best = i
-		}
-	}
-	l.calls[best]++
-	return best
-}
-
-func (l *balancer) leave(conn int) {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	l.calls[conn]--
 }

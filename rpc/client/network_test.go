@@ -140,19 +140,3 @@ func TestUnreachable(t *testing.T) {
 		t.Errorf("after Close: %v", err)
 	}
 }
-
-func TestBalancer(t *testing.T) {
-	var l balancer
-	for i := range connections {
-		if got := l.take(); got != i {
-			t.Errorf("call %d uses connection %d", i, got)
-		}
-	}
-	l.leave(3)
-	if got := l.take(); got != 3 {
-		t.Errorf("the next call uses connection %d, want 3, which is free", got)
-	}
-	if got := l.take(); got != 0 {
-		t.Errorf("a call beyond the connections uses %d, want 0", got)
-	}
-}

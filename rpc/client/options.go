@@ -23,7 +23,8 @@ func Certificates(dir string) (Option, error) {
 }
 
 // TLS encrypts connections as a configuration says. Its ServerName must be the first DNS
-// name in the certificates of all servers.
+// name in the certificates of all servers. If it is empty, the certificate of each server
+// must be valid for the host in its address.
 func TLS(config *tls.Config) Option {
 	return func(o *rpc.ClientOptions) { o.TLS = func() *tls.Config { return config } }
 }

@@ -1,0 +1,142 @@
+package gateways
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// Call calls a method with encoded arguments. It tries each gateway at most once, for as long as its errors are Retryable.
+func (c *Client) Call(ctx context.Context, method string, params []byte, idempotent bool) ([]byte, error) {
+	return c.call(ctx, request{method: method, params: params, idempotent: idempotent})
+}
+
+// request is a call on its way through the gateways.
+type request struct {
+	method     string
+	params     []byte
+	idempotent bool
+
+	tried []*gateway
+	hedge bool // it runs beside a slow attempt, and gets no hedge of its own
+}
+
+func (c *Client) call(ctx context.Context, r request) ([]byte, error) {
+	g, err := c.choose(ctx, r.tried, r.idempotent)
+	if err != nil {
+		return nil, err
+	}
+	return c.send(r, g, leastBusy).complete(ctx)
+}
+
+// attempt is a request at one gateway.
+type attempt struct {
+	request
+	client  *Client
+	gateway *gateway
+
+	lease   *Lease
+	pending *rpc.Pending
+	unsent  error // why pending is nil
+	overdue bool  // it needs a hedge at once
+	failed  bool  // the gateway has failed, or lost against the hedge
+}
+
+// send begins an attempt on the connection with an index.
+func (c *Client) send(r request, g *gateway, index int) *attempt {
+	r.tried = append(slices.Clip(r.tried), g)
+	a := &attempt{request: r, client: c, gateway: g}
+	a.lease, a.unsent = c.lease(g, index)
+	if a.unsent != nil {
+		return a
+	}
+
+	var err error
+	if a.pending, err = a.lease.Conn.Send(r.method, r.params); err != nil {
+		a.unsent = a.lease.finish(err, time.Now())
+	}
+	return a
+}
+
+// complete returns the result of the call, if necessary from other gateways.
+func (a *attempt) complete(ctx context.Context) ([]byte, error) {
+	switch {
+	case len(a.tried) == len(a.client.all):
+		return a.wait(ctx)
+	case a.idempotent && !a.hedge:
+		return a.completeHedged(ctx)
+	}
+	result, err := a.wait(ctx)
+	return a.retry(ctx, result, err)
+}
+
+// wait returns the result of this attempt alone.
+func (a *attempt) wait(ctx context.Context) (result []byte, err error) {
+	if err = a.unsent; err == nil {
+		began := time.Now()
+		result, err = a.pending.Wait(ctx)
+		err = a.lease.finish(err, began)
+	}
+	a.failed = mayDifferElsewhere(err)
+	return result, err
+}
+
+// retry returns the result of the attempt if that is final, and otherwise that of the remaining gateways.
+func (a *attempt) retry(ctx context.Context, result []byte, err error) ([]byte, error) {
+	if !Retryable(err, a.idempotent) || ctx.Err() != nil {
+		return result, err
+	}
+	result, later := a.client.call(ctx, a.request)
+	return result, a.mainError(err, later)
+}
+
+// mainError chooses between the retryable error of this attempt and that of the later ones, which may be nil. A gateway's
+// answer explains more than another's absence, but must not hide that an update may have been executed.
+func (a *attempt) mainError(own, later error) error {
+	if isAnswer(own) && !isAnswer(later) && Retryable(later, a.idempotent) {
+		return own
+	}
+	return later
+}
+
+// completeHedged is complete for a query. A slow attempt continues beside its hedge, because it may be healthy.
+func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
+	race, endRace := context.WithCancel(ctx)
+	defer endRace()
+
+	var hedgeResult []byte
+	var hedgeErr error
+	hedged := make(chan struct{})
+	delay := within(ctx, hedgeAfter)
+	if a.overdue {
+		delay = 0
+	}
+	timer := time.AfterFunc(delay, func() {
+		defer close(hedged)
+		r := a.request
+		r.hedge = true
+		hedgeResult, hedgeErr = a.client.call(race, r)
+		if !mayDifferElsewhere(hedgeErr) {
+			endRace()
+		}
+	})
+
+	result, err := a.wait(race)
+	if timer.Stop() {
+		return a.retry(ctx, result, err)
+	}
+	if !a.failed {
+		endRace()
+	}
+	<-hedged
+	if !a.failed || ctx.Err() != nil {
+		return result, err
+	}
+
+	a.client.mu.Lock()
+	a.gateway.health.penalize(time.Now(), delay)
+	a.client.mu.Unlock()
+	return hedgeResult, a.mainError(err, hedgeErr)
+}
