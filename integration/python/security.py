@@ -1,6 +1,7 @@
 """Calls a server with certificates: python3 security.py PORT DIRECTORY TOKEN"""
 
 import os
+import pickle
 import sys
 import tempfile
 
@@ -33,3 +34,10 @@ with tempfile.TemporaryDirectory() as authority:
             raise AssertionError("a stranger may call methods")
         except jubatus.RPCError as error:
             assert reason in str(error), error
+
+# A pickled connection needs no ca.crt, whose directory is gone by now. One with a certificate reads its key again.
+for connection in writer, reader:
+    pickled = pickle.dumps(connection)
+    assert b"PRIVATE KEY" not in pickled
+    with pickle.loads(pickled) as restored:
+        assert len(restored.classifier.get_labels()) == len(data)

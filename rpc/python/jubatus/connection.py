@@ -7,6 +7,7 @@ import itertools
 import types
 from typing import Any, Callable, Deque, Iterable, List, Optional, Tuple, Type, TypeVar, Union
 
+from . import _pool
 from .common.client import ClientBase
 from .rpc import TLS, Address, Client
 from .services import Services
@@ -15,9 +16,13 @@ _Service = TypeVar("_Service", bound=ClientBase)
 _Result = TypeVar("_Result")
 
 
-def connect(address: str = "localhost:9199", name: str = "", timeout: float = 10,
+def connect(address: Union[str, Iterable[str]] = "localhost:9199", name: str = "", timeout: float = 10,
             tls: Union[None, str, TLS] = None, token: Optional[str] = None) -> "Connection":
     """Connects to a server or a proxy, host:port.
+
+    address can also be several gateways of one cluster, as a list or separated
+    by commas. Calls are spread over those that work. A failed query is retried
+    on another one, and so is an update that was certainly not executed.
 
     name is the name of the cluster when the address is a proxy's. A call fails
     when nothing arrives for timeout seconds; 0 means no limit.
@@ -25,9 +30,21 @@ def connect(address: str = "localhost:9199", name: str = "", timeout: float = 10
     A cluster with certificates needs tls, the directory with ca.crt, tls.crt and
     tls.key. With a token, ca.crt is enough.
     """
-    client = Client(parse(address), timeout, tls=TLS(tls) if isinstance(tls, str) else tls, token=token)
+    client = _pool.Pool(_parse_all(address), timeout, tls=TLS(tls) if isinstance(tls, str) else tls, token=token)
     client.connect()
     return Connection(client, name)
+
+
+def _parse_all(addresses: Union[str, Iterable[str]]) -> List[Address]:
+    """Returns the addresses of a list, without empty items and duplicates."""
+    if addresses == "":
+        return [parse("")]  # the default address
+
+    text = addresses if isinstance(addresses, str) else ",".join(addresses)
+    parsed = [parse(item.strip()) for item in text.split(",") if item.strip()]
+    if not parsed:
+        raise ValueError("want an address such as localhost:9199, got %r" % (addresses,))
+    return list({address.unpack(): address for address in parsed}.values())
 
 
 def parse(address: str) -> Address:
@@ -46,6 +63,8 @@ class Connection(Services):
     Any number of threads can use it. If the server has closed it or was
     restarted, the next call connects again. As the object of a with statement
     it is closed at the end.
+
+    It can be pickled as its settings, which include the token.
     """
 
     def __init__(self, client: Client, name: str) -> None:
@@ -66,7 +85,8 @@ class Connection(Services):
         self.close()
 
     def __repr__(self) -> str:
-        return "<jubatus.Connection to %s>" % self._client.address
+        addresses = self._client.addresses if isinstance(self._client, _pool.Pool) else [self._client.address]
+        return "<jubatus.Connection to %s>" % ",".join(map(str, addresses))
 
 
 # The number of calls without an answer. Half of them are answered while the

@@ -10,6 +10,7 @@ import time
 import weakref
 from typing import IO, Any, Dict, Iterable, List, Mapping, Optional, Type, TypeVar, Union
 
+from . import _pool
 from .common.client import ClientBase
 from .errors import Error
 from .rpc import Address, Client
@@ -63,7 +64,8 @@ class Local(Services):
     def _service(self, kind: Type[_Service]) -> _Service:
         program = Program(kind.SERVICE, self._config, self._options, self._path)
         self._programs[kind.SERVICE] = program
-        service = kind.on(Client(program.address, self._timeout), "")
+        client: Client = _pool.Pool([program.address], self._timeout)
+        service = kind.on(client, "")
         service.program = program  # type: ignore # which must not end before the client
         return service
 

@@ -55,22 +55,40 @@ class TLS:
     The directory has ca.crt, by which servers are verified, and the client's own
     certificate, tls.crt and tls.key, unless it uses a token. All servers have the
     same name in their certificates: by default, it is that of the authority.
+
+    A pickle has the content of ca.crt, but only the paths of tls.crt and tls.key.
     """
 
     def __init__(self, directory: str, server_name: Optional[str] = None) -> None:
-        self._context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-        self._context.minimum_version = ssl.TLSVersion.TLSv1_3
-        self._context.load_verify_locations(os.path.join(directory, "ca.crt"))
-        certificate = os.path.join(directory, "tls.crt")
-        if os.path.exists(certificate):
-            self._context.load_cert_chain(certificate, os.path.join(directory, "tls.key"))
+        directory = os.path.abspath(directory)
+        with open(os.path.join(directory, "ca.crt"), encoding="ascii", errors="ignore") as file:
+            self._authority = file.read()
+        own = os.path.join(directory, "tls.crt"), os.path.join(directory, "tls.key")
+        self._own = own if os.path.exists(own[0]) else None
+        context = self._new_context()
+        self._context: Optional[ssl.SSLContext] = context
         if server_name is None:
-            subject: Any = self._context.get_ca_certs()[0]["subject"]
+            subject: Any = context.get_ca_certs()[0]["subject"]
             server_name = next(value for part in subject for key, value in part if key == "commonName")
         self._name = server_name
 
+    def _new_context(self) -> ssl.SSLContext:
+        context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        context.minimum_version = ssl.TLSVersion.TLSv1_3
+        context.load_verify_locations(cadata=self._authority or "\n")  # an empty file is an SSLError, too
+        if self._own is not None:
+            for path in self._own:
+                os.stat(path)  # unlike ssl, this names a missing file
+            context.load_cert_chain(*self._own)
+        return context
+
+    def __getstate__(self) -> Dict[str, Any]:
+        return dict(vars(self), _context=None)
+
     def encrypt(self, connection: socket.socket) -> socket.socket:
         """Returns the encrypted connection."""
+        if self._context is None:
+            self._context = self._new_context()
         return self._context.wrap_socket(connection, server_hostname=self._name)
 
 

@@ -34,7 +34,7 @@ PARTIAL = %q
 FORWARDED = %q
 
 # The first pattern that matches an error decides. After "timeout" and "lost", the call may have been executed.
-# An "echo" ends with a user's text.
+# After "unavailable", it was not, and another gateway may succeed. An "echo" ends with a user's text.
 KINDS = (
 `
 
@@ -60,7 +60,7 @@ func pythonNeeds(k *outcome.Kind) bool {
 // pythonString returns a literal, in several lines if flake8 demands that.
 func pythonString(text string) string {
 	var parts []string
-	for part := range slices.Chunk([]rune(text), 95) {
+	for part := range slices.Chunk([]rune(text), 90) {
 		parts = append(parts, strconv.Quote(string(part)))
 	}
 	return strings.Join(parts, "\n     ")
@@ -72,6 +72,8 @@ func pythonName(k *outcome.Kind) string {
 		return "timeout"
 	case k.Effect == outcome.UnknownEffect:
 		return "lost"
+	case k.Transient():
+		return "unavailable"
 	case k.Echoes():
 		return "echo"
 	}

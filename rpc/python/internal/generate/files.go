@@ -24,6 +24,7 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"lower":   lower,
 	"queries": queries,
 
+	"idempotent":  idempotent,
 	"optional":    optional.Fields,
 	"hasOptional": func(m service.Method) bool { return optional.In(&m) },
 }).Parse(source))
@@ -64,6 +65,23 @@ func queries() string {
 	}
 	slices.Sort(names)
 	return "{" + strings.Join(slices.Compact(names), ", ") + "}"
+}
+
+// idempotent returns the names of the methods that only read. All services agree on the role of a name.
+func idempotent() []string {
+	methods := slices.Concat(service.Common(), service.Unnamed())
+	for _, s := range service.Services() {
+		methods = append(methods, s.Methods...)
+	}
+
+	var names []string
+	for _, m := range methods {
+		if m.Role == service.Read {
+			names = append(names, m.Name)
+		}
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // public returns the methods that clients call.

@@ -133,7 +133,7 @@ def _kind(text: str) -> str:
     if forwarded:
         text = forwarded.group(1)
     kind = next((name for name, pattern in _outcomes.KINDS if re.match(pattern, text)), "refused")
-    if kind == "refused" and text.endswith(_outcomes.PARTIAL) or kind == "timeout" and forwarded:
+    if kind in ("refused", "unavailable") and text.endswith(_outcomes.PARTIAL) or kind == "timeout" and forwarded:
         return "lost"
     return kind
 

@@ -1,0 +1,201 @@
+"""Takes a call from gateway to gateway until it has a final result."""
+
+import threading
+import time
+from typing import Any, List, Optional
+
+from . import errors
+from ._gateways import FRESH, PING_INTERVAL, Channel, Gateway, Gateways, start_thread
+from .common.client import _kind
+from .common.methods import _IDEMPOTENT
+from .rpc import Future
+
+PATIENCE = 0.75  # seconds for which a query or a new socket waits before another gateway is tried
+PAUSES = (0.0, 0.05, 0.2, 0.8)  # between two rounds through all gateways
+
+
+class Request:
+    """A call on its way through the gateways. With a single gateway, it has one attempt."""
+
+    def __init__(self, gateways: Gateways, method: str, args: Any, timeout: float) -> None:
+        self.gateways = gateways
+        self.method = method
+        self.args = args
+        self.idempotent = method in _IDEMPOTENT
+        self.timeout = timeout
+        self.left = timeout  # seconds; they pass only while the call waits
+        self.error: Any = None
+        self.result: Any = None
+        self.retryable = False  # whether another attempt may help and can do no harm
+        self._tried: List[Gateway] = []  # in this round
+        self._round = 0
+        self._hedge: Optional[Hedge] = None
+
+    def connect(self) -> Channel:
+        """Returns a connected channel for the next attempt, or raises the error of the last gateway."""
+        while True:
+            gateway = self.gateways.choose(self._tried)
+            self._tried.append(gateway)
+            channel = self.gateways.take(gateway)
+            began = time.monotonic()
+            try:
+                self._prepare(channel, began)
+            except errors.RPCError:
+                self.gateways.put(channel)
+                self.gateways.failed(gateway, began, lost=True)
+                self.left -= time.monotonic() - began
+                if not self._advance():
+                    raise
+            except BaseException:  # such as KeyboardInterrupt
+                channel.close()
+                self.gateways.put(channel)
+                raise
+            else:
+                self.left -= time.monotonic() - began
+                return channel
+
+    def _prepare(self, channel: Channel, now: float) -> None:
+        """Connects a channel, and makes sure that its gateway answers if the call could not leave it again."""
+        if not self.gateways.several:
+            channel.limit(self.left)
+            if channel._socket is None:
+                channel.connect()
+            return
+
+        # The limit grows with each round, in case the network is slow.
+        channel.limit(min(self._patience() * 2 ** self._round, self.left))
+        channel.connect()
+        first_try_of_query = self.idempotent and len(self._tried) == 1
+        fresh = now - channel.gateway.heard < FRESH and not channel.gateway.lost
+        if not first_try_of_query and not fresh:
+            channel.ping()
+            self.gateways.answered(channel.gateway)
+
+    def _patience(self) -> float:
+        return min(PATIENCE, self.timeout / len(self.gateways.all))
+
+    def _advance(self) -> bool:
+        """Reports whether there can be another attempt, and pauses if that begins a new round."""
+        if not self.gateways.several or self.gateways.closed or self.left <= 0:
+            return False
+        if len(self._tried) < len(self.gateways.all):
+            return True
+        if self._round == len(PAUSES) or self.left <= PAUSES[self._round]:
+            return False
+
+        time.sleep(PAUSES[self._round])
+        self.left -= PAUSES[self._round]
+        self._round += 1
+        self._tried = []
+        return True
+
+    def send(self, channel: Channel, may_hedge: bool) -> Future:
+        """Begins an attempt. A failure of the socket becomes the error of the future."""
+        if not self._tried:
+            self._tried.append(channel.gateway)
+        self.watch(channel, may_hedge)
+        try:
+            return channel.send_request(self.method, self.args)
+        except errors.RPCError as error:
+            if not self.gateways.several:
+                raise
+            future = Future(channel)
+            future.set(error)
+            return future
+
+    def watch(self, channel: Channel, may_hedge: bool) -> None:
+        """Makes a channel wait no longer than this call should. A hedge that wins fails all calls of the channel."""
+        channel.limit(self.left)
+        if self.gateways.several:
+            began = time.monotonic()
+            gateway = channel.gateway
+            channel.give_up = lambda: self._gives_up(gateway, time.monotonic() - began, may_hedge)
+
+    def _gives_up(self, gateway: Gateway, waited: float, may_hedge: bool) -> bool:
+        # A slow attempt continues beside its hedge, because it may be healthy.
+        if may_hedge and self._hedge is None and waited >= self._patience():
+            self._hedge = Hedge(self, gateway, self.left - waited)
+        if may_hedge and self._hedge is not None and self._hedge.won.is_set():
+            return True
+        return waited >= PING_INTERVAL and self.gateways.should_abandon(gateway)
+
+    def receive(self, channel: Channel, future: Future, may_hedge: bool) -> bool:
+        """Waits for the end of an attempt, and reports whether its gateway has failed."""
+        began = time.monotonic()
+        try:
+            if future._client is not None:
+                self.watch(channel, may_hedge)
+                future.join()
+        finally:
+            hedge = self._hedge
+            self._hedge = None
+            if hedge is not None:
+                hedge.canceled.set()
+
+        self.error = future.error
+        self.result = future.result
+        if not self.gateways.several:
+            return False
+
+        self.left -= time.monotonic() - began
+        failed = self._judge(channel, began)
+        if failed and hedge is not None and hedge.won.is_set():
+            self.error = hedge.error
+            self.result = hedge.result
+            self.retryable = False
+        return failed
+
+    def _judge(self, channel: Channel, began: float) -> bool:
+        """Applies the table of outcomes to an attempt, and reports whether its gateway has failed."""
+        lost = isinstance(self.error, errors.RPCError)
+        if lost:
+            kind = "unavailable" if self.error is channel.connect_error else "lost"
+        else:
+            self.gateways.answered(channel.gateway)
+            kind = "" if self.error is None else _kind(str(errors.RPCError(self.error)))
+
+        failed = kind in ("unavailable", "lost", "timeout")
+        if failed:
+            self.gateways.failed(channel.gateway, began, lost)
+        self.retryable = failed and (self.idempotent or kind == "unavailable")
+        return failed
+
+    def retry(self) -> None:
+        """Makes further attempts until the result is final, or the rounds or the time are used up."""
+        while self.retryable and self._advance():
+            try:
+                channel = self.connect()
+            except errors.RPCError:
+                return  # the error of the last attempt says more
+            try:
+                self.receive(channel, self.send(channel, self.idempotent), self.idempotent)
+            finally:
+                self.gateways.put(channel)
+
+
+class Hedge(Request):
+    """A copy of a slow query, which a thread takes once through the other gateways."""
+
+    def __init__(self, query: Request, slow: Gateway, left: float) -> None:
+        super().__init__(query.gateways, query.method, query.args, query.timeout)
+        self.left = left
+        self.retryable = True
+        self.won = threading.Event()
+        self.canceled = threading.Event()
+        self._tried = [slow]
+        start_thread(self._run)
+
+    def _run(self) -> None:
+        self.retry()
+        if not self.retryable:
+            self.won.set()
+
+    def _advance(self) -> bool:
+        untried = len(self._tried) < len(self.gateways.all)
+        return untried and not self.canceled.is_set() and super()._advance()
+
+    def _gives_up(self, gateway: Gateway, waited: float, may_hedge: bool) -> bool:
+        return self.canceled.is_set() or super()._gives_up(gateway, waited, may_hedge=False)
+
+    def _judge(self, channel: Channel, began: float) -> bool:
+        return not self.canceled.is_set() and super()._judge(channel, began)

@@ -1,0 +1,251 @@
+"""The gateways of a pool: their sockets, their health, and the choice among them.
+
+The rules are those of the Go package internal/cluster/gateways.
+"""
+
+import contextlib
+import math
+import random
+import selectors
+import socket
+import struct
+import sys
+import threading
+import time
+from typing import Callable, Collection, List, NoReturn, Optional, Sequence, Set
+
+from . import errors
+from .rpc import _CHUNK, TLS, Address, Client
+
+FRESH = 0.1  # seconds after an answer in which a gateway gets updates without a ping
+PING_INTERVAL = 0.25
+SILENCE_LIMIT = 3.0  # seconds for which a gateway may ignore pings before its calls are abandoned
+MAX_IDLE = 64  # sockets to one gateway
+_TICK = 0.05  # seconds between two looks at a call that waits
+
+# A gateway that is cut off from its cluster still answers pings, so only a call shows whether it works again.
+# After a failure, it is avoided for a multiple of the time that the failure has cost.
+_PENALTY_FACTOR = 10
+_MIN_PENALTY = 1.0
+_MAX_PENALTY = 30.0
+
+_NO_LINGER = struct.pack("hh" if sys.platform == "win32" else "ii", 1, 0)
+
+
+class Gateway:
+    """An address, and what was observed of it. The lock of its Gateways guards all changes."""
+
+    def __init__(self, address: Address) -> None:
+        self.address = address
+        self.idle: List["Channel"] = []
+        self.busy: Set["Channel"] = set()
+        self.heard = -math.inf  # when it last answered
+        self.silent_since = math.inf  # when the first ping since then began
+        self.abandon_at = math.inf  # when its calls fail, unless it answers before
+        self.lost = False  # whether a call or ping has ended without an answer since then
+        self.penalty_until = -math.inf
+        self.next_ping = -math.inf  # infinite while a ping runs
+
+    def is_down(self, now: float) -> bool:
+        return self.lost or now - self.silent_since >= PING_INTERVAL
+
+
+class Channel(Client):
+    """A socket of a pool. Its user can give up while it waits."""
+
+    def __init__(self, gateway: Gateway, timeout: Optional[float], tls: Optional[TLS], token: Optional[str]) -> None:
+        super().__init__(gateway.address, timeout, tls=tls, token=token)
+        self.gateway = gateway
+        self.give_up: Optional[Callable[[], bool]] = None  # is asked at intervals while nothing arrives
+        self.connect_error: Optional[errors.RPCError] = None  # a call with this error was not sent
+        self._full_timeout = timeout
+
+    def limit(self, seconds: float) -> None:
+        """Sets how long to wait for the gateway, which may be infinite."""
+        timeout = None if seconds == math.inf else max(seconds, 0.001)
+        self._timeout = timeout
+        if self._socket is not None and self._socket.gettimeout() != timeout:
+            self._socket.settimeout(timeout)
+
+    def ping(self) -> None:
+        """Raises an RPCError unless the gateway answers. No process has the method, and all say so at once."""
+        future = self.call_async("__ping__")
+        future.join()
+        if isinstance(future.error, errors.RPCError):
+            raise future.error
+
+    def _open(self) -> None:
+        try:
+            super()._open()
+        except errors.RPCError as error:
+            self.connect_error = error
+            raise
+
+    def _receive(self) -> bytes:
+        connection = self._socket
+        if self.give_up is None or connection is None:
+            return super()._receive()
+
+        began = time.monotonic()
+        connection.settimeout(_TICK)
+        while True:
+            try:
+                return self._checked(connection.recv(_CHUNK))
+            except socket.timeout:
+                self._check_waiting(connection, began)
+            except OSError as error:
+                self._lost(error)
+
+    def _unblock(self, connection: socket.socket) -> None:
+        if self.give_up is not None:
+            began = time.monotonic()
+            with selectors.DefaultSelector() as selector:
+                selector.register(connection, selectors.EVENT_READ | selectors.EVENT_WRITE)
+                while not selector.select(_TICK):
+                    self._check_waiting(connection, began)
+        super()._unblock(connection)
+
+    def _check_waiting(self, connection: socket.socket, began: float) -> None:
+        """Fails the calls if they have timed out or their user gives up."""
+        late = self._timeout is not None and time.monotonic() - began >= self._timeout
+        if not late and not (self.give_up and self.give_up()):
+            return
+
+        # Otherwise, the kernel would deliver an abandoned update when a network partition ends, after later ones.
+        with contextlib.suppress(OSError):
+            connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, _NO_LINGER)
+        if late:
+            self._late(self._timeout)
+        self._lost("it has stopped answering")
+
+    def _late(self, seconds: Optional[float]) -> NoReturn:
+        # The caller knows its timeout, and not the part of it that was left for this socket.
+        super()._late(max(round(seconds or 0, 1), self._full_timeout or 0))
+
+
+class Gateways:
+    """The gateways of one cluster, for any number of threads."""
+
+    def __init__(self, addresses: Sequence[Address], timeout: Optional[float], tls: Optional[TLS],
+                 token: Optional[str]) -> None:
+        self.all = [Gateway(address) for address in addresses]
+        self.several = len(self.all) > 1
+        self.closed = False
+        self._settings = timeout, tls, token
+        self._lock = threading.RLock()
+        # The random start spreads programs that make only one call, even if they all set the same seed.
+        self._next = random.SystemRandom().randrange(len(self.all))
+
+    def choose(self, excluded: Collection[Gateway]) -> Gateway:
+        """Returns the healthiest gateway with the fewest calls. Equal ones take turns."""
+        if not self.several:
+            return self.all[0]
+
+        with self._lock:
+            now = time.monotonic()
+            for gateway in self.all:
+                if gateway.is_down(now):
+                    self._start_ping(gateway, now)
+
+            in_turn = self.all[self._next:] + self.all[:self._next]
+            candidates = [gateway for gateway in in_turn if gateway not in excluded]
+            best = min(candidates, key=lambda g: (g.is_down(now), now < g.penalty_until, len(g.busy)))
+            self._next = self.all.index(best) + 1
+            return best
+
+    def take(self, gateway: Gateway) -> Channel:
+        """Returns a channel for the caller alone, which may not be connected."""
+        with self._lock:
+            channel = gateway.idle.pop() if gateway.idle else Channel(gateway, *self._settings)
+            gateway.busy.add(channel)
+            return channel
+
+    def put(self, channel: Channel) -> None:
+        """Takes back a channel."""
+        gateway = channel.gateway
+        channel.give_up = None
+        reusable = channel._socket is not None and not channel._waiting
+        with self._lock:
+            gateway.busy.discard(channel)
+            if reusable and not self.closed and len(gateway.idle) < MAX_IDLE:
+                gateway.idle.append(channel)
+                return
+        channel.close()
+
+    def answered(self, gateway: Gateway) -> None:
+        """Records an answer, which may be an error."""
+        with self._lock:
+            gateway.heard = time.monotonic()
+            if gateway.heard - gateway.silent_since >= PING_INTERVAL:
+                gateway.penalty_until = -math.inf  # its absence explains the failures, and is over
+            gateway.silent_since = math.inf
+            gateway.abandon_at = math.inf
+            gateway.lost = False
+
+    def failed(self, gateway: Gateway, began: float, lost: bool) -> None:
+        """Records the failure of an attempt that began at some time. lost means that there was no answer."""
+        with self._lock:
+            now = time.monotonic()
+            penalty = min(max(_PENALTY_FACTOR * (now - began), _MIN_PENALTY), _MAX_PENALTY)
+            gateway.penalty_until = max(gateway.penalty_until, now + penalty)
+            gateway.lost = gateway.lost or lost
+
+    def should_abandon(self, gateway: Gateway) -> bool:
+        """Pings a gateway for which a call waits, and reports whether it is silent while another one answers.
+
+        If none answers, the fault may be on this side, and the caller would gain nothing.
+        """
+        with self._lock:
+            now = time.monotonic()
+            if now - gateway.heard >= PING_INTERVAL:
+                self._start_ping(gateway, now)
+
+            deadline = gateway.silent_since + SILENCE_LIMIT
+            if now < deadline:
+                return False
+
+            for other in self.all:
+                self._start_ping(other, now)
+            if any(other.heard >= deadline for other in self.all):
+                # If the network has just returned for all, the answers of this gateway are about to arrive, too.
+                gateway.abandon_at = min(gateway.abandon_at, now + PING_INTERVAL)
+            return now >= gateway.abandon_at
+
+    def close(self) -> None:
+        """Closes all sockets. It waits for the threads that are reading an answer."""
+        with self._lock:
+            self.closed = True
+            channels = [channel for gateway in self.all for channel in (*gateway.idle, *gateway.busy)]
+        for channel in channels:
+            channel.close()
+
+    def _start_ping(self, gateway: Gateway, now: float) -> None:
+        """Pings a gateway in the background, unless that has just been done. The caller holds the lock."""
+        if now >= gateway.next_ping and start_thread(lambda: self._ping(gateway)):
+            gateway.next_ping = math.inf
+            gateway.silent_since = min(gateway.silent_since, now)
+
+    def _ping(self, gateway: Gateway) -> None:
+        # The channel does not count as busy, so that close does not wait for it.
+        with self._lock:
+            channel = self.take(gateway)
+            gateway.busy.discard(channel)
+        try:
+            channel.limit(SILENCE_LIMIT)
+            channel.give_up = lambda: self.closed
+            with contextlib.suppress(errors.RPCError):  # silent_since records the failure
+                channel.ping()
+                self.answered(gateway)
+        finally:
+            self.put(channel)
+            with self._lock:
+                gateway.next_ping = time.monotonic() + PING_INTERVAL
+
+
+def start_thread(function: Callable[[], None]) -> bool:
+    """Runs a function in the background, and reports whether that is possible. It is not while Python exits."""
+    try:
+        threading.Thread(target=function, name="jubatus", daemon=True).start()
+    except RuntimeError:
+        return False
+    return True

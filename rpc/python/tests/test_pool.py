@@ -1,0 +1,188 @@
+import contextlib
+import pickle
+import socket
+import threading
+import time
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+from unittest import mock
+
+from test_rpc import Server
+
+import jubatus
+from jubatus import _failover, _gateways, _pool
+from jubatus.connection import _parse_all
+
+LIMIT = 60  # seconds that only a broken test waits
+REFUSED = "connect error in proxy"
+
+
+class Gateway(Server):
+    """A gateway for stat. Its fault is "frozen", "hanging", "closing", the text of an error, or None."""
+
+    def __init__(self, executed):
+        self.fault = None
+        self.received = 0
+        self.executed = executed
+        self.before_answer = lambda: None
+        super().__init__(self.converse)
+
+    def converse(self, peer):
+        while True:
+            request = peer.request()
+            if self.fault == "frozen":
+                continue
+            if request[2] in ("__ping__", "authenticate"):
+                peer.answer(request, error=1)
+                continue
+
+            self.received += 1
+            if self.fault == "closing":
+                return
+            if self.fault is None:
+                self.before_answer()
+                self.executed.append(request[3][1])
+                peer.answer(request, request[2] == "push" or 1.0)
+            elif self.fault != "hanging":
+                peer.answer(request, error=self.fault)
+
+
+class PoolTest(unittest.TestCase):
+    def setUp(self):
+        self.stack = contextlib.ExitStack()
+        self.addCleanup(self.stack.close)
+        self.patch(_gateways, _TICK=0.005)
+        self.patch(_failover, PATIENCE=LIMIT)
+
+    def patch(self, module, **values):
+        self.stack.enter_context(mock.patch.multiple(module, **values))
+
+    def start(self, count=2, timeout=LIMIT):
+        """Returns a client of new gateways, whose first call goes to the first one."""
+        self.executed = []
+        self.gateways = [self.stack.enter_context(Gateway(self.executed)) for _ in range(count)]
+        addresses = _parse_all("127.0.0.1:%d" % gateway.port for gateway in self.gateways)
+        self.pool = self.stack.enter_context(_pool.Pool(addresses, timeout))
+        self.pool._gateways._next = 0
+        return jubatus.Connection(self.pool, "model").stat
+
+    def hurry(self):
+        """Makes calls leave a silent gateway soon. They get more rounds, in case the healthy one is slow, too."""
+        self.patch(_failover, PATIENCE=0.05, PAUSES=(0,) * 10)
+
+    def test_lists(self):
+        for value in " a:1 ,,[::1], a:1,", ["a:1", "[::1]:9199", "", "[::1]"]:
+            self.assertEqual(list(map(str, _parse_all(value))), ["a:1", "[::1]:9199"])
+        for value in " , ", [], "a:1,b:port":
+            with self.assertRaisesRegex(ValueError, "want an address"):
+                _parse_all(value)
+
+    def test_calls_are_spread(self):
+        stat = self.start(3)
+        for _ in range(12):
+            stat.push("key", 1)
+        self.assertEqual([(g.received, g.connections) for g in self.gateways], [(4, 1)] * 3)
+
+    def test_dead_address(self):
+        self.start(1)
+        with socket.create_server(("127.0.0.1", 0)) as unused:
+            dead = "127.0.0.1:%d" % unused.getsockname()[1]
+        with jubatus.connect([dead, str(self.pool.address)]) as connection:
+            for key in "abc":
+                connection.stat.push(key, 1)
+        self.assertEqual(self.executed, list("abc"))
+
+    def test_queries_always_move(self):
+        self.hurry()
+        for fault in "frozen", "hanging", "closing", REFUSED, "request timed out":
+            with self.subTest(fault):
+                stat = self.start()
+                self.gateways[0].fault = fault
+                self.assertEqual(jubatus.call_each(stat.sum, "abc"), [1, 1, 1])
+
+    def test_unexecuted_updates_move_in_order(self):
+        self.hurry()
+        self.patch(jubatus.connection, _WINDOW=8)
+        keys = list(map(str, range(30)))
+        for fault in "frozen", REFUSED:
+            with self.subTest(fault):
+                stat = self.start()
+                self.gateways[0].fault = fault
+                jubatus.call_each(stat.push, keys, range(30))
+                self.assertEqual(self.executed, keys)
+
+    def test_other_updates_stay(self):
+        for fault in "closing", "request timed out", REFUSED + "; the call may have been executed", "a wrong key":
+            with self.subTest(fault):
+                stat = self.start()
+                self.gateways[0].fault = fault
+                self.assertRaises(jubatus.RPCError, stat.push, "key", 1)
+                self.assertEqual([gateway.received for gateway in self.gateways], [1, 0])
+
+    def test_update_at_a_silent_gateway_is_abandoned(self):
+        self.patch(_gateways, SILENCE_LIMIT=0.05, PING_INTERVAL=0.01)
+        self.start()
+        call = self.pool.call_async("push", "model", "key", 1)
+        self.gateways[0].fault = "frozen"
+        self.assertRaisesRegex(jubatus.TransportError, "stopped answering", call.get)
+        self.assertEqual(self.executed, [])
+
+    def test_slow_query_outlasts_its_hedge(self):
+        self.hurry()
+        stat = self.start()
+        self.gateways[0].before_answer = lambda: time.sleep(0.15)
+        self.gateways[1].fault = "hanging"
+        self.assertEqual(stat.sum("key"), 1)
+
+    def test_gateway_returns(self):
+        self.patch(_gateways, _MAX_PENALTY=0.01)
+        stat = self.start()
+        self.gateways[0].fault = "closing"
+        stat.sum("key")
+        self.gateways[0].fault = None
+        deadline = time.monotonic() + LIMIT
+        while self.gateways[0].received < 2:
+            self.assertLess(time.monotonic(), deadline)
+            stat.sum("key")
+
+    def test_single_address_is_not_retried(self):
+        stat = self.start(1)
+        self.gateways[0].fault = "closing"
+        self.assertRaises(jubatus.TransportError, stat.sum, "key")
+        self.assertEqual(self.gateways[0].received, 1)
+
+    def test_threads_have_their_own_sockets_up_to_a_limit(self):
+        self.patch(_pool, SIZE=3)
+        stat = self.start(1)
+        self.gateways[0].before_answer = threading.Barrier(3, timeout=LIMIT).wait
+        with ThreadPoolExecutor(9) as threads:
+            self.assertEqual(sum(threads.map(stat.sum, "abcdefghi")), 9)
+        self.assertEqual(self.gateways[0].connections, 3)
+
+    def test_waiting_for_a_socket_times_out(self):
+        self.patch(_pool, SIZE=0)
+        self.assertRaisesRegex(jubatus.TimeoutError, "sockets were in use", self.start(1, 0.01).sum, "key")
+
+    def test_ended_thread_frees_its_socket(self):
+        self.patch(_pool, SIZE=1)
+        stat = self.start(1)
+        with ThreadPoolExecutor(1) as threads:
+            call = threads.submit(self.pool.call_async, "push", "model", "first", 1).result()
+        stat.push("second", 1)
+        self.assertEqual(self.executed, ["first", "second"])
+        self.assertIs(call.get(), True)
+
+    def test_pickle(self):
+        self.start()
+        with jubatus.connect(map(str, self.pool.addresses), "model", token="secret") as connection:
+            connection.stat.push("original", 1)
+            pickled = pickle.dumps(connection)
+        with pickle.loads(pickled) as copy:
+            copy.stat.push("copy", 1)
+            self.assertEqual((repr(copy), copy.stat.get_name()), (repr(connection), "model"))
+        self.assertIn(b"secret", pickled)
+        self.assertEqual(self.executed, ["original", "copy"])
+
+
+if __name__ == "__main__":
+    unittest.main()
