@@ -4,8 +4,11 @@ import (
 	"fmt"
 	"net"
 	"net/netip"
+	"slices"
 	"strconv"
 	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 )
 
 // defaultPort is the port of a server whose address has none.
@@ -33,6 +36,21 @@ func Address(text string) (string, error) {
 	return addr, nil
 }
 
+// Addresses is like Address for a list with commas. It omits empty items and duplicates.
+func Addresses(list string) ([]string, error) {
+	var addrs []string
+	for _, item := range gateways.Split(list) {
+		addr, err := Address(item)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(addrs, addr) {
+			addrs = append(addrs, addr)
+		}
+	}
+	return addrs, nil
+}
+
 // IsAddress reports whether a text is a URL or has a port, unlike the name of a model.
 func IsAddress(text string) bool {
 	_, port, err := net.SplitHostPort(strings.TrimSuffix(text, "/"))
@@ -50,7 +68,7 @@ func withoutScheme(text string) string {
 // isHost reports whether a text can be an IP address or a name. An empty one stands for this machine.
 func isHost(text string) bool {
 	_, err := netip.ParseAddr(text)
-	return !strings.ContainsAny(text, " @?#[]") && (err == nil || !strings.Contains(text, ":"))
+	return !strings.ContainsAny(text, " ,@?#[]") && (err == nil || !strings.Contains(text, ":"))
 }
 
 func isPort(text string) bool {

@@ -74,3 +74,17 @@ func TestHTTPSWithoutCertificates(t *testing.T) {
 		}
 	}
 }
+
+func TestAddresses(t *testing.T) {
+	for list, want := range map[string]string{
+		" https://a:1/ ,, ::1, a:1,9197,": "a:1 [::1]:9199 localhost:9197",
+		"a:1,b:1/path":                    "",
+		"a:1 b:1":                         "",
+		",":                               "",
+	} {
+		got, err := Addresses(list)
+		if strings.Join(got, " ") != want || (err != nil) != (want == "") {
+			t.Errorf("%q: got %q, %v, want %q", list, got, err, want)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"net"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -32,33 +34,30 @@ func ServerFlags() []cli.Flag {
 	}
 }
 
-// Server is a server, proxy or agent, with the credentials for calling it.
+// Server is a server, proxy or agent, or several gateways of a cluster, with the credentials for calls.
 type Server struct {
-	Addr  string       // HOST:PORT
+	Addr  string       // HOST:PORT, or several of these with commas
 	Certs *cert.Folder // nil: connections are not encrypted
 	Token string
 }
 
-// FindServer returns the process at an address, in any form that Address accepts. It opens the certificates
-// of ServerFlags, or else those of this machine's cluster if the address is in it.
+// FindServer returns the processes at a list that Addresses accepts. It opens the certificates
+// of ServerFlags, or else those of this machine's cluster if an address is in it.
 func FindServer(c *cli.Context, address string) (Server, error) {
-	addr, err := Address(address)
+	addrs, err := Addresses(address)
 	if err != nil {
 		return Server{}, err
 	}
-	s := Server{Addr: addr, Token: cmp.Or(c.String("token"), os.Getenv(TokenVariable))}
+	s := Server{Addr: strings.Join(addrs, ","), Token: cmp.Or(c.String("token"), os.Getenv(TokenVariable))}
 	dir := cmp.Or(c.String("tls"), os.Getenv(coordination.TLSVariable))
-	if dir == "" && s.Token == "" {
-		dir = loopbackCertificates(coordination.ThisMachine(), addr)
-	}
 	if dir == "" {
-		dir = ownCertificates(c.Context, addr)
+		dir = machineCertificates(c.Context, addrs, s.Token != "")
 	}
 	if dir != "" {
 		s.Certs, err = cert.OpenClient(dir)
 		return s, err
 	}
-	if strings.HasPrefix(strings.ToLower(address), "https://") {
+	if strings.Contains(strings.ToLower(address), "https://") {
 		return s, withoutTLS(c, s)
 	}
 	return s, nil
@@ -67,12 +66,16 @@ func FindServer(c *cli.Context, address string) (Server, error) {
 // withoutTLS handles a URL with https for which there are no certificates. Servers answer both on one port.
 func withoutTLS(c *cli.Context, s Server) error {
 	const advice = "https needs --tls DIR or " + coordination.TLSVariable + ", with the authority's ca.crt"
-	host, _, _ := net.SplitHostPort(s.Addr)
-	if s.Token != "" && host != "localhost" && !net.ParseIP(host).IsLoopback() {
+	if s.Token != "" && slices.ContainsFunc(gateways.Split(s.Addr), isRemote) {
 		return errors.New("the token would not be encrypted: " + advice)
 	}
 	command.Warn(c, "the connection is not encrypted: "+advice)
 	return nil
+}
+
+func isRemote(addr string) bool {
+	host, _, _ := net.SplitHostPort(addr)
+	return host != "localhost" && !net.ParseIP(host).IsLoopback()
 }
 
 // Client returns the options of an RPC client.
@@ -84,16 +87,30 @@ func (s Server) Client() (c rpc.ClientOptions) {
 // Apply is an option of the Go client.
 func (s Server) Apply(c *rpc.ClientOptions) { c.TLS, c.Token = s.Certs.Client, s.Token }
 
-// Open returns a connected client. timeout limits connecting and each call, unless it is 0.
-func (s Server) Open(ctx context.Context, timeout time.Duration) (*rpc.Client, error) {
+// IdleLimit is how long commands keep an idle connection, so that they close it before the server does.
+const IdleLimit = 2 * time.Second
+
+// Open returns a client, which must be closed. timeout limits connecting and each attempt of a call, unless it is 0.
+func (s Server) Open(timeout time.Duration) *gateways.Client {
 	o := s.Client()
 	o.Timeout, o.ConnectTimeout = timeout, timeout
-	client := rpc.NewClient(s.Addr, o)
-	if err := client.Ready(ctx); err != nil {
-		client.Close()
-		return nil, fmt.Errorf("%s: %w", s.Addr, Explain(err))
+	return gateways.New(gateways.Split(s.Addr), o, IdleLimit)
+}
+
+// Choose returns the address for a request by HTTP: the only one, or else one that answers.
+func (s Server) Choose(ctx context.Context, timeout time.Duration) (string, error) {
+	client := s.Open(timeout)
+	defer client.Close()
+	if !client.Several() {
+		return s.Addr, nil
 	}
-	return client, nil
+
+	lease, err := client.Dial(ctx)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w", s.Addr, Explain(err))
+	}
+	defer lease.Release()
+	return lease.Conn.Addr(), nil
 }
 
 // Dialer returns a function that connects to servers for HTTP.

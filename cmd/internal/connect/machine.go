@@ -18,17 +18,35 @@ import (
 // lookLimit is how long a tool looks for an address in this machine's cluster.
 const lookLimit = 3 * time.Second
 
+// machineCertificates returns the directory with the certificates of "jubatus up" if any of the addresses needs them.
+func machineCertificates(ctx context.Context, addrs []string, hasToken bool) string {
+	m := coordination.ThisMachine()
+	if m == nil {
+		return ""
+	}
+
+	// The machine's own gateway is recognized without the coordination service, which may not answer.
+	if slices.Contains(addrs, net.JoinHostPort(m.Address, strconv.Itoa(m.Gateway()))) {
+		return m.TLS()
+	}
+	for _, addr := range addrs {
+		if dir := loopbackCertificates(m, addr); dir != "" && !hasToken {
+			return dir
+		}
+		if dir := ownCertificates(ctx, m, addr); dir != "" {
+			return dir
+		}
+	}
+	return ""
+}
+
 // ownCertificates returns the directory with the certificates of "jubatus up" if a
 // process of its cluster has the address. Processes on this machine need none if they
 // are called at a loopback address.
-func ownCertificates(ctx context.Context, addr string) string {
-	m := coordination.ThisMachine()
+func ownCertificates(ctx context.Context, m *coordination.Machine, addr string) string {
 	host, port, err := net.SplitHostPort(addr)
-	if m == nil || err != nil {
+	if err != nil {
 		return ""
-	}
-	if host == m.Address && port == strconv.Itoa(m.Gateway()) { // which needs no coordination service
-		return m.TLS()
 	}
 	look, cancel := context.WithTimeout(ctx, lookLimit)
 	defer cancel()

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
@@ -35,6 +36,9 @@ Without --rate, each connection makes its next call when the last one was answer
 are sent at that rate whether or not earlier ones were answered (open loop), and
 their latencies count from the time when they were due. This shows how long clients
 wait at that load, including the time when the server did not respond at all.
+
+ADDR can be several gateways, separated by commas, which then share the connections.
+If one fails, its calls count as errors, and its connections move to the others.
 
 Calls that change the model are only made if a server is alone and has no data yet,
 or with --write.
@@ -130,26 +134,37 @@ type bench struct {
 
 func seconds(s float64) time.Duration { return time.Duration(s * float64(time.Second)) }
 
+// plan inspects the server, and prepares the calls for it.
+func (b *bench) plan(ctx context.Context) (*target, *workload, error) {
+	client := b.server.Open(seconds(b.Timeout))
+	defer client.Close()
+	lease, err := client.Dial(ctx)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", b.Addr, connect.Explain(err))
+	}
+	defer lease.Release()
+
+	server, err := inspect(ctx, lease.Conn, b.Name)
+	if err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", lease.Conn.Addr(), err)
+	}
+	work, err := b.prepare(ctx, lease.Conn, server)
+	return server, work, err
+}
+
 // run measures a server.
 func (b *bench) run(ctx context.Context) (*report, error) {
-	client, err := b.server.Open(ctx, seconds(b.Timeout))
-	if err != nil {
-		return nil, err
-	}
-	defer client.Close()
-	server, err := inspect(ctx, client, b.Name)
-	if err != nil {
-		return nil, fmt.Errorf("%s: %w", b.Addr, err)
-	}
-	work, err := b.prepare(ctx, client, server)
+	server, work, err := b.plan(ctx)
 	if err != nil {
 		return nil, err
 	}
 
 	options := b.server.Client()
 	options.ConnectTimeout = seconds(b.Timeout)
+	all := gateways.New(gateways.Split(b.Addr), options, connect.IdleLimit)
+	defer all.Close()
 	d := &driver{
-		addr: b.Addr, client: options, work: work,
+		gateways: all, work: work,
 		connections: b.Connections, pipeline: b.Pipeline, rate: b.Rate, timeout: seconds(b.Timeout),
 	}
 	if err := d.connect(ctx); err != nil {

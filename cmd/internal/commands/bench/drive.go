@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -29,8 +30,7 @@ const (
 
 // driver makes the calls of a workload until a time and records their results.
 type driver struct {
-	addr        string
-	client      rpc.ClientOptions
+	gateways    *gateways.Client
 	work        *workload
 	recorder    *recorder
 	begin       time.Time // of the first call
@@ -52,14 +52,14 @@ type driver struct {
 // lane is one connection, which is replaced when it is lost.
 type lane struct {
 	d      *driver
-	client atomic.Pointer[rpc.Client]
+	client atomic.Pointer[gateways.Lease]
 	failed chan *slot // whose connections were lost
 }
 
 // slot makes one call after the other.
 type slot struct {
 	lane   *lane
-	client *rpc.Client
+	client *gateways.Lease
 	call   *encoded
 	sent   rpc.Call
 	began  time.Time // or was due
@@ -88,7 +88,7 @@ func (d *driver) connect(ctx context.Context) error {
 func (d *driver) close() {
 	for _, l := range d.lanes {
 		if c := l.client.Load(); c != nil {
-			c.Close()
+			c.Release()
 		}
 	}
 }
@@ -180,7 +180,7 @@ func (s *slot) begin(b *rpc.Batch, began, now time.Time) {
 	s.client, s.call, s.began = s.lane.client.Load(), d.work.take(), began
 	// Calls that time out together cost the client less.
 	deadline := d.begin.Add((now.Sub(d.begin) + d.timeout).Truncate(timeoutStep) + timeoutStep)
-	if err := s.client.Start(&s.sent, s, 0, d.work.methods[s.call.method], s.call.params, deadline, b); err != nil {
+	if err := s.client.Conn.Start(&s.sent, s, 0, d.work.methods[s.call.method], s.call.params, deadline, b); err != nil {
 		s.HandleResponse(b, 0, nil, err)
 	}
 }
@@ -209,13 +209,12 @@ func (s *slot) HandleResponse(b *rpc.Batch, _ int, _ []byte, err error) {
 
 // connect opens the lane's first connection or a new one.
 func (l *lane) connect(ctx context.Context) error {
-	c := rpc.NewClient(l.d.addr, l.d.client)
-	if err := c.Ready(ctx); err != nil {
-		c.Close()
+	c, err := l.d.gateways.Dial(ctx)
+	if err != nil {
 		return err
 	}
 	if old := l.client.Swap(c); old != nil {
-		old.Close()
+		old.Release()
 	}
 	return nil
 }

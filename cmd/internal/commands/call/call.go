@@ -32,6 +32,9 @@ arguments, and prints the result:
 
    jubatus call localhost:9199 "" classify '{"text": "hello", "price": 9.5}'
 
+ADDR can be several gateways of a cluster, separated by commas. If one fails, a
+query goes to another, and so does an update that was certainly not executed.
+
 Arguments have the same format as in HTTP requests: data and structs are
 objects, or arrays as in the RPC protocol, and a list of one element can be
 written as that element. Results have the format of the RPC protocol. Bytes that
@@ -97,12 +100,13 @@ func (r request) callLines(c *cli.Context, server connect.Server) error {
 
 // callOnce makes one call, and prints its result as JSON.
 func (r request) callOnce(c *cli.Context, server connect.Server, params []byte) error {
-	client, err := server.Open(c.Context, c.Duration("timeout"))
-	if err != nil {
-		return fail(err, outcome.ExitNoAnswer)
-	}
+	client := server.Open(c.Duration("timeout"))
 	defer client.Close()
-	result, err := client.Call(c.Context, r.method, params)
+
+	if err := client.Connect(c.Context); err != nil {
+		return fail(fmt.Errorf("%s: %w", server.Addr, connect.Explain(err)), outcome.ExitNoAnswer)
+	}
+	result, err := client.Call(c.Context, r.method, params, r.readsOnly())
 	if err != nil {
 		return fail(connect.Explain(err), outcome.Of(err).Exit)
 	}

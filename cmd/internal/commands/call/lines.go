@@ -9,8 +9,6 @@ import (
 	"time"
 
 	"golang.org/x/sync/semaphore"
-
-	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // line is a line of the input with its call.
@@ -20,10 +18,7 @@ type line struct {
 	invalid error // why it has no params
 	large   bool  // whether it is an update that a server may refuse for its size
 
-	conn       *rpc.Client
-	call       *rpc.Pending
-	unsent     error // why there is no call
-	turnedAway bool  // the server has refused conn, because it has too many
+	receive func() ([]byte, error) // waits for the result of its latest attempt
 }
 
 // lines converts an input to calls. When its context ends, it reads no more, but still delivers the

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -40,7 +41,9 @@ type stream struct {
 	in       io.Reader
 	out      io.Writer
 	diag     io.Writer
-	pool     *rpc.Pool
+	gateways *gateways.Client
+	pipeline *gateways.Pipeline
+	query    bool            // whether the method only reads
 	stopped  context.Context // ends with a signal
 	pending  []*line         // sent and not printed, in order
 	retrying bool            // one of them was repeated, so later ones wait for all of them
@@ -54,8 +57,11 @@ type stream struct {
 
 // run returns after all lines, after a signal, or when the server has been away for too long.
 func (s *stream) run(ctx context.Context) error {
-	s.pool = rpc.NewPool(rpc.PoolOptions{Client: s.client, Expire: 2 * time.Second}) // before the server closes an idle connection
-	defer s.pool.Close()
+	s.gateways = gateways.New(gateways.Split(s.addr), s.client, connect.IdleLimit)
+	defer s.gateways.Close()
+	s.pipeline = s.gateways.Pipeline()
+	s.query = s.readsOnly()
+
 	var stop context.CancelFunc
 	s.stopped, stop = context.WithCancel(ctx)
 	var received os.Signal
@@ -136,22 +142,30 @@ func (s *stream) fill(ctx context.Context, ready <-chan *line) {
 	if len(s.pending) == 0 {
 		s.retrying = false
 	}
-	for !s.retrying && len(s.pending) < window && (s.large == 0 || s.large < s.width) && (len(s.pending) == 0 || len(ready) > 0) {
+	for s.hasRoom() && (len(s.pending) == 0 || len(ready) > 0) {
 		l, ok := <-ready
 		if !ok {
 			return
 		}
 		// A server that is short of memory refuses large requests first. Later updates must not overtake one.
-		l.large = len(l.params) > budget.Small/2 && !s.readsOnly()
+		l.large = len(l.params) > budget.Small/2 && !s.query
 		if l.large {
 			s.large++
 			s.width = s.largeCalls(ctx)
 		}
 		if l.invalid == nil {
-			s.send(l)
+			s.send(ctx, l)
 		}
 		s.pending = append(s.pending, l)
 	}
+}
+
+// hasRoom reports whether another line may be sent before the pending ones have their results.
+func (s *stream) hasRoom() bool {
+	if s.retrying || s.pipeline.Draining() {
+		return false
+	}
+	return len(s.pending) < window && (s.large == 0 || s.large < s.width)
 }
 
 // largeCalls returns how many large updates may be pending. They have no order if a proxy spreads them over several
@@ -161,7 +175,7 @@ func (s *stream) largeCalls(ctx context.Context) int {
 	if s.width > 0 || !s.spreads() {
 		return max(s.width, 1)
 	}
-	status, err := s.pool.Call(ctx, s.addr, 0, "get_status", s.envelope(nil, 0))
+	status, err := s.gateways.Call(ctx, "get_status", s.envelope(nil, 0), true)
 	if err != nil {
 		return 0
 	}
@@ -172,33 +186,12 @@ func (s *stream) largeCalls(ctx context.Context) int {
 	return 1
 }
 
-func (s *stream) send(l *line) {
-	l.turnedAway = false
-	l.unsent = s.absent
-	if l.unsent == nil {
-		l.conn, l.unsent = s.pool.Client(s.addr, 0)
+func (s *stream) send(ctx context.Context, l *line) {
+	if s.absent != nil {
+		l.receive = func() ([]byte, error) { return nil, s.absent }
+		return
 	}
-	if l.unsent == nil {
-		l.call, l.unsent = l.conn.Send(s.method, l.params)
-	}
-}
-
-// receive returns the result of a line's latest attempt.
-func (s *stream) receive(ctx context.Context, l *line) ([]byte, error) {
-	if l.unsent != nil {
-		return nil, l.unsent
-	}
-	result, err := l.call.Wait(ctx)
-	switch {
-	case outcome.Has(err, outcome.TooManyConnections) && !outcome.Quoted(err):
-		for _, later := range s.pending {
-			later.turnedAway = later.turnedAway || later.conn == l.conn
-		}
-	case l.turnedAway && outcome.Has(err, outcome.Unanswered):
-		// The server answers only the first request of such a connection, and executes none.
-		return nil, outcome.TooManyConnections
-	}
-	return result, err
+	l.receive = s.pipeline.Send(ctx, s.method, l.params, s.query)
 }
 
 // result returns the output for a line.
@@ -230,14 +223,14 @@ func (s *stream) result(ctx context.Context, l *line, out *bufio.Writer) string 
 func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result []byte, err error) {
 	var began time.Time
 	for pause := retry.FirstPause; ; pause = min(2*pause, retry.LastPause) {
-		result, err = s.receive(ctx, l)
+		result, err = l.receive()
 		if err == nil || s.absent != nil || !s.repeatable(err) {
 			return result, err
 		}
 		if began.IsZero() {
 			began = time.Now()
 			if s.retrying { // the reason may have ended while the line before was repeated
-				s.send(l)
+				s.send(ctx, l)
 				continue
 			}
 			_ = out.Flush() // the next write returns its error
@@ -246,10 +239,11 @@ func (s *stream) await(ctx context.Context, l *line, out *bufio.Writer) (result 
 		s.retrying = true
 		if time.Since(began) >= s.retry || s.stopped.Err() != nil {
 			s.absent = err
+			s.pipeline.StopRetrying()
 			return nil, err
 		}
 		wait.Sleep(s.stopped, pause)
-		s.send(l)
+		s.send(ctx, l)
 	}
 }
 

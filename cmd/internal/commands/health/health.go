@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"slices"
+	"sync"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -22,8 +24,9 @@ import (
 func Command() *cli.Command {
 	return command.New(command.Spec{
 		Name: "health", Usage: "exit with 0 if a process is ready, and otherwise print why not",
-		UsageText:   "jubatus health [OPTION...] [ADDR]",
-		Description: "Without an address, it asks the gateway of \"jubatus up\" on this machine, or else localhost:9199.",
+		UsageText: "jubatus health [OPTION...] [ADDR]",
+		Description: "Without an address, it asks the gateway of \"jubatus up\" on this machine, or else localhost:9199.\n" +
+			"Of several addresses, separated by commas, it asks all, and exits with 0 if at least one is ready.",
 		Flags: []cli.Flag{
 			&cli.BoolFlag{Name: "live", Usage: "ask only whether the process answers; without an address, the agent"},
 			&cli.DurationFlag{Name: "timeout", Value: 3 * time.Second, Usage: "how long to wait for the answer"},
@@ -38,17 +41,36 @@ func run(c *cli.Context, args []string) error {
 	if c.Bool("live") {
 		path, state = "/healthz", "alive"
 	}
-	addr, err := connect.Address(append(args, usual(coordination.MachineWith(""), c.Bool("live")))[0])
+	addrs, err := connect.Addresses(append(args, usual(coordination.MachineWith(""), c.Bool("live")))[0])
 	if err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(c.Context, c.Duration("timeout"))
 	defer cancel()
-	if err := probe(ctx, "http://"+addr+path); err != nil {
-		return fmt.Errorf("%s is not %s: %w", addr, state, err)
+
+	failures := make([]error, len(addrs))
+	var probes sync.WaitGroup
+	for i, addr := range addrs {
+		probes.Go(func() {
+			if err := probe(ctx, "http://"+addr+path); err != nil {
+				failures[i] = fmt.Errorf("%s is not %s: %w", addr, state, err)
+			}
+		})
 	}
-	_, err = fmt.Fprintln(c.App.Writer, addr, "is", state)
-	return err
+	probes.Wait()
+
+	// A client with these addresses works as long as one of them does.
+	if !slices.Contains(failures, nil) {
+		return errors.Join(failures...)
+	}
+	for i, addr := range addrs {
+		if failures[i] != nil {
+			command.Warn(c, failures[i].Error())
+		} else if _, err := fmt.Fprintln(c.App.Writer, addr, "is", state); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // usual returns the default address. m may be nil.

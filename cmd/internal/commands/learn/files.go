@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
@@ -127,7 +128,7 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
 	addr, path, model := "localhost:9199", "/v1/", display.Quote(r.addr)
 	if r.addr == "" {
 		model = display.Quote(p.Files[0])
-	} else if addr = r.addr; r.name != "" {
+	} else if addr = gateways.Split(r.addr)[0]; r.name != "" {
 		path, model = path+r.name+"/", model+" --name "+display.Quote(r.name)
 	}
 	fmt.Fprintf(w, "\nAdd the answers to the rows of a file:\n\n  %s %s FILE\n\n", r.called("predict"), model)

@@ -79,7 +79,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 			&cli.BoolFlag{Name: "linear", Usage: "leave out the network of the recommended method: faster, but less accurate on most tables"},
 			&cli.StringFlag{Name: "config", Usage: "`FILE` with the configuration to use"},
 			&cli.StringFlag{Name: "from", Usage: "continue the model in this `FILE` instead of training a new one"},
-			&cli.StringFlag{Name: "server", Usage: "train the server or proxy at `ADDR` instead"},
+			&cli.StringFlag{Name: "server", Usage: "train the server or proxy at `ADDR` instead; separate several gateways by commas"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if ADDR is a proxy"},
 			&cli.StringFlag{Name: "out", Usage: "the `PATH` of the files to write, without extension (default: the name of FILE)"},
 			&cli.BoolFlag{Name: "force", Usage: "replace files that are not from an earlier run"},

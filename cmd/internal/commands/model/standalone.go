@@ -21,6 +21,9 @@ func atServer(r *run, act step) error {
 		return err
 	}
 	addr := server.Addr
+	if strings.Contains(addr, ",") {
+		return errors.New("a standalone server has one address. For a model of a cluster, give its name")
+	}
 	var stop func()
 	r.ctx, stop = stream.Interruptible(r.ctx)
 	defer stop()

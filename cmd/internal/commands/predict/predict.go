@@ -37,8 +37,8 @@ func Command() *cli.Command {
 		Name:      "predict",
 		Usage:     "add the answers of a model to the rows of a file",
 		UsageText: "jubatus predict MODEL FILE [OPTION...]",
-		Description: `MODEL is a model file or the address of a server. FILE is read as by "jubatus learn",
-and - is standard input:
+		Description: `MODEL is a model file, the address of a server, or those of several gateways with commas.
+FILE is read as by "jubatus learn", and - is standard input:
 
    jubatus predict iris.jubatus flowers.csv > answers.csv
 

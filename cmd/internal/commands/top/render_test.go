@@ -154,7 +154,7 @@ func TestExplanations(t *testing.T) {
 		answer(200, "{"): "is invalid",
 		"a b":            "is not an address",
 	} {
-		if _, _, err := (source{addr: addr, client: newClient(connect.Server{})}).get(context.Background()); err == nil || !strings.Contains(err.Error(), want) {
+		if _, _, err := (source{server: connect.Server{Addr: addr}, client: newClient(connect.Server{})}).get(context.Background()); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: error %v, want %q", addr, err, want)
 		}
 	}

@@ -27,10 +27,11 @@ const (
 
 // source is a process that shows its cluster.
 type source struct {
-	addr, typ, name string
+	server    connect.Server
+	addr      string // of the present request; one of the server's
+	typ, name string
 
 	client *http.Client
-	token  string
 }
 
 // newClient returns a client that does not use proxies of the environment, since clusters
@@ -42,8 +43,12 @@ func newClient(o connect.Server) *http.Client {
 	}}
 }
 
-// open sends a request, for a stream of views or for one.
-func (s source) open(ctx context.Context, accept string) (io.ReadCloser, error) {
+// open chooses an address and sends a request, for a stream of views or for one.
+func (s *source) open(ctx context.Context, accept string) (_ io.ReadCloser, err error) {
+	if s.addr, err = s.server.Choose(ctx, answerLimit); err != nil {
+		return nil, err
+	}
+
 	query := url.Values{"type": {s.typ}, "name": {s.name}}
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+s.addr+"/cluster?"+query.Encode(), nil)
 	if err != nil {
@@ -51,8 +56,8 @@ func (s source) open(ctx context.Context, accept string) (io.ReadCloser, error) 
 	}
 	r.Host = "localhost" // servers refuse unknown names, because of browsers
 	r.Header.Set("Accept", accept)
-	if s.token != "" {
-		r.Header.Set("Authorization", "Bearer "+s.token)
+	if s.server.Token != "" {
+		r.Header.Set("Authorization", "Bearer "+s.server.Token)
 	}
 	answer, err := s.client.Do(r)
 	if err != nil {

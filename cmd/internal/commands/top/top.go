@@ -26,7 +26,7 @@ func Command() *cli.Command {
 		UsageText: "jubatus top [OPTION...] [ADDR]",
 		Description: `Asks the server, proxy or agent at ADDR (default: localhost:9199) about its whole
 cluster, and shows it until you press q. If standard output is not a terminal, it
-prints one table.
+prints one table. Of several addresses, separated by commas, it uses one that answers.
 
 UNSHARED is the number of examples that a server has learned since the last MIX.
 DELAY is the age of its oldest update that is not shared yet. Calls, times and CPU are
@@ -47,7 +47,7 @@ func action(c *cli.Context, args []string) error {
 	if err != nil {
 		return err
 	}
-	s := source{addr: server.Addr, typ: c.String("type"), name: c.String("name"), client: newClient(server), token: server.Token}
+	s := source{server: server, typ: c.String("type"), name: c.String("name"), client: newClient(server)}
 	ctx, stop := signal.NotifyContext(c.Context, syscall.SIGINT, syscall.SIGTERM, syscall.SIGHUP)
 	defer stop()
 	if command.WantsJSON(c) || c.Bool("once") || !progress.IsTerminal(c.App.Writer) {

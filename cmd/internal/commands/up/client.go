@@ -8,6 +8,7 @@ import (
 	"net/url"
 	"os"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,18 +22,19 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
+	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // ClientCommand returns the command "jubatus client".
 func ClientCommand() *cli.Command {
 	return command.New(command.Spec{
-		Name: "client", Usage: "print what a client on another machine needs: address, authority and a new token",
+		Name: "client", Usage: "print what a client on another machine needs: addresses, authority and a new token",
 		UsageText:   "jubatus client [OPTION...] [MODEL]",
 		Description: "The output is a shell script, with a call by curl and one in Python. The token is valid for all\nmodels, unless --only is given. \"jubatus token remove\" ends it.",
 		Flags: flags(append(tokenFlags("write"),
 			&cli.BoolFlag{Name: "only", Usage: "limit the token to the methods of MODEL"},
-			&cli.StringFlag{Name: "address", Usage: "`HOST:PORT` at which the client reaches a gateway; default: that of this machine"})...),
+			&cli.StringFlag{Name: "address", Usage: "`HOST:PORT` at which the client reaches a gateway, or several with commas; default: all gateways that run"})...),
 		Args: "[MODEL]",
 		Run:  action((*tool).client),
 	})
@@ -45,16 +47,15 @@ func (t *tool) client() (err error) {
 		return errors.New("--only needs a MODEL")
 	}
 	if address := t.cli.String("address"); address != "" {
-		if s.addr, err = clientAddress(address); err != nil {
+		if s.addrs, err = clientAddresses(address); err != nil {
 			return err
 		}
 	}
-	if m := coordination.MachineWith(t.cli.String("tls")); s.addr == "" && m != nil && m.Gateway() > 0 {
-		s.addr = coord.Identity{Host: m.Address, Port: m.Gateway()}.Addr()
-	}
-	err = t.with(func(ctx context.Context, c coord.Coordinator) error {
-		if s.addr == "" {
-			return errors.New("this machine has no gateway: name one with --address")
+	err = t.with(func(ctx context.Context, c coord.Coordinator) (err error) {
+		if s.addrs == nil {
+			if s.addrs, err = listGateways(ctx, c, coordination.MachineWith(t.cli.String("tls"))); err != nil {
+				return err
+			}
 		}
 		return s.choose(ctx, c)
 	})
@@ -84,18 +85,46 @@ func (t *tool) client() (err error) {
 	return err
 }
 
-// clientAddress returns the value of --address without a URL's scheme. One without a port gets none,
-// because a load balancer may have that of https.
-func clientAddress(text string) (string, error) {
-	if !connect.IsAddress(text) {
-		return text, nil
+// listGateways returns the addresses of a cluster's gateways, beginning with that of m, which may be nil.
+func listGateways(ctx context.Context, c coord.Coordinator, m *coordination.Machine) ([]string, error) {
+	ids, err := coord.FetchNodes(ctx, c, coord.ProxiesPath(activity.Gateway))
+	if err != nil {
+		return nil, fmt.Errorf("list the gateways: %w", err)
 	}
-	return connect.Address(text)
+	if m != nil && m.Gateway() > 0 {
+		ids = slices.Insert(ids, 0, coord.Identity{Host: m.Address, Port: m.Gateway()})
+	}
+	if len(ids) == 0 {
+		return nil, errors.New("this machine has no gateway: name one with --address")
+	}
+
+	var addrs []string
+	for _, id := range ids {
+		if !slices.Contains(addrs, id.Addr()) {
+			addrs = append(addrs, id.Addr())
+		}
+	}
+	return addrs, nil
+}
+
+// clientAddresses returns the items of --address without a URL's scheme. One without a port gets none,
+// because a load balancer may have that of https.
+func clientAddresses(list string) (addrs []string, err error) {
+	for _, addr := range gateways.Split(list) {
+		if connect.IsAddress(addr) {
+			if addr, err = connect.Address(addr); err != nil {
+				return nil, err
+			}
+		}
+		addrs = append(addrs, addr)
+	}
+	return addrs, nil
 }
 
 // script is the output of "jubatus client".
 type script struct {
-	addr, authority        string
+	addrs                  []string // of the gateways; curl uses the first
+	authority              string
 	token, tokenName, role string
 	typ, name              string   // of the model in the examples
 	only                   []string // the models of the token; nil for all
@@ -127,16 +156,23 @@ func (s *script) choose(ctx context.Context, c coord.Coordinator) error {
 	return err
 }
 
+// String returns the script. Other scripts read it, so it has the same lines and variables for any number of gateways.
 func (s script) String() string {
+	list := strconv.Quote(strings.Join(s.addrs, ","))
+	heading := "Run this on the client. Every machine of the cluster serves all models."
+	if len(s.addrs) > 1 {
+		heading += " Give clients all gateways: " + list
+	}
+
 	curl := `curl --fail --silent --show-error --cacert jubatus-tls/ca.crt --header "Authorization: Bearer $JUBATUS_TOKEN"`
 	python := fmt.Sprintf(`import os, jubatus; print(jubatus.connect(%s, %s, tls="jubatus-tls", token=os.environ["JUBATUS_TOKEN"]).%s.get_config())`,
-		strconv.Quote(s.addr), strconv.Quote(s.name), s.typ)
+		list, strconv.Quote(s.name), s.typ)
 	path := strings.ReplaceAll(url.PathEscape(s.name), "%2F", "/")
 	role := s.role
 	if s.only != nil {
 		role += " for " + strconv.Quote(s.name) + " only"
 	}
-	return fmt.Sprintf(`# Run this on the client. Every machine of the cluster serves all models.
+	return fmt.Sprintf(`# %s
 # The token %s has the role %s, and cannot be shown again.
 mkdir -p jubatus-tls && cat > jubatus-tls/ca.crt <<'END'
 %sEND
@@ -144,8 +180,8 @@ export JUBATUS_TOKEN=%s
 
 %s %s
 
-%[5]s --output jubatus.zip %[7]s
+%[6]s --output jubatus.zip %[8]s
 PYTHONPATH=jubatus.zip python3 -c %s
-`, strconv.Quote(s.tokenName), role, s.authority, s.token,
-		curl, shell.Quote("https://"+s.addr+"/v1/"+path+"/get_config"), shell.Quote("https://"+s.addr+"/client/python"), shell.Quote(python))
+`, heading, strconv.Quote(s.tokenName), role, s.authority, s.token,
+		curl, shell.Quote("https://"+s.addrs[0]+"/v1/"+path+"/get_config"), shell.Quote("https://"+s.addrs[0]+"/client/python"), shell.Quote(python))
 }
