@@ -43,10 +43,10 @@ func TestDemo(t *testing.T) {
 		}
 	})
 	page := regexp.MustCompile(`http://\S+/`).FindString(text)
-	if err != nil || len(pids) != 4 || page == "" {
+	if err != nil || len(pids) != 6 || page == "" {
 		t.Fatalf("%v\n%s", err, text)
 	}
-	if !regexp.MustCompile(`(?s)kill -9 \d+ \d+.*is the new leader.*nothing was lost`).MatchString(text) {
+	if !regexp.MustCompile(`(?s)kill -9 \d+ \d+ \d+.*is the new leader.*nothing was lost`).MatchString(text) {
 		t.Errorf("there is no failover in\n%s", text)
 	}
 	t.Run("Etcdctl", func(t *testing.T) {

@@ -1,5 +1,5 @@
 // Package demo implements "jubatus demo": it starts a cluster on one machine,
-// with three nodes and a proxy, trains it through the proxy, lets the servers
+// with three nodes and their proxies, trains it through these, lets the servers
 // share what they have learned, and shows that it survives the loss of a node.
 package demo
 
@@ -39,8 +39,8 @@ func Command() *cli.Command {
 	return command.New(command.Spec{
 		Name:  "demo",
 		Usage: "start, train and test a cluster of classifiers on this machine",
-		Description: `Starts a proxy and three nodes, each a server with an etcd member, on free ports of
-127.0.0.1, with their files in a temporary directory. Trains them through the proxy with
+		Description: `Starts three nodes, each a server with a proxy and an etcd member, on free ports of
+127.0.0.1, with their files in a temporary directory. Trains them through the proxies with
 sentences and with Fisher's iris data, so that each server receives a third. Shows the
 accuracy of each server on other data, before and after the servers share what they have
 learned. Then kills the node of etcd's leader while a client sends updates, restarts it,
@@ -126,9 +126,9 @@ func introduce(ctx context.Context, out io.Writer, f *fleet) error {
 		return fmt.Errorf("connect to the cluster: %w", err)
 	}
 	defer c.Close()
-	fmt.Fprintf(out, "A cluster of %d nodes behind a proxy, with %[1]d etcd members:\n\n", servers)
+	fmt.Fprintf(out, "A cluster of %d nodes, with %[1]d proxies and %[1]d etcd members:\n\n", servers)
 	for _, n := range f.nodes {
-		fmt.Fprintf(out, "  %s: server %s, etcd member %s\n", n.name, n.addr(), n.slot)
+		fmt.Fprintf(out, "  %s: server %s, proxy %s, etcd member %s\n", n.name, n.addr(), f.proxyOf(n).addr(), n.slot)
 	}
 	fmt.Fprint(out, "\nIts tree in etcd:\n\n")
 	if err := printTree(ctx, out, c, coord.Root, "  "); err != nil {
@@ -180,7 +180,7 @@ Look at etcd's members, its leader and its keys:
   %[8]s --endpoints %[5]s get --prefix /jubatus --keys-only
 Its logs are in %[6]s. Stop it:
   kill %[7]s && sleep 15 && rm -r %[6]s
-`, shell.Quote(f.self), f.proxy.addr(), name, typ, member.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "), etcdctl(os.Environ()))
+`, shell.Quote(f.self), f.proxyList(), name, typ, member.String(f.slots), shell.Quote(f.dir), strings.Join(f.pids(), " "), etcdctl(os.Environ()))
 }
 
 // etcdctl returns the command that runs etcdctl without an environment's settings for another cluster.

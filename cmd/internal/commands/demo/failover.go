@@ -75,7 +75,7 @@ func (t *trainer) failover(ctx context.Context, f *fleet) error {
 	if err := t.proxy.Classifier(name).Clear(ctx); err != nil {
 		return err
 	}
-	fmt.Fprintln(t.out, "failover: a client sends updates through the proxy, and counts those that are acknowledged")
+	fmt.Fprintln(t.out, "failover: a client sends updates through all proxies, and counts those that are acknowledged")
 	var c counter
 	victim, err := t.killLeader(ctx, f, &c)
 	if err != nil {
@@ -83,6 +83,9 @@ func (t *trainer) failover(ctx context.Context, f *fleet) error {
 	}
 	fmt.Fprintf(t.out, "  %d updates acknowledged, %d not; %s restarts from its disk\n", len(c.acknowledged), c.failed, victim.name)
 	if err := f.launchServer(victim, showOptions...); err != nil {
+		return err
+	}
+	if err := f.launchProxy(f.proxyOf(victim)); err != nil {
 		return err
 	}
 	if err := f.awaitReady(ctx); err != nil {
@@ -109,13 +112,17 @@ func (t *trainer) killLeader(ctx context.Context, f *fleet, c *counter) (*node, 
 	if err != nil {
 		return nil, err
 	}
+	proxyPIDs, err := f.proxyOf(victim).kill()
+	if err != nil {
+		return nil, err
+	}
 	pids, err := victim.kill()
 	if err != nil {
 		return nil, err
 	}
 	killed := time.Now()
-	fmt.Fprintf(t.out, "  after %d updates: kill -9 %s, the server and the etcd member of %s, the leader\n",
-		c.count.Load(), strings.Join(pids, " "), victim.name)
+	fmt.Fprintf(t.out, "  after %d updates: kill -9 %s, the proxy, the server and the etcd member of %s, the leader\n",
+		c.count.Load(), strings.Join(append(proxyPIDs, pids...), " "), victim.name)
 	leader, err := f.awaitLeader(ctx)
 	if err != nil {
 		return nil, err

@@ -11,7 +11,9 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -27,14 +29,14 @@ var showOptions = []string{"--interval_sec", "0", "--interval_count", "0", "--zo
 
 // fleet contains the processes of a cluster, which run this program.
 type fleet struct {
-	dir   string
-	self  string // the program
-	slots []member.Slot
-	proxy *node
-	nodes []*node
+	dir     string
+	self    string // the program
+	slots   []member.Slot
+	nodes   []*node
+	proxies []*node // one for each node, in the same order
 }
 
-// node is a server with its etcd member, or the proxy.
+// node is a server with its etcd member, or a proxy.
 type node struct {
 	name    string
 	port    int
@@ -71,16 +73,17 @@ func newFleet(dir string, keep bool) (*fleet, error) {
 			return nil, err
 		}
 	}
-	first, err := freePorts(1 + 3*servers)
+	first, err := freePorts(4 * servers)
 	if err != nil {
 		return nil, err
 	}
-	f := &fleet{dir: dir, self: self, proxy: &node{name: "the proxy", port: first, slot: member.SlotNone}}
+	f := &fleet{dir: dir, self: self}
 	for i := range servers {
-		port := first + 1 + 3*i
+		port := first + 4*i
 		slot := member.Slot{Host: host, Port: port + 1, PeerPort: port + 2}
 		f.slots = append(f.slots, slot)
 		f.nodes = append(f.nodes, &node{name: fmt.Sprint("node ", i+1), port: port, slot: slot.Addr()})
+		f.proxies = append(f.proxies, &node{name: fmt.Sprint("proxy ", i+1), port: port + 3, slot: member.SlotNone})
 	}
 	return f, nil
 }
@@ -106,7 +109,7 @@ func install(program, dir string) (path string, err error) {
 
 func (f *fleet) config() string { return filepath.Join(f.dir, "config.json") }
 
-// start starts the nodes, and then the proxy.
+// start starts the nodes, and then the proxies.
 func (f *fleet) start(ctx context.Context) error {
 	configuration, _ := docs.Starter(typ)
 	if err := os.WriteFile(f.config(), configuration, 0o600); err != nil {
@@ -120,11 +123,27 @@ func (f *fleet) start(ctx context.Context) error {
 	if err := f.awaitReady(ctx); err != nil {
 		return err
 	}
-	if err := f.launch("jubaclassifier_proxy", f.proxy); err != nil {
-		return err
+	for _, proxy := range f.proxies {
+		if err := f.launchProxy(proxy); err != nil {
+			return err
+		}
 	}
 	return f.awaitReady(ctx)
 }
+
+// proxyOf returns the proxy that fails together with a node, as if they shared a machine.
+func (f *fleet) proxyOf(n *node) *node { return f.proxies[slices.Index(f.nodes, n)] }
+
+// proxyList returns the addresses of all proxies, as clients take them.
+func (f *fleet) proxyList() string {
+	var addrs []string
+	for _, proxy := range f.proxies {
+		addrs = append(addrs, proxy.addr())
+	}
+	return strings.Join(addrs, ",")
+}
+
+func (f *fleet) launchProxy(n *node) error { return f.launch("jubaclassifier_proxy", n) }
 
 func (f *fleet) launchServer(n *node, args ...string) error {
 	return f.launch("jubaclassifier", n, append([]string{"-n", name, "-d", f.dir, "-f", f.config()}, args...)...)
@@ -156,9 +175,9 @@ func (f *fleet) share(ctx context.Context) error {
 	return nil
 }
 
-// started returns the proxy and the nodes, as far as they should run.
+// started returns the nodes and the proxies, as far as they should run.
 func (f *fleet) started() (nodes []*node) {
-	for _, n := range append([]*node{f.proxy}, f.nodes...) {
+	for _, n := range slices.Concat(f.nodes, f.proxies) {
 		if n.process != nil {
 			nodes = append(nodes, n)
 		}

@@ -18,7 +18,7 @@ import (
 // trainingTimeout limits the time for one dataset.
 const trainingTimeout = 5 * time.Minute
 
-// trainer trains a cluster through its proxy and tests each server.
+// trainer trains a cluster through its proxies and tests each server.
 type trainer struct {
 	out     io.Writer
 	proxy   *client.Client
@@ -27,7 +27,7 @@ type trainer struct {
 }
 
 func newTrainer(out io.Writer, f *fleet) *trainer {
-	t := &trainer{out: out, proxy: client.Dial(f.proxy.addr()), mixer: f.nodes[0].addr()}
+	t := &trainer{out: out, proxy: client.Dial(f.proxyList()), mixer: f.nodes[0].addr()}
 	for _, n := range f.nodes {
 		t.servers = append(t.servers, client.Dial(n.addr()))
 	}
