@@ -25,6 +25,7 @@ var releases = []release{
 	{"e1f43a6", `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n", false},
 	{"272f884", `{"edition": 2, "method": "adaptive"}` + "\n", true},
 	{"b36ea00", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"bf45e34e", `{"edition": 3, "method": "adaptive"}` + "\n", true},
 }
 
 func git(args ...string) ([]byte, error) {

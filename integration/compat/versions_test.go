@@ -13,10 +13,12 @@ import (
 
 // The names of files in the fixtures of versions and challengers.
 const (
-	historyFile   = "history.json" // the output of "jubatus model history"
-	answersDir    = "answers"      // with a directory for each version
-	currentDir    = "current"      // the configuration and answers of the promoted model
-	challengerDir = "challenger"   // those of the model that it has replaced
+	historyFile   = "history.json"   // the output of "jubatus model history"
+	answersDir    = "answers"        // with a directory for each version
+	currentDir    = "current"        // the configuration and answers of the promoted model
+	challengerDir = "challenger"     // those of the model that it has replaced
+	servedDir     = "served"         // the directory of "jubatus serve"
+	discardedFile = "discarded.json" // the versions that a rollback has discarded
 )
 
 // promotedName is the name of the classifier whose challenger was promoted.
@@ -90,5 +92,47 @@ func TestPromotedChallenger(t *testing.T) {
 		p.run(t, "model", "promote", promotedName, "--yes")
 		expectOwnConfig(t, gateway, promotedName, filepath.Join(dir, challengerDir))
 		expectAnswers(t, gateway, filepath.Join(dir, challengerDir))
+	})
+}
+
+// discarded returns the numbers of the versions from which a model does not descend. There must be some.
+func (p program) discarded(t testing.TB, name string) (numbers []int) {
+	t.Helper()
+	var all []struct {
+		Version   int
+		Discarded bool
+	}
+	check(t, json.Unmarshal([]byte(p.run(t, "model", "history", name, "--format", "json")), &all))
+
+	for _, v := range all {
+		if v.Discarded {
+			numbers = append(numbers, v.Version)
+		}
+	}
+	if len(numbers) == 0 {
+		t.Fatalf("%s descends from all its versions: %v", name, all)
+	}
+	return numbers
+}
+
+// A standalone server and a cluster still know which versions a rollback has discarded.
+func TestAncestors(t *testing.T) {
+	need.Long(t)
+	eachFormat(t, "ancestors", func(t *testing.T, dir string) {
+		p := current(t)
+		p.home = dir
+		served := filepath.Join(dir, servedDir)
+		addr := p.serveIn(t, served).addr
+		p.resumeModels(t, dir)
+
+		for name, dir := range map[string]string{addr: served, promotedName: dir} {
+			p.expectVersions(t, "classifier", name, dir)
+
+			var want []int
+			readJSON(t, &want, dir, discardedFile)
+			if diff := cmp.Diff(want, p.discarded(t, name)); diff != "" {
+				t.Errorf("discarded versions of %s (-release +now):\n%s", name, diff)
+			}
+		}
 	})
 }

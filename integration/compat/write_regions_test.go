@@ -74,7 +74,7 @@ func (w writer) stateOpener(s sample, dir string) func(t *testing.T) caller {
 
 // expectOnlyInJournal checks that the last checkpoint of a fixture lacks some regions.
 func (w writer) expectOnlyInJournal(t testing.TB, engine, dir string, regions ...string) {
-	_, c := w.standalone(t, engine, "-m", slices.Max(glob(t, dir, stateDir, "checkpoint-*.jubatus")))
+	_, c := w.standalone(t, engine, "-m", lastCheckpoint(t, dir))
 	for _, name := range regions {
 		if got := (model{c, engine, ""}).rmse(t, region(name)); got < 1.8*learnedError[engine] {
 			t.Errorf("the checkpoint has an error of only %.3f for the region %s", got, name)
@@ -102,8 +102,10 @@ func (w writer) journals(t *testing.T, dir string) {
 		server.stop(t, syscall.SIGTERM)
 		server, m = w.withState(t, s, dir)
 		m.train(t, region("south"), 4*regionRows) // which the journal has in several parts
-		sendAll(t, m, m.predict(t, region("east"), regionRows))
-		m.expectExamples(t, 6*regionRows)
+		for range 2 {
+			sendAll(t, m, m.predict(t, region("east"), regionRows))
+		}
+		m.expectExamples(t, 7*regionRows)
 		server.stop(t, syscall.SIGKILL)
 		w.expectOnlyInJournal(t, s.engine, dir, "south", "east")
 		recordRelearned(t, s, dir, m.reads(t), w.stateOpener(s, dir), "north", "south", "east")

@@ -33,6 +33,7 @@ func TestWriteFixtures(t *testing.T) {
 		"members": w.members, "cluster": w.cluster, "backup": w.backup, "up": w.up, "wanted": w.wanted,
 		"checkpoints": w.checkpoints, "journals": w.journals, "mixed": w.mixed, "waiting": w.waiting,
 		"versions": w.versions, "promoted": w.promoted,
+		"kept": w.kept, "trends": w.trends, "positions": w.positions, "ancestors": w.ancestors,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
 		fixtures["numbers"] = w.numbers
@@ -177,10 +178,7 @@ func (s *process) awaitSave(t testing.TB) caller {
 func (w writer) saveModel(t testing.TB, s sample, updates []exchange, dir string) (path string) {
 	_, c := w.standalone(t, s.engine, "-f", writeFile(t, []byte(s.config), t.TempDir(), configFile))
 	sendAll(t, c, updates)
-	for _, saved := range call[map[string]string](t, c, "save", "", "fixture") {
-		path = writeFile(t, readFile(t, saved), dir, modelFile)
-	}
-	return path
+	return saveTo(t, c, dir)
 }
 
 // recordModel records the answers of the release for a model file.

@@ -25,7 +25,7 @@ func (w writer) recordVersions(t *testing.T, engine, name, dir string) {
 func (w writer) versions(t *testing.T, dir string) {
 	for _, engine := range []string{"classifier", "regression"} {
 		t.Run(engine, func(t *testing.T) {
-			dir := filepath.Join(dir, engine, "served")
+			dir := filepath.Join(dir, engine, servedDir)
 			writeFile(t, []byte(engine+" "+keepLong), dir, argsFile)
 			server := w.serveIn(t, dir)
 			m := model{dial(t, server.addr), engine, ""}
@@ -77,4 +77,29 @@ func (w writer) promoted(t *testing.T, dir string) {
 			return gateway
 		})
 	}
+}
+
+// ancestors writes the directories of "jubatus serve" and "jubatus up", each with a classifier that was rolled back.
+func (w writer) ancestors(t *testing.T, dir string) {
+	rollBack := func(m model, name, dir string) {
+		m.train(t, region("north"), regionRows)
+		call[bool](t, m, "clear", m.name) // which keeps a version
+		m.train(t, region("south"), regionRows)
+		w.run(t, "model", "rollback", name, "--to", 1, "--yes")
+
+		w.recordVersions(t, m.engine, name, dir)
+		writeJSON(t, w.discarded(t, name), dir, discardedFile)
+	}
+
+	served := filepath.Join(dir, servedDir)
+	writeFile(t, []byte("classifier "+keepLong), served, argsFile)
+	server := w.serveIn(t, served)
+	rollBack(model{dial(t, server.addr), "classifier", ""}, server.addr, served)
+	server.stop(t, syscall.SIGTERM)
+
+	agent := w.foundMachine(t)
+	w.run(t, "model", "create", promotedName, "--type", "classifier", keepLong)
+	rollBack(model{dial(t, address(storedAgent+gatewayOffset)), "classifier", promotedName}, promotedName, dir)
+	agent.stop(t, syscall.SIGTERM)
+	keepEnsemble(t, filepath.Join(storedHome, machineDir), filepath.Join(dir, machineDir))
 }

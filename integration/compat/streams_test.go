@@ -1,0 +1,89 @@
+package compat
+
+// This file opens what models store to learn from streams: kept examples, trends and positions in topics.
+
+import (
+	"maps"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+func lastCheckpoint(t testing.TB, dir string) string {
+	return slices.Max(glob(t, dir, stateDir, "checkpoint-*.jubatus"))
+}
+
+// expectKeptExamples finds the examples in a checkpoint by the values of their ignored column.
+func expectKeptExamples(t testing.TB, checkpoint string) {
+	t.Helper()
+	state := strings.TrimSuffix(checkpoint, ".jubatus") + ".state"
+	notes := regexp.MustCompile(`kept example \d{3}`).FindAllString(string(readFile(t, state)), -1)
+	slices.Sort(notes)
+	if got := len(slices.Compact(notes)); got != regionRows {
+		t.Errorf("%s has %d kept examples, want %d", checkpoint, got, regionRows)
+	}
+}
+
+// No method returns the kept examples, but a server that has read them writes them to its next checkpoint.
+func TestKeptExamples(t *testing.T) {
+	eachFormat(t, "kept", func(t *testing.T, dir string) {
+		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+			stored := lastCheckpoint(t, dir)
+			t.Run("server", func(t *testing.T) {
+				model{openState(t, engine, dir), engine, ""}.train(t, tableRow, 1)
+			})
+
+			written := lastCheckpoint(t, dir)
+			if written == stored {
+				t.Fatal("the server has written no checkpoint")
+			}
+			expectKeptExamples(t, written)
+		})
+	})
+}
+
+func TestTrends(t *testing.T) {
+	eachFormat(t, "trends", func(t *testing.T, dir string) {
+		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+			expectAnswers(t, openModel(t, engine, filepath.Join(dir, modelFile)), dir)
+			expectAnswers(t, openState(t, engine, dir), dir)
+		})
+	})
+}
+
+// In a state directory, one position is in the checkpoint, and the other only in the journal.
+const (
+	checkpointedSource = "views/AAECAwQFBgcICQoLDA0ODw/0"
+	journaledSource    = "views/AAECAwQFBgcICQoLDA0ODw/1"
+)
+
+var storedPositions = positions.Map{
+	checkpointedSource: {Offset: 5_000_000_000},
+	journaledSource:    {Generation: 2, Offset: 70, Since: "2h"},
+}
+
+func expectPositions(t testing.TB, c caller) {
+	t.Helper()
+	answer, err := c.Call(t.Context(), positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
+	check(t, err)
+	state, err := positions.ReadState(answer)
+	check(t, err)
+
+	if !maps.Equal(state.Positions, storedPositions) {
+		t.Errorf("the positions are %v, want %v", state.Positions, storedPositions)
+	}
+}
+
+func TestPositions(t *testing.T) {
+	eachFormat(t, "positions", func(t *testing.T, dir string) {
+		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+			expectPositions(t, openModel(t, engine, filepath.Join(dir, modelFile)))
+			expectPositions(t, openState(t, engine, dir))
+		})
+	})
+}

@@ -1,0 +1,84 @@
+package compat
+
+import (
+	"fmt"
+	"syscall"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// saveTo copies the model file of a running server to dir.
+func saveTo(t testing.TB, c caller, dir string) (path string) {
+	for _, saved := range call[map[string]string](t, c, "save", "", "fixture") {
+		path = writeFile(t, readFile(t, saved), dir, modelFile)
+	}
+	return path
+}
+
+// kept writes state directories whose checkpoints have examples that the server learns again later.
+func (w writer) kept(t *testing.T, dir string) {
+	for _, engine := range []string{"classifier", "regression"} {
+		w.samples = []sample{{engine, "adaptive", `{"edition": 3, "method": "adaptive", "columns": {"note": "ignored"}}`}}
+		w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
+			server, m := w.withState(t, s, dir)
+			m.train(t, func(i int) (map[string]any, float64) {
+				row, y := tableRow(i)
+				row["note"] = fmt.Sprintf("kept example %03d", i)
+				return row, y
+			}, regionRows)
+			server.stop(t, syscall.SIGTERM)
+
+			expectKeptExamples(t, lastCheckpoint(t, dir))
+		})
+	}
+}
+
+// trends writes a regression that has learned y = 2x up to x = 100, with its answers beyond that range.
+func (w writer) trends(t *testing.T, dir string) {
+	w.samples = []sample{w.recommended(t, "regression")}
+	w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
+		server, m := w.withState(t, s, dir)
+		for x := 1.0; x <= 100; x++ {
+			call[int](t, m, "train", "", [][]any{{2 * x, datum(map[string]any{"x": x})}})
+		}
+
+		beyond := newExchange(t, "estimate", "", []any{datum(map[string]any{"x": 300.0})})
+		if got := result[[]float64](t, m, beyond); got[0] < 550 {
+			t.Fatalf("the estimate for 300 is %v, so the model has no trend", got)
+		}
+
+		file := saveTo(t, m, dir)
+		server.stop(t, syscall.SIGTERM)
+		w.recordModel(t, s.engine, file, dir, []exchange{beyond})
+	})
+}
+
+// positions writes a state directory and a model file with storedPositions, for each engine that learns topics.
+func (w writer) positions(t *testing.T, dir string) {
+	w.samples = nil
+	for _, engine := range []string{"anomaly", "classifier", "clustering", "recommender", "regression"} {
+		w.samples = append(w.samples, w.recommended(t, engine))
+	}
+
+	w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
+		advance := func(c caller, source string) {
+			request := positions.Request{Ranges: []positions.Range{{Source: source, To: storedPositions[source]}}}
+			name := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), "")
+			_, err := c.Call(t.Context(), positions.Set.Name, request.Append(name))
+			check(t, err)
+		}
+
+		server, m := w.withState(t, s, dir)
+		sendAll(t, m, newScript(t, s).updates("", 5))
+		advance(m, checkpointedSource)
+		server.stop(t, syscall.SIGTERM)
+
+		server, m = w.withState(t, s, dir)
+		advance(m, journaledSource)
+		expectPositions(t, m)
+		saveTo(t, m, dir)
+		server.stop(t, syscall.SIGKILL)
+	})
+}
