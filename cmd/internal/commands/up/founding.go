@@ -9,10 +9,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
@@ -23,47 +21,38 @@ var (
 	errUnfinished = errors.New("this machine has begun to join a cluster: repeat the command with --join, or with --cluster and the secret. " +
 		"To create a new cluster, use an empty --dir")
 	errStranded = errors.New("this machine has joined a cluster, but finds none of its members: start them, and name one with --cluster HOST:PORT, " +
-		"or run here what \"jubatus cert token\" prints on one. To create a new cluster, use an empty --dir")
+		"or run here what \"jubatus cert token\" prints on one. If it had the only member, use \"jubatus cluster restore\". " +
+		"To create a new cluster, use an empty --dir")
+	errUncertified = errors.New("this machine has the data of a cluster, but no tls/tls.crt: put that file back, " +
+		"or run here what \"jubatus cert token\" prints on another machine. If there is none, move the folder tls away, " +
+		"and an intact member continues with a new authority. To create a new cluster, use an empty --dir")
 	errSplit = errors.New("this machine has the certificates of a cluster that it has joined, but has founded a separate one. " +
 		"Start it without --join to export its models, and join again with an empty --dir")
 )
-
-// hostedSlots returns the slots for which a machine's directory has the record of an ensemble.
-func hostedSlots(m *coordination.Machine) (slots []member.Slot) {
-	entries, _ := os.ReadDir(m.Data()) // a new machine has none
-	for _, e := range entries {
-		host, number, _ := strings.Cut(e.Name(), "_")
-		if ip := strings.ReplaceAll(host, "-", ":"); net.ParseIP(ip) != nil {
-			host = ip
-		}
-		if port, err := strconv.Atoi(number); err == nil && exists(m.Data(), e.Name(), "record") {
-			slots = append(slots, member.Slot{Host: host, Port: port, PeerPort: port + 1})
-		}
-	}
-	return slots
-}
 
 func exists(path ...string) bool {
 	_, err := os.Stat(filepath.Join(path...))
 	return err == nil
 }
 
-// checkFounding returns an error if a machine that is in a cluster would found another ensemble.
-// hosted are its earlier slots.
-func checkFounding(m *coordination.Machine, hosted []member.Slot) error {
-	continues := func(s member.Slot) bool { // a slot takes over the data of an IP address that the machine has lost
-		return s.Addr() == m.Slot() || net.ParseIP(s.Host) != nil && !has(s.Host)
-	}
-	switch {
-	case slices.ContainsFunc(m.Members, func(s string) bool { return s != m.Slot() }), slices.ContainsFunc(hosted, continues):
+// checkFounding returns an error if a machine that has joined a cluster knows no member but at its own slot, and has none.
+func checkFounding(m *coordination.Machine) error {
+	knowsOthers := slices.ContainsFunc(m.Members, func(s string) bool { return s != m.Slot() })
+	if !m.Joined || knowsOthers || len(usedFolders(m)) > 0 {
 		return nil
-	case len(hosted) > 0 && (m.Joined || !slices.ContainsFunc(hosted, func(s member.Slot) bool { return s.Port == m.CoordPort })):
-		return fmt.Errorf("this machine has its cluster's only member, which would start empty at %s: use --address %s --coord_port %d",
-			m.Slot(), hosted[0].Host, hosted[0].Port)
-	case m.Joined:
-		return fmt.Errorf("%s belongs to the member of another machine: choose another --coord_port or --address", m.Slot())
 	}
-	return nil
+	return fmt.Errorf("%s belongs to the member of another machine: choose another --coord_port or --address", m.Slot())
+}
+
+// needsCertificate reports whether a machine without a certificate has data that must not get a new authority. A cluster's only
+// machine may get one if it has lost the authority's key too: its member keeps the models, and there is no other repair.
+func needsCertificate(m *coordination.Machine, hasKey bool) bool {
+	folder := findMember(m, folderOf(m))
+	if !folder.used() && !hasClusterData(m) {
+		return false
+	}
+	alone := folder.hasData() && len(folder.record().Members) == 1
+	return hasKey || !alone
 }
 
 // findMembers returns members of the cluster of a machine that has recorded none. A join with the ports of the

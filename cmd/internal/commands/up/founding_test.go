@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
-	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/visor/enroll"
@@ -54,21 +53,48 @@ func TestInterruptedStart(t *testing.T) {
 
 func TestCheckFounding(t *testing.T) {
 	for _, test := range []struct {
-		joined                bool
-		members, hosted, want string
+		joined               bool
+		members, files, want string
 	}{
 		{false, "", "", "<nil>"},
 		{true, "127.0.0.1:2479", "", "<nil>"},
 		{true, "127.0.0.1:2379", "", "member of another machine"},
-		{true, "", "127.0.0.1:2379", "<nil>"},
-		{true, "", "203.0.113.77:2379", "<nil>"},
-		{true, "", "127.0.0.2:2379", "use --address 127.0.0.2"},
-		{false, "", "127.0.0.1:2479", "--coord_port 2479"},
+		{true, "", "127.0.0.1_2379/record", "<nil>"},
+		{true, "", "203.0.113.77_2379/record", "<nil>"},
+		{true, "", "127.0.0.2_2379/record", "<nil>"},
+		{true, "", "127.0.0.1_2379/replacement/record", "<nil>"},
+		{false, "", "127.0.0.1_2479/record", "<nil>"},
 	} {
-		hosted, _ := member.ParseSlots(test.hosted) // an empty text has none
-		m := &coordination.Machine{Address: "127.0.0.1", CoordPort: 2379, Joined: test.joined, Members: strings.Fields(test.members)}
-		if err := checkFounding(m, hosted); !strings.Contains(fmt.Sprint(err), test.want) {
+		m := machineWith(t, test.files)
+		m.Joined = test.joined
+		m.Members = strings.Fields(test.members)
+		if err := checkFounding(m); !strings.Contains(fmt.Sprint(err), test.want) {
 			t.Errorf("%+v: %v", test, err)
+		}
+	}
+}
+
+func TestLostCertificate(t *testing.T) {
+	const data = "127.0.0.1_2379/etcd/member/wal/0.wal servers/m/s/journal"
+	for _, test := range []struct {
+		name, files, record string
+		want                error
+	}{
+		{"only state directories", "servers/m/s/journal", "", errUncertified},
+		{"one of two members", data, `{"members": [{}, {}]}`, errUncertified},
+		{"the authority is left", data + " ../tls/ca.key", `{"members": [{}]}`, errUncertified},
+		{"the only member", data, `{"members": [{}]}`, nil},
+	} {
+		m := machineWith(t, test.files)
+		if test.record != "" {
+			writeFile(t, folderOf(m).path("record"), test.record)
+		}
+		s, err := readState(m)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := s.next(nil, time.Now()); !errors.Is(err, test.want) {
+			t.Errorf("%s: %v, want %v", test.name, err, test.want)
 		}
 	}
 }

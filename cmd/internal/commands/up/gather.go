@@ -221,16 +221,24 @@ func (r *run) answerUnjoined(fresh bool) (stop func(), err error) {
 	}, nil
 }
 
-// useList adds the listed machines to those at which a machine with an IP address looks for its cluster.
-// Host names need no list, because they stay the same.
+// useList adds the listed machines to those at which a machine looks for its cluster. A machine with a host name
+// needs them only while it moves to that name.
 func (r *run) useList(ctx context.Context) error {
 	m := r.machine
-	own, err := netip.ParseAddr(m.Address)
-	if err != nil || len(m.Members) == 0 {
-		return nil //nolint:nilerr // the address is a name
+	own, _ := netip.ParseAddr(m.Address) // it is not valid for a name
+	named := !own.IsValid()
+	recorded := folderOf(m).record().Address
+	moves := r.lastFolder != folderOf(m) || recorded != "" && recorded != m.Slot()
+	if len(m.Members) == 0 || named && !moves {
+		return nil
 	}
+
 	var slots []string
 	for _, s := range r.list {
+		if named {
+			slots = append(slots, s.String())
+			continue
+		}
 		ips := resolve(ctx, s.Host)
 		if i := slices.IndexFunc(ips, func(ip netip.Addr) bool { return ip.Unmap().Is4() == own.Is4() }); i >= 0 {
 			slots = append(slots, member.Slot{Host: ips[i].Unmap().String(), Port: s.Port, PeerPort: s.PeerPort}.String())

@@ -46,6 +46,8 @@ type state struct {
 	removed   bool      // whether its certificate was revoked
 	joined    bool      // whether it has joined another machine's cluster, or has begun to
 	stranded  bool      // whether it has joined, but has neither a member nor the address of one
+
+	uncertified bool // whether it has the data of a cluster, but has lost its certificate
 }
 
 // next returns the step. i is the invitation, or nil if there is none.
@@ -53,6 +55,8 @@ func (s state) next(i *enroll.Invitation, now time.Time) (step, error) {
 	switch {
 	case s.authority == nil && i == nil && s.joined:
 		return "", errUnfinished
+	case s.uncertified && i == nil:
+		return "", errUncertified
 	case s.authority == nil && i == nil:
 		return create, nil
 	case s.authority == nil:
@@ -86,6 +90,7 @@ func readState(m *coordination.Machine) (state, error) {
 	own, err := cert.Read(filepath.Join(dir, cert.CertFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		s.joined = s.joined || len(m.Members) > 0 || exists(dir, cert.PendingFile)
+		s.uncertified = needsCertificate(m, s.key)
 		return s, nil
 	}
 	if err != nil {
@@ -112,7 +117,7 @@ func (r *run) inspect(ctx context.Context, before coordination.Machine, i *enrol
 	}
 	switch {
 	case !s.joined || len(before.Members) > 0:
-	case len(hostedSlots(&before)) == 0:
+	case len(usedFolders(&before)) == 0:
 		before.Members = r.findMembers(ctx, &before, i)
 		s.stranded = len(before.Members) == 0
 	case !s.key && i != nil: // a cluster's last member has the key
@@ -147,8 +152,11 @@ func (r *run) checkStep(ctx context.Context, next step, i *enroll.Invitation, sl
 	if err := checkPorts(ctx, &m, m.Slot() == slot); err != nil {
 		return err
 	}
+	if err := checkMovable(&m, r.lastFolder); err != nil {
+		return err
+	}
 	if next == resume || next == renew {
-		return checkFounding(&m, hostedSlots(&m))
+		return checkFounding(&m)
 	}
 	return nil
 }
@@ -166,6 +174,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		r.machine = &coordination.Machine{Dir: dir, Port: enroll.DefaultPort, CoordPort: coordPort}
 	}
 	before := *r.machine
+	r.lastFolder = folderOf(&before)
 	r.machine.Port = cmp.Or(r.port, r.machine.Port)
 	r.machine.CoordPort = cmp.Or(r.coord, r.machine.CoordPort)
 	r.machine.GatewayPort = cmp.Or(r.gateway, r.machine.GatewayPort)
@@ -210,7 +219,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		}
 		return err
 	case gather:
-		return r.gather(ctx, s.authority == nil && !s.joined)
+		return r.gather(ctx, s.authority == nil && !s.joined && !s.uncertified)
 	}
 	if err := r.settle(r.machine.Address); err != nil {
 		return err
@@ -244,6 +253,10 @@ func (r *run) found() error {
 	if err := r.settle(""); err != nil {
 		return err
 	}
+	if folderOf(r.machine).hasData() {
+		fmt.Fprintln(r.stderr, "warning: this machine has lost its certificates. It keeps its models and gets a new authority, "+
+			"so clients need its ca.crt and new certificates")
+	}
 	return enroll.Found(r.machine.TLS(), r.machine.Address, r.lifetime)
 }
 
@@ -267,7 +280,7 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 	if err != nil {
 		return err
 	}
-	return checkFounding(r.machine, hostedSlots(r.machine))
+	return checkFounding(r.machine)
 }
 
 // givenAddress returns the address in the options, or "".
@@ -299,7 +312,7 @@ func (r *run) located(before string) (coordination.Machine, error) {
 	return m, err
 }
 
-// settle records the machine with the address that located chooses.
+// settle records the machine with the address that located chooses, and moves there what is named after its address.
 func (r *run) settle(before string) error {
 	m, err := r.located(before)
 	if err != nil {
@@ -313,7 +326,10 @@ func (r *run) settle(before string) error {
 		return err
 	}
 	*r.machine = m
-	return m.Write()
+	if err := m.Write(); err != nil {
+		return err
+	}
+	return r.settleMember()
 }
 
 // has reports whether this machine has an address. That of loopback stands for its whole network.

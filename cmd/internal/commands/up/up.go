@@ -59,6 +59,8 @@ type run struct {
 	list    []member.Slot // of --cluster
 	removed bool          // whether the machine was removed from its cluster
 
+	lastFolder slotFolder // of the member, at the machine's last start
+
 	serverOptions []string
 }
 
