@@ -1,6 +1,7 @@
 package member
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
@@ -207,5 +208,15 @@ func TestSnapshots(t *testing.T) {
 	}
 	if err := restoreDatabase(files[len(files)-1], t.TempDir(), m.slots[0], Record{Token: "t"}); err != nil {
 		t.Errorf("the copy cannot be restored: %v", err)
+	}
+}
+
+func TestCheckAfterRenumbering(t *testing.T) {
+	s := &Survey{
+		Asked:   []string{"new:2379", "old1:2379", "old2:2379", "old3:2379"},
+		Answers: map[string]*Answer{"new:2379": {Data: true, Record: &Record{Permanent: true, Ensemble: 7, Address: "old1:2379"}}},
+	}
+	if advice := fmt.Sprint(s.Check()); !strings.Contains(advice, "--cluster new:2379") || strings.Contains(advice, "--destroyed") {
+		t.Errorf("intact machines get the advice %s", advice)
 	}
 }

@@ -118,6 +118,10 @@ const noMajority = "most members do not answer, so the cluster has no coordinati
 
 // checkLost returns the reasons why there is no majority.
 func (s *Survey) checkLost() []Problem {
+	if moved := s.checkMoved(); len(moved) > 0 {
+		return moved
+	}
+
 	var silent, empty, waiting []string
 	var data int
 	var problems, stopped []Problem
@@ -130,6 +134,7 @@ func (s *Survey) checkLost() []Problem {
 			if data++; a.Member == nil && a.Waits != "" {
 				stopped = append(stopped, Problem{address + " has no member: " + a.Waits, "remove the cause, and the member starts by itself"})
 			}
+		case a.Record != nil && a.Record.Ensemble == 0: // its machine may never have had a member
 		case a.Record != nil:
 			empty = append(empty, address)
 		default:
@@ -137,7 +142,10 @@ func (s *Survey) checkLost() []Problem {
 		}
 	}
 	if len(silent) > 0 {
-		problems = append(problems, Problem{"no answer from " + list(silent), "start a process on each of these machines"})
+		problems = append(problems, Problem{
+			"no answer from " + list(silent),
+			"start a process on each of these machines. If they have new addresses, list these in --cluster",
+		})
 	}
 	if len(empty) > 0 {
 		problems = append(problems, Problem{
@@ -165,6 +173,8 @@ func (s *Survey) checkLost() []Problem {
 			noMajority,
 			"start them. If their disks are lost for good: jubatus cluster recover" + lost + ", on a machine that still has its data",
 		})
+	case len(silent) > 0:
+		problems = append(problems, Problem{noMajority, "start them. If their disks are lost for good: jubatus cluster restore FILE, with a backup"})
 	default:
 		problems = append(problems, Problem{
 			"no member has any data left",
@@ -172,6 +182,27 @@ func (s *Survey) checkLost() []Problem {
 		})
 	}
 	return problems
+}
+
+// checkMoved returns the problems of slots that have their data at a new address, and wait for the other members.
+// The old addresses do not answer then, although nothing is lost.
+func (s *Survey) checkMoved() (problems []Problem) {
+	for _, address := range s.Asked {
+		a := s.Answers[address]
+		if a == nil || a.Record == nil || !a.Data || a.Member != nil {
+			continue
+		}
+		if former := a.Record.Address; former != "" && former != address {
+			problems = append(problems, Problem{
+				fmt.Sprintf("the member of %s has moved to %s, and waits: %s", former, address, cmp.Or(a.Waits, "it is starting")),
+				"start each machine with the current addresses of all in --cluster, as in: jubatus up --cluster " + address + ",...",
+			})
+		}
+	}
+	if len(problems) == 0 {
+		return nil
+	}
+	return append(problems, Problem{noMajority, "repair what is named above. Only if the other disks are lost for good: jubatus cluster recover"})
 }
 
 // String returns the program's name and process id.

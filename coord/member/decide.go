@@ -240,6 +240,11 @@ func (s situation) missing() string {
 	if len(silent) > 0 {
 		reasons = append(reasons, "no answer from "+strings.Join(silent, ", "))
 	}
+	if s.record != nil && s.record.Ensemble == 0 {
+		reasons = append(reasons, "this machine has been in a cluster, but has no coordination data, and finds no majority that has them; "+
+			"see jubatus cluster check")
+		return strings.Join(reasons, "; ")
+	}
 	if s.record != nil {
 		reasons = append(reasons, fmt.Sprintf("the data of this slot is lost, and its ensemble %s has no majority to copy it from; "+
 			"see jubatus cluster check", s.record.Ensemble))

@@ -4,7 +4,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io/fs"
 	"log/slog"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -67,7 +70,22 @@ func (h *slotHost) found() error {
 		return err
 	}
 	h.logger.Info("founding the cluster's coordination", "slots", list(h.list))
+	h.warnOfOtherAddress()
 	return h.start(launch{Token: r.Token, Initial: map[string]string{h.String(): peerURL(h.peerAddr(), r.Encrypted)}, Found: true})
+}
+
+// warnOfOtherAddress logs the folders of open ensembles with this slot's port and another host. The operator may have meant
+// to continue one of them. They are not adopted, because processes on one machine may also run separate clusters.
+func (h *slotHost) warnOfOtherAddress() {
+	dir := filepath.Dir(string(h.folder))
+	names, _ := fs.Glob(os.DirFS(dir), fmt.Sprint("*_", h.Port)) // the pattern is valid
+	for _, name := range names {
+		other := filepath.Join(dir, name)
+		if r, _ := readRecord(other); r != nil && r.Permanent {
+			h.logger.Warn("this is a new, empty cluster, although the machine has the data of one at another address. "+
+				"To continue that one, stop all processes, and replace the new directory with the other", "new", h.folder, "other", other)
+		}
+	}
 }
 
 // join joins an ensemble with a new member.
