@@ -7,12 +7,12 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -66,25 +66,14 @@ func recordedAddress(ctx context.Context, c coord.Coordinator, name string) stri
 
 // Certificates returns all certificates that have not expired, by name.
 func Certificates(ctx context.Context, c coord.Coordinator) ([]Certificate, error) {
-	entries, err := c.List(ctx, certificatesPath, nil)
-	if err != nil {
-		return nil, fmt.Errorf("list certificates: %w", err)
-	}
-	revoked, err := c.Children(ctx, revokedPath)
-	if err != nil {
-		return nil, fmt.Errorf("list certificates: %w", err)
-	}
-	var all []Certificate
-	for _, e := range entries {
-		one := Certificate{Name: e.Name, Revoked: slices.Contains(revoked, e.Name)}
-		if err := json.Unmarshal(e.Data, &one); err != nil {
-			return nil, fmt.Errorf("list certificates: %s: %w", e.Name, err)
-		}
-		if time.Now().Before(one.Expires) {
-			all = append(all, one)
+	all, err := issued.List(ctx, c)
+	var current []Certificate
+	for _, one := range all {
+		if !one.Expired(time.Now()) {
+			current = append(current, Certificate(one))
 		}
 	}
-	return all, nil
+	return current, err
 }
 
 // Revoke excludes a node or a client with a certificate from the cluster.

@@ -22,6 +22,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -31,7 +32,7 @@ const (
 	certificatesPath = cert.CertificatesPath // by name, with a Certificate each
 	invitationsPath  = cert.InvitationsPath
 	authoritiesPath  = accessPath + "/authorities"    // agents that have the authority's key
-	revokedPath      = accessPath + "/revoked"        // names of removed nodes
+	revokedPath      = issued.RevokedPath             // names of removed nodes
 	tokensPath       = accessPath + "/tokens"         // by name, with a line of the file cert.TokensFile each
 	removedPath      = accessPath + "/removed_tokens" // their hashes
 )

@@ -115,7 +115,7 @@ func Join(ctx context.Context, i Invitation, dir, address string, record func(Me
 	if i.shared != "" {
 		method, secret = methodShared, joinProof(i.shared, authority, request, address)
 	}
-	result, err := client.CallArgs(ctx, method, secret, request, hostName(), address)
+	result, err := client.CallArgs(ctx, method, secret, request, requestedName(dir, authority), address)
 	if errors.As(err, new(*rpc.RemoteError)) {
 		return refused(markForwarded(err))
 	}

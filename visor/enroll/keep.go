@@ -2,6 +2,7 @@ package enroll
 
 import (
 	"context"
+	"crypto/x509"
 	"errors"
 	"fmt"
 	"math/rand/v2"
@@ -210,11 +211,15 @@ func (s *Service) getKey(ctx context.Context, c coord.Coordinator, path string) 
 func (s *Service) renewInTime(ctx context.Context, c coord.Coordinator) {
 	retry := min(firstRetry, s.Lifetime/20)
 	early := rand.N(s.Lifetime / 12)
+	var listed *x509.Certificate
 	for pause := time.Duration(0); wait.Sleep(ctx, pause); {
 		leaf := s.Certs.Certificate()
 		lacks := func(host string) bool { return leaf.VerifyHostname(host) != nil }
 		pause = time.Until(leaf.NotAfter) - s.Lifetime/3 - early
 		if pause > 0 && cert.CheckTime(leaf, time.Now()) == nil && !slices.ContainsFunc(s.addresses(), lacks) {
+			if !leaf.Equal(listed) && s.updateOwn(ctx, c, leaf) == nil { // otherwise, the next pass does it
+				listed = leaf
+			}
 			pause = min(pause, maxWait)
 			continue
 		}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -26,7 +27,8 @@ import (
 //	issue_certificate(request, role, name, address, seconds) -> certificate
 //	authority_key() -> key
 //
-// Certificates, requests and keys are PEM files. An address can be a list of names and addresses.
+// Certificates, requests and keys are PEM files. An address can be a list of names and addresses. The host is
+// the name of the caller's host, or the name in its expired certificate.
 const (
 	MethodEnroll = "enroll"
 	MethodIssue  = "issue_certificate"
@@ -128,7 +130,11 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 	if err != nil {
 		return out, err
 	}
-	node := subject(nodeName(host), cert.Node, address)
+	known, err := issued.List(ctx, c)
+	if err != nil {
+		return out, err
+	}
+	node := subject(grantedName(host, known, time.Now()), cert.Node, address)
 	certificate, err := s.issueAndRecord(ctx, c, authority, request, node, s.Lifetime)
 	if err != nil {
 		return out, err

@@ -8,14 +8,15 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
 // machine is the state of a machine.
@@ -31,13 +32,14 @@ type machine struct {
 	agent   string // empty if it is absent
 	slot    string // empty if it is absent and has no member
 	revoked bool
+	expired bool // whether its certificate has expired
 }
 
 // site is what a cluster records about its machines.
 type site struct {
 	record    wanted.Record
 	connected []wanted.Machine
-	certs     []enroll.Certificate
+	certs     []issued.Certificate
 	survey    *member.Survey
 }
 
@@ -48,14 +50,14 @@ func (r *run) site(ctx context.Context) (s site, err error) {
 	if s.connected, err = wanted.Machines(ctx, r.c); err != nil {
 		return s, err
 	}
-	if s.certs, err = enroll.Certificates(ctx, r.c); err != nil {
+	if s.certs, err = issued.List(ctx, r.c); err != nil {
 		return s, err
 	}
 	s.survey = r.survey(ctx)
 	return s, nil
 }
 
-// machines returns the machines by address. Those with a revoked or expired certificate are left out once
+// machines returns the machines by address. Those with a revoked certificate are left out once
 // nothing refers to them.
 func (s site) machines() []machine {
 	byName := map[string]machine{}
@@ -69,7 +71,7 @@ func (s site) machines() []machine {
 	}
 	for _, c := range s.certs {
 		if c.Role == cert.Node {
-			byName[c.Name] = machine{Address: c.Address, revoked: c.Revoked}
+			byName[c.Name] = machine{Address: c.Address, revoked: c.Revoked, expired: c.Expired(time.Now())}
 		}
 	}
 	for _, c := range s.connected {
@@ -110,8 +112,8 @@ func (s site) machines() []machine {
 	return all
 }
 
-// certificate returns a valid or a revoked one of a machine with a name or an address, or nil.
-func (s site) certificate(machine string, revoked bool) *enroll.Certificate {
+// certificate returns an unrevoked or a revoked one of a machine with a name or an address, or nil.
+func (s site) certificate(machine string, revoked bool) *issued.Certificate {
 	for _, c := range s.certs {
 		if c.Role == cert.Node && c.Revoked == revoked && machine != "" && (c.Name == machine || c.Address == machine) {
 			return &c

@@ -6,13 +6,13 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
 func TestAbsentMachinesWithOneAddress(t *testing.T) {
 	s := site{
-		certs:  []enroll.Certificate{{Name: "a", Role: cert.Node, Address: "10.0.0.1"}, {Name: "b", Role: cert.Node, Address: "10.0.0.1"}},
+		certs:  []issued.Certificate{{Name: "a", Role: cert.Node, Address: "10.0.0.1"}, {Name: "b", Role: cert.Node, Address: "10.0.0.1"}},
 		record: wanted.Record{Models: map[string]wanted.Model{"mail": {Machines: map[string]int{"b": 1}}}},
 		survey: &member.Survey{Ensemble: &member.Ensemble{Members: []member.Member{{Address: "10.0.0.1:2379"}}}},
 	}

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/visor"
@@ -53,6 +54,11 @@ func (r *run) removeMachine() error {
 			return err
 		}
 	}
+	if gone && m.expired { // agents of releases up to 1.5.0 revoke only valid certificates
+		if err := enroll.Revoke(r.ctx, r.c, m.Name); err != nil {
+			return err
+		}
+	}
 	if err := r.awaitRemoval(m); err != nil {
 		return err
 	}
@@ -75,6 +81,7 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 		})
 		if len(all) > 1 { // a machine can have the address of one that it has replaced
 			all = slices.DeleteFunc(all, func(m machine) bool { return gone == (m.agent != "") })
+			all = preferRecent(all)
 			if len(all) != 1 || !gone && s.unclaimed(arg) > 0 {
 				return s, m, fmt.Errorf("several machines have the address %s: use the name that jubatus machine list shows", arg)
 			}
@@ -103,6 +110,15 @@ func (r *run) findMachine(gone bool) (s site, m machine, err error) {
 			return s, m, fmt.Errorf("the machine %s is running: remove it without --gone, which moves its data first", m.Name)
 		}
 	}
+}
+
+// preferRecent leaves out the machines whose certificates have expired, unless there are no others.
+func preferRecent(all []machine) []machine {
+	recent := slices.DeleteFunc(slices.Clone(all), func(m machine) bool { return m.expired && m.agent == "" })
+	if len(recent) == 0 {
+		return all
+	}
+	return recent
 }
 
 // expand adds the domain to a machine's short host name, such as that of a pod. Any other or ambiguous text stays as it is.
@@ -257,11 +273,11 @@ func (r *run) awaitRemoval(m machine) error {
 			}
 			return what + obstacles, nil
 		}
-		certs, err := enroll.Certificates(ctx, r.c)
+		present, err := issued.HasMachine(ctx, r.c, m.Name)
 		if err != nil {
 			return err.Error(), nil
 		}
-		if slices.ContainsFunc(certs, func(c enroll.Certificate) bool { return c.Name == m.Name && !c.Revoked }) {
+		if present {
 			return "", errors.New("the removal has been cancelled meanwhile, or undone by a restore")
 		}
 		return "", nil

@@ -18,18 +18,18 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
-	"github.com/jubatus/jubatus-go/visor/enroll"
 )
 
 // A machine that was removed is not listed again when its successor at the same address is absent.
 func TestRemovedMachineHasNoMember(t *testing.T) {
 	s := site{
-		certs:  []enroll.Certificate{{Name: "old", Role: cert.Node, Address: "10.0.0.1", Revoked: true}, {Name: "new", Role: cert.Node, Address: "10.0.0.1"}},
+		certs:  []issued.Certificate{{Name: "old", Role: cert.Node, Address: "10.0.0.1", Revoked: true}, {Name: "new", Role: cert.Node, Address: "10.0.0.1"}},
 		survey: &member.Survey{Ensemble: &member.Ensemble{Members: []member.Member{{Address: "10.0.0.1:2379"}}}},
 	}
 	if all := s.machines(); len(all) != 1 || all[0].Name != "new" || all[0].Member != "voter" {
@@ -40,10 +40,41 @@ func TestRemovedMachineHasNoMember(t *testing.T) {
 	}
 }
 
+func TestExpiredMachineIsListedAndRevoked(t *testing.T) {
+	ctx := t.Context()
+	c := coordtest.NewFake().Open()
+	defer c.Close()
+	if err := coord.CreateDirs(ctx, c, coord.Root, coord.Root+"/access", cert.CertificatesPath); err != nil {
+		t.Fatal(err)
+	}
+	entry := `{"role": "node", "address": "10.0.0.1", "expires": "2001-01-01T00:00:00Z"}`
+	if _, err := c.Create(ctx, cert.CertificatesPath+"/old", []byte(entry), coord.Persistent); err != nil {
+		t.Fatal(err)
+	}
+	r := &run{c: c, survey: func(context.Context) *member.Survey { return &member.Survey{Ensemble: &member.Ensemble{}} }}
+	list := func() []machine {
+		s, err := r.site(ctx)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return s.machines()
+	}
+
+	if all := list(); len(all) != 1 || all[0].Address != "10.0.0.1" || all[0].State != "absent" {
+		t.Errorf("the machines are %v", all)
+	}
+	if err := (fleet.Ensemble{}).Revoke(ctx, c, "old"); err != nil {
+		t.Fatal(err)
+	}
+	if all := list(); len(all) > 0 {
+		t.Errorf("after the removal, the machines are %v", all)
+	}
+}
+
 func TestShortHostNames(t *testing.T) {
 	var s site
 	for i, address := range []string{"pod-0.nodes.svc", "pod-0.nodes.svc", "db.east", "db.west", "10.0.0.1", "m0.east"} {
-		s.certs = append(s.certs, enroll.Certificate{Name: fmt.Sprint("m", i), Role: cert.Node, Address: address})
+		s.certs = append(s.certs, issued.Certificate{Name: fmt.Sprint("m", i), Role: cert.Node, Address: address})
 	}
 	for text, want := range map[string]string{"pod-0": "pod-0.nodes.svc", "pod": "pod", "db": "db", "10": "10", "m0": "m0", "": ""} {
 		if got := s.expand(text); got != want {

@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/visor/enroll"
@@ -116,12 +117,15 @@ func (t *tool) issue() error {
 
 func (t *tool) list() error {
 	return t.with(func(ctx context.Context, c coord.Coordinator) error {
-		all, err := enroll.Certificates(ctx, c)
+		all, err := issued.List(ctx, c)
 		if err != nil {
 			return err
 		}
 		rows := [][]string{{"NAME", "ROLE", "ADDRESS", "EXPIRES"}}
 		for _, one := range all {
+			if one.Expired(time.Now()) && !one.IsMachine() {
+				continue
+			}
 			expires := one.Expires.Local().Format(timeFormat)
 			if one.Revoked {
 				expires = "removed"

@@ -228,9 +228,21 @@ func (r *run) prepare(ctx context.Context) (err error) {
 		return err
 	}
 	if next == renew {
-		return enroll.Reissue(r.machine.TLS(), r.machine.Address, r.lifetime)
+		return r.renew(ctx, before)
 	}
 	return nil
+}
+
+// renew replaces the machine's expired certificate. Only then do the other machines reveal whether they have removed it.
+func (r *run) renew(ctx context.Context, before coordination.Machine) error {
+	if err := enroll.Reissue(r.machine.TLS(), r.machine.Address, r.lifetime); err != nil {
+		return err
+	}
+	before.Members = r.machine.Members
+	if removed, err := r.checkIdentity(ctx, before); !removed {
+		return err
+	}
+	return r.prepare(ctx) // which now refuses, or joins as a new machine
 }
 
 // directory returns the directory of the machine.

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -34,8 +34,7 @@ func (t *tool) revoke() error {
 
 // checkRevoke returns an error if the cluster needs the running processes of the machine with a name.
 func (t *tool) checkRevoke(ctx context.Context, c coord.Coordinator, name string) error {
-	all, err := enroll.Certificates(ctx, c)
-	if !slices.ContainsFunc(all, func(one enroll.Certificate) bool { return one.Name == name && one.Role == cert.Node && !one.Revoked }) {
+	if present, err := issued.HasMachine(ctx, c, name); !present {
 		return err
 	}
 	losses, err := t.onlyCopies(ctx, c, name)

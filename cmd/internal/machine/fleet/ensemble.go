@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -48,9 +49,8 @@ func slots(addresses []string) (all []member.Slot) {
 
 // Revoke implements wanted.Ensemble.
 func (Ensemble) Revoke(ctx context.Context, c coord.Coordinator, machine string) error {
-	all, err := enroll.Certificates(ctx, c)
-	if !slices.ContainsFunc(all, func(x enroll.Certificate) bool { return x.Name == machine && !x.Revoked }) {
-		return err // it has none that is valid
+	if present, err := issued.HasMachine(ctx, c, machine); !present {
+		return err
 	}
 	return enroll.Revoke(ctx, c, machine)
 }
