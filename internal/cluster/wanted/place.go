@@ -23,6 +23,7 @@ type fleet struct {
 	leaving      map[string]bool          // connected ones that are being removed
 	novices      map[string]bool          // connected ones that have joined lately
 	absent       map[string]time.Duration // the others that have servers, and for how long
+	gone         map[string]bool          // absent ones that the operator has given up
 	replaceAfter time.Duration
 }
 
@@ -97,6 +98,9 @@ func place(m Model, f fleet, c census) map[string]int {
 			expected += n
 		case len(c.away) == 0 && c.active >= m.Servers:
 			delete(next, name)
+		case f.gone[name] && (c.active >= m.Servers || f.awaitsAny(m)):
+			// A removal does not wait for the servers of other machines. planner.forgotten waits for its own.
+			delete(next, name)
 		}
 	}
 	// ranked returns the connected machines that stay, from the emptiest to the fullest.
@@ -129,6 +133,16 @@ func place(m Model, f fleet, c census) map[string]int {
 		next[name]++
 	}
 	return next
+}
+
+// awaitsAny reports whether a model has servers on an absent machine that has not been given up.
+func (f fleet) awaitsAny(m Model) bool {
+	for name := range f.absent {
+		if m.Machines[name] > 0 && !f.gone[name] {
+			return true
+		}
+	}
+	return false
 }
 
 // removed is the absence of a machine that was removed from the cluster.

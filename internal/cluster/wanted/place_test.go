@@ -71,6 +71,26 @@ func TestPlace(t *testing.T) {
 	}
 }
 
+func TestGoneMachineDoesNotWaitForAnother(t *testing.T) {
+	m := Model{Servers: 3, Machines: counts{"a": 1, "b": 1, "c": 1}}
+	f := fleet{
+		load:         counts{"a": 1, "d": 0},
+		absent:       map[string]time.Duration{"b": removed, "c": time.Minute},
+		gone:         map[string]bool{"b": true},
+		replaceAfter: defaultReplaceAfter,
+	}
+	servers := census{registered: 1, active: 1, away: map[string]time.Duration{"on c": time.Minute}}
+	if got, want := place(m, f, servers), (counts{"a": 1, "c": 1, "d": 1}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+
+	f.gone["c"] = true
+	f.absent["c"] = removed
+	if got := place(m, f, servers); got["b"] == 0 {
+		t.Errorf("the removal does not wait for the new servers: %v", got)
+	}
+}
+
 // From every placement, a model reaches an even one, and never has fewer servers than it had or wants.
 func TestPlacementsConverge(t *testing.T) {
 	total := func(c counts) int { return c["a"] + c["b"] + c["c"] }

@@ -61,7 +61,14 @@ func (m Model) equal(other Model) bool {
 
 // observe returns the state of the machines.
 func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
-	f := fleet{map[string]int{}, map[string]bool{}, map[string]bool{}, map[string]time.Duration{}, cmp.Or(p.ReplaceAfter, defaultReplaceAfter)}
+	f := fleet{
+		load:         map[string]int{},
+		leaving:      map[string]bool{},
+		novices:      map[string]bool{},
+		absent:       map[string]time.Duration{},
+		gone:         map[string]bool{},
+		replaceAfter: cmp.Or(p.ReplaceAfter, defaultReplaceAfter),
+	}
 	for _, m := range machines {
 		if f.load[m.Name] = 0; now.Sub(m.Joined) < novice {
 			f.novices[m.Name] = true
@@ -77,8 +84,9 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 				f.load[name] += n
 				continue
 			}
+			f.gone[name] = r.Leaving[name].Gone
 			absent[name] = cmp.Or(p.absent[name], now)
-			if f.absent[name] = now.Sub(absent[name]); r.Authority != p.Authority || p.Removed(name) || r.Leaving[name].Gone {
+			if f.absent[name] = now.Sub(absent[name]); r.Authority != p.Authority || p.Removed(name) || f.gone[name] {
 				f.absent[name] = removed
 			}
 		}
