@@ -98,6 +98,15 @@ func (r *Replacement) Commit() error {
 	return SyncDir(filepath.Dir(r.path))
 }
 
+// CommitAs is like Commit for another path in the same directory. The file at the first path stays as it is.
+func (r *Replacement) CommitAs(path string) error {
+	if err := Writable(path); err != nil {
+		return err
+	}
+	r.path = path
+	return r.Commit()
+}
+
 // Discard removes the new file unless it has replaced the old one.
 func (r *Replacement) Discard() {
 	if !r.done {

@@ -63,6 +63,7 @@ type Archive struct {
 	database  *io.SectionReader
 	models    map[Cluster][]model    // in the order of the file; that of a model file has a Cluster without a name
 	described map[string]description // see contents
+	missing   []Cluster              // see contents
 
 	deployments map[string]Deployment // see contents
 	merged      *Merged               // if the archive was made of that
@@ -139,6 +140,9 @@ func (a *Archive) modelsOf(c Cluster) ([]model, error) {
 		if models := a.models[c]; len(models) > 0 {
 			return models, nil
 		}
+	}
+	if err := a.checkSaved(c.Type, c.Name); err != nil {
+		return nil, err
 	}
 	return nil, errors.New("the backup has no model of " + c.String())
 }
@@ -222,6 +226,13 @@ func (a *Archive) verify(entries map[string]*io.SectionReader) (map[string]liste
 			return nil, err
 		}
 		listed[f.Name] = f
+	}
+	for _, name := range c.Missing {
+		cluster, err := ParseCluster(name)
+		if err != nil {
+			return nil, err
+		}
+		a.missing = append(a.missing, cluster)
 	}
 	a.described = c.Clusters
 	a.deployments = c.ZooKeeper

@@ -61,6 +61,9 @@ func (a *Archive) Whole(c Cluster) (Merged, error) {
 
 // Choose returns the cluster whose model a command means: that with a name, or else the only one. typ may be empty.
 func (a *Archive) Choose(typ, name string) (Cluster, error) {
+	if err := a.checkSaved(typ, name); err != nil {
+		return Cluster{}, err
+	}
 	all := a.Clusters()
 	fitting := slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return typ != "" && c.Type != typ })
 	if named := slices.DeleteFunc(slices.Clone(fitting), func(c Cluster) bool { return c.Name != name }); len(named) == 1 {

@@ -28,6 +28,7 @@ type contents struct {
 	Version  uint64                 `json:"version"`
 	Files    []listedFile           `json:"files,omitempty"`
 	Clusters map[string]description `json:"clusters,omitempty"` // with models, by TYPE/NAME
+	Missing  []string               `json:"missing,omitempty"`  // TYPE/NAME of the models that a partial backup lacks
 
 	ZooKeeper map[string]Deployment `json:"zookeeper,omitempty"` // by TYPE/NAME, if the clusters ran there
 }

@@ -45,23 +45,36 @@ func (s *Servers) Save(ctx context.Context, to *Writer, named []Cluster, w io.Wr
 	if s.ZooKeeper != "" { // from which clusters can move one at a time
 		all = slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return !slices.Contains(named, c) })
 	}
+
+	var failed incompleteError
 	for _, c := range all {
 		text := c.String() + ": configuration only, because it was not named\n"
 		if slices.Contains(named, c) {
 			optional := everything && strings.HasSuffix(c.Name, wanted.ChallengerSuffix) && record.Has(c.Type, record.Cluster(c.Type, c.Name))
-			if text, err = s.saveOne(ctx, c, to, optional); err != nil {
-				return fmt.Errorf("the model of %s: %w\nNo backup was written. %s", c, err, s.rest(named, c))
+			if text, err = s.saveOne(ctx, c, to, optional, &failed); err != nil {
+				return fmt.Errorf("the model of %s: %w\nNo backup was written", c, err)
 			}
+		}
+		if failed.causes != nil && !s.Partial {
+			break
 		}
 		if _, err := io.WriteString(w, activity.VisibleLines(text, 1000)); err != nil {
 			return err
 		}
 	}
-	return nil
+
+	switch {
+	case failed.causes == nil:
+		return nil
+	case s.Partial && len(to.contents.Clusters) > 0:
+		return &failed
+	}
+	return fmt.Errorf("%w\nNo backup was written. %s", failed.causes, s.rest(named, failed.missing))
 }
 
-// saveOne adds the model of a cluster, and returns the report. If that is optional, a failure only leaves it out.
-func (s *Servers) saveOne(ctx context.Context, c Cluster, to *Writer, optional bool) (report string, err error) {
+// saveOne adds the model of a cluster, and returns the report. A model that cannot be saved is left out, and is added
+// to failed unless it is optional. An error means that the backup cannot continue.
+func (s *Servers) saveOne(ctx context.Context, c Cluster, to *Writer, optional bool, failed *incompleteError) (report string, err error) {
 	rewind, err := to.mark()
 	if err != nil {
 		return "", err
@@ -70,11 +83,18 @@ func (s *Servers) saveOne(ctx context.Context, c Cluster, to *Writer, optional b
 	switch {
 	case err == nil:
 		return saved.report(), nil
-	case !optional || ctx.Err() != nil:
+	case ctx.Err() != nil:
 		return "", err
 	}
+
 	delete(to.contents.Clusters, c.String())
-	return fmt.Sprintf("%s: warning: configuration only, because the challenger cannot be saved: %v\n", c, err), rewind()
+	delete(to.contents.ZooKeeper, c.String())
+	if optional {
+		return fmt.Sprintf("%s: warning: configuration only, because the challenger cannot be saved: %v\n", c, err), rewind()
+	}
+	failed.add(c, err)
+	to.contents.Missing = append(to.contents.Missing, c.String())
+	return c.String() + ": the model cannot be saved\n", rewind()
 }
 
 // SaveOnly writes an archive with the model of one cluster, and without a database. It reports to w like Save.
@@ -104,9 +124,9 @@ func (s *Servers) Export(ctx context.Context, c Cluster, name string, w io.Write
 	return a.Extract(c, name)
 }
 
-// rest says how to back up the clusters other than one.
-func (s *Servers) rest(all []Cluster, without Cluster) string {
-	others := Arguments(slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return c == without }))
+// rest says how to back up the clusters other than some.
+func (s *Servers) rest(all, without []Cluster) string {
+	others := Arguments(slices.DeleteFunc(slices.Clone(all), func(c Cluster) bool { return slices.Contains(without, c) }))
 	switch {
 	case s.ZooKeeper != "" && others == "":
 		return "The cluster continues on ZooKeeper"

@@ -25,6 +25,9 @@ type Servers struct {
 	// Copy, unless it is nil, gets the model of a server for a backup, after the servers have shared their updates.
 	Copy func(ctx context.Context, addr string) ([]byte, error)
 
+	// Partial lets Save continue after a model has failed, for a partial backup.
+	Partial bool
+
 	// ZooKeeper is the location of the coordination service, if it is one.
 	ZooKeeper string
 	// AcceptLoss allows a backup of ZooKeeper without the parts of servers that are not running.

@@ -212,6 +212,39 @@ func TestFailedBackupKeepsFile(t *testing.T) {
 	})
 }
 
+func TestPartialBackup(t *testing.T) {
+	onSite(t, func(x *site) {
+		x.Partial = true
+		broken := []Cluster{{"graph", "a"}, {"graph", "z"}} // before and after the healthy one
+		for _, c := range broken {
+			x.must(coord.Prepare(x.Context(), x.coordinator, c.Type, c.Name))
+			x.must(coord.WriteConfig(x.Context(), x.coordinator, c.Type, c.Name, []byte(graphConfig)))
+			x.must(coord.CreateDirs(x.Context(), x.coordinator, coord.MasterLockPath(c.Type, c.Name)))
+		}
+		x.must(os.WriteFile(x.file, []byte("complete"), 0o600))
+
+		if _, err := x.backUp(); !strings.Contains(fmt.Sprint(err), "backup.tar.partial, which lacks graph/a graph/z") {
+			x.Errorf("with one healthy model: %v", err)
+		}
+		if _, err := x.backUp(broken...); !strings.Contains(fmt.Sprint(err), "No backup was written") {
+			x.Errorf("with no healthy model: %v", err)
+		}
+		if text, _ := os.ReadFile(x.file); string(text) != "complete" {
+			x.Errorf("the complete backup has become %.20q", text)
+		}
+
+		archive := open(x.T, x.file+partialSuffix)
+		if !slices.Equal(archive.Clusters(), []Cluster{x.cluster}) || !slices.Equal(archive.Missing(), broken) {
+			x.Errorf("the archive has %v, and lacks %v", archive.Clusters(), archive.Missing())
+		}
+		if c, err := archive.Choose("graph", "a"); err == nil {
+			x.Errorf("%s is taken for a missing model", c)
+		}
+		_, err := x.Servers.Load(x.Context(), archive, x.cluster)
+		x.must(err)
+	})
+}
+
 func TestLoadFollowsLayout(t *testing.T) {
 	onSite(t, func(x *site) {
 		_, err := x.backUp()

@@ -6,6 +6,8 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
+	"errors"
+	"fmt"
 	"io"
 	"os"
 	"time"
@@ -16,7 +18,8 @@ import (
 )
 
 // Save writes a backup. saveDatabase writes the database of the coordination service to a path, and
-// saveModels adds models, unless it is nil. If anything fails, an earlier file stays as it is.
+// saveModels adds models, unless it is nil. If anything fails, an earlier file stays as it is. If Servers.Save has
+// added only some models, the backup gets the name with partialSuffix, and the error says so.
 func Save(name string, saveDatabase func(path string) error, saveModels func(to *Writer) error) error {
 	f, err := files.Create(name, files.Private)
 	if err != nil {
@@ -36,8 +39,10 @@ func Save(name string, saveDatabase func(path string) error, saveModels func(to 
 	if err := to.database(database); err != nil {
 		return err
 	}
+
+	var incomplete *incompleteError
 	if saveModels != nil {
-		if err := saveModels(to); err != nil {
+		if err := saveModels(to); err != nil && !errors.As(err, &incomplete) {
 			return err
 		}
 	}
@@ -47,7 +52,15 @@ func Save(name string, saveDatabase func(path string) error, saveModels func(to 
 	if err := to.tar.Close(); err != nil {
 		return err
 	}
-	return f.Commit()
+
+	if incomplete == nil {
+		return f.Commit()
+	}
+	partial := name + partialSuffix
+	if err := f.CommitAs(partial); err != nil {
+		return errors.Join(incomplete, err)
+	}
+	return fmt.Errorf("%w\n%s was not written. The other models are in %s, which lacks %s", incomplete, name, partial, Arguments(incomplete.missing))
 }
 
 // Writer writes an archive.

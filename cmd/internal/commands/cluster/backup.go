@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
@@ -60,7 +61,7 @@ func (r *run) findSource() error {
 // backUpEtcd writes a backup with the models of the named clusters, or of all, to a path.
 func (r *run) backUpEtcd(path string, named []backup.Cluster) error {
 	saveModels := func(to *backup.Writer) error {
-		return r.withServers(func(_ coord.Coordinator, s *backup.Servers) error { return s.Save(r.ctx, to, named, r.out) })
+		return r.withServers(func(_ coord.Coordinator, s *backup.Servers) error { return r.saveModels(s, to, named) })
 	}
 	if r.cli.Bool("no_models") {
 		saveModels = nil
@@ -70,6 +71,20 @@ func (r *run) backUpEtcd(path string, named []backup.Cluster) error {
 		saveDatabase = r.exportDatabase
 	}
 	return backup.Save(path, saveDatabase, saveModels)
+}
+
+// saveModels adds the models of the named clusters, or of all, to a backup.
+func (r *run) saveModels(s *backup.Servers, to *backup.Writer, named []backup.Cluster) error {
+	s.Partial = !stream.Is(r.args[0]) // the reader of a stream would store a partial backup under the name of a complete one
+	return s.Save(r.ctx, to, named, r.out)
+}
+
+// warnOfMissing names the models that a partial backup lacks.
+func (r *run) warnOfMissing(a *backup.Archive) {
+	if missing := backup.Arguments(a.Missing()); missing != "" {
+		command.Warn(r.cli, fmt.Sprintf("the backup is partial, and lacks %s. Their servers keep what they have, and new ones begin empty. "+
+			"To take these models from an earlier backup: jubatus cluster load FILE %[1]s", missing))
+	}
 }
 
 // divert prints messages to standard error if an output is a stream.

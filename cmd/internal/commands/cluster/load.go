@@ -53,6 +53,9 @@ func (r *run) load() error {
 		if err != nil {
 			return err
 		}
+		if len(names) == 0 {
+			r.warnOfMissing(a)
+		}
 		return r.loadFrom(a, files, clusters, len(names) > 0)
 	})
 }

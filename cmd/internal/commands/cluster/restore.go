@@ -29,6 +29,7 @@ func (r *run) restore() error {
 		return err
 	}
 	return r.withArchive(func(a *backup.Archive) error {
+		r.warnOfMissing(a)
 		deployments, err := a.Deployments()
 		if err != nil {
 			return err

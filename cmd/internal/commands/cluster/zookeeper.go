@@ -19,7 +19,7 @@ func (r *run) backUpZooKeeper(path string, named []backup.Cluster) error {
 		servers.AcceptLoss = r.cli.Bool("accept_loss")
 		err := backup.Save(path,
 			func(database string) error { return r.exportConfigs(c, named, database) },
-			func(to *backup.Writer) error { return servers.Save(r.ctx, to, named, r.out) })
+			func(to *backup.Writer) error { return r.saveModels(servers, to, named) })
 		if denied(err) {
 			return fmt.Errorf("servers give their models only to machines of their cluster: run this beside one of its servers or proxies\n%w", err)
 		}
