@@ -86,7 +86,11 @@ type entry struct {
 	path  string
 	ring  bool
 	state atomic.Pointer[snapshot]
+	asked atomic.Bool // whether it was read while empty, since the last call of obsolete
 }
+
+// obsoletePeriod is how often a view checks whether an empty directory still needs its watch.
+const obsoletePeriod = 5 * time.Second
 
 // snapshot is the content of a directory at one time. It is immutable.
 type snapshot struct {
@@ -96,6 +100,8 @@ type snapshot struct {
 	ring   *Ring
 	stale  bool // it has nodes that are not in the tree now
 }
+
+func (s *snapshot) isEmpty() bool { return len(s.names) == 0 && len(s.hashes) == 0 }
 
 // NewView returns an empty view, which must be closed.
 func NewView(c Coordinator, logger *slog.Logger) *View {
@@ -114,7 +120,7 @@ func NewView(c Coordinator, logger *slog.Logger) *View {
 // Nodes returns the processes registered in a directory, sorted by name as
 // bytes. The caller must not change the slice. Only the first call for a
 // directory reads it and can fail; later ones return the cached state. If the
-// parent directory is missing, later calls may read again.
+// parent directory is missing or was deleted, later calls may read again.
 //
 // The path may contain the name of a cluster that a client has sent. It need not
 // exist: the number of missing clusters that are cached is limited. Nothing else
@@ -152,18 +158,27 @@ func (v *View) get(ctx context.Context, path string, ring bool) (*snapshot, erro
 	e := v.entries[path]
 	v.mu.RUnlock()
 	if e != nil {
-		return e.state.Load(), nil
+		s := e.state.Load()
+		if s.isEmpty() {
+			e.asked.Store(true)
+		}
+		return s, nil
 	}
 	dir := parent(path)
 	known, changes := v.missing.has(dir)
 	if known {
 		return v.empty, nil
 	}
+	if _, limited := ctx.Deadline(); !limited { // the caller may expect an entry that has been dropped
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, attemptTimeout)
+		defer cancel()
+	}
 	s, err := v.fetch(ctx, path, ring, &snapshot{})
 	if err != nil {
 		return nil, err
 	}
-	if len(s.names) == 0 && len(s.hashes) == 0 {
+	if s.isEmpty() {
 		_, err := v.c.Get(ctx, dir)
 		if errors.Is(err, ErrNoNode) && v.missing.add(dir, changes) {
 			v.watchForMissing(parent(dir))
@@ -217,14 +232,27 @@ func (v *View) fetch(ctx context.Context, path string, ring bool, old *snapshot)
 	return s, nil
 }
 
-// follow keeps an entry up to date.
+// follow keeps an entry up to date, and drops it when it is obsolete.
 func (v *View) follow(e *entry) {
-	changes := v.c.Watch(v.ctx, e.path)
+	ctx, cancel := context.WithCancel(v.ctx)
+	defer cancel()
+	changes := v.c.Watch(ctx, e.path)
+
 	var again <-chan time.Time
 	for {
+		var idle <-chan time.Time
+		if e.state.Load().isEmpty() {
+			idle = time.After(obsoletePeriod)
+		}
 		select {
-		case <-v.ctx.Done():
+		case <-ctx.Done():
 			return
+		case <-idle:
+			if v.obsolete(e) {
+				v.drop(e)
+				return
+			}
+			continue
 		case <-changes:
 		case <-again:
 		}
@@ -233,6 +261,23 @@ func (v *View) follow(e *entry) {
 			again = time.After(delay)
 		}
 	}
+}
+
+// obsolete reports whether an empty entry is no longer read, and its parent has been deleted, as that of a deleted model is.
+func (v *View) obsolete(e *entry) bool {
+	if e.asked.Swap(false) {
+		return false
+	}
+	ctx, cancel := context.WithTimeout(v.ctx, attemptTimeout)
+	defer cancel()
+	_, err := v.c.Get(ctx, parent(e.path))
+	return errors.Is(err, ErrNoNode)
+}
+
+func (v *View) drop(e *entry) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	delete(v.entries, e.path)
 }
 
 // refresh reads an entry again. It returns the delay after which that must be

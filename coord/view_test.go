@@ -283,3 +283,48 @@ func BenchmarkMembers(b *testing.B) {
 		}
 	}
 }
+
+// watchCounter counts the watches that have not ended.
+type watchCounter struct {
+	coord.Coordinator
+	open atomic.Int32
+}
+
+func (c *watchCounter) Watch(ctx context.Context, path string) <-chan struct{} {
+	c.open.Add(1)
+	context.AfterFunc(ctx, func() { c.open.Add(-1) })
+	return c.Coordinator.Watch(ctx, path)
+}
+
+func TestViewDropsDeletedClusters(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		_, c := cluster(t)
+		watches := &watchCounter{Coordinator: c}
+		view := coord.NewView(watches, quiet)
+		defer view.Close()
+		actives := coord.ActivesPath("classifier", "c")
+		if _, err := view.Nodes(t.Context(), actives); err != nil {
+			t.Fatal(err)
+		}
+
+		time.Sleep(time.Minute)
+		if n := watches.open.Load(); n != 1 {
+			t.Errorf("a cluster without servers has %d watches", n)
+		}
+
+		for _, path := range []string{coord.ConfigLockPath("classifier", "c"), coord.ClusterPath("classifier", "c")} {
+			if err := c.Delete(t.Context(), path); err != nil {
+				t.Fatal(err)
+			}
+		}
+		time.Sleep(time.Minute)
+		if n := watches.open.Load(); n != 0 {
+			t.Errorf("a deleted cluster has %d watches", n)
+		}
+
+		register(t, c, peers[0])
+		if got, err := view.Nodes(t.Context(), actives); !cmp.Equal(got, peers[:1]) {
+			t.Errorf("the next cluster with the name has %v, %v", got, err)
+		}
+	})
+}
