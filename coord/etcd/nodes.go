@@ -318,13 +318,18 @@ func (s *sequential) next(ctx context.Context, etcd *clientv3.Client) error {
 	return nil
 }
 
-// Delete implements coord.Coordinator. It does not delete the nodes below.
+// Delete implements coord.Coordinator. It does not delete the nodes below. If there are none, it also deletes
+// the counter of the node's sequential children, as ZooKeeper does.
 func (c *Client) Delete(ctx context.Context, path string) error {
 	return c.call(ctx, "delete", path, func(ctx context.Context, etcd *clientv3.Client, _ bool) error {
-		_, err := etcd.Txn(ctx).Then(
-			clientv3.OpDelete(path),
-			clientv3.OpDelete(directoryKey(path)),
-		).Commit()
+		key := clientv3.OpDelete(path)
+		mark := clientv3.OpDelete(directoryKey(path))
+		counter := clientv3.OpDelete(sequenceKey(below(path)))
+		_, err := etcd.Txn(ctx).
+			If(absent(below(path)).WithPrefix()).
+			Then(key, mark, counter).
+			Else(key, mark).
+			Commit()
 		return err
 	})
 }

@@ -137,3 +137,29 @@ func TestSequentialDiscardedFirst(t *testing.T) {
 		t.Errorf("nodes %q, %v", got, err)
 	}
 }
+
+// The counter must outlast the children, or a new node of a lock would come before that of its holder.
+func TestCounterIsDeletedWithEmptyDirectory(t *testing.T) {
+	m := startMember(t)
+	c := open(t, 0, m.client)
+	child, err := c.createSequential(t.Context(), "/lock/wlock_", nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	for i, step := range []struct {
+		path     string
+		counters int64
+	}{{"/lock", 1}, {child, 1}, {"/lock", 0}} {
+		if err := c.Delete(t.Context(), step.path); err != nil {
+			t.Fatal(err)
+		}
+		found, err := m.plain().Get(t.Context(), sequencePrefix, clientv3.WithPrefix())
+		if err != nil {
+			t.Fatal(err)
+		}
+		if found.Count != step.counters {
+			t.Errorf("step %d leaves %d counters, want %d", i, found.Count, step.counters)
+		}
+	}
+}
