@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -130,7 +131,7 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
 	}
 
-	r := &round{Keeper: k, c: c, view: view, agent: agent, ids: map[string]generation{}}
+	r := &round{Keeper: k, c: c, view: view, agent: agent, ids: map[string]generation{}, deleted: map[activity.Cluster]bool{}}
 	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	tick := time.NewTicker(period)
@@ -166,6 +167,8 @@ type round struct {
 	drained time.Time             // when this machine was last known to have nothing left to hand over
 	current bool                  // whether the record and the machines have been read since they have changed
 	ids     map[string]generation // by the name of a model
+
+	deleted map[activity.Cluster]bool // models that no longer exist, but have had servers here since
 }
 
 // generation is the last model that had a name. A machine can miss that one was deleted or restored.
@@ -244,6 +247,7 @@ func (r *round) direct(ctx context.Context, record Record) error {
 		}
 	}
 	stranded, err := r.stranded(ctx, record)
+	err = errors.Join(err, r.forgetDeleted(ctx, record, own))
 	if len(own) == 0 {
 		err = errors.Join(err, r.reportDrained(ctx, record))
 	}

@@ -234,6 +234,7 @@ func (a *Agent) Erase(id string) error {
 		return errors.New("a version is still being written")
 	}
 	defer h.replicating.Unlock()
+	defer a.histories.Delete(id)
 	return a.Store.Erase(id)
 }
 

@@ -1,0 +1,64 @@
+package wanted
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+)
+
+// forgetDeleted drops what this machine's servers of deleted models leave behind, once they have ended. If the machine was
+// absent during the deletion, they have started again and created their cluster's directories.
+func (r *round) forgetDeleted(ctx context.Context, record Record, own []Server) error {
+	runs := func(name string) bool {
+		return slices.ContainsFunc(own, func(s Server) bool { return s.Name == name })
+	}
+	maps.DeleteFunc(r.ids, func(name string, _ generation) bool {
+		_, exists := record.Models[name]
+		return !exists && !runs(name)
+	})
+
+	for _, s := range own {
+		if s.Wanted && !record.Has(s.Type, s.Name) {
+			r.deleted[activity.Cluster{Type: s.Type, Name: s.Name}] = true
+		}
+	}
+	for cluster := range r.deleted {
+		if runs(cluster.Name) {
+			continue
+		}
+		if err := deleteLeftovers(ctx, r.c, cluster.Type, cluster.Name); err != nil {
+			return err
+		}
+		delete(r.deleted, cluster)
+	}
+	return nil
+}
+
+// deleteLeftovers deletes the directories of a cluster, unless its name is in use again.
+func deleteLeftovers(ctx context.Context, c coord.Coordinator, typ, name string) error {
+	// The list comes first, so that it cannot have the manifest of a model that is created after the checks.
+	dir := coord.ClusterPath(typ, name)
+	children, err := c.Children(ctx, dir)
+	if err != nil {
+		return err
+	}
+
+	record, err := Read(ctx, c)
+	if err != nil || record.Has(typ, name) {
+		return err
+	}
+	if _, err := coord.ReadConfig(ctx, c, typ, name); !errors.Is(err, coord.ErrNoNode) {
+		return err
+	}
+
+	for _, child := range children {
+		if err := deleteTree(ctx, c, dir+"/"+child); err != nil {
+			return err
+		}
+	}
+	return c.Delete(ctx, dir)
+}

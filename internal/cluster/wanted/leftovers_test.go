@@ -1,0 +1,46 @@
+package wanted
+
+import (
+	"slices"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+)
+
+func TestReturningMachineLeavesNoKeys(t *testing.T) {
+	ctx := t.Context()
+	c := coordtest.NewFake().Open()
+	defer c.Close()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	var own []Server
+	for _, name := range []string{"configured", "created", "deleted", "stopping"} {
+		must(coord.Prepare(ctx, c, "stat", name))
+		own = append(own, Server{Type: "stat", Name: name, Wanted: true})
+	}
+	r := &round{c: c, ids: map[string]generation{"deleted": {}}, deleted: map[activity.Cluster]bool{}}
+	must(r.forgetDeleted(ctx, Record{}, own))
+
+	must(coord.WriteConfig(ctx, c, "stat", "configured", []byte("{}")))
+	must(Update(ctx, c, func(record *Record) error {
+		record.Models["created"] = Model{Type: "stat"}
+		return nil
+	}))
+	must(r.forgetDeleted(ctx, Record{}, own[3:]))
+
+	left, err := c.Children(ctx, coord.TypePath("stat"))
+	must(err)
+	if want := []string{"configured", "created", "stopping"}; !slices.Equal(left, want) {
+		t.Errorf("the tree has %v, want %v", left, want)
+	}
+	if len(r.ids) != 0 || len(r.deleted) != 1 {
+		t.Errorf("the agent remembers %v and %v", r.ids, r.deleted)
+	}
+}
