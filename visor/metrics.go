@@ -28,12 +28,13 @@ func (a *Agent) metrics() metrics.Collector {
 	return func(set metrics.Set) {
 		ctx, cancel := context.WithTimeout(context.Background(), childrenLimit)
 		defer cancel()
-		var list []Child
-		if a.do(ctx, func() { list = a.plan.list() }) {
-			n := make(map[State]int)
-			for _, c := range list {
-				n[c.State]++
+		n := make(map[State]int)
+		count := func() {
+			for _, c := range a.plan.children {
+				n[c.condition(time.Now())]++
 			}
+		}
+		if a.do(ctx, count) {
 			for _, s := range []State{Running, Stopping, Backoff, Failed} {
 				set(childrenNow, float64(n[s]), string(s))
 			}

@@ -19,6 +19,9 @@ const (
 	// crashWindow.
 	maxCrashes  = 5
 	crashWindow = time.Minute
+	// probation is how long a retry must run until it no longer counts as failed. A child that runs so
+	// long between its crashes has no more than maxCrashes within crashWindow.
+	probation = crashWindow / maxCrashes
 	// handoverGrace is how long a server of a wanted model may take to leave. It has a limit of its own,
 	// which depends on the size of its model.
 	handoverGrace = 6 * time.Hour
@@ -67,6 +70,16 @@ type child struct {
 	Deadline time.Time `json:"-"` // stopping: when it is killed; zero if it was
 	Cleaning bool      `json:"-"` // its process crashed, and the nodes are being deleted
 	Adopted  bool      `json:"-"`
+	Retry    bool      `json:"-"` // it replaces a failed server of a wanted model, and no earlier process has outlasted the probation
+}
+
+// condition returns the state for metrics. A failed server stays failed during retries, so that its alert does not end each minute.
+func (c *child) condition(now time.Time) State {
+	unproven := c.State == Backoff || c.State == Running && now.Sub(c.Started) < probation
+	if c.Retry && unproven {
+		return Failed
+	}
+	return c.State
 }
 
 // verb is what to do with a child.
@@ -154,7 +167,9 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 			return nil, refusedf("no port is free for %d of %d processes.", need-len(fresh), need)
 		}
 		next.ports.use(port)
-		fresh = append(fresh, &child{server: with(port), State: Backoff})
+		c := &child{server: with(port), State: Backoff}
+		c.Retry = c.Wanted && len(fresh) < failed
+		fresh = append(fresh, c)
 	}
 	*p = next
 	for _, c := range fresh {
@@ -194,6 +209,9 @@ func (p *plan) startFailed(c *child, reason string, now time.Time) []action {
 // exited records that a child's process has ended.
 func (p *plan) exited(c *child, how exit, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
+	if now.Sub(c.Started) >= probation {
+		c.Retry = false
+	}
 	asked := c.State == Stopping
 	if !asked {
 		c.Error, c.Output = how.text, how.output

@@ -497,3 +497,31 @@ func TestPlanHolds(t *testing.T) {
 		})
 	})
 }
+
+func TestRetryCountsAsFailed(t *testing.T) {
+	p := newTestPlan()
+	model := server{Program: "jubastat", Name: "a", Port: 9199, Wanted: true}
+	p.adopt(&child{server: model, State: Failed}, false, noon)
+	actions, err := p.start(model.Program, model.Name, 1, always, func(int) server { return model })
+	if err != nil {
+		t.Fatal(err)
+	}
+	c := p.children[0]
+	expect := func(at time.Duration, want State) {
+		t.Helper()
+		if got := c.condition(after(at)); got != want {
+			t.Errorf("after %v, the server counts as %s, want %s", at, got, want)
+		}
+	}
+
+	p.spawnAll(actions, noon)
+	expect(0, Failed)
+	p.fall(c, crash, after(time.Second))
+	expect(time.Second, Failed)
+
+	p.spawnAll(p.tick(after(2*time.Second)), after(2*time.Second))
+	expect(3*time.Second, Failed)
+	expect(2*time.Second+probation, Running)
+	p.fall(c, crash, after(time.Hour))
+	expect(time.Hour, Backoff)
+}

@@ -39,10 +39,10 @@ groups:
         expr: jubatus_agent_children{state="failed"} > 0
         labels: {severity: critical}
         annotations:
-          summary: "The agent {{ $labels.instance }} does not restart {{ $value }} servers that crashed too often"
+          summary: "The agent {{ $labels.instance }} has {{ $value }} servers that crashed too often"
           action: >-
-            jubactl -c status shows the last lines of the servers. When the cause is removed, start them again with
-            jubactl -c start.
+            Remove the cause that jubatus cluster check or the agent's log names. The agent tries the servers of
+            jubatus model again every minute. Start other servers again as you first did.
 
       - alert: JubatusMemory
         expr: |
