@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -23,7 +24,8 @@ func (h *slotHost) serve(ctx context.Context, s situation) (progress bool, err e
 	}
 	written := s.record
 	if s.record == nil || s.record.Ensemble != m.Ensemble.ID { // lost, unreadable, or never written
-		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: s.self}
+		address := cmp.Or(m.Ensemble.Confirmed[m.ID], s.self) // the slot may have moved meanwhile
+		s.record = &Record{Permanent: true, Ensemble: m.Ensemble.ID, Member: m.ID, Address: address}
 	}
 	if updated := updateRecord(*s.record, m); !equalRecords(updated, written) {
 		return true, writeRecord(string(h.folder), updated)
