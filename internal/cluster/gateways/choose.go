@@ -51,8 +51,12 @@ func compare(a, b *gateway, now time.Time) int {
 // chooseAnswering returns a gateway that has just answered. It pings the best one, and whenever a ping fails or is
 // slow, also the next. Its errors say that the call was not sent.
 func (c *Client) chooseAnswering(ctx context.Context, tried []*gateway) (*gateway, error) {
-	s := search{excluded: slices.Clone(tried), since: time.Now().Add(-freshFor)}
-	s.patience = within(ctx, pingInterval)
+	s := search{
+		excluded: slices.Clone(tried),
+		since:    time.Now().Add(-freshFor),
+		patience: within(ctx, pingInterval),
+		retry:    len(tried) > 0,
+	}
 	for {
 		c.mu.Lock()
 		g, err := s.advance(c)
@@ -87,6 +91,7 @@ type search struct {
 	candidates []candidate
 	since      time.Time     // answers from this time on count
 	patience   time.Duration // for a ping, before the next gateway gets one
+	retry      bool          // whether the call has been at another gateway
 }
 
 // candidate is a gateway whose answer a search waits for.
@@ -106,6 +111,8 @@ func (s *search) advance(c *Client) (*gateway, error) {
 			return g.gateway, nil
 		case g.health.pings > g.pings && g.health.pingErr != nil:
 			failures = append(failures, g.health.pingErr)
+		case s.givesUp(g):
+			failures = append(failures, &rpc.CallError{Kind: rpc.ErrTimeout, Addr: g.addr})
 		default:
 			hopeful = hopeful || s.expects(g)
 			if g.health.pings > g.pings {
@@ -135,6 +142,12 @@ func (s *search) advance(c *Client) (*gateway, error) {
 // expects reports whether a gateway is likely to answer soon.
 func (s *search) expects(g candidate) bool {
 	return g.health.state(time.Now()) != down && time.Since(g.asked) < s.patience
+}
+
+// givesUp reports whether a retry has waited long enough for a silent gateway. The gateways that have just failed
+// the call are likely to recover sooner.
+func (s *search) givesUp(g candidate) bool {
+	return s.retry && time.Since(g.asked) >= s.patience && g.health.silence(time.Now()) >= hedgeAfter
 }
 
 // accepts reports whether a gateway has answered recently enough.

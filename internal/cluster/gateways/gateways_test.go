@@ -118,6 +118,16 @@ func TestSeveralFaults(t *testing.T) {
 			c.Errorf("the queries waited for %v", waited)
 		}
 	})
+	simulate(t, "one is frozen, and the others refuse", func(c *cluster) {
+		c.set(0, refusing)
+		c.set(1, refusing)
+		c.set(2, frozen)
+		for _, want := range []time.Duration{hedgeAfter, pingInterval} {
+			if took, err := c.call(update); took != want || outcome.Of(err) != outcome.ProxyConnect {
+				c.Errorf("got %v after %v, want the refusal after %v", err, took, want)
+			}
+		}
+	})
 	for name, f := range map[string]fault{"all are dead": dead, "all are frozen": frozen} {
 		simulate(t, name, func(c *cluster) {
 			for i := range addresses {

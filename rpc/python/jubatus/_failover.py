@@ -62,14 +62,20 @@ class Request:
                 channel.connect()
             return
 
-        # The limit grows with each round, in case the network is slow.
-        channel.limit(min(self._patience() * 2 ** self._round, self.left))
+        channel.limit(min(self._connect_limit(channel.gateway, now), self.left))
         channel.connect()
         first_try_of_query = self.idempotent and len(self._tried) == 1
         fresh = now - channel.gateway.heard < FRESH and not channel.gateway.lost
         if not first_try_of_query and not fresh:
             channel.ping()
             self.gateways.answered(channel.gateway)
+
+    def _connect_limit(self, gateway: Gateway, now: float) -> float:
+        """Returns how long to wait for a new socket or a ping."""
+        refused = self.error is not None and not isinstance(self.error, errors.RPCError)
+        if refused and gateway.is_down(now):
+            return PING_INTERVAL  # the gateway that has answered is likely to recover sooner
+        return self._patience() * 2.0 ** self._round  # it grows in case the network is slow
 
     def _patience(self) -> float:
         return min(PATIENCE, self.timeout / len(self.gateways.all))
