@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -60,6 +61,8 @@ type backend struct {
 
 	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
 	reporting        atomic.Bool   // whether a goroutine is waiting to report them
+	// recorded is the placement under which a missed update was last written to the manifest.
+	recorded atomic.Pointer[manifest.Placement]
 
 	condition atomic.Uint32
 	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns

@@ -29,7 +29,7 @@ const maxClusters = 4096
 // wait.
 type cluster struct {
 	p                     *Proxy
-	name                  string
+	typ, name             string
 	key                   string // in Proxy.clusters
 	activesPath, ringPath string
 
@@ -68,7 +68,7 @@ func (p *Proxy) cluster(name []byte, model *catalog.Model) (c *cluster) {
 	if model != nil {
 		typ, s, key = model.Service.Type, model.Name, model.Key
 	}
-	return &cluster{p: p, name: s, key: key, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s)}
+	return &cluster{p: p, typ: typ, name: s, key: key, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s)}
 }
 
 // named returns the cluster with a type and a name.

@@ -123,9 +123,43 @@ func (p *Proxy) reportMissed(ctx context.Context, b *backend) error {
 	return nil
 }
 
-// passBy records that an update has gone past an owner. The proxy reports that as soon as it answers,
-// because other proxies read from it.
-func (p *Proxy) passBy(b *backend) {
+// passBy records that an update has gone past an owner, which must learn that, because other proxies read from it.
+func (c *call) passBy(b *backend) {
+	c.p.reportLater(b)
+
+	if b.state() != healthy && c.placement.Ring.Located() && c.p.opt.Coordinator != nil {
+		c.cluster.recordBypass(c.placement, b)
+	}
+}
+
+// recordBypass writes to the manifest that an owner has missed an update. The owner finds that out before
+// it answers its next read, even if this proxy cannot reach it by then.
+func (c *cluster) recordBypass(routed *manifest.Placement, b *backend) {
+	if b.recorded.Swap(routed) == routed {
+		return
+	}
+
+	store := manifest.Store{Coordinator: c.p.opt.Coordinator, Type: c.typ, Name: c.name}
+	change := func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
+		return m.Bypass(routed.MemberAt(b.addr), routed.Stamp), nil
+	}
+	c.p.spawn(func() {
+		ctx, cancel := context.WithTimeout(c.p.ctx, reportLimit)
+		defer cancel()
+
+		// The owner's machine may have had the leader of the coordination service.
+		_, err := store.Update(ctx, change)
+		for err != nil && wait.Sleep(ctx, reportPause) {
+			_, err = store.Update(ctx, change)
+		}
+		if err != nil {
+			b.recorded.CompareAndSwap(routed, nil) // the next update tries again
+		}
+	})
+}
+
+// reportLater reports to an owner that it has missed an update, as soon as it answers.
+func (p *Proxy) reportLater(b *backend) {
 	if b.missed.Add(1); b.reporting.Swap(true) {
 		return
 	}

@@ -76,7 +76,7 @@ func (c *call) carryOn() bool {
 			r.failed, r.failure = append(r.failed, a.server), a.err
 		default:
 			if decisive = append(decisive, a.err); c.placement != nil && c.m.Copies > 1 && !c.reads() && (!answered(a.err) || notLearning(a.err)) {
-				c.p.passBy(a.server)
+				c.passBy(a.server)
 			}
 		}
 	}
@@ -129,7 +129,7 @@ func (c *call) next() {
 			return
 		case len(r.executed) > 0:
 			for _, b := range passed {
-				c.p.passBy(b)
+				c.passBy(b)
 			}
 			c.answer(nil, r.results)
 			c.release()

@@ -139,7 +139,7 @@ func (m Manifest) survivesMachine(missing []string) bool {
 		if m.Ring.Machines[id] == lost || progress.Collected == 0 {
 			continue
 		}
-		if progress.Collected >= progress.Returned {
+		if progress.Collected >= progress.Returned && progress.Bypassed == 0 {
 			return true
 		}
 		returned = append(returned, id)

@@ -42,6 +42,8 @@ func (l Layout) SameOwners(other Layout) bool {
 type Progress struct {
 	Returned  uint64 `json:"returned"`  // since which it receives all updates of its keys
 	Collected uint64 `json:"collected"` // under which it has stored what all members have of its keys
+	// Bypassed is a version under which an update of its keys went only to others since it returned, or 0.
+	Bypassed uint64 `json:"bypassed,omitempty"`
 }
 
 // maxLayouts bounds the history. An owner that has last collected under an earlier layout answers
@@ -80,7 +82,23 @@ func (m Manifest) Own(id string) Manifest {
 	} else {
 		m = m.withLayout(m.withToken(m.Ring.Layout().Tokens, id))
 	}
-	return m.withProgress(id, func(p *Progress) { p.Returned = m.Ring.Version })
+	return m.withProgress(id, func(p *Progress) {
+		p.Returned = m.Ring.Version
+		p.Bypassed = 0
+	})
+}
+
+// Bypass records that an update which was routed by a stamp has not reached an owner. That does not
+// matter if the owner has returned since, because it then collects the update.
+func (m Manifest) Bypass(id string, routed Stamp) Manifest {
+	now := m.stamp()
+	progress, owner := m.Ring.Progress[id]
+	sameModel := routed.Cluster == now.Cluster && routed.Epoch == now.Epoch
+	sinceReturn := progress.Returned <= routed.Ring && routed.Ring <= now.Ring
+	if !sameModel || !owner || !sinceReturn || progress.Bypassed != 0 {
+		return m
+	}
+	return m.withProgress(id, func(p *Progress) { p.Bypassed = routed.Ring })
 }
 
 // Resign gives a member's keys to the other owners. It stays in the roster, so that they collect from it.
@@ -116,8 +134,11 @@ func (m Manifest) restartRing(complete bool) Manifest {
 		tokens = m.withToken(tokens, id)
 	}
 	m.Ring.Layouts, m.Ring.Progress = nil, nil
-	if m = m.withLayout(tokens); complete {
-		for id := range tokens {
+	m = m.withLayout(tokens)
+
+	for id := range tokens {
+		m = m.withProgress(id, func(p *Progress) { p.Returned = m.Ring.Version })
+		if complete {
 			m = m.Collect(id, m.Ring.Version)
 		}
 	}
