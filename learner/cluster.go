@@ -77,7 +77,7 @@ func (c *cluster) open() {
 	c.presence = coord.NewPresence(c.coordinator, c.Log)
 	c.view = coord.NewView(c.coordinator, c.Log)
 	timeout := c.CallTimeout()
-	c.pool = rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
+	c.pool = rpc.NewPool(rpc.PoolOptions{Conns: peerConnections, Client: rpc.ClientOptions{
 		Timeout: timeout, ConnectTimeout: timeout, Dial: c.Dial, TLS: c.Access.Certs.Client, Relay: true,
 	}})
 }

@@ -129,7 +129,22 @@ func (c *cluster) Call(ctx context.Context, to engine.Peer, method string, args 
 	return result, err
 }
 
+// The connections to each other node. A node executes the calls of a connection one after another.
+const (
+	callConnection = iota
+	probeConnection
+	peerConnections
+)
+
 func (c *cluster) call(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error) {
+	return c.callOn(ctx, callConnection, addr, method, args)
+}
+
+func (c *cluster) probe(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error) {
+	return c.callOn(ctx, probeConnection, addr, method, args)
+}
+
+func (c *cluster) callOn(ctx context.Context, connection uint64, addr, method string, args [][]byte) ([]byte, error) {
 	name := []byte(c.Name)
 	if c.handover != nil {
 		name = c.handover.Stamp(ctx).Append(name)
@@ -138,9 +153,9 @@ func (c *cluster) call(ctx context.Context, addr, method string, args ...[]byte)
 	for _, a := range args {
 		params = append(params, a...)
 	}
-	result, err := c.pool.Call(ctx, addr, 0, method, params)
+	result, err := c.pool.Call(ctx, addr, connection, method, params)
 	if rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect) {
-		result, err = c.pool.Call(ctx, addr, 0, method, params)
+		result, err = c.pool.Call(ctx, addr, connection, method, params)
 	}
 	return result, err
 }

@@ -27,7 +27,7 @@ func (n *Node) newHandover() *handover.Handover {
 	return handover.New(handover.Server{
 		Member: c.member, Life: n.life, Copies: copies, Releases: n.service.Type == "graph", Conditional: "remove_node",
 		Compare: n.collect, Empty: n.empty, Epoch: func() uint64 { return n.replica.Current().Clears },
-		Call: c.call, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
+		Call: c.call, Probe: c.probe, Ready: func() { c.membership.Status.Report(membership.Collected) }, Log: n.log,
 	})
 }
 
@@ -70,7 +70,7 @@ func (n *Node) owning(m *service.Method, h rpc.Handler) rpc.Handler {
 	}
 	return func(ctx context.Context, req *rpc.Request, out []byte) (result []byte, err error) {
 		c := routing(m, req)
-		err = n.cluster.handover.Execute(&c, func() (err error) {
+		err = n.cluster.handover.Execute(ctx, &c, func() (err error) {
 			result, err = h(ctx, req, out)
 			return err
 		})
@@ -98,6 +98,13 @@ func (n *Node) registerRouting() {
 	n.server.HandleUnbounded(manifest.MissedMethod, func(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
 		c.handover.Missed()
 		return mpack.AppendBool(out, true), nil
+	})
+	n.server.HandleUnbounded(handover.BypassedMethod, func(_ context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		r := mpack.NewReader(req.Params)
+		d := mpack.Decode(&r)
+		var name, id string
+		d.Tuple(&name, &id)
+		return mpack.AppendUint(out, c.handover.Bypassed(id)), d.Err()
 	})
 	n.server.HandleUnbounded(handover.BarrierMethod, func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		r := mpack.NewReader(req.Params)

@@ -16,16 +16,18 @@ import (
 // withRows runs f for each engine whose rows have two owners, in a world without servers.
 func withRows(t *testing.T, f func(s *schedule)) {
 	for _, typ := range []string{"anomaly", "recommender", "recommender/starter", "graph", "graph/starter"} {
-		t.Run(typ, func(t *testing.T) {
-			t.Parallel()
-			nettest.Simulate(t, func(t *testing.T) {
-				s := &schedule{world: newWorld(t, 0, engineOf(typ))}
-				defer s.close()
-				s.machines = nil
-				f(s)
-			})
-		})
+		t.Run(typ, func(t *testing.T) { withoutServers(t, typ, f) })
 	}
+}
+
+func withoutServers(t *testing.T, typ string, f func(s *schedule)) {
+	t.Parallel()
+	nettest.Simulate(t, func(t *testing.T) {
+		s := &schedule{world: newWorld(t, 0, engineOf(typ))}
+		defer s.close()
+		s.machines = nil
+		f(s)
+	})
 }
 
 // addServers starts one server on the host of each letter.
@@ -135,4 +137,25 @@ func TestRowsAreReadWhileAHostIsReplaced(t *testing.T) {
 			})
 		})
 	}
+}
+
+// The host keeps its sessions, and the only proxy that has noticed its absence is gone when it returns.
+func TestAReturningHostAnswersNoOutdatedRows(t *testing.T) {
+	withoutServers(t, "recommender", func(s *schedule) {
+		s.addServers("abc")
+		s.writeRows(20)
+		s.wantAll()
+
+		absent := s.machines[2].server
+		absent.isolate(true)
+		absent.session.Cut()
+		s.wantAll()
+		time.Sleep(time.Second)
+		s.writeRows(40)
+
+		s.killProxy()
+		s.startProxy()
+		absent.isolate(false)
+		s.wantAll()
+	})
 }

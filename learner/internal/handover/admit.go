@@ -1,6 +1,7 @@
 package handover
 
 import (
+	"context"
 	"errors"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
@@ -32,14 +33,20 @@ var (
 
 // Execute calls do unless the server must refuse the call. Clients that call a server directly get
 // what it has.
-func (h *Handover) Execute(c *Call, do func() error) error {
+func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error {
 	reads := c.Method.Lock == service.Analysis
+	routed := c.Relayed && c.Method.Routing == service.Hashed && (!c.Stamped || c.Stamp.Ring != 0)
+	if routed && reads {
+		if err := h.lease.await(ctx); err != nil {
+			return err
+		}
+	}
+
 	p, reserved := h.Member.Placement(), false
 	if !reads {
 		p, reserved = h.fence.enter(h.Member.Placement)
 		defer h.fence.leave(p)
 	}
-	routed := c.Relayed && c.Method.Routing == service.Hashed && (!c.Stamped || c.Stamp.Ring != 0)
 	switch {
 	case routed && (c.Stamped != (p.Ring.Copies > 0) || c.Stamped && c.Stamp.Before(p.Stamp)):
 		return Refusal{manifest.ErrOutdated}
@@ -93,5 +100,8 @@ func (h *Handover) behind() bool {
 	if s.Cached { // it cannot catch up without the coordination service, so only a proxy's report counts
 		return h.Copies > 1 && h.missed.Load() > 0
 	}
-	return h.Copies > 1 && (!s.Complete() || s.Phase == lifecycle.Leaving || h.caughtUp.Load() != h.absences(s))
+
+	serving := s.Complete() && s.Phase != lifecycle.Leaving
+	current := h.caughtUp.Load() == h.absences(s) && !h.absentSince(h.lease.bypassed.Load())
+	return h.Copies > 1 && !(serving && current)
 }

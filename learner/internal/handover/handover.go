@@ -9,6 +9,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -38,6 +39,8 @@ type Server struct {
 	Epoch func() uint64
 	// Call calls a method of another server, with the stamp that Stamp returns for ctx.
 	Call func(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error)
+	// Probe is like Call, on a connection where it does not wait for the calls that move data.
+	Probe func(ctx context.Context, addr, method string, args ...[]byte) ([]byte, error)
 	// Ready is called when the server has its data, as far as other servers could be reached.
 	Ready func()
 
@@ -49,6 +52,7 @@ type Handover struct {
 	Server
 	fence   fence
 	running running
+	lease   *lease
 	wake    chan struct{}
 
 	missed   atomic.Uint64 // how often proxies have reported that updates went past this server
@@ -66,7 +70,7 @@ type Handover struct {
 
 // New returns a handover, which does nothing until Start.
 func New(s Server) *Handover {
-	return &Handover{Server: s, wake: make(chan struct{}, 1), fence: fence{inside: map[uint64]int{}}}
+	return &Handover{Server: s, lease: newLease(), wake: make(chan struct{}, 1), fence: fence{inside: map[uint64]int{}}}
 }
 
 // Placement returns the present placement, or nil if the cluster's ring is not recorded. h may be nil.
@@ -94,7 +98,14 @@ func (h *Handover) signal() { wait.Wake(h.wake) }
 func (h *Handover) Start() (stop func()) {
 	d := &driver{Handover: h, id: h.Member.Server().ID, away: map[string]time.Time{}}
 	d.outsider = !h.Member.Placement().Has(d.id)
-	return wait.Go(context.Background(), d.run)
+
+	return wait.Go(context.Background(), func(ctx context.Context) {
+		var renewals sync.WaitGroup
+		defer renewals.Wait()
+		renewals.Go(func() { wait.Each(ctx, h.lease.wanted, func() { h.renewLease(ctx) }) })
+
+		d.run(ctx)
+	})
 }
 
 // driver is the state of the goroutine that follows the ring.
@@ -151,6 +162,7 @@ func (d *driver) run(ctx context.Context) {
 
 // step does what is due. It returns when more will be due even if nothing changes, or 0.
 func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duration, error) {
+	d.noteBypass(d.Bypassed(d.id))
 	absences, p := d.absences(state), d.Member.Placement()
 	if !state.Complete() || state.Cached || !p.Legacy && !p.Has(d.id) {
 		return 0, nil
@@ -174,6 +186,7 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	}
 	// Locating precedes the server's readiness, so that a new model has its final layout before it gets data.
 	recheck, unlocated := d.locate(ctx, registered)
+	d.lease.chooseWitnesses(d.Member.Placement().Manifest, registered, d.id)
 	incomplete := d.collect(ctx, registered, returning)
 	if errors.Is(incomplete, errMoved) {
 		return 0, incomplete
@@ -232,7 +245,8 @@ func (h *Handover) registered(ctx context.Context) (list manifest.Servers, err e
 func (d *driver) announce(ctx context.Context, absences uint64) error {
 	p := d.Member.Placement()
 	owner := p.Owner(d.id)
-	if d.leaving.Load() || owner && d.announced == absences {
+	announced := d.announced == absences && !d.absentSince(d.lease.bypassed.Load())
+	if d.leaving.Load() || owner && announced {
 		return nil
 	}
 	version := uint64(0) // which the ring must still have, unless it is 0
