@@ -135,9 +135,8 @@ class Pipeline:
     def send(self, request: Request) -> Optional["Call"]:
         """Begins a call, or returns None if the pipeline has ended."""
         with self._lock:
-            # After a failure, a new call would overtake those that are retried.
-            while self._calls and (self._failed or self._channel._socket is None):
-                self._finish_first()
+            if self._failed or self._channel._socket is None:
+                self._recover()
             if self._ended:
                 return None
 
@@ -194,6 +193,17 @@ class Pipeline:
                     self._finish_first()
             finally:
                 self._lock.release()
+
+    def _recover(self) -> None:
+        """Finishes the calls after a failure, because a new one would overtake those that are retried.
+
+        If no gateway takes them, it raises an error for the new call, which would only add its own timeout.
+        """
+        hopeful = self._retries
+        while self._calls:
+            self._finish_first()
+        if hopeful and not self._retries:
+            raise errors.TransportError("the call was not sent, because no gateway has executed an earlier one")
 
     def _finish_first(self) -> None:
         call = self._calls[0]

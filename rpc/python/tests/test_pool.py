@@ -119,6 +119,17 @@ class PoolTest(unittest.TestCase):
                 self.assertRaises(jubatus.RPCError, stat.push, "key", 1)
                 self.assertEqual([gateway.received for gateway in self.gateways], [1, 0])
 
+    def test_no_call_overtakes_one_that_all_gateways_refuse(self):
+        self.patch(_failover, PAUSES=())
+        self.start()
+        self.gateways[0].fault = REFUSED
+        first, second = [self.pool.call_async("push", "model", key, 1) for key in "ab"]
+        first.get()
+        self.gateways[1].fault = REFUSED
+        self.assertRaisesRegex(jubatus.TransportError, "not sent", self.pool.call_async, "push", "model", "c", 1)
+        self.assertRaisesRegex(jubatus.RPCError, REFUSED, second.get)
+        self.assertEqual(self.executed, ["a"])
+
     def test_update_at_a_silent_gateway_is_abandoned(self):
         self.patch(_gateways, SILENCE_LIMIT=0.05, PING_INTERVAL=0.01)
         self.start()
