@@ -55,9 +55,12 @@ func (s *Server) Certs() *cert.Folder {
 // secure reports whether the server accepts TLS.
 func (s *Server) secure() bool { return s.Certs() != nil }
 
+// restricted reports whether roles and the models of tokens apply to the method.
+func (m *method) restricted() bool { return m.name != methodAuthenticate && !m.probe }
+
 // restrict sets which role a method requires.
 func (s *Server) restrict(m *method) {
-	if a := s.opt.Access; a != nil && m.name != methodAuthenticate {
+	if a := s.opt.Access; a != nil && m.restricted() {
 		m.role = a.Role(m.name)
 		m.audited = m.role == role.Admin && a.Audit != nil
 	}

@@ -225,8 +225,8 @@ func (c *conn) dispatch() {
 		}
 		return
 	}
-	m := (*c.s.methods.Load())[string(c.req.Method)]
-	if m != nil && c.req.Caller.Models != "" && m.name != methodAuthenticate && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
+	m := c.lookup()
+	if m != nil && c.req.Caller.Models != "" && m.restricted() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
 		m = c.denied(m, role.Node)
 	} else if m != nil && c.role < m.role {
 		m = c.permit(m)
@@ -249,12 +249,15 @@ func (c *conn) dispatch() {
 	}
 	start := len(c.out)
 	c.out = appendHead(c.out, c.req.ID)
-	if m == nil {
+	switch {
+	case m == nil:
 		c.unknown++
 		c.rejected = c.role == role.None
 		c.out = mpack.AppendUint(c.out, codeMethodNotFound)
 		c.out = mpack.AppendRaw(c.out, c.req.Method)
-	} else {
+	case m.probe:
+		c.answerProbe(m)
+	default:
 		c.execute(m)
 	}
 	if c.req.Notify {

@@ -141,6 +141,7 @@ type method struct {
 	name    string
 	sync    Handler
 	async   AsyncHandler
+	probe   bool      // see HandleProbe
 	bounded bool      // counts against Threads
 	audited bool      // calls are recorded
 	role    role.Role // that it requires

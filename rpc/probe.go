@@ -1,0 +1,32 @@
+package rpc
+
+import (
+	"context"
+
+	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// HandleProbe registers a method for health checks, which ignores its arguments and returns a number. All roles and
+// tokens may call it, and its calls are neither counted nor audited. For callers without a role, it does not exist.
+func (s *Server) HandleProbe(name string, probe func(context.Context) uint64) {
+	handler := func(ctx context.Context, _ *Request, out []byte) ([]byte, error) {
+		return mpack.AppendUint(out, probe(ctx)), nil
+	}
+	s.register(&method{name: name, sync: handler, probe: true})
+}
+
+// lookup returns the method of the current request, or nil.
+func (c *conn) lookup() *method {
+	m := (*c.s.methods.Load())[string(c.req.Method)]
+	if m != nil && m.probe && c.role == role.None {
+		return nil
+	}
+	return m
+}
+
+// answerProbe executes a method from HandleProbe, and appends error and result to c.out.
+func (c *conn) answerProbe(m *method) {
+	c.out, _ = m.sync(c.ctx, &c.req, mpack.AppendNil(c.out)) // it cannot fail
+	c.clock = c.s.now()
+}
