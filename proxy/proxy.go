@@ -163,6 +163,7 @@ func New(opt Options) *Proxy {
 	}
 	p.server.HandleUnbounded("get_proxy_status", p.status)
 	p.server.HandleUnbounded(paired.Method, p.contests.handleTally)
+	p.handleStanding()
 	p.overview = p.newOverview()
 	web.Attach(p.server, web.Options{
 		Settings: opt.HTTP, Service: opt.Service, Proxy: true, Models: p.models, Overview: p.overview, Ready: p.ready,

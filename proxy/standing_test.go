@@ -1,0 +1,62 @@
+package proxy
+
+import (
+	"bytes"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
+)
+
+// validSession is a coordinator whose session outlasts a partition, as a real one does for several seconds.
+type validSession struct{ coord.Coordinator }
+
+func (validSession) Session() coord.Session { return coord.Session{Valid: true} }
+
+func TestStanding(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		service := coordtest.NewFake()
+		coordinator := service.Open()
+		defer coordinator.Close()
+		p, c, _, _ := setup(t, "stat", 1, func(o *Options) { o.Coordinator = validSession{coordinator} })
+		expect := func(after time.Duration, want standing.Level, delay time.Duration) {
+			t.Helper()
+			time.Sleep(after)
+			began := time.Now()
+			got, err := c.CallArgs(t.Context(), standing.Method)
+			if !bytes.Equal(got, []byte{byte(want)}) || time.Since(began) != delay {
+				t.Fatalf("got %v and %v after %v, want %v after %v", got, err, time.Since(began), want, delay)
+			}
+		}
+
+		for range 100 {
+			expect(10*time.Millisecond, standing.Good, 0)
+		}
+		time.Sleep(time.Minute)
+		if reads := service.Calls(); reads != 5 {
+			t.Errorf("a second of pings and a quiet minute have caused %d reads", reads)
+		}
+
+		coordinator.Cut()
+		expect(0, standing.Isolated, quorumWait)
+		for range 30 {
+			expect(quorumInterval, standing.Isolated, 0)
+		}
+		coordinator.Heal()
+		expect(time.Second, standing.Unready, 0)
+		expect(catchUpTime, standing.Good, 0)
+
+		p.leaving.Store(true)
+		expect(time.Second, standing.Unready, 0)
+		coordinator.Cut()
+		expect(quorumInterval, standing.Unready, 0)
+		expect(quorumPatience, standing.Isolated, 0)
+
+		if s := p.server.Stats(); s.Requests+s.Unknown+p.requests.Load() > 0 || len(p.server.Methods()) > 0 {
+			t.Errorf("pings were counted: %+v", s)
+		}
+	})
+}
