@@ -2,6 +2,7 @@ package gateways
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"time"
 
@@ -138,5 +139,8 @@ func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
 	a.client.mu.Lock()
 	a.gateway.health.penalize(time.Now(), delay)
 	a.client.mu.Unlock()
+	if errors.Is(hedgeErr, errIsolated) {
+		return a.retry(ctx, result, err) // an isolated gateway may be the only one that answers by now
+	}
 	return hedgeResult, a.mainError(err, hedgeErr)
 }

@@ -8,8 +8,12 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
 	"github.com/jubatus/jubatus-go/rpc"
 )
+
+// errIsolated ends a retry or hedge for which only isolated gateways are left, although a better one answers.
+var errIsolated = &rpc.CallError{Kind: rpc.ErrConnect, Cause: errors.New("the other gateways are cut off from their cluster")}
 
 // choose returns the gateway for a call's next attempt. At least one must not have been tried.
 func (c *Client) choose(ctx context.Context, tried []*gateway, idempotent bool) (*gateway, error) {
@@ -20,21 +24,19 @@ func (c *Client) choose(ctx context.Context, tried []*gateway, idempotent bool) 
 		return c.chooseAnswering(ctx, tried)
 	}
 
-	// A query saves the ping, because it can still go elsewhere.
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.best(nil), nil
+	// A query needs no answer besides the report, because it can still go elsewhere.
+	return c.find(ctx, nil, reportLifetime)
 }
 
-// best returns the gateway with the best state and the fewest calls, or nil if all are excluded. Equal ones
+// best returns the gateway with the best health and the fewest calls, or nil if all are excluded. Equal ones
 // take turns. The caller holds the lock.
 func (c *Client) best(excluded []*gateway) *gateway {
 	now := time.Now()
 	var best *gateway
 	for i := range c.all {
 		g := c.all[(c.next+i)%len(c.all)]
-		if g.health.state(now) == down {
-			g.missed = true
+		if g.health.state(now) == down || g.health.level(now) != standing.Good {
+			g.wanted = true
 		}
 		if !slices.Contains(excluded, g) && (best == nil || compare(g, best, now) < 0) {
 			best = g
@@ -45,17 +47,54 @@ func (c *Client) best(excluded []*gateway) *gateway {
 }
 
 func compare(a, b *gateway, now time.Time) int {
-	return cmp.Or(cmp.Compare(a.health.state(now), b.health.state(now)), cmp.Compare(len(a.leases), len(b.leases)))
+	stateA := a.health.state(now)
+	stateB := b.health.state(now)
+	if (stateA == down) != (stateB == down) {
+		return cmp.Compare(stateA, stateB)
+	}
+	return cmp.Or(
+		cmp.Compare(a.health.level(now), b.health.level(now)),
+		cmp.Compare(stateA, stateB),
+		cmp.Compare(len(a.leases), len(b.leases)),
+	)
 }
 
-// chooseAnswering returns a gateway that has just answered. It pings the best one, and whenever a ping fails or is
-// slow, also the next. Its errors say that the call was not sent.
+// shouldLeave reports whether a pipeline has a better gateway than g. While g is in trouble, it has all of them pinged.
+func (c *Client) shouldLeave(g *gateway) bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if g.health.report == standing.Good {
+		return false
+	}
+
+	for _, other := range c.all {
+		other.wanted = true
+	}
+	return anyBetter(c.all, g)
+}
+
+// anyBetter reports whether one of some gateways is up, and has last reported a better standing than g.
+func anyBetter(others []*gateway, g *gateway) bool {
+	return slices.ContainsFunc(others, func(other *gateway) bool {
+		return other.health.report < g.health.report && other.health.state(time.Now()) != down
+	})
+}
+
+// chooseAnswering returns a gateway that has just answered.
 func (c *Client) chooseAnswering(ctx context.Context, tried []*gateway) (*gateway, error) {
+	return c.find(ctx, tried, freshFor)
+}
+
+// find returns a gateway with a recent report, whose last answer is younger than maxAge. It pings the best one, and
+// whenever a ping fails, is slow or reports trouble, also the next. Its errors say that the call was not sent.
+func (c *Client) find(ctx context.Context, tried []*gateway, maxAge time.Duration) (*gateway, error) {
+	now := time.Now()
 	s := search{
+		tried:    tried,
 		excluded: slices.Clone(tried),
-		since:    time.Now().Add(-freshFor),
+		began:    now,
+		since:    now.Add(-maxAge),
 		patience: within(ctx, pingInterval),
-		retry:    len(tried) > 0,
 	}
 	for {
 		c.mu.Lock()
@@ -68,7 +107,7 @@ func (c *Client) chooseAnswering(ctx context.Context, tried []*gateway) (*gatewa
 
 		select {
 		case <-pinged:
-		case <-time.After(s.patience):
+		case <-time.After(s.pause()):
 		case <-ctx.Done():
 			return nil, &rpc.CallError{Kind: rpc.ErrConnect, Cause: ctx.Err()}
 		case <-c.ctx.Done():
@@ -85,13 +124,14 @@ func within(ctx context.Context, patience time.Duration) time.Duration {
 	return patience
 }
 
-// search is the state of chooseAnswering.
+// search is the state of find.
 type search struct {
+	tried      []*gateway // by the call
 	excluded   []*gateway // including the candidates
 	candidates []candidate
+	began      time.Time
 	since      time.Time     // answers from this time on count
 	patience   time.Duration // for a ping, before the next gateway gets one
-	retry      bool          // whether the call has been at another gateway
 }
 
 // candidate is a gateway whose answer a search waits for.
@@ -107,8 +147,12 @@ func (s *search) advance(c *Client) (*gateway, error) {
 	hopeful := false
 	for _, g := range s.candidates {
 		switch {
+		case s.accepts(g.gateway) && s.bars(g.gateway):
+			failures = append(failures, errIsolated)
 		case s.accepts(g.gateway):
-			return g.gateway, nil
+			if !s.hopesForBetter(c, g.gateway) {
+				return g.gateway, nil
+			}
 		case g.health.pings > g.pings && g.health.pingErr != nil:
 			failures = append(failures, g.health.pingErr)
 		case s.givesUp(g):
@@ -123,7 +167,7 @@ func (s *search) advance(c *Client) (*gateway, error) {
 
 	for !hopeful && len(s.excluded) < len(c.all) {
 		g := c.best(s.excluded)
-		if s.accepts(g) {
+		if s.accepts(g) && !s.bars(g) && !s.hopesForBetter(c, g) {
 			return g, nil
 		}
 		s.excluded = append(s.excluded, g)
@@ -139,6 +183,34 @@ func (s *search) advance(c *Client) (*gateway, error) {
 	return nil, nil
 }
 
+// pause returns the time until the next candidate is overdue.
+func (s *search) pause() time.Duration {
+	for _, g := range s.candidates {
+		if left := s.patience - time.Since(g.asked); left > 0 {
+			return left
+		}
+	}
+	return s.patience
+}
+
+// bars reports whether a gateway is isolated, while a better one has merely failed the call or is slow.
+func (s *search) bars(g *gateway) bool {
+	return g.health.report == standing.Isolated && anyBetter(s.tried, g)
+}
+
+// hopesForBetter reports whether the search may still find a gateway with a better standing than g.
+func (s *search) hopesForBetter(c *Client, g *gateway) bool {
+	return slices.ContainsFunc(c.all, func(other *gateway) bool {
+		if other.health.level(s.began) >= g.health.report || slices.Contains(s.tried, other) {
+			return false
+		}
+		overdue := slices.ContainsFunc(s.candidates, func(asked candidate) bool {
+			return asked.gateway == other && time.Since(asked.asked) >= s.patience
+		})
+		return s.accepts(other) || !overdue && !other.health.unreachable(time.Now())
+	})
+}
+
 // expects reports whether a gateway is likely to answer soon.
 func (s *search) expects(g candidate) bool {
 	return g.health.state(time.Now()) != down && time.Since(g.asked) < s.patience
@@ -147,12 +219,12 @@ func (s *search) expects(g candidate) bool {
 // givesUp reports whether a retry has waited long enough for a silent gateway. The gateways that have just failed
 // the call are likely to recover sooner.
 func (s *search) givesUp(g candidate) bool {
-	return s.retry && time.Since(g.asked) >= s.patience && g.health.silence(time.Now()) >= hedgeAfter
+	return len(s.tried) > 0 && time.Since(g.asked) >= s.patience && g.health.silence(time.Now()) >= hedgeAfter
 }
 
 // accepts reports whether a gateway has answered recently enough.
 func (s *search) accepts(g *gateway) bool {
-	return !g.health.lost && g.health.heard.After(s.since)
+	return !g.health.lost && g.health.heard.After(s.since) && g.health.hasReport(s.began)
 }
 
 // unsent returns the error for a call that was not sent because a ping has failed.

@@ -7,6 +7,9 @@
 //   - A slow query is hedged: a second gateway gets it, too, and the first answer counts.
 //   - A gateway with waiting calls is pinged. Its calls fail if it stays silent while another one answers.
 //
+// A gateway answers a ping with its standing, and gets calls only while that report is recent. One that is not
+// ready or cut off from its cluster is avoided for as long as a better one answers.
+//
 // With a single address, none of this happens: each call is sent once, and there are no pings.
 // The Python client follows the same rules, in _gateways.py and _failover.py.
 package gateways
@@ -67,7 +70,7 @@ type gateway struct {
 	health   health
 	leases   map[*Lease]struct{}
 	balancer balancer
-	missed   bool // a call has avoided it since the last ping
+	wanted   bool // a call has used or avoided it since the last ping
 }
 
 // New returns a Client for one or more addresses, which must be closed. It connects when it is first used, and

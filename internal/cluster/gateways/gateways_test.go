@@ -48,8 +48,12 @@ func TestFailover(t *testing.T) {
 				}
 				c.set(0, test.fault)
 				time.Sleep(freshFor)
-				if waited := c.calls(test.idempotent); waited != test.pause {
-					c.Errorf("the calls waited for %v, want %v", waited, test.pause)
+				want := test.pause
+				if test.fault.frozen && !connected {
+					want = pingInterval // a new client pings before a query, too
+				}
+				if waited := c.calls(test.idempotent); waited != want {
+					c.Errorf("the calls waited for %v, want %v", waited, want)
 				}
 
 				c.set(0, fault{})
@@ -112,9 +116,10 @@ func TestSlowCalls(t *testing.T) {
 
 func TestSeveralFaults(t *testing.T) {
 	simulate(t, "two are frozen", func(c *cluster) {
+		c.calls(query)
 		c.set(0, frozen)
 		c.set(1, frozen)
-		if waited := c.calls(query); waited != hedgeAfter+pingInterval {
+		if waited := c.calls(query); waited != hedgeAfter { // by then, pings have found the second one
 			c.Errorf("the queries waited for %v", waited)
 		}
 	})
@@ -173,6 +178,8 @@ func TestShortDeadline(t *testing.T) {
 func TestPipeline(t *testing.T) {
 	for idempotent, f := range map[bool]fault{update: refusing, query: frozen} {
 		simulate(t, fmt.Sprint("idempotent ", idempotent), func(c *cluster) {
+			c.calls(idempotent)
+			c.take()
 			c.set(0, f)
 			began := time.Now()
 			p := c.client.Pipeline()

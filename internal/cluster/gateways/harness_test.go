@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -22,6 +23,7 @@ type fault struct {
 	blackHole bool          // connecting hangs
 	delay     time.Duration // of calls, but not of pings
 	err       error         // of calls
+	level     standing.Level
 }
 
 // cluster is three simulated gateways and their client. The first call goes to the first gateway.
@@ -83,6 +85,7 @@ func (c *cluster) set(i int, f fault) {
 		s.HandleUnbounded("call", func(ctx context.Context, r *rpc.Request, out []byte) ([]byte, error) {
 			return mpack.AppendNil(out), c.execute(ctx, i, r.Params)
 		})
+		s.HandleProbe(standing.Method, func(context.Context) uint64 { return uint64(c.fault(i).level) })
 		go s.Serve(&freezingListener{nettest.Listen(c.T, i+1), func() bool { return c.fault(i).frozen }})
 		c.servers[i] = s
 	}

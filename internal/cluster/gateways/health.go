@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -13,13 +14,16 @@ const (
 	freshFor = 100 * time.Millisecond
 	// pingInterval is the time between two pings, and how long one may take before other gateways are preferred.
 	pingInterval = 250 * time.Millisecond
+	// reportLifetime is how long the answer to a ping counts. It must be less than the second for which a machine
+	// that is cut off holds reads, minus the 550 ms in which its gateway notices that.
+	reportLifetime = 400 * time.Millisecond
 	// hedgeAfter is how long a query waits before a second gateway gets it.
 	hedgeAfter = 750 * time.Millisecond
 	// silenceLimit is how long a gateway may ignore pings before its calls are abandoned.
 	silenceLimit = 3 * time.Second
 )
 
-// A gateway that is cut off from its cluster still answers pings, so only a call shows whether it works again.
+// A gateway that fails calls may still answer pings, so only a call shows whether it works again.
 // After a failure, it is avoided for a multiple of the time that the failure has cost.
 const (
 	penaltyFactor = 10
@@ -39,10 +43,14 @@ const (
 // health is what a client has observed of a gateway.
 type health struct {
 	heard        time.Time // its last answer
-	silentSince  time.Time // when the first ping since then began, or zero
+	silentSince  time.Time // since when a ping has been waiting after that, or zero
 	lost         bool      // a call or ping has ended without an answer since then
 	penaltyUntil time.Time
 
+	report   standing.Level // its last answer to a ping
+	reported time.Time
+
+	pinging bool
 	pings   int   // that have ended
 	pingErr error // why the last one got no answer, or nil
 }
@@ -55,6 +63,24 @@ func (h *health) state(now time.Time) state {
 		return penalized
 	}
 	return healthy
+}
+
+// hasReport reports whether the gateway has recently answered a ping.
+func (h *health) hasReport(now time.Time) bool {
+	return now.Sub(h.reported) < reportLifetime
+}
+
+// level returns the gateway's standing. Without a recent report, it is Good, so that the gateway is asked.
+func (h *health) level(now time.Time) standing.Level {
+	if !h.hasReport(now) {
+		return standing.Good
+	}
+	return h.report
+}
+
+// unreachable reports whether pings show that the gateway is down. A lost call may just have had a short timeout.
+func (h *health) unreachable(now time.Time) bool {
+	return h.pingErr != nil || h.silence(now) >= pingInterval
 }
 
 // silence returns for how long the gateway has ignored pings.
@@ -72,6 +98,9 @@ func (h *health) answered(now time.Time) {
 	}
 	h.heard = now
 	h.silentSince = time.Time{}
+	if h.pinging {
+		h.silentSince = now
+	}
 	h.lost = false
 }
 

@@ -81,6 +81,7 @@ func (c *Client) lease(g *gateway, index int) (*Lease, error) {
 	l := &Lease{Conn: conn, client: c, gateway: g, index: index}
 	g.leases[l] = struct{}{}
 	g.balancer[index]++
+	g.wanted = true
 	return l, nil
 }
 

@@ -8,11 +8,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
-
-// pingMethod is a method that no process has. All releases answer that at once, however busy their models are.
-const pingMethod = "__ping__"
 
 // pingLimit is how long a ping may take. The next one then uses a new connection.
 const pingLimit = 10 * time.Second
@@ -27,7 +25,7 @@ func (c *Client) monitor(g *gateway) {
 		c.mu.Lock()
 		now := time.Now()
 		waitedFor := len(g.leases) > 0 && now.Sub(g.health.heard) >= pingInterval
-		if waitedFor || g.missed {
+		if len(g.leases) > 0 || g.wanted {
 			wait.Wake(g.wake)
 		}
 		silent := g.health.silence(now) >= silenceLimit
@@ -39,10 +37,11 @@ func (c *Client) monitor(g *gateway) {
 	}
 }
 
-// ping finds out whether a gateway answers.
+// ping finds out whether a gateway answers, and its standing.
 func (c *Client) ping(g *gateway) {
 	c.mu.Lock()
-	g.missed = false
+	g.wanted = false
+	g.health.pinging = true
 	if g.health.silentSince.IsZero() {
 		g.health.silentSince = time.Now()
 	}
@@ -50,20 +49,33 @@ func (c *Client) ping(g *gateway) {
 
 	ctx, cancel := context.WithTimeout(c.ctx, pingLimit)
 	defer cancel()
-	_, err := g.pool.Call(ctx, g.addr, connections, pingMethod, mpack.AppendArrayHeader(nil, 0))
+	result, err := g.pool.Call(ctx, g.addr, connections, standing.Method, mpack.AppendArrayHeader(nil, 0))
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	g.health.pings++
+	g.health.pinging = false
 	if isAnswer(err) {
 		g.health.answered(time.Now())
 		g.health.pingErr = nil
+		g.health.report = levelOf(result)
+		g.health.reported = time.Now()
 	} else {
 		g.health.lost = true
 		g.health.pingErr = err
 	}
 	close(c.pinged)
 	c.pinged = make(chan struct{})
+}
+
+// levelOf decodes the result of a ping. Servers and gateways before 1.6.0 lack the method, so they return none.
+func levelOf(result []byte) standing.Level {
+	r := mpack.NewReader(result)
+	level, err := r.Uint64()
+	if err != nil {
+		return standing.Good
+	}
+	return min(standing.Level(level), standing.Isolated)
 }
 
 // abandon closes the connections on which calls wait for a silent gateway. If no other gateway answers either,

@@ -9,6 +9,7 @@ type Pipeline struct {
 	gateway *gateway // of the pending calls
 	pending int
 	failed  bool // the gateway has failed one of the calls since it was chosen
+	leaving bool // another gateway has a better standing
 	stopped bool // by StopRetrying
 }
 
@@ -17,7 +18,7 @@ func (c *Client) Pipeline() *Pipeline { return &Pipeline{client: c} }
 
 // Draining reports whether the pipeline is about to change its gateway. The caller must then wait for all pending calls
 // before it sends a new one, which could overtake those that are retried.
-func (p *Pipeline) Draining() bool { return p.failed && p.pending > 0 }
+func (p *Pipeline) Draining() bool { return (p.failed || p.leaving) && p.pending > 0 }
 
 // StopRetrying keeps the pending calls from going to other gateways, for a caller that has given up on an earlier one.
 func (p *Pipeline) StopRetrying() { p.stopped = true }
@@ -34,6 +35,7 @@ func (p *Pipeline) Send(ctx context.Context, method string, params []byte, idemp
 	if p.pending == 0 {
 		p.gateway, unsent = p.client.choose(ctx, nil, idempotent)
 		p.failed = unsent != nil
+		p.leaving = false
 	}
 	p.pending++
 	if unsent != nil {
@@ -54,6 +56,7 @@ func (p *Pipeline) Send(ctx context.Context, method string, params []byte, idemp
 		if a.failed && p.client.Several() {
 			p.failed = true
 		}
+		p.leaving = p.leaving || p.client.shouldLeave(a.gateway)
 		return result, err
 	}
 }
