@@ -33,8 +33,23 @@ class Request:
 
     def connect(self) -> Channel:
         """Returns a connected channel for the next attempt, or raises the error of the last gateway."""
+        began = time.monotonic()
         while True:
-            gateway = self.gateways.choose(self._tried)
+            channel = self._connect_any(began)
+            if self.gateways.may_have_better(channel.gateway, self._tried, began):
+                self.gateways.put(channel)
+                self._tried.remove(channel.gateway)  # it is needed if the others do not answer
+            elif channel.gateway.is_barred(self._tried):
+                self.gateways.put(channel)
+                if not self._advance():
+                    raise errors.TransportError("the other gateways are cut off from their cluster")
+            else:
+                return channel
+
+    def _connect_any(self, search_began: float) -> Channel:
+        """Returns a channel to the most promising gateway that answers, whatever standing that reports."""
+        while True:
+            gateway = self.gateways.choose(self._tried, search_began)
             self._tried.append(gateway)
             channel = self.gateways.take(gateway)
             began = time.monotonic()
@@ -42,7 +57,7 @@ class Request:
                 self._prepare(channel, began)
             except errors.RPCError:
                 self.gateways.put(channel)
-                self.gateways.failed(gateway, began, lost=True)
+                self.gateways.unreachable(gateway, began)
                 self.left -= time.monotonic() - began
                 if not self._advance():
                     raise
@@ -55,7 +70,7 @@ class Request:
                 return channel
 
     def _prepare(self, channel: Channel, now: float) -> None:
-        """Connects a channel, and makes sure that its gateway answers if the call could not leave it again."""
+        """Connects a channel, and pings its gateway if the report is old, or the call could not leave it again."""
         if not self.gateways.several:
             channel.limit(self.left)
             if channel._socket is None:
@@ -66,9 +81,8 @@ class Request:
         channel.connect()
         first_try_of_query = self.idempotent and len(self._tried) == 1
         fresh = now - channel.gateway.heard < FRESH and not channel.gateway.lost
-        if not first_try_of_query and not fresh:
-            channel.ping()
-            self.gateways.answered(channel.gateway)
+        if not channel.gateway.has_report(now) or not (first_try_of_query or fresh):
+            self.gateways.ping(channel)
 
     def _connect_limit(self, gateway: Gateway, now: float) -> float:
         """Returns how long to wait for a new socket or a ping."""
@@ -157,7 +171,7 @@ class Request:
         if lost:
             kind = "unavailable" if self.error is channel.connect_error else "lost"
         else:
-            self.gateways.answered(channel.gateway)
+            self.gateways.answered(channel.gateway, succeeded=self.error is None)
             kind = "" if self.error is None else _kind(str(errors.RPCError(self.error)))
 
         failed = kind in ("unavailable", "lost", "timeout")

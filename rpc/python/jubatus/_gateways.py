@@ -18,12 +18,16 @@ from . import errors
 from .rpc import _CHUNK, TLS, Address, Client
 
 FRESH = 0.1  # seconds after an answer in which a gateway gets updates without a ping
-PING_INTERVAL = 0.25
+PING_INTERVAL = 0.25  # also the seconds for which the answer to a ping counts
 SILENCE_LIMIT = 3.0  # seconds for which a gateway may ignore pings before its calls are abandoned
 MAX_IDLE = 64  # sockets to one gateway
 _TICK = 0.05  # seconds between two looks at a call that waits
 
-# A gateway that is cut off from its cluster still answers pings, so only a call shows whether it works again.
+# The best and the worst standing with which a gateway answers a ping.
+_GOOD = 0
+_ISOLATED = 2
+
+# A gateway that fails calls may still answer pings, so only a call shows whether it works again.
 # After a failure, it is avoided for a multiple of the time that the failure has cost.
 _PENALTY_FACTOR = 10
 _MIN_PENALTY = 1.0
@@ -40,14 +44,35 @@ class Gateway:
         self.idle: List["Channel"] = []
         self.busy: Set["Channel"] = set()
         self.heard = -math.inf  # when it last answered
-        self.silent_since = math.inf  # when the first ping since then began
+        self.silent_since = math.inf  # since when a ping has been waiting after that
         self.abandon_at = math.inf  # when its calls fail, unless it answers before
         self.lost = False  # whether a call or ping has ended without an answer since then
         self.penalty_until = -math.inf
         self.next_ping = -math.inf  # infinite while a ping runs
+        self.report = _GOOD  # its last answer to a ping
+        self.reported = -math.inf
+        self.admitted = False  # whether a call has succeeded, which shows that the client has a role
+
+    def is_silent(self, now: float) -> bool:
+        return now - self.silent_since >= PING_INTERVAL
 
     def is_down(self, now: float) -> bool:
-        return self.lost or now - self.silent_since >= PING_INTERVAL
+        return self.lost or self.is_silent(now)
+
+    def has_report(self, now: float) -> bool:
+        return now - self.reported < PING_INTERVAL
+
+    def level(self, now: float) -> int:
+        """Returns its standing. Without a recent report, that is good, so that the gateway is asked."""
+        return self.report if self.has_report(now) else _GOOD
+
+    def is_worse(self, others: Collection["Gateway"]) -> bool:
+        """Reports whether one of some gateways is up, and has last reported a better standing."""
+        return any(other.report < self.report and not other.is_down(time.monotonic()) for other in others)
+
+    def is_barred(self, tried: Collection["Gateway"]) -> bool:
+        """Reports whether it is isolated, while a better gateway has merely failed a call or is slow."""
+        return self.report == _ISOLATED and self.is_worse(tried)
 
 
 class Channel(Client):
@@ -67,12 +92,18 @@ class Channel(Client):
         if self._socket is not None and self._socket.gettimeout() != timeout:
             self._socket.settimeout(timeout)
 
-    def ping(self) -> None:
-        """Raises an RPCError unless the gateway answers. No process has the method, and all say so at once."""
-        future = self.call_async("__ping__")
+    def ping(self) -> int:
+        """Returns the gateway's standing, or raises an RPCError. Servers and older gateways lack the method."""
+        future = self.call_async("__standing__")
         future.join()
         if isinstance(future.error, errors.RPCError):
             raise future.error
+
+        # A gateway closes the socket of a caller without a role. On a new one, the call gets the reason.
+        if future.error is not None and not self.gateway.admitted:
+            self.close()
+            self.connect()
+        return min(future.result, _ISOLATED) if isinstance(future.result, int) else _GOOD
 
     def _open(self) -> None:
         try:
@@ -136,8 +167,11 @@ class Gateways:
         # The random start spreads programs that make only one call, even if they all set the same seed.
         self._next = random.SystemRandom().randrange(len(self.all))
 
-    def choose(self, excluded: Collection[Gateway]) -> Gateway:
-        """Returns the healthiest gateway with the fewest calls. Equal ones take turns."""
+    def choose(self, excluded: Collection[Gateway], began: float) -> Gateway:
+        """Returns the healthiest gateway with the fewest calls. Equal ones take turns.
+
+        Reports count if they were recent when the search began, so that it asks no gateway twice.
+        """
         if not self.several:
             return self.all[0]
 
@@ -149,9 +183,40 @@ class Gateways:
 
             in_turn = self.all[self._next:] + self.all[:self._next]
             candidates = [gateway for gateway in in_turn if gateway not in excluded]
-            best = min(candidates, key=lambda g: (g.is_down(now), now < g.penalty_until, len(g.busy)))
+            best = min(candidates, key=lambda g: (
+                g.is_silent(now), g.level(began), g.lost, now < g.penalty_until, len(g.busy)))
             self._next = self.all.index(best) + 1
             return best
+
+    def may_have_better(self, gateway: Gateway, excluded: Collection[Gateway], began: float) -> bool:
+        """Reports whether choose would now return a gateway with a better standing."""
+        if gateway.report == _GOOD:
+            return False
+        now = time.monotonic()
+        others = [other for other in self.all if other not in excluded and not other.is_silent(now)]
+        return any(other.level(began) < gateway.report for other in others)
+
+    def should_leave(self, gateway: Gateway) -> bool:
+        """Pings the gateway of a pipeline, or all if it is in trouble, and reports whether there is a better one."""
+        if not self.several:
+            return False
+        now = time.monotonic()
+        if gateway.report == _GOOD and gateway.has_report(now):
+            return False
+
+        with self._lock:
+            for watched in [gateway] if gateway.report == _GOOD else self.all:
+                self._start_ping(watched, now)
+            return gateway.is_worse(self.all)
+
+    def ping(self, channel: Channel) -> None:
+        """Records the standing of a channel's gateway, or raises an RPCError."""
+        report = channel.ping()
+        with self._lock:
+            self.answered(channel.gateway)
+            channel.gateway.report = report
+            channel.gateway.reported = time.monotonic()
+            channel.gateway.silent_since = math.inf
 
     def take(self, gateway: Gateway) -> Channel:
         """Returns a channel for the caller alone, which may not be connected."""
@@ -172,13 +237,15 @@ class Gateways:
                 return
         channel.close()
 
-    def answered(self, gateway: Gateway) -> None:
+    def answered(self, gateway: Gateway, succeeded: bool = False) -> None:
         """Records an answer, which may be an error."""
         with self._lock:
             gateway.heard = time.monotonic()
             if gateway.heard - gateway.silent_since >= PING_INTERVAL:
                 gateway.penalty_until = -math.inf  # its absence explains the failures, and is over
-            gateway.silent_since = math.inf
+            pinging = gateway.next_ping == math.inf and not gateway.has_report(gateway.heard)
+            gateway.silent_since = gateway.heard if pinging else math.inf
+            gateway.admitted = gateway.admitted or succeeded
             gateway.abandon_at = math.inf
             gateway.lost = False
 
@@ -189,6 +256,12 @@ class Gateways:
             penalty = min(max(_PENALTY_FACTOR * (now - began), _MIN_PENALTY), _MAX_PENALTY)
             gateway.penalty_until = max(gateway.penalty_until, now + penalty)
             gateway.lost = gateway.lost or lost
+
+    def unreachable(self, gateway: Gateway, began: float) -> None:
+        """Records the failure of a new socket or a ping that began at some time."""
+        with self._lock:
+            self.failed(gateway, began, lost=True)
+            gateway.silent_since = min(gateway.silent_since, max(began, gateway.heard))
 
     def should_abandon(self, gateway: Gateway) -> bool:
         """Pings a gateway for which a call waits, and reports whether it is silent while another one answers.
@@ -234,8 +307,7 @@ class Gateways:
             channel.limit(SILENCE_LIMIT)
             channel.give_up = lambda: self.closed
             with contextlib.suppress(errors.RPCError):  # silent_since records the failure
-                channel.ping()
-                self.answered(gateway)
+                self.ping(channel)
         finally:
             self.put(channel)
             with self._lock:

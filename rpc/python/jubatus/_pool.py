@@ -135,7 +135,8 @@ class Pipeline:
     def send(self, request: Request) -> Optional["Call"]:
         """Begins a call, or returns None if the pipeline has ended."""
         with self._lock:
-            if self._failed or self._channel._socket is None:
+            leaving = bool(self._calls) and self._gateways.should_leave(self._channel.gateway)
+            if leaving or self._failed or self._channel._socket is None:
                 self._recover()
             if self._ended:
                 return None
@@ -195,7 +196,7 @@ class Pipeline:
                 self._lock.release()
 
     def _recover(self) -> None:
-        """Finishes the calls after a failure, because a new one would overtake those that are retried.
+        """Finishes the calls before a change of the gateway, because a new call would overtake them.
 
         If no gateway takes them, it raises an error for the new call, which would only add its own timeout.
         """

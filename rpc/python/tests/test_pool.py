@@ -22,6 +22,7 @@ class Gateway(Server):
 
     def __init__(self, executed):
         self.fault = None
+        self.standing = 0  # None for a gateway that lacks the method
         self.received = 0
         self.executed = executed
         self.before_answer = lambda: None
@@ -32,7 +33,10 @@ class Gateway(Server):
             request = peer.request()
             if self.fault == "frozen":
                 continue
-            if request[2] in ("__ping__", "authenticate"):
+            if request[2] == "__standing__" and self.standing is not None:
+                peer.answer(request, self.standing)
+                continue
+            if request[2] in ("__standing__", "authenticate"):
                 peer.answer(request, error=1)
                 continue
 
@@ -82,6 +86,46 @@ class PoolTest(unittest.TestCase):
         for _ in range(12):
             stat.push("key", 1)
         self.assertEqual([(g.received, g.connections) for g in self.gateways], [(4, 1)] * 3)
+
+    def test_only_the_best_standing_is_used(self):
+        for standings, used in ((2, 0, None), [1, 2]), ((1, 2, 0), [2]), ((2, 1, 1), [1, 2]):
+            with self.subTest(standings):
+                stat = self.start(3)
+                for gateway, standing in zip(self.gateways, standings):
+                    gateway.standing = standing
+                for _ in range(6):
+                    stat.sum("key")
+                    stat.push("key", 1)
+                self.assertEqual([i for i, gateway in enumerate(self.gateways) if gateway.received], used)
+
+    def test_isolated_gateway_is_the_last_resort(self):
+        self.patch(_failover, PAUSES=(0,))
+        stat = self.start()
+        self.gateways[1].standing = 2
+        self.gateways[0].fault = REFUSED
+        self.assertRaisesRegex(jubatus.RPCError, REFUSED, stat.sum, "key")
+        self.gateways[0].fault = "closing"
+        self.assertEqual(stat.sum("key"), 1)
+
+    def test_calls_continue_if_all_are_isolated(self):
+        stat = self.start()
+        for gateway in self.gateways:
+            gateway.standing = 2
+        self.assertEqual(jubatus.call_each(stat.sum, "abc"), [1, 1, 1])
+
+    def test_pipeline_leaves_an_isolated_gateway(self):
+        self.patch(_gateways, PING_INTERVAL=0.01)
+        self.start()
+        pending = self.pool.call_async("push", "model", 0, 1)
+        self.gateways[0].standing = 2
+        deadline = time.monotonic() + LIMIT
+        while not self.gateways[1].received:
+            self.assertLess(time.monotonic(), deadline)
+            following = self.pool.call_async("push", "model", time.monotonic(), 1)
+            pending.get()
+            pending = following
+        pending.get()
+        self.assertEqual(self.executed, sorted(self.executed))
 
     def test_dead_address(self):
         self.start(1)
