@@ -93,7 +93,7 @@ func (s situation) place(e *Ensemble) placement {
 			return now // machines that do not offer themselves keep their members
 		}
 		wanted = slices.Delete(wanted, i, i+1)
-	case size == 1 && len(available) > 0 && (e.Learner == "" || slices.Contains(s.lost, e.Learner)):
+	case size == 1 && len(available) > 0 && s.needsLearner(e):
 		now.learner = available[0]
 		return now
 	}
@@ -102,6 +102,13 @@ func (s situation) place(e *Ensemble) placement {
 		now.learner = ""
 	}
 	return now
+}
+
+// needsLearner reports whether no learner is worth waiting for. A slot that is silent and has no member has
+// no data to return with. That is the old slot of a learner whose machine has got a new address.
+func (s situation) needsLearner(e *Ensemble) bool {
+	vacated := s.answers[e.Learner] == nil && len(e.at(e.Learner)) == 0
+	return e.Learner == "" || vacated || slices.Contains(s.lost, e.Learner)
 }
 
 // available returns the slots that can have another voter: the one that has a

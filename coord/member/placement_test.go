@@ -77,6 +77,10 @@ func TestPlace(t *testing.T) {
 		"a machine that never joined is replaced": {
 			ensemble: growing, lost: []string{slotC}, offers: []string{slotD}, want: "ABD", number: 3,
 		},
+		"a learner follows its machine to a new address": {ensemble: chosen(3, slotB, a...), offers: []string{slotC}, want: "A+C", number: 3},
+		"a learner that is down for a short time stays": {
+			ensemble: chosen(3, slotB, voter(1, slotA), learner(2, slotB)), down: []string{slotB}, offers: []string{slotC}, want: "A+B", number: 3,
+		},
 		"a lost learner is replaced": {
 			ensemble: chosen(3, slotB, voter(1, slotA), learner(2, slotB)), lost: []string{slotB}, offers: []string{slotC}, want: "A+C", number: 3,
 		},
