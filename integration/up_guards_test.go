@@ -88,3 +88,42 @@ func TestUpGuards(t *testing.T) {
 		t.Errorf("the machine has not joined as a new one:\n%s", out)
 	}
 }
+
+// A machine keeps its models in another slot. Without its member, it waits for a restore instead of founding an empty cluster.
+func TestUpNeverFoundsOverData(t *testing.T) {
+	need.CI(t)
+	t.Parallel()
+	dir := t.TempDir()
+	s := startSingle(t, "--dir", dir)
+	stop := func() {
+		signal(t, &server{process: s.process}, syscall.SIGINT)
+		s.process.exit(t)
+	}
+	hasModel := func() bool {
+		_, labels := s.request("/v1/mail/get_labels", "")
+		return strings.Contains(labels, `{"ham":1,"spam":1}`)
+	}
+	archive := filepath.Join(t.TempDir(), "backup.tar")
+	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	says(t, 0, "saved", "cluster", "backup", archive)
+	s.answers(t, "/v1/mail/train", twoExamples, 200, "2")
+
+	stop()
+	port := strconv.Itoa(porttest.Reserve(t, 2))
+	s.options[slices.Index(s.options, "--coord_port")+1] = port
+	s.start(t)
+	says(t, 0, "mail", "model", "list")
+	poll.Until(t, "the model answers after the move", hasModel)
+
+	stop()
+	if err := os.RemoveAll(filepath.Join(dir, "coordination", "127.0.0.1_"+port)); err != nil {
+		t.Fatal(err)
+	}
+	s.process = launch(t, "jubatus", s.options...)
+	defer stop()
+	poll.Until(t, "the machine waits", func() bool { return strings.Contains(s.process.out.String(), "has no coordination data") })
+	says(t, 1, "jubatus cluster restore", "cluster", "check")
+	says(t, 0, "continues with the new data", "cluster", "restore", archive)
+	says(t, 0, "mail", "model", "list")
+	poll.Until(t, "the model answers after the restore", hasModel)
+}
