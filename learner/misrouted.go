@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -17,8 +18,8 @@ import (
 
 // This file refuses the calls that are meant for another model of the cluster.
 
-const (
-	errMisrouted    = refusedError(service.NotReady + ": it serves another model now")
+var (
+	errMisrouted    = refusedError(outcome.Misrouted.Error())
 	errNamesUnknown = refusedError(service.NotReady + ": until it reaches the coordination service, calls must have its model's name or an empty one")
 )
 

@@ -108,6 +108,9 @@ func notExecuted(err error) bool { return isRemote(err) && outcome.Of(err).Retry
 // outdated reports whether a server has refused a call because it has a later manifest.
 func outdated(err error) bool { return outcome.Has(err, outcome.Outdated) }
 
+// misrouted reports whether a call has reached a server of another model, which may also have another type.
+func misrouted(err error) bool { return outcome.Has(err, outcome.Misrouted, outcome.NoMethod) }
+
 // replacing reports whether a server has refused a call because a load or a rollback is in progress.
 func replacing(err error) bool { return outcome.Has(err, outcome.Replacing) }
 

@@ -115,7 +115,10 @@ func (p *Proxy) reportMissed(ctx context.Context, b *backend) error {
 	if !b.behind() {
 		return nil
 	}
-	if _, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil); err != nil {
+
+	// If a server of another type has the address now, the owner has ended, and catches up when it starts.
+	_, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil)
+	if err != nil && !misrouted(err) {
 		p.backends.failed(b, err)
 		return err
 	}

@@ -22,6 +22,7 @@ type rounds struct {
 	executed []*backend
 	results  [][]byte      // of these
 	failed   []*backend    // since the last pause
+	foreign  []*backend    // servers of other models, at the addresses of owners that are away
 	refuser  *backend      // that has a later manifest; nil if there is none
 	refusal  error         // the last one of a server that is running, since the last pause
 	failure  error         // the last one of any server
@@ -70,6 +71,10 @@ func (c *call) carryOn() bool {
 			r.executed, r.results = append(r.executed, a.server), append(r.results, bytes.Clone(a.result))
 		case outdated(a.err):
 			r.refuser, r.refusal, r.failure = a.server, a.err, a.err
+		case misrouted(a.err) && c.placement != nil && c.placement.Ring.Copies > 1:
+			r.failed = append(r.failed, a.server)
+			r.foreign = append(r.foreign, a.server)
+			r.failure = a.err
 		case notExecuted(a.err):
 			r.failed, r.refusal, r.failure = append(r.failed, a.server), a.err, a.err
 		case rpc.NotSent(a.err), connectionFailed(a.err) && (c.reads() || c.m.Copies > 1): // which another copy makes up for
@@ -176,7 +181,7 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 		chosen, skipped := pickOwners(states, n, c.reads() || c.m.Commits)
 		servers, passed = nil, nil
 		for _, i := range skipped {
-			if i < copies && copies > 1 {
+			if i < copies && copies > 1 && !slices.Contains(r.foreign, all[i]) {
 				passed = append(passed, all[i])
 			}
 		}

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -9,6 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	kinds "github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // In these scenarios, several servers share a computer and fail together.
@@ -158,4 +161,33 @@ func TestAReturningHostAnswersNoOutdatedRows(t *testing.T) {
 		absent.isolate(false)
 		s.wantAll()
 	})
+}
+
+// A machine with a new disk gives its ports to other models, while the roster still has its former servers.
+func TestAnotherModelHasThePortOfAnOwner(t *testing.T) {
+	for name, methods := range map[string][]string{"another type": nil, "the same type": {"update_row", "decode_row"}} {
+		t.Run(name, func(t *testing.T) {
+			withoutServers(t, "recommender", func(s *schedule) {
+				s.addServers("abc")
+				s.writeRows(20)
+				lost := s.killHost("c")[0]
+				time.Sleep(2 * coordtest.FakeTimeout)
+
+				other := rpc.NewServer(rpc.Options{})
+				defer other.Close()
+				for _, method := range methods {
+					other.Handle(method, func(context.Context, *rpc.Request, []byte) ([]byte, error) { return nil, kinds.Misrouted })
+				}
+				other.Handle(manifest.MissedMethod, func(context.Context, *rpc.Request, []byte) ([]byte, error) {
+					s.t.Error("the other model's server is asked to catch up")
+					return nil, kinds.Misrouted
+				})
+				l := nettest.Listen(s.t, lost.port)
+				s.background.Go(func() { other.Serve(l) }) //nolint:errcheck // it ends with Close
+
+				s.writeRows(20)
+				s.wantAll()
+			})
+		})
+	}
 }

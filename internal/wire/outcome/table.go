@@ -47,6 +47,7 @@ var (
 	NotReady        = define(notReady, NotReadyText)
 	Outdated        = define(notReady, NotReadyText+": the call was routed by an earlier manifest")
 	Replacing       = define(notReady, NotReadyText+": its model is being replaced; see jubatus model list")
+	Misrouted       = define(notReady, NotReadyText+": it serves another model now")
 	Moved           = define(unavailable, "the model's position in the topic has changed")
 	Leaving         = define(notReady, LeavingText)
 	Restoring       = define(notReady, RestoringText)

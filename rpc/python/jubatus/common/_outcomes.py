@@ -16,6 +16,7 @@ KINDS = (
     ("unavailable", "(?s)^this server is not ready: its model is being replaced; see jubatus model list"),
     ("unavailable", "(?s)^this server is not ready: the call was routed by an earlier manifest"),
     ("unavailable", "(?s)^the server learns nothing at present: .*; the call was not executed"),
+    ("unavailable", "(?s)^this server is not ready: it serves another model now"),
     ("unavailable", "(?s)^the model's position in the topic has changed"),
     ("lost", "(?s)^not all servers have confirmed the call"),
     ("unavailable", "(?s)^failed to fetch list of CHT entry: .*"),
