@@ -164,6 +164,20 @@ func (s *backends) loaded(dst []*backend) []*backend {
 	return dst
 }
 
+// failedHosts returns the number of hosts, besides the proxy's own, that have a server which is not healthy.
+func (s *backends) failedHosts(own string) int {
+	s.mu.RLock()
+	defer s.mu.RUnlock()
+
+	hosts := map[string]bool{}
+	for id, b := range s.byID {
+		if id.Host != own && condition(b.condition.Load()) != healthy {
+			hosts[id.Host] = true
+		}
+	}
+	return len(hosts)
+}
+
 func (s *backends) len() int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()

@@ -40,6 +40,9 @@ func (p *Proxy) handleStanding() {
 		if q != nil {
 			level = max(level, q.check(ctx))
 		}
+		if level == standing.Isolated && p.backends.failedHosts(p.opt.Addr) > 1 {
+			level = standing.Alone
+		}
 		return uint64(level)
 	})
 }

@@ -55,6 +55,15 @@ func TestStanding(t *testing.T) {
 		expect(quorumInterval, standing.Unready, 0)
 		expect(quorumPatience, standing.Isolated, 0)
 
+		fail := func(host string, port int) {
+			p.backends.get(coord.Identity{Host: host, Port: port}).condition.Store(uint32(suspect))
+		}
+		fail("127.0.0.2", 1)
+		fail("127.0.0.2", 2)
+		expect(0, standing.Isolated, 0)
+		fail("127.0.0.3", 1)
+		expect(0, standing.Alone, 0)
+
 		if s := p.server.Stats(); s.Requests+s.Unknown+p.requests.Load() > 0 || len(p.server.Methods()) > 0 {
 			t.Errorf("pings were counted: %+v", s)
 		}

@@ -195,7 +195,7 @@ func (s *search) pause() time.Duration {
 
 // bars reports whether a gateway is isolated, while a better one has merely failed the call or is slow.
 func (s *search) bars(g *gateway) bool {
-	return g.health.report == standing.Isolated && anyBetter(s.tried, g)
+	return g.health.report >= standing.Isolated && anyBetter(s.tried, g)
 }
 
 // hopesForBetter reports whether the search may still find a gateway with a better standing than g.

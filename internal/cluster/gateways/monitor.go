@@ -75,7 +75,7 @@ func levelOf(result []byte) standing.Level {
 	if err != nil {
 		return standing.Good
 	}
-	return min(standing.Level(level), standing.Isolated)
+	return min(standing.Level(level), standing.Alone)
 }
 
 // abandon closes the connections on which calls wait for a silent gateway. If no other gateway answers either,

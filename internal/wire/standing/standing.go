@@ -7,9 +7,11 @@ const Method = "__standing__"
 // Level says how fit a gateway is for calls. Lower is better.
 type Level uint64
 
-// The levels. After an election, Unready distinguishes the majority from a machine that is still cut off.
+// The levels. If the leader's machine is cut off, all gateways are isolated until the others have elected a new one.
+// Alone distinguishes that machine during the election, and Unready distinguishes the others after it.
 const (
 	Good     Level = iota
 	Unready        // it starts or stops, or its servers are catching up
 	Isolated       // it cannot reach a majority of the coordination service
+	Alone          // it is isolated, and cannot reach servers on two other hosts either
 )

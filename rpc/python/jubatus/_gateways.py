@@ -23,9 +23,10 @@ SILENCE_LIMIT = 3.0  # seconds for which a gateway may ignore pings before its c
 MAX_IDLE = 64  # sockets to one gateway
 _TICK = 0.05  # seconds between two looks at a call that waits
 
-# The best and the worst standing with which a gateway answers a ping.
+# Standings with which a gateway answers a ping, from the best to the worst.
 _GOOD = 0
 _ISOLATED = 2
+_ALONE = 3
 
 # A gateway that fails calls may still answer pings, so only a call shows whether it works again.
 # After a failure, it is avoided for a multiple of the time that the failure has cost.
@@ -72,7 +73,7 @@ class Gateway:
 
     def is_barred(self, tried: Collection["Gateway"]) -> bool:
         """Reports whether it is isolated, while a better gateway has merely failed a call or is slow."""
-        return self.report == _ISOLATED and self.is_worse(tried)
+        return self.report >= _ISOLATED and self.is_worse(tried)
 
 
 class Channel(Client):
@@ -103,7 +104,7 @@ class Channel(Client):
         if future.error is not None and not self.gateway.admitted:
             self.close()
             self.connect()
-        return min(future.result, _ISOLATED) if isinstance(future.result, int) else _GOOD
+        return min(future.result, _ALONE) if isinstance(future.result, int) else _GOOD
 
     def _open(self) -> None:
         try:
