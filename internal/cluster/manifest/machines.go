@@ -126,6 +126,15 @@ func (m Manifest) Covered(available func(id string) bool) bool {
 	return true
 }
 
+// Dispensable reports whether a model whose data are divided keeps all of them without some members.
+// If it has no ring, that is only certain for one member.
+func (m Manifest) Dispensable(ids []string) bool {
+	if m.Ring.Copies == 0 {
+		return len(ids) <= 1
+	}
+	return m.Covered(func(id string) bool { return !slices.Contains(ids, id) })
+}
+
 // survivesMachine reports whether some members share a machine that cannot have accepted updates alone.
 // It can have if there is only one other machine, whose owners were all away and have not collected since.
 func (m Manifest) survivesMachine(missing []string) bool {

@@ -168,10 +168,9 @@ func (f fleet) replaces(m Model, c census, absent time.Duration) bool {
 }
 
 // forgettable returns the members of a model's roster that have been replaced. uncovered is set if the running
-// servers may lack some of its data. Each part has two owners, so nothing is lost with one server even then.
+// servers may lack some of its data.
 func forgettable(m Model, c census, uncovered bool, after time.Duration) (ids []string) {
-	mayLoseData := m.Fixed() || uncovered && len(c.away) > 1
-	if mayLoseData || c.active < m.Servers {
+	if m.Fixed() || uncovered || c.active < m.Servers {
 		return nil
 	}
 	for _, id := range slices.Sorted(maps.Keys(c.away)) {

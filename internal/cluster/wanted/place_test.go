@@ -114,19 +114,20 @@ func TestPlacementsConverge(t *testing.T) {
 func TestForgettable(t *testing.T) {
 	one, two := map[string]time.Duration{"x": time.Hour}, map[string]time.Duration{"x": time.Hour, "y": time.Second}
 	for name, test := range map[string]struct {
-		typ     string
-		active  int
-		away    map[string]time.Duration
-		divided bool
-		want    []string
+		typ       string
+		active    int
+		away      map[string]time.Duration
+		uncovered bool
+		want      []string
 	}{
-		"replaced":              {"classifier", 2, two, false, []string{"x"}},
-		"not replaced yet":      {"classifier", 1, one, false, nil},
-		"one of two owners":     {"recommender", 2, one, true, []string{"x"}},
-		"perhaps both owners":   {"recommender", 2, two, true, nil},
-		"the only owner (stat)": {"stat", 2, one, true, nil},
+		"replaced":               {"classifier", 2, two, false, []string{"x"}},
+		"not replaced yet":       {"classifier", 1, one, false, nil},
+		"one of two owners":      {"recommender", 2, one, false, []string{"x"}},
+		"the last of two owners": {"recommender", 2, one, true, nil},
+		"perhaps both owners":    {"recommender", 2, two, true, nil},
+		"the only owner (stat)":  {"stat", 2, one, true, nil},
 	} {
-		got := forgettable(Model{Type: test.typ, Servers: 2}, census{test.active, test.active, test.away}, test.divided, time.Minute)
+		got := forgettable(Model{Type: test.typ, Servers: 2}, census{test.active, test.active, test.away}, test.uncovered, time.Minute)
 		if !reflect.DeepEqual(got, test.want) {
 			t.Errorf("%s: got %v, want %v", name, got, test.want)
 		}

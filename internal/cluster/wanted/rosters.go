@@ -79,5 +79,5 @@ func readAway(ctx context.Context, s manifest.Store) (away []string, covered boo
 		return nil, false, err
 	}
 	record, err := s.Read(ctx)
-	return record.Away(servers), record.Covered(servers.Has), err
+	return record.Away(servers), record.Dispensable(record.Away(servers)), err
 }

@@ -20,11 +20,18 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 	for _, cluster := range slices.Sorted(maps.Keys(s.record.Models)) {
 		m := s.record.Models[cluster]
 		name := s.record.Name(m.Type, cluster)
-		ids, all, err := r.membersOn(s, machine, d, manifest.Store{Coordinator: r.c, Type: m.Type, Name: cluster})
+		store := manifest.Store{Coordinator: r.c, Type: m.Type, Name: cluster}
+		ids, all, err := r.membersOn(s, machine, d, store)
 		if err != nil {
 			return "", err
 		}
+		now, err := store.Read(r.ctx)
+		if err != nil {
+			return "", err
+		}
+
 		table, _ := service.Lookup(m.Type)
+		onlyCopies := table != nil && table.Divided && !now.Dispensable(ids)
 		switch {
 		case m.Deleted:
 		case m.Source != nil && m.Source.Machine == machine && !m.Source.Export && !m.Source.Replace:
@@ -32,7 +39,7 @@ func (r *run) losses(s site, machine string, d wanted.Departure) (text string, e
 		case all:
 			return "", fmt.Errorf("the machine has the only copy of %s: start it again, or first give the model up with jubatus model delete %[1]s. "+
 				"To keep it as an empty model instead: jubatus cluster forget --accept_loss %s/%s", name, m.Type, name)
-		case len(ids) > 0 && (m.Fixed() || len(ids) > 1 && table != nil && table.Divided):
+		case len(ids) > 0 && (m.Fixed() || onlyCopies):
 			text += name + " loses the data that only this machine has.\n"
 		case len(ids) > 0:
 			text += name + " loses the updates that this machine has not shared.\n"
