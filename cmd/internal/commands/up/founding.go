@@ -24,8 +24,7 @@ var (
 		"or run here what \"jubatus cert token\" prints on one. If it had the only member, use \"jubatus cluster restore\". " +
 		"To create a new cluster, use an empty --dir")
 	errUncertified = errors.New("this machine has the data of a cluster, but no tls/tls.crt: put that file back, " +
-		"or run here what \"jubatus cert token\" prints on another machine. If there is none, move the folder tls away, " +
-		"and an intact member continues with a new authority. To create a new cluster, use an empty --dir")
+		"or run here what \"jubatus cert token\" prints on another machine. To create a new cluster, use an empty --dir")
 	errSplit = errors.New("this machine has the certificates of a cluster that it has joined, but has founded a separate one. " +
 		"Start it without --join to export its models, and join again with an empty --dir")
 )
@@ -45,14 +44,14 @@ func checkFounding(m *coordination.Machine) error {
 }
 
 // needsCertificate reports whether a machine without a certificate has data that must not get a new authority. A cluster's only
-// machine may get one if it has lost the authority's key too: its member keeps the models, and there is no other repair.
-func needsCertificate(m *coordination.Machine, hasKey bool) bool {
+// machine may get one, as in earlier releases: its member keeps the models, so it founds no new cluster.
+func needsCertificate(m *coordination.Machine) bool {
 	folder := findMember(m, folderOf(m))
 	if !folder.used() && !hasClusterData(m) {
 		return false
 	}
 	alone := folder.hasData() && len(folder.record().Members) == 1
-	return hasKey || !alone
+	return !alone
 }
 
 // findMembers returns members of the cluster of a machine that has recorded none. A join with the ports of the

@@ -82,7 +82,7 @@ func TestLostCertificate(t *testing.T) {
 	}{
 		{"only state directories", "servers/m/s/journal", "", errUncertified},
 		{"one of two members", data, `{"members": [{}, {}]}`, errUncertified},
-		{"the authority is left", data + " ../tls/ca.key", `{"members": [{}]}`, errUncertified},
+		{"the authority is left", data + " ../tls/ca.key", `{"members": [{}]}`, nil},
 		{"the only member", data, `{"members": [{}]}`, nil},
 	} {
 		m := machineWith(t, test.files)

@@ -90,7 +90,7 @@ func readState(m *coordination.Machine) (state, error) {
 	own, err := cert.Read(filepath.Join(dir, cert.CertFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		s.joined = s.joined || len(m.Members) > 0 || exists(dir, cert.PendingFile)
-		s.uncertified = needsCertificate(m, s.key)
+		s.uncertified = needsCertificate(m)
 		return s, nil
 	}
 	if err != nil {
