@@ -51,12 +51,20 @@ func eachFormat(t *testing.T, fixture string, test func(t *testing.T, dir string
 	eachArchive(t, "*/"+fixture, test)
 }
 
+// clusterFixtures need a coordination service, and take seconds for each format. A plain go test opens only
+// their latest format, so that it does not get slower with each release. CI opens all.
+var clusterFixtures = []string{"backup", "cluster", "coordination", "promoted", "up", "wanted"}
+
 // eachArchive is eachFormat for the archives that match a pattern.
 func eachArchive(t *testing.T, pattern string, test func(t *testing.T, dir string)) {
 	need.NoRace(t, "it compares answers, with one call at a time")
 	t.Parallel()
-	for _, path := range glob(t, "testdata", pattern+extension) {
+	paths := glob(t, "testdata", pattern+extension)
+	for _, path := range paths {
 		t.Run(filepath.Base(filepath.Dir(path)), func(t *testing.T) {
+			if path != slices.Max(paths) && slices.Contains(clusterFixtures, filepath.Base(pattern)) {
+				need.CI(t)
+			}
 			t.Parallel()
 			r, err := zstd.NewReader(bytes.NewReader(readFile(t, path)))
 			check(t, err)
