@@ -131,7 +131,11 @@ func (h *Handover) renewLease(ctx context.Context) {
 }
 
 func (h *Handover) askWitness(ctx context.Context, witness manifest.Server) error {
-	answer, err := h.Probe(ctx, witness.Identity.Addr(), BypassedMethod, mpack.AppendRaw(nil, h.Member.Server().ID))
+	id := mpack.AppendRaw(nil, h.Member.Server().ID)
+	answer, err := h.Probe(ctx, witness.Identity.Addr(), BypassedMethod, id)
+	if err != nil && ctx.Err() == nil { // the witness may have closed the connection during this server's absence
+		answer, err = h.Probe(ctx, witness.Identity.Addr(), BypassedMethod, id)
+	}
 	if err != nil {
 		return err
 	}
