@@ -35,7 +35,8 @@ var (
 // what it has.
 func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error {
 	reads := c.Method.Lock == service.Analysis
-	routed := c.Relayed && c.Method.Routing == service.Hashed && (!c.Stamped || c.Stamp.Ring != 0)
+	fromServer := c.Stamped && c.Stamp.Ring == 0 // only proxies route a client's call by a version of the ring
+	routed := c.Relayed && c.Method.Routing == service.Hashed && !fromServer
 	if routed && reads {
 		if err := h.lease.await(ctx); err != nil {
 			return err

@@ -128,8 +128,12 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
 	addr, path, model := "localhost:9199", "/v1/", display.Quote(r.addr)
 	if r.addr == "" {
 		model = display.Quote(p.Files[0])
-	} else if addr = gateways.Split(r.addr)[0]; r.name != "" {
-		path, model = path+r.name+"/", model+" --name "+display.Quote(r.name)
+	} else {
+		addr = gateways.Split(r.addr)[0]
+		if r.name != "" {
+			path += r.name + "/"
+			model += " --name " + display.Quote(r.name)
+		}
 	}
 	fmt.Fprintf(w, "\nAdd the answers to the rows of a file:\n\n  %s %s FILE\n\n", r.called("predict"), model)
 	if r.addr == "" {
