@@ -162,7 +162,6 @@ func (d *driver) run(ctx context.Context) {
 
 // step does what is due. It returns when more will be due even if nothing changes, or 0.
 func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duration, error) {
-	d.noteBypass(d.Bypassed(d.id))
 	absences, p := d.absences(state), d.Member.Placement()
 	if !state.Complete() || state.Cached || !p.Legacy && !p.Has(d.id) {
 		return 0, nil
