@@ -248,7 +248,11 @@ func (r *run) awaitRemoval(m machine) error {
 	defer cancel()
 	self, drained, obstacles := r.network.Certs != nil && m.Name == r.network.Self(), false, ""
 	return r.waiter().Until(ctx, "the machine "+m.Name+" is not removed yet", func(thorough bool) (string, error) {
-		record, err := wanted.Read(ctx, r.c)
+		// If this is the machine that is removed, a read after its revocation is retried until its deadline.
+		reading, cancel := context.WithTimeout(ctx, 2*time.Second)
+		defer cancel()
+
+		record, err := wanted.Read(reading, r.c)
 		switch {
 		case err == nil:
 		case !self || !r.network.Certs.Revoked(m.Name) && !cert.IsRejection(err):
