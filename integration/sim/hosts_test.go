@@ -191,3 +191,21 @@ func TestAnotherModelHasThePortOfAnOwner(t *testing.T) {
 		})
 	}
 }
+
+func TestAGraphWaitsOnceForAHangingHost(t *testing.T) {
+	withoutServers(t, "graph/starter", func(s *schedule) {
+		s.addServers("abccc")
+		s.writeRows(10)
+		s.wantAll()
+
+		for _, m := range s.machines[2:] {
+			m.server.isolate(true)
+			defer m.server.isolate(false)
+		}
+		began := time.Now()
+		s.wantAll()
+		if took := time.Since(began); took > 3*time.Second {
+			s.t.Errorf("the reads have taken %v, but one timeout has two seconds", took)
+		}
+	})
+}

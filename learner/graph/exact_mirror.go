@@ -110,10 +110,18 @@ func (m *member) fetchAll(c *engine.Call, others []engine.Peer) error {
 		return quorum && owning.Covered(m.env.Peers, answered[1:])
 	}
 	var failure error
-	for _, p := range others {
-		if m.peers.stalled(p) && enough() {
-			continue
+	for left := slices.Clone(others); len(left) > 0; {
+		// Servers that may hang come last, so that one timeout is enough for a whole machine.
+		next := slices.IndexFunc(left, func(p engine.Peer) bool { return !m.peers.mayHang(p, others) })
+		if next < 0 && enough() {
+			break
 		}
+		if next < 0 {
+			next = max(slices.IndexFunc(left, func(p engine.Peer) bool { return !m.peers.stalled(p) }), 0)
+		}
+		p := left[next]
+		left = slices.Delete(left, next, next+1)
+
 		switch err := m.fetch(c, p); {
 		case err == nil:
 			answered = append(answered, p)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -52,6 +53,18 @@ func (p *peerClient) stalled(peer engine.Peer) bool {
 	maps.DeleteFunc(p.timeouts, func(_ string, at time.Time) bool { return p.now().Sub(at) > stallPeriod })
 	_, ok := p.timeouts[peer.ID]
 	return ok
+}
+
+// mayHang reports whether one of some servers is stalled, or shares its machine with one that is.
+func (p *peerClient) mayHang(peer engine.Peer, all []engine.Peer) bool {
+	return slices.ContainsFunc(all, func(other engine.Peer) bool {
+		if !p.stalled(other) {
+			return false
+		}
+
+		machine := owning.Machine(p.Peers, other)
+		return other == peer || machine != "" && machine == owning.Machine(p.Peers, peer)
+	})
 }
 
 // inOrder returns all running servers in the ring's order for a name, but the stalled ones last.
