@@ -23,14 +23,14 @@ func (s *session) process(ctx context.Context) (err error) {
 	if err := s.prepareParser(ctx); err != nil {
 		return err
 	}
-	for len(s.queue) > 0 && err == nil && ctx.Err() == nil && !s.doubtful {
+	for len(s.queue) > 0 && err == nil && ctx.Err() == nil && !s.positionsUnknown {
 		err = s.call()
 	}
 	s.warnOfRows()
 	if s.source.outcomes != nil {
 		s.source.outcomes.warnOfMismatch()
 	}
-	if s.doubtful || errors.As(err, new(pause)) {
+	if s.positionsUnknown || errors.As(err, new(pause)) {
 		return err
 	}
 	return cmp.Or(err, s.settle())
@@ -58,14 +58,14 @@ func (s *session) gather() (c chunk, err error) {
 	useful := c // up to the last item that is not rejected
 	for i := 0; i < len(s.queue) && len(c.added) < limit; i++ {
 		x := s.queue[i]
-		if x.fate == pending {
+		if x.state == pending {
 			s.add(x, &c)
 		}
 		c.items, c.streak = s.queue[:i+1], c.streak.after(x)
 		if c.streak.length == 0 {
 			useful = c
 		}
-		if c.streak.exceeded() || i == len(s.queue)-1 && s.hopeless(c.streak) {
+		if c.streak.exceeded() || i == len(s.queue)-1 && s.misconfigured(c.streak) {
 			if len(useful.items) == 0 {
 				return c, c.streak.err()
 			}
@@ -75,8 +75,8 @@ func (s *session) gather() (c chunk, err error) {
 	return c, nil
 }
 
-// hopeless reports whether a new group has had only rejected records, and enough to show that the options are wrong.
-func (s *session) hopeless(after streak) bool {
+// misconfigured reports whether a new group has had only rejected records, and enough to show that the options are wrong.
+func (s *session) misconfigured(after streak) bool {
 	return after.limit == DefaultMaxRejected && after.long() && !after.useful && !s.resumed
 }
 
@@ -90,7 +90,7 @@ func (s *session) add(x *item, c *chunk) {
 	}
 	switch {
 	case errors.Is(err, dataset.ErrNoRow):
-		x.fate = skipped
+		x.state = skipped
 	case err != nil:
 		x.reject(err)
 	case example:
@@ -148,7 +148,7 @@ func (s *session) send(c chunk) (answers [][]byte, err error) {
 
 // count counts an item that is done. A pending one has been learned.
 func (s *session) count(x *item) {
-	if x.fate != pending && x.fate != used {
+	if x.state != pending && x.state != used {
 		return
 	}
 	s.status.processed.Add(1)
@@ -171,7 +171,7 @@ func (s *session) failed(cause error, rows []*item) error {
 		rows[0].reject(cause)
 		return nil
 	}
-	s.doubtful = s.storing()
+	s.positionsUnknown = s.storing()
 	if f == estimator.Refused || f == estimator.Uncertain && !s.exact() {
 		s.limit = 1 // the error does not say which row has caused it
 	}

@@ -74,31 +74,31 @@ func hint(err error) string {
 	return ""
 }
 
-// layout is the metadata of a topic.
-type layout struct {
+// topicMetadata is the metadata of a topic.
+type topicMetadata struct {
 	name       string
 	id         [16]byte // zero before Kafka 2.8
 	partitions map[int32]kmsg.MetadataResponseTopicPartition
 }
 
 // numbers returns those of the partitions, in order.
-func (l layout) numbers() []int32 { return slices.Sorted(maps.Keys(l.partitions)) }
+func (meta topicMetadata) numbers() []int32 { return slices.Sorted(maps.Keys(meta.partitions)) }
 
 // identity distinguishes the topic from earlier ones with its name, and from those of other clusters.
-func (l layout) identity() string {
-	if l.id == [16]byte{} {
-		return l.name
+func (meta topicMetadata) identity() string {
+	if meta.id == [16]byte{} {
+		return meta.name
 	}
-	return base64.RawURLEncoding.EncodeToString(l.id[:])
+	return base64.RawURLEncoding.EncodeToString(meta.id[:])
 }
 
 // source returns the name of a partition in a model's positions.
-func (l layout) source(partition int32) string {
-	return positions.Source(l.name, l.identity(), partition)
+func (meta topicMetadata) source(partition int32) string {
+	return positions.Source(meta.name, meta.identity(), partition)
 }
 
 // describe returns the metadata of a topic.
-func (b brokers) describe(ctx context.Context, name string) (layout, error) {
+func (b brokers) describe(ctx context.Context, name string) (topicMetadata, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	request := kmsg.NewPtrMetadataRequest()
@@ -111,22 +111,22 @@ func (b brokers) describe(ctx context.Context, name string) (layout, error) {
 		err = kerr.ErrorForCode(response.Topics[0].ErrorCode)
 	}
 	if errors.Is(err, kerr.UnknownTopicOrPartition) {
-		return layout{}, errNoTopic(name)
+		return topicMetadata{}, errNoTopic(name)
 	} else if err != nil {
-		return layout{}, fmt.Errorf("look up the topic %s: %w%s", name, err, hint(err))
+		return topicMetadata{}, fmt.Errorf("look up the topic %s: %w%s", name, err, hint(err))
 	}
-	l := layout{name: name, id: response.Topics[0].TopicID, partitions: map[int32]kmsg.MetadataResponseTopicPartition{}}
+	meta := topicMetadata{name: name, id: response.Topics[0].TopicID, partitions: map[int32]kmsg.MetadataResponseTopicPartition{}}
 	for _, p := range response.Topics[0].Partitions {
-		l.partitions[p.Partition] = p
+		meta.partitions[p.Partition] = p
 	}
-	return l, nil
+	return meta, nil
 }
 
 // offsets has an offset for each of some partitions.
 type offsets map[int32]int64
 
-// place is what a request for offsets asks for.
-type place struct {
+// offsetSpec is what a request for offsets asks for.
+type offsetSpec struct {
 	timestamp int64 // in milliseconds, or one of the protocol's negative constants
 	isolation int8
 }
@@ -134,13 +134,13 @@ type place struct {
 const readCommitted = 1
 
 var (
-	logStart  = place{-2, readCommitted}
-	stableEnd = place{-1, readCommitted} // before the first open transaction
-	logEnd    = place{-1, 0}
+	logStart   = offsetSpec{-2, readCommitted}
+	lastStable = offsetSpec{-1, readCommitted} // before the first open transaction
+	logEnd     = offsetSpec{-1, 0}
 )
 
-// list returns the offsets of a place in some partitions of a topic. After an error, it returns those that it has.
-func (b brokers) list(ctx context.Context, name string, partitions []int32, at place) (offsets, error) {
+// listOffsets returns the offsets of a place in some partitions of a topic. After an error, it returns those that it has.
+func (b brokers) listOffsets(ctx context.Context, name string, partitions []int32, at offsetSpec) (offsets, error) {
 	all, topic := offsets{}, kmsg.ListOffsetsRequestTopic{Topic: name}
 	if len(partitions) == 0 {
 		return all, nil
@@ -172,10 +172,10 @@ func (b brokers) list(ctx context.Context, name string, partitions []int32, at p
 	return all, err
 }
 
-// listSince is like list for the first records from a time on, in milliseconds. A partition without any has its end.
-func (b brokers) listSince(ctx context.Context, name string, partitions []int32, since int64) (offsets, error) {
-	end, err := b.list(ctx, name, partitions, stableEnd) // first, so that it is not after a record that arrives meanwhile
-	found, failed := b.list(ctx, name, slices.Collect(maps.Keys(end)), place{max(since, 0), readCommitted})
+// offsetsForTime is like listOffsets for the first records from a time on, in milliseconds. A partition without any has its end.
+func (b brokers) offsetsForTime(ctx context.Context, name string, partitions []int32, since int64) (offsets, error) {
+	end, err := b.listOffsets(ctx, name, partitions, lastStable) // first, so that it is not after a record that arrives meanwhile
+	found, failed := b.listOffsets(ctx, name, slices.Collect(maps.Keys(end)), offsetSpec{max(since, 0), readCommitted})
 	for p, offset := range found {
 		if offset < 0 {
 			found[p] = end[p]

@@ -85,12 +85,12 @@ func (c commit) since() string {
 
 // commits returns those of a group in all partitions of a topic that have one. It leaves out those for an earlier topic
 // of that name.
-func (b brokers) commits(ctx context.Context, group string, l layout) (map[int32]commit, error) {
+func (b brokers) commits(ctx context.Context, group string, meta topicMetadata) (map[int32]commit, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 	asked := kmsg.NewOffsetFetchRequestGroup()
 	asked.Group = group
-	asked.Topics = []kmsg.OffsetFetchRequestGroupTopic{{Topic: l.name, TopicID: l.id, Partitions: l.numbers()}}
+	asked.Topics = []kmsg.OffsetFetchRequestGroupTopic{{Topic: meta.name, TopicID: meta.id, Partitions: meta.numbers()}}
 	request := kmsg.NewPtrOffsetFetchRequest()
 	request.Groups = []kmsg.OffsetFetchRequestGroup{asked}
 	response, err := request.RequestWith(ctx, b)
@@ -101,7 +101,7 @@ func (b brokers) commits(ctx context.Context, group string, l layout) (map[int32
 			for _, p := range topic.Partitions {
 				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
 				c := commit{p.Offset, *cmp.Or(p.Metadata, new(string))}
-				if own, claimed := c.claim(); c.offset >= 0 && (!claimed || own.topic == l.identity()) {
+				if own, claimed := c.claim(); c.offset >= 0 && (!claimed || own.topic == meta.identity()) {
 					all[p.Partition] = c
 				}
 			}

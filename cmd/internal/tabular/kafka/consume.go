@@ -67,7 +67,7 @@ func (t *Topic) Consume(ctx context.Context, job Job, line StatusLine) error {
 	defer b.Close()
 	c := &consumer{brokers: b, job: job, log: logging.New(line).Logger()}
 	c.status = newStatus(t, c.log)
-	c.out = newOutput(b, c.log, &c.status.tally)
+	c.out = newOutput(b, c.log, &c.status.counters)
 	stopWatching, err := c.status.watch(b, line)
 	if err != nil {
 		return err

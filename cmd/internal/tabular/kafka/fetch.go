@@ -24,7 +24,7 @@ const (
 // fetched is the result of a request.
 type fetched struct {
 	broker   int32
-	parts    []*part // for which it was made
+	cursors  []*cursor // for which it was made
 	began    time.Time
 	response *kmsg.FetchResponse
 	err      error
@@ -47,7 +47,7 @@ func (f fetched) of(number int32) (*kmsg.FetchResponseTopicPartition, error) {
 
 // empty reports whether the response has no batch.
 func (f fetched) empty() bool {
-	return !slices.ContainsFunc(f.parts, func(p *part) bool {
+	return !slices.ContainsFunc(f.cursors, func(p *cursor) bool {
 		response, _ := f.of(p.number) // one with an error has none
 		return response != nil && len(response.RecordBatches) > 0
 	})
@@ -55,7 +55,7 @@ func (f fetched) empty() bool {
 
 // demand is what the partitions of one broker need.
 type demand struct {
-	empty   []*part
+	empty   []*cursor
 	behind  bool // whether one of these has records to fetch
 	holding bool // whether another one has records, so that it may soon need a fetch
 }
@@ -64,7 +64,7 @@ type demand struct {
 func (r *reader) launch() {
 	now := time.Now()
 	demands := map[int32]demand{}
-	for _, p := range r.parts {
+	for _, p := range r.cursors {
 		metadata, known := r.partitions[p.number]
 		d := demands[metadata.Leader]
 		switch {
@@ -95,7 +95,7 @@ func (r *reader) launch() {
 // backlogFetches returns the number of healthy brokers that are sending older records.
 func (r *reader) backlogFetches() int {
 	leaders := map[int32]bool{}
-	for _, p := range r.parts {
+	for _, p := range r.cursors {
 		if p.fetching && p.behind() && p.err == nil {
 			leaders[r.partitions[p.number].Leader] = true
 		}
@@ -104,15 +104,15 @@ func (r *reader) backlogFetches() int {
 }
 
 // fetch starts a request that a broker may hold for some time until it has records.
-func (r *reader) fetch(broker int32, parts []*part, wait time.Duration) {
+func (r *reader) fetch(broker int32, cursors []*cursor, wait time.Duration) {
 	// A broker fills its response from the first partition on, and only that one can get an oversized batch.
-	slices.SortStableFunc(parts, func(a, b *part) int { return cmp.Compare(a.served, b.served) })
+	slices.SortStableFunc(cursors, func(a, b *cursor) int { return cmp.Compare(a.servedAt, b.servedAt) })
 	topic := kmsg.FetchRequestTopic{Topic: r.name, TopicID: r.id}
-	for _, p := range parts {
+	for _, p := range cursors {
 		one := kmsg.NewFetchRequestTopicPartition()
 		one.Partition, one.FetchOffset = p.number, p.next
 		one.CurrentLeaderEpoch = r.partitions[p.number].LeaderEpoch
-		one.PartitionMaxBytes = int32(min(readerBudget/len(r.parts), maxPartitionFetch))
+		one.PartitionMaxBytes = int32(min(readerBudget/len(r.cursors), maxPartitionFetch))
 		if len(topic.Partitions) == 0 || p.starved {
 			one.PartitionMaxBytes = maxPartitionFetch
 		}
@@ -125,7 +125,7 @@ func (r *reader) fetch(broker int32, parts []*part, wait time.Duration) {
 	request.IsolationLevel = readCommitted
 	request.SessionEpoch = -1 // no session
 	request.Topics = []kmsg.FetchRequestTopic{topic}
-	result := fetched{broker: broker, parts: parts, began: time.Now()}
+	result := fetched{broker: broker, cursors: cursors, began: time.Now()}
 	r.busy[broker], r.polled[broker] = true, result.began
 	r.fetches.Go(func() {
 		ctx, cancel := context.WithTimeout(r.fetching, requestTimeout)

@@ -22,19 +22,19 @@ const (
 // groupFor returns the group of the consumers with an owner. Unless --group is set, its name ends with the owner, so that
 // two models of one name do not share the records. The shorter name of release 1.4.0 stays in use where it has offsets, or
 // where only that name is permitted.
-func (b brokers) groupFor(ctx context.Context, l layout, owner string) (string, error) {
+func (b brokers) groupFor(ctx context.Context, meta topicMetadata, owner string) (string, error) {
 	t := b.topic
 	if t.group != "" || owner == noOwner {
 		return t.baseGroup(), nil
 	}
 	own := t.defaultGroup + "-" + owner
-	commits, err := b.commits(ctx, own, l)
+	commits, err := b.commits(ctx, own, meta)
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
 		return t.defaultGroup, nil
 	} else if err != nil || len(commits) > 0 {
 		return own, brokerFailure(err)
 	}
-	commits, err = b.commits(ctx, t.defaultGroup, l)
+	commits, err = b.commits(ctx, t.defaultGroup, meta)
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
 		return own, nil
 	} else if err != nil || len(commits) == 0 {

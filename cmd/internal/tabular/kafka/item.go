@@ -11,23 +11,23 @@ import (
 type item struct {
 	record
 	text     []byte // its JSON
-	fate     fate
+	state    itemState
 	reason   error // why it is rejected
 	reported bool  // whether that has been logged, and written to the topic of --rejected
 	joined   bool  // whether it has an outcome
 }
 
-// fate is what becomes of a record.
-type fate uint8
+// itemState is what becomes of a record.
+type itemState uint8
 
 const (
-	pending fate = iota
-	used         // learned or answered
-	skipped      // without a message, like a blank line in a file
+	pending itemState = iota
+	used              // learned or answered
+	skipped           // without a message, like a blank line in a file
 	rejected
 )
 
-func (x *item) reject(reason error) { x.fate, x.reason = rejected, reason }
+func (x *item) reject(reason error) { x.state, x.reason = rejected, reason }
 
 func (x *item) message() dataset.Message {
 	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Time: x.at}
@@ -37,7 +37,7 @@ func (x *item) message() dataset.Message {
 func (t *Topic) admit(ctx context.Context, r record) (*item, error) {
 	x := &item{record: r}
 	if r.Topic == t.Name && t.excluded.contain(r.Timestamp) || len(bytes.TrimSpace(r.Value)) == 0 {
-		x.fate = skipped
+		x.state = skipped
 		return x, nil
 	}
 	text, reason, err := t.registry.text(ctx, r.Value)

@@ -29,11 +29,11 @@ const (
 // their topic until their windows have closed. It is not safe for concurrent use.
 type outcomes struct {
 	*join.Outcomes
-	reader *reader
-	input  dataset.Options
-	rows   *dataset.Reader
-	log    *slog.Logger
-	tally  *tally
+	reader   *reader
+	input    dataset.Options
+	rows     *dataset.Reader
+	log      *slog.Logger
+	counters *counters
 
 	horizon  int64 // the time from which on no outcome has been left out or forgotten
 	crowded  int   // the number of outcomes at which old ones are forgotten
@@ -68,7 +68,7 @@ func (w *watermark) add(at int64) {
 }
 
 // newOutcomes returns nil if the topic has none. Otherwise close must follow.
-func newOutcomes(ctx context.Context, b brokers, input dataset.Options, log *slog.Logger, counts *tally) (*outcomes, error) {
+func newOutcomes(ctx context.Context, b brokers, input dataset.Options, log *slog.Logger, counts *counters) (*outcomes, error) {
 	if b.topic.join.Outcomes == "" {
 		return nil, nil
 	}
@@ -76,7 +76,7 @@ func newOutcomes(ctx context.Context, b brokers, input dataset.Options, log *slo
 	if err != nil {
 		return nil, err
 	}
-	o := &outcomes{Outcomes: join.New(b.topic.join), reader: r, log: log, tally: counts, horizon: math.MaxInt64, counted: offsets{}}
+	o := &outcomes{Outcomes: join.New(b.topic.join), reader: r, log: log, counters: counts, horizon: math.MaxInt64, counted: offsets{}}
 	o.input = dataset.Options{Missing: input.Missing, NoFields: true, Record: dataset.Record{Path: input.Record.Path, Optional: true}}
 	o.warnings = rate.Sometimes{First: display.MaxWarnings, Interval: warningPeriod}
 	return o, nil
@@ -114,7 +114,7 @@ func (o *outcomes) prepare(ctx context.Context, event int64, only bool) (verdict
 	}
 	o.addPartitions()
 	result := labeled
-	for _, p := range o.reader.parts {
+	for _, p := range o.reader.cursors {
 		for mark := o.marks[p.number]; mark.passed <= to; {
 			if o.Len() >= o.crowded && !only {
 				return later, nil
@@ -137,10 +137,10 @@ func (o *outcomes) prepare(ctx context.Context, event int64, only bool) (verdict
 }
 
 // awaited returns the verdict of a partition without records for a window that closes at a time.
-func awaited(p *part, closes int64) verdict {
+func awaited(p *cursor, closes int64) verdict {
 	closed := closes + transit.Milliseconds()
 	switch {
-	case p.located() && p.next >= p.high && p.checked > closed:
+	case p.located() && p.next >= p.highWatermark && p.fetchedAt > closed:
 		return labeled
 	case p.behind() && p.err == nil:
 		return fetching
@@ -157,7 +157,7 @@ func (o *outcomes) expired(event int64) bool {
 // rewind forgets all outcomes, and reads them from a time on.
 func (o *outcomes) rewind(ctx context.Context, since int64) error {
 	r := o.reader
-	from, err := r.listSince(ctx, r.name, r.numbers(), since)
+	from, err := r.offsetsForTime(ctx, r.name, r.numbers(), since)
 	if err != nil {
 		return brokerFailure(err)
 	}
@@ -195,22 +195,22 @@ func (o *outcomes) forget(before int64) {
 
 // read takes the next outcome of a partition. If none can be used, all events would silently get the other label, so
 // that is an error.
-func (o *outcomes) read(ctx context.Context, p *part, mark *watermark) error {
+func (o *outcomes) read(ctx context.Context, p *cursor, mark *watermark) error {
 	x, err := o.reader.topic.admit(ctx, p.records[0])
 	if err != nil {
 		return err
 	}
-	if x.fate == pending {
+	if x.state == pending {
 		o.add(x)
 	}
-	if x.fate == rejected {
+	if x.state == rejected {
 		o.unusable++
 		o.warnings.Do(func() { o.log.Warn(rejection(x)) })
 		if most := o.reader.topic.maxRejected; most > 0 && (o.usable == 0 || o.unusable >= most) && o.unusable >= o.tolerated(p) {
 			return fmt.Errorf("%d outcomes in a row cannot be used, so events would get wrong labels; %s", o.unusable, rejection(x))
 		}
 	}
-	if mark.atStart && mark.from <= p.first && p.first > 0 && (o.retained == 0 || x.at < o.retained) {
+	if mark.atStart && mark.from <= p.logStart && p.logStart > 0 && (o.retained == 0 || x.at < o.retained) {
 		o.retained = x.at
 	}
 	mark.add(x.at)
@@ -220,7 +220,7 @@ func (o *outcomes) read(ctx context.Context, p *part, mark *watermark) error {
 
 // tolerated returns how many unusable outcomes may precede the first usable one. Those at the end of a partition may be all
 // that there are.
-func (o *outcomes) tolerated(p *part) int {
+func (o *outcomes) tolerated(p *cursor) int {
 	if len(p.records) == 1 && !p.behind() {
 		return 3
 	}
@@ -245,7 +245,7 @@ func (o *outcomes) add(x *item) {
 		o.unusable = 0
 		o.usable++
 		if first && x.Offset >= o.counted[x.Partition] {
-			o.tally.outcomes.Add(1)
+			o.counters.outcomes.Add(1)
 			o.counted[x.Partition] = x.Offset + 1
 		}
 	}
@@ -254,7 +254,7 @@ func (o *outcomes) add(x *item) {
 // warnOfMismatch warns once if many outcomes have been read, and no event has had one.
 func (o *outcomes) warnOfMismatch() {
 	const many = 200
-	if !o.warned && o.tally.joined.Load() == 0 && o.tally.processed.Load() > 5*many && o.tally.outcomes.Load() > many {
+	if !o.warned && o.counters.joined.Load() == 0 && o.counters.processed.Load() > 5*many && o.counters.outcomes.Load() > many {
 		o.warned = true
 		o.log.Warn(o.Mismatch())
 	}

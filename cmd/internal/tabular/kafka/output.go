@@ -32,19 +32,19 @@ const (
 // output writes answers and rejected records.
 type output struct {
 	brokers
-	log     *slog.Logger
-	logging rate.Sometimes
-	tally   *tally
-	answers layout    // of the topic of --to
-	read    time.Time // when that was
+	log      *slog.Logger
+	logging  rate.Sometimes
+	counters *counters
+	answers  topicMetadata // of the topic of --to
+	read     time.Time     // when that was
 }
 
-func newOutput(b brokers, log *slog.Logger, counts *tally) *output {
-	return &output{brokers: b, log: log, tally: counts, logging: rate.Sometimes{First: display.MaxWarnings, Interval: warningPeriod}}
+func newOutput(b brokers, log *slog.Logger, counts *counters) *output {
+	return &output{brokers: b, log: log, counters: counts, logging: rate.Sometimes{First: display.MaxWarnings, Interval: warningPeriod}}
 }
 
-// letter is a record to write, and the item that it is about.
-type letter struct {
+// outgoing is a record to write, and the item that it is about.
+type outgoing struct {
 	kgo.Record
 	item *item
 }
@@ -53,24 +53,24 @@ type letter struct {
 // the time of its record, and its partition if the topics have equally many. Each item ends as used or rejected, unless
 // there is an error.
 func (o *output) answer(ctx context.Context, items []*item, values [][]byte, partitions int) error {
-	if time.Since(o.read) > layoutPeriod {
-		l, err := o.describe(ctx, o.topic.to)
+	if time.Since(o.read) > metadataPeriod {
+		meta, err := o.describe(ctx, o.topic.to)
 		if err != nil {
 			return brokerFailure(err)
 		}
-		o.answers, o.read = l, time.Now()
+		o.answers, o.read = meta, time.Now()
 	}
-	letters := make([]letter, len(items))
+	records := make([]outgoing, len(items))
 	for i, x := range items {
-		letters[i] = letter{kgo.Record{Topic: o.topic.to, Partition: anyPartition, Key: x.Key, Value: values[i], Headers: x.Headers, Timestamp: x.Timestamp}, x}
+		records[i] = outgoing{kgo.Record{Topic: o.topic.to, Partition: anyPartition, Key: x.Key, Value: values[i], Headers: x.Headers, Timestamp: x.Timestamp}, x}
 		if len(o.answers.partitions) == partitions {
-			letters[i].Partition = x.Partition
+			records[i].Partition = x.Partition
 		}
 	}
-	return o.write(ctx, letters, func(l letter, refusal error) error {
-		l.item.fate = used
+	return o.write(ctx, records, func(r outgoing, refusal error) error {
+		r.item.state = used
 		if refusal != nil {
-			l.item.reject(fmt.Errorf("the topic %s refuses the answer: %w", l.Topic, refusal))
+			r.item.reject(fmt.Errorf("the topic %s refuses the answer: %w", r.Topic, refusal))
 		}
 		return nil
 	})
@@ -86,21 +86,21 @@ func rejection(x *item) string {
 
 // report logs and counts the rejected items among some, once, and writes them to the topic of --rejected if there is one.
 func (o *output) report(ctx context.Context, items []*item) error {
-	var letters []letter
+	var records []outgoing
 	for _, x := range items {
 		switch {
-		case x.fate != rejected || x.reported:
+		case x.state != rejected || x.reported:
 		case o.topic.rejected == "":
 			o.reported(x)
 		default:
-			letters = append(letters, letter{kgo.Record{Topic: o.topic.rejected, Partition: anyPartition, Key: x.Key, Value: x.Value, Headers: slices.Concat(x.Headers, origin(x))}, x})
+			records = append(records, outgoing{kgo.Record{Topic: o.topic.rejected, Partition: anyPartition, Key: x.Key, Value: x.Value, Headers: slices.Concat(x.Headers, origin(x))}, x})
 		}
 	}
-	return o.write(ctx, letters, func(l letter, refusal error) error {
+	return o.write(ctx, records, func(r outgoing, refusal error) error {
 		if refusal != nil {
-			return o.reportBriefly(ctx, l.item)
+			return o.reportBriefly(ctx, r.item)
 		}
-		o.reported(l.item)
+		o.reported(r.item)
 		return nil
 	})
 }
@@ -108,8 +108,8 @@ func (o *output) report(ctx context.Context, items []*item) error {
 // reportBriefly writes only where a rejected record is, because the topic of --rejected refuses the record itself.
 func (o *output) reportBriefly(ctx context.Context, x *item) error {
 	key := fmt.Appendf(nil, "%s/%d/%d", x.Topic, x.Partition, x.Offset)
-	brief := letter{kgo.Record{Topic: o.topic.rejected, Partition: anyPartition, Key: key, Value: []byte{}, Headers: origin(x)}, x}
-	return o.write(ctx, []letter{brief}, func(_ letter, refusal error) error {
+	brief := outgoing{kgo.Record{Topic: o.topic.rejected, Partition: anyPartition, Key: key, Value: []byte{}, Headers: origin(x)}, x}
+	return o.write(ctx, []outgoing{brief}, func(_ outgoing, refusal error) error {
 		if refusal != nil {
 			return fmt.Errorf("write to the topic %s: %w", brief.Topic, refusal)
 		}
@@ -120,7 +120,7 @@ func (o *output) reportBriefly(ctx context.Context, x *item) error {
 
 func (o *output) reported(x *item) {
 	x.reported = true
-	o.tally.rejected.Add(1)
+	o.counters.rejected.Add(1)
 	o.logging.Do(func() { o.log.Warn(rejection(x)) })
 }
 
@@ -134,33 +134,33 @@ func origin(x *item) []kgo.RecordHeader {
 	}
 }
 
-// write writes letters, and calls done for each that the brokers have acknowledged, or refused on its own.
-func (o *output) write(ctx context.Context, letters []letter, done func(l letter, refusal error) error) error {
-	for len(letters) > 0 {
+// write writes records, and calls done for each that the brokers have acknowledged, or refused on its own.
+func (o *output) write(ctx context.Context, records []outgoing, done func(r outgoing, refusal error) error) error {
+	for len(records) > 0 {
 		n := 1
-		for room := maxWrite - size(&letters[0].Record); n < len(letters) && size(&letters[n].Record) <= room; n++ {
-			room -= size(&letters[n].Record)
+		for room := maxWrite - size(&records[0].Record); n < len(records) && size(&records[n].Record) <= room; n++ {
+			room -= size(&records[n].Record)
 		}
-		if err := o.writeOrHalve(ctx, letters[:n], done); err != nil {
+		if err := o.writeOrHalve(ctx, records[:n], done); err != nil {
 			return err
 		}
-		letters = letters[n:]
+		records = records[n:]
 	}
 	return nil
 }
 
-// writeOrHalve is like write for letters that fit into one batch. A broker refuses a batch as a whole.
-func (o *output) writeOrHalve(ctx context.Context, letters []letter, done func(l letter, refusal error) error) error {
-	var refused []letter
+// writeOrHalve is like write for records that fit into one batch. A broker refuses a batch as a whole.
+func (o *output) writeOrHalve(ctx context.Context, records []outgoing, done func(r outgoing, refusal error) error) error {
+	var refused []outgoing
 	var failure error
-	for i, err := range o.produce(ctx, letters) {
+	for i, err := range o.produce(ctx, records) {
 		switch {
-		case err == nil || isRefusal(err) && len(letters) == 1:
-			failure = cmp.Or(failure, done(letters[i], err))
+		case err == nil || isRefusal(err) && len(records) == 1:
+			failure = cmp.Or(failure, done(records[i], err))
 		case isRefusal(err):
-			refused = append(refused, letters[i])
+			refused = append(refused, records[i])
 		default:
-			failure = cmp.Or(failure, o.failure(letters[i].Topic, err))
+			failure = cmp.Or(failure, o.failure(records[i].Topic, err))
 		}
 	}
 	if failure != nil || len(refused) == 0 {
@@ -173,18 +173,18 @@ func (o *output) writeOrHalve(ctx context.Context, letters []letter, done func(l
 	return o.writeOrHalve(ctx, refused[half:], done)
 }
 
-// produce returns the result for each letter.
-func (o *output) produce(ctx context.Context, letters []letter) []error {
+// produce returns the result for each record.
+func (o *output) produce(ctx context.Context, records []outgoing) []error {
 	ctx, cancel := context.WithTimeout(ctx, writeTimeout)
 	defer cancel()
-	records := make([]*kgo.Record, len(letters))
-	index := make(map[*kgo.Record]int, len(letters))
-	for i, l := range letters {
-		records[i] = new(l.Record) // the client changes it
-		index[records[i]] = i
+	copies := make([]*kgo.Record, len(records))
+	index := make(map[*kgo.Record]int, len(records))
+	for i, r := range records {
+		copies[i] = new(r.Record) // the client changes it
+		index[copies[i]] = i
 	}
-	errs := make([]error, len(letters))
-	for _, result := range o.ProduceSync(ctx, records...) {
+	errs := make([]error, len(records))
+	for _, result := range o.ProduceSync(ctx, copies...) {
 		errs[index[result.Record]] = result.Err
 	}
 	return errs

@@ -17,22 +17,22 @@ func TestResume(t *testing.T) {
 	own := func(origin int64) string { return claim{"t", "m", origin, true}.metadata(true, "") }
 	at := func(offset int64) *positions.Position { return &positions.Position{Generation: 3, Offset: offset} }
 	for name, c := range map[string]struct {
-		known
+		storedProgress
 		offset     int64
 		generation uint64
 		warning    string
 	}{
-		"a new model in a new group":        {known{}, 0, 0, ""},
-		"the group's offsets have expired":  {known{position: at(40)}, 40, 3, ""},
-		"a rollback":                        {known{commit: &commit{90, own(0)}, position: at(40)}, 40, 3, ""},
-		"a kill before the commit":          {known{commit: &commit{30, own(0)}, position: at(40)}, 40, 3, ""},
-		"a rollback to before the consumer": {known{commit: &commit{90, own(20)}}, 20, 0, "where the group began"},
-		"an upgrade from 1.4.0":             {known{commit: &commit{90, "jubatus released"}}, 90, 0, ""},
-		"a rolling upgrade":                 {known{commit: &commit{90, "jubatus active"}, position: at(40)}, 90, 3, ""},
-		"an old group of 1.4.0":             {known{commit: &commit{10, "jubatus released"}, position: at(40)}, 40, 3, ""},
-		"another model's group":             {known{commit: &commit{90, claim{"t", "other", 20, true}.metadata(false, "")}}, 0, 0, ""},
-		"--since, later":                    {known{commit: &commit{90, "jubatus moved since 1h"}, position: at(40)}, 90, 4, "never learns the offsets from 40 to 89"},
-		"Kafka's tools, earlier":            {known{commit: &commit{10, ""}, position: at(40)}, 10, 4, "from 10 to 39 again"},
+		"a new model in a new group":        {storedProgress{}, 0, 0, ""},
+		"the group's offsets have expired":  {storedProgress{position: at(40)}, 40, 3, ""},
+		"a rollback":                        {storedProgress{commit: &commit{90, own(0)}, position: at(40)}, 40, 3, ""},
+		"a kill before the commit":          {storedProgress{commit: &commit{30, own(0)}, position: at(40)}, 40, 3, ""},
+		"a rollback to before the consumer": {storedProgress{commit: &commit{90, own(20)}}, 20, 0, "where the group began"},
+		"an upgrade from 1.4.0":             {storedProgress{commit: &commit{90, "jubatus released"}}, 90, 0, ""},
+		"a rolling upgrade":                 {storedProgress{commit: &commit{90, "jubatus active"}, position: at(40)}, 90, 3, ""},
+		"an old group of 1.4.0":             {storedProgress{commit: &commit{10, "jubatus released"}, position: at(40)}, 40, 3, ""},
+		"another model's group":             {storedProgress{commit: &commit{90, claim{"t", "other", 20, true}.metadata(false, "")}}, 0, 0, ""},
+		"--since, later":                    {storedProgress{commit: &commit{90, "jubatus moved since 1h"}, position: at(40)}, 90, 4, "never learns the offsets from 40 to 89"},
+		"Kafka's tools, earlier":            {storedProgress{commit: &commit{10, ""}, position: at(40)}, 10, 4, "from 10 to 39 again"},
 	} {
 		c.owner, c.storing = "m", true
 		r := c.resume()

@@ -20,8 +20,8 @@ const (
 
 const noPositions = "not all servers and proxies store positions, so only the group's offsets say what the model has learned; see docs/kafka.md"
 
-// partition is the state of an owned partition.
-type partition struct {
+// ownedPartition is the state of an owned partition.
+type ownedPartition struct {
 	source    string
 	position  positions.Position // the model's; until recorded, where the reading began
 	recorded  bool               // whether the model has it
@@ -38,7 +38,7 @@ func (s *session) follow(ctx context.Context) error {
 	if s.model.Model == "" {
 		period = upgradePeriod
 	}
-	if !unknown && !s.doubtful && time.Since(s.read) < period {
+	if !unknown && !s.positionsUnknown && time.Since(s.read) < period {
 		return nil
 	}
 	state, err := s.job.Positions(ctx)
@@ -65,7 +65,7 @@ func (s *session) follow(ctx context.Context) error {
 		s.reconcile(state.Positions)
 	}
 	s.model, s.read = state, time.Now()
-	s.doubtful = false
+	s.positionsUnknown = false
 	return s.resume(ctx)
 }
 
@@ -80,10 +80,10 @@ func (s *session) reconcile(stored positions.Map) {
 		switch now, has := stored[p.source]; {
 		case !has && !p.recorded, now == p.position:
 			p.recorded = has
-		case has && now.Generation == p.position.Generation && now.Offset > p.position.Offset && now.Offset <= s.source.part(number).position():
+		case has && now.Generation == p.position.Generation && now.Offset > p.position.Offset && now.Offset <= s.source.cursor(number).position():
 			s.skipLearned(number, now.Offset)
 			p.position, p.recorded = now, true
-		case !has || now.After(p.position) || s.doubtful && p.recorded:
+		case !has || now.After(p.position) || s.positionsUnknown && p.recorded:
 			s.forget(number)
 		}
 	}
@@ -106,23 +106,23 @@ func (s *session) resume(ctx context.Context) error {
 	if len(numbers) == 0 {
 		return nil
 	}
-	l, err := s.describe(ctx, s.topic.Name) // it may have gained partitions
+	meta, err := s.describe(ctx, s.topic.Name) // it may have gained partitions
 	if err != nil {
 		return brokerFailure(err)
 	}
-	if err := s.source.adopt(l); err != nil {
+	if err := s.source.adopt(meta); err != nil {
 		return err
 	}
-	commits, err := s.commits(ctx, s.member.group, l)
+	commits, err := s.commits(ctx, s.member.group, meta)
 	if err != nil {
 		return brokerFailure(err)
 	}
 	for _, number := range numbers {
-		k := known{owner: s.member.owner, storing: s.storing()}
+		k := storedProgress{owner: s.member.owner, storing: s.storing()}
 		if c, has := commits[number]; has {
 			k.commit = &c
 		}
-		if p, has := s.model.Positions[l.source(number)]; has {
+		if p, has := s.model.Positions[meta.source(number)]; has {
 			k.position = &p
 		}
 		s.begin(number, k)
@@ -132,12 +132,12 @@ func (s *session) resume(ctx context.Context) error {
 }
 
 // begin starts to read a partition.
-func (s *session) begin(number int32, k known) {
+func (s *session) begin(number int32, k storedProgress) {
 	r := k.resume()
 	if r.warning != "" {
 		s.log.Warn(fmt.Sprintf("partition %d: %s", number, r.warning))
 	}
-	p := &partition{source: s.source.source(number), origin: r.origin, committed: r.offset}
+	p := &ownedPartition{source: s.source.source(number), origin: r.origin, committed: r.offset}
 	p.position = positions.Position{Generation: r.generation, Offset: r.offset, Since: r.since}
 	p.recorded = k.position != nil && *k.position == p.position
 	if k.commit != nil {
@@ -154,7 +154,7 @@ func (s *session) begin(number int32, k known) {
 // lacks the partitions that no broker has answered for yet.
 func (s *session) reached(n int, after streak) offsets {
 	all := offsets{}
-	for _, p := range s.source.parts {
+	for _, p := range s.source.cursors {
 		if p.located() {
 			all[p.number] = p.position()
 		}
@@ -176,12 +176,12 @@ func (s *session) request(reached offsets) (r *positions.Request, ranges map[int
 		return nil, nil
 	}
 	r, ranges = &positions.Request{Epoch: s.model.Epoch}, map[int32]int{}
-	for _, part := range s.source.parts {
-		if offset, has := reached[part.number]; has {
-			p := s.owned[part.number]
+	for _, cursor := range s.source.cursors {
+		if offset, has := reached[cursor.number]; has {
+			p := s.owned[cursor.number]
 			to := p.position
 			to.Offset = offset
-			ranges[part.number] = len(r.Ranges)
+			ranges[cursor.number] = len(r.Ranges)
 			r.Ranges = append(r.Ranges, positions.Range{Source: p.source, From: p.position.Offset, To: to})
 		}
 	}
@@ -223,7 +223,7 @@ func (s *session) settle() error {
 // warnOfUnclean reports once that records may be repeated in a partition whose end is known.
 func (s *session) warnOfUnclean(number int32) {
 	p := s.owned[number]
-	if n := min(s.source.part(number).end-p.committed, maxBatch); p.unclean && n > 0 {
+	if n := min(s.source.cursor(number).lastStable-p.committed, maxBatch); p.unclean && n > 0 {
 		s.status.repeated.Add(n)
 		s.log.Warn(fmt.Sprintf("the previous consumer of partition %d did not stop cleanly: up to %d records from offset %d may be repeated", number, n, p.committed))
 	}

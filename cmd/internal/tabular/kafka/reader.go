@@ -24,8 +24,8 @@ const (
 	staleEnd = 2 * time.Second
 	// longPoll is how long a broker may wait for records, and shortPoll the time between fetches that must not wait.
 	longPoll, shortPoll = 500 * time.Millisecond, 100 * time.Millisecond
-	// layoutPeriod is how often the metadata are read, unless a fetch has failed.
-	layoutPeriod = 10 * time.Second
+	// metadataPeriod is how often the metadata are read, unless a fetch has failed.
+	metadataPeriod = 10 * time.Second
 )
 
 // reader reads partitions of a topic, and merges their records by time. It makes its own fetch requests, because the
@@ -33,10 +33,10 @@ const (
 // It is not safe for concurrent use.
 type reader struct {
 	brokers
-	layout
+	topicMetadata
 	decompressor kgo.Decompressor
 	described    time.Time // when layout was read
-	parts        []*part   // in the order of their numbers
+	cursors      []*cursor // in the order of their numbers
 	complete     bool      // whether no record may overtake a partition that cannot be read
 
 	fetching context.Context
@@ -49,12 +49,12 @@ type reader struct {
 
 // newReader returns a reader without partitions. close must follow.
 func newReader(ctx context.Context, b brokers, name string) (*reader, error) {
-	l, err := b.describe(ctx, name)
+	meta, err := b.describe(ctx, name)
 	if err != nil {
 		return nil, err
 	}
 	r := &reader{
-		brokers: b, layout: l, described: time.Now(), decompressor: b.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
+		brokers: b, topicMetadata: meta, described: time.Now(), decompressor: b.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
 		results: make(chan fetched), polled: map[int32]time.Time{}, busy: map[int32]bool{},
 	}
 	r.fetching, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
@@ -73,39 +73,39 @@ type start struct {
 }
 
 // seek reads a partition from an offset on, and drops what it has of it.
-func (r *reader) seek(number int32, from start) *part {
+func (r *reader) seek(number int32, from start) *cursor {
 	r.drop(number)
-	p := &part{number: number, next: from.offset, lenient: from.lenient, limit: math.MaxInt64}
+	p := &cursor{number: number, next: from.offset, lenient: from.lenient, limit: math.MaxInt64}
 	i, _ := r.find(number)
-	r.parts = slices.Insert(r.parts, i, p)
+	r.cursors = slices.Insert(r.cursors, i, p)
 	return p
 }
 
 // drop ends the reading of a partition.
 func (r *reader) drop(number int32) {
 	if i, found := r.find(number); found {
-		r.parts = slices.Delete(r.parts, i, i+1)
+		r.cursors = slices.Delete(r.cursors, i, i+1)
 	}
 }
 
 func (r *reader) find(number int32) (index int, found bool) {
-	return slices.BinarySearchFunc(r.parts, number, func(p *part, number int32) int { return cmp.Compare(p.number, number) })
+	return slices.BinarySearchFunc(r.cursors, number, func(p *cursor, number int32) int { return cmp.Compare(p.number, number) })
 }
 
-// part returns the partition with a number, or nil.
-func (r *reader) part(number int32) *part {
+// cursor returns the partition with a number, or nil.
+func (r *reader) cursor(number int32) *cursor {
 	if i, found := r.find(number); found {
-		return r.parts[i]
+		return r.cursors[i]
 	}
 	return nil
 }
 
 // refill decodes the next records of a partition that has none.
-func (r *reader) refill(p *part) error {
+func (r *reader) refill(p *cursor) error {
 	if len(p.records) > 0 || len(p.batches) == 0 {
 		return nil
 	}
-	if err := p.decode(r.name, r.decompressor, readerBudget/len(r.parts)); err != nil {
+	if err := p.decode(r.name, r.decompressor, readerBudget/len(r.cursors)); err != nil {
 		return fmt.Errorf("read partition %d of %s at offset %d: %w", p.number, r.name, p.next, err)
 	}
 	return nil
@@ -113,9 +113,9 @@ func (r *reader) refill(p *part) error {
 
 // earliest returns the partition whose first record is the next one in time. It returns nil if there is none, and then
 // reports whether a fetch is expected to bring one.
-func (r *reader) earliest() (first *part, expected bool, err error) {
+func (r *reader) earliest() (first *cursor, expected bool, err error) {
 	oldestEnd := int64(math.MaxInt64)
-	for _, p := range r.parts {
+	for _, p := range r.cursors {
 		if len(p.records) == 0 {
 			if err := r.refill(p); err != nil {
 				return nil, false, err
@@ -130,7 +130,7 @@ func (r *reader) earliest() (first *part, expected bool, err error) {
 		case p.behind():
 			return nil, true, nil
 		default:
-			oldestEnd = min(oldestEnd, p.checked)
+			oldestEnd = min(oldestEnd, p.fetchedAt)
 		}
 	}
 	if first != nil && first.records[0].at-staleEnd.Milliseconds() > oldestEnd {
@@ -139,9 +139,9 @@ func (r *reader) earliest() (first *part, expected bool, err error) {
 	return first, false, nil
 }
 
-// trouble returns the error of a partition that has not been readable for some time, or nil.
-func (r *reader) trouble(patience time.Duration) error {
-	for _, p := range r.parts {
+// readError returns the error of a partition that has not been readable for some time, or nil.
+func (r *reader) readError(patience time.Duration) error {
+	for _, p := range r.cursors {
 		if p.err != nil && time.Since(p.failing) > patience {
 			return fmt.Errorf("read partition %d of %s: %w", p.number, r.name, p.err)
 		}
@@ -168,44 +168,44 @@ func (r *reader) await(ctx context.Context) error {
 
 // refresh reads the metadata again if they are old or doubtful.
 func (r *reader) refresh(ctx context.Context) error {
-	period := layoutPeriod
-	if slices.ContainsFunc(r.parts, func(p *part) bool { return p.err != nil }) {
+	period := metadataPeriod
+	if slices.ContainsFunc(r.cursors, func(p *cursor) bool { return p.err != nil }) {
 		period = refetchPause
 	}
 	if time.Since(r.described) < period {
 		return nil
 	}
-	l, err := r.describe(ctx, r.name)
+	meta, err := r.describe(ctx, r.name)
 	if err != nil {
 		return brokerFailure(err)
 	}
-	return r.adopt(l)
+	return r.adopt(meta)
 }
 
 // adopt uses later metadata, unless they are of another topic.
-func (r *reader) adopt(l layout) error {
-	if l.id != r.id {
+func (r *reader) adopt(meta topicMetadata) error {
+	if meta.id != r.id {
 		return fmt.Errorf("the topic %s has been deleted and created again: %w", r.name, errRestart)
 	}
-	r.layout, r.described = l, time.Now()
+	r.topicMetadata, r.described = meta, time.Now()
 	return nil
 }
 
 // receive gives the partitions what a fetch has brought.
 func (r *reader) receive(ctx context.Context, result fetched) error {
 	delete(r.busy, result.broker)
-	for _, p := range result.parts {
+	for _, p := range result.cursors {
 		p.fetching = false
 	}
-	for _, p := range result.parts {
-		if r.part(p.number) != p {
+	for _, p := range result.cursors {
+		if r.cursor(p.number) != p {
 			continue
 		}
 		response, err := result.of(p.number)
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			err = r.relocate(ctx, p)
 		} else if err == nil {
-			p.accept(response, result.began, readerBudget/len(r.parts))
+			p.accept(response, result.began, readerBudget/len(r.cursors))
 			err = r.refill(p)
 		}
 		if err == nil && p.starved && result.empty() { // so that a broker which withholds records is not asked at full speed
@@ -222,8 +222,8 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 }
 
 // relocate handles a fetch of an offset that the broker does not have. A broker that has just lost its leadership may be wrong.
-func (r *reader) relocate(ctx context.Context, p *part) error {
-	first, err := r.list(ctx, r.name, []int32{p.number}, logStart)
+func (r *reader) relocate(ctx context.Context, p *cursor) error {
+	first, err := r.listOffsets(ctx, r.name, []int32{p.number}, logStart)
 	if err != nil {
 		return err
 	}
@@ -231,11 +231,11 @@ func (r *reader) relocate(ctx context.Context, p *part) error {
 		p.next = first[p.number]
 		return nil
 	}
-	end, err := r.list(ctx, r.name, []int32{p.number}, logEnd)
+	end, err := r.listOffsets(ctx, r.name, []int32{p.number}, logEnd)
 	if err != nil {
 		return err
 	}
-	if l, err := r.describe(ctx, r.name); err != nil || l.id != r.id || first[p.number] <= p.next && p.next <= end[p.number] {
+	if meta, err := r.describe(ctx, r.name); err != nil || meta.id != r.id || first[p.number] <= p.next && p.next <= end[p.number] {
 		return kerr.OffsetNotAvailable
 	}
 	return errOutOfRange{r.name, p.number, p.next}

@@ -58,7 +58,7 @@ func TestReaderStaysWithinItsBudget(t *testing.T) {
 			continue
 		}
 		held := 0
-		for _, p := range r.parts {
+		for _, p := range r.cursors {
 			held += len(p.records) * len(filler)
 		}
 		if got := p.take(); string(got.Value) != string(all[n].Value) || held > readerBudget {

@@ -20,7 +20,7 @@ type streak struct {
 
 // after returns the streak after an item. A pending one counts as used.
 func (s streak) after(x *item) streak {
-	switch x.fate {
+	switch x.state {
 	case skipped:
 	case rejected:
 		if _, has := s.first[x.Partition]; !has {

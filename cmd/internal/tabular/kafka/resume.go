@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
-// known is what the group and the model have for a partition.
-type known struct {
+// storedProgress is what the group and the model have for a partition.
+type storedProgress struct {
 	commit   *commit             // may be nil
 	position *positions.Position // likewise
 	owner    string
@@ -25,7 +25,7 @@ type resumption struct {
 
 // resume decides where to continue. A model's position takes precedence over a consumer's commit, because the model may have
 // been rolled back, and Kafka drops old offsets.
-func (k known) resume() resumption {
+func (k storedProgress) resume() resumption {
 	r := resumption{start: start{lenient: true}}
 	if k.storing && k.position != nil {
 		r = resumption{start: start{offset: k.position.Offset}, generation: k.position.Generation, since: k.position.Since}

@@ -14,18 +14,18 @@ import (
 
 // rewind moves a group to the time of --since. It does so only once, so that a restart or a further consumer with the same
 // options repeats nothing. Kafka allows it only while the group has no members.
-func (b brokers) rewind(ctx context.Context, group string, l layout, stored positions.Map, log *slog.Logger) error {
+func (b brokers) rewind(ctx context.Context, group string, meta topicMetadata, stored positions.Map, log *slog.Logger) error {
 	t := b.topic
 	for begin := time.Now(); ; {
-		commits, err := b.commits(ctx, group, l)
+		commits, err := b.commits(ctx, group, meta)
 		if err != nil {
 			return brokerFailure(err)
 		}
-		if hasMoved(t.since, l, commits, stored) {
+		if hasMoved(t.since, meta, commits, stored) {
 			log.Warn(fmt.Sprintf("the group %s has already started with --since %s, and continues at its offsets; another TIME moves it again", group, t.since))
 			return nil
 		}
-		if err := b.move(ctx, group, l, log); !isRebalance(err) {
+		if err := b.move(ctx, group, meta, log); !isRebalance(err) {
 			return brokerFailure(err)
 		}
 		if time.Since(begin) > t.membersWait || !wait.Sleep(ctx, retryPause) {
@@ -35,23 +35,23 @@ func (b brokers) rewind(ctx context.Context, group string, l layout, stored posi
 }
 
 // hasMoved reports whether a value of --since has been applied. Only the model knows that once a group's offsets have expired.
-func hasMoved(since string, l layout, commits map[int32]commit, stored positions.Map) bool {
-	for number := range l.partitions {
+func hasMoved(since string, meta topicMetadata, commits map[int32]commit, stored positions.Map) bool {
+	for number := range meta.partitions {
 		c, committed := commits[number]
-		if committed && c.since() == since || len(commits) == 0 && stored[l.source(number)].Since == since {
+		if committed && c.since() == since || len(commits) == 0 && stored[meta.source(number)].Since == since {
 			return true
 		}
 	}
 	return false
 }
 
-func (b brokers) move(ctx context.Context, group string, l layout, log *slog.Logger) error {
+func (b brokers) move(ctx context.Context, group string, meta topicMetadata, log *slog.Logger) error {
 	t := b.topic
-	from, err := b.listSince(ctx, l.name, l.numbers(), t.sinceTime.UnixMilli())
+	from, err := b.offsetsForTime(ctx, meta.name, meta.numbers(), t.sinceTime.UnixMilli())
 	if err != nil {
 		return err
 	}
-	moved := kmsg.OffsetCommitRequestTopic{Topic: l.name, TopicID: l.id}
+	moved := kmsg.OffsetCommitRequestTopic{Topic: meta.name, TopicID: meta.id}
 	for p, offset := range from {
 		one := kmsg.NewOffsetCommitRequestTopicPartition()
 		one.Partition, one.Offset = p, offset
@@ -68,7 +68,7 @@ func (b brokers) move(ctx context.Context, group string, l layout, log *slog.Log
 		return fmt.Errorf("--since: move the group %s: %w", group, err)
 	}
 	log.Info(fmt.Sprintf("the group %s starts at the records since %s", group, t.sinceTime.UTC().Format(time.RFC3339)))
-	first, err := b.list(ctx, l.name, l.numbers(), logStart)
+	first, err := b.listOffsets(ctx, meta.name, meta.numbers(), logStart)
 	for p, offset := range first {
 		if offset > 0 && offset == from[p] {
 			log.Warn(fmt.Sprintf("retention has deleted the records before offset %d of partition %d, which may include some since that time", offset, p))

@@ -106,7 +106,7 @@ func (s *sample) Next() (dataset.Message, error) {
 	for len(*s) > 0 {
 		x := (*s)[0]
 		*s = (*s)[1:]
-		if x.fate == pending {
+		if x.state == pending {
 			return x.message(), nil
 		}
 	}

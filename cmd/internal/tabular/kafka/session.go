@@ -22,15 +22,15 @@ type session struct {
 	// mu is held during a step, so a rebalance happens between batches. It guards all that follows.
 	mu     sync.Mutex
 	member *member
-	owned  map[int32]*partition // the value is nil until it is known where to continue
-	queue  []*item              // records that have left the source, and are not done
+	owned  map[int32]*ownedPartition // the value is nil until it is known where to continue
+	queue  []*item                   // records that have left the source, and are not done
 	streak streak
 	parser parser
 	limit  int // of the records in the next call
 
-	model    positions.State // as it was read last
-	read     time.Time       // when that was
-	doubtful bool            // whether a call has failed since, so that the model's positions are unknown
+	model            positions.State // as it was read last
+	read             time.Time       // when that was
+	positionsUnknown bool            // whether a call has failed since, so that the model's positions are unknown
 
 	joined   time.Time // when the group first assigned partitions; zero before
 	admitted bool      // whether the group is known to have no consumers of another model
@@ -39,11 +39,11 @@ type session struct {
 
 // newSession joins the group. close must follow.
 func (c *consumer) newSession(ctx context.Context) (_ *session, err error) {
-	s := &session{consumer: c, owned: map[int32]*partition{}, streak: streak{limit: c.topic.maxRejected}, limit: maxBatch}
+	s := &session{consumer: c, owned: map[int32]*ownedPartition{}, streak: streak{limit: c.topic.maxRejected}, limit: maxBatch}
 	if s.model, err = c.job.Positions(ctx); err != nil {
 		return nil, modelFailure(err)
 	}
-	if s.source, err = newSource(ctx, c.brokers, c.plan.Input, c.log, &c.status.tally); err != nil {
+	if s.source, err = newSource(ctx, c.brokers, c.plan.Input, c.log, &c.status.counters); err != nil {
 		return nil, brokerFailure(err)
 	}
 	if err := s.join(ctx); err != nil {
@@ -56,13 +56,13 @@ func (c *consumer) newSession(ctx context.Context) (_ *session, err error) {
 // join applies --since, and starts to join the group.
 func (s *session) join(ctx context.Context) error {
 	owner := cmp.Or(s.topic.to, s.model.Model, noOwner)
-	group, err := s.groupFor(ctx, s.source.layout, owner)
+	group, err := s.groupFor(ctx, s.source.topicMetadata, owner)
 	if err != nil {
 		return err
 	}
 	s.status.setGroup(group)
 	if s.topic.since != "" && !s.moved {
-		if err := s.rewind(ctx, group, s.source.layout, s.model.Positions, s.log); err != nil {
+		if err := s.rewind(ctx, group, s.source.topicMetadata, s.model.Positions, s.log); err != nil {
 			return err
 		}
 		s.moved = true
@@ -172,7 +172,7 @@ func (s *session) step(ctx context.Context) error {
 	if err := s.fill(ctx); err != nil {
 		return err
 	}
-	if err := s.settle(); err != nil || s.doubtful {
+	if err := s.settle(); err != nil || s.positionsUnknown {
 		return err
 	}
 	return s.process(ctx)
@@ -205,7 +205,7 @@ func (s *session) fill(ctx context.Context) error {
 	if !s.exact() {
 		s.limit = maxBatch
 	}
-	defer func() { s.status.setUnreadable(s.source.trouble(orderPatience)) }()
+	defer func() { s.status.setUnreadable(s.source.readError(orderPatience)) }()
 	for bytes, began := 0, time.Now(); len(s.queue) < maxBatch && bytes < examples.MaxBatchBytes && ctx.Err() == nil; {
 		x, d, err := s.source.next(ctx, len(s.queue) == 0)
 		switch {

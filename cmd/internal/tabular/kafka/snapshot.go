@@ -29,8 +29,8 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 		return nil, err
 	}
 	s := &snapshot{ctx: ctx, log: logging.New(log).Logger(), began: time.Now(), checkEnvelope: o.Record.Path == ""}
-	s.out = newOutput(b, s.log, &s.tally)
-	if s.source, err = newSource(ctx, b, o, s.log, &s.tally); err != nil {
+	s.out = newOutput(b, s.log, &s.counters)
+	if s.source, err = newSource(ctx, b, o, s.log, &s.counters); err != nil {
 		b.Close()
 		return nil, err
 	}
@@ -48,7 +48,7 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 func Reached(t *table.Table) positions.Request {
 	var r positions.Request
 	s := t.Closer.(*snapshot)
-	for _, p := range s.parts {
+	for _, p := range s.cursors {
 		to := positions.Position{Offset: min(p.position(), p.limit)}
 		r.Ranges = append(r.Ranges, positions.Range{Source: s.source.source(p.number), To: to})
 	}
@@ -58,11 +58,11 @@ func Reached(t *table.Table) positions.Request {
 // snapshot reads a topic up to fixed offsets.
 type snapshot struct {
 	*source
-	ctx   context.Context
-	log   *slog.Logger
-	out   *output
-	tally tally
-	began time.Time
+	ctx      context.Context
+	log      *slog.Logger
+	out      *output
+	counters counters
+	began    time.Time
 
 	latest        *item
 	unreported    []*item
@@ -73,13 +73,13 @@ type snapshot struct {
 // span makes the reader read from the time of --since, or from the beginning, up to the present end.
 func (s *snapshot) span() error {
 	s.complete = true
-	end, err := s.list(s.ctx, s.name, s.numbers(), stableEnd)
+	end, err := s.listOffsets(s.ctx, s.name, s.numbers(), lastStable)
 	if err != nil {
 		return err
 	}
 	from := offsets{}
 	if s.topic.since != "" {
-		if from, err = s.listSince(s.ctx, s.name, s.numbers(), s.topic.sinceTime.UnixMilli()); err != nil {
+		if from, err = s.offsetsForTime(s.ctx, s.name, s.numbers(), s.topic.sinceTime.UnixMilli()); err != nil {
 			return err
 		}
 	}
@@ -101,12 +101,12 @@ func (s *snapshot) Next() (dataset.Message, error) {
 			return dataset.Message{}, cmp.Or(s.write(), io.EOF)
 		}
 		s.latest = x
-		if x.fate == rejected {
+		if x.state == rejected {
 			if err := s.Reject(x.reason); err != nil {
 				return dataset.Message{}, err
 			}
 		}
-		if x.fate == pending {
+		if x.state == pending {
 			if s.checkEnvelope && isEnvelope(x.text) {
 				s.log.Warn(envelopeWarning)
 			}
@@ -119,7 +119,7 @@ func (s *snapshot) Next() (dataset.Message, error) {
 // count counts the row that was parsed last if it has an outcome.
 func (s *snapshot) count() {
 	if s.joined {
-		s.tally.joined.Add(1)
+		s.counters.joined.Add(1)
 		s.joined = false
 	}
 }
@@ -134,11 +134,11 @@ func (s *snapshot) await() (*item, error) {
 		if x != nil {
 			return x, nil
 		}
-		if err == nil && !slices.ContainsFunc(s.parts, func(p *part) bool { return !p.ended() || len(p.records) > 0 }) {
+		if err == nil && !slices.ContainsFunc(s.cursors, func(p *cursor) bool { return !p.ended() || len(p.records) > 0 }) {
 			return nil, nil
 		}
 		if err == nil {
-			err = cmp.Or(d.reader.await(s.ctx), s.trouble(snapshotPatience))
+			err = cmp.Or(d.reader.await(s.ctx), s.readError(snapshotPatience))
 		}
 		switch _, paused := errors.AsType[pause](err); {
 		case err == nil:
@@ -191,13 +191,13 @@ func (s *snapshot) Close() error {
 	defer s.Client.Close()
 	defer s.close()
 	err := s.write()
-	if n := int(s.tally.rejected.Load()); n > 0 {
+	if n := int(s.counters.rejected.Load()); n > 0 {
 		s.log.Warn(fmt.Sprintf("rejected records of %s: %s", s.name, display.Count(n)))
 	}
 	s.count()
 	if s.outcomes != nil && s.latest != nil {
-		s.log.Info(s.outcomes.Summary(int(s.tally.outcomes.Load()), int(s.tally.joined.Load())))
-		if s.tally.joined.Load() == 0 {
+		s.log.Info(s.outcomes.Summary(int(s.counters.outcomes.Load()), int(s.counters.joined.Load())))
+		if s.counters.joined.Load() == 0 {
 			s.log.Warn(s.outcomes.Mismatch())
 		}
 	}

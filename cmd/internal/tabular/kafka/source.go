@@ -16,7 +16,7 @@ type source struct {
 }
 
 // newSource returns a source without partitions. close must follow.
-func newSource(ctx context.Context, b brokers, input dataset.Options, log *slog.Logger, counts *tally) (*source, error) {
+func newSource(ctx context.Context, b brokers, input dataset.Options, log *slog.Logger, counts *counters) (*source, error) {
 	r, err := newReader(ctx, b, b.topic.Name)
 	if err != nil {
 		return nil, err
@@ -70,17 +70,17 @@ func (s *source) next(ctx context.Context, only bool) (*item, delay, error) {
 	if err != nil {
 		return nil, delay{}, err
 	}
-	if x.fate == pending && s.outcomes != nil && s.outcomes.expired(at) {
+	if x.state == pending && s.outcomes != nil && s.outcomes.expired(at) {
 		x.reject(errExpired)
 	}
 	p.take()
 	return x, delay{}, nil
 }
 
-// trouble is like that of a reader, also for the outcomes.
-func (s *source) trouble(patience time.Duration) error {
-	if err := s.reader.trouble(patience); err != nil || s.outcomes == nil {
+// readError is like that of a reader, also for the outcomes.
+func (s *source) readError(patience time.Duration) error {
+	if err := s.reader.readError(patience); err != nil || s.outcomes == nil {
 		return err
 	}
-	return s.outcomes.reader.trouble(patience)
+	return s.outcomes.reader.readError(patience)
 }

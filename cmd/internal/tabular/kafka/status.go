@@ -42,8 +42,8 @@ var (
 		"1 if a consumer is in its group, 0 if it is not, or waits for its server or the brokers.", "group", "topic")
 )
 
-// tally counts records.
-type tally struct {
+// counters counts records.
+type counters struct {
 	processed, rejected, repeated atomic.Int64
 	outcomes, joined              atomic.Int64
 }
@@ -52,7 +52,7 @@ type tally struct {
 type status struct {
 	topic *Topic
 	log   *slog.Logger
-	tally
+	counters
 
 	mu          sync.Mutex
 	group       string
@@ -180,9 +180,9 @@ func (s *status) measure(ctx context.Context, b brokers) {
 	case len(partitions) == 0:
 		err = b.Ping(limited)
 	case window > 0:
-		end, err = b.listSince(limited, s.topic.Name, partitions, time.Now().Add(-window).UnixMilli())
+		end, err = b.offsetsForTime(limited, s.topic.Name, partitions, time.Now().Add(-window).UnixMilli())
 	default:
-		end, err = b.list(limited, s.topic.Name, partitions, stableEnd)
+		end, err = b.listOffsets(limited, s.topic.Name, partitions, lastStable)
 	}
 	if len(end) > 0 { // the reader reports single partitions
 		s.locked(func() { s.end = end })

@@ -27,8 +27,8 @@ func size(r *kgo.Record) int {
 	return n
 }
 
-// part is what a reader has of a partition.
-type part struct {
+// cursor is what a reader has of a partition.
+type cursor struct {
 	number  int32
 	records []record
 	next    int64  // the offset after those records
@@ -38,10 +38,10 @@ type part struct {
 	limit   int64 // records from this offset on are not read
 
 	// Of the last fetch that has succeeded. Times are in milliseconds, and 0 if there was none.
-	checked          int64 // when it began
-	first, end, high int64 // the log's start, its last stable offset, and its high watermark
-	served           int64 // when a fetch last brought batches
-	starved          bool  // whether the last one brought none although there are some
+	fetchedAt                           int64 // when it began
+	logStart, lastStable, highWatermark int64 // the log's start, its last stable offset, and its high watermark
+	servedAt                            int64 // when a fetch last brought batches
+	starved                             bool  // whether the last one brought none although there are some
 
 	fetching bool
 	err      error     // of the last fetch
@@ -50,7 +50,7 @@ type part struct {
 }
 
 // position returns the offset of the next record.
-func (p *part) position() int64 {
+func (p *cursor) position() int64 {
 	if len(p.records) > 0 {
 		return p.records[0].Offset
 	}
@@ -58,7 +58,7 @@ func (p *part) position() int64 {
 }
 
 // take removes the first record.
-func (p *part) take() record {
+func (p *cursor) take() record {
 	first := p.records[0]
 	p.records[0] = record{}
 	p.records = p.records[1:]
@@ -66,18 +66,18 @@ func (p *part) take() record {
 }
 
 // located reports whether a broker has confirmed that the partition has the offset.
-func (p *part) located() bool { return p.checked != 0 }
+func (p *cursor) located() bool { return p.fetchedAt != 0 }
 
 // behind reports whether there may be records to fetch.
-func (p *part) behind() bool { return !p.located() || p.next < p.end }
+func (p *cursor) behind() bool { return !p.located() || p.next < p.lastStable }
 
-func (p *part) ended() bool { return p.next >= p.limit }
+func (p *cursor) ended() bool { return p.next >= p.limit }
 
 // offline reports whether the other partitions no longer wait for this one.
-func (p *part) offline() bool { return p.err != nil && time.Since(p.failing) > orderPatience }
+func (p *cursor) offline() bool { return p.err != nil && time.Since(p.failing) > orderPatience }
 
 // fail records the result of a fetch that began at a time. The error may be nil.
-func (p *part) fail(err error, began time.Time) {
+func (p *cursor) fail(err error, began time.Time) {
 	if p.err == nil {
 		p.failing = began
 	}
@@ -101,9 +101,9 @@ func batchLength(b []byte) int {
 }
 
 // accept keeps the first batch of a response, and further ones within a budget.
-func (p *part) accept(response *kmsg.FetchResponseTopicPartition, began time.Time, budget int) {
-	p.checked = began.UnixMilli()
-	p.first, p.end, p.high = response.LogStartOffset, response.LastStableOffset, response.HighWatermark
+func (p *cursor) accept(response *kmsg.FetchResponseTopicPartition, began time.Time, budget int) {
+	p.fetchedAt = began.UnixMilli()
+	p.logStart, p.lastStable, p.highWatermark = response.LogStartOffset, response.LastStableOffset, response.HighWatermark
 	p.lenient = false
 	all := response.RecordBatches
 	kept := batchLength(all)
@@ -113,13 +113,13 @@ func (p *part) accept(response *kmsg.FetchResponseTopicPartition, began time.Tim
 	p.batches, p.aborted = bytes.Clone(all[:kept]), response.AbortedTransactions
 	p.starved = kept == 0 && p.behind()
 	if kept > 0 {
-		p.served = p.checked
+		p.servedAt = p.fetchedAt
 	}
 }
 
 // decode decodes batches until the records fill a budget. It keeps at least one record. The rest of a large batch is
 // decoded again later.
-func (p *part) decode(topic string, decompressor kgo.Decompressor, budget int) error {
+func (p *cursor) decode(topic string, decompressor kgo.Decompressor, budget int) error {
 	now := time.Now().UnixMilli()
 	for left := budget; left > budget/2 && len(p.batches) > 0 && !p.ended(); {
 		n := batchLength(p.batches)
@@ -170,7 +170,7 @@ func fit(batch []*kgo.Record, budget int) (kept []*kgo.Record, used int) {
 }
 
 // add appends the records up to an offset, without the markers of transactions.
-func (p *part) add(records []*kgo.Record, next, now int64) {
+func (p *cursor) add(records []*kgo.Record, next, now int64) {
 	for _, r := range records {
 		switch {
 		case r.Attrs.IsControl():
