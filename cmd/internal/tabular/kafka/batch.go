@@ -187,4 +187,4 @@ func (s *session) failed(cause error, rows []*item) error {
 }
 
 // retryAtOnce reports whether a call that the model's positions have overtaken needs no pause: they were read long ago.
-func (s *session) retryAtOnce() bool { return time.Since(s.read) > shortPoll }
+func (s *session) retryAtOnce() bool { return time.Since(s.modelReadAt) > shortPoll }

@@ -14,18 +14,18 @@ import (
 // The metadata of a commit begin with one of these marks. A claim follows the first two from release 1.5.0 on, and then the
 // value of --since, if it is set.
 const (
-	markActive   = "jubatus active"   // a consumer may have processed a batch after the offset
-	markReleased = "jubatus released" // none has
-	markMoved    = "jubatus moved"    // --since has set the offset
+	markActive   = "jubatus active"   // A consumer may have processed a batch after the offset.
+	markReleased = "jubatus released" // The consumer has stopped exactly at the offset.
+	markMoved    = "jubatus moved"    // --since has set the offset.
 	markSince    = " since "
 )
 
-// claim says for whom an offset was committed.
+// claim says for whom an offset was committed. Brokers keep claims in the metadata of commits, so claimFormat must not change.
 type claim struct {
-	topic  string // layout.identity
-	owner  string // the topic of --to, the identity of the model that learns, or noOwner
-	origin int64  // the offset at which the owner began
-	stored bool   // whether the model has the position, too
+	topic  string // The topic's identity; see topicMetadata.identity.
+	owner  string // The topic of --to, the id of the model that learns, or noOwner.
+	origin int64  // The offset at which the owner began to read the partition.
+	stored bool   // Whether the model has stored the offset as its position.
 }
 
 const (
@@ -33,7 +33,7 @@ const (
 	noOwner     = "-"
 )
 
-// metadata returns those of a commit.
+// metadata returns the metadata of a commit with this claim.
 func (c claim) metadata(active bool, since string) string {
 	mark := markReleased
 	if active {
@@ -52,6 +52,7 @@ type commit struct {
 	metadata string
 }
 
+// active reports whether a consumer may have processed records after the offset.
 func (c commit) active() bool { return strings.HasPrefix(c.metadata, markActive) }
 
 // byConsumer reports whether one of these consumers has committed the offset. Otherwise a user has chosen it, with --since
@@ -64,7 +65,7 @@ func (c commit) processed() bool {
 	return c.offset > own.origin && !strings.HasPrefix(c.metadata, markMoved)
 }
 
-// claim returns that in the metadata, if there is one.
+// claim returns the claim in the metadata, if there is one.
 func (c commit) claim() (own claim, found bool) {
 	text := strings.TrimPrefix(strings.TrimPrefix(c.metadata, markActive+" "), markReleased+" ")
 	if _, err := fmt.Sscanf(text, claimFormat, &own.topic, &own.owner, &own.origin, &own.stored); err != nil {
@@ -76,37 +77,44 @@ func (c commit) claim() (own claim, found bool) {
 // since returns the value of --since with which the offset was committed, or "".
 func (c commit) since() string {
 	text := c.metadata
-	if _, found := c.claim(); found { // whose topic or owner may be named since
+	if _, found := c.claim(); found {
+		// Skip the claim, because its topic or owner may be named "since".
 		text = text[strings.LastIndex(text, " stored "):]
 	}
 	_, since, _ := strings.Cut(text, markSince)
 	return since
 }
 
-// commits returns those of a group in all partitions of a topic that have one. It leaves out those for an earlier topic
+// commits returns the committed offsets of a group in a topic, by partition. It leaves out commits for an earlier topic
 // of that name.
 func (b brokers) commits(ctx context.Context, group string, meta topicMetadata) (map[int32]commit, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
+
 	asked := kmsg.NewOffsetFetchRequestGroup()
 	asked.Group = group
 	asked.Topics = []kmsg.OffsetFetchRequestGroupTopic{{Topic: meta.name, TopicID: meta.id, Partitions: meta.numbers()}}
 	request := kmsg.NewPtrOffsetFetchRequest()
 	request.Groups = []kmsg.OffsetFetchRequestGroup{asked}
 	response, err := request.RequestWith(ctx, b)
+
+	// The client fills Groups also for brokers that answer in an older format.
 	all := map[int32]commit{}
-	for i := 0; err == nil && i < len(response.Groups); i++ { // which the client also fills for old brokers
+	for i := 0; err == nil && i < len(response.Groups); i++ {
 		err = kerr.ErrorForCode(response.Groups[i].ErrorCode)
 		for _, topic := range response.Groups[i].Topics {
 			for _, p := range topic.Partitions {
 				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
 				c := commit{p.Offset, *cmp.Or(p.Metadata, new(string))}
-				if own, claimed := c.claim(); c.offset >= 0 && (!claimed || own.topic == meta.identity()) {
+				own, claimed := c.claim()
+				otherTopic := claimed && own.topic != meta.identity()
+				if c.offset >= 0 && !otherTopic {
 					all[p.Partition] = c
 				}
 			}
 		}
 	}
+
 	if err != nil && !errors.Is(err, kerr.GroupIDNotFound) {
 		return nil, fmt.Errorf("read the offsets of the group %s: %w", group, err)
 	}

@@ -14,33 +14,38 @@ import (
 const (
 	// modelPeriod is how often an idle consumer checks whether the model has been replaced.
 	modelPeriod = 2 * time.Second
-	// upgradePeriod is the same for servers that lack the method, and log each call.
+	// upgradePeriod replaces modelPeriod for servers that have no method for positions, because they log each call of it.
 	upgradePeriod = time.Minute
 )
 
 const noPositions = "not all servers and proxies store positions, so only the group's offsets say what the model has learned; see docs/kafka.md"
 
-// ownedPartition is the state of an owned partition.
+// ownedPartition is a session's progress in a partition that the group has assigned to it.
+//
+// Neither position.Offset nor committed ever decreases, and neither passes a record that is not done. To go back, the session
+// forgets the partition and resumes it. The model gets each offset before the group does, so a kill between the two
+// repeats nothing.
 type ownedPartition struct {
-	source    string
-	position  positions.Position // the model's; until recorded, where the reading began
-	recorded  bool               // whether the model has it
-	origin    int64              // as in claim
-	committed int64              // the offset of the last commit, or where the reading began
-	active    bool               // whether this session has committed it with markActive
-	unclean   bool               // whether the previous consumer may have processed records after that offset
+	source    string             // The partition's name in the model's positions.
+	position  positions.Position // The model's position if recorded is set, and otherwise where the reading began.
+	recorded  bool               // Whether the model has stored position.
+	origin    int64              // The offset at which the owner began to read the partition.
+	committed int64              // The offset of the last commit, or where the reading began.
+	active    bool               // Whether this session has committed the partition with markActive.
+	unclean   bool               // Whether the previous consumer may have processed records after committed.
 }
 
 // follow reads the model's positions if they may have changed, and finds out where to continue in new partitions.
 func (s *session) follow(ctx context.Context) error {
-	unknown := slices.ContainsFunc(s.numbers(), func(number int32) bool { return s.owned[number] == nil })
+	unresumed := slices.ContainsFunc(s.numbers(), func(number int32) bool { return s.owned[number] == nil })
 	period := modelPeriod
 	if s.model.Model == "" {
 		period = upgradePeriod
 	}
-	if !unknown && !s.positionsUnknown && time.Since(s.read) < period {
+	if !unresumed && !s.positionsUnknown && time.Since(s.modelReadAt) < period {
 		return nil
 	}
+
 	state, err := s.job.Positions(ctx)
 	if err != nil {
 		return modelFailure(err)
@@ -64,26 +69,38 @@ func (s *session) follow(ctx context.Context) error {
 	case s.storing():
 		s.reconcile(state.Positions)
 	}
-	s.model, s.read = state, time.Now()
+
+	s.model = state
+	s.modelReadAt = time.Now()
 	s.positionsUnknown = false
 	return s.resume(ctx)
 }
 
-// reconcile continues where the model is. Without a failed call, an earlier position only means that the server of a cluster
-// that has the later one is away.
+// reconcile adapts the partitions to the model's positions. Unless a call has failed, it ignores an earlier position,
+// which only means that the cluster's server with the later one is away.
 func (s *session) reconcile(stored positions.Map) {
 	for _, number := range s.numbers() {
 		p := s.owned[number]
 		if p == nil {
 			continue
 		}
-		switch now, has := stored[p.source]; {
-		case !has && !p.recorded, now == p.position:
+
+		current, has := stored[p.source]
+		neverStored := !has && !p.recorded
+		advanced := has && current.Generation == p.position.Generation && current.Offset > p.position.Offset
+		alreadyRead := current.Offset <= s.source.cursor(number).position()
+		mayHaveGoneBack := s.positionsUnknown && p.recorded
+
+		switch {
+		case neverStored || current == p.position:
 			p.recorded = has
-		case has && now.Generation == p.position.Generation && now.Offset > p.position.Offset && now.Offset <= s.source.cursor(number).position():
-			s.skipLearned(number, now.Offset)
-			p.position, p.recorded = now, true
-		case !has || now.After(p.position) || s.positionsUnknown && p.recorded:
+		case advanced && alreadyRead:
+			// A failed call has learned some records of the queue, which must not be sent again.
+			s.skipLearned(number, current.Offset)
+			p.position = current
+			p.recorded = true
+		case !has || current.After(p.position) || mayHaveGoneBack:
+			// The queue does not continue at the model's position, so the partition is read again from there.
 			s.forget(number)
 		}
 	}
@@ -106,7 +123,9 @@ func (s *session) resume(ctx context.Context) error {
 	if len(numbers) == 0 {
 		return nil
 	}
-	meta, err := s.describe(ctx, s.topic.Name) // it may have gained partitions
+
+	// The topic may have gained partitions.
+	meta, err := s.describe(ctx, s.topic.Name)
 	if err != nil {
 		return brokerFailure(err)
 	}
@@ -117,6 +136,7 @@ func (s *session) resume(ctx context.Context) error {
 	if err != nil {
 		return brokerFailure(err)
 	}
+
 	for _, number := range numbers {
 		k := storedProgress{owner: s.member.owner, storing: s.storing()}
 		if c, has := commits[number]; has {
@@ -137,21 +157,24 @@ func (s *session) begin(number int32, k storedProgress) {
 	if r.warning != "" {
 		s.log.Warn(fmt.Sprintf("partition %d: %s", number, r.warning))
 	}
+
 	p := &ownedPartition{source: s.source.source(number), origin: r.origin, committed: r.offset}
 	p.position = positions.Position{Generation: r.generation, Offset: r.offset, Since: r.since}
 	p.recorded = k.position != nil && *k.position == p.position
 	if k.commit != nil {
 		claim, _ := k.commit.claim()
-		p.unclean = k.commit.active() && !(claim.stored && k.storing)
+		modelKnows := claim.stored && k.storing
+		p.unclean = k.commit.active() && !modelKnows
 		s.resumed = s.resumed || k.commit.processed()
 	}
+
 	s.owned[number] = p
 	s.source.seek(number, r.start)
 	s.status.advance(number, r.offset)
 }
 
-// reached returns how far each partition can be committed once the first n items are done, after which there is a streak. It
-// lacks the partitions that no broker has answered for yet.
+// reached returns how far each partition can be committed once the first n items of the queue are done. after is the
+// streak of rejections at that point. The result lacks the partitions that no broker has answered for yet.
 func (s *session) reached(n int, after streak) offsets {
 	all := offsets{}
 	for _, p := range s.source.cursors {
@@ -159,9 +182,13 @@ func (s *session) reached(n int, after streak) offsets {
 			all[p.number] = p.position()
 		}
 	}
+
+	// The cursors are ahead by the items that stay in the queue.
 	for _, x := range s.queue[n:] {
 		all[x.Partition] = min(all[x.Partition], x.Offset)
 	}
+
+	// A streak holds an offset back, but never to before one that is stored already.
 	for number, offset := range all {
 		p := s.owned[number]
 		all[number] = max(after.hold(number, offset), p.position.Offset, p.committed)
@@ -175,7 +202,9 @@ func (s *session) request(reached offsets) (r *positions.Request, ranges map[int
 	if !s.storing() {
 		return nil, nil
 	}
-	r, ranges = &positions.Request{Epoch: s.model.Epoch}, map[int32]int{}
+
+	r = &positions.Request{Epoch: s.model.Epoch}
+	ranges = map[int32]int{}
 	for _, cursor := range s.source.cursors {
 		if offset, has := reached[cursor.number]; has {
 			p := s.owned[cursor.number]
@@ -210,12 +239,15 @@ func (s *session) settle() error {
 		s.warnOfUnclean(number)
 		s.status.advance(number, offset)
 	}
+
+	// Skipped and rejected records move the offsets, too. A call without rows stores these in the model.
 	if r, _ := s.request(reached); r != nil && unrecorded {
 		s.job.Reset()
 		if _, err := s.job.Call(s.work, r); err != nil {
 			return s.failed(err, nil)
 		}
 	}
+
 	s.record(reached)
 	return brokerFailure(s.commit(uncommitted, true))
 }
@@ -243,11 +275,13 @@ func (s *session) commit(numbers []int32, active bool) error {
 	if len(commits) == 0 {
 		return nil
 	}
+
 	if err := s.member.commit(s.work, commits); err != nil {
 		return err
 	}
 	for number, c := range commits {
-		s.owned[number].committed, s.owned[number].active = c.offset, active
+		s.owned[number].committed = c.offset
+		s.owned[number].active = active
 	}
 	return nil
 }

@@ -52,9 +52,15 @@ func (s streak) long() bool { return s.limit > 0 && s.length >= min(conclusive, 
 // exceeded reports whether the consumer must stop.
 func (s streak) exceeded() bool { return s.limit > 0 && s.length >= s.limit }
 
+// withheld reports whether the records of the streak must not be committed.
+func (s streak) withheld() bool {
+	onlyRejections := s.limit > 0 && s.length > 0 && !s.useful
+	return s.long() || onlyRejections
+}
+
 // hold returns how far a partition may be committed, if the records before an offset are done.
 func (s streak) hold(partition int32, done int64) int64 {
-	if first, has := s.first[partition]; has && s.limit > 0 && (s.long() || !s.useful) {
+	if first, has := s.first[partition]; has && s.withheld() {
 		return min(first, done)
 	}
 	return done

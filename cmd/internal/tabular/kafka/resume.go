@@ -6,21 +6,21 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
-// storedProgress is what the group and the model have for a partition.
+// storedProgress is what the consumer group and the model have stored about one partition.
 type storedProgress struct {
-	commit   *commit             // may be nil
-	position *positions.Position // likewise
-	owner    string
-	storing  bool // whether the model stores positions
+	commit   *commit             // The group's committed offset, or nil.
+	position *positions.Position // The model's position, or nil.
+	owner    string              // The owner for which this consumer reads; see claim.
+	storing  bool                // Whether the model stores positions at all.
 }
 
 // resumption is where a consumer continues in a partition.
 type resumption struct {
 	start
-	generation uint64 // as in positions.Position
-	since      string // likewise
-	origin     int64  // as in claim
-	warning    string // may be empty
+	generation uint64 // The generation of the model's next position.
+	since      string // The value of --since that has caused the last move, or "".
+	origin     int64  // The offset at which the owner began to read the partition.
+	warning    string // A message about records that are skipped or repeated, or "".
 }
 
 // resume decides where to continue. A model's position takes precedence over a consumer's commit, because the model may have
@@ -33,31 +33,57 @@ func (k storedProgress) resume() resumption {
 	if k.commit == nil {
 		return r
 	}
+
 	c := *k.commit
 	claim, claimed := c.claim()
+	mayBeOwn := !claimed || claim.owner == k.owner || claim.owner == noOwner
+
 	switch {
 	case !k.storing:
-		r.start, r.origin = start{offset: c.offset}, claim.origin
+		// Only the group knows what has been processed.
+		r.start = start{offset: c.offset}
+		r.origin = claim.origin
+
 	case !c.byConsumer():
-		if k.position != nil && c.offset > r.offset {
-			r.warning = fmt.Sprintf("the model never learns the offsets from %d to %d, which the group's new offset skips", r.offset, c.offset-1)
-		} else if k.position != nil && c.offset < r.offset {
-			r.warning = fmt.Sprintf("the model learns the offsets from %d to %d again, because the group was moved back", c.offset, r.offset-1)
+		// A user has moved the group. The new generation lets even an earlier offset supersede the model's position.
+		if k.position != nil {
+			r.warning = moveWarning(r.offset, c.offset)
 		}
-		r.start, r.origin = start{offset: c.offset}, c.offset
+		r.start = start{offset: c.offset}
+		r.origin = c.offset
 		r.generation++
 		r.since = c.since()
-	case !claim.stored && (!claimed || claim.owner == k.owner || claim.owner == noOwner): // from before models had positions
-		r.start, r.origin = start{offset: max(c.offset, r.offset)}, c.offset
+
+	case !claim.stored && mayBeOwn:
+		// The model has learned up to the commit without storing a position, as with release 1.4.0.
+		r.start = start{offset: max(c.offset, r.offset)}
+		r.origin = c.offset
 		r.since = c.since()
+
 	case claim.owner != k.owner:
+		// A commit for another model says nothing about this one.
+
 	case k.position != nil:
 		r.origin = claim.origin
+
 	default:
-		r.offset, r.origin = claim.origin, claim.origin
+		// The model has been rolled back to before its first record of this partition.
+		r.offset = claim.origin
+		r.origin = claim.origin
 		if claim.origin > 0 {
 			r.warning = fmt.Sprintf("the model has no position, so it starts at offset %d, where the group began; --since chooses another start", claim.origin)
 		}
 	}
 	return r
+}
+
+// moveWarning describes the records that a model skips or repeats when its position moves. It returns "" if there are none.
+func moveWarning(from, to int64) string {
+	switch {
+	case to > from:
+		return fmt.Sprintf("the model never learns the offsets from %d to %d, which the group's new offset skips", from, to-1)
+	case to < from:
+		return fmt.Sprintf("the model learns the offsets from %d to %d again, because the group was moved back", to, from-1)
+	}
+	return ""
 }

@@ -25,6 +25,8 @@ func (b brokers) rewind(ctx context.Context, group string, meta topicMetadata, s
 			log.Warn(fmt.Sprintf("the group %s has already started with --since %s, and continues at its offsets; another TIME moves it again", group, t.since))
 			return nil
 		}
+
+		// The brokers refuse the commit while the group has members. A killed one leaves when its session expires.
 		if err := b.move(ctx, group, meta, log); !isRebalance(err) {
 			return brokerFailure(err)
 		}
@@ -38,19 +40,23 @@ func (b brokers) rewind(ctx context.Context, group string, meta topicMetadata, s
 func hasMoved(since string, meta topicMetadata, commits map[int32]commit, stored positions.Map) bool {
 	for number := range meta.partitions {
 		c, committed := commits[number]
-		if committed && c.since() == since || len(commits) == 0 && stored[meta.source(number)].Since == since {
+		groupKnows := committed && c.since() == since
+		modelKnows := len(commits) == 0 && stored[meta.source(number)].Since == since
+		if groupKnows || modelKnows {
 			return true
 		}
 	}
 	return false
 }
 
+// move commits the offsets of the time of --since for a group, without joining it.
 func (b brokers) move(ctx context.Context, group string, meta topicMetadata, log *slog.Logger) error {
 	t := b.topic
 	from, err := b.offsetsForTime(ctx, meta.name, meta.numbers(), t.sinceTime.UnixMilli())
 	if err != nil {
 		return err
 	}
+
 	moved := kmsg.OffsetCommitRequestTopic{Topic: meta.name, TopicID: meta.id}
 	for p, offset := range from {
 		one := kmsg.NewOffsetCommitRequestTopicPartition()
@@ -58,8 +64,10 @@ func (b brokers) move(ctx context.Context, group string, meta topicMetadata, log
 		one.Metadata = new(markMoved + markSince + t.since)
 		moved.Partitions = append(moved.Partitions, one)
 	}
+
 	request := kmsg.NewPtrOffsetCommitRequest()
-	request.Group, request.Topics = group, []kmsg.OffsetCommitRequestTopic{moved}
+	request.Group = group
+	request.Topics = []kmsg.OffsetCommitRequestTopic{moved}
 	response, err := request.RequestWith(ctx, b)
 	if err == nil {
 		err = commitError(response)
@@ -68,6 +76,7 @@ func (b brokers) move(ctx context.Context, group string, meta topicMetadata, log
 		return fmt.Errorf("--since: move the group %s: %w", group, err)
 	}
 	log.Info(fmt.Sprintf("the group %s starts at the records since %s", group, t.sinceTime.UTC().Format(time.RFC3339)))
+
 	first, err := b.listOffsets(ctx, meta.name, meta.numbers(), logStart)
 	for p, offset := range first {
 		if offset > 0 && offset == from[p] {

@@ -15,6 +15,9 @@ import (
 )
 
 // session is a consumer's membership in the group of one topic and one model.
+//
+// Each record of an owned partition is done, in the queue, or still in the source, and these three follow each other in the
+// order of offsets. The source has a cursor exactly for the partitions whose value in owned is not nil.
 type session struct {
 	*consumer
 	source *source
@@ -22,19 +25,21 @@ type session struct {
 	// mu is held during a step, so a rebalance happens between batches. It guards all that follows.
 	mu     sync.Mutex
 	member *member
-	owned  map[int32]*ownedPartition // the value is nil until it is known where to continue
-	queue  []*item                   // records that have left the source, and are not done
-	streak streak
+	owned  map[int32]*ownedPartition // A value is nil until it is known where to continue.
+	queue  []*item                   // The records that have left the source, and are not done.
+	streak streak                    // The rejections directly before the queue.
 	parser parser
-	limit  int // of the records in the next call
+	limit  int // The most records in the next call.
 
-	model            positions.State // as it was read last
-	read             time.Time       // when that was
-	positionsUnknown bool            // whether a call has failed since, so that the model's positions are unknown
+	model       positions.State // The model's state at modelReadAt.
+	modelReadAt time.Time
+	// positionsUnknown is set after a failed call, which may have learned some rows. No row is sent until the
+	// model's positions have been read again.
+	positionsUnknown bool
 
-	joined   time.Time // when the group first assigned partitions; zero before
-	admitted bool      // whether the group is known to have no consumers of another model
-	resumed  bool      // whether the group had processed records before a partition was assigned
+	joined   time.Time // When the group first assigned partitions, or zero.
+	admitted bool      // Whether the group is known to have no consumers of another model.
+	resumed  bool      // Whether the group had processed records before a partition was assigned.
 }
 
 // newSession joins the group. close must follow.
@@ -61,6 +66,7 @@ func (s *session) join(ctx context.Context) error {
 		return err
 	}
 	s.status.setGroup(group)
+
 	if s.topic.since != "" && !s.moved {
 		if err := s.rewind(ctx, group, s.source.topicMetadata, s.model.Positions, s.log); err != nil {
 			return err
@@ -70,7 +76,9 @@ func (s *session) join(ctx context.Context) error {
 	if s.plan.Repeats && !s.storing() {
 		s.log.Info(noPositions)
 	}
-	s.mu.Lock() // the callbacks need the member
+
+	// The lock makes the group's callbacks wait until s.member is set.
+	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.member, err = s.topic.joinGroup(s.work, group, owner, s)
 	return err
@@ -130,7 +138,7 @@ func (s *session) forget(number int32) {
 	s.status.forget(number)
 }
 
-// numbers returns those of the partitions that the session owns.
+// numbers returns the numbers of the partitions that the session owns.
 func (s *session) numbers() []int32 { return slices.Sorted(maps.Keys(s.owned)) }
 
 // close commits all partitions and leaves the group. It fails if records will be repeated.
@@ -141,11 +149,13 @@ func (s *session) close() error {
 	for _, number := range s.numbers() {
 		repeated += s.uncommitted(number)
 	}
-	if s.streak.long() || s.streak.limit > 0 && s.streak.length > 0 && !s.streak.useful {
+	if s.streak.withheld() {
 		s.log.Warn(fmt.Sprintf("the last %d records were rejected and are not committed, so the next consumer reads them again", s.streak.length))
 	}
 	s.release(s.numbers(), nil)
 	s.mu.Unlock()
+
+	// Leaving calls revoked, which needs the lock.
 	s.member.leave(s.work)
 	s.source.close()
 	s.status.setJoined(false)
@@ -160,6 +170,7 @@ func (s *session) step(ctx context.Context) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	defer func() { s.status.setRejecting(s.streak) }()
+
 	if err := s.member.failure(s.log); err != nil {
 		return err
 	}
@@ -169,6 +180,7 @@ func (s *session) step(ctx context.Context) error {
 	if err := s.follow(ctx); err != nil {
 		return err
 	}
+
 	if err := s.fill(ctx); err != nil {
 		return err
 	}
@@ -184,11 +196,13 @@ func (s *session) checkRivals(ctx context.Context) error {
 	if s.admitted || s.joined.IsZero() {
 		return nil
 	}
+
 	found, err := s.member.hasRival(ctx)
 	if err != nil || !found {
 		s.admitted = err == nil
 		return err
 	}
+
 	err = fmt.Errorf("the group %s has consumers for another model or another --to, so each would get only a part of the records; choose another --group", s.member.group)
 	if time.Since(s.joined) < s.topic.rivalsWait {
 		return pause{error: err}
@@ -206,17 +220,21 @@ func (s *session) fill(ctx context.Context) error {
 		s.limit = maxBatch
 	}
 	defer func() { s.status.setUnreadable(s.source.readError(orderPatience)) }()
-	for bytes, began := 0, time.Now(); len(s.queue) < maxBatch && bytes < examples.MaxBatchBytes && ctx.Err() == nil; {
+
+	began := time.Now()
+	bytes := 0
+	for len(s.queue) < maxBatch && bytes < examples.MaxBatchBytes && ctx.Err() == nil {
 		x, d, err := s.source.next(ctx, len(s.queue) == 0)
 		switch {
-		case err != nil && len(s.queue) > 0 && errors.As(err, new(pause)):
+		case len(s.queue) > 0 && errors.As(err, new(pause)):
+			// The items so far can be processed. The next step gets the error again.
 			return nil
 		case err != nil:
 			return err
 		case x != nil:
 			s.queue = append(s.queue, x)
 			bytes += len(x.Key) + max(len(x.Value), len(x.text))
-		case d.reader == nil, len(s.queue) > 0 && !d.brief, time.Since(began) > shortPoll && !d.brief, time.Since(began) > longPoll:
+		case !d.worthWaiting(len(s.queue), time.Since(began)):
 			return nil
 		default:
 			if err := d.reader.await(ctx); err != nil {

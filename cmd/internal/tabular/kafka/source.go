@@ -51,6 +51,17 @@ type delay struct {
 	brief  bool    // whether the brokers have what is missing
 }
 
+// worthWaiting reports whether a batch that has some items, and has waited for some time, should wait for another fetch.
+func (d delay) worthWaiting(items int, waited time.Duration) bool {
+	switch {
+	case d.reader == nil:
+		return false
+	case d.brief:
+		return waited <= longPoll
+	}
+	return items == 0 && waited <= shortPoll
+}
+
 // next returns the next item, or nil and the reason. only says that all earlier items are done.
 func (s *source) next(ctx context.Context, only bool) (*item, delay, error) {
 	p, expected, err := s.earliest()

@@ -1,0 +1,135 @@
+package kafka
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// This file delivers the records of a snapshot to its table.
+
+// snapshotPatience is how long a snapshot waits for brokers.
+const snapshotPatience = time.Minute
+
+// Next implements dataset.Messages.
+func (s *snapshot) Next() (dataset.Message, error) {
+	s.count()
+	for {
+		x, err := s.await()
+		switch {
+		case err != nil:
+			return dataset.Message{}, cmp.Or(context.Cause(s.ctx), err)
+		case x == nil:
+			return dataset.Message{}, cmp.Or(s.write(), io.EOF)
+		}
+		s.latest = x
+		if x.state == rejected {
+			if err := s.Reject(x.reason); err != nil {
+				return dataset.Message{}, err
+			}
+		}
+		if x.state == pending {
+			if s.checkEnvelope && isEnvelope(x.text) {
+				s.log.Warn(envelopeWarning)
+			}
+			s.checkEnvelope = false
+			return x.message(), nil
+		}
+	}
+}
+
+// count counts the row that was parsed last if it has an outcome.
+func (s *snapshot) count() {
+	if s.joined {
+		s.counters.joined.Add(1)
+		s.joined = false
+	}
+}
+
+// await returns the next item, or nil at the end.
+func (s *snapshot) await() (*item, error) {
+	for healthy := time.Now(); s.ctx.Err() == nil; {
+		if s.reachedOpenWindow() {
+			return nil, nil
+		}
+		x, d, err := s.next(s.ctx, true)
+		if x != nil {
+			return x, nil
+		}
+		if err == nil && !slices.ContainsFunc(s.cursors, func(p *cursor) bool { return !p.ended() || len(p.records) > 0 }) {
+			return nil, nil
+		}
+		if err == nil {
+			err = cmp.Or(d.reader.await(s.ctx), s.readError(snapshotPatience))
+		}
+		switch _, paused := errors.AsType[pause](err); {
+		case err == nil:
+			healthy = time.Now()
+		case !paused || time.Since(healthy) > snapshotPatience:
+			return nil, err
+		default:
+			wait.Sleep(s.ctx, retryPause)
+		}
+	}
+	return nil, s.ctx.Err()
+}
+
+// reachedOpenWindow reports whether the next event could still get an outcome when the snapshot began.
+func (s *snapshot) reachedOpenWindow() bool {
+	if s.outcomes == nil {
+		return false
+	}
+	p, _, _ := s.earliest() // next reports an error
+	if p == nil {
+		return false
+	}
+	if _, closes := s.outcomes.Window(p.records[0].at); closes <= s.began.UnixMilli() {
+		return false
+	}
+	s.log.Info(fmt.Sprintf("the events from %s on are left out, because they may still get outcomes", p.records[0].Timestamp.UTC().Format(time.RFC3339)))
+	return true
+}
+
+// Reject implements dataset.Messages.
+func (s *snapshot) Reject(reason error) error {
+	s.latest.reject(reason)
+	s.lastReason = reason
+	s.unreported = append(s.unreported, s.latest)
+	if len(s.unreported) < maxBatch && len(s.latest.Value) < maxWrite {
+		return nil
+	}
+	return s.write()
+}
+
+// write reports the rejected records.
+func (s *snapshot) write() error {
+	err := s.out.report(context.WithoutCancel(s.ctx), s.unreported)
+	s.unreported = nil
+	return err
+}
+
+// Close implements io.Closer.
+func (s *snapshot) Close() error {
+	defer s.Client.Close()
+	defer s.close()
+	err := s.write()
+	if n := int(s.counters.rejected.Load()); n > 0 {
+		s.log.Warn(fmt.Sprintf("rejected records of %s: %s", s.name, display.Count(n)))
+	}
+	s.count()
+	if s.outcomes != nil && s.latest != nil {
+		s.log.Info(s.outcomes.Summary(int(s.counters.outcomes.Load()), int(s.counters.joined.Load())))
+		if s.counters.joined.Load() == 0 {
+			s.log.Warn(s.outcomes.Mismatch())
+		}
+	}
+	return err
+}
