@@ -23,6 +23,7 @@ func (s *session) process(ctx context.Context) (err error) {
 	if err := s.prepareParser(ctx); err != nil {
 		return err
 	}
+
 	for len(s.queue) > 0 && err == nil && ctx.Err() == nil && !s.positionsUnknown {
 		err = s.call()
 	}
@@ -30,6 +31,7 @@ func (s *session) process(ctx context.Context) (err error) {
 	if s.source.outcomes != nil {
 		s.source.outcomes.warnOfMismatch()
 	}
+
 	if s.positionsUnknown || errors.As(err, new(pause)) {
 		return err
 	}
@@ -42,9 +44,9 @@ func (s *session) exact() bool { return s.storing() || !s.plan.Repeats }
 // chunk is the first items of the queue, which go to the job in one call.
 type chunk struct {
 	items    []*item
-	added    []*item // those that the job has taken
-	examples []*item // those of them for which it sends an example
-	streak   streak  // after the items
+	added    []*item // The items that the job has taken.
+	examples []*item // The added items for which the job sends an example.
+	streak   streak  // The streak after the last item.
 }
 
 // gather gives the job the rows of the first items. It stops before a streak that is too long, and fails if it has no item then.
@@ -54,18 +56,22 @@ func (s *session) gather() (c chunk, err error) {
 	if s.plan.Singly {
 		limit = 1
 	}
+
 	c.streak = s.streak
-	useful := c // up to the last item that is not rejected
+	useful := c // This chunk ends with the last item that is not rejected.
 	for i := 0; i < len(s.queue) && len(c.added) < limit; i++ {
 		x := s.queue[i]
 		if x.state == pending {
 			s.add(x, &c)
 		}
-		c.items, c.streak = s.queue[:i+1], c.streak.after(x)
+		c.items = s.queue[:i+1]
+		c.streak = c.streak.after(x)
 		if c.streak.length == 0 {
 			useful = c
 		}
-		if c.streak.exceeded() || i == len(s.queue)-1 && s.misconfigured(c.streak) {
+
+		nothingUsable := i == len(s.queue)-1 && s.misconfigured(c.streak)
+		if c.streak.exceeded() || nothingUsable {
 			if len(useful.items) == 0 {
 				return c, c.streak.err()
 			}
@@ -88,13 +94,15 @@ func (s *session) add(x *item, c *chunk) {
 		x.joined = s.source.joined
 		example, err = s.job.Add(row, object)
 	}
+
 	switch {
 	case errors.Is(err, dataset.ErrNoRow):
 		x.state = skipped
 	case err != nil:
 		x.reject(err)
 	case example:
-		c.added, c.examples = append(c.added, x), append(c.examples, x)
+		c.added = append(c.added, x)
+		c.examples = append(c.examples, x)
 	default:
 		c.added = append(c.added, x)
 	}
@@ -109,15 +117,18 @@ func (s *session) call() error {
 	if err := s.out.report(s.work, c.items); err != nil {
 		return err
 	}
+
 	if len(c.added) > 0 {
 		answers, err := s.send(c)
 		if err != nil {
 			return s.failed(err, c.added)
 		}
-		if len(answers) > 0 { // the next chunk finds them used or rejected
+		if len(answers) > 0 {
+			// The items stay in the queue, so that the next chunk reports those whose answers were refused.
 			return s.out.answer(s.work, c.added, answers, len(s.source.partitions))
 		}
 	}
+
 	for _, x := range c.items {
 		s.count(x)
 	}
@@ -134,9 +145,11 @@ func (s *session) send(c chunk) (answers [][]byte, err error) {
 	for i := 0; r != nil && i < len(c.examples); i++ {
 		r.Steps = append(r.Steps, positions.Step{Range: ranges[c.examples[i].Partition], Offset: c.examples[i].Offset + 1})
 	}
+
 	if answers, err = s.job.Call(s.work, r); err != nil {
 		return nil, err
 	}
+
 	if r != nil {
 		s.record(reached)
 	}
@@ -157,33 +170,54 @@ func (s *session) count(x *item) {
 	}
 }
 
-// failed decides what follows from the error of a call with some rows. Either its only row is rejected, or those that the
-// model lacks are sent again, unless there is an error.
+// failed decides what follows from the error of a call with some rows. Either its only row is rejected, or the rows that the
+// model lacks are sent again. It returns nil if the session can continue at once.
 func (s *session) failed(cause error, rows []*item) error {
-	f := estimator.FailureOf(cause)
-	if f == estimator.Fatal || f == estimator.Refused && len(rows) == 0 {
+	failure := estimator.FailureOf(cause)
+	refused := failure == estimator.Refused
+	switch {
+	case failure == estimator.Fatal, refused && len(rows) == 0:
 		return cause
-	}
-	if f == estimator.Refused && len(rows) == 1 {
-		if _, err := s.job.Connect(s.work); err != nil { // so the row is not to blame
+	case refused && len(rows) == 1:
+		// The row is to blame only if the model answers other calls.
+		if _, err := s.job.Connect(s.work); err != nil {
 			return pause{err, true}
 		}
 		rows[0].reject(cause)
 		return nil
 	}
+
+	// Calls with single rows find the one that is refused, and limit what a further failure repeats.
 	s.positionsUnknown = s.storing()
-	if f == estimator.Refused || f == estimator.Uncertain && !s.exact() {
-		s.limit = 1 // the error does not say which row has caused it
+	repeatsOnRetry := failure == estimator.Uncertain && !s.exact()
+	if refused || repeatsOnRetry {
+		s.limit = 1
 	}
-	if len(rows) > 0 && s.plan.Repeats && (!s.storing() && f != estimator.Unavailable || s.model.Shared && f == estimator.Uncertain) {
+
+	if len(rows) > 0 && s.mayCountTwice(failure) {
 		s.status.repeated.Add(int64(len(rows)))
 		s.log.Warn(fmt.Sprintf("it is unknown how much of a call was learned, so up to %d records from partition %d, offset %d may be repeated: %v",
 			len(rows), rows[0].Partition, rows[0].Offset, cause))
 	}
-	if f == estimator.Refused || outcome.Has(cause, outcome.Moved) && s.retryAtOnce() {
+
+	overtaken := outcome.Has(cause, outcome.Moved) && s.retryAtOnce()
+	if refused || overtaken {
 		return nil
 	}
 	return pause{cause, true}
+}
+
+// mayCountTwice reports whether a failed call may have learned rows that the session will send again.
+func (s *session) mayCountTwice(failure estimator.Failure) bool {
+	switch {
+	case !s.plan.Repeats:
+		return false
+	case !s.storing():
+		// Nothing says how far the call got, unless it never reached the model.
+		return failure != estimator.Unavailable
+	}
+	// In a cluster, the server that has the rows and their positions may be away when the positions are read.
+	return s.model.Shared && failure == estimator.Uncertain
 }
 
 // retryAtOnce reports whether a call that the model's positions have overtaken needs no pause: they were read long ago.

@@ -81,7 +81,7 @@ type topicMetadata struct {
 	partitions map[int32]kmsg.MetadataResponseTopicPartition
 }
 
-// numbers returns those of the partitions, in order.
+// numbers returns the numbers of the partitions, in order.
 func (meta topicMetadata) numbers() []int32 { return slices.Sorted(maps.Keys(meta.partitions)) }
 
 // identity distinguishes the topic from earlier ones with its name, and from those of other clusters.
@@ -115,6 +115,7 @@ func (b brokers) describe(ctx context.Context, name string) (topicMetadata, erro
 	} else if err != nil {
 		return topicMetadata{}, fmt.Errorf("look up the topic %s: %w%s", name, err, hint(err))
 	}
+
 	meta := topicMetadata{name: name, id: response.Topics[0].TopicID, partitions: map[int32]kmsg.MetadataResponseTopicPartition{}}
 	for _, p := range response.Topics[0].Partitions {
 		meta.partitions[p.Partition] = p
@@ -139,7 +140,7 @@ var (
 	logEnd     = offsetSpec{-1, 0}
 )
 
-// listOffsets returns the offsets of a place in some partitions of a topic. After an error, it returns those that it has.
+// listOffsets returns the specified offsets in some partitions of a topic. After an error, it returns those that it has.
 func (b brokers) listOffsets(ctx context.Context, name string, partitions []int32, at offsetSpec) (offsets, error) {
 	all, topic := offsets{}, kmsg.ListOffsetsRequestTopic{Topic: name}
 	if len(partitions) == 0 {
@@ -163,6 +164,7 @@ func (b brokers) listOffsets(ctx context.Context, name string, partitions []int3
 			err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
 		}
 	}
+
 	if err == nil && len(all) != len(partitions) {
 		err = errIncomplete
 	}
@@ -174,7 +176,8 @@ func (b brokers) listOffsets(ctx context.Context, name string, partitions []int3
 
 // offsetsForTime is like listOffsets for the first records from a time on, in milliseconds. A partition without any has its end.
 func (b brokers) offsetsForTime(ctx context.Context, name string, partitions []int32, since int64) (offsets, error) {
-	end, err := b.listOffsets(ctx, name, partitions, lastStable) // first, so that it is not after a record that arrives meanwhile
+	// The end is read first, so that it is not after a record that arrives meanwhile.
+	end, err := b.listOffsets(ctx, name, partitions, lastStable)
 	found, failed := b.listOffsets(ctx, name, slices.Collect(maps.Keys(end)), offsetSpec{max(since, 0), readCommitted})
 	for p, offset := range found {
 		if offset < 0 {

@@ -65,6 +65,7 @@ func (t *Topic) Consume(ctx context.Context, job Job, line StatusLine) error {
 		return unlessStopped(ctx, err)
 	}
 	defer b.Close()
+
 	c := &consumer{brokers: b, job: job, log: logging.New(line).Logger()}
 	c.status = newStatus(t, c.log)
 	c.out = newOutput(b, c.log, &c.status.counters)
@@ -73,10 +74,13 @@ func (t *Topic) Consume(ctx context.Context, job Job, line StatusLine) error {
 		return err
 	}
 	defer stopWatching()
+
+	// The batch that is in progress at a signal gets some time to finish.
 	work, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
 	defer context.AfterFunc(ctx, func() { time.AfterFunc(stopTimeout, cancel) })()
 	c.work = work
+
 	for {
 		err := c.runSession(ctx)
 		if !errors.Is(err, errRestart) {
@@ -95,7 +99,7 @@ type consumer struct {
 	log    *slog.Logger
 	status *status
 	out    *output
-	work   context.Context // ends some time after a signal
+	work   context.Context // This context ends stopTimeout after a signal.
 	moved  bool            // whether --since has been applied
 }
 
@@ -126,6 +130,7 @@ func (c *consumer) persist(ctx context.Context, connect bool, do func() error) e
 		if err == nil {
 			err = do()
 		}
+
 		p, paused := errors.AsType[pause](err)
 		if !paused || ctx.Err() != nil {
 			c.status.setPaused(nil)

@@ -27,26 +27,30 @@ func size(r *kgo.Record) int {
 	return n
 }
 
-// cursor is what a reader has of a partition.
+// cursor is a reader's state in one partition.
+//
+// The decoded records come first, then the fetched batches, and then what only the broker has. next is the offset between
+// the first two, so batches can be dropped at any time, and fetched again. No fetch runs while there are batches.
 type cursor struct {
 	number  int32
 	records []record
-	next    int64  // the offset after those records
-	batches []byte // from that offset on, as they were fetched
-	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction
-	lenient bool  // as in start, until a fetch has succeeded
-	limit   int64 // records from this offset on are not read
+	next    int64
+	batches []byte
+	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction // The aborted transactions in batches.
+	lenient bool                                                 // Whether next may move to the log's start. The first successful fetch clears it.
+	limit   int64                                                // Records from this offset on are not read.
 
-	// Of the last fetch that has succeeded. Times are in milliseconds, and 0 if there was none.
-	fetchedAt                           int64 // when it began
-	logStart, lastStable, highWatermark int64 // the log's start, its last stable offset, and its high watermark
-	servedAt                            int64 // when a fetch last brought batches
-	starved                             bool  // whether the last one brought none although there are some
+	// These fields describe the last successful fetch. Times are in milliseconds, and 0 if there was none.
+	logStart, lastStable, highWatermark int64
 
-	fetching bool
-	err      error     // of the last fetch
-	failing  time.Time // since when
-	retry    time.Time
+	fetchedAt int64 // When the fetch began.
+	servedAt  int64 // When a fetch last brought batches.
+	starved   bool  // Whether the fetch brought no batch although the broker has some.
+
+	fetching bool      // Whether a fetch is running.
+	err      error     // The error of the last fetch, or nil.
+	failing  time.Time // When the first of the failed fetches began.
+	retry    time.Time // No fetch begins before this time.
 }
 
 // position returns the offset of the next record.
@@ -71,6 +75,7 @@ func (p *cursor) located() bool { return p.fetchedAt != 0 }
 // behind reports whether there may be records to fetch.
 func (p *cursor) behind() bool { return !p.located() || p.next < p.lastStable }
 
+// ended reports whether all records before the limit have been decoded.
 func (p *cursor) ended() bool { return p.next >= p.limit }
 
 // offline reports whether the other partitions no longer wait for this one.
@@ -89,7 +94,7 @@ func (p *cursor) fail(err error, began time.Time) {
 
 // batchLength returns the length of the first batch in some bytes, or 0 if it is incomplete.
 func batchLength(b []byte) int {
-	const header = 12 // its offset, and the length of the rest
+	const header = 12 // A batch begins with its offset and the length of its rest.
 	if len(b) <= header {
 		return 0
 	}
@@ -105,12 +110,14 @@ func (p *cursor) accept(response *kmsg.FetchResponseTopicPartition, began time.T
 	p.fetchedAt = began.UnixMilli()
 	p.logStart, p.lastStable, p.highWatermark = response.LogStartOffset, response.LastStableOffset, response.HighWatermark
 	p.lenient = false
+
 	all := response.RecordBatches
 	kept := batchLength(all)
 	for n := batchLength(all[kept:]); n > 0 && kept+n <= budget; n = batchLength(all[kept:]) {
 		kept += n
 	}
-	p.batches, p.aborted = bytes.Clone(all[:kept]), response.AbortedTransactions
+	p.batches = bytes.Clone(all[:kept])
+	p.aborted = response.AbortedTransactions
 	p.starved = kept == 0 && p.behind()
 	if kept > 0 {
 		p.servedAt = p.fetchedAt
@@ -132,6 +139,7 @@ func (p *cursor) decode(topic string, decompressor kgo.Decompressor, budget int)
 			p.batches = nil
 			return decoded.Err
 		}
+
 		kept, used := fit(decoded.Records, left)
 		if len(kept) < len(decoded.Records) {
 			p.add(kept, decoded.Records[len(kept)].Offset, now)
@@ -157,6 +165,7 @@ func fit(batch []*kgo.Record, budget int) (kept []*kgo.Record, used int) {
 	if n == len(batch) {
 		return batch, used
 	}
+
 	for _, r := range batch[:n] {
 		own := *r
 		own.Key, own.Value = bytes.Clone(r.Key), bytes.Clone(r.Value)
@@ -174,6 +183,7 @@ func (p *cursor) add(records []*kgo.Record, next, now int64) {
 	for _, r := range records {
 		switch {
 		case r.Attrs.IsControl():
+			// The marker ends a transaction, so the producer's later batches are not part of it.
 			p.aborted = slices.DeleteFunc(p.aborted, func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 				return t.ProducerID == r.ProducerID && t.FirstOffset <= r.Offset
 			})

@@ -24,7 +24,7 @@ const (
 // fetched is the result of a request.
 type fetched struct {
 	broker   int32
-	cursors  []*cursor // for which it was made
+	cursors  []*cursor // The partitions that were requested.
 	began    time.Time
 	response *kmsg.FetchResponse
 	err      error
@@ -56,8 +56,8 @@ func (f fetched) empty() bool {
 // demand is what the partitions of one broker need.
 type demand struct {
 	empty   []*cursor
-	behind  bool // whether one of these has records to fetch
-	holding bool // whether another one has records, so that it may soon need a fetch
+	behind  bool // Whether the broker has records for one of these.
+	holding bool // Whether a partition still has records, so that it may soon need a fetch.
 }
 
 // launch starts a request for each idle broker with partitions that have no records.
@@ -79,14 +79,17 @@ func (r *reader) launch() {
 		}
 		demands[metadata.Leader] = d
 	}
+
 	for broker, d := range demands {
 		switch {
-		case len(d.empty) == 0 || r.busy[broker] || d.behind && r.backlogFetches() >= maxFetches:
+		case len(d.empty) == 0 || r.busy[broker]:
+		case d.behind && r.backlogFetches() >= maxFetches:
 		case d.behind:
 			r.fetch(broker, d.empty, 0)
 		case !d.holding:
 			r.fetch(broker, d.empty, longPoll)
 		case now.Sub(r.polled[broker]) >= shortPoll:
+			// A long poll would block the broker for the partitions that run empty meanwhile.
 			r.fetch(broker, d.empty, 0)
 		}
 	}
@@ -119,14 +122,17 @@ func (r *reader) fetch(broker int32, cursors []*cursor, wait time.Duration) {
 		topic.Partitions = append(topic.Partitions, one)
 		p.fetching = true
 	}
+
 	request := kmsg.NewPtrFetchRequest()
 	request.MinBytes, request.MaxBytes = 1, maxFetch
 	request.MaxWaitMillis = int32(wait.Milliseconds())
 	request.IsolationLevel = readCommitted
-	request.SessionEpoch = -1 // no session
+	request.SessionEpoch = -1 // The request uses no fetch session.
 	request.Topics = []kmsg.FetchRequestTopic{topic}
+
 	result := fetched{broker: broker, cursors: cursors, began: time.Now()}
-	r.busy[broker], r.polled[broker] = true, result.began
+	r.busy[broker] = true
+	r.polled[broker] = result.began
 	r.fetches.Go(func() {
 		ctx, cancel := context.WithTimeout(r.fetching, requestTimeout)
 		defer cancel()

@@ -27,6 +27,7 @@ func (b brokers) groupFor(ctx context.Context, meta topicMetadata, owner string)
 	if t.group != "" || owner == noOwner {
 		return t.baseGroup(), nil
 	}
+
 	own := t.defaultGroup + "-" + owner
 	commits, err := b.commits(ctx, own, meta)
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
@@ -34,12 +35,14 @@ func (b brokers) groupFor(ctx context.Context, meta topicMetadata, owner string)
 	} else if err != nil || len(commits) > 0 {
 		return own, brokerFailure(err)
 	}
+
 	commits, err = b.commits(ctx, t.defaultGroup, meta)
 	if errors.Is(err, kerr.GroupAuthorizationFailed) {
 		return own, nil
 	} else if err != nil || len(commits) == 0 {
 		return own, brokerFailure(err)
 	}
+
 	for _, c := range commits {
 		if other, claimed := c.claim(); claimed && other.owner != owner && other.owner != noOwner {
 			return own, nil
@@ -132,6 +135,7 @@ func (m *member) commit(ctx context.Context, commits map[int32]commit) (err erro
 		}
 		return nil
 	})
+
 	m.CommitOffsetsSync(ctx, map[string]map[int32]kgo.EpochOffset{m.topic.Name: wanted}, func(_ *kgo.Client, _ *kmsg.OffsetCommitRequest, r *kmsg.OffsetCommitResponse, failed error) {
 		err = failed
 		if err == nil {

@@ -10,24 +10,27 @@ import (
 // item is a record on its way to a job.
 type item struct {
 	record
-	text     []byte // its JSON
+	text     []byte // The record's value as JSON.
 	state    itemState
-	reason   error // why it is rejected
-	reported bool  // whether that has been logged, and written to the topic of --rejected
-	joined   bool  // whether it has an outcome
+	reason   error // Why the item is rejected.
+	reported bool  // Whether the rejection has been logged, and written to the topic of --rejected.
+	joined   bool  // Whether the event has an outcome.
 }
 
-// itemState is what becomes of a record.
+// itemState is what becomes of a record. An item never returns to pending.
 type itemState uint8
 
 const (
 	pending itemState = iota
-	used              // learned or answered
-	skipped           // without a message, like a blank line in a file
+	used              // The record has been learned or answered.
+	skipped           // The record is passed over silently, like a blank line in a file.
 	rejected
 )
 
-func (x *item) reject(reason error) { x.state, x.reason = rejected, reason }
+func (x *item) reject(reason error) {
+	x.state = rejected
+	x.reason = reason
+}
 
 func (x *item) message() dataset.Message {
 	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Time: x.at}
@@ -36,7 +39,8 @@ func (x *item) message() dataset.Message {
 // admit returns the item for a record. Tombstones, blank values and the records of --exclude are skipped.
 func (t *Topic) admit(ctx context.Context, r record) (*item, error) {
 	x := &item{record: r}
-	if r.Topic == t.Name && t.excluded.contain(r.Timestamp) || len(bytes.TrimSpace(r.Value)) == 0 {
+	excluded := r.Topic == t.Name && t.excluded.contain(r.Timestamp)
+	if excluded || len(bytes.TrimSpace(r.Value)) == 0 {
 		x.state = skipped
 		return x, nil
 	}

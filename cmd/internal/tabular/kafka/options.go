@@ -44,17 +44,17 @@ type Topic struct {
 	brokers             []string
 	security            []kgo.Opt
 	registry            *registry
-	group, defaultGroup string // the first may be empty
-	to, rejected        string // topics; may be empty
-	listen              string // the address for health checks and metrics; may be empty
-	since               string // as the user wrote it; may be empty
+	group, defaultGroup string // group is empty without --group.
+	to, rejected        string // The topics for answers and rejected records, or "".
+	listen              string // The address for health checks and metrics, or "".
+	since               string // The value of --since as the user wrote it, or "".
 	sinceTime           time.Time
 	excluded            periods
 	maxRejected         int
 	join                join.Options
 
-	membersWait time.Duration // for the group to be without members; a killed one expires within it
-	rivalsWait  time.Duration // for the consumers of another model to leave it
+	membersWait time.Duration // How long --since waits for an empty group. A killed member expires within it.
+	rivalsWait  time.Duration // How long another model's consumers get to leave the group.
 }
 
 // New returns the topic at a URL for which IsURL is true. It does not connect.
@@ -63,10 +63,14 @@ func New(url string, o Options) (*Topic, error) {
 	if err != nil {
 		return nil, err
 	}
-	t.group, t.since = o.Group, o.Since
+
+	t.group = o.Group
+	t.since = o.Since
 	t.to, t.rejected = o.To, o.Rejected
-	t.maxRejected, t.join = o.MaxRejected, o.Join
+	t.maxRejected = o.MaxRejected
+	t.join = o.Join
 	t.join.Outcomes = strings.TrimPrefix(t.join.Outcomes, strings.TrimSuffix(url, t.Name))
+
 	if err := cmp.Or(t.checkOther("to", t.to), t.checkOther("rejected", t.rejected), t.checkOther("outcomes", t.join.Outcomes)); err != nil {
 		return nil, err
 	}
@@ -76,6 +80,7 @@ func New(url string, o Options) (*Topic, error) {
 	if t.maxRejected < 0 {
 		return nil, errors.New("--max_rejected must not be negative")
 	}
+
 	if t.listen, err = parsePort(o.Port); err != nil {
 		return nil, err
 	}

@@ -35,8 +35,8 @@ type output struct {
 	log      *slog.Logger
 	logging  rate.Sometimes
 	counters *counters
-	answers  topicMetadata // of the topic of --to
-	read     time.Time     // when that was
+	answers  topicMetadata // The metadata of the topic of --to.
+	read     time.Time     // When these metadata were read.
 }
 
 func newOutput(b brokers, log *slog.Logger, counts *counters) *output {
@@ -58,8 +58,10 @@ func (o *output) answer(ctx context.Context, items []*item, values [][]byte, par
 		if err != nil {
 			return brokerFailure(err)
 		}
-		o.answers, o.read = meta, time.Now()
+		o.answers = meta
+		o.read = time.Now()
 	}
+
 	records := make([]outgoing, len(items))
 	for i, x := range items {
 		records[i] = outgoing{kgo.Record{Topic: o.topic.to, Partition: anyPartition, Key: x.Key, Value: values[i], Headers: x.Headers, Timestamp: x.Timestamp}, x}
@@ -155,7 +157,7 @@ func (o *output) writeOrHalve(ctx context.Context, records []outgoing, done func
 	var failure error
 	for i, err := range o.produce(ctx, records) {
 		switch {
-		case err == nil || isRefusal(err) && len(records) == 1:
+		case err == nil, isRefusal(err) && len(records) == 1:
 			failure = cmp.Or(failure, done(records[i], err))
 		case isRefusal(err):
 			refused = append(refused, records[i])
@@ -166,6 +168,7 @@ func (o *output) writeOrHalve(ctx context.Context, records []outgoing, done func
 	if failure != nil || len(refused) == 0 {
 		return failure
 	}
+
 	half := (len(refused) + 1) / 2
 	if err := o.writeOrHalve(ctx, refused[:half], done); err != nil {
 		return err
@@ -183,6 +186,7 @@ func (o *output) produce(ctx context.Context, records []outgoing) []error {
 		copies[i] = new(r.Record) // the client changes it
 		index[copies[i]] = i
 	}
+
 	errs := make([]error, len(records))
 	for _, result := range o.ProduceSync(ctx, copies...) {
 		errs[index[result.Record]] = result.Err

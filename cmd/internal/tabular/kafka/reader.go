@@ -35,16 +35,16 @@ type reader struct {
 	brokers
 	topicMetadata
 	decompressor kgo.Decompressor
-	described    time.Time // when layout was read
-	cursors      []*cursor // in the order of their numbers
-	complete     bool      // whether no record may overtake a partition that cannot be read
+	described    time.Time // When the metadata were read.
+	cursors      []*cursor // The cursors are sorted by partition.
+	complete     bool      // Whether no record may overtake a partition that cannot be read.
 
 	fetching context.Context
 	cancel   func()
 	fetches  sync.WaitGroup
 	results  chan fetched
-	polled   map[int32]time.Time // by broker: when its last fetch began
-	busy     map[int32]bool      // by broker: whether that is running
+	polled   map[int32]time.Time // When the last fetch from each broker began.
+	busy     map[int32]bool      // The brokers from which a fetch is running.
 }
 
 // newReader returns a reader without partitions. close must follow.
@@ -69,7 +69,7 @@ func (r *reader) close() {
 // start is where a partition is read.
 type start struct {
 	offset  int64
-	lenient bool // whether to begin at a later offset if retention has deleted this one
+	lenient bool // Whether to begin at a later offset if retention has deleted this one.
 }
 
 // seek reads a partition from an offset on, and drops what it has of it.
@@ -92,7 +92,7 @@ func (r *reader) find(number int32) (index int, found bool) {
 	return slices.BinarySearchFunc(r.cursors, number, func(p *cursor, number int32) int { return cmp.Compare(p.number, number) })
 }
 
-// cursor returns the partition with a number, or nil.
+// cursor returns the cursor of a partition, or nil.
 func (r *reader) cursor(number int32) *cursor {
 	if i, found := r.find(number); found {
 		return r.cursors[i]
@@ -133,6 +133,8 @@ func (r *reader) earliest() (first *cursor, expected bool, err error) {
 			oldestEnd = min(oldestEnd, p.fetchedAt)
 		}
 	}
+
+	// A partition that was at its end some time ago may have received an earlier record since.
 	if first != nil && first.records[0].at-staleEnd.Milliseconds() > oldestEnd {
 		return nil, true, nil
 	}
@@ -155,6 +157,7 @@ func (r *reader) await(ctx context.Context) error {
 		return err
 	}
 	r.launch()
+
 	timer := time.NewTimer(shortPoll)
 	defer timer.Stop()
 	select {
@@ -187,7 +190,8 @@ func (r *reader) adopt(meta topicMetadata) error {
 	if meta.id != r.id {
 		return fmt.Errorf("the topic %s has been deleted and created again: %w", r.name, errRestart)
 	}
-	r.topicMetadata, r.described = meta, time.Now()
+	r.topicMetadata = meta
+	r.described = time.Now()
 	return nil
 }
 
@@ -199,8 +203,10 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 	}
 	for _, p := range result.cursors {
 		if r.cursor(p.number) != p {
+			// The partition has been dropped or moved during the fetch.
 			continue
 		}
+
 		response, err := result.of(p.number)
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			err = r.relocate(ctx, p)
@@ -211,6 +217,7 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 		if err == nil && p.starved && result.empty() { // so that a broker which withholds records is not asked at full speed
 			err = errIncomplete
 		}
+
 		if _, deleted := errors.AsType[errOutOfRange](err); deleted {
 			return err
 		} else if err != nil && !mayPass(err) {
@@ -231,11 +238,16 @@ func (r *reader) relocate(ctx context.Context, p *cursor) error {
 		p.next = first[p.number]
 		return nil
 	}
+
 	end, err := r.listOffsets(ctx, r.name, []int32{p.number}, logEnd)
 	if err != nil {
 		return err
 	}
-	if meta, err := r.describe(ctx, r.name); err != nil || meta.id != r.id || first[p.number] <= p.next && p.next <= end[p.number] {
+
+	meta, err := r.describe(ctx, r.name)
+	sameTopic := err == nil && meta.id == r.id
+	inRange := first[p.number] <= p.next && p.next <= end[p.number]
+	if !sameTopic || inRange {
 		return kerr.OffsetNotAvailable
 	}
 	return errOutOfRange{r.name, p.number, p.next}

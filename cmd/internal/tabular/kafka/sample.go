@@ -25,15 +25,15 @@ const (
 // parser is the table with which a job has begun. It is zero before the first record that can be read.
 type parser struct {
 	rows     *table.Table
-	names    int       // of its columns, when it was made
-	begun    time.Time // when that was
-	warnings int       // of the job, that have been logged
+	names    int       // How many columns the table had at first.
+	begun    time.Time // When the job began with the table.
+	warnings int       // How many of the job's warnings have been logged.
 }
 
-// reader returns the one that parses records.
+// reader returns the reader that parses records.
 func (p parser) reader(input dataset.Options) *dataset.Reader {
 	if p.rows == nil {
-		return dataset.OpenMessages(nil, input) // which only finds out why a record cannot be read
+		return dataset.OpenMessages(nil, input) // This reader only finds out why a record cannot be read.
 	}
 	return p.rows.Reader
 }
@@ -49,6 +49,7 @@ func (s *session) prepareParser(ctx context.Context) error {
 	case p.rows != nil && len(p.rows.Names()) <= p.names+maxNames:
 		return nil
 	}
+
 	first := sample(s.queue)
 	t, err := table.OpenMessages(ctx, s.topic.URL, &first, io.NopCloser(nil), s.source.options(s.plan.Input), table.Ahead{Bytes: table.Memory}, nil)
 	if errors.Is(err, table.ErrNoRows) {
@@ -60,22 +61,27 @@ func (s *session) prepareParser(ctx context.Context) error {
 		s.log.Warn(envelopeWarning)
 	}
 	t.Endless, t.Paused = true, true
-	strict := len(t.First) >= conclusive && !s.resumed && p.rows == nil && !s.streak.useful && s.streak.limit > 0
+
+	// Only the first records of a new group can show that the options are wrong. Later, the records are to blame.
+	newGroup := !s.resumed && p.rows == nil && !s.streak.useful
+	strict := newGroup && len(t.First) >= conclusive && s.streak.limit > 0
 	if err := s.addColumns(t, strict); err != nil {
 		return err
 	}
-	p.rows, p.names = t, len(t.Names())
+
+	p.rows = t
+	p.names = len(t.Names())
 	p.begun = time.Now()
 	return s.job.Begin(t, strict)
 }
 
-// addColumns adds those of the plan that a table lacks. Options that do not fit the first records of a new group are an error.
+// addColumns adds the columns of the plan that a table lacks. Options that do not fit the first records of a new group are an error.
 func (s *session) addColumns(t *table.Table, strict bool) error {
 	for i, name := range slices.Concat(s.plan.Required, s.plan.Optional) {
 		required := i < len(s.plan.Required)
 		_, err := examples.Find(t, name)
 		switch {
-		case err == nil || name == "" || !required && examples.Covers(t, name):
+		case err == nil, name == "", !required && examples.Covers(t, name):
 			continue
 		case strict && required:
 			return fmt.Errorf("%s: %w", t.Name, err)

@@ -56,12 +56,12 @@ type status struct {
 
 	mu          sync.Mutex
 	group       string
-	next, end   offsets // of the assigned partitions; the end of a new one may be missing
-	member      bool    // whether it has joined the group
-	paused      error   // why the consumer waits
-	unreachable error   // why the end is not known
-	unreadable  error   // of a partition
-	rejecting   error   // of a long streak
+	next, end   offsets // The lag of an assigned partition lies between these. A new one may have no end yet.
+	member      bool    // Whether the consumer has joined the group.
+	paused      error   // Why the consumer waits.
+	unreachable error   // Why the ends are not known.
+	unreadable  error   // Why a partition cannot be read.
+	rejecting   error   // The error for a long streak of rejections.
 }
 
 func newStatus(t *Topic, log *slog.Logger) *status {
