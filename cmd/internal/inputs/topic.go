@@ -56,15 +56,16 @@ func ParseTopic(c *cli.Context, names []string, endless string, outcomes join.Op
 		}
 	}
 	return kafka.New(names[0], kafka.Options{
-		Group:       c.String("group"),
-		To:          c.String("to"),
-		Rejected:    c.String("rejected"),
-		Since:       c.String("since"),
-		Exclude:     c.StringSlice("exclude"),
-		MaxRejected: c.Int("max_rejected"),
-		Registry:    c.String("schema_registry"),
-		Join:        outcomes,
-		Port:        c.String("port"),
+		Group:         c.String("group"),
+		To:            c.String("to"),
+		Rejected:      c.String("rejected"),
+		Since:         c.String("since"),
+		Exclude:       c.StringSlice("exclude"),
+		MaxRejected:   c.Int("max_rejected"),
+		PassUnlabeled: !c.IsSet("max_rejected"),
+		Registry:      c.String("schema_registry"),
+		Join:          outcomes,
+		Port:          c.String("port"),
 		Security: kafka.Security{
 			TLS:          c.Bool("kafka_tls"),
 			CA:           c.String("kafka_ca"),

@@ -152,9 +152,9 @@ func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 	case x.Err != nil:
 		return false, x.Err
 	case !x.Labeled && t.Server == "regression":
-		return false, fmt.Errorf("the record has no number in the column %q", t.Label)
+		return false, kafka.UnlabeledError(fmt.Sprintf("the record has no number in the column %q", t.Label))
 	case !x.Labeled && t.Server == "classifier":
-		return false, fmt.Errorf("the record has no label in the column %q", t.Label)
+		return false, kafka.UnlabeledError(fmt.Sprintf("the record has no label in the column %q", t.Label))
 	case x.Weightless:
 		return false, nil
 	}

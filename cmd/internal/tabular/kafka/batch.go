@@ -129,10 +129,11 @@ func (s *session) call() error {
 		}
 	}
 
+	s.streak = c.streak
 	for _, x := range c.items {
 		s.count(x)
+		s.warnOfUnlabeled(x)
 	}
-	s.streak = c.streak
 	clear(s.queue[:len(c.items)])
 	s.queue = s.queue[len(c.items):]
 	return nil

@@ -103,7 +103,8 @@ func (m *model) check(t *testing.T, different, repeats int) {
 	}
 }
 
-// job gives a model the first value of each row. With echo, each row is its own answer.
+// job gives a model the first value of each row. A negative one stands for a missing label.
+// With echo, each row is its own answer.
 type job struct {
 	*model
 	echo    bool
@@ -129,6 +130,9 @@ func (j *job) Positions(context.Context) (positions.State, error) {
 
 func (j *job) Add(row dataset.Row, object []byte) (bool, error) {
 	n := int(row.Values[0].Number)
+	if n < 0 {
+		return false, UnlabeledError("no label")
+	}
 	j.numbers = append(j.numbers, n)
 	if j.echo {
 		j.objects = append(j.objects, object)

@@ -34,6 +34,9 @@ type Options struct {
 	Registry     string   // the URL of a schema registry
 	Join         join.Options
 	Security
+
+	// PassUnlabeled exempts records that only lack their label from MaxRejected, once others of the topic have been learned.
+	PassUnlabeled bool
 }
 
 // Topic is a topic, and the options for reading it.
@@ -51,6 +54,7 @@ type Topic struct {
 	sinceTime           time.Time
 	excluded            periods
 	maxRejected         int
+	passUnlabeled       bool
 	join                join.Options
 
 	membersWait time.Duration // How long --since waits for an empty group. A killed member expires within it.
@@ -68,6 +72,7 @@ func New(url string, o Options) (*Topic, error) {
 	t.since = o.Since
 	t.to, t.rejected = o.To, o.Rejected
 	t.maxRejected = o.MaxRejected
+	t.passUnlabeled = o.PassUnlabeled
 	t.join = o.Join
 	t.join.Outcomes = strings.TrimPrefix(t.join.Outcomes, strings.TrimSuffix(url, t.Name))
 

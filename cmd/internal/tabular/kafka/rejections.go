@@ -1,38 +1,68 @@
 package kafka
 
 import (
+	"context"
+	"errors"
 	"fmt"
 	"maps"
+	"slices"
 )
 
 // DefaultMaxRejected is the default for Options.MaxRejected.
 const DefaultMaxRejected = maxBatch
 
+// UnlabeledError is the error of Job.Add for a row that only lacks its label.
+type UnlabeledError string
+
+func (e UnlabeledError) Error() string { return string(e) }
+
 // streak is the run of rejected records after the last one that was used. A consumer that can use nothing must not commit
 // them: they would be lost once its options or its model are corrected. Streaks are values, which after does not change.
 type streak struct {
-	limit  int // as in Options.MaxRejected
+	limit         int  // The length at which the consumer stops, or 0.
+	passUnlabeled bool // See Options.PassUnlabeled.
+	learnedBefore bool // Whether the model had learned from the topic when the session began.
+	useful        bool // Whether the session has used any record.
+
 	length int
-	first  offsets // the first rejected offset in each partition
+	first  offsets // The first rejected offset in each partition.
 	last   *item
-	useful bool // whether the consumer has used any record
 }
 
 // after returns the streak after an item. A pending one counts as used.
 func (s streak) after(x *item) streak {
-	switch x.state {
-	case skipped:
-	case rejected:
-		if _, has := s.first[x.Partition]; !has {
-			first := offsets{x.Partition: x.Offset}
-			maps.Copy(first, s.first)
-			s.first = first
-		}
-		s.length++
-		s.last = x
-	default:
-		s = streak{limit: s.limit, useful: true}
+	switch {
+	case x.state == skipped:
+		return s
+	case x.state != rejected:
+		s.useful = true
+		return s.ended()
+	case s.passes(x):
+		return s.ended()
 	}
+
+	if _, has := s.first[x.Partition]; !has {
+		first := offsets{x.Partition: x.Offset}
+		maps.Copy(first, s.first)
+		s.first = first
+	}
+	s.length++
+	s.last = x
+	return s
+}
+
+// passes reports whether an item only lacks its label, in a topic whose other records have shown that the options are right.
+func (s streak) passes(x *item) bool {
+	_, unlabeled := errors.AsType[UnlabeledError](x.reason)
+	hasLearned := s.useful || s.learnedBefore
+	return s.passUnlabeled && unlabeled && hasLearned
+}
+
+// ended returns the streak without its records.
+func (s streak) ended() streak {
+	s.length = 0
+	s.first = nil
+	s.last = nil
 	return s
 }
 
@@ -41,7 +71,7 @@ func (s streak) without(partition int32) streak {
 	s.first = maps.Clone(s.first)
 	delete(s.first, partition)
 	if len(s.first) == 0 {
-		s = streak{limit: s.limit, useful: s.useful}
+		return s.ended()
 	}
 	return s
 }
@@ -70,4 +100,52 @@ func (s streak) hold(partition int32, done int64) int64 {
 func (s streak) err() error {
 	return fmt.Errorf("%d records in a row cannot be used, and are not committed; the last is at partition %d, offset %d: %s. "+
 		"To skip such records, add --max_rejected 0", s.length, s.last.Partition, s.last.Offset, reasonOf(s.last))
+}
+
+// hasLearned reports whether the model's positions or the group's commits show that records of the topic have been learned.
+func (s *session) hasLearned(ctx context.Context, group, owner string) (bool, error) {
+	commits, err := s.commits(ctx, group, s.source.topicMetadata)
+	if err != nil {
+		return false, brokerFailure(err)
+	}
+
+	advanced := offsets{}
+	for number := range s.source.partitions {
+		c := commits[number]
+		claim, claimed := c.claim()
+		own := !claimed || claim.owner == owner || claim.owner == noOwner
+		reached := s.model.Positions[s.source.source(number)].Offset
+		if own && c.byConsumer() {
+			reached = max(reached, c.offset)
+		}
+		if reached > claim.origin {
+			advanced[number] = reached
+		}
+	}
+
+	// A consumer that has learned nothing still stores the log's start. A partition that is offline must not keep the session
+	// from starting, so its log counts as starting at 0.
+	ctx, cancel := context.WithTimeout(ctx, orderPatience)
+	defer cancel()
+	starts, _ := s.listOffsets(ctx, s.topic.Name, slices.Collect(maps.Keys(advanced)), logStart)
+	for number, reached := range advanced {
+		if reached > starts[number] {
+			return true, nil
+		}
+	}
+	return false, nil
+}
+
+// warnOfUnlabeled warns once for each long run of records that are passed because they lack their label. x is done.
+func (s *session) warnOfUnlabeled(x *item) {
+	if x.state == pending {
+		s.unlabeled = 0
+	}
+	if !s.streak.passes(x) {
+		return
+	}
+	s.unlabeled++
+	if s.unlabeled == DefaultMaxRejected {
+		s.log.Warn(fmt.Sprintf("%d records in a row lack their label, and are skipped; with --max_rejected, such records stop the consumer", s.unlabeled))
+	}
 }

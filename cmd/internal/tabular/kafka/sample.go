@@ -63,7 +63,7 @@ func (s *session) prepareParser(ctx context.Context) error {
 	t.Endless, t.Paused = true, true
 
 	// Only the first records of a new group can show that the options are wrong. Later, the records are to blame.
-	newGroup := !s.resumed && p.rows == nil && !s.streak.useful
+	newGroup := !s.resumed && p.rows == nil && !s.streak.useful && !s.streak.learnedBefore
 	strict := newGroup && len(t.First) >= conclusive && s.streak.limit > 0
 	if err := s.addColumns(t, strict); err != nil {
 		return err

@@ -23,13 +23,14 @@ type session struct {
 	source *source
 
 	// mu is held during a step, so a rebalance happens between batches. It guards all that follows.
-	mu     sync.Mutex
-	member *member
-	owned  map[int32]*ownedPartition // A value is nil until it is known where to continue.
-	queue  []*item                   // The records that have left the source, and are not done.
-	streak streak                    // The rejections directly before the queue.
-	parser parser
-	limit  int // The most records in the next call.
+	mu        sync.Mutex
+	member    *member
+	owned     map[int32]*ownedPartition // A value is nil until it is known where to continue.
+	queue     []*item                   // The records that have left the source, and are not done.
+	streak    streak                    // The rejections directly before the queue.
+	unlabeled int                       // How many records without a label were passed since one was learned.
+	parser    parser
+	limit     int // The most records in the next call.
 
 	model       positions.State // The model's state at modelReadAt.
 	modelReadAt time.Time
@@ -66,6 +67,13 @@ func (s *session) join(ctx context.Context) error {
 		return err
 	}
 	s.status.setGroup(group)
+
+	if s.topic.passUnlabeled && s.plan.Repeats {
+		s.streak.passUnlabeled = true
+		if s.streak.learnedBefore, err = s.hasLearned(ctx, group, owner); err != nil {
+			return err
+		}
+	}
 
 	if s.topic.since != "" && !s.moved {
 		if err := s.rewind(ctx, group, s.source.topicMetadata, s.model.Positions, s.log); err != nil {
