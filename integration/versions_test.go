@@ -80,6 +80,9 @@ func TestVersionsOfServe(t *testing.T) {
 	}
 	says(t, 0, "is back", "model", "rollback", s.addr, "--to", good, "--yes")
 	train("a", 2000)
+	// A scheduled version from during that call can have all its examples, and be followed by another with as many.
+	// After an export, none follows until the model changes.
+	says(t, 0, "with 3000 examples", "model", "export", s.addr, filepath.Join(t.TempDir(), "good.jubatus"))
 	good = versionWith(t, s.addr, 3000)
 	call("train", "["+strings.Repeat(`["a2", {"text": "cheap pills"}], ["a1", {"text": "see you"}],`, 300)+`["a1", {"text": "x"}]]`)
 	poll.Until(t, "the warning names the version", func() bool { return strings.Contains(s.out.String(), "the last version before that is "+good+"\n") })
