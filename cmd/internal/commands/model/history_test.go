@@ -281,8 +281,8 @@ func TestVersionsFollowTheModel(t *testing.T) {
 		s.says("is back", "rollback", "main", "--to", "1", "--yes") // with the other machine's copy
 
 		last := s.lastVersion().Number
-		s.refuses("--yes answers", "update", "main", "--keep_for", "0")
-		s.says("This deletes", "update", "main", "--keep_for", "0", "--yes")
+		s.says("This deletes", "update", "main", "--keep_for", "0", "--dry_run")
+		s.says("keeps no versions", "update", "main", "--keep_for", "0")
 		if time.Sleep(2 * time.Second); s.stored(1) > 0 {
 			s.t.Error("--keep_for 0 has left a version")
 		}

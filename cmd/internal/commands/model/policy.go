@@ -62,26 +62,29 @@ func (r *run) setPolicy() error {
 	return err
 }
 
-// confirmPolicy asks before another policy deletes versions.
+// confirmPolicy warns, and asks on a terminal, before another policy deletes versions.
 func (r *run) confirmPolicy(before, after versions.Policy) error {
 	if after.For >= before.For && after.Every <= before.Every {
 		return nil
 	}
+
+	const question = "Change the policy?"
 	found, err := r.agents().Find(r.ctx, r.args[0])
 	if err != nil {
-		return r.confirm(fmt.Sprintf("%v\nDelete the versions that this policy does not keep?", err))
+		return r.confirmOnTerminal("this may delete versions, which cannot be listed: "+err.Error(), question)
 	}
+
 	all, now := found.Entries(), time.Now()
 	deleted := len(before.Retain(all, now)) - len(after.Retain(all, now))
-	text := fmt.Sprintf("This deletes %d of the %d versions of %s.\n", deleted, len(all), r.args[0])
+	loss := fmt.Sprintf("deletes %d of the %d versions of %s", deleted, len(all), r.args[0])
 	switch {
 	case deleted <= 0:
 		return nil
 	case r.cli.Bool("dry_run") || r.cli.Bool("yes"):
-		r.printf("%s", text)
+		r.printf("This %s.\n", loss)
 		return nil
 	}
-	return r.confirm(text + "Change the policy?")
+	return r.confirmOnTerminal("this "+loss, question)
 }
 
 // keepBefore keeps a version of the current model, if it has any, before a command replaces it.

@@ -1,7 +1,6 @@
 package model
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
@@ -154,29 +153,4 @@ func (r *run) await(m wanted.Model, overtaken func(diagnosis.Observation) error)
 		}
 		return overtaken(o)
 	})
-}
-
-// confirm returns an error unless the user agrees to a loss.
-func (r *run) confirm(question string) error {
-	if r.cli.Bool("yes") {
-		return nil
-	}
-	fmt.Fprintf(r.cli.App.ErrWriter, "%s [y/N] ", question)
-	answers := make(chan string, 1)
-	go func() { // which ends with the process if a signal comes first
-		line, _ := bufio.NewReader(r.cli.App.Reader).ReadString('\n') // no answer means no
-		answers <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	answer := ""
-	select {
-	case answer = <-answers:
-	case <-r.ctx.Done():
-	}
-	if !progress.IsTerminal(r.cli.App.Reader) {
-		fmt.Fprintln(r.cli.App.ErrWriter)
-	}
-	if answer != "y" && answer != "yes" {
-		return errors.New("nothing was changed; --yes answers the question")
-	}
-	return nil
 }
