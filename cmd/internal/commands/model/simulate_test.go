@@ -58,7 +58,18 @@ func TestMain(m *testing.M) {
 		r.survey = func(context.Context) *member.Survey { return &member.Survey{Ensemble: &member.Ensemble{}} }
 		return act(r)
 	}
-	os.Exit(envtest.Isolate(m).Run())
+
+	// The command try --stop can write a file to the working directory.
+	dir, err := os.MkdirTemp("", "jubatus-model-")
+	if err != nil {
+		panic(err)
+	}
+	if err := os.Chdir(dir); err != nil {
+		panic(err)
+	}
+	code := envtest.Isolate(m).Run()
+	os.RemoveAll(dir)
+	os.Exit(code)
 }
 
 // Random pairs of commands run at once and are interrupted, keepers crash and machines are lost, while clients

@@ -6,9 +6,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"slices"
 	"sync"
-	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
@@ -16,14 +14,12 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
-	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// This file starts and stops challengers.
+// This file starts challengers.
 
 // cannotChallenge returns why a model could not learn correctly from copies of another one's updates, or nil.
 func cannotChallenge(typ, text string) error {
@@ -141,65 +137,6 @@ func (r *run) warnOfRows(typ, cluster string) int {
 		r.warn(fmt.Sprintf("the challenger begins without the %d rows of %s: send them again before you promote it", len(rows), r.args[0]))
 	}
 	return len(rows)
-}
-
-// stopTrial deletes the challenger. It asks if that has answered clients, and no version has it.
-func (r *run) stopTrial() error {
-	name := r.args[0]
-	r.args[0] += wanted.ChallengerSuffix
-	m, err := r.find()
-	if err != nil {
-		return err
-	}
-	if m.Trial.Answered && !m.Trial.Empty && !r.hasVersion(name, m.Trial.Version) {
-		question := fmt.Sprintf("The challenger has answered for %s, and no version has it. %sDelete it?", name, advice(r.args[0]))
-		if err := r.confirm(question); err != nil {
-			return err
-		}
-	}
-	if err := r.handOver(m); err != nil {
-		return err
-	}
-	return r.deleteModel(m)
-}
-
-// hasVersion reports whether the model with a name has a version. Release 1.4.0 has recorded the number 0, and then any
-// from before a promotion counts.
-func (r *run) hasVersion(name string, number uint64) bool {
-	found, _ := r.agents().Find(r.ctx, name) // a version that cannot be reached does not count
-	return slices.ContainsFunc(found.Entries(), func(e versions.Entry) bool { return e.Number == number || number == 0 && e.Cause == versions.Promote })
-}
-
-// handOverLimit is how long a server may take to hand over its predictions.
-const handOverLimit = 10 * time.Minute
-
-// handOver moves the predictions that a challenger has made as the current model, and that still wait for labels, to the
-// present one. If that fails, it asks whether to give them up.
-func (r *run) handOver(challenger wanted.Model) error {
-	if !hasMethod(challenger.Type, "predict") {
-		return nil
-	}
-	all, err := diagnosis.Observe(r.ctx, r.c, r.network, r.cluster)
-	for _, o := range all {
-		if o.Model.ID != challenger.ID {
-			continue
-		}
-		if state := o.State(); state != diagnosis.Ready {
-			err = errors.New(state)
-			break
-		}
-		for _, server := range o.Active() {
-			c := r.network.Client(server.Addr(), handOverLimit)
-			_, failed := c.CallArgs(r.ctx, issuer.MethodHandOver, r.cluster, wanted.Rival(r.cluster))
-			c.Close()
-			err = errors.Join(err, failed)
-		}
-	}
-	if err == nil || r.ctx.Err() != nil || !challenger.Trial.Answered {
-		return r.ctx.Err()
-	}
-	r.warn("predictions from before the promotion may still wait for labels, and cannot move to the current model: " + err.Error())
-	return r.confirm("Give them up?")
 }
 
 // trial is a name with a challenger.

@@ -220,13 +220,16 @@ func TestCopyIsEquivalent(t *testing.T) {
 }
 
 // Without versions, the earlier model is the only copy of what has answered clients.
-func TestStopAsksForTheOnlyCopy(t *testing.T) {
+func TestStopKeepsTheOnlyCopy(t *testing.T) {
 	withModel(t, "classifier", []string{"--keep_for", "0"}, func(s *schedule, l *ledgertest.Ledger) {
 		s.update(l, saved)
 		s.says("learns from", "try", "main", "--config", s.file(s.engine.Config))
 		s.says("has learned from 0 examples", "promote", "main", "--yes")
-		s.refuses("--yes answers", "try", "main", "--stop")
-		s.says("deleted", "try", "main", "--stop", "--yes")
+
+		_, rest, _ := strings.Cut(s.says("deleted", "try", "main", "--stop"), " is kept in ")
+		file, _, _ := strings.Cut(rest, "\n")
+		s.says("is back", "rollback", "main", "--to", file, "--yes")
+		s.has(l, saved)
 	})
 }
 
