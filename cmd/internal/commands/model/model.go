@@ -84,7 +84,7 @@ func Command() *cli.Command {
 			}),
 			command.New(command.Spec{
 				Name: "promote", Usage: "let the challenger answer; the earlier model becomes the challenger", Args: "NAME",
-				Flags: flags(wait, yes, &cli.BoolFlag{Name: "force", Usage: "even if that loses rows, or undoes a rollback or load"}),
+				Flags: flags(wait, yes, &cli.BoolFlag{Name: "force", Usage: "even if that undoes a rollback or load"}),
 				Run:   steps((*run).refuseServer, inCluster, (*run).promote),
 			}),
 			command.New(command.Spec{

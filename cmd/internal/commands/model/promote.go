@@ -83,8 +83,8 @@ func (t trial) diverged(epochs [2]manifest.Epoch) bool {
 	return challenger.Number < current.Number
 }
 
-// reviewChallenger prints the verdict and what the challenger lacks. It returns an error if a promotion would lose
-// rows or undo a replacement, unless the user has accepted that.
+// reviewChallenger prints the verdict and what the challenger lacks. It returns an error if a promotion would undo
+// a replacement, unless the user has accepted that.
 func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch) error {
 	c, err := r.comparison(t)
 	if err != nil {
@@ -100,15 +100,14 @@ func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch) error {
 	}
 	r.printf("%s", gap.text(t))
 
-	var harm string
-	switch {
-	case t.diverged(epochs):
-		harm = fmt.Sprintf("%s was rolled back, loaded or emptied during the trial and its challenger was not, so a promotion undoes that", t.Name)
-	case len(gap.rows) > 0:
-		harm = fmt.Sprintf("a promotion loses %d of the %d rows of %s", len(gap.rows), gap.allRows, t.Name)
-	default:
+	if len(gap.rows) > 0 {
+		r.warn(fmt.Sprintf("a promotion loses %d of the %d rows of %s", len(gap.rows), gap.allRows, t.Name))
+	}
+	if !t.diverged(epochs) {
 		return nil
 	}
+
+	harm := fmt.Sprintf("%s was rolled back, loaded or emptied during the trial and its challenger was not, so a promotion undoes that", t.Name)
 	if r.cli.Bool("force") {
 		r.warn(harm)
 		return nil

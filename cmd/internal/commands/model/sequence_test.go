@@ -332,7 +332,7 @@ func (q *sequence) trial() {
 func (q *sequence) promote() {
 	args := []string{"promote", "main", "--yes"}
 	lacks := slices.ContainsFunc(q.model.names, func(name string) bool { return !slices.Contains(q.challenger.names, name) })
-	if q.diverged || lacks && !q.classifies {
+	if q.diverged {
 		q.refuses("--force", args...)
 		if q.random.IntN(2) == 0 {
 			return
