@@ -12,7 +12,7 @@ type LaterError struct {
 }
 
 func (e *LaterError) Error() string {
-	return fmt.Sprintf("%s has format version %d, and this program reads versions up to %d: use the release that wrote it, or a later one",
+	return fmt.Sprintf("%s has format version %d, and this program reads versions up to %d: it was written by a later release; use that or a newer one",
 		e.What, e.Version, e.Known)
 }
 

@@ -28,7 +28,8 @@ const (
 	models = ".jubatus"
 	states = ".state"
 
-	magic      = "jubamem\x01"
+	magic      = "jubamem\x02" // ends with the latest version; see stateVersion
+	nameSize   = len(magic) - 1
 	headerSize = len(magic) + 4
 	maxState   = 1 << 30
 )
@@ -45,7 +46,7 @@ func ModelPath(dir string, next uint64) string { return path(dir, next, models) 
 // Write writes a checkpoint that contains all records before next. When it returns nil, the
 // checkpoint is on disk. If it fails or the process stops, there is none.
 func Write(dir string, next uint64, system modelfile.System, packed, rest []byte) error {
-	if err := writeState(dir, next, rest); err != nil {
+	if err := writeState(dir, next, stateVersion(system), rest); err != nil {
 		return err
 	}
 	if err := modelfile.Write(path(dir, next, models), files.Private, system, packed); err != nil {
@@ -56,7 +57,8 @@ func Write(dir string, next uint64, system modelfile.System, packed, rest []byte
 
 // Adopt is like Write for a model file in the directory that is on disk already. It renames that.
 func Adopt(dir string, next uint64, model string, rest []byte) error {
-	if err := writeState(dir, next, rest); err != nil {
+	system, _ := modelfile.Describe(model) // a file that cannot be read is reported when it is loaded
+	if err := writeState(dir, next, stateVersion(system), rest); err != nil {
 		return err
 	}
 	if err := os.Rename(model, path(dir, next, models)); err != nil {
@@ -65,8 +67,9 @@ func Adopt(dir string, next uint64, model string, rest []byte) error {
 	return files.SyncDir(dir)
 }
 
-func writeState(dir string, next uint64, rest []byte) error {
-	content := binary.LittleEndian.AppendUint32([]byte(magic), crc32.Checksum(rest, castagnoli))
+func writeState(dir string, next uint64, version byte, rest []byte) error {
+	content := append([]byte(magic[:nameSize]), version)
+	content = binary.LittleEndian.AppendUint32(content, crc32.Checksum(rest, castagnoli))
 	if err := files.Replace(path(dir, next, states), append(content, rest...)); err != nil {
 		return fmt.Errorf("write a checkpoint: %w", err)
 	}
@@ -126,8 +129,13 @@ func readState(dir string, next uint64) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if len(content) < headerSize || string(content[:len(magic)]) != magic ||
-		binary.LittleEndian.Uint32(content[len(magic):]) != crc32.Checksum(content[headerSize:], castagnoli) {
+	if len(content) < headerSize || string(content[:nameSize]) != magic[:nameSize] {
+		return nil, errState
+	}
+
+	known := content[nameSize] >= firstVersion && content[nameSize] <= magic[nameSize]
+	intact := binary.LittleEndian.Uint32(content[len(magic):]) == crc32.Checksum(content[headerSize:], castagnoli)
+	if !known || !intact {
 		return nil, errState
 	}
 	return content, nil

@@ -10,9 +10,37 @@ import (
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/internal/format"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
+
+// The versions of a state file.
+const (
+	firstVersion = 1
+	// keptExamplesVersion is for the classifiers and regressions that keep examples. Release 1.5.0 wrote the same content as
+	// the first version, which release 1.4.0 takes for damage.
+	keptExamplesVersion = 2
+)
+
+// stateVersion returns the lowest version that describes the state of a model, so that earlier releases open all that
+// they can.
+func stateVersion(system modelfile.System) byte {
+	cfg, err := config.Parse([]byte(system.Config))
+	if err != nil {
+		return firstVersion
+	}
+	number, _, _ := edition.Read(cfg) // a server has accepted the configuration
+	method, hasMethod := cfg.Member("method")
+
+	supervised := system.Type == "classifier" || system.Type == "regression"
+	adaptive := hasMethod && method.Str == "adaptive"
+	if supervised && adaptive && number >= edition.Third {
+		return keptExamplesVersion
+	}
+	return firstVersion
+}
 
 // checkVersion returns a *format.LaterError if a file of a checkpoint has a later format. Files that
 // cannot be read are reported when they are loaded.

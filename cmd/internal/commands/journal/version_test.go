@@ -18,12 +18,12 @@ func TestLaterFormats(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		content[7] = 2
+		content[7] = 9
 		if err := os.WriteFile(filepath.Join(dir, name), content, 0o600); err != nil {
 			t.Fatal(err)
 		}
 		for _, options := range [][]string{nil, {"--from", "1"}, {"--output", filepath.Join(t.TempDir(), "copy")}} {
-			if _, err := run(t, dir, options...); err == nil || !strings.Contains(err.Error(), name+" has format version 2") {
+			if _, err := run(t, dir, options...); err == nil || !strings.Contains(err.Error(), name+" has format version 9") {
 				t.Errorf("%s, %q: %v", name, options, err)
 			}
 		}
