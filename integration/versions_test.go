@@ -93,7 +93,14 @@ func TestVersionsOfServe(t *testing.T) {
 	s.stop(t)
 	s = quickServer(t, file)
 	has(both)
-	says(t, 0, "a version every 1h, for 7d", "model", "history", s.addr)
+	for _, to := range []string{"last", file, "last"} {
+		train("wrong", 2)
+		says(t, 0, "is back", "model", "rollback", s.addr, "--to", to, "--yes")
+		has(both)
+	}
+	if log := s.out.String(); !strings.Contains(log, "a version every 1h, for 7d") {
+		t.Errorf("a new model does not have the default policy:\n%s", log)
+	}
 	s.stop(t)
 
 	s = quickServer(t, "classifier", "--keep_for", "0")

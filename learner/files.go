@@ -136,7 +136,7 @@ func (n *Node) loadSaved(ctx context.Context, id string) error {
 		return err
 	}
 	if n.history != nil && n.durable != nil {
-		_, err := n.history.replace(ctx, path, versions.Version{})
+		_, err := n.history.replace(ctx, replacement{path: path, cause: versions.Load})
 		return err
 	}
 	n.files.loading.Lock()

@@ -92,12 +92,47 @@ func (h *history) start(ctx context.Context) (stop func(), err error) {
 	}
 	h.origin.Store(new(o.Store.Lineage(standaloneID).Latest()))
 	h.n.log.Info(fmt.Sprintf("the server keeps %s, in %s", h.settings.Policy, o.Store))
+	if h.n.opts.ModelPath != "" && h.n.durable.Fresh() {
+		h.importFirstModel(ctx)
+	}
 	return wait.Go(context.WithoutCancel(ctx), func(ctx context.Context) {
 		var guard sync.WaitGroup
 		defer guard.Wait()
 		guard.Go(func() { o.Store.Guard(ctx, h.n.log) })
 		h.schedule(ctx)
 	}), nil
+}
+
+// importFirstModel makes a version of the file with which a new node has started, before any update. It links the
+// checkpoint instead of the file, which the user may overwrite.
+func (h *history) importFirstModel(ctx context.Context) {
+	path, err := h.n.durable.Snapshot(ctx)
+	if err != nil {
+		h.n.log.Warn(notImported + err.Error())
+		return
+	}
+
+	f := versions.ModelFile{Path: path, Config: h.n.configText}
+	h.n.model.RLock()
+	if e, ok := h.n.engine.(counted); ok {
+		f.Examples = e.Examples()
+	}
+	h.n.model.RUnlock()
+
+	if v := h.importFile(ctx, f); v.Number != 0 {
+		h.replaced(versions.Rollback, v)
+	}
+}
+
+const notImported = "the model file is not kept as a version: "
+
+// importFile returns the new version with a file, or zero. A full disk must prevent neither a start nor a rollback.
+func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions.Version {
+	v, err := h.keeper.Import(ctx, h, f)
+	if err != nil {
+		h.n.log.Warn(notImported + err.Error())
+	}
+	return v
 }
 
 // schedule keeps the versions that are due, and deletes those that have expired.

@@ -29,35 +29,40 @@ const (
 	uploadPrefix = "upload-"
 )
 
-// replace replaces the model with that of a file, which it only reads while no other load runs. from is zero unless
-// that is a version. replace returns the version that has the old model, or why there is none.
-func (h *history) replace(ctx context.Context, path string, from versions.Version) (undo versions.Undo, err error) {
-	cause := versions.Load
-	if from.Number != 0 {
-		cause = versions.Rollback
-	}
-	err = h.during(context.WithoutCancel(ctx), cause, func(ctx context.Context) error {
+// replacement is a model file that is to take the place of the model.
+type replacement struct {
+	path     string
+	cause    string           // versions.Load or versions.Rollback
+	from     versions.Version // the target of a rollback; zero until a file has become a version
+	examples uint64           // of such a file
+}
+
+// replace replaces the model with that of a file, which it only reads while no other load runs. It returns the version
+// that has the old model, or why there is none.
+func (h *history) replace(ctx context.Context, r replacement) (undo versions.Undo, err error) {
+	err = h.during(context.WithoutCancel(ctx), r.cause, func(ctx context.Context) error {
 		old := replaced{history: h, base: h.settings.Base}
-		if err := h.switchTo(ctx, path, &old.previous, func() { h.replaced(cause, from) }); err != nil {
+		if err := h.switchTo(ctx, &r, &old.previous); err != nil {
 			return err
 		}
-		undo = h.keepReplaced(ctx, old, versions.Request{Cause: cause, Previous: true, Number: from.Number})
+		undo = h.keepReplaced(ctx, old, versions.Request{Cause: r.cause, Previous: true, Number: r.from.Number})
 		return nil
 	})
 	return undo, err
 }
 
-// switchTo stages the model in a file, and switches to it. It calls switched once that answers, even if it is not on disk yet.
-func (h *history) switchTo(ctx context.Context, path string, old *previous, switched func()) error {
+// switchTo stages the model in a file, and switches to it. It records the ancestor once the model answers, even if that is
+// not on disk yet.
+func (h *history) switchTo(ctx context.Context, r *replacement, old *previous) error {
 	n := h.n
 	n.files.loading.Lock()
 	defer n.files.loading.Unlock()
-	n.log.Info("starting load from " + path)
-	f, err := modelfile.Read(path)
+	n.log.Info("starting load from " + r.path)
+	f, err := modelfile.Read(r.path)
 	if err != nil {
 		return err
 	}
-	commit, err := n.unpack(f, path)
+	commit, err := n.unpack(f, r.path)
 	if err != nil {
 		return err
 	}
@@ -69,6 +74,12 @@ func (h *history) switchTo(ctx context.Context, path string, old *previous, swit
 			return err
 		}
 	}
+
+	// Only a file that has passed all checks becomes a version.
+	if r.cause == versions.Rollback && r.from.Number == 0 && h.keeps() {
+		r.from = h.importFile(ctx, versions.ModelFile{Path: r.path, Config: f.System.Config, Examples: r.examples})
+	}
+
 	s.Before = func() {
 		reports, _ := h.Reports(ctx) // which only fails while the node starts
 		old.report = reports[0]
@@ -82,7 +93,7 @@ func (h *history) switchTo(ctx context.Context, path string, old *previous, swit
 	}
 	old.Aside, err = n.durable.Switch(ctx, s)
 	if committed {
-		switched()
+		h.replaced(r.cause, r.from)
 	}
 	return err
 }
@@ -147,7 +158,8 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 		if err := h.acceptsFiles(); err != nil {
 			return versions.Undo{}, err
 		}
-		undo, err := h.replace(ctx, path, versions.Version{})
+		from, _ := versions.Find(h.keeper.Store.List(standaloneID), r.Number) // which is zero for a user's file
+		undo, err := h.replace(ctx, replacement{path: path, cause: versions.Rollback, from: from.Version, examples: r.Examples})
 		return undo, detailed(err)
 	}
 	if err := h.available(); err != nil {
@@ -157,7 +169,7 @@ func (h *history) rollback(ctx context.Context, r versions.Request) (versions.Un
 	if !ok {
 		return versions.Undo{}, versions.Missing(r.Number)
 	}
-	undo, err := h.replace(ctx, h.keeper.Store.Path(standaloneID, r.Number), target.Version)
+	undo, err := h.replace(ctx, replacement{path: h.keeper.Store.Path(standaloneID, r.Number), cause: versions.Rollback, from: target.Version})
 	if err != nil {
 		return undo, fmt.Errorf("version %d cannot be loaded: %w", r.Number, detailed(err))
 	}

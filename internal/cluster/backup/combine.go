@@ -56,7 +56,7 @@ func (a *Archive) Whole(c Cluster) (Merged, error) {
 	if err != nil {
 		return Merged{}, err
 	}
-	return Merged{System: system, Content: fileOf(system, e)}, nil
+	return Merged{System: system, Content: fileOf(system, e), Examples: e.examples()}, nil
 }
 
 // Choose returns the cluster whose model a command means: that with a name, or else the only one. typ may be empty.
@@ -128,6 +128,14 @@ type unpacked struct {
 
 // Pack implements engine.Engine.
 func (e *unpacked) Pack(b []byte) []byte { return e.positions.AppendTrailer(e.Engine.Pack(b)) }
+
+// examples returns from how many the model has learned, or 0 if it does not count them.
+func (e *unpacked) examples() uint64 {
+	if counted, ok := e.Engine.(interface{ Examples() uint64 }); ok {
+		return counted.Examples()
+	}
+	return 0
+}
 
 // findsStrays reports whether servers with this engine find data that are not on their owners. e may be nil.
 func (e *unpacked) findsStrays() bool {

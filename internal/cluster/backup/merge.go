@@ -64,8 +64,9 @@ func section(content []byte) *io.SectionReader {
 // Merged is a model file with the data of all parts.
 type Merged struct {
 	modelfile.System
-	Content []byte
-	Warning string // why the model may be incomplete, or ""
+	Content  []byte
+	Examples uint64 // 0 if the model does not count them
+	Warning  string // why the model may be incomplete, or ""
 }
 
 // Archive returns an archive with this model, for any cluster of its type. name is for messages.
@@ -100,7 +101,7 @@ func Merge(parts []Part) (Merged, error) {
 	if err != nil {
 		return Merged{}, err
 	}
-	merged := Merged{System: system, Content: needed[0].content, Warning: incompleteness(e.Engine, parts)}
+	merged := Merged{System: system, Content: needed[0].content, Examples: e.examples(), Warning: incompleteness(e.Engine, parts)}
 	if len(needed) > 1 {
 		merged.Content = fileOf(system, e)
 	}

@@ -148,9 +148,11 @@ func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added b
 	}
 	known, now := k.Store.List(k.ID), stateOf(reports)
 	var last *Entry
-	if len(known) > 0 {
-		last = &known[len(known)-1]
-		e = *last
+	for i := range known {
+		if !known[i].Imported() {
+			last = &known[i]
+			e = *last
+		}
 	}
 	if !now.changed(last, cause != Scheduled) {
 		return e, false, nil
@@ -158,6 +160,9 @@ func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added b
 	var spared uint64
 	if r.Previous { // it may be the junk from which the user is recovering
 		spared = cmp.Or(r.Number, e.Number)
+		if target, _ := Find(known, r.Number); target.Imported() {
+			spared = min(spared, cmp.Or(e.Number, spared))
+		}
 	}
 	after := ""
 	if origin := k.Store.Lineage(k.ID).Latest(); cause == Scheduled && origin.lacksVersion(known) && time.Since(origin.Time) < probePeriod {
@@ -175,7 +180,7 @@ func (k *Keeper) Keep(ctx context.Context, m Model, r Request) (e Entry, added b
 			Time: cmp.Or(reports[0].Ended, time.Now()), Examples: now.examples(last, m.Base(known, now.Epoch)), Size: info.Size(),
 			Quality: quality(reports), Cause: cause, After: after,
 		}
-		v.Number, err = m.Number(ctx, e.Number)
+		v.Number, err = m.Number(ctx, lastNumber(known))
 		e = Entry{Version: v, State: now}
 		return e, err
 	})

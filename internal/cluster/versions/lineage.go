@@ -18,7 +18,7 @@ import (
 type Replacement struct {
 	Time  time.Time `json:"time"`
 	Cause string    `json:"cause,omitempty"` // as in Version; empty if the model is the first
-	From  uint64    `json:"from,omitempty"`  // the version to which a rollback has gone
+	From  uint64    `json:"from,omitempty"`  // the target of a rollback; 0 if that was a file for which the disk had no room
 	// Model and Epoch identify the new model. The first is the id of a wanted one.
 	Model string `json:"model,omitempty"`
 	Epoch uint64 `json:"epoch"`
@@ -48,13 +48,18 @@ func (l Lineage) Latest() Replacement {
 
 // precedes reports whether a version has the model that a replacement has brought, or a later state of that.
 func (r Replacement) precedes(e Entry) bool {
-	return r.Cause == "" || e.State.Epoch == r.Epoch && e.Time.After(r.Time)
+	if e.Imported() {
+		return false
+	}
+	first := r.Cause == ""
+	keptSince := e.State.Epoch == r.Epoch && e.Time.After(r.Time)
+	return first || keptSince
 }
 
 // lacksVersion reports whether a replacement has brought a trained model from outside, and none of some versions has that.
 func (r Replacement) lacksVersion(entries []Entry) bool {
-	outside := r.Cause == Load || r.Cause == Restore || r.Cause == Promote
-	return outside && !slices.ContainsFunc(entries, r.precedes)
+	trained := slices.Contains([]string{Load, Restore, Promote, Rollback}, r.Cause)
+	return trained && r.From == 0 && !slices.ContainsFunc(entries, r.precedes)
 }
 
 // At returns the latest of some ascending entries from which the model at a time has descended.
@@ -74,7 +79,11 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 	if e, ok := Find(entries, origin.From); ok {
 		return e, nil
 	}
+
 	when := t.Local().Format(time.DateTime)
+	if t.Equal(maxTime) {
+		when = "now"
+	}
 	switch {
 	case len(entries) == 0:
 		return Entry{}, ErrNone
@@ -88,16 +97,32 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 // ErrNone is the error for choosing among no versions.
 var ErrNone = errors.New("there is no version yet")
 
-// Last returns the version that "last" means among some ascending entries. After a rollback, that is its target until
-// the model has another one. After any other replacement, it is the version that undoes it.
+// Last returns the version that "last" means among some ascending entries. That is the newest one with updates of clients,
+// which after a clear or a load undoes it. If there is none since the latest rollback, it is the target of that, so that
+// nothing discarded returns.
 func (l Lineage) Last(entries []Entry) (Entry, error) {
-	if l.Latest().From != 0 {
-		return l.At(entries, maxTime)
+	rollback := -1
+	for i, r := range l {
+		if r.Cause == Rollback {
+			rollback = i
+		}
+	}
+
+	sinceRollback := func(e Entry) bool {
+		if rollback < 0 || l[rollback].precedes(e) {
+			return true
+		}
+		replacedAgain := rollback < len(l)-1
+		return replacedAgain && e.Cause != Rollback && e.Time.After(l[rollback].Time)
 	}
 	for _, e := range slices.Backward(entries) {
-		if e.After == "" {
+		if e.After == "" && sinceRollback(e) {
 			return e, nil
 		}
+	}
+
+	if rollback >= 0 {
+		l = l[:rollback+1]
 	}
 	return l.At(entries, maxTime)
 }
@@ -123,6 +148,9 @@ func (l Lineage) Public(entries []Entry) []Version {
 			break
 		}
 		ancestors[e.Number] = true
+		if e.Imported() {
+			break
+		}
 		t = e.Time.Add(-time.Nanosecond)
 	}
 	all := make([]Version, len(entries))

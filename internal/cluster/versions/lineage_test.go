@@ -46,3 +46,18 @@ func TestLineage(t *testing.T) {
 		t.Errorf("after %d replacements, versions are deleted in the order %s", len(l), got)
 	}
 }
+
+// When the disk is full, a replacement may keep no version.
+func TestLastSkipsDiscardedVersions(t *testing.T) {
+	entries := []Entry{{Version: Version{Number: 1, Time: time.Unix(10, 0)}}, {Version: Version{Number: 2, Time: time.Unix(20, 0), Cause: Rollback}}}
+	toVersion := Replacement{Time: time.Unix(20, 0), Cause: Rollback, From: 1, Epoch: 1}
+	toFile := Replacement{Time: time.Unix(20, 0), Cause: Rollback, Epoch: 1}
+	cleared := Replacement{Time: time.Unix(30, 0), Cause: Clear, Epoch: 2}
+
+	if e, err := (Lineage{toVersion, cleared}).Last(entries); e.Number != 1 {
+		t.Errorf("after a rollback and a clear, the last version is %d, %v; want 1", e.Number, err)
+	}
+	if e, err := (Lineage{toFile}).Last(entries); err == nil {
+		t.Errorf("after a rollback to a file without a version, the last is %d; want an error", e.Number)
+	}
+}

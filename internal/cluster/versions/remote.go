@@ -24,7 +24,7 @@ const (
 	MethodKeep   = "keep_version"  // returns the Version that has the present model
 
 	// These are of standalone servers.
-	MethodRollback = "restore_version" // returns an Undo. With an ID, it loads that upload
+	MethodRollback = "restore_version" // returns an Undo. With an ID, it loads that upload, which stands for any version Number
 	MethodCopy     = "copy_model"      // returns a Copy, whose ID is for MethodRead
 )
 
@@ -38,6 +38,8 @@ type Request struct {
 	Number uint64 `json:"number,omitempty"`
 	Offset int64  `json:"offset,omitempty"`
 	Cause  string `json:"cause,omitempty"`
+	// Examples is the number from which the model in an upload has learned.
+	Examples uint64 `json:"examples,omitempty"`
 
 	Hold  string  `json:"hold,omitempty"`  // that the model's manifest has
 	Epoch *uint64 `json:"epoch,omitempty"` // no version is needed once the model has left it

@@ -137,6 +137,11 @@ type Source struct {
 	Epoch   uint64 `json:"epoch,omitempty"`
 	// Version is the number of the one to which a rollback goes.
 	Version uint64 `json:"version,omitempty"`
+	// Import is set until the machine has tried to make a Version of the file, whose model has learned from Examples.
+	Import   bool   `json:"import,omitempty"`
+	Examples uint64 `json:"examples,omitempty"`
+	// Rollback is set for a rollback to a file. It discards the replaced model, even if the file has not become a version.
+	Rollback bool `json:"rollback,omitempty"`
 	// Config is set if the servers must start again with it. That is also so if they are Broken, and cannot use the present model.
 	// The source is Restarted then, and no longer replaces anything.
 	Config    string `json:"config,omitempty"`
@@ -148,6 +153,9 @@ type Source struct {
 
 	Error string `json:"error,omitempty"` // of the last attempt
 }
+
+// rollsBack reports whether the source is that of a rollback, or the first version of a new model.
+func (s Source) rollsBack() bool { return s.Rollback || s.Version != 0 }
 
 // Paused reports whether no server of the model may run now.
 func (m Model) Paused() bool { return m.Deleted || m.NextConfig != "" }

@@ -90,6 +90,9 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 	if m.Source.Export {
 		return k.export(ctx, s, m)
 	}
+	if m.Source.Import {
+		return k.importSource(ctx, s, m)
+	}
 	if m.Source.Broken {
 		return restart(ctx, s, m, versions.Undo{Lacking: "no server can start with it. " + setAside})
 	}
@@ -119,6 +122,23 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 		failed = errors.New("the load was given up; see the log of the machine " + k.Machine.Name)
 	}
 	return k.finish(ctx, s, m, failed)
+}
+
+// importSource makes a version of a source before the servers load it. A full disk must not prevent that load.
+func (k *Keeper) importSource(ctx context.Context, s manifest.Store, m Model) error {
+	var imported versions.Version
+	if k.History != nil && m.Versions.Keeps() {
+		var err error
+		imported, err = k.History.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
+		if err != nil {
+			k.Log.Warn(fmt.Sprintf("the file for the model %s is not kept as a version: %v", Base(s.Name), err))
+		}
+	}
+
+	return changeSource(ctx, s.Coordinator, s.Name, m, func(_ *Record, m *Model) {
+		m.Source.Import = false
+		m.Source.Version = imported.Number
+	})
 }
 
 // begin stages a source that replaces a model, puts the servers on hold, and continues. hold is the present one.
@@ -215,7 +235,7 @@ func restart(ctx context.Context, s manifest.Store, m Model, undo versions.Undo)
 		m.NextConfig = m.Source.Config
 		m.Fallback, m.Rejected = nil, ""
 		m.Source = &Source{
-			File: m.Source.File, Machine: m.Source.Machine, Version: m.Source.Version,
+			File: m.Source.File, Machine: m.Source.Machine, Version: m.Source.Version, Rollback: m.Source.Rollback,
 			Restarted: true, Undo: undo.Number, NoUndo: undo.Lacking,
 		}
 	})
@@ -231,7 +251,7 @@ func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model, r 
 		return versions.Undo{Lacking: "the model keeps none. " + setAside}
 	}
 	r.Cause, r.Number = versions.Load, m.Source.Version
-	if r.Number != 0 {
+	if m.Source.rollsBack() {
 		r.Cause = versions.Rollback
 	}
 	var kept versions.Version
@@ -249,7 +269,7 @@ func (k *Keeper) keepReplaced(ctx context.Context, s manifest.Store, m Model, r 
 // end removes a model's source. failed is why it has not been loaded, or nil.
 func (m *Model) end(failed error) {
 	if s := m.Source; s.Replace || s.Restarted || s.Version != 0 {
-		m.Loaded = &Source{File: s.File, Version: s.Version, Epoch: s.Epoch, Undo: s.Undo, NoUndo: s.NoUndo}
+		m.Loaded = &Source{File: s.File, Version: s.Version, Rollback: s.Rollback, Epoch: s.Epoch, Undo: s.Undo, NoUndo: s.NoUndo}
 		if failed != nil {
 			m.Loaded = &Source{File: s.File, Error: failed.Error()}
 		}

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
@@ -49,7 +50,7 @@ func (r *run) validateSource() error {
 
 func (r *run) create() error {
 	name := r.args[0]
-	m, content, err := r.newModel(r.cli.String("type"))
+	m, first, err := r.newModel(r.cli.String("type"))
 	if err != nil {
 		return err
 	}
@@ -77,7 +78,7 @@ func (r *run) create() error {
 		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
 	}
 	r.cluster = name
-	err = r.add(&m, content, func(record wanted.Record, _ []wanted.Machine) error {
+	err = r.add(&m, first, func(record wanted.Record, _ []wanted.Machine) error {
 		return available(record, name, wanted.Rival(name))
 	})
 	if err == nil {
@@ -100,8 +101,8 @@ func available(record wanted.Record, name, cluster string) error {
 	return nil
 }
 
-// add records a new model for the run's cluster, unless check fails. content is that of its first file, or nil.
-func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []wanted.Machine) error) error {
+// add records a new model for the run's cluster, unless check fails. first is the model with which it begins, or nil.
+func (r *run) add(m *wanted.Model, first *backup.Merged, check func(wanted.Record, []wanted.Machine) error) error {
 	r.warnOfIgnored([]byte(m.NextConfig))
 	before, machines, err := r.machines()
 	if err != nil {
@@ -124,9 +125,13 @@ func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []w
 		record.Models[r.cluster] = *m
 		return cmp.Or(checkRoom(*record, r.cluster, m.Servers, machines), record.CheckSource(m.Source))
 	}
-	if content != nil {
+	if first != nil {
 		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain
-			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(content))
+			m.Source, err = r.network.Upload(r.ctx, before, machines, bytes.NewReader(first.Content))
+		}
+		if err == nil && m.Versions.Keeps() {
+			m.Source.Import = true
+			m.Source.Examples = first.Examples
 		}
 	}
 	if err == nil {
@@ -135,8 +140,8 @@ func (r *run) add(m *wanted.Model, content []byte, check func(wanted.Record, []w
 	return err
 }
 
-// newModel returns the model that the options describe, without servers, and the content of its first file. With --from, typ may be empty.
-func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
+// newModel returns the model that the options describe, without servers, and the one in --from, or nil. With --from, typ may be empty.
+func (r *run) newModel(typ string) (m wanted.Model, first *backup.Merged, err error) {
 	m = wanted.Model{ID: rand.Text(), Type: typ}
 	file, from := r.cli.String("config"), r.cli.String("from")
 	text, _ := docs.Starter(m.Type)
@@ -147,7 +152,7 @@ func (r *run) newModel(typ string) (m wanted.Model, content []byte, err error) {
 			return m, nil, err
 		}
 		m.Type, m.NextConfig = merged.Type, merged.Config
-		return m, merged.Content, nil
+		return m, &merged, nil
 	case file != "":
 		if text, err = os.ReadFile(file); err != nil {
 			return m, nil, err

@@ -76,7 +76,9 @@ func (r *run) history() error {
 	rows := [][]string{{"VERSION", "TIME", "EXAMPLES", "SIZE", "QUALITY", "KEPT BEFORE"}}
 	for _, e := range all {
 		cause := cmp.Or(activity.Visible(e.Cause, 20), "-")
-		if e.After != "" {
+		if e.Imported() {
+			cause = "(from a file)"
+		} else if e.After != "" {
 			cause = "(after " + activity.Visible(e.After, 20) + ")"
 		}
 		rows = append(rows, []string{fmt.Sprint(e.Number), l.timeOf(e), fmt.Sprint(e.Examples), display.Size(e.Size), quality(e.Quality), cause})
@@ -123,6 +125,13 @@ func (l listing) choose(flag, text string, now time.Time) (versions.Entry, error
 			flag, now.Format(time.DateTime), now.Format("15:04"))
 	case t.After(now.Add(time.Minute)):
 		return versions.Entry{}, fmt.Errorf("%s is in the future; a time without a date means today", t.Format(time.DateTime))
+	}
+
+	// No model descends from a file at the moment of its import, but each time that history prints selects its version.
+	for _, e := range l.entries {
+		if e.Imported() && t.Sub(e.Time).Abs() < time.Microsecond {
+			return e, nil
+		}
 	}
 	return l.lineage.At(l.entries, t)
 }

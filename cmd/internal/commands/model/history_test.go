@@ -340,3 +340,40 @@ func TestChoose(t *testing.T) {
 		}
 	}
 }
+
+// A file is a version before any update reaches its model, and "last" never selects what a rollback has discarded.
+func TestFileBecomesVersion(t *testing.T) {
+	for _, typ := range []string{"classifier", "recommender"} {
+		t.Run(typ, func(t *testing.T) {
+			withModel(t, typ, nil, func(s *schedule, l *ledgertest.Ledger) {
+				file := filepath.Join(s.root, "good.jubatus")
+				s.update(l, saved)
+				s.says("saved", "export", "main", file)
+				s.says("deleted", "delete", "main", "--yes")
+
+				s.says("answers", "create", "main", "--from", file, "--servers", "2")
+				s.update(l, 2)
+				s.says("is back at version 1 ", "rollback", "main", "--to", "last", "--yes")
+				s.has(l, saved)
+
+				s.update(l, 2)
+				s.says("--to 4", "rollback", "main", "--to", file, "--yes")
+				s.update(l, 2)
+				s.says("is back at version 3 ", "rollback", "main", "--to", "last", "--yes")
+				s.has(l, saved)
+
+				time.Sleep(10 * time.Second)
+				for _, v := range s.versions() {
+					if v.Discarded == (v.Number == 3) || s.stored(v.Number) != 2 {
+						s.t.Errorf("%d machines have %+v", s.stored(v.Number), v)
+					}
+				}
+				first := s.versions()[0]
+				s.says("version 1 of", "export", "main", "--at", s.shownTime(first), file)
+				if typ == "classifier" && first.Examples != saved {
+					s.t.Errorf("the file's version has %d examples, want %d", first.Examples, saved)
+				}
+			})
+		})
+	}
+}

@@ -53,7 +53,11 @@ func (c current) rollBackTo(file string) (outcome string, err error) {
 		return "", err
 	}
 	return c.replace("the model in "+file, merged.Config, func(client replace.Client) (*wanted.Source, error) {
-		return client.Upload(c.ctx, merged.Archive(file))
+		source, err := client.Upload(c.ctx, merged.Archive(file))
+		if err != nil {
+			return nil, err
+		}
+		return &wanted.Source{File: source.File, Machine: source.Machine, Rollback: true, Import: true, Examples: merged.Examples}, nil
 	})
 }
 

@@ -119,7 +119,7 @@ func (s standalone) rollBackTo(file string) (outcome string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return s.replace(versions.Request{ID: id})
+	return s.replace(versions.Request{ID: id, Examples: merged.Examples})
 }
 
 func (s standalone) replace(r versions.Request) (outcome string, err error) {

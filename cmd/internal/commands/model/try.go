@@ -85,7 +85,7 @@ func (r *run) try() error {
 	case file+from == "":
 		return errors.New("one of --config FILE, --from MODEL_FILE and --stop is needed; jubatus config " + m.Type + " prints the recommended configuration")
 	}
-	next, content, err := r.newModel(m.Type)
+	next, first, err := r.newModel(m.Type)
 	if err == nil {
 		err = cannotChallenge(m.Type, next.NextConfig)
 	}
@@ -105,7 +105,7 @@ func (r *run) try() error {
 	if from == "" {
 		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, current)}
 	}
-	err = r.add(&next, content, func(record wanted.Record, machines []wanted.Machine) error {
+	err = r.add(&next, first, func(record wanted.Record, machines []wanted.Machine) error {
 		switch now, other := record.Models[current], record.Models[r.cluster]; {
 		case other.ID != "" && !other.Deleted:
 			return fmt.Errorf("%s has a challenger already: end it with jubatus model try %[1]s --stop", name)

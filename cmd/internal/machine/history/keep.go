@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/mix"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -58,6 +59,35 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 		h.last = kept{Version: e.Version, cause: r.Cause, epoch: e.State.Epoch, ended: time.Now()}
 	}
 	return e.Version, err
+}
+
+// Import implements wanted.History. A machine without a server of the model hands the version over afterwards.
+func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wanted.Source) (versions.Version, error) {
+	path := a.Sources.Path(s.File)
+	system, err := modelfile.Describe(path)
+	if err != nil {
+		return versions.Version{}, err
+	}
+
+	h := a.history(id)
+	ctx, end, err := h.Begin(ctx, versions.Rollback)
+	if err != nil {
+		return versions.Version{}, err
+	}
+	defer end()
+	m, err := read(ctx, c, withID(id))
+	if err != nil {
+		return versions.Version{}, err
+	}
+
+	running := &servers{Model: m, c: c, numbered: func() { h.spreading.Store(true) }}
+	defer h.spreading.Store(false)
+	v, err := h.Import(ctx, running, versions.ModelFile{Path: path, Config: system.Config, Examples: s.Examples})
+	if err == nil {
+		a.Log.Info(fmt.Sprintf("kept a file as version %d of the model %s", v.Number, m.Name))
+		a.spread(ctx, m, v.Size)
+	}
+	return v, err
 }
 
 // slowestCopy is the rate, in bytes a second, for which spread waits.

@@ -1,0 +1,50 @@
+package versions
+
+import (
+	"context"
+	"os"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/files"
+)
+
+// ModelFile describes a file that is to become a version. Nothing changes it in place, so the version can be a link.
+type ModelFile struct {
+	Path     string
+	Config   string
+	Examples uint64 // 0 if the model does not count them
+}
+
+// Import adds a file to the versions of a model, before a rollback or a start uses it. The caller has the turn.
+func (k *Keeper) Import(ctx context.Context, m Model, f ModelFile) (Version, error) {
+	info, err := os.Stat(f.Path)
+	if err != nil {
+		return Version{}, err
+	}
+
+	// The file may be the wrong one, so it must not displace the newest version.
+	newest := lastNumber(k.Store.List(k.ID))
+	v := Version{Time: time.Now(), Examples: f.Examples, Size: info.Size(), After: File}
+	err = k.Store.Add(k.ID, func(path string) (_ Entry, err error) {
+		if err := k.Store.makeRoom(k.ID, v.Size, newest); err != nil {
+			return Entry{}, err
+		}
+		if err := files.LinkOrCopy(f.Path, path); err != nil {
+			return Entry{}, err
+		}
+		v.Number, err = m.Number(ctx, newest)
+		return Entry{Version: v, State: State{Config: f.Config}}, err
+	})
+	if err != nil {
+		return Version{}, err
+	}
+	return v, nil
+}
+
+// lastNumber returns that of the last of some entries, or 0.
+func lastNumber(entries []Entry) uint64 {
+	if len(entries) == 0 {
+		return 0
+	}
+	return entries[len(entries)-1].Number
+}
