@@ -65,8 +65,14 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 
 // Load waits until the source that a model had is loaded, and returns the number of its servers and the outcome.
 func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, loaded wanted.Source, err error) {
-	err = w.Until(ctx, name+" is not loaded yet", func(bool) (string, error) {
-		all, err := Observe(ctx, w.Coordinator, nil, name)
+	obstacle := "" // Only the agents know why a server does not start, and only a thorough look asks them.
+	warned := false
+	err = w.Until(ctx, name+" is not loaded yet", func(thorough bool) (string, error) {
+		var network Network
+		if thorough {
+			network = w.Network
+		}
+		all, err := Observe(ctx, w.Coordinator, network, name)
 		if err != nil {
 			return err.Error(), nil
 		}
@@ -75,8 +81,16 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 		}
 		switch now := all[0].Model; {
 		case now.Source != nil && now.Source.File == m.Source.File:
+			if thorough {
+				var lasting bool
+				obstacle, lasting = all[0].obstacle()
+				if lasting && !warned {
+					warned = true
+					fmt.Fprintln(w.Warnings, "warning: "+name+" is not replaced while "+activity.Visible(obstacle, 1000))
+				}
+			}
 			state, _ := all[0].Pending()
-			return state, nil
+			return cmp.Or(obstacle, state), nil
 		case now.Loaded == nil || now.Loaded.File != m.Source.File:
 			return "", errors.New("another command has replaced the model meanwhile")
 		case now.Loaded.Error != "":
@@ -86,6 +100,24 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 		return "", nil
 	})
 	return servers, loaded, err
+}
+
+// obstacle names a server for which the model's source waits, or returns "". It is lasting if a user must remove the cause.
+func (o Observation) obstacle() (what string, lasting bool) {
+	// Unless the present servers load the source, they start again without their models.
+	s := o.Model.Source
+	needsServers := s.Replace && !s.Broken
+
+	if f := o.Failure(); f != nil {
+		return notStarting(f), needsServers
+	}
+	if blocked, _ := o.blocked(); blocked != "" {
+		return blocked, true
+	}
+	if starting := o.unregistered(o.children); len(starting) > 0 {
+		return "waiting for the server at " + starting[0], false
+	}
+	return "", false
 }
 
 // Model waits until the model with a name and an id has the servers that are wanted. check may be nil, and

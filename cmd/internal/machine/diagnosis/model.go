@@ -61,7 +61,7 @@ func (o Observation) Pending() (state, do string) {
 	case m.NextConfig != "":
 		return "getting its configuration", wait
 	case f != nil:
-		return fmt.Sprintf("the server %s does not start: %s", f.ID, wanted.Reason(f.Error, f.Output)),
+		return notStarting(f),
 			"remove the cause on its machine, and it starts within a minute. Or change the model: jubatus model update, or delete"
 	case blocked != "":
 		return blocked, unblock
@@ -82,6 +82,10 @@ func (o Observation) Pending() (state, do string) {
 		return "retiring servers", wait // one has not finished leaving
 	}
 	return "", ""
+}
+
+func notStarting(f *visor.Child) string {
+	return fmt.Sprintf("the server %s does not start: %s", f.ID, wanted.Reason(f.Error, f.Output))
 }
 
 // blocked describes a server that waits for its state directory before it registers, and the solution.
