@@ -25,8 +25,8 @@ import (
 
 // This file executes the calls of consumers, which say how far they have read their topics.
 
-// maxSources limits the number of positions in a model.
-const maxSources = 1 << 16
+// maxSources limits the number of positions and notes in a model.
+const maxSources = 1 << 18
 
 var errMoved = refusedError(outcome.Moved.Error())
 

@@ -79,6 +79,11 @@ func TestPositionsFollowTheModel(t *testing.T) {
 
 		s.decode(t, new(bool), "clear")
 		s.expect(t, "clear", 0, 200)
+		for _, cleared := range []*server{s, serve(t, "classifier", config, crash(t, state), begin)} {
+			if got := cleared.positions(t).Positions.Cleared("s"); got != 200 {
+				t.Errorf("the model was cleared at offset %d, want 200", got)
+			}
+		}
 		s.decode(t, new(bool), "load", "test")
 		if err := s.consume(t, first.Epoch, 200, "a"); !outcome.Has(err, outcome.Moved) {
 			t.Errorf("a call for the model from before load: %v", err)

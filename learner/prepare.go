@@ -245,7 +245,7 @@ func (n *Node) build(text, source string, remote bool) error {
 	}
 	n.config, n.configText = v, text
 	n.engine, n.stored = e, positioned.Wrap(e)
-	n.replica = replica.New(e, &n.model, &n.common)
+	n.replica = replica.New(n.stored, &n.model, &n.common)
 	return nil
 }
 

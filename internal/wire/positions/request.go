@@ -32,6 +32,9 @@ type Step struct {
 // Stale reports whether a model has passed the start of a range, so that it may have learned some of the records.
 func (r Request) Stale(stored Map) bool {
 	for _, x := range r.Ranges {
+		if IsNote(x.Source) {
+			continue
+		}
 		if p, known := stored[x.Source]; known && p.After(Position{Generation: x.To.Generation, Offset: x.From}) {
 			return true
 		}

@@ -24,9 +24,6 @@ func Wrap(e engine.Engine) *Engine {
 	return &Engine{Engine: e, Positions: positions.Map{}}
 }
 
-// Unwrap returns an engine without positions, which shows its optional methods.
-func Unwrap(e engine.Engine) engine.Engine { return Wrap(e).Engine }
-
 // Handlers adds the handler that replays positions.Set.
 func (e *Engine) Handlers() map[string]engine.Handler {
 	handlers := map[string]engine.Handler{positions.Set.Name: e.replay}

@@ -22,6 +22,7 @@ type Replica struct {
 	Rejoin Rejoin
 
 	version  *changes.Model
+	stored   *positioned.Engine
 	handlers func() map[string]engine.Handler
 }
 
@@ -35,8 +36,9 @@ type Rejoin struct {
 
 // New returns the replica that consists of these parts. Several may share the same ones.
 func New(e engine.Engine, lock *sync.RWMutex, version *changes.Model) *Replica {
-	e = positioned.Unwrap(e)
-	r := &Replica{RWMutex: lock, Engine: e, version: version, handlers: sync.OnceValue(func() map[string]engine.Handler { return e.Handlers() })}
+	stored := positioned.Wrap(e)
+	e = stored.Engine
+	r := &Replica{RWMutex: lock, Engine: e, stored: stored, version: version, handlers: sync.OnceValue(func() map[string]engine.Handler { return e.Handlers() })}
 	_, r.Rejoin.Keeps = e.(engine.Keeper)
 	r.Rejoin.Home, _ = e.(engine.Home)
 	r.Rejoin.Compare, _ = e.(engine.Returner)
@@ -86,6 +88,7 @@ func (r *Replica) Adopt(replace func()) {
 // Cleared records that the engine's method clear has begun an epoch (exclusive lock).
 func (r *Replica) Cleared(epoch uint64) {
 	*r.version = changes.Model{Clears: epoch, Changes: r.version.Changes}
+	r.stored.Positions.NoteClear()
 }
 
 // NextEpoch returns the epoch that a clear begins in a cluster without a manifest (shared lock).

@@ -142,7 +142,7 @@ func (s *session) call() error {
 // send calls the job with a chunk.
 func (s *session) send(c chunk) (answers [][]byte, err error) {
 	reached := s.reached(len(c.items), c.streak)
-	r, ranges := s.request(reached)
+	r, ranges := s.request(reached, c.items)
 	for i := 0; r != nil && i < len(c.examples); i++ {
 		r.Steps = append(r.Steps, positions.Step{Range: ranges[c.examples[i].Partition], Offset: c.examples[i].Offset + 1})
 	}

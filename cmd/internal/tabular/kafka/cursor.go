@@ -8,6 +8,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 // record is a record of a topic with its time in milliseconds. A timestamp in the future counts as the present, so that
@@ -32,6 +34,8 @@ func size(r *kgo.Record) int {
 // The decoded records come first, then the fetched batches, and then what only the broker has. next is the offset between
 // the first two, so batches can be dropped at any time, and fetched again. No fetch runs while there are batches.
 type cursor struct {
+	gaps positions.Gaps // The offsets whose records are not read.
+
 	number  int32
 	records []record
 	next    int64
@@ -187,7 +191,7 @@ func (p *cursor) add(records []*kgo.Record, next, now int64) {
 			p.aborted = slices.DeleteFunc(p.aborted, func(t kmsg.FetchResponseTopicPartitionAbortedTransaction) bool {
 				return t.ProducerID == r.ProducerID && t.FirstOffset <= r.Offset
 			})
-		case r.Offset < p.limit:
+		case r.Offset < p.limit && !p.gaps.Contain(r.Offset):
 			p.records = append(p.records, record{r, min(r.Timestamp.UnixMilli(), now)})
 		}
 	}

@@ -9,6 +9,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -24,6 +26,9 @@ func TestResume(t *testing.T) {
 	}{
 		"a new model in a new group":        {storedProgress{}, 0, 0, ""},
 		"the group's offsets have expired":  {storedProgress{position: at(40)}, 40, 3, ""},
+		"expired offsets after a clear":     {storedProgress{position: at(40), cleared: 40}, 40, 3, ""},
+		"a new group":                       {storedProgress{position: at(40), newGroup: true}, 40, 3, ""},
+		"a new group after a clear":         {storedProgress{position: at(40), newGroup: true, cleared: 30}, 0, 4, "before 30 again"},
 		"a rollback":                        {storedProgress{commit: &commit{90, own(0)}, position: at(40)}, 40, 3, ""},
 		"a kill before the commit":          {storedProgress{commit: &commit{30, own(0)}, position: at(40)}, 40, 3, ""},
 		"a rollback to before the consumer": {storedProgress{commit: &commit{90, own(20)}}, 20, 0, "where the group began"},
@@ -148,4 +153,36 @@ func TestUncleanStopWithoutPositionsIsReported(t *testing.T) {
 	s.topic.Write(t, numbered(0, 30)...)
 	s.topic.Commit(t, s.topic.Name, 10, "jubatus active")
 	s.start(t).awaitLog(t, "did not stop cleanly: up to 20 records from offset 10 may be repeated")
+}
+
+// The old group learns ten records after the clear, which the new one must not repeat, even across a restart.
+func TestNewGroupRelearnsWhatWasCleared(t *testing.T) {
+	s := begin(t, 2)
+	s.store("m")
+	s.topic.Write(t, numbered(0, 100)...)
+	r := s.start(t)
+	s.awaitCommitted(t, 100)
+
+	s.mu.Lock()
+	clear(s.learned)
+	s.state.Positions.NoteClear()
+	s.state.Epoch++
+	s.mu.Unlock()
+	s.topic.Write(t, numbered(100, 110)...)
+	s.awaitCommitted(t, 110)
+	r.stop(t)
+	s.check(t, 10, 0)
+
+	s.setFailure(away)
+	r = s.start(t, func(t *Topic) { t.group += "-second" })
+	r.awaitLog(t, estimator.ErrUntrained.Error())
+	r.stop(t)
+	s.setFailure(nil)
+
+	for _, suffix := range []string{"-second", "-third"} {
+		r = s.start(t, func(t *Topic) { t.group += suffix })
+		poll.Until(t, "the group is at the end", func() bool { return s.cluster.Committed(t, s.topic.Name+suffix) == 110 })
+		r.stop(t)
+		s.check(t, 110, 0)
+	}
 }

@@ -143,7 +143,10 @@ func (s *session) resume(ctx context.Context) error {
 			k.commit = &c
 		}
 		if p, has := s.model.Positions[meta.source(number)]; has {
+			last, _ := s.model.Positions.Bookmark(meta.source(number))
 			k.position = &p
+			k.cleared = s.model.Positions.Cleared(meta.source(number))
+			k.newGroup = k.storing && s.topic.group != "" && last.Group != groupChecksum(s.topic.group)
 		}
 		s.begin(number, k)
 	}
@@ -169,7 +172,11 @@ func (s *session) begin(number int32, k storedProgress) {
 	}
 
 	s.owned[number] = p
-	s.source.seek(number, r.start)
+	cursor := s.source.seek(number, r.start)
+	cursor.gaps = s.model.Positions.Gaps(p.source, p.position)
+	if r.learned.From < r.learned.To {
+		cursor.gaps = append(cursor.gaps, r.learned)
+	}
 	s.status.advance(number, r.offset)
 }
 
@@ -196,9 +203,9 @@ func (s *session) reached(n int, after streak) offsets {
 	return all
 }
 
-// request returns the request for a call that reaches some offsets, with the index of each partition's range. It has all
-// partitions, so that a challenger gets all positions. It is nil unless the model stores positions.
-func (s *session) request(reached offsets) (r *positions.Request, ranges map[int32]int) {
+// request returns the request for a call that reaches some offsets with some items, and the index of each partition's range.
+// It has all partitions, so that a challenger gets all positions. It is nil unless the model stores positions.
+func (s *session) request(reached offsets, items []*item) (r *positions.Request, ranges map[int32]int) {
 	if !s.storing() {
 		return nil, nil
 	}
@@ -214,7 +221,33 @@ func (s *session) request(reached offsets) (r *positions.Request, ranges map[int
 			r.Ranges = append(r.Ranges, positions.Range{Source: p.source, From: p.position.Offset, To: to})
 		}
 	}
+	r.AddNotes(s.notes(reached, items))
 	return r, ranges
+}
+
+// notes returns what the model stores besides the positions, after a call with some items.
+func (s *session) notes(reached offsets, items []*item) positions.Map {
+	notes := positions.Map{}
+	bookmarked := map[int32]bool{}
+	for _, x := range slices.Backward(items) {
+		if x.Offset < reached[x.Partition] && !bookmarked[x.Partition] {
+			bookmarked[x.Partition] = true
+			p := s.owned[x.Partition]
+			notes.SetBookmark(p.source, p.position.Generation, bookmarkOf(x.Record, s.member.group))
+		}
+	}
+
+	// A new gap goes with the first position of its generation, so that the next consumer skips it, too.
+	for number := range reached {
+		p := s.owned[number]
+		if p.recorded {
+			continue
+		}
+		for _, gap := range s.source.cursor(number).gaps {
+			notes.AddGap(p.source, p.position.Generation, gap)
+		}
+	}
+	return notes
 }
 
 // record notes that a call has reached some offsets.
@@ -241,7 +274,7 @@ func (s *session) settle() error {
 	}
 
 	// Skipped and rejected records move the offsets, too. A call without rows stores these in the model.
-	if r, _ := s.request(reached); r != nil && unrecorded {
+	if r, _ := s.request(reached, nil); r != nil && unrecorded {
 		s.job.Reset()
 		if _, err := s.job.Call(s.work, r); err != nil {
 			return s.failed(err, nil)

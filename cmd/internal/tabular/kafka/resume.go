@@ -12,15 +12,18 @@ type storedProgress struct {
 	position *positions.Position // The model's position, or nil.
 	owner    string              // The owner for which this consumer reads; see claim.
 	storing  bool                // Whether the model stores positions at all.
+	cleared  int64               // The offset before which clear has made the model forget the partition, or 0.
+	newGroup bool                // Whether --group names another group than the one that has sent the model's last record.
 }
 
 // resumption is where a consumer continues in a partition.
 type resumption struct {
 	start
-	generation uint64 // The generation of the model's next position.
-	since      string // The value of --since that has caused the last move, or "".
-	origin     int64  // The offset at which the owner began to read the partition.
-	warning    string // A message about records that are skipped or repeated, or "".
+	generation uint64        // The generation of the model's next position.
+	since      string        // The value of --since that has caused the last move, or "".
+	origin     int64         // The offset at which the owner began to read the partition.
+	warning    string        // A message about records that are skipped or repeated, or "".
+	learned    positions.Gap // Records after the start that the model has already.
 }
 
 // resume decides where to continue. A model's position takes precedence over a consumer's commit, because the model may have
@@ -29,6 +32,9 @@ func (k storedProgress) resume() resumption {
 	r := resumption{start: start{lenient: true}}
 	if k.storing && k.position != nil {
 		r = resumption{start: start{offset: k.position.Offset}, generation: k.position.Generation, since: k.position.Since}
+	}
+	if k.commit == nil && k.newGroup && k.cleared > 0 {
+		return k.relearn()
 	}
 	if k.commit == nil {
 		return r
@@ -75,6 +81,17 @@ func (k storedProgress) resume() resumption {
 		}
 	}
 	return r
+}
+
+// relearn returns the start of a new group after a clear. It reads the partition from its beginning, except for what the
+// model has learned since.
+func (k storedProgress) relearn() resumption {
+	return resumption{
+		start:      start{lenient: true},
+		generation: k.position.Generation + 1,
+		learned:    positions.Gap{From: k.cleared, To: k.position.Offset},
+		warning:    fmt.Sprintf("the model was cleared and the group is new, so it learns the offsets before %d again", k.cleared),
+	}
 }
 
 // moveWarning describes the records that a model skips or repeats when its position moves. It returns "" if there are none.
