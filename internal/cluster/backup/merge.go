@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -73,6 +75,31 @@ type Merged struct {
 func (m Merged) Archive(name string) *Archive {
 	content := section(m.Content)
 	return &Archive{merged: &m, content: content, models: map[Cluster][]model{{Type: m.Type}: {{SectionReader: content, name: name}}}}
+}
+
+// ChangePositions returns the model with other positions in topics, and reports whether they differ.
+func (m Merged) ChangePositions(change func(positions.Map) positions.Map) (_ Merged, changed bool, err error) {
+	f, err := modelfile.Parse(m.Content)
+	if err != nil {
+		return m, false, err
+	}
+	model, err := f.Model()
+	if err != nil {
+		return m, false, err
+	}
+	before, err := positions.ReadTrailer(model.Rest())
+	if err != nil {
+		return m, false, err
+	}
+
+	after := change(before)
+	if maps.Equal(before, after) {
+		return m, false, nil
+	}
+	packed := bytes.TrimSuffix(model.Rest(), before.AppendTrailer(nil))
+	packed = after.AppendTrailer(slices.Clip(packed))
+	m.Content = append(modelfile.Head(m.System, packed), packed...)
+	return m, true, nil
 }
 
 // Merge returns the whole model of one or more servers, or an error if servers could not load it.

@@ -3,6 +3,7 @@ package positions
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -19,6 +20,17 @@ const (
 
 // IsNote reports whether a key of a Map is that of a note instead of a source.
 func IsNote(key string) bool { return strings.Contains(key, noteSeparator) }
+
+// Sources returns the sorted names of those with a position or a note.
+func (m Map) Sources() []string {
+	var all []string
+	for key := range m {
+		source, _, _ := strings.Cut(key, noteSeparator)
+		all = append(all, source)
+	}
+	slices.Sort(all)
+	return slices.Compact(all)
+}
 
 // note returns one of a source's present generation.
 func (m Map) note(source, kind string) (Position, bool) {
@@ -102,6 +114,16 @@ func (m Map) AddGap(source string, generation uint64, g Gap) {
 		key := gapPrefix(source, generation) + strconv.FormatInt(g.From, 10)
 		m.Merge(Map{key: {Generation: generation, Offset: g.To}})
 	}
+}
+
+// HasGaps reports whether any source has one.
+func (m Map) HasGaps() bool {
+	for key := range m {
+		if strings.Contains(key, gapNote) {
+			return true
+		}
+	}
+	return false
 }
 
 // Gaps returns those that a reader meets from a position of a source on.

@@ -2,35 +2,121 @@ package model
 
 import (
 	"context"
-	"maps"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
+// This file decides which records the consumers of topics send a model after its rollback. They follow the positions in
+// the model, so the command only has to change those of the target.
+
 // positionsLimit is how long a rollback waits for the positions of a model that may be broken.
 const positionsLimit = 2 * time.Second
 
-// warnOfConsumers says that a rollback brings back the records of topics, if the model of a server has learned any. It
-// closes the client.
-func (r *run) warnOfConsumers(c *rpc.Client) {
+// readPositions returns those of a server, and closes the client. A server of another type or release has none.
+func (r *run) readPositions(c *rpc.Client) (positions.Map, error) {
 	defer c.Close()
-	ctx, cancel := context.WithTimeout(r.ctx, positionsLimit)
+	limit := positionsLimit
+	if r.cli.Bool("skip_records") {
+		limit = listLimit
+	}
+	ctx, cancel := context.WithTimeout(r.ctx, limit)
 	defer cancel()
+
 	result, err := c.CallArgs(ctx, positions.Get.Name, "")
-	if err != nil { // the model has another type or release, or needs the rollback to start
-		return
+	if errors.Is(err, rpc.ErrMethodNotFound) {
+		return positions.Map{}, nil
 	}
-	state, _ := positions.ReadState(result) // likewise
-	topics := map[string]bool{}
-	for source := range state.Positions {
-		topics[positions.TopicOf(source)] = true
+	if err != nil {
+		return nil, err
 	}
-	if len(topics) > 0 {
-		r.warn("the consumers of " + display.Some(slices.Sorted(maps.Keys(topics))) + " will send the model all records that the earlier one lacks. " +
-			"To leave out bad ones, restart the consumers with --exclude FROM..TO before the rollback")
+	state, err := positions.ReadState(result)
+	return state.Positions, err
+}
+
+// confirmRollback asks whether to go back, and returns the target with the positions at which consumers are to continue.
+// consequence is a further line for the question, or empty.
+func (r *run) confirmRollback(m versioned, to target, consequence string) (target, error) {
+	present, _ := m.positions() // The model may need the rollback to start at all.
+	skip, err := r.skipsRecords(present)
+	if err != nil {
+		return to, err
 	}
+	if err := r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept.\n%sGo back?", r.args[0], to.what, consequence)); err != nil {
+		return to, err
+	}
+	if !skip && !present.HasGaps() {
+		return to, nil
+	}
+
+	file, err := r.modelOf(m, to)
+	if err != nil {
+		return to, err
+	}
+	if skip {
+		// The consumers have continued during the question and the download.
+		if present, err = m.positions(); err != nil {
+			return to, fmt.Errorf("nothing was changed, because it is not known which records the model has learned: %w. "+
+				"Try again, or give the consumers --exclude FROM..TO instead", err)
+		}
+	}
+
+	file, changed, err := file.ChangePositions(func(own positions.Map) positions.Map { return positions.RolledBack(own, present, skip) })
+	if changed {
+		to.file = &file
+	}
+	return to, err
+}
+
+// skipsRecords reports whether the user wants to discard the records since a rollback's target, instead of learning them again.
+func (r *run) skipsRecords(present positions.Map) (bool, error) {
+	if r.cli.IsSet("skip_records") || len(present) == 0 {
+		return r.cli.Bool("skip_records"), nil
+	}
+
+	var topics []string
+	for _, source := range present.Sources() {
+		topics = append(topics, positions.TopicOf(source))
+	}
+	names := display.Some(slices.Compact(topics))
+	if !r.interactive() {
+		r.warn("the consumers of " + names + " will send the model all records that the earlier one lacks. " +
+			"To discard these, use --skip_records. To leave out only some, first restart the consumers with --exclude FROM..TO")
+		return false, nil
+	}
+
+	switch r.ask("The model learns from " + names + ". Refill it with the records that the earlier one lacks, or skip them for good? [refill/skip]") {
+	case "r", "refill":
+		return false, nil
+	case "s", "skip":
+		return true, nil
+	}
+	return false, errors.New("nothing was changed; answer refill or skip, or use --skip_records")
+}
+
+// modelOf returns the model file of a target.
+func (r *run) modelOf(m versioned, to target) (backup.Merged, error) {
+	if to.file != nil {
+		return *to.file, nil
+	}
+
+	dir, err := os.MkdirTemp("", "jubatus-version-")
+	if err != nil {
+		return backup.Merged{}, err
+	}
+	defer os.RemoveAll(dir) //nolint:errcheck // it only uses space
+
+	path := filepath.Join(dir, "version")
+	if err := m.download(to.version, path); err != nil {
+		return backup.Merged{}, err
+	}
+	return r.readModel([]string{path}, m.modelType())
 }

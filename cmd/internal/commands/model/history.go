@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 // This file has the commands for versions. They work alike for a wanted model and for a standalone server.
@@ -29,9 +30,19 @@ type versioned interface {
 	// download writes the backup or model file of a version to a path.
 	download(v versions.Version, path string) error
 	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
-	rollBack(to versions.Entry) (outcome string, err error)
-	// rollBackTo is like rollBack for a model file or a backup.
-	rollBackTo(file string) (outcome string, err error)
+	rollBack(to target) (outcome string, err error)
+	// positions returns how far the model has learned its topics. After an error, they may be incomplete.
+	positions() (positions.Map, error)
+	// modelType returns the model's type, or "" if only its server checks that.
+	modelType() string
+}
+
+// target is the model to which a rollback goes.
+type target struct {
+	what    string           // Its description for the user.
+	config  string           // The configuration with which it was learned.
+	version versions.Version // Zero for a user's file.
+	file    *backup.Merged   // Nil if the servers can load the version as it is stored.
 }
 
 // listing describes the versions of a model.
@@ -170,11 +181,6 @@ func describe(v versions.Version) string {
 	return fmt.Sprintf("version %d of %s, with %d examples", v.Number, v.When(), v.Examples)
 }
 
-// confirmRollback asks whether to go back to a version or a file. consequence is a further line, or empty.
-func (r *run) confirmRollback(to, consequence string) error {
-	return r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept.\n%sGo back?", r.args[0], to, consequence))
-}
-
 func (r *run) validateRollback() error {
 	if r.cli.String("to") == "" {
 		return errors.New("--to VERSION or --to TIME is needed; jubatus model history lists the versions")
@@ -183,27 +189,31 @@ func (r *run) validateRollback() error {
 }
 
 func (r *run) rollback() error {
-	to, outcome, err := r.rollBack(r.cli.String("to"))
-	if err == nil {
-		r.printf("%s is back at %s\n%s", r.args[0], to, outcome)
+	m, to, err := r.findTarget(r.cli.String("to"))
+	if err != nil {
+		return err
 	}
-	return err
+	outcome, err := m.rollBack(to)
+	if err != nil {
+		return err
+	}
+	r.printf("%s is back at %s\n%s", r.args[0], to.what, outcome)
+	return nil
 }
 
-// rollBack goes back to the value of --to, and describes that and the outcome.
-func (r *run) rollBack(value string) (to, outcome string, err error) {
-	if isFile(value) {
-		m, err := r.open()
-		if err == nil {
-			outcome, err = m.rollBackTo(value)
-		}
-		return "the model in " + value, outcome, err
+// findTarget returns the model, and what the value of --to selects.
+func (r *run) findTarget(value string) (versioned, target, error) {
+	if !isFile(value) {
+		m, e, err := r.chosen("to")
+		return m, target{what: describe(e.Version), config: e.State.Config, version: e.Version}, err
 	}
-	m, e, err := r.chosen("to")
-	if err == nil {
-		outcome, err = m.rollBack(e)
+
+	m, err := r.open()
+	if err != nil {
+		return nil, target{}, err
 	}
-	return describe(e.Version), outcome, err
+	file, err := r.readModel([]string{value}, m.modelType())
+	return m, target{what: "the model in " + value, config: file.Config, file: &file}, err
 }
 
 // export writes the present model, or a version, to a file.

@@ -62,6 +62,7 @@ func Command() *cli.Command {
 			command.New(command.Spec{
 				Name: "rollback", Usage: "go back to a version or a file, while calls continue", Args: nameOrServer,
 				Flags: flags(wait, yes, token,
+					&cli.BoolFlag{Name: "skip_records", Usage: "discard the records that the model has learned from topics since then, instead of learning them again"},
 					&cli.StringFlag{Name: "to", Usage: "the `VERSION`, last, a time such as 14:00 or 2h (ago) for the last version until then, or a model file or backup"}),
 				Run: steps((*run).validateRollback, inClusterOrServer, (*run).rollback),
 			}),

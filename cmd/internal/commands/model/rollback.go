@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 // current is the current model of a name. It implements versioned.
@@ -41,58 +42,68 @@ func (c current) download(v versions.Version, path string) error {
 	return c.agents().Download(c.ctx, c.found, v, path)
 }
 
-func (c current) rollBack(to versions.Entry) (outcome string, err error) {
-	return c.replace(describe(to.Version), to.State.Config, func(replace.Client) (*wanted.Source, error) {
-		return c.agents().Stage(c.ctx, c.found, to.Number)
-	})
-}
+func (c current) modelType() string { return c.model.Type }
 
-func (c current) rollBackTo(file string) (outcome string, err error) {
-	merged, err := c.readModel([]string{file}, c.model.Type)
-	if err != nil {
-		return "", err
-	}
-	return c.replace("the model in "+file, merged.Config, func(client replace.Client) (*wanted.Source, error) {
-		source, err := client.Upload(c.ctx, merged.Archive(file))
-		if err != nil {
-			return nil, err
+// positions asks all servers, because the others know the latest records only after a MIX.
+func (c current) positions() (positions.Map, error) {
+	all := positions.Map{}
+	servers, err := c.actives(c.model.Type, c.cluster)
+	for _, addr := range servers {
+		own, failed := c.readPositions(c.network.Client(addr, listLimit))
+		if failed != nil {
+			err = fmt.Errorf("%s: %w", addr, failed)
 		}
-		return &wanted.Source{File: source.File, Machine: source.Machine, Rollback: true, Import: true, Examples: merged.Examples}, nil
-	})
+		all.Merge(own)
+	}
+	return all, err
 }
 
-// replace asks for confirmation, and replaces the model by data that were learned with a configuration. stage gives
-// them to a machine.
-func (c current) replace(what, config string, stage func(replace.Client) (*wanted.Source, error)) (outcome string, err error) {
+// stage gives the data of a target to a machine.
+func (c current) stage(client replace.Client, to target) (*wanted.Source, error) {
+	if to.file == nil {
+		return c.agents().Stage(c.ctx, c.found, to.version.Number)
+	}
+
+	uploaded, err := client.Upload(c.ctx, to.file.Archive(to.what))
+	if err != nil {
+		return nil, err
+	}
+	return &wanted.Source{
+		File: uploaded.File, Machine: uploaded.Machine, Version: to.version.Number,
+		Rollback: true, Import: to.version.Number == 0, Examples: to.file.Examples,
+	}, nil
+}
+
+func (c current) rollBack(to target) (outcome string, err error) {
 	client := replace.Client{Waiter: c.waiter()}
-	target, err := client.Prepare(c.ctx, c.args[0], config, true)
-	if err == nil && target.Model.ID != c.model.ID {
+	present, err := client.Prepare(c.ctx, c.args[0], to.config, true)
+	if err == nil && present.Model.ID != c.model.ID {
 		err = replace.ErrOvertaken
 	}
 	if err != nil {
 		return "", err
 	}
+
 	consequence := ""
 	switch {
-	case target.Reconfigures():
+	case present.Reconfigures():
 		consequence = "It gets the configuration of that, and does not answer while its servers restart.\n"
-	case target.Broken:
+	case present.Broken:
 		consequence = "Its servers cannot use the present model, so they start again.\n"
 	}
-	if servers, _ := c.actives(c.model.Type, c.cluster); len(servers) > 0 { // a broken model has none
-		c.warnOfConsumers(c.network.Client(servers[0], positionsLimit))
-	}
-	if err := c.confirmRollback(what, consequence); err != nil {
+	if to, err = c.confirmRollback(c, to, consequence); err != nil {
 		return "", err
 	}
-	source, err := stage(client)
+
+	source, err := c.stage(client, to)
 	if err != nil {
 		return "", err
 	}
-	targets := []replace.Target{target}
+	targets := []replace.Target{present}
 	if err := client.Record(c.ctx, targets, *source); err != nil {
 		return "", err
 	}
+
 	ctx, cancel := c.waiting()
 	defer cancel()
 	result, err := client.Await(ctx, targets[0])

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -96,33 +97,25 @@ func (s standalone) download(v versions.Version, path string) error {
 	return versions.Download(s.ctx, c, "", v, path)
 }
 
-func (s standalone) rollBack(to versions.Entry) (outcome string, err error) {
-	s.warnOfConsumers(s.server())
-	if err := s.confirmRollback(describe(to.Version), ""); err != nil {
-		return "", err
-	}
-	return s.replace(versions.Request{Number: to.Number})
-}
+func (standalone) modelType() string { return "" }
 
-func (s standalone) rollBackTo(file string) (outcome string, err error) {
-	merged, err := s.readModel([]string{file}, "")
-	if err == nil {
-		s.warnOfConsumers(s.server())
-		err = s.confirmRollback("the model in "+file, "")
-	}
-	if err != nil {
-		return "", err
-	}
-	c := s.server()
-	defer c.Close()
-	id, err := versions.Upload(s.ctx, c, merged.Content)
-	if err != nil {
-		return "", err
-	}
-	return s.replace(versions.Request{ID: id, Examples: merged.Examples})
-}
+func (s standalone) positions() (positions.Map, error) { return s.readPositions(s.server()) }
 
-func (s standalone) replace(r versions.Request) (outcome string, err error) {
-	undo, err := callServer[versions.Undo](s.run, versions.MethodRollback, r)
+func (s standalone) rollBack(to target) (outcome string, err error) {
+	if to, err = s.confirmRollback(s, to, ""); err != nil {
+		return "", err
+	}
+
+	request := versions.Request{Number: to.version.Number}
+	if to.file != nil {
+		c := s.server()
+		defer c.Close()
+		request.Examples = to.file.Examples
+		if request.ID, err = versions.Upload(s.ctx, c, to.file.Content); err != nil {
+			return "", err
+		}
+	}
+
+	undo, err := callServer[versions.Undo](s.run, versions.MethodRollback, request)
 	return replace.Advice(s.args[0], undo), err
 }
