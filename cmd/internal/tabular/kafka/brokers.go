@@ -32,6 +32,8 @@ const requestTimeout = 15 * time.Second
 type brokers struct {
 	*kgo.Client
 	topic *Topic
+	// identities has those that the topic has had in this cluster, in the sessions of this process.
+	identities map[string]bool
 }
 
 // client returns a new client, which has not connected yet.
@@ -41,7 +43,7 @@ func (t *Topic) client(options ...kgo.Opt) (brokers, error) {
 		kgo.ProducerBatchMaxBytes(maxProduced), kgo.AllowIdempotentProduceCancellation(), kgo.RecordPartitioner(partitioner{}),
 		kgo.MaxDecompressBatchBytes(maxDecompressed),
 	}, options)...)
-	return brokers{client, t}, err
+	return brokers{Client: client, topic: t, identities: map[string]bool{}}, err
 }
 
 // connect returns a client after checking that all topics exist.

@@ -86,7 +86,7 @@ func (c commit) since() string {
 }
 
 // commits returns the committed offsets of a group in a topic, by partition. It leaves out commits for an earlier topic
-// of that name.
+// of that name, but not those that a mirror has copied from another cluster.
 func (b brokers) commits(ctx context.Context, group string, meta topicMetadata) (map[int32]commit, error) {
 	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
@@ -107,8 +107,9 @@ func (b brokers) commits(ctx context.Context, group string, meta topicMetadata) 
 				err = cmp.Or(err, kerr.ErrorForCode(p.ErrorCode))
 				c := commit{p.Offset, *cmp.Or(p.Metadata, new(string))}
 				own, claimed := c.claim()
-				otherTopic := claimed && own.topic != meta.identity()
-				if c.offset >= 0 && !otherTopic {
+				// Brokers delete offsets with their topic, but a consumer may commit before it notices that.
+				deletedTopic := claimed && own.topic != meta.identity() && b.identities[own.topic]
+				if c.offset >= 0 && !deletedTopic {
 					all[p.Partition] = c
 				}
 			}

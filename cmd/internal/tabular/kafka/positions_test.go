@@ -29,6 +29,10 @@ func TestResume(t *testing.T) {
 		"expired offsets after a clear":     {storedProgress{position: at(40), cleared: 40}, 40, 3, ""},
 		"a new group":                       {storedProgress{position: at(40), newGroup: true}, 40, 3, ""},
 		"a new group after a clear":         {storedProgress{position: at(40), newGroup: true, cleared: 30}, 0, 4, "before 30 again"},
+		"a mirror with the last record":     {storedProgress{commit: &commit{30, own(20)}, copied: true, knowsCopy: true, position: at(40)}, 40, 3, ""},
+		"a mirror without it":               {storedProgress{commit: &commit{30, own(20)}, copied: true, knowsCopy: true}, 30, 0, "from another cluster"},
+		"a mirror without offsets either":   {storedProgress{knowsCopy: true}, 0, 0, "another topic of this name"},
+		"a mirror for an emptied model":     {storedProgress{commit: &commit{30, own(0)}, copied: true}, 0, 0, ""},
 		"a rollback":                        {storedProgress{commit: &commit{90, own(0)}, position: at(40)}, 40, 3, ""},
 		"a kill before the commit":          {storedProgress{commit: &commit{30, own(0)}, position: at(40)}, 40, 3, ""},
 		"a rollback to before the consumer": {storedProgress{commit: &commit{90, own(20)}}, 20, 0, "where the group began"},
@@ -185,4 +189,34 @@ func TestNewGroupRelearnsWhatWasCleared(t *testing.T) {
 		r.stop(t)
 		s.check(t, 110, 0)
 	}
+}
+
+// The mirror has a prefix, lacks the first records and the group's offsets, and ten records share each timestamp.
+func TestMoveToAMirrorAndBack(t *testing.T) {
+	s := begin(t, 2)
+	s.store("m")
+	mirror := &scene{s.model, s.cluster, s.cluster.NamedTopic(t, "east."+s.topic.Name, 2)}
+	first := time.Now().Add(-time.Hour)
+	write := func(to *scene, from, until int) {
+		var records []*kgo.Record
+		for i, value := range numbered(from, until) {
+			n := from + i
+			records = append(records, &kgo.Record{Partition: int32(n % 2), Value: []byte(value), Timestamp: first.Add(time.Duration(n/10) * time.Second)})
+		}
+		to.topic.WriteRecords(t, records...)
+	}
+	consume := func(from *scene, records, learned int) {
+		t.Helper()
+		r := from.start(t, since(first))
+		from.awaitCommitted(t, records)
+		r.stop(t)
+		s.check(t, learned, 0)
+	}
+
+	write(s, 0, 105)
+	consume(s, 105, 105)
+	write(mirror, 30, 155)
+	consume(mirror, 125, 155)
+	write(s, 105, 200)
+	consume(s, 200, 200)
 }

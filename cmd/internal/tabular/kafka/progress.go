@@ -136,13 +136,19 @@ func (s *session) resume(ctx context.Context) error {
 	if err != nil {
 		return brokerFailure(err)
 	}
+	known, err := s.translate(ctx, meta, numbers, s.model.Positions)
+	if err != nil {
+		return brokerFailure(err)
+	}
 
 	for _, number := range numbers {
-		k := storedProgress{owner: s.member.owner, storing: s.storing()}
+		k := storedProgress{owner: s.member.owner, storing: s.storing(), knowsCopy: knowsCopy(known, meta.source(number))}
 		if c, has := commits[number]; has {
+			claim, claimed := c.claim()
 			k.commit = &c
+			k.copied = claimed && claim.topic != meta.identity()
 		}
-		if p, has := s.model.Positions[meta.source(number)]; has {
+		if p, has := known[meta.source(number)]; has {
 			last, _ := s.model.Positions.Bookmark(meta.source(number))
 			k.position = &p
 			k.cleared = s.model.Positions.Cleared(meta.source(number))
@@ -163,7 +169,8 @@ func (s *session) begin(number int32, k storedProgress) {
 
 	p := &ownedPartition{source: s.source.source(number), origin: r.origin, committed: r.offset}
 	p.position = positions.Position{Generation: r.generation, Offset: r.offset, Since: r.since}
-	p.recorded = k.position != nil && *k.position == p.position
+	stored, has := s.model.Positions[p.source]
+	p.recorded = has && stored == p.position
 	if k.commit != nil {
 		claim, _ := k.commit.claim()
 		modelKnows := claim.stored && k.storing

@@ -8,12 +8,14 @@ import (
 
 // storedProgress is what the consumer group and the model have stored about one partition.
 type storedProgress struct {
-	commit   *commit             // The group's committed offset, or nil.
-	position *positions.Position // The model's position, or nil.
-	owner    string              // The owner for which this consumer reads; see claim.
-	storing  bool                // Whether the model stores positions at all.
-	cleared  int64               // The offset before which clear has made the model forget the partition, or 0.
-	newGroup bool                // Whether --group names another group than the one that has sent the model's last record.
+	commit    *commit             // The group's committed offset, or nil.
+	position  *positions.Position // The model's position, or nil.
+	owner     string              // The owner for which this consumer reads; see claim.
+	storing   bool                // Whether the model stores positions at all.
+	cleared   int64               // The offset before which clear has made the model forget the partition, or 0.
+	newGroup  bool                // Whether --group names another group than the one that has sent the model's last record.
+	copied    bool                // Whether the commit was made for the topic in another cluster.
+	knowsCopy bool                // Whether the model has learned a partition that may be a copy of this one.
 }
 
 // resumption is where a consumer continues in a partition.
@@ -36,6 +38,9 @@ func (k storedProgress) resume() resumption {
 	if k.commit == nil && k.newGroup && k.cleared > 0 {
 		return k.relearn()
 	}
+	if k.position == nil && k.knowsCopy && k.commit == nil {
+		r.warning = namesakeWarning
+	}
 	if k.commit == nil {
 		return r
 	}
@@ -45,6 +50,14 @@ func (k storedProgress) resume() resumption {
 	mayBeOwn := !claimed || claim.owner == k.owner || claim.owner == noOwner
 
 	switch {
+	case k.copied:
+		// A mirror translates offsets only roughly, so they count only if the model's own position has not been found.
+		rolledBack := k.storing && claim.stored && !k.knowsCopy
+		if k.position == nil && mayBeOwn && !rolledBack {
+			r = resumption{start: start{offset: c.offset}, origin: c.offset, since: c.since()}
+			r.warning = fmt.Sprintf("the group's offset %d is from another cluster; if the mirror was behind with it, records are repeated", c.offset)
+		}
+
 	case !k.storing:
 		// Only the group knows what has been processed.
 		r.start = start{offset: c.offset}

@@ -61,6 +61,7 @@ func (c *consumer) newSession(ctx context.Context) (_ *session, err error) {
 
 // join applies --since, and starts to join the group.
 func (s *session) join(ctx context.Context) error {
+	s.identities[s.source.identity()] = true
 	owner := cmp.Or(s.topic.to, s.model.Model, noOwner)
 	group, err := s.groupFor(ctx, s.source.topicMetadata, owner)
 	if err != nil {
