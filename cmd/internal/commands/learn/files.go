@@ -77,11 +77,14 @@ func (r *run) ours(kind string) (bool, error) {
 		return strings.Contains(string(text), svgMark), nil
 	}
 	model, err := modelfile.Read(r.prefix + modelFile)
-	if err != nil || !strings.HasPrefix(model.System.ID+" ", modelID+" ") {
+	if err != nil || !isOwnID(model.System.ID) {
 		return false, nil // whatever is wrong with it
 	}
 	return kind == modelFile || model.System.Config == string(text), nil
 }
+
+// isOwnID reports whether this command has written a model file with an id.
+func isOwnID(id string) bool { return strings.HasPrefix(id+" ", modelID+" ") }
 
 // idOf returns the id of a model's file, which says how good the model is. The page of a server shows that.
 func idOf(t *training.Trial) string {

@@ -186,6 +186,9 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return r.consume(c, server)
 	}
 	p, err := r.run(c.Context, server)
+	if errors.Is(err, kafka.ErrNothingNew) {
+		p, err = r.keepUnchanged()
+	}
 	if err == nil && format == "json" {
 		e := json.NewEncoder(c.App.Writer)
 		e.SetIndent("", "  ")
@@ -213,6 +216,13 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		if err := r.adopt(existing); err != nil {
 			return nil, err
 		}
+	}
+	if existing != nil && r.topic != nil {
+		state, err := r.positionsOf(ctx, existing)
+		if err != nil {
+			return nil, err
+		}
+		r.topic.Continue(state.Positions)
 	}
 	if err := r.checkFiles(); err != nil {
 		return nil, err

@@ -9,7 +9,6 @@ import (
 	"runtime/debug"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/urfave/cli/v2"
 
@@ -22,7 +21,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
-	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -47,17 +45,6 @@ func (r *run) consume(c *cli.Context, server connect.Server) error {
 	if t.model != nil {
 		t.model.Close()
 	}
-	return err
-}
-
-// recordPositions tells a model of this process how far it has learned a topic, so that a consumer continues there once the
-// model is served. After an interruption, or with a share for testing, it has not learned all records up to any offset.
-func (r *run) recordPositions(ctx context.Context, m *estimator.Model) error {
-	if r.topic == nil || r.Stopped() != nil || strings.HasSuffix(r.test, "%") {
-		return nil
-	}
-	params := kafka.Reached(r.Rows.Table).Append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""))
-	_, err := m.Transport().Call(ctx, positions.Set.Name, params, false)
 	return err
 }
 
@@ -122,13 +109,7 @@ func (t *trainer) Begin(first *table.Table, strict bool) (err error) {
 
 // Positions implements kafka.Job.
 func (t *trainer) Positions(ctx context.Context) (positions.State, error) {
-	result, err := t.model.Transport().Call(ctx, positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), t.name), true)
-	if outcome.Has(err, outcome.NoMethod, outcome.ProxyNoMethod, outcome.WrongType) { // release 1.4.0, or the original
-		return positions.State{}, nil
-	} else if err != nil {
-		return positions.State{}, err
-	}
-	return positions.ReadState(result)
+	return t.positionsOf(ctx, t.model)
 }
 
 // Reset implements kafka.Job.

@@ -19,6 +19,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 const scheme = "kafka://"
@@ -53,6 +54,7 @@ type Topic struct {
 	since               string // The value of --since as the user wrote it, or "".
 	sinceTime           time.Time
 	excluded            periods
+	learned             positions.Map // See Continue.
 	maxRejected         int
 	passUnlabeled       bool
 	join                join.Options

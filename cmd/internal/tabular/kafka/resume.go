@@ -111,9 +111,9 @@ func (k storedProgress) relearn() resumption {
 func moveWarning(from, to int64) string {
 	switch {
 	case to > from:
-		return fmt.Sprintf("the model never learns the offsets from %d to %d, which the group's new offset skips", from, to-1)
+		return fmt.Sprintf("the model never learns the offsets from %d to %d, which the new start skips", from, to-1)
 	case to < from:
-		return fmt.Sprintf("the model learns the offsets from %d to %d again, because the group was moved back", to, from-1)
+		return fmt.Sprintf("the model learns the offsets from %d to %d again, because its start was moved back", to, from-1)
 	}
 	return ""
 }

@@ -11,7 +11,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
-	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 // Open returns a table with the records that the topic has now, in the order of their timestamps. With outcomes, it ends
@@ -28,26 +27,18 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 		b.Close()
 		return nil, err
 	}
-	if err := s.span(); err != nil {
+	if err := s.seekAll(); err != nil {
 		return nil, errors.Join(err, s.Close())
 	}
 
 	rows, err := table.OpenMessages(ctx, t.URL, s, s, s.options(o), first, progress)
+	if errors.Is(err, table.ErrNoRows) && s.continues() {
+		return nil, ErrNothingNew
+	}
 	if errors.Is(err, table.ErrNoRows) {
 		err = errors.Join(fmt.Errorf("%s has no records that can be read", t.URL), s.lastReason)
 	}
 	return rows, err
-}
-
-// Reached returns the request that tells a model how far a table from Open has been read.
-func Reached(t *table.Table) positions.Request {
-	var r positions.Request
-	s := t.Closer.(*snapshot)
-	for _, p := range s.cursors {
-		to := positions.Position{Offset: min(p.position(), p.limit)}
-		r.Ranges = append(r.Ranges, positions.Range{Source: s.source.source(p.number), To: to})
-	}
-	return r
 }
 
 // snapshot reads a topic up to the offsets at which it ended when the reading began. It joins no group and commits nothing.
@@ -59,30 +50,10 @@ type snapshot struct {
 	out      *output
 	counters counters
 	began    time.Time
+	spans    map[int32]*span
 
 	latest        *item   // The item that the table has received last.
 	unreported    []*item // Rejected items that have not been logged and written yet.
 	lastReason    error   // Why the latest rejected item was rejected.
 	checkEnvelope bool    // Whether the next record is checked for an envelope that --record should remove.
-}
-
-// span makes the reader read from the time of --since, or from the beginning, up to the present end.
-func (s *snapshot) span() error {
-	s.complete = true
-	end, err := s.listOffsets(s.ctx, s.name, s.numbers(), lastStable)
-	if err != nil {
-		return err
-	}
-
-	from := offsets{}
-	if s.topic.since != "" {
-		if from, err = s.offsetsForTime(s.ctx, s.name, s.numbers(), s.topic.sinceTime.UnixMilli()); err != nil {
-			return err
-		}
-	}
-
-	for number, limit := range end {
-		s.seek(number, start{offset: from[number], lenient: true}).limit = limit
-	}
-	return nil
 }

@@ -31,6 +31,7 @@ func (s *snapshot) Next() (dataset.Message, error) {
 			return dataset.Message{}, cmp.Or(s.write(), io.EOF)
 		}
 		s.latest = x
+		s.spans[x.Partition].pass(x)
 		if x.state == rejected {
 			if err := s.Reject(x.reason); err != nil {
 				return dataset.Message{}, err

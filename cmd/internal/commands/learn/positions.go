@@ -1,0 +1,66 @@
+package learn
+
+import (
+	"context"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file reads and stores how far a model has learned its topics.
+
+// positionsOf returns those of a model. The state is zero for release 1.4.0 and the original, which store none.
+func (r *run) positionsOf(ctx context.Context, m *estimator.Model) (positions.State, error) {
+	result, err := m.Transport().Call(ctx, positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), r.name), true)
+	if outcome.Has(err, outcome.NoMethod, outcome.ProxyNoMethod, outcome.WrongType) {
+		return positions.State{}, nil
+	}
+	if err != nil {
+		return positions.State{}, err
+	}
+	return positions.ReadState(result)
+}
+
+// recordPositions tells a model of this process how far it has learned a topic, so that a consumer continues there once the
+// model is served. After an interruption, or with a share for testing, it has not learned all records up to any offset.
+func (r *run) recordPositions(ctx context.Context, m *estimator.Model) error {
+	if r.topic == nil || r.Stopped() != nil || strings.HasSuffix(r.test, "%") {
+		return nil
+	}
+	params := kafka.Reached(r.Rows.Table).Append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""))
+	_, err := m.Transport().Call(ctx, positions.Set.Name, params, false)
+	return err
+}
+
+// keepUnchanged writes the model of --from as the result, because its topic has nothing new. A nightly job needs that file
+// after a quiet day, too.
+func (r *run) keepUnchanged() (*report.Report, error) {
+	f, err := modelfile.Read(r.from)
+	if err != nil {
+		return nil, err
+	}
+	model, err := f.Model()
+	if err != nil {
+		return nil, err
+	}
+
+	// The id lets the next run replace the file.
+	if !isOwnID(f.System.ID) {
+		f.System.ID = modelID
+	}
+	if err := modelfile.Write(r.prefix+modelFile, files.Private, f.System, model.Rest()); err != nil {
+		return nil, modelfile.Detailed(err)
+	}
+
+	p := report.Of(r.file, r.Type, r.out, r.diag)
+	p.Files = []string{r.prefix + modelFile, r.prefix + configFile}
+	p.Warn(r.file, kafka.ErrNothingNew.Error()+", so "+p.Files[0]+" has the same model")
+	return p, files.Replace(r.prefix+configFile, []byte(f.System.Config))
+}
