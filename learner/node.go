@@ -72,6 +72,7 @@ type Node struct {
 	previous   atomic.Pointer[previous] // only in a cluster; nil until the model is replaced
 	converting waitlock.Mutex           // held while a previous model becomes a file
 	claims     positioned.Claims
+	copied     positioned.Copies
 	late       lateLabels
 	drain      drain
 	growth     growth

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -138,6 +139,18 @@ func (n *Node) advancing(m *service.Method, h, usual engine.Handler) engine.Hand
 		if r == nil {
 			return usual(c)
 		}
+
+		lacking := n.lackingExamples(r)
+		if lacking != nil && !slices.Contains(lacking, true) {
+			c.Out = mpack.AppendNil(c.Out) // No client receives the result of a copy.
+			return nil
+		}
+		if lacking != nil {
+			if args, r.Steps, err = selectExamples(args, r.Steps, lacking); err != nil {
+				return err
+			}
+		}
+
 		c.Args = mpack.NewReader(args)
 		c.N--
 		var recording positioned.Recording
@@ -166,6 +179,9 @@ func (n *Node) advance(c *engine.Call, r positions.Request, recording *positione
 		reached = r.ReachedBy(c.Learned)
 	}
 	n.model.Lock()
+	if r.Epoch == 0 {
+		reached = n.copied.Note(r, reached, n.stored.Positions, epoch)
+	}
 	changed := epoch != 0 && epoch == n.consumersEpoch() && recording.Advance(n.stored, reached)
 	n.model.Unlock()
 	if changed && c.Learned == 0 && n.cluster != nil {

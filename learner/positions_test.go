@@ -115,3 +115,28 @@ func TestExamplesAndPositionsAreOneChange(t *testing.T) {
 		serve(t, "classifier", config, dir, begin).expect(t, "a torn journal", want, int64(want))
 	}
 }
+
+// The copies for a challenger have no epoch. They overtake each other, get lost, and are repeated in other batches.
+func TestCopiesCountOnce(t *testing.T) {
+	const config = `{"edition": 3, "method": "adaptive"}`
+	state := filepath.Join(t.TempDir(), "state")
+	s := serve(t, "classifier", config, state, begin)
+	for _, c := range []struct {
+		what               string
+		from, to, position int64
+		examples           int
+	}{
+		{"the trial begins", 10, 20, 20, 10},
+		{"a copy overtakes two", 40, 50, 50, 20},
+		{"one of them arrives", 20, 30, 50, 30},
+		{"a refill of known records", 12, 25, 50, 30},
+		{"a refill of all", 0, 55, 55, 55},
+		{"another refill", 0, 55, 55, 55},
+	} {
+		if err := s.consume(t, 0, c.from, slices.Repeat([]string{"a"}, int(c.to-c.from))...); err != nil {
+			t.Fatal(err)
+		}
+		s.expect(t, c.what, c.examples, c.position)
+	}
+	serve(t, "classifier", config, crash(t, state), begin).expect(t, "a crash", 55, 55)
+}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -95,7 +96,11 @@ func (c *contestant) reportTrain(ctx context.Context, req *rpc.Request, r trial.
 	sample := r.Sample(arguments(req))
 	report, _ := c.report()
 	if len(r.ID) == 0 {
-		report.Scores = c.answer(ctx, req, sample)
+		// The answer to a record that the model has learned already says nothing about its quality.
+		consumed, _, err := positions.Cut(req.Params)
+		if err == nil && c.n.lackingExamples(consumed) == nil {
+			report.Scores = c.answer(ctx, req, sample)
+		}
 		return c.train(ctx, req, report.Begin(out))
 	}
 	// The example is a late label. Without its own prediction, the model can only learn it.

@@ -41,11 +41,13 @@ const statusLimit = 3 * time.Second
 func (r *run) comparison(t trial) (c comparison, err error) {
 	now := paired.Trial{Regression: t.Type == "regression", Challenger: wanted.Side(t.Challenger)}
 	silent := ""
+	var epochs [2]manifest.Epoch
 	for side, cluster := range wanted.Clusters(t.Name) {
 		record, err := manifest.Store{Coordinator: r.c, Type: t.Type, Name: cluster}.Read(r.ctx)
 		if err != nil {
 			return c, err
 		}
+		epochs[side] = record.Epoch
 		now.Models[side] = wire.ModelID(record.Epoch.Number, record.Epoch.Config)
 		actives, err := coord.FetchNodes(r.ctx, r.c, coord.ActivesPath(t.Type, cluster))
 		if err != nil {
@@ -57,6 +59,10 @@ func (r *run) comparison(t trial) (c comparison, err error) {
 	}
 	tallies, pending, err := r.tallies(t.Pair)
 	c = comparison{paired.Decide(now, tallies), pending}
+	if c.Better == paired.Challenger && t.diverged(epochs) {
+		c.Better = paired.Undecided
+		c.Reason = "the current model was replaced during the trial, so the challenger may be ahead only because it knows examples that were sent again"
+	}
 	if silent != "" {
 		c.Better, c.Equivalent = paired.Undecided, false
 		c.Reason = "there is no answer from " + silent + ": it has no active server"

@@ -1,0 +1,44 @@
+package learner
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file keeps a challenger from learning a record twice.
+
+// lackingExamples reports for each example of a call whether the model has yet to learn it. It returns nil if that holds for
+// all. Only the copies for a challenger can have others, because their requests are not checked.
+func (n *Node) lackingExamples(r *positions.Request) []bool {
+	if r == nil || r.Epoch != 0 {
+		return nil
+	}
+
+	n.model.RLock()
+	defer n.model.RUnlock()
+	lacking := n.copied.Lacking(*r, n.stored.Positions, n.consumersEpoch())
+	if !slices.Contains(lacking, false) {
+		return nil
+	}
+	return lacking
+}
+
+// selectExamples returns the arguments and the steps of a call with only some of the examples in its first argument.
+func selectExamples(args []byte, steps []positions.Step, selected []bool) ([]byte, []positions.Step, error) {
+	r := mpack.NewReader(args)
+	d := mpack.Decode(&r)
+	d.ArrayOf(len(selected))
+
+	var examples []byte
+	var kept []positions.Step
+	for i := range selected {
+		example := mpack.Read(d, (*mpack.Reader).Object)
+		if selected[i] {
+			examples = append(examples, example...)
+			kept = append(kept, steps[i])
+		}
+	}
+	return slices.Concat(mpack.AppendArrayHeader(nil, len(kept)), examples, r.Rest()), kept, d.Err()
+}
