@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/internal/wire/redact"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -113,6 +114,16 @@ func (n *Node) newServer() *rpc.Server {
 			own = activity.Cluster{Type: n.service.Type, Name: n.modelName()}
 		}
 		return own
+	}
+	policy.Query = func(method string) bool {
+		m, ok := n.service.Method(method)
+		return ok && m.Query
+	}
+	policy.Redactor = func(method string, _ []byte) access.Redactor {
+		if !redact.Needed(method) {
+			return nil
+		}
+		return func(result []byte) ([]byte, error) { return redact.Result(n.service, method, result) }
 	}
 	if n.cluster != nil {
 		policy.Members = n.cluster.hosts

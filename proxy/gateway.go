@@ -4,10 +4,12 @@ import (
 	"context"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/internal/wire/redact"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -45,6 +47,23 @@ func (p *Proxy) roleOf(method string) service.Role {
 		return p.methods[i].Role
 	}
 	return p.methods[0].of.RoleOf(method)
+}
+
+// openToQuery reports whether the role query may call a method. All services agree on that.
+func (p *Proxy) openToQuery(method string) bool {
+	if i := slices.IndexFunc(p.methods, func(m served) bool { return m.Name == method }); i >= 0 {
+		return p.methods[i].Query
+	}
+	return slices.ContainsFunc(service.Unnamed(), func(m service.Method) bool { return m.Name == method && m.Query })
+}
+
+// redactor returns the function that redacts the result of a call for the role query, or nil if it needs none.
+func (p *Proxy) redactor(method string, params []byte) access.Redactor {
+	if !redact.Needed(method) {
+		return nil
+	}
+	table, _ := service.Lookup(p.modelOf(method, params).Type) // without a table, redacting fails
+	return func(result []byte) ([]byte, error) { return redact.Result(table, method, result) }
 }
 
 // modelOf returns the model to which a call is forwarded, or none.

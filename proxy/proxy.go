@@ -146,7 +146,7 @@ func New(opt Options) *Proxy {
 	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: opt.PoolExpire, Conns: sharedCommits})
 	p.server = rpc.NewServer(rpc.Options{
 		RawSyscalls: true,
-		Access:      &access.Policy{Settings: opt.Access, Role: p.roleOf, Model: p.modelOf, Log: p.log},
+		Access:      &access.Policy{Settings: opt.Access, Role: p.roleOf, Query: p.openToQuery, Redactor: p.redactor, Model: p.modelOf, Log: p.log},
 		IdleTimeout: opt.Timeout,
 		Limits:      opt.Limits,
 		Logger:      p.log,

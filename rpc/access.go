@@ -62,6 +62,7 @@ func (m *method) restricted() bool { return m.name != methodAuthenticate && !m.p
 func (s *Server) restrict(m *method) {
 	if a := s.opt.Access; a != nil && m.restricted() {
 		m.role = a.Role(m.name)
+		m.query = m.role == role.Read && a.Query != nil && a.Query(m.name)
 		m.audited = m.role == role.Admin && a.Audit != nil
 	}
 }
@@ -132,6 +133,34 @@ func (c *conn) change(caller cert.Caller) {
 	c.async.waitUntilIdle() // other goroutines read the caller
 	c.setCaller(caller)
 	c.setReadDeadline()
+}
+
+// mayCall reports whether the caller's role is sufficient for a method.
+func (c *conn) mayCall(m *method) bool {
+	return c.role.Includes(m.role) || c.role == role.Query && m.query
+}
+
+// redactor returns what must be applied to the result of the current request, or nil.
+func (c *conn) redactor(m *method) access.Redactor {
+	if c.role != role.Query || !m.query {
+		return nil
+	}
+	return c.s.opt.Access.Redactor(m.name, c.req.Params)
+}
+
+// invokeRedacted calls a handler, and appends its redacted result to c.out.
+func (c *conn) invokeRedacted(m *method, redact access.Redactor) ([]byte, error) {
+	result, err := m.sync(c.ctx, &c.req, nil)
+	if err != nil {
+		return nil, err
+	}
+	if c.req.attached != nil {
+		result = append(result, c.req.attached.body...)
+		c.req.detach()
+	}
+
+	result, err = redact(result)
+	return append(c.out, result...), err
 }
 
 // permit returns a method that the caller's role does not include, if the caller may
@@ -208,7 +237,7 @@ func (s *Server) present(secret string, from net.Addr, caller cert.Caller) (cert
 		s.opt.Access.Refused(from, caller, methodAuthenticate, ErrToken)
 		return caller, t, false
 	}
-	if t.Role > role.Parse(caller.Role) || t.Models != "" || caller.Models != "" {
+	if !role.Parse(caller.Role).Includes(t.Role) || t.Models != "" || caller.Models != "" {
 		caller = cert.Caller{Name: t.Name, Role: t.Role.String(), Models: t.Models}
 	}
 	return caller, t, true
@@ -257,7 +286,7 @@ func (s *Server) Caller(ctx context.Context, secret string) (cert.Caller, error)
 // Permit returns an error, and records it, if the caller of an HTTP request may not have
 // what it asks for.
 func (s *Server) Permit(ctx context.Context, caller cert.Caller, what string, need role.Role) error {
-	if role.Parse(caller.Role) >= need {
+	if role.Parse(caller.Role).Includes(need) {
 		return nil
 	}
 	c := ctx.Value(connKey{}).(*conn)

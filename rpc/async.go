@@ -5,6 +5,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -28,6 +29,13 @@ type Reply struct {
 	notify bool
 	ready  bool
 	buf    []byte // the reply, if it was ready before earlier ones
+
+	terms *terms // nil for most calls
+}
+
+// terms is what access control needs when an asynchronous call ends, and its request is gone.
+type terms struct {
+	redact access.Redactor // may be nil
 }
 
 // Send replies with a result, one MessagePack object, which it does not
@@ -84,10 +92,20 @@ func (c *conn) startAsync(m *method) {
 		return
 	}
 	r := a.add(m, &c.req)
+	r.terms = c.terms(m)
 	if err := c.invokeAsync(m, r); err != nil {
 		r.Fail(&c.batch, err)
 	}
 	c.releaseThread()
+}
+
+// terms returns those of the current request, or nil if it has none.
+func (c *conn) terms(m *method) *terms {
+	redact := c.redactor(m)
+	if redact == nil {
+		return nil
+	}
+	return &terms{redact: redact}
 }
 
 // invokeAsync calls an asynchronous handler. A panic before it has replied is
@@ -143,6 +161,9 @@ func (a *replies) add(m *method, req *Request) *Reply {
 // finish queues a reply for writing, and later ones that were ready before it.
 func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 	c := a.c
+	if err == nil && r.terms != nil && r.terms.redact != nil {
+		result, err = r.terms.redact(result)
+	}
 	if err == nil && !r.notify {
 		if err = c.s.opt.Memory.Reply(len(result)); err != nil {
 			result = nil

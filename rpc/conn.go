@@ -228,7 +228,7 @@ func (c *conn) dispatch() {
 	m := c.lookup()
 	if m != nil && c.req.Caller.Models != "" && m.restricted() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
 		m = c.denied(m, role.Node)
-	} else if m != nil && c.role < m.role {
+	} else if m != nil && !c.mayCall(m) {
 		m = c.permit(m)
 	}
 	if m != nil && m.async != nil {
@@ -315,6 +315,9 @@ func (c *conn) invoke(m *method) (out []byte, err error) {
 		return nil, c.turn.failed
 	}
 	defer c.recoverPanic(m, &err)
+	if redact := c.redactor(m); redact != nil {
+		return c.invokeRedacted(m, redact)
+	}
 	return m.sync(c.ctx, &c.req, c.out)
 }
 

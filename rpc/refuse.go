@@ -28,10 +28,10 @@ func (c *conn) tooLarge() error {
 	}
 	m := (*c.s.methods.Load())[string(c.req.Method)]
 	if m != nil && m.role == role.Node && c.in.limit < c.s.maxFrame() {
-		if c.role < m.role {
+		if !c.mayCall(m) {
 			m = c.permit(m)
 		}
-		if c.role >= role.Node {
+		if c.role == role.Node {
 			c.in.limit = c.s.maxFrame()
 			return nil
 		}

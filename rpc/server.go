@@ -145,6 +145,7 @@ type method struct {
 	bounded bool      // counts against Threads
 	audited bool      // calls are recorded
 	role    role.Role // that it requires
+	query   bool      // the role query may call it, too
 	slow    atomic.Bool
 
 	latency           recorder // of all calls that have ended

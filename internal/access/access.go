@@ -35,6 +35,10 @@ type Policy struct {
 	Settings
 	// Role returns the role that a method requires.
 	Role func(method string) role.Role
+	// Query reports whether the role query may call a method that otherwise requires Read. If it is nil, it may call none.
+	Query func(method string) bool
+	// Redactor returns the Redactor for a call by the role query, or nil if its result needs none. It must be set if Query is.
+	Redactor func(method string, params []byte) Redactor
 	// Model returns the model that a call concerns, or none if the call may concern others, too.
 	// Callers with a token for some models may make no other calls; if it is nil, none.
 	Model func(method string, params []byte) activity.Cluster
@@ -47,6 +51,9 @@ type Policy struct {
 
 	logged, looked Recent
 }
+
+// Redactor returns a copy of an encoded result without the values of learned rows.
+type Redactor func(result []byte) ([]byte, error)
 
 const (
 	logPeriod  = time.Minute
@@ -231,7 +238,7 @@ func ParseNetworks(list string) ([]Network, error) {
 			return nil, fmt.Errorf("plain: %q is not a network such as 10.0.0.0/8", text)
 		}
 		if n.Role == role.None && name != role.None.String() {
-			return nil, fmt.Errorf("plain: %q needs a role after =: none, read, write, admin or node", part)
+			return nil, fmt.Errorf("plain: %q needs a role after =: none, query, read, write, admin or node", part)
 		}
 		all = append(all, n)
 	}

@@ -48,7 +48,7 @@ const Node = "node"
 // Caller is who is at the other end of a connection.
 type Caller struct {
 	Name string // from the certificate
-	Role string // Node, or the certificate's organizational unit: read, write or admin
+	Role string // Node, or the certificate's organizational unit: query, read, write or admin
 
 	Models token.Models // to which a token limits the caller
 }

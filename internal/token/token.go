@@ -12,6 +12,8 @@
 //	#only:NAME ROLE HASH MODEL,... [EXPIRY]
 //
 // Release 272f884 and earlier ones take these for comments, so they refuse the tokens.
+// For the same effect, the line of a token with the role query has the further prefix "#query:".
+// Release 1.5.0 would reject the whole file because of a role that it does not know.
 //
 // The functions change the content of the file in memory, because it may be stored
 // elsewhere, too.
@@ -33,14 +35,15 @@ import (
 )
 
 const (
-	prefix = "jbt_"
-	only   = "#only:"
+	prefix    = "jbt_"
+	only      = "#only:"
+	queryMark = "#query:"
 )
 
 // Token describes a token.
 type Token struct {
 	Name    string
-	Role    role.Role // Read, Write or Admin
+	Role    role.Role // Query, Read, Write or Admin
 	Expires time.Time // zero: never
 	Models  Models
 	hash    [sha256.Size]byte
@@ -55,7 +58,7 @@ func Parse(file []byte) ([]Token, error) {
 	number := 0
 	for line := range bytes.Lines(file) {
 		number++
-		fields := strings.Fields(string(line))
+		fields := words(line)
 		if len(fields) == 0 || strings.HasPrefix(fields[0], "#") && !strings.HasPrefix(fields[0], only) {
 			continue
 		}
@@ -66,6 +69,15 @@ func Parse(file []byte) ([]Token, error) {
 		all = append(all, t)
 	}
 	return all, nil
+}
+
+// words splits a line of the file, without the mark of the role query. Comments that only begin like that mark stay comments.
+func words(line []byte) []string {
+	fields := strings.Fields(string(line))
+	if len(fields) > 1 && fields[1] == role.Query.String() {
+		fields[0] = strings.TrimPrefix(fields[0], queryMark)
+	}
+	return fields
 }
 
 func parse(fields []string) (Token, error) {
@@ -82,8 +94,8 @@ func parse(fields []string) (Token, error) {
 		return Token{}, fmt.Errorf("%d words instead of a name, a role, a hash and maybe an expiry", len(fields))
 	}
 	t := Token{Name: name, Role: role.Parse(fields[1]), Models: models}
-	if t.Role == role.None || t.Role == role.Node {
-		return Token{}, fmt.Errorf("the role %.20q is not read, write or admin", fields[1])
+	if !t.Role.ForClients() {
+		return Token{}, fmt.Errorf("the role %.20q is not %s", fields[1], role.OfClients)
 	}
 	if n, err := hex.Decode(t.hash[:], []byte(fields[2][:min(len(fields[2]), 2*sha256.Size)])); err != nil || n != sha256.Size || len(fields[2]) != 2*sha256.Size {
 		return Token{}, fmt.Errorf("the hash of %.40q is not a SHA-256 in hexadecimal", t.Name)
@@ -103,8 +115,8 @@ func Add(file []byte, t Token) (changed []byte, secret string, err error) {
 	if t.Name == "" || len(t.Name) > 100 || t.Name[0] == '#' || strings.ContainsFunc(t.Name, func(r rune) bool { return unicode.IsSpace(r) || !unicode.IsPrint(r) }) {
 		return nil, "", fmt.Errorf("%.100q cannot be the name of a token: it must be a short word", t.Name)
 	}
-	if t.Role == role.None || t.Role == role.Node {
-		return nil, "", fmt.Errorf("a token cannot have the role %s, only read, write or admin", t.Role)
+	if !t.Role.ForClients() {
+		return nil, "", fmt.Errorf("a token cannot have the role %s, only %s", t.Role, role.OfClients)
 	}
 	all, err := Parse(file)
 	if err != nil {
@@ -120,6 +132,9 @@ func Add(file []byte, t Token) (changed []byte, secret string, err error) {
 	changed = bytes.Clone(file)
 	if len(changed) > 0 && changed[len(changed)-1] != '\n' {
 		changed = append(changed, '\n')
+	}
+	if t.Role == role.Query {
+		changed = append(changed, queryMark...)
 	}
 	if t.Models == "" {
 		changed = fmt.Appendf(changed, "%s %s %x", t.Name, t.Role, hash)
@@ -137,7 +152,7 @@ func Remove(file []byte, name string) ([]byte, error) {
 	var rest []byte
 	found := false
 	for line := range bytes.Lines(file) {
-		if fields := strings.Fields(string(line)); len(fields) > 0 && strings.TrimPrefix(fields[0], only) == name {
+		if fields := words(line); len(fields) > 0 && strings.TrimPrefix(fields[0], only) == name {
 			found = true
 			continue
 		}

@@ -96,3 +96,23 @@ func FuzzParse(f *testing.F) {
 		}
 	})
 }
+
+// Earlier releases must take the line of a token with the role query for a comment.
+func TestQueryTokens(t *testing.T) {
+	for _, models := range []Models{"", "mail"} {
+		file, secret, err := Add(nil, Token{Name: "shop", Role: role.Query, Models: models})
+		if err != nil || !strings.HasPrefix(string(file), "#query:") {
+			t.Fatalf("the file is %q, %v", file, err)
+		}
+
+		all, err := Parse(append([]byte("#query: a comment\n"), file...))
+		got, found := Find(all, secret, time.Now())
+		if !found || got.Name != "shop" || got.Role != role.Query || got.Models != models {
+			t.Errorf("%q has %+v, %v", file, got, err)
+		}
+
+		if rest, err := Remove(file, "shop"); err != nil || len(rest) > 0 {
+			t.Errorf("after the removal, the file is %q, %v", rest, err)
+		}
+	}
+}

@@ -92,6 +92,8 @@ type Method struct {
 	// Commits is set for a Broadcast method whose calls a cluster with a manifest executes in a commit.
 	// Proxies then send them to one server.
 	Commits bool
+	// Query is set for a method with the role Read that callers with the lower role query may call, too.
+	Query bool
 }
 
 // Leaving is the error of a server that is leaving its cluster and no longer

@@ -13,8 +13,8 @@ var (
 	similar    = result{"rows", "[id_with_score]", "The rows and their similarities, the most similar first."}
 	near       = result{"rows", "[id_with_score]", "The rows and their distances, the nearest first."}
 	allRows    = query("get_all_rows", "Returns the ids of all rows.", nil, result{"ids", "[string]", "The ids."})
-	getColumns = query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
-		result{"columns", "[column]", "The columns in the order of their keys."})
+	getColumns = open(query("get_columns", "Returns what the keys of the data mean to the model; needs edition 2 or later.", nil,
+		result{"columns", "[column]", "The columns in the order of their keys."}))
 	getExample = query("get_example", "Returns the approximate median of each column of numbers, to show what usual data look like.",
 		nil, result{"row", "datum", "The medians; empty in edition 1, and if the model does not standardize numbers."})
 	clearRow     = deleting(keyedLearn("clear_row", 2, "Deletes a row.", args{rowID}, done, AllAnd))

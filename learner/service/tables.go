@@ -93,7 +93,7 @@ func collected(name, doc string, a args, r result) Method {
 
 // evaluated returns the method get_evaluation, which all servers answer.
 func evaluated(doc, typ string) Method {
-	m := query("get_evaluation", doc, nil, result{"evaluation", typ, "How good the answers were."})
+	m := open(query("get_evaluation", doc, nil, result{"evaluation", typ, "How good the answers were."}))
 	m.Routing, m.Aggregation = Broadcast, Evaluate
 	return m
 }
@@ -117,6 +117,13 @@ func internal(name, doc string, a args, r result) Method {
 func asked(name, doc string, a args, r result) Method {
 	m := query(name, doc, a, r)
 	m.Role, m.Routing = Node, Internal
+	return m
+}
+
+// open returns m so that the role query may call it. Its result must have no values of learned rows,
+// except for those that package redact removes.
+func open(m Method) Method {
+	m.Query = true
 	return m
 }
 
@@ -155,16 +162,16 @@ func clearMethod(doc string) Method {
 }
 
 var common = []Method{
-	query("get_config", "Returns the configuration.", nil,
-		result{"config", "string", "The configuration's JSON text, as it was given."}),
+	open(query("get_config", "Returns the configuration.", nil,
+		result{"config", "string", "The configuration's JSON text, as it was given."})),
 	admin(collected("save", "Saves the model to a file on each server.",
 		args{{"id", "string", "A name for the file, of printable ASCII characters without a slash."}},
 		result{"paths", "{string: string}", "The path of the file on each server."})),
 	// load locks the model itself, after decoding the file.
 	admin(unlocked(everywhere("load", "Replaces the model by one that was saved on the same server.",
 		args{{"id", "string", "The name given to save."}}, done, AllAnd))),
-	collected("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
-		result{"status", "{string: {string: string}}", "For each server, its values by name."}),
+	open(collected("get_status", "Returns the state of each server: its version, options, memory and model.", nil,
+		result{"status", "{string: {string: string}}", "For each server, its values by name."})),
 }
 
 var unnamed = []Method{
@@ -172,5 +179,5 @@ var unnamed = []Method{
 		Result: done.field(), Role: Admin, Routing: Internal},
 	{Name: "get_proxy_status", Doc: "Returns the state of a proxy: its version, options, memory and counts of calls.",
 		Result: result{"status", "{string: {string: string}}", "For the proxy, its values by name."}.field(),
-		Role:   Read, Routing: Internal},
+		Role:   Read, Query: true, Routing: Internal},
 }

@@ -9,8 +9,8 @@ var weightService = &Service{
 	Methods: []Method{
 		uncounted(learn("update", "Counts a datum as a document and returns its features.",
 			args{{"d", "datum", "The datum."}}, features)),
-		query("calc_weight", "Returns the features of a datum without counting it.",
-			args{{"d", "datum", "The datum."}}, features),
+		open(query("calc_weight", "Returns the features of a datum without counting it.",
+			args{{"d", "datum", "The datum."}}, features)),
 		getColumns,
 		uncounted(clearMethod("Deletes all counts of documents.")),
 	},

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -24,7 +25,7 @@ type callerKey struct{}
 // caller returns who makes a request.
 func caller(r *http.Request) cert.Caller { return r.Context().Value(callerKey{}).(cert.Caller) }
 
-// identify only passes on requests of callers who may read.
+// identify only passes on requests of callers who may read their path.
 func (s *site) identify(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		c, err := s.server.Caller(r.Context(), secret(r))
@@ -34,7 +35,7 @@ func (s *site) identify(next http.Handler) http.Handler {
 			}
 		}
 		r = r.WithContext(context.WithValue(r.Context(), callerKey{}, c))
-		if err == nil && !unguarded[r.URL.Path] {
+		if err == nil && needsRead(r) {
 			err = s.permit(w, r, r.URL.Path, role.Read)
 		}
 		if errors.Is(err, rpc.ErrToken) {
@@ -72,6 +73,14 @@ func (s *site) permit(w http.ResponseWriter, r *http.Request, what string, need 
 	default:
 		return &callError{status: http.StatusForbidden, Code: "forbidden", Message: err.Error()}
 	}
+}
+
+// permitCall is like permit for a method.
+func (s *site) permitCall(w http.ResponseWriter, r *http.Request, m *service.Method) error {
+	if m.Query && hasQueryRole(r) {
+		return nil
+	}
+	return s.permit(w, r, m.Name, m.Role)
 }
 
 // unauthorized returns the error for a caller who should present a valid token.

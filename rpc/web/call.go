@@ -48,7 +48,7 @@ func (s *site) call(w http.ResponseWriter, r *http.Request) {
 		err = allowed(w, r, t.Method)
 	}
 	if err == nil {
-		err = s.permit(w, r, t.Name, t.Role)
+		err = s.permitCall(w, r, t.Method)
 	}
 	var compressed bool
 	if err == nil {

@@ -27,7 +27,7 @@ func (s *site) cluster(w http.ResponseWriter, r *http.Request) {
 	}
 	defer l.Close()
 	if !strings.Contains(r.Header.Get("Accept"), "text/event-stream") {
-		reply(w, http.StatusOK, <-l.Views)
+		reply(w, http.StatusOK, visibleView(r, <-l.Views))
 		return
 	}
 	s.sendEvents(w, r, l.Views)
@@ -64,7 +64,7 @@ func (s *site) sendEvents(w http.ResponseWriter, r *http.Request, views <-chan [
 			if !ok {
 				return
 			}
-			event = append(append(append(event, "data: "...), view...), "\n\n"...)
+			event = append(append(append(event, "data: "...), visibleView(r, view)...), "\n\n"...)
 			ctrl.SetWriteDeadline(time.Now().Add(eventPause)) //nolint:errcheck // if that fails, so does writing
 			if _, err := w.Write(event); err != nil || ctrl.Flush() != nil {
 				return

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/redact"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/learner/service/jsonwire"
@@ -44,7 +45,7 @@ func (s *site) evaluation(w http.ResponseWriter, r *http.Request) {
 	}
 	var text []byte
 	if err == nil {
-		text, err = s.evaluations.get(of, func() ([]byte, error) { return s.evaluate(r.Context(), of) })
+		text, err = s.latestEvaluation(r.Context(), of, hasQueryRole(r))
 	}
 	if err != nil {
 		fail(w, explainCluster(err))
@@ -57,6 +58,15 @@ func (s *site) evaluation(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	reply(w, http.StatusOK, text)
+}
+
+// latestEvaluation returns the whole or the redacted evaluation of a cluster. Each kind has its own cache.
+func (s *site) latestEvaluation(ctx context.Context, of activity.Cluster, redacted bool) ([]byte, error) {
+	cache := &s.evaluations
+	if redacted {
+		cache = &s.redacted
+	}
+	return cache.get(of, func() ([]byte, error) { return s.evaluate(ctx, of, redacted) })
 }
 
 // get returns the evaluation of a cluster, which it makes again if it is not fresh.
@@ -81,7 +91,7 @@ func (e *evaluations) get(of activity.Cluster, evaluate func() ([]byte, error)) 
 }
 
 // evaluate calls get_evaluation on all servers of a cluster.
-func (s *site) evaluate(ctx context.Context, of activity.Cluster) ([]byte, error) {
+func (s *site) evaluate(ctx context.Context, of activity.Cluster, redacted bool) ([]byte, error) {
 	services, _ := service.Lookup(of.Type)
 	if services == nil {
 		return []byte("null"), nil
@@ -101,6 +111,9 @@ func (s *site) evaluate(ctx context.Context, of activity.Cluster) ([]byte, error
 		return nil, err
 	}
 	sum, err := evaluation.Merge(nil, results)
+	if err == nil && redacted {
+		sum, err = redact.Result(services, m.Name, sum)
+	}
 	if err != nil {
 		return nil, err
 	}

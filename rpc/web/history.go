@@ -37,7 +37,7 @@ func (s *site) history(w http.ResponseWriter, r *http.Request) {
 		ctx, cancel := context.WithTimeout(r.Context(), challengerLimit)
 		defer cancel()
 		other := activity.Cluster{Type: of.Type, Name: of.Name + wanted.ChallengerSuffix}
-		if text, err := s.evaluations.get(other, func() ([]byte, error) { return s.evaluate(ctx, other) }); err == nil {
+		if text, err := s.latestEvaluation(ctx, other, hasQueryRole(r)); err == nil {
 			result.Challenger = text
 		}
 	}

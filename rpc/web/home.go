@@ -36,12 +36,16 @@ type overview struct {
 	See     []string               `json:"see"`
 
 	Models []activity.Cluster `json:"models,omitzero"` // of a gateway
+
+	// Redacted is set for a caller with the role query, which gets no values of rows.
+	Redacted bool `json:"redacted,omitempty"`
 }
 
 type methodInfo struct {
 	Name        string      `json:"name"`
 	Description string      `json:"description"`
-	Role        string      `json:"role"` // read, write or admin
+	Role        string      `json:"role"`            // read, write or admin
+	Query       bool        `json:"query,omitempty"` // the role query may call it, too
 	Path        string      `json:"path"`
 	Arguments   []fieldInfo `json:"arguments"`
 	Result      fieldInfo   `json:"result"`
@@ -89,7 +93,7 @@ func (s *site) overview(table *service.Service) *overview {
 		}
 		entry := methodInfo{
 			Name: m.Name, Description: m.Doc, Role: m.Role.String(), Path: s.path(m.Name), Arguments: []fieldInfo{},
-			Result: info(m.Result), Example: jsonwire.ExampleBody(&m),
+			Result: info(m.Result), Example: jsonwire.ExampleBody(&m), Query: m.Query,
 		}
 		o.addStructs(m.Result.Type)
 		for _, a := range m.Args {
@@ -126,11 +130,14 @@ func (s *site) home(w http.ResponseWriter, r *http.Request) {
 	if name := r.FormValue("name"); name != "" {
 		table, _, _ = s.service(r.FormValue("type"), name) // a gateway without this model lists the others
 	}
+	about := s.overview(table)
+	about.Redacted = hasQueryRole(r)
+
 	var b bytes.Buffer
 	enc := json.NewEncoder(&b)
 	enc.SetEscapeHTML(false)
 	enc.SetIndent("", " ")
-	enc.Encode(s.overview(table)) //nolint:errcheck // it has only strings and numbers
+	enc.Encode(about) //nolint:errcheck // it has only strings and numbers
 	w.Header().Set("Vary", "Accept")
 	reply(w, http.StatusOK, bytes.TrimSpace(b.Bytes()))
 }

@@ -19,7 +19,7 @@
 //	GET  /openapi.json                  the methods in OpenAPI 3.1
 //	GET  /client/python                 the Python client as a zip file
 //
-// A new route is a line in site.routes.
+// A new route is a line in site.routes. It is closed to the role query unless queryRoutes lists it.
 package web
 
 import (
@@ -94,6 +94,7 @@ func Attach(s *rpc.Server, o Options) {
 	closing, stop := context.WithCancel(context.Background())
 	w := &site{Options: o, server: s, started: time.Now(), closing: closing}
 	w.evaluations.all = make(map[activity.Cluster]*cached)
+	w.redacted.all = make(map[activity.Cluster]*cached)
 	h := &http.Server{
 		Handler:           newGuard(o.Settings, o.Addr, w.trustedByAddress).protect(w.identify(w.routes())),
 		ReadHeaderTimeout: headerTime,
@@ -115,6 +116,7 @@ type site struct {
 	closing context.Context // ends when the server stops
 
 	evaluations evaluations
+	redacted    evaluations // for the role query
 }
 
 // routes returns the handler of all paths. A token for some models opens only those of limited.

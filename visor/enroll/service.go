@@ -204,12 +204,11 @@ func (s *Service) issue(ctx context.Context, req *rpc.Request, out []byte) ([]by
 		return out, err
 	}
 	lifetime := time.Duration(seconds) * time.Second
-	switch as {
-	case cert.Node:
+	switch {
+	case as == cert.Node:
 		name, lifetime = req.Caller.Name, s.Lifetime
-	case role.Read.String(), role.Write.String(), role.Admin.String():
-	default:
-		return out, fmt.Errorf("%.20q is not a role: read, write or admin", as)
+	case !role.Parse(as).ForClients():
+		return out, fmt.Errorf("%.20q is not a role: %s", as, role.OfClients)
 	}
 	authority, err := cert.OpenAuthority(s.Certs.Dir())
 	if err != nil {

@@ -1,5 +1,5 @@
 // What a model knows about its data: its columns, and the method that learns them.
-import {ask, method} from './server.js';
+import {ask, method, server} from './server.js';
 
 const most = 40; // fields
 
@@ -23,6 +23,7 @@ export async function describe() {
 
 // example returns a value of a column, or nothing if the model keeps none.
 function example({key, kind, min, max, values}) {
+  if (server.about.redacted) return '';
   if (kind === 'time') return new Date(max * 1000).toISOString().replace(/(T00:00:00)?\.000Z$/, '');
   if (kind !== 'number') return values[0]?.value ?? '';
   const middle = (min + max) / 2;

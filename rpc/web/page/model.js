@@ -102,7 +102,7 @@ function push(m, said, was) {
 function mistakes() {
   const number = data.mistakes[0]?.value !== undefined;
   return h('section', null, h('div', {class: 'head'}, h('h2', null, 'Latest mistakes')),
-    data.mistakes.length ? null : h('p', {class: 'dim after'}, 'None yet.'),
+    data.mistakes.length ? null : h('p', {class: 'dim after'}, server.about.redacted ? 'They need the role read.' : 'None yet.'),
     data.mistakes.slice(0, 8).map((m, i) => {
       const open = opened < 0 ? i === 0 : m.at === opened, text = textOf(m.data);
       const said = number ? short(m.answer) : m.answer, was = number ? short(m.value) : m.label;

@@ -24,6 +24,8 @@ const shared = () => server.about.models?.filter(m => m.name === clusterName()).
 // call calls a method with its JSON body and returns the text of the result. The
 // server's own text is the message of the error.
 export async function call(name, body, signal) {
+  // Views repeat their calls, and each refusal would be audited.
+  if (server.about.redacted && !method(name).query) throw new Error(`${name} needs the role ${method(name).role}`);
   const answer = await fetch(`.${path(name)}`, {method: 'POST', body: body === undefined ? undefined : JSON.stringify(body), signal});
   const text = await answer.text();
   if (!answer.ok) {

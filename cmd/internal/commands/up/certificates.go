@@ -48,7 +48,7 @@ func CertificateCommand() *cli.Command {
 			command.New(command.Spec{
 				Name: "issue", Usage: "write a certificate for a client to a directory", Args: "DIR",
 				Flags: flags(
-					&cli.StringFlag{Name: "role", Usage: "what the client may do: read, write or admin", Value: "read"},
+					&cli.StringFlag{Name: "role", Usage: "what the client may do: " + role.OfClients, Value: "read"},
 					&cli.StringFlag{Name: "name", Usage: "`NAME` of the client, with which its certificate can be revoked; required"},
 					&cli.IntFlag{Name: "days", Usage: "how long the certificate is valid", Value: 365}),
 				Run: action((*tool).issue),
@@ -91,8 +91,8 @@ func (t *tool) invite() error {
 
 func (t *tool) issue() error {
 	r := role.Parse(t.cli.String("role"))
-	if r == role.None || r == role.Node {
-		return fmt.Errorf("the role %q is not read, write or admin", t.cli.String("role"))
+	if !r.ForClients() {
+		return fmt.Errorf("the role %q is not %s", t.cli.String("role"), role.OfClients)
 	}
 	days := t.cli.Int("days")
 	if err := checkDays(days); err != nil {

@@ -55,9 +55,9 @@ func TokenCommand() *cli.Command {
 }
 
 // tokenFlags returns the options for a new token, with a default role.
-func tokenFlags(role string) []cli.Flag {
+func tokenFlags(defaultRole string) []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "role", Usage: "what clients with the token may do: read, write or admin", Value: role},
+		&cli.StringFlag{Name: "role", Usage: "what clients with the token may do: " + role.OfClients, Value: defaultRole},
 		&cli.StringFlag{Name: "name", Usage: "`NAME` for the list and the log; default: the role and a number"},
 		&cli.DurationFlag{Name: "expires", Usage: "how long the token is valid, as in 720h; default: until it is removed"},
 	}

@@ -1,0 +1,48 @@
+package web
+
+import (
+	"encoding/json"
+	"net/http"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/role"
+	cluster "github.com/jubatus/jubatus-go/rpc/web/overview"
+)
+
+// queryRoutes has the first elements of the paths that are open to the role query. Their handlers must not
+// send it values of rows. All other paths need the role read.
+var queryRoutes = map[string]bool{
+	"": true, "page": true, "openapi.json": true, "client": true, "metrics": true, "targets": true,
+	"v1": true, "cluster": true, "evaluation": true, "history": true,
+}
+
+// hasQueryRole reports whether the caller has only the role query.
+func hasQueryRole(r *http.Request) bool { return caller(r).Role == role.Query.String() }
+
+// needsRead reports whether a request is refused unless its caller has the role read.
+func needsRead(r *http.Request) bool {
+	first, _, _ := strings.Cut(strings.TrimPrefix(r.URL.Path, "/"), "/")
+	open := unguarded[r.URL.Path] || hasQueryRole(r) && queryRoutes[first]
+	return !open
+}
+
+// visibleView returns what the caller may see of an encoded view. The role query gets nothing that
+// processes have logged, because errors and warnings can quote rows.
+func visibleView(r *http.Request, encoded []byte) []byte {
+	if !hasQueryRole(r) {
+		return encoded
+	}
+
+	var view cluster.View
+	_ = json.Unmarshal(encoded, &view) // this process has encoded it
+	view.Log = []cluster.Line{}
+	view.Problem, _, _ = strings.Cut(view.Problem, ": ") // the rest can be the last output of a crashed server
+	for _, p := range view.Processes {
+		for i := range p.Children {
+			p.Children[i].Reason = ""
+		}
+	}
+
+	redacted, _ := json.Marshal(view) // it has only text and finite numbers
+	return redacted
+}
