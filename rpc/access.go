@@ -32,6 +32,9 @@ const (
 // methodAuthenticate is the method with which a caller presents a token.
 const methodAuthenticate = "authenticate"
 
+// methodMix needs the role admin, but machines call it for each version and backup. Their calls are not audited.
+const methodMix = "do_mix"
+
 // identity is who uses a connection.
 type identity struct {
 	role      role.Role
@@ -186,9 +189,40 @@ func (s *Server) deny(what string, need role.Role, from net.Addr, caller cert.Ca
 	return s.opt.Access.Deny(what, need, from, caller, encrypted)
 }
 
-// record writes a call to the audit file.
-func (c *conn) record(m *method, err error) {
-	c.s.opt.Access.Record(c.req.Remote, c.req.Caller, m.name, true, err)
+// terms is what access control needs when a call ends. Its request may be gone by then.
+type terms struct {
+	redact access.Redactor // may be nil
+
+	audited   bool
+	model     string
+	forwarded bool // by a proxy
+}
+
+// terms returns those of the current request, or nil if it is neither audited nor redacted.
+func (c *conn) terms(m *method) *terms {
+	if redact := c.redactor(m); redact != nil {
+		return &terms{redact: redact}
+	}
+	if !m.audited || m.name == methodMix && c.role == role.Node {
+		return nil
+	}
+
+	t := &terms{audited: true, forwarded: c.role == role.Node && c.req.Relayed()}
+	if modelOf := c.s.opt.Access.Model; modelOf != nil {
+		t.model = modelOf(m.name, c.req.Params).Name
+	}
+	return t
+}
+
+// record writes a call to the audit file if its terms, which may be nil, require that.
+func (c *conn) record(m *method, t *terms, err error) {
+	if t == nil || !t.audited {
+		return
+	}
+	e := access.CallEvent(c.req.Remote, c.req.Caller, m.name, true, err)
+	e.Model = t.model
+	e.Forwarded = t.forwarded
+	c.s.opt.Access.RecordEvent(e)
 }
 
 // ErrToken is the error for a token that is refused.

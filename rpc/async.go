@@ -5,7 +5,6 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -31,11 +30,6 @@ type Reply struct {
 	buf    []byte // the reply, if it was ready before earlier ones
 
 	terms *terms // nil for most calls
-}
-
-// terms is what access control needs when an asynchronous call ends, and its request is gone.
-type terms struct {
-	redact access.Redactor // may be nil
 }
 
 // Send replies with a result, one MessagePack object, which it does not
@@ -97,15 +91,6 @@ func (c *conn) startAsync(m *method) {
 		r.Fail(&c.batch, err)
 	}
 	c.releaseThread()
-}
-
-// terms returns those of the current request, or nil if it has none.
-func (c *conn) terms(m *method) *terms {
-	redact := c.redactor(m)
-	if redact == nil {
-		return nil
-	}
-	return &terms{redact: redact}
 }
 
 // invokeAsync calls an asynchronous handler. A panic before it has replied is
@@ -174,9 +159,7 @@ func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 		r.m.countFailure(err)
 		c.report(&Request{Method: []byte(r.m.name), ID: r.id, Notify: r.notify, Conn: c.req.Conn, Remote: c.req.Remote}, err)
 	}
-	if r.m.audited {
-		c.record(r.m, err)
-	}
+	c.record(r.m, r.terms, err)
 	c.s.stats.requests.Add(1)
 	now := c.s.now()
 	r.m.latency.record(now - r.start)

@@ -286,7 +286,7 @@ func (c *conn) execute(m *method) {
 	c.releaseThread()
 	c.requests++
 	if m.audited {
-		c.record(m, err)
+		c.record(m, c.terms(m), err)
 	}
 	switch {
 	case err != nil:

@@ -149,6 +149,7 @@ type program func(called string, args []string) int
 // add adds a command that the cli package parses.
 func (r *registry) add(kind string, c *cli.Command) {
 	c.Category = kind
+	audit("", c)
 	r.commands = append(r.commands, c)
 }
 

@@ -58,7 +58,15 @@ func jubaconfig(t coordination.Tool, args []string) int {
 	if text := r.incomplete(); text != "" {
 		return t.UsageError(o, text)
 	}
-	if err := t.With(ctx, location, func(c coord.Coordinator) error { return r.execute(ctx, c) }); err != nil {
+
+	execute := func(c coord.Coordinator) error { return r.execute(ctx, c) }
+	if *r.command != "read" && *r.command != "list" {
+		trail := coordination.NewTrail("jubaconfig "+*r.command, args, location, t.Stderr)
+		trail.Event.Subject = *r.typ + "/" + *r.name
+		trail.Event.Model = *r.name
+		execute = trail.Around(ctx, execute)
+	}
+	if err := t.With(ctx, location, execute); err != nil {
 		return t.Fail(err)
 	}
 	return 0

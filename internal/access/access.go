@@ -203,10 +203,21 @@ func (p *Policy) Refused(from net.Addr, c cert.Caller, what string, err error) {
 
 // Record writes to the audit file, if there is one.
 func (p *Policy) Record(from net.Addr, c cert.Caller, what string, allowed bool, err error) {
-	if p.Audit == nil {
-		return
+	if p.Audit != nil {
+		p.logFailure(p.Audit.write(from, c, what, allowed, err))
 	}
-	if failed := p.Audit.write(from, c, what, allowed, err); failed != nil && p.Log != nil && p.logged.First(netip.Addr{}, logPeriod) {
+}
+
+// RecordEvent is like Record for an event with further fields.
+func (p *Policy) RecordEvent(e Event) {
+	if p.Audit != nil {
+		p.logFailure(p.Audit.Append(e))
+	}
+}
+
+// logFailure logs an error of the audit file, at most once a minute.
+func (p *Policy) logFailure(failed error) {
+	if failed != nil && p.Log != nil && p.logged.First(netip.Addr{}, logPeriod) {
 		p.Log.Error("cannot write the audit file: " + failed.Error())
 	}
 }

@@ -14,7 +14,10 @@ import (
 // maxText is the number of bytes of a text in the audit file, such as an error.
 const maxText = 500
 
-// Audit is a file with a line of JSON for each refusal and each call by which an
+// maxList is like maxText for texts that can list many models or files.
+const maxList = 2000
+
+// Audit is a file with a line of JSON for each refusal, and each call or command by which an
 // administrator could change or stop something.
 type Audit struct {
 	path string
@@ -50,26 +53,55 @@ func (a *Audit) Close() error {
 	return a.file.Close()
 }
 
-// event is a line.
-type event struct {
+// Event is a line of an audit file.
+type Event struct {
 	Time    time.Time `json:"time"`
-	Peer    string    `json:"peer"`
+	Peer    string    `json:"peer"` // empty for a command
 	Name    string    `json:"name"` // in the certificate or of the token
 	Role    string    `json:"role"`
-	Method  string    `json:"method"`
+	Method  string    `json:"method"` // or a command, such as "model delete"
 	Allowed bool      `json:"allowed"`
 	Error   string    `json:"error,omitempty"` // of an allowed call, or why it was refused
+	Model   string    `json:"model,omitempty"`
+
+	// Forwarded is set for a call that a proxy has made for a client.
+	Forwarded bool `json:"forwarded,omitempty"`
+
+	// Only commands have the remaining fields.
+	Subject   string `json:"subject,omitempty"` // the model, machine, token or certificate
+	Arguments string `json:"arguments,omitempty"`
+	User      string `json:"user,omitempty"`
+	Host      string `json:"host,omitempty"`
+	ID        string `json:"id,omitempty"` // the same in the files of all machines
+}
+
+// CallEvent returns the event of a call that ends now. failure may be nil.
+func CallEvent(from net.Addr, c cert.Caller, method string, allowed bool, failure error) Event {
+	e := Event{Time: time.Now().UTC(), Peer: Text(from), Name: c.Name, Role: c.Role, Method: method, Allowed: allowed}
+	if failure != nil {
+		e.Error = failure.Error()
+	}
+	return e
+}
+
+// Printable returns the event with texts of limited length, and without control characters.
+func (e Event) Printable() Event {
+	for _, text := range []*string{&e.Peer, &e.Name, &e.Role, &e.Method, &e.Error, &e.User, &e.Host, &e.ID} {
+		*text = activity.Visible(*text, maxText)
+	}
+	for _, list := range []*string{&e.Model, &e.Subject, &e.Arguments} {
+		*list = activity.Visible(*list, maxList)
+	}
+	return e
 }
 
 func (a *Audit) write(from net.Addr, c cert.Caller, method string, allowed bool, failure error) error {
-	e := event{
-		Time: time.Now().UTC(), Peer: Text(from), Name: activity.Visible(c.Name, maxText), Role: activity.Visible(c.Role, maxText),
-		Method: activity.Visible(method, maxText), Allowed: allowed,
-	}
-	if failure != nil {
-		e.Error = activity.Visible(failure.Error(), maxText)
-	}
-	line, err := json.Marshal(e)
+	return a.Append(CallEvent(from, c, method, allowed, failure))
+}
+
+// Append writes a line.
+func (a *Audit) Append(e Event) error {
+	line, err := json.Marshal(e.Printable())
 	if err != nil {
 		return err
 	}

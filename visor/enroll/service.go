@@ -13,7 +13,9 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/audit"
 	"github.com/jubatus/jubatus-go/internal/cluster/issued"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -140,11 +142,27 @@ func (s *Service) enroll(ctx context.Context, req *rpc.Request, out []byte) ([]b
 		return out, err
 	}
 	s.Log.Info("a machine joins the cluster", "node", node.Name, "address", address)
+	s.auditJoin(ctx, c, req, node)
 	list := strings.Join(members, ",")
 	if shared {
 		return rpc.AppendArgs(out, certificate, list, admissionProof(s.Secret, certificate, list))
 	}
 	return rpc.AppendArgs(out, certificate, list)
+}
+
+// auditJoin records a new machine for the cluster's audit files, if there are any.
+func (s *Service) auditJoin(ctx context.Context, c coord.Coordinator, req *rpc.Request, node cert.Subject) {
+	e := access.CallEvent(req.Remote, node.Caller, "machine join", true, nil)
+	e.Subject = node.Name
+	e.Host = node.Address
+
+	enabled, err := audit.Enabled(ctx, c)
+	if enabled {
+		err = audit.Append(ctx, c, audit.Stamp(e))
+	}
+	if err != nil {
+		s.Log.Warn("audit files may lack the join of a machine", "node", node.Name, "error", err)
+	}
 }
 
 // issueAndRecord issues a certificate and lists it in the tree.

@@ -8,6 +8,7 @@ package command
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -85,14 +86,33 @@ func (s Spec) execute(c *cli.Context) error {
 	if line.err != nil {
 		return fmt.Errorf("%w; see %s --help", line.err, called(c))
 	}
-	if err := s.apply(c, append(optionsOf(group), line.options...)); err != nil {
+	line.options = append(optionsOf(group), line.options...)
+	if err := s.apply(c, line.options); err != nil {
 		return err
 	}
 	args, err := s.count(c, line.args)
 	if err != nil {
 		return err
 	}
+	c.Context = context.WithValue(c.Context, parsedKey{}, parsed{args: args, options: line.options})
 	return s.Run(c, args)
+}
+
+// parsed is a command line that was accepted.
+type parsed struct {
+	args    []string
+	options []option
+}
+
+type parsedKey struct{}
+
+// Parsed returns the arguments of a running command, and its options as --NAME=VALUE.
+func Parsed(c *cli.Context) (args, options []string) {
+	line, _ := c.Context.Value(parsedKey{}).(parsed)
+	for _, o := range line.options {
+		options = append(options, "--"+o.flag.Names()[0]+"="+o.value)
+	}
+	return slices.Clone(line.args), options
 }
 
 // groupOf returns the context of the group to which a command belongs, or an empty one.

@@ -31,7 +31,8 @@ type Cluster struct {
 	// Own is this machine if the command has not named a cluster, and otherwise nil.
 	Own *coordination.Machine
 
-	tool coordination.Tool
+	tool     coordination.Tool
+	auditing *auditing // nil if the command is not audited
 }
 
 var errNoCluster = errors.New(`this machine is in no cluster: start "jubatus up", or say where the cluster is, with --cluster HOST:PORT,... or ` +
@@ -57,6 +58,10 @@ func FindCluster(c *cli.Context) (Cluster, error) {
 	if err != nil {
 		return found, err
 	}
+	if a := auditingOf(c); a != nil && !c.Bool("dry_run") {
+		a.location = found.Location
+		found.auditing = a
+	}
 	found.Slots, err = member.ParseSlots(found.Cluster)
 	return found, err
 }
@@ -67,7 +72,18 @@ func ZooKeeper(c *cli.Context, hosts string) Cluster {
 }
 
 // With connects to the coordination service, calls f and disconnects. Each request has a time limit.
+// An audited command is recorded first.
 func (c Cluster) With(ctx context.Context, f func(coord.Coordinator) error) error {
+	return c.Read(ctx, func(coordinator coord.Coordinator) error {
+		if c.auditing != nil {
+			c.auditing.begin(ctx, coordinator)
+		}
+		return f(coordinator)
+	})
+}
+
+// Read is like With for a step that changes nothing. It does not record the command.
+func (c Cluster) Read(ctx context.Context, f func(coord.Coordinator) error) error {
 	coordinator, err := c.tool.Connect(ctx, c.Location)
 	if err != nil && ctx.Err() == nil && c.ZooKeeper == "" {
 		return fmt.Errorf("the coordination service does not answer, or this machine was removed; see jubatus cluster check: %w", err)

@@ -12,6 +12,7 @@ import (
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
@@ -56,6 +57,12 @@ func (r *run) load() error {
 		if len(names) == 0 {
 			r.warnOfMissing(a)
 		}
+
+		var models []string
+		for _, c := range clusters {
+			models = append(models, c.Name)
+		}
+		connect.SetSubject(r.cli, backup.Arguments(clusters), models...)
 		return r.loadFrom(a, files, clusters, len(names) > 0)
 	})
 }

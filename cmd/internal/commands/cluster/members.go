@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -45,6 +46,8 @@ func (r *run) change(add, remove []member.Slot) error {
 	if err := r.serving().Change(r.ctx, add, remove); err != nil {
 		return err
 	}
+	connect.RecordChange(r.cli)
+
 	r.cluster.Slots = without(slices.Concat(r.cluster.Slots, add), remove)
 	deadline := time.Now().Add(time.Duration(r.cli.Int("wait")) * time.Second)
 	for {

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -25,6 +26,7 @@ func (r *run) rebuild(prepare func() (slot string, err error)) error {
 	for end := time.Now().Add(rebuildLimit); before.Answers[slot] != nil && time.Now().Before(end); {
 		if now := r.look(); rebuilt(before, now) {
 			text = "the cluster continues with the new data. The members are " + strings.Join(now.Ensemble.Wanted, ",")
+			connect.RecordChange(r.cli)
 			break
 		}
 		if !wait.Sleep(r.ctx, pollPeriod) {

@@ -1,10 +1,12 @@
 package jubactl
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
@@ -43,14 +45,22 @@ func (r *run) execute(ctx context.Context, cmd command) error {
 	if cmd.do == nil {
 		return r.members(ctx)
 	}
-	return r.With(ctx, r.location, func(c coord.Coordinator) error {
+
+	execute := func(c coord.Coordinator) error {
 		return cmd.do(ctx, r, &control.Control{
 			Coordinator: c,
 			Program:     *r.server, Type: *r.typ, Name: *r.name,
 			Timeout: callTimeout, WaitTimeout: r.waitTimeout(),
 			Certs: r.location.TLS, Out: r.Stdout, Log: r.logger,
 		})
-	})
+	}
+	if !cmd.listing {
+		trail := coordination.NewTrail("jubactl "+*r.command, r.args, r.location, r.Stderr)
+		trail.Event.Subject = cmp.Or(*r.serverID, *r.typ+"/"+*r.name)
+		trail.Event.Model = *r.name
+		execute = trail.Around(ctx, execute)
+	}
+	return r.With(ctx, r.location, execute)
 }
 
 func start(ctx context.Context, r *run, c *control.Control) error {

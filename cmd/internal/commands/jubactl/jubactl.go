@@ -36,6 +36,7 @@ const (
 type run struct {
 	coordination.Tool
 	*settings
+	args     []string
 	options  *option.Set
 	location coordination.Location
 	logger   *slog.Logger
@@ -59,7 +60,7 @@ func Run(t coordination.Tool, args []string) int {
 		fmt.Fprintf(t.Stderr, "%v\n%s --help lists all options\n", err, t.Called)
 		return exitFailure
 	}
-	r := &run{Tool: t, settings: s, options: o, logger: logging.New(t.Stderr).Logger()}
+	r := &run{Tool: t, settings: s, args: args, options: o, logger: logging.New(t.Stderr).Logger()}
 	if text := r.incomplete(); text != "" {
 		return t.UsageError(o, text)
 	}

@@ -1,14 +1,19 @@
 package serve
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"net"
 	"path/filepath"
+	"sync"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/internal/cluster/audit"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/visor"
 )
 
 // declareAccess declares the options for who may call what.
@@ -45,6 +50,24 @@ func (p *process) openAudit() (err error) {
 		return p.fail("can't write to the audit file: "+err.Error(), 1)
 	}
 	return nil
+}
+
+// auditCommands makes the agent copy the commands that change its cluster to the audit file.
+func (r *agent) auditCommands(o *visor.Options) {
+	follower := audit.Follower{File: r.access.Audit, State: filepath.Join(r.stateDir, fmt.Sprint("audited-", r.Port)), Log: r.logger}
+	connected := o.Connected
+
+	o.Connected = func(ctx context.Context, c coord.Coordinator) {
+		// This precedes the report that the machine is ready, so that the first command is recorded.
+		_ = audit.Enable(ctx, c) // the follower tries again, and logs the error
+
+		var following sync.WaitGroup
+		defer following.Wait()
+		following.Go(func() { follower.Run(ctx, c) })
+		if connected != nil {
+			connected(ctx, c)
+		}
+	}
 }
 
 // accessOptions returns the options for servers that this agent starts.

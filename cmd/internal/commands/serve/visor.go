@@ -223,6 +223,9 @@ func (r *agent) serve(ctx context.Context, executable string) error {
 	if r.up != nil {
 		r.extend(&o)
 	}
+	if r.access.Audit != nil {
+		r.auditCommands(&o)
+	}
 	a := visor.New(o)
 	if r.leave {
 		a.LeaveChildren()

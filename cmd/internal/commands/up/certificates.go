@@ -15,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord"
@@ -105,6 +106,8 @@ func (t *tool) issue() error {
 	if _, err := os.Stat(filepath.Join(dir, cert.CertFile)); err == nil {
 		return fmt.Errorf("%s has a certificate already", dir)
 	}
+
+	connect.SetSubject(t.cli, name)
 	return t.with(func(ctx context.Context, c coord.Coordinator) error {
 		err := enroll.IssueClient(ctx, c, t.cluster.TLS, dir, name, r, time.Duration(days)*24*time.Hour)
 		if err != nil {

@@ -51,7 +51,7 @@ func (t *tool) client() (err error) {
 			return err
 		}
 	}
-	err = t.with(func(ctx context.Context, c coord.Coordinator) (err error) {
+	err = t.read(func(ctx context.Context, c coord.Coordinator) (err error) {
 		if s.addrs == nil {
 			if s.addrs, err = listGateways(ctx, c, coordination.MachineWith(t.cli.String("tls"))); err != nil {
 				return err

@@ -13,6 +13,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord"
@@ -93,6 +94,8 @@ func (t *tool) newToken(models ...string) (name, secret string, err error) {
 		}
 		add.Name = unusedName(add.Role.String(), all)
 	}
+
+	connect.SetSubject(t.cli, add.Name, models...)
 	err = t.changeTokens(func(file []byte) (changed []byte, err error) {
 		changed, secret, err = token.Add(file, add)
 		return changed, err
@@ -176,7 +179,7 @@ func (t *tool) tokens() (all []token.Token, err error) {
 		}
 		return token.Parse(text)
 	}
-	err = t.with(func(ctx context.Context, c coord.Coordinator) error {
+	err = t.read(func(ctx context.Context, c coord.Coordinator) error {
 		text, err := enroll.Tokens(ctx, c)
 		if err == nil {
 			all, err = token.Parse(text)

@@ -41,3 +41,11 @@ func (t *tool) with(f func(ctx context.Context, c coord.Coordinator) error) erro
 	}
 	return t.cluster.With(t.cli.Context, func(c coord.Coordinator) error { return f(t.cli.Context, c) })
 }
+
+// read is like with for a step that changes nothing.
+func (t *tool) read(f func(ctx context.Context, c coord.Coordinator) error) error {
+	if err := t.locate(); err != nil {
+		return err
+	}
+	return t.cluster.Read(t.cli.Context, func(c coord.Coordinator) error { return f(t.cli.Context, c) })
+}

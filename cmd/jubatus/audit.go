@@ -1,0 +1,28 @@
+package main
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
+)
+
+// readOnly lists the commands that connect to a cluster without changing it.
+var readOnly = []string{
+	"cert list", "cert show", "cluster backup", "cluster check", "machine list",
+	"model compare", "model export", "model history", "model list", "token list",
+}
+
+// audit makes a command and its subcommands record themselves in the cluster that they connect to,
+// unless readOnly lists them. A new command is thus audited by default.
+func audit(parent string, c *cli.Command) {
+	name := strings.TrimSpace(parent + " " + c.Name)
+	for _, sub := range c.Subcommands {
+		audit(name, sub)
+	}
+	if len(c.Subcommands) == 0 && !slices.Contains(readOnly, name) {
+		c.Action = connect.Audited(name, c.Action)
+	}
+}
