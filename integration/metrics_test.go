@@ -131,6 +131,7 @@ func TestMonitoring(t *testing.T) {
 	poll.Until(t, "the consumer knows its lag", func() bool { return strings.Contains(consumer.get(t, "/metrics"), "\njubatus_kafka_lag_records{") })
 
 	machine := startSingle(t)
+	says(t, 0, "jbt_", "token", "add", "--expires", "720h")
 	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier")
 	says(t, 0, "learns from", "model", "try", "m", "--config", writeFile(t, "config.json", clusterConfig))
 

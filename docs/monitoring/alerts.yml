@@ -165,6 +165,16 @@ groups:
           action: >-
             Run jubatus cluster check, and bring the missing machine back or replace it.
 
+      - alert: JubatusClientExpiry
+        expr: abs(max by (job, credential, name) (jubatus_client_expiry_timestamp_seconds) - time()) < 14 * 24 * 3600
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The {{ $labels.credential }} of the client {{ $labels.name }} expires within two weeks, or has expired"
+          action: >-
+            jubatus cluster check shows the date. Renew a certificate with jubatus cert issue under the same name. Replace
+            a token with a new one, and remove the old one.
+
       - alert: JubatusCertificate
         expr: jubatus_certificate_expiry_timestamp_seconds - time() < 7 * 24 * 3600
         for: 5m

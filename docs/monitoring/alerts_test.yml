@@ -216,6 +216,15 @@ tests:
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaRejects"}', value: 1}]}
 
+  - name: a token expires tomorrow, and a certificate is renewed
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_client_expiry_timestamp_seconds{instance="a", credential="token", name="shop"}', values: 86400x30}
+      - {series: 'jubatus_client_expiry_timestamp_seconds{instance="b", credential="token", name="shop"}', values: 86400x30}
+      - {series: 'jubatus_client_expiry_timestamp_seconds{instance="a", credential="certificate", name="billing"}', values: 86400x10 31536000x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusClientExpiry"}', value: 1}]}
+
   - name: two agents report a model with a single copy, and rows that move for a while
     interval: 1m
     input_series:

@@ -1,8 +1,8 @@
 package activity
 
-// Risk is what the failure of one machine would cost. It is a warning: nothing has failed yet.
+// Risk is what the failure of one machine, or the expiry of a credential, would cost. It is only a warning.
 type Risk struct {
-	Cluster        // the model; empty for the coordination service
+	Cluster        // the model; empty if it concerns none
 	Cost    string `json:"cost"` // one of the constants below
 	What    string `json:"what"`
 	Remedy  string `json:"remedy"`
@@ -14,4 +14,5 @@ const (
 	CostRows         = "rows"         // some have no copy on a second machine
 	CostKeys         = "keys"         // the engine keeps a single copy of each
 	CostCoordination = "coordination" // the voters would lose their majority
+	CostAccess       = "access"       // a client's certificate or token expires
 )

@@ -27,12 +27,11 @@ type Certificate struct {
 	Revoked bool      `json:"-"`
 }
 
-// errUsed means that there is or was another certificate with a name. Names are not used
-// again, because they are what is revoked.
+// errUsed means that a name is revoked, or has another role. A name always stands for the same
+// client, because revoking it ends all of its certificates.
 var errUsed = errors.New("this name was used before: choose another one")
 
-// record lists a certificate in the tree. Only those of nodes are replaced, when they are
-// renewed.
+// record lists a certificate in the tree. A renewed one replaces the entry of its name.
 func record(ctx context.Context, c coord.Coordinator, s cert.Subject, lifetime time.Duration) error {
 	entry := Certificate{Role: s.Role, Expires: time.Now().Add(lifetime).UTC().Truncate(time.Second)}
 	entry.Address = s.Address
@@ -47,9 +46,43 @@ func record(ctx context.Context, c coord.Coordinator, s cert.Subject, lifetime t
 	_, err = c.Create(ctx, path, text, coord.Persistent)
 	if errors.Is(err, coord.ErrExists) {
 		if s.Role != cert.Node {
-			return errUsed
+			return recordRenewal(ctx, c, s.Name, entry)
 		}
 		_, err = c.Set(ctx, path, text)
+	}
+	return err
+}
+
+// recordRenewal lists a further certificate of a client. The entry has the latest expiry of all with that name.
+func recordRenewal(ctx context.Context, c coord.Coordinator, name string, renewed Certificate) error {
+	if _, err := c.Get(ctx, revokedPath+"/"+name); err == nil {
+		return errUsed
+	} else if !errors.Is(err, coord.ErrNoNode) {
+		return err
+	}
+
+	path := certificatesPath + "/" + name
+	node, err := c.Get(ctx, path)
+	if err != nil {
+		return err
+	}
+	var listed Certificate
+	if err := json.Unmarshal(node.Data, &listed); err != nil {
+		return fmt.Errorf("the entry of the certificate %s: %w", name, err)
+	}
+
+	switch {
+	case listed.Role == cert.Node:
+		return errUsed
+	case listed.Role != renewed.Role:
+		return fmt.Errorf("%w, or renew its certificate with --role %s", errUsed, listed.Role)
+	case !renewed.Expires.After(listed.Expires):
+		return nil
+	}
+
+	text, err := json.Marshal(renewed)
+	if err == nil {
+		_, err = c.Replace(ctx, path, text, node.Version)
 	}
 	return err
 }

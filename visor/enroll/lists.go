@@ -78,8 +78,13 @@ func (s *Service) keepIssued(ctx context.Context, c coord.Coordinator) error {
 	all := parseIssued(old)
 	missing := maps.Clone(all)
 	for _, e := range listed {
-		all[e.Name] = string(e.Data)
 		delete(missing, e.Name)
+		own := []byte(all[e.Name])
+		if !renews(own, e.Data) {
+			all[e.Name] = string(e.Data)
+		} else if _, err := c.Replace(ctx, certificatesPath+"/"+e.Name, own, e.Version); err != nil {
+			return err
+		}
 	}
 	var text []byte
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -90,6 +95,15 @@ func (s *Service) keepIssued(ctx context.Context, c coord.Coordinator) error {
 		err = errors.Join(err, addEntry(ctx, c, certificatesPath, name, []byte(entry)))
 	}
 	return errors.Join(err, s.recordOwn(ctx, c))
+}
+
+// renews reports whether an entry is that of a client's later certificate than another one.
+func renews(entry, other []byte) bool {
+	var later, earlier Certificate
+	if json.Unmarshal(entry, &later) != nil || json.Unmarshal(other, &earlier) != nil {
+		return false
+	}
+	return later.Role != cert.Node && later.Role == earlier.Role && later.Expires.After(earlier.Expires)
 }
 
 // parseIssued returns the entries in the file issuedFile by name. It ignores damaged lines.

@@ -37,7 +37,7 @@ type Settings struct {
 	Ensemble func(context.Context) *activity.Ensemble
 	// Problem returns why a cluster is not as it should be, or "". It may take seconds, and may be nil.
 	Problem func(context.Context, activity.Cluster) string
-	// Risks returns what the failure of one machine would cost, for all models. It may take seconds, and may be nil.
+	// Risks returns the warnings of "jubatus cluster check", for all models. It may take seconds, and may be nil.
 	Risks func(context.Context) []activity.Risk
 	// Versions returns those of a model in ascending order. It may take seconds, and may be nil.
 	Versions func(context.Context, activity.Cluster) []versions.Version

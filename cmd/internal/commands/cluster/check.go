@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
@@ -61,7 +62,7 @@ func checkReport(problems []member.Problem, risks []activity.Risk) string {
 	return text.String()
 }
 
-// servers returns the problems of the processes of all clusters, and what the failure of a machine would cost.
+// servers returns the problems of the processes of all clusters, and the warnings.
 func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []activity.Risk) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
 		if problems, err = diagnosis.Problems(r.ctx, c, r.network()); err != nil {
@@ -70,6 +71,13 @@ func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []acti
 		if risks, err = diagnosis.Risks(r.ctx, c, s); err != nil {
 			return err
 		}
+
+		credentials, err := diagnosis.Credentials(r.ctx, c)
+		if err != nil {
+			return err
+		}
+		risks = append(risks, diagnosis.ExpiryRisks(credentials, time.Now())...)
+
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
 		defer cancel()
 		shortfalls, err := history.Client{Coordinator: c, Network: r.network()}.Problems(ctx)

@@ -307,6 +307,7 @@ func (p *process) collectors() []prometheus.Collector {
 		}
 		if p.up != nil {
 			p.reportRisks(set)
+			p.reportCredentials(set)
 		}
 	})}
 }
@@ -322,7 +323,7 @@ func (p *process) overview() overview.Settings {
 	}
 	if p.up != nil {
 		s.Problem, s.Versions = p.problem, p.versions
-		s.Risks = p.risks
+		s.Risks = p.checkWarnings
 	}
 	return s
 }

@@ -48,6 +48,7 @@ func CertificateCommand() *cli.Command {
 			}),
 			command.New(command.Spec{
 				Name: "issue", Usage: "write a certificate for a client to a directory", Args: "DIR",
+				Description: "To renew a certificate, repeat its --name and --role with another DIR. Both are valid until they\nexpire, or until their name is removed.",
 				Flags: flags(
 					&cli.StringFlag{Name: "role", Usage: "what the client may do: " + role.OfClients, Value: "read"},
 					&cli.StringFlag{Name: "name", Usage: "`NAME` of the client, with which its certificate can be revoked; required"},
