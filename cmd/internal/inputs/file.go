@@ -29,6 +29,7 @@ func FileFlags() []cli.Flag {
 		&cli.StringFlag{Name: "input-format", Usage: "csv, tsv, json, libsvm, vw, xlsx or parquet, if it is not recognized"},
 		&cli.StringFlag{Name: "sheet", Usage: "the `NAME` of the sheet of a workbook (default: the first one)"},
 		&cli.StringFlag{Name: "record", Usage: "the `PATH` of the row within each JSON object or Avro record, such as payload/after"},
+		&cli.BoolFlag{Name: "raw_types", Usage: "do not convert the decimals, dates and times of Kafka Connect and Debezium"},
 		&cli.StringFlag{Name: "header", Usage: "yes or no: whether the first line names the columns, if that is not recognized"},
 		&cli.StringFlag{Name: "separator", Usage: "the `CHARACTER` between fields, tab or space, if it is not recognized"},
 		&cli.StringFlag{Name: "decimal", Usage: "point or comma: the decimal mark, if numbers such as 1.500 are ambiguous"},
@@ -48,7 +49,8 @@ func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
 	}
 	o = dataset.Options{
 		Format: dataset.Format(c.String("input-format")), Header: c.String("header"), Skip: c.Int("skip"), Sheet: c.String("sheet"),
-		NoQuotes: c.String("quotes") == "no", SkipBadLines: c.String("bad-lines") == "skip", Record: dataset.Record{Path: c.String("record")},
+		NoQuotes: c.String("quotes") == "no", SkipBadLines: c.String("bad-lines") == "skip",
+		Record: dataset.Record{Path: c.String("record"), Raw: c.Bool("raw_types")},
 	}
 	if c.IsSet("missing") {
 		o.Missing = slices.DeleteFunc(append([]string{}, c.StringSlice("missing")...), func(mark string) bool { return mark == "" })

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -78,11 +79,69 @@ func (o *objects) unwrap(object []byte) ([]byte, error) {
 	case object[at.Start] != '{':
 		return nil, fmt.Errorf("the member %q, which --record names, is not an object", short(o.record.Path))
 	}
-	return object[at.Start:at.End], nil
+	return o.conversion(object).Apply(object[at.Start:at.End]), nil
+}
+
+// maxConversions is how many schemas of envelopes a reader remembers.
+const maxConversions = 8
+
+// conversion returns that of the row in a valid object, if the object is an envelope of Kafka Connect with a schema.
+func (o *objects) conversion(object []byte) *Conversion {
+	if o.record.Raw || !strings.HasPrefix(o.record.Path, "payload") {
+		return nil
+	}
+	at, found := Select(object, "schema")
+	if !found {
+		return nil
+	}
+	text := object[at.Start:at.End]
+	if c, known := o.conversions[string(text)]; known {
+		return c
+	}
+
+	var schema connectSchema
+	_ = json.Unmarshal(text, &schema) // parts with another form declare no logical types
+	c := Container(map[string]*Conversion{"payload": schema.conversion()}, nil)
+	for name := range strings.SplitSeq(o.record.Path, "/") {
+		if c != nil {
+			c = c.fields[name]
+		}
+	}
+
+	if o.conversions == nil || len(o.conversions) == maxConversions {
+		o.conversions = map[string]*Conversion{}
+	}
+	o.conversions[string(text)] = c
+	return c
+}
+
+// connectSchema is a type in an envelope of Kafka Connect.
+type connectSchema struct {
+	Field         string // its name in a struct
+	Name          string // of a logical type
+	Parameters    struct{ Scale any }
+	Fields        []connectSchema
+	Items, Values *connectSchema // of an array, and of a map
+}
+
+func (s *connectSchema) conversion() *Conversion {
+	if s == nil {
+		return nil
+	}
+	if c := LogicalType(s.Name, fmt.Sprint(s.Parameters.Scale)); c != nil {
+		return c
+	}
+
+	fields := map[string]*Conversion{}
+	for _, f := range s.Fields {
+		fields[f.Field] = f.conversion()
+	}
+	return Container(fields, cmp.Or(s.Items, s.Values).conversion())
 }
 
 // Record says where JSON objects have their rows. With the zero value, they are the rows.
 type Record struct {
 	Path     string // as for Select
 	Optional bool   // whether an object without that member is a row itself
+	Raw      bool   // whether the logical types of Kafka Connect stay as they are written
 }

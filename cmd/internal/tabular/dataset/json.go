@@ -30,7 +30,8 @@ type objects struct {
 	lenient        bool     // malformed objects are skipped
 	bare           bool     // rows have no Fields
 	record         Record
-	unwrapped      []byte // the row in the object that was decoded last
+	conversions    map[string]*Conversion // of rows, by the schema in their envelope
+	unwrapped      []byte                 // the row in the object that was decoded last
 	started        bool
 	line           int               // in which the latest value began
 	pending        []json.RawMessage // the remaining rows of a value that is a whole table

@@ -16,6 +16,8 @@ import (
 
 	"github.com/twmb/avro"
 	"github.com/twmb/franz-go/pkg/sr"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 )
 
 // RegistryPasswordVariable is the environment variable with the password for the user in the URL of a schema registry.
@@ -32,14 +34,16 @@ const (
 // registry converts the values of records to JSON, with the schemas of a registry in Confluent's protocol.
 type registry struct {
 	client  *sr.Client // nil without --schema_registry
+	raw     bool       // as in dataset.Record
 	schemas map[uint32]schema
 }
 
 // schema is what a registry has for an id. All fields are zero for JSON.
 type schema struct {
-	avro    *avro.Schema
-	reason  error     // why its records cannot be read
-	expires time.Time // zero if never
+	avro       *avro.Schema
+	conversion *dataset.Conversion
+	reason     error     // why its records cannot be read
+	expires    time.Time // zero if never
 }
 
 // newRegistry returns the registry at a URL, which may be empty. Errors do not quote the URL, which may have a password.
@@ -104,9 +108,9 @@ func (r *registry) text(ctx context.Context, value []byte) (text []byte, reason,
 		return body, s.reason, err
 	}
 	if text, reason = avroToJSON(s.avro, body); reason != nil {
-		reason = fmt.Errorf("the record is not Avro with the schema %d: %w", id, reason)
+		return nil, fmt.Errorf("the record is not Avro with the schema %d: %w", id, reason), nil
 	}
-	return text, reason, nil
+	return s.conversion.Apply(text), nil, nil
 }
 
 // schema returns the one with an id.
@@ -147,12 +151,13 @@ func (r *registry) load(ctx context.Context, id uint32) (schema, error) {
 	if err != nil {
 		return schema{}, err
 	}
-	var cache avro.SchemaCache
-	var s schema
-	for _, text := range texts {
-		if s.avro, s.reason = cache.Parse(text); s.reason != nil {
-			return schema{reason: fmt.Errorf("the schema %d is not valid Avro: %w", id, s.reason)}, nil
-		}
+
+	s, err := parseAvro(texts)
+	if err != nil {
+		s.reason = fmt.Errorf("the schema %d is not valid Avro: %w", id, err)
+	}
+	if r.raw {
+		s.conversion = nil
 	}
 	return s, nil
 }
