@@ -27,8 +27,17 @@ const (
 	prefixSize    = 5 // a zero byte, and the id of a schema
 	maxSchemas    = 1000
 	maxReferences = 100
-	// unknownFor is how long the registry is not asked again for an id that it lacks.
-	unknownFor = time.Minute
+
+	// replicationLag is how long a consumer waits for a schema that the registry lacks, since a replica can be behind
+	// the producers. It is shorter than snapshotPatience.
+	replicationLag = 50 * time.Second
+	// unknownFor is how long the registry is not asked again for an id that it still lacks after that.
+	unknownFor = 5 * time.Second
+
+	// Records that only happen to begin with a zero byte have arbitrary ids, and waiting for each would stall the consumer.
+	// So once maxAwaited ids are missing, it waits only for those at most maxIDGap above the highest that exists.
+	maxAwaited = 3
+	maxIDGap   = 1000
 )
 
 // registry converts the values of records to JSON, with the schemas of a registry in Confluent's protocol.
@@ -36,6 +45,9 @@ type registry struct {
 	client  *sr.Client // nil without --schema_registry
 	raw     bool       // as in dataset.Record
 	schemas map[uint32]schema
+
+	missing map[uint32]time.Time // when the wait ends, for each id that the registry has lacked so far
+	highest uint32               // of the ids that it has had
 }
 
 // schema is what a registry has for an id. All fields are zero for JSON.
@@ -48,7 +60,7 @@ type schema struct {
 
 // newRegistry returns the registry at a URL, which may be empty. Errors do not quote the URL, which may have a password.
 func newRegistry(address string, s Security) (*registry, error) {
-	r := &registry{schemas: map[uint32]schema{}}
+	r := &registry{schemas: map[uint32]schema{}, missing: map[uint32]time.Time{}}
 	if address == "" {
 		return r, nil
 	}
@@ -122,13 +134,19 @@ func (r *registry) schema(ctx context.Context, id uint32) (schema, error) {
 	s, err := r.load(ctx, id)
 	response, answered := errors.AsType[*sr.ResponseError](err)
 	switch {
-	case answered && response.StatusCode == http.StatusNotFound:
+	case err == nil:
+		delete(r.missing, id)
+		r.highest = max(r.highest, id)
+	case answered && lacksSchema(response):
+		if r.awaits(id, time.Now()) {
+			return s, pause{error: fmt.Errorf("the schema registry has no schema %d yet: %.200w", id, err)}
+		}
 		s = schema{reason: fmt.Errorf("the schema registry has no schema %d: %.200w", id, err), expires: time.Now().Add(unknownFor)}
-	case answered && (response.StatusCode >= http.StatusInternalServerError || response.StatusCode == http.StatusTooManyRequests):
+	case answered && statusMayPass(response.StatusCode):
 		return s, pause{error: fmt.Errorf("the schema registry answers with status %d: %.200w", response.StatusCode, err)}
 	case answered:
 		return s, fmt.Errorf("the schema registry answers with status %d; check its user, and %s: %.200w", response.StatusCode, RegistryPasswordVariable, err)
-	case err != nil:
+	default:
 		return s, brokerFailure(fmt.Errorf("ask the schema registry: %w", err))
 	}
 	if len(r.schemas) == maxSchemas {
@@ -136,6 +154,32 @@ func (r *registry) schema(ctx context.Context, id uint32) (schema, error) {
 	}
 	r.schemas[id] = s
 	return s, nil
+}
+
+// lacksSchema reports whether the registry itself has answered "not found", with a code such as 40403.
+// A load balancer without a route has the same status, but no such code.
+func lacksSchema(response *sr.ResponseError) bool {
+	return response.StatusCode == http.StatusNotFound && response.ErrorCode/100 == http.StatusNotFound
+}
+
+// statusMayPass reports whether a request that has failed with an HTTP status can succeed later.
+func statusMayPass(status int) bool {
+	return status >= http.StatusInternalServerError || status == http.StatusNotFound ||
+		status == http.StatusRequestTimeout || status == http.StatusTooManyRequests
+}
+
+// awaits reports whether the consumer should still wait for an id that the registry lacks.
+func (r *registry) awaits(id uint32, now time.Time) bool {
+	if deadline, known := r.missing[id]; known {
+		return now.Before(deadline)
+	}
+
+	plausible := int64(id) <= int64(r.highest)+maxIDGap
+	if len(r.missing) >= maxSchemas || len(r.missing) >= maxAwaited && !plausible {
+		return false
+	}
+	r.missing[id] = now.Add(replicationLag)
+	return true
 }
 
 // load asks the registry for a schema and those to which it refers.

@@ -10,9 +10,11 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/twmb/avro"
+	"github.com/twmb/franz-go/pkg/sr"
 )
 
 const (
@@ -73,7 +75,7 @@ func TestRegistry(t *testing.T) {
 		{url, 1, string(body[:9]), "rejected: the record is not Avro with the schema 1"},
 		{url, 2, `{"a": 1}`, `text: {"a": 1}`},
 		{url, 3, "\x00\x08\x01", "rejected: the record is Protobuf"},
-		{url, 4, "", "rejected: the schema registry has no schema 4"},
+		{url, 4, "", "paused: the schema registry answers with status 404"},
 		{url, 5, "", "paused: the schema registry answers with status 503"},
 		{server.URL, 1, "", "failed: the schema registry answers with status 401"},
 		{"", 2, `{"a": 1}`, `text: {"a": 1}`},
@@ -97,6 +99,56 @@ func TestRegistry(t *testing.T) {
 			t.Errorf("schema %d: got %s, want %s", c.id, got, c.want)
 		}
 	}
+}
+
+// laggingRegistry is a transport to a registry that has only the schemas at these paths.
+type laggingRegistry map[string]bool
+
+func (l laggingRegistry) RoundTrip(r *http.Request) (*http.Response, error) {
+	w := httptest.NewRecorder()
+	if l[r.URL.Path] {
+		fmt.Fprint(w, `{"schema": "{}", "schemaType": "JSON"}`)
+	} else {
+		w.WriteHeader(http.StatusNotFound)
+		fmt.Fprint(w, `{"error_code": 40403, "message": "Schema not found"}`)
+	}
+	return w.Result(), nil
+}
+
+func TestUnknownSchemaPausesForAWhile(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		has := laggingRegistry{}
+		r, err := newRegistry("", Security{})
+		if err == nil {
+			r.client, err = sr.NewClient(sr.HTTPClient(&http.Client{Transport: has}))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		expect := func(id uint32, want string) {
+			t.Helper()
+			s, err := r.schema(t.Context(), id)
+			if errors.As(err, new(pause)) != (want == "paused") || (s.reason != nil) != (want == "rejected") {
+				t.Fatalf("schema %d has the error %v and the reason %v; want it %s", id, err, s.reason, want)
+			}
+		}
+
+		expect(1, "paused")
+		time.Sleep(replicationLag - time.Second)
+		expect(1, "paused")
+		has["/schemas/ids/1"] = true
+		expect(1, "read")
+
+		const arbitrary = 1 << 20
+		for i := range uint32(maxAwaited) {
+			expect(arbitrary+i, "paused")
+			time.Sleep(replicationLag)
+			expect(arbitrary+i, "rejected")
+		}
+		expect(arbitrary, "rejected")
+		expect(2*arbitrary, "rejected")
+		expect(2, "paused")
+	})
 }
 
 func FuzzAvro(f *testing.F) {
