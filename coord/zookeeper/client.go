@@ -320,7 +320,8 @@ func (c *Client) translate(err error) error {
 	case errors.Is(err, zk.ErrNoAuth) && c.user == "":
 		return fmt.Errorf("%w: ZooKeeper's ACL denies this client access, and it has no login (JUBATUS_ZOOKEEPER_USER)", err)
 	case errors.Is(err, zk.ErrNoAuth):
-		return fmt.Errorf("%w: ZooKeeper's ACL denies access: the user or password is wrong, or the login lacks the permission", err)
+		return fmt.Errorf("%w: ZooKeeper's ACL denies access: the user or password is wrong, or the login lacks the permission. "+
+			"A new password must first be added to the ACLs; see docs/zookeeper.md", err)
 	case errors.Is(err, zk.ErrAuthFailed):
 		return fmt.Errorf("%w: ZooKeeper does not accept digest logins, and SASL is not supported", err)
 	case err.Error() == authenticationRequired && c.user == "":

@@ -74,6 +74,7 @@ func TestSecuredServer(t *testing.T) {
 		}
 		t.Run("ACL", func(t *testing.T) { inheritsACL(t, server.Addr(), admin) })
 		t.Run("login", func(t *testing.T) { keepsLogin(t, server.Addr()) })
+		t.Run("new password", func(t *testing.T) { changesPassword(t, server.Addr()) })
 		t.Run("TLS", func(t *testing.T) {
 			cfg := login(secure)
 			cfg.TLS = zktest.ClientTLS(t, authority)
