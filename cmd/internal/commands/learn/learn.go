@@ -213,6 +213,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	}
 	if existing != nil {
 		defer existing.Close()
+		defer func() { err = existing.WithTally(err) }()
 		if err := r.adopt(existing); err != nil {
 			return nil, err
 		}

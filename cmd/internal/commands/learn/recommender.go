@@ -64,7 +64,7 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	r.Rows.FirstRequest = "[" + display.JSON(rows.FirstUser()) + ", 10]"
 	p := report.Of(r.file, recommender, r.out, r.diag)
 	model := trial.Model.Recommender(r.name)
-	held, err := r.teachRatings(ctx, p, model, rows)
+	held, err := r.teachRatings(ctx, p, trial.Model, rows)
 	if err != nil {
 		return nil, err
 	}
@@ -115,7 +115,7 @@ func (r *run) openRatings(open func(dataset.Options, table.Ahead) (*table.Table,
 }
 
 // teachRatings trains a recommender, and returns the ratings for --test.
-func (r *run) teachRatings(ctx context.Context, p *report.Report, model client.Recommender, rows *ratings.Reader) (held ratings.Set, err error) {
+func (r *run) teachRatings(ctx context.Context, p *report.Report, model ratings.Learner, rows *ratings.Reader) (held ratings.Set, err error) {
 	limit, share := 1<<20, 0.0
 	if text, ok := strings.CutSuffix(r.test, "%"); ok {
 		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)

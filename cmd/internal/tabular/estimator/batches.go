@@ -44,6 +44,7 @@ func (m *Model) params(spare []byte, arguments int, batch []examples.Example) []
 func (m *Model) Learn(ctx context.Context, batch []examples.Example) error {
 	method, params := m.learning(nil, batch)
 	_, err := m.Transport().Call(ctx, method, params, false)
+	m.sent.add(len(batch), err)
 	return err
 }
 

@@ -49,6 +49,7 @@ type Model struct {
 	Remote bool   // whether it is on a server
 	name   string // of the cluster
 	factor factor
+	sent   tally
 	times  []string // the keys in which an anomaly detector looks for gaps; set by Knowledge
 
 	servers  int  // that share the calls
@@ -152,6 +153,7 @@ func (m *Model) Add(ctx context.Context, x *examples.Example) (float64, error) {
 	if isUnknown(err) {
 		return math.NaN(), nil
 	}
+	m.sent.add(1, err)
 	return added.Score, err
 }
 

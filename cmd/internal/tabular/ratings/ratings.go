@@ -171,8 +171,13 @@ func rowsWith(n int, singular, plural string) string {
 	return display.Count(n) + " rows " + plural
 }
 
+// Learner is a recommender that takes ratings.
+type Learner interface {
+	UpdateRow(ctx context.Context, user string, ratings client.Datum) error
+}
+
 // Teach adds the ratings to a recommender's users. It calls step after each user.
-func (s Set) Teach(ctx context.Context, to client.Recommender, step func()) error {
+func (s Set) Teach(ctx context.Context, to Learner, step func()) error {
 	const atOnce = 1 << 16 // items, which is less than a datum may have
 	for _, user := range s.users() {
 		for items := range slices.Chunk(slices.Collect(maps.Keys(s[user])), atOnce) {
