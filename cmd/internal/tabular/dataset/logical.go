@@ -48,12 +48,7 @@ func fixedDecimal(value, scale string) string {
 	if err != nil || places < -maxConnectDecimal || places > maxConnectDecimal {
 		return value
 	}
-
-	unscaled := new(big.Int).SetBytes(raw)
-	if negative := raw[0] >= 0x80; negative {
-		unscaled.Sub(unscaled, new(big.Int).Lsh(big.NewInt(1), uint(8*len(raw))))
-	}
-	return shiftPoint(unscaled, places)
+	return shiftPoint(signedInteger(raw), places)
 }
 
 // variableDecimal converts a struct with a decimal and its scale.

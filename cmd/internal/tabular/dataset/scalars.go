@@ -129,8 +129,8 @@ func decimal(v parquet.Value, scale int) (scalar, bool) {
 		n.SetInt64(integer(v))
 	} else if b := v.ByteArray(); len(b) > maxDecimal {
 		return scalar{}, false
-	} else if n.SetBytes(b); len(b) > 0 && b[0] >= 0x80 { // big-endian, in two's complement
-		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
+	} else {
+		n = signedInteger(b)
 	}
 	if scale == 0 {
 		return text(n.String())
@@ -139,6 +139,15 @@ func decimal(v parquet.Value, scale int) (scalar, bool) {
 	digits = strings.TrimSpace(digits[:len(digits)-scale] + "." + digits[len(digits)-scale:])
 	x, _ := strconv.ParseFloat(digits, 64)
 	return scalar{Text: digits, Number: x, Kind: Number}, true
+}
+
+// signedInteger decodes a big-endian integer in two's complement.
+func signedInteger(b []byte) *big.Int {
+	n := new(big.Int).SetBytes(b)
+	if len(b) > 0 && b[0] >= 0x80 {
+		n.Sub(n, new(big.Int).Lsh(big.NewInt(1), uint(8*len(b))))
+	}
+	return n
 }
 
 // float16 returns the shortest decimal number that rounds to a number of half precision, or NaN if
