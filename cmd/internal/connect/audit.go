@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/coord/member"
 )
 
 // auditing is the state of one execution of an audited command.
@@ -41,7 +42,7 @@ func Audited(name string, action cli.ActionFunc) cli.ActionFunc {
 		c.Context = context.WithValue(c.Context, auditingKey{}, a)
 
 		err := action(c)
-		unrecorded := err == nil && a.trail == nil
+		unrecorded := err == nil && a.trail == nil && a.clusterRuns()
 		failed := err != nil && a.trail != nil && a.trail.Enabled()
 		if unrecorded || failed {
 			a.record(err)
@@ -63,6 +64,16 @@ func RecordChange(c *cli.Context) {
 	if a := auditingOf(c); a != nil {
 		a.record(nil)
 	}
+}
+
+// clusterRuns reports whether the command has found a cluster of which any slot answers. After a restore
+// of a stopped cluster, connecting would only wait for its timeout.
+func (a *auditing) clusterRuns() bool {
+	if a.location.IsZero() {
+		return false
+	}
+	slots, _ := member.ParseSlots(a.location.Cluster) // FindCluster has parsed them
+	return len(member.Look(a.cli.Context, a.location.TLS, slots).Answers) > 0
 }
 
 // record records the command and any failure, over a connection of its own.
