@@ -14,15 +14,18 @@ import (
 
 // Files joins the rows of files, whose times are in columns. All outcomes are in memory.
 type Files struct {
-	outcomes    *Outcomes
-	time        string // the outcomes' column with times, or ""
-	ids, joined int
-	events      int
-	lacking     int // events without an id or a time
-	warnings    []string
+	options  Options
+	outcomes *store
+	timeline *timeline
+	time     string // The outcomes' column with times, or "".
+	ids      int    // The number of different ids among the outcomes.
+	events   int
+	joined   int // The events that had an outcome.
+	lacking  int // The events without an id or a time.
+	warnings []string
 }
 
-// ReadFile reads the file with the outcomes. input is how to read that of the events.
+// ReadFile reads the file with the outcomes. input is how to read the file with the events.
 func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, error) {
 	own := dataset.Options{Missing: input.Missing, SkipBadLines: input.SkipBadLines, Names: []string{o.On.Outcome, o.Label}}
 	own.Record = dataset.Record{Path: input.Record.Path, Optional: true}
@@ -31,14 +34,16 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 		return nil, err
 	}
 	defer t.Close()
-	f := &Files{outcomes: New(o)}
+
+	f := &Files{options: o, outcomes: newStore()}
 	if f.time, err = o.timeColumn(t.Reader, t.First.At(0), o.Time.Outcome, ""); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
 	if f.time == "" && o.Within > 0 {
 		f.warnings = append(f.warnings, o.Outcomes+" has no column of times, so --within has no effect")
-		f.outcomes.Within = 0
+		f.options.Within = 0
 	}
+
 	for row, err := range t.All {
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", t.Name, err)
@@ -47,6 +52,8 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 			return nil, fmt.Errorf("%s: %s: %w. %s", t.Name, t.Where(row.Line), err, columns(t.Reader))
 		}
 	}
+	f.timeline = timelineOf(f.outcomes, o.windowLength())
+
 	for _, note := range t.Notes() {
 		f.warnings = append(f.warnings, o.Outcomes+": "+note)
 	}
@@ -56,39 +63,22 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 func columns(rows *dataset.Reader) string { return "The columns are " + display.Some(rows.Names()) }
 
 func (f *Files) add(rows *dataset.Reader, row dataset.Row) error {
-	at, found := timeIn(valueIn(rows, row, f.time))
+	at, found := Time(rows, row, f.time)
 	if !found && f.time != "" {
 		return fmt.Errorf("the outcome has no time in the column %q", f.time)
 	}
-	first, err := f.outcomes.Add(rows, row, at)
-	if first {
+	x, err := f.options.ParseOutcome(rows, row, at)
+	if err != nil {
+		return err
+	}
+	if f.outcomes.add(x, Unmatched) {
 		f.ids++
 	}
-	return err
+	return nil
 }
 
-// timeIn returns the time that a value stands for, which may be nil.
-func timeIn(v *dataset.Value) (at int64, ok bool) {
-	if v == nil {
-		return 0, false
-	}
-	if x, number := numberIn(v); number {
-		t, ok := cell.UnixTime(x)
-		return t.UnixMilli(), ok
-	}
-	t, ok := cell.ParseTime([]byte(v.Text))
-	return t.UnixMilli(), ok
-}
-
-func numberIn(v *dataset.Value) (float64, bool) {
-	if v.Kind == dataset.Number {
-		return v.Number, true
-	}
-	return cell.Point.Parse(v.Text)
-}
-
-// timeColumn returns the name of a table's column with times, given its first row, or "" if there is none. chosen is that
-// of --time, and other that of the other table. Both may be empty.
+// timeColumn returns the name of a table's column with times, given its first row, or "" if there is none. chosen is the
+// column of --time, and other the other table's column. Both may be empty.
 func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, other string) (string, error) {
 	if _, found := timeIn(valueIn(rows, first, chosen)); chosen != "" && !found {
 		return "", fmt.Errorf("the first row has no time in the column %q of --time. %s", chosen, columns(rows))
@@ -96,6 +86,7 @@ func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, oth
 	if chosen != "" || o.Within == 0 {
 		return chosen, nil
 	}
+
 	var candidates []string
 	for i, v := range first.Values {
 		name := rows.Names()[v.Column]
@@ -107,6 +98,7 @@ func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, oth
 			candidates = append(candidates, name)
 		}
 	}
+
 	switch {
 	case slices.Contains(candidates, other):
 		return other, nil
@@ -134,7 +126,7 @@ func (f *Files) Completer(labeled bool) dataset.Completer {
 
 // begin is Completer, given the table's first row.
 func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (dataset.Completer, error) {
-	o := f.outcomes
+	o := f.options
 	if labeled && valueIn(rows, first, o.Label) != nil {
 		return func(*dataset.Reader, *dataset.Row, int64) error { return nil }, nil
 	}
@@ -144,6 +136,7 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (da
 	if rows.Format().Sparse() {
 		return nil, errors.New("the rows of this format have labels, so they need no --outcomes")
 	}
+
 	column, err := o.timeColumn(rows, first, o.Time.Event, f.time)
 	if err == nil && column == "" && o.Within > 0 {
 		err = fmt.Errorf("--within needs the times of the events, too; --time COLUMN names them. %s", columns(rows))
@@ -153,32 +146,52 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (da
 
 // complete labels an event whose time is in a column. One without an id or a time gets no label.
 func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string) error {
+	o := f.options
 	f.events++
-	at, timed := timeIn(valueIn(rows, *row, column))
-	if !timed && f.outcomes.Within > 0 || valueIn(rows, *row, f.outcomes.On.Event) == nil {
+	id, hasID := text(rows, *row, o.On.Event)
+	at, hasTime := Time(rows, *row, column)
+	lacksTime := o.Within > 0 && !hasTime
+	if !hasID || lacksTime {
 		f.lacking++
-		label, err := rows.AddColumn(f.outcomes.Label)
-		row.Values = slices.DeleteFunc(row.Values, func(v dataset.Value) bool { return v.Column == label })
+		_, err := o.removeLabel(rows, row)
 		return err
 	}
-	joined, err := f.outcomes.Complete(rows, row, at)
-	if joined {
-		f.joined++
+
+	window := period{distantPast, distantFuture}
+	if o.Within > 0 {
+		window.from, window.to = o.Window(at)
+		f.timeline.pass(window)
 	}
-	return err
+	label, joined := f.outcomes.match(f.outcomes.key(id), window)
+	if !joined {
+		return o.SetLabel(rows, row, o.Otherwise)
+	}
+	f.joined++
+	return o.SetLabel(rows, row, label)
 }
 
-// Report describes the events so far. The summary is empty if there were none.
+// Report describes the events so far in two sentences, without the last period. The summary is empty if there were none.
 func (f *Files) Report() (summary string, warnings []string) {
 	if f.events == 0 {
 		return "", nil
 	}
+
+	o := f.options
 	warnings = slices.Clone(f.warnings)
 	if f.lacking > 0 {
 		warnings = append(warnings, fmt.Sprintf("events without an id or a time, which get no label: %s", display.Count(f.lacking)))
 	}
 	if f.joined == 0 {
-		warnings = append(warnings, f.outcomes.Mismatch())
+		warnings = append(warnings, o.Mismatch())
 	}
-	return f.outcomes.Summary(f.ids, f.joined), warnings
+	if events, first := f.timeline.silences(float64(f.joined) / float64(f.events)); events > 0 && !o.IgnoreSilence {
+		warnings = append(warnings, fmt.Sprintf("%s has no outcomes %s. %s events of such periods got the label %q, which may be wrong; remove them from the file",
+			o.Outcomes, first, display.Count(events), o.Otherwise))
+	}
+
+	counts := f.outcomes.all
+	for _, doubt := range counts.Doubts() {
+		warnings = append(warnings, doubt.Text)
+	}
+	return fmt.Sprintf("%s.\nOutcomes: %s", o.Summary(f.ids, f.joined), counts), warnings
 }
