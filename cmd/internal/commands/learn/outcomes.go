@@ -20,7 +20,8 @@ func outcomeFlags() []cli.Flag {
 		&cli.StringFlag{Name: "on", Usage: "the `COLUMN` with the id that an event shares with its outcome, or EVENTS=OUTCOMES if its names differ"},
 		&cli.StringFlag{Name: "within", Usage: "the `DURATION` after an event in which an outcome counts, such as 10m or 2d"},
 		&cli.StringFlag{Name: "otherwise", Usage: "the `LABEL` of an event without an outcome"},
-		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with the times of events and outcomes in files, if it is not recognized; written like --on"},
+		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with the times of events and outcomes, written like --on (default: a topic's timestamps, or the column that is recognized in a file)"},
+		&cli.BoolFlag{Name: "ignore_silence", Usage: "learn the events of a period without any outcomes, instead of taking it for an outage"},
 	}
 }
 
@@ -28,7 +29,7 @@ func outcomeFlags() []cli.Flag {
 func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 	o := join.Options{
 		Outcomes: c.String("outcomes"), On: join.ParsePair(c.String("on")), Time: join.ParsePair(c.String("time")),
-		Label: r.Label, Otherwise: c.String("otherwise"),
+		Label: r.Label, Otherwise: c.String("otherwise"), IgnoreSilence: c.Bool("ignore_silence"),
 	}
 	if o.Outcomes == "" {
 		for _, f := range outcomeFlags() {
@@ -46,8 +47,6 @@ func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 		return fmt.Errorf("--within is a duration such as 30s, 10m or 2d, not %q", c.String("within"))
 	case o.Label == o.On.Event || o.Label == o.On.Outcome:
 		return errors.New("--on cannot be the column of --label")
-	case topic && c.IsSet("time"):
-		return errors.New("--time is for files: the records of a topic have timestamps")
 	case !topic && (kafka.IsURL(o.Outcomes) || o.Outcomes == "-"):
 		return errors.New("the events are in a file, so --outcomes needs a file, too")
 	}

@@ -28,9 +28,6 @@ func (s *session) process(ctx context.Context) (err error) {
 		err = s.call()
 	}
 	s.warnOfRows()
-	if s.source.outcomes != nil {
-		s.source.outcomes.warnOfMismatch()
-	}
 
 	if s.positionsUnknown || errors.As(err, new(pause)) {
 		return err
@@ -88,10 +85,9 @@ func (s *session) misconfigured(after streak) bool {
 
 // add gives the job the row of an item, or skips or rejects it.
 func (s *session) add(x *item, c *chunk) {
-	row, object, err := s.parser.reader(s.source.options(s.plan.Input)).Parse(x.message())
+	row, object, err := s.parser.reader(s.source.options(s.plan.Input)).Parse(s.source.message(x))
 	example := false
 	if err == nil {
-		x.joined = s.source.joined
 		example, err = s.job.Add(row, object)
 	}
 

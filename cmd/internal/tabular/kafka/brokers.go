@@ -128,6 +128,13 @@ func (b brokers) describe(ctx context.Context, name string) (topicMetadata, erro
 // offsets has an offset for each of some partitions.
 type offsets map[int32]int64
 
+func (all offsets) sum() (sum int64) {
+	for _, offset := range all {
+		sum += offset
+	}
+	return sum
+}
+
 // offsetSpec is what a request for offsets asks for.
 type offsetSpec struct {
 	timestamp int64 // in milliseconds, or one of the protocol's negative constants

@@ -9,14 +9,16 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
-// record is a record of a topic with its time in milliseconds. A timestamp in the future counts as the present, so that
-// its record holds back no others.
+// record is a record of a topic. Its times are in milliseconds.
 type record struct {
 	*kgo.Record
-	at int64
+	at        int64 // The timestamp, or the time in the column of --time.
+	decodedAt int64
+	invalid   error // Why the column of --time cannot be used, or nil.
 }
 
 // size returns about how much memory a record needs.
@@ -43,6 +45,13 @@ type cursor struct {
 	aborted []kmsg.FetchResponseTopicPartitionAbortedTransaction // The aborted transactions in batches.
 	lenient bool                                                 // Whether next may move to the log's start. The first successful fetch clears it.
 	limit   int64                                                // Records from this offset on are not read.
+	cut     bool                                                 // Whether next has moved past records that retention has deleted.
+	held    int                                                  // The size of the records in bytes.
+	untimed int                                                  // How many of the last records still need the time in the column of --time.
+
+	clock  join.Clock
+	head   join.Event // The place of the first record in time, if placed is set.
+	placed bool
 
 	// These fields describe the last successful fetch. Times are in milliseconds, and 0 if there was none.
 	logStart, lastStable, highWatermark int64
@@ -70,7 +79,25 @@ func (p *cursor) take() record {
 	first := p.records[0]
 	p.records[0] = record{}
 	p.records = p.records[1:]
+	p.held -= size(first.Record)
+	if p.placed {
+		p.clock.Pass(p.head)
+		p.placed = false
+	}
 	return first
+}
+
+// place finds the place of the first record in time.
+func (p *cursor) place() {
+	first := p.records[0]
+	times := append(make([]int64, 0, join.Lookahead), first.at)
+	if !p.clock.Agrees(first.at) {
+		for _, r := range p.records[1:min(len(p.records), join.Lookahead)] {
+			times = append(times, r.at)
+		}
+	}
+	p.head = p.clock.Place(times, first.decodedAt)
+	p.placed = true
 }
 
 // located reports whether a broker has confirmed that the partition has the offset.
@@ -132,7 +159,7 @@ func (p *cursor) accept(response *kmsg.FetchResponseTopicPartition, began time.T
 // decoded again later.
 func (p *cursor) decode(topic string, decompressor kgo.Decompressor, budget int) error {
 	now := time.Now().UnixMilli()
-	for left := budget; left > budget/2 && len(p.batches) > 0 && !p.ended(); {
+	for left := budget - p.held; left > budget/2 && len(p.batches) > 0 && !p.ended(); {
 		n := batchLength(p.batches)
 		options := kgo.ProcessFetchPartitionOpts{
 			Topic: topic, Partition: p.number, Offset: p.next, IsolationLevel: kgo.ReadCommitted(), KeepControlRecords: true,
@@ -192,7 +219,10 @@ func (p *cursor) add(records []*kgo.Record, next, now int64) {
 				return t.ProducerID == r.ProducerID && t.FirstOffset <= r.Offset
 			})
 		case r.Offset < p.limit && !p.gaps.Contain(r.Offset):
-			p.records = append(p.records, record{r, min(r.Timestamp.UnixMilli(), now)})
+			p.records = append(p.records, record{Record: r, at: r.Timestamp.UnixMilli(), decodedAt: now})
+			p.held += size(r)
+			p.untimed++
+			p.placed = false
 		}
 	}
 	p.next = max(p.next, next)

@@ -55,26 +55,27 @@ func (f fetched) empty() bool {
 
 // demand is what the partitions of one broker need.
 type demand struct {
-	empty   []*cursor
-	behind  bool // Whether the broker has records for one of these.
-	holding bool // Whether a partition still has records, so that it may soon need a fetch.
+	short   []*cursor // The partitions that need records.
+	behind  bool      // Whether the broker has records for one of these.
+	holding bool      // Whether a partition still has records, so that it may soon need a fetch.
 }
 
-// launch starts a request for each idle broker with partitions that have no records.
-func (r *reader) launch() {
+// launch starts a request for each idle broker with partitions that are short of records. Only with awaited may a
+// broker hold the request, because that also delays the fetches of other readers on the connection.
+func (r *reader) launch(awaited bool) {
 	now := time.Now()
 	demands := map[int32]demand{}
 	for _, p := range r.cursors {
 		metadata, known := r.partitions[p.number]
 		d := demands[metadata.Leader]
+		d.holding = d.holding || len(p.records)+len(p.batches) > 0
 		switch {
-		case len(p.records)+len(p.batches) > 0:
-			d.holding = true
-		case p.fetching || p.ended() || now.Before(p.retry):
+		case len(p.batches) > 0 || !r.short(p):
+		case p.fetching || now.Before(p.retry):
 		case !known || metadata.Leader < 0:
 			p.fail(kerr.LeaderNotAvailable, now)
 		default:
-			d.empty = append(d.empty, p)
+			d.short = append(d.short, p)
 			d.behind = d.behind || p.behind()
 		}
 		demands[metadata.Leader] = d
@@ -82,15 +83,15 @@ func (r *reader) launch() {
 
 	for broker, d := range demands {
 		switch {
-		case len(d.empty) == 0 || r.busy[broker]:
+		case len(d.short) == 0 || r.busy[broker]:
 		case d.behind && r.backlogFetches() >= maxFetches:
 		case d.behind:
-			r.fetch(broker, d.empty, 0)
-		case !d.holding:
-			r.fetch(broker, d.empty, longPoll)
+			r.fetch(broker, d.short, 0)
+		case awaited && !d.holding:
+			r.fetch(broker, d.short, longPoll)
 		case now.Sub(r.polled[broker]) >= shortPoll:
 			// A long poll would block the broker for the partitions that run empty meanwhile.
-			r.fetch(broker, d.empty, 0)
+			r.fetch(broker, d.short, 0)
 		}
 	}
 }

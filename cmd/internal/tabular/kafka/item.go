@@ -3,14 +3,17 @@ package kafka
 import (
 	"bytes"
 	"context"
+	"errors"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 )
 
 // item is a record on its way to a job.
 type item struct {
 	record
-	text     []byte // The record's value as JSON.
+	event    join.Event // The record's place in time.
+	text     []byte     // The record's value as JSON.
 	state    itemState
 	reason   error // Why the item is rejected.
 	reported bool  // Whether the rejection has been logged, and written to the topic of --rejected.
@@ -30,6 +33,12 @@ const (
 func (x *item) reject(reason error) {
 	x.state = rejected
 	x.reason = reason
+}
+
+// leftOut reports whether the item is rejected only because its label is unknown.
+func (x *item) leftOut() bool {
+	_, is := errors.AsType[join.LeftOutError](x.reason)
+	return is
 }
 
 func (x *item) message() dataset.Message {

@@ -123,6 +123,9 @@ func (o *output) reportBriefly(ctx context.Context, x *item) error {
 func (o *output) reported(x *item) {
 	x.reported = true
 	o.counters.rejected.Add(1)
+	if x.leftOut() {
+		o.counters.leftOut.Add(1)
+	}
 	o.logging.Do(func() { o.log.Warn(rejection(x)) })
 }
 

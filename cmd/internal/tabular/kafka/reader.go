@@ -12,6 +12,8 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 )
 
 const (
@@ -38,6 +40,10 @@ type reader struct {
 	described    time.Time // When the metadata were read.
 	cursors      []*cursor // The cursors are sorted by partition.
 	complete     bool      // Whether no record may overtake a partition that cannot be read.
+	skipsDeleted bool      // Whether the reader passes records that retention has deleted, instead of failing.
+	lookahead    int       // How many records each cursor should have, as far as its budget permits.
+	// timeOf replaces the time of a record, and reports whether it could. It is nil if timestamps count.
+	timeOf func(*record) (found bool, err error)
 
 	fetching context.Context
 	cancel   func()
@@ -55,7 +61,7 @@ func newReader(ctx context.Context, b brokers, name string) (*reader, error) {
 	}
 	r := &reader{
 		brokers: b, topicMetadata: meta, described: time.Now(), decompressor: b.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
-		results: make(chan fetched), polled: map[int32]time.Time{}, busy: map[int32]bool{},
+		lookahead: join.Lookahead, results: make(chan fetched), polled: map[int32]time.Time{}, busy: map[int32]bool{},
 	}
 	r.fetching, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return r, nil
@@ -100,13 +106,50 @@ func (r *reader) cursor(number int32) *cursor {
 	return nil
 }
 
-// refill decodes the next records of a partition that has none.
+// budget returns each cursor's share of readerBudget.
+func (r *reader) budget() int { return readerBudget / len(r.cursors) }
+
+// short reports whether a cursor should get more records.
+func (r *reader) short(p *cursor) bool {
+	return len(p.records) < r.lookahead && p.held < r.budget()/4 && !p.ended()
+}
+
+// refill decodes the next records of a partition that is short of them.
 func (r *reader) refill(p *cursor) error {
-	if len(p.records) > 0 || len(p.batches) == 0 {
+	if len(p.batches) == 0 || !r.short(p) {
 		return nil
 	}
-	if err := p.decode(r.name, r.decompressor, readerBudget/len(r.cursors)); err != nil {
+	if err := p.decode(r.name, r.decompressor, r.budget()); err != nil {
 		return fmt.Errorf("read partition %d of %s at offset %d: %w", p.number, r.name, p.next, err)
+	}
+	return nil
+}
+
+// prepare decodes records of a partition, and places the first one in time. That waits for a fetch if the record disagrees
+// with the partition's clock, and the broker has the records that decide which of them is right.
+func (r *reader) prepare(p *cursor) error {
+	if err := r.refill(p); err != nil {
+		return err
+	}
+	if p.placed || len(p.records) == 0 {
+		return nil
+	}
+
+	for ; r.timeOf != nil && p.untimed > 0; p.untimed-- {
+		i := len(p.records) - p.untimed
+		found, err := r.timeOf(&p.records[i])
+		if err != nil {
+			return err
+		}
+		if !found && i > 0 {
+			// The timestamp may be far from the times in the column, and would disturb the order.
+			p.records[i].at = p.records[i-1].at
+		}
+	}
+
+	lacksLookahead := len(p.records) < join.Lookahead && r.short(p) && p.behind() && !p.offline()
+	if !lacksLookahead || p.clock.Agrees(p.records[0].at) {
+		p.place()
 	}
 	return nil
 }
@@ -116,14 +159,12 @@ func (r *reader) refill(p *cursor) error {
 func (r *reader) earliest() (first *cursor, expected bool, err error) {
 	oldestEnd := int64(math.MaxInt64)
 	for _, p := range r.cursors {
-		if len(p.records) == 0 {
-			if err := r.refill(p); err != nil {
-				return nil, false, err
-			}
+		if err := r.prepare(p); err != nil {
+			return nil, false, err
 		}
 		switch {
-		case len(p.records) > 0:
-			if first == nil || p.records[0].at < first.records[0].at {
+		case p.placed:
+			if first == nil || p.head.Clock < first.head.Clock {
 				first = p
 			}
 		case p.ended(), !r.complete && p.offline():
@@ -135,7 +176,7 @@ func (r *reader) earliest() (first *cursor, expected bool, err error) {
 	}
 
 	// A partition that was at its end some time ago may have received an earlier record since.
-	if first != nil && first.records[0].at-staleEnd.Milliseconds() > oldestEnd {
+	if first != nil && min(first.head.Clock, first.records[0].decodedAt)-staleEnd.Milliseconds() > oldestEnd {
 		return nil, true, nil
 	}
 	return first, false, nil
@@ -156,7 +197,7 @@ func (r *reader) await(ctx context.Context) error {
 	if err := r.refresh(ctx); err != nil {
 		return err
 	}
-	r.launch()
+	r.launch(true)
 
 	timer := time.NewTimer(shortPoll)
 	defer timer.Stop()
@@ -167,6 +208,33 @@ func (r *reader) await(ctx context.Context) error {
 	case <-ctx.Done():
 	}
 	return nil
+}
+
+// poll takes the results of the fetches that have ended, and starts those that are needed. It does not wait for any.
+func (r *reader) poll(ctx context.Context) error {
+	if err := r.refresh(ctx); err != nil {
+		return err
+	}
+	for {
+		select {
+		case result := <-r.results:
+			if err := r.receive(ctx, result); err != nil {
+				return err
+			}
+		default:
+			r.launch(false)
+			return nil
+		}
+	}
+}
+
+// written estimates how many records the topic has ever had, from the partitions that are read.
+func (r *reader) written() float64 {
+	var sum int64
+	for _, p := range r.cursors {
+		sum += p.lastStable
+	}
+	return float64(sum) * float64(len(r.partitions)) / float64(len(r.cursors))
 }
 
 // refresh reads the metadata again if they are old or doubtful.
@@ -211,7 +279,7 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			err = r.relocate(ctx, p)
 		} else if err == nil {
-			p.accept(response, result.began, readerBudget/len(r.cursors))
+			p.accept(response, result.began, r.budget())
 			err = r.refill(p)
 		}
 		if err == nil && p.starved && result.empty() { // so that a broker which withholds records is not asked at full speed
@@ -234,7 +302,9 @@ func (r *reader) relocate(ctx context.Context, p *cursor) error {
 	if err != nil {
 		return err
 	}
-	if p.lenient && p.next < first[p.number] {
+	if mayMove := p.lenient || r.skipsDeleted; mayMove && p.next < first[p.number] {
+		p.cut = true
+		p.fetchedAt = 0
 		p.next = first[p.number]
 		return nil
 	}

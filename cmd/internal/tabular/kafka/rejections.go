@@ -32,7 +32,8 @@ type streak struct {
 // after returns the streak after an item. A pending one counts as used.
 func (s streak) after(x *item) streak {
 	switch {
-	case x.state == skipped:
+	case x.state == skipped, x.leftOut():
+		// Neither says whether the options fit the records.
 		return s
 	case x.state != rejected:
 		s.useful = true

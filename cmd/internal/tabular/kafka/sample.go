@@ -50,7 +50,7 @@ func (s *session) prepareParser(ctx context.Context) error {
 		return nil
 	}
 
-	first := sample(s.queue)
+	first := sample{s.source, s.queue}
 	t, err := table.OpenMessages(ctx, s.topic.URL, &first, io.NopCloser(nil), s.source.options(s.plan.Input), table.Ahead{Bytes: table.Memory}, nil)
 	if errors.Is(err, table.ErrNoRows) {
 		return nil
@@ -105,15 +105,18 @@ func (s *session) warnOfRows() {
 }
 
 // sample is the messages of some items.
-type sample []*item
+type sample struct {
+	source *source
+	items  []*item
+}
 
 // Next implements dataset.Messages.
 func (s *sample) Next() (dataset.Message, error) {
-	for len(*s) > 0 {
-		x := (*s)[0]
-		*s = (*s)[1:]
+	for len(s.items) > 0 {
+		x := s.items[0]
+		s.items = s.items[1:]
 		if x.state == pending {
-			return x.message(), nil
+			return s.source.message(x), nil
 		}
 	}
 	return dataset.Message{}, io.EOF

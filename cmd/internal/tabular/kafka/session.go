@@ -228,7 +228,7 @@ func (s *session) fill(ctx context.Context) error {
 	if !s.exact() {
 		s.limit = maxBatch
 	}
-	defer func() { s.status.setUnreadable(s.source.readError(orderPatience)) }()
+	defer s.reportSource()
 
 	began := time.Now()
 	bytes := 0
@@ -252,4 +252,24 @@ func (s *session) fill(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// reportSource gives the status what holds the source up, and how far in time each partition is done.
+func (s *session) reportSource() {
+	s.status.setUnreadable(s.source.readError(orderPatience))
+	if s.source.outcomes == nil {
+		return
+	}
+	s.status.setSilent(s.source.silence())
+
+	clocks := map[int32]int64{}
+	for _, p := range s.source.cursors {
+		if len(p.records) > 0 || p.behind() {
+			clocks[p.number] = p.head.Clock
+		}
+	}
+	for _, x := range slices.Backward(s.queue) {
+		clocks[x.Partition] = x.event.Clock
+	}
+	s.status.setClocks(clocks)
 }

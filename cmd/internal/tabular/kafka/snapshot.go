@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
@@ -32,13 +33,21 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 	}
 
 	rows, err := table.OpenMessages(ctx, t.URL, s, s, s.options(o), first, progress)
-	if errors.Is(err, table.ErrNoRows) && s.continues() {
+	if !errors.Is(err, table.ErrNoRows) {
+		return rows, err
+	}
+
+	_, leftOut := errors.AsType[join.LeftOutError](s.lastReason)
+	switch {
+	case s.continues(), leftOut && t.learned != nil:
 		return nil, ErrNothingNew
+	case leftOut && !t.join.IgnoreSilence:
+		// Release 1.5.0 wrote a model in this case, so scripts rely on getting one.
+		s.log.Warn("labels may be wrong: the outcomes cover no event, so the topic is read again as with --ignore_silence")
+		t.join.IgnoreSilence = true
+		return t.Open(ctx, o, first, progress, log)
 	}
-	if errors.Is(err, table.ErrNoRows) {
-		err = errors.Join(fmt.Errorf("%s has no records that can be read", t.URL), s.lastReason)
-	}
-	return rows, err
+	return nil, errors.Join(fmt.Errorf("%s has no records that can be read", t.URL), s.lastReason)
 }
 
 // snapshot reads a topic up to the offsets at which it ended when the reading began. It joins no group and commits nothing.

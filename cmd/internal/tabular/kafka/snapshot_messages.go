@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -42,28 +43,32 @@ func (s *snapshot) Next() (dataset.Message, error) {
 				s.log.Warn(envelopeWarning)
 			}
 			s.checkEnvelope = false
-			return x.message(), nil
+			return s.message(x), nil
 		}
 	}
 }
 
 // count counts the row that was parsed last if it has an outcome.
 func (s *snapshot) count() {
-	if s.joined {
+	if s.parsing != nil && s.parsing.joined {
 		s.counters.joined.Add(1)
-		s.joined = false
+		s.parsing = nil
 	}
 }
 
 // await returns the next item, or nil at the end.
 func (s *snapshot) await() (*item, error) {
-	for healthy := time.Now(); s.ctx.Err() == nil; {
+	began := time.Now()
+	for healthy := began; s.ctx.Err() == nil; {
 		if s.reachedOpenWindow() {
 			return nil, nil
 		}
 		x, d, err := s.next(s.ctx, true)
 		if x != nil {
 			return x, nil
+		}
+		if err == nil && s.lacksOutcomes(time.Since(began)) {
+			return nil, nil
 		}
 		if err == nil && !slices.ContainsFunc(s.cursors, func(p *cursor) bool { return !p.ended() || len(p.records) > 0 }) {
 			return nil, nil
@@ -92,10 +97,31 @@ func (s *snapshot) reachedOpenWindow() bool {
 	if p == nil {
 		return false
 	}
-	if _, closes := s.outcomes.Window(p.records[0].at); closes <= s.began.UnixMilli() {
+	if _, closes := s.outcomes.Window(p.head.Due()); closes <= s.began.UnixMilli() {
 		return false
 	}
-	s.log.Info(fmt.Sprintf("the events from %s on are left out, because they may still get outcomes", p.records[0].Timestamp.UTC().Format(time.RFC3339)))
+	s.log.Info(fmt.Sprintf("the events from %s on are left out, because they may still get outcomes", time.UnixMilli(p.head.Due()).UTC().Format(time.RFC3339)))
+	return true
+}
+
+// lacksOutcomes reports whether the snapshot ends because the next event, which has waited for some time, would have to wait
+// for the producer of the outcomes.
+func (s *snapshot) lacksOutcomes(waited time.Duration) bool {
+	d := s.decision
+	if d.Action != join.Wait && d.Action != join.Hold {
+		return false
+	}
+
+	reason := d.Reason
+	lagging := waited > snapshotPatience && s.readError(0) == nil && !s.outcomes.IgnoreSilence
+	if reason == nil && lagging {
+		reason = errors.New("their outcomes are still being written")
+	}
+	if reason == nil {
+		return false
+	}
+	s.lastReason = join.LeftOutError(reason.Error())
+	s.log.Warn(fmt.Sprintf("the remaining events are left out: %v", reason))
 	return true
 }
 

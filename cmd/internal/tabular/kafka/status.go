@@ -21,6 +21,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/internal/metrics"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
@@ -37,15 +38,35 @@ var (
 	outcomesMetric = metrics.Counter("jubatus_kafka_outcomes_total",
 		"Outcomes with a new id that a consumer has read. Each consumer of a group reads all.", "group", "topic")
 	joinedMetric = metrics.Counter("jubatus_kafka_joined_records_total",
-		"Events that had an outcome in time. The other outcomes were late, or had no event.", "group", "topic")
+		"Events that had an outcome in time.", "group", "topic")
 	readyMetric = metrics.Gauge("jubatus_kafka_ready",
-		"1 if a consumer is in its group, 0 if it is not, or waits for its server or the brokers.", "group", "topic")
+		"1 if a consumer is in its group, 0 if it is not, or waits for its server, the brokers or silent outcomes.", "group", "topic")
+	leftOutMetric = metrics.Counter("jubatus_kafka_left_out_records_total",
+		"Events that were not learned because their outcomes could not be seen. They also count as rejected.", "group", "topic")
+	silentMetric = metrics.Gauge("jubatus_kafka_outcomes_silent",
+		"1 while a consumer holds its events back because their outcomes have stopped, otherwise 0.", "group", "topic")
+
+	joinedOutcomesMetric = metrics.Counter("jubatus_kafka_joined_outcomes_total",
+		"Outcomes that have labeled an event.", "group", "topic")
+	earlyOutcomesMetric = metrics.Counter("jubatus_kafka_early_outcomes_total",
+		"Outcomes from before the window of their event, which was learned without them.", "group", "topic")
+	lateOutcomesMetric = metrics.Counter("jubatus_kafka_late_outcomes_total",
+		"Outcomes that happened or arrived after the window of their event.", "group", "topic")
+	missedOutcomesMetric = metrics.Counter("jubatus_kafka_missed_outcomes_total",
+		"The late outcomes that happened in time, but arrived after their event had been learned.", "group", "topic")
+	repeatedOutcomesMetric = metrics.Counter("jubatus_kafka_repeated_outcomes_total",
+		"Outcomes whose event had another one.", "group", "topic")
+	unusableOutcomesMetric = metrics.Counter("jubatus_kafka_unusable_outcomes_total",
+		"Records of the outcomes that are unreadable, or lack their id or label.", "group", "topic")
+	unmatchedOutcomesMetric = metrics.Counter("jubatus_kafka_unmatched_outcomes_total",
+		"Outcomes without a known event, including those for the events of other consumers.", "group", "topic")
 )
 
 // counters counts records.
 type counters struct {
 	processed, rejected, repeated atomic.Int64
-	outcomes, joined              atomic.Int64
+	kinds                         [len(join.Counts{})]atomic.Int64 // The outcomes, by their join.Kind.
+	outcomes, joined, leftOut     atomic.Int64
 }
 
 // status is what a consumer reports about itself. It is safe for concurrent use.
@@ -56,12 +77,14 @@ type status struct {
 
 	mu          sync.Mutex
 	group       string
-	next, end   offsets // The lag of an assigned partition lies between these. A new one may have no end yet.
-	member      bool    // Whether the consumer has joined the group.
-	paused      error   // Why the consumer waits.
-	unreachable error   // Why the ends are not known.
-	unreadable  error   // Why a partition cannot be read.
-	rejecting   error   // The error for a long streak of rejections.
+	next, end   offsets         // The lag of an assigned partition lies between these. A new one may have no end yet.
+	clocks      map[int32]int64 // The time of each partition's first event that is not done, if a join has one.
+	member      bool            // Whether the consumer has joined the group.
+	paused      error           // Why the consumer waits.
+	unreachable error           // Why the ends are not known.
+	unreadable  error           // Why a partition cannot be read.
+	silent      error           // Why the events of a join are held back.
+	rejecting   error           // The error for a long streak of rejections.
 }
 
 func newStatus(t *Topic, log *slog.Logger) *status {
@@ -87,6 +110,13 @@ func (s *status) setUnreadable(reason error) {
 	s.report(&s.unreadable, reason, "a partition is unavailable", "all partitions are available again")
 }
 
+// setSilent records why events are held back, or with nil that they are not.
+func (s *status) setSilent(reason error) {
+	s.report(&s.silent, reason, "holding the events back", "the events are no longer held back")
+}
+
+func (s *status) setClocks(clocks map[int32]int64) { s.locked(func() { s.clocks = clocks }) }
+
 // setRejecting records whether the latest records were rejected.
 func (s *status) setRejecting(latest streak) {
 	var reason error
@@ -111,7 +141,7 @@ func (s *status) report(field *error, err error, begins, ends string) {
 func (s *status) ready() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if err := cmp.Or(s.paused, s.unreachable, s.unreadable, s.rejecting); err != nil || s.member {
+	if err := cmp.Or(s.paused, s.unreachable, s.unreadable, s.silent, s.rejecting); err != nil || s.member {
 		return err
 	}
 	return errors.New("the consumer has not joined its group")
@@ -180,7 +210,7 @@ func (s *status) measure(ctx context.Context, b brokers) {
 	case len(partitions) == 0:
 		err = b.Ping(limited)
 	case window > 0:
-		end, err = b.offsetsForTime(limited, s.topic.Name, partitions, time.Now().Add(-window).UnixMilli())
+		end, err = s.dueEnds(limited, b, partitions, time.Now().Add(-window).UnixMilli())
 	default:
 		end, err = b.listOffsets(limited, s.topic.Name, partitions, lastStable)
 	}
@@ -191,6 +221,28 @@ func (s *status) measure(ctx context.Context, b brokers) {
 	if ctx.Err() == nil {
 		s.report(&s.unreachable, err, "the brokers do not answer", "the brokers answer again")
 	}
+}
+
+// dueEnds returns the offsets up to which a join should have learned, given the time of the last event that is due.
+//
+// The brokers find the first later timestamp, which may be a single wrong one with any number of due events after it. So
+// their answer serves only for the partitions whose clocks keep up. In the others, all records that remain are lag.
+func (s *status) dueEnds(ctx context.Context, b brokers, partitions []int32, due int64) (offsets, error) {
+	var current, behind []int32
+	s.locked(func() {
+		for _, p := range partitions {
+			if clock, has := s.clocks[p]; has && clock < due-join.MaxSkew {
+				behind = append(behind, p)
+			} else {
+				current = append(current, p)
+			}
+		}
+	})
+
+	ends, err := b.offsetsForTime(ctx, s.topic.Name, current, due)
+	others, otherErr := b.listOffsets(ctx, s.topic.Name, behind, lastStable)
+	maps.Copy(ends, others)
+	return ends, cmp.Or(err, otherErr)
 }
 
 // progress returns the text of the progress line.
@@ -233,8 +285,7 @@ func (s *status) collect(set metrics.Set) {
 	s.locked(func() { group = s.group })
 	topic := s.topic.Name
 	if s.topic.join.Outcomes != "" {
-		set(outcomesMetric, float64(s.outcomes.Load()), group, topic)
-		set(joinedMetric, float64(s.joined.Load()), group, topic)
+		s.collectJoin(set, group, topic)
 	}
 	set(processedMetric, float64(s.processed.Load()), group, topic)
 	set(rejectedMetric, float64(s.rejected.Load()), group, topic)
@@ -243,4 +294,22 @@ func (s *status) collect(set metrics.Set) {
 	for p, lag := range s.lags() {
 		set(lagMetric, float64(lag), group, topic, strconv.Itoa(int(p)))
 	}
+}
+
+func (s *status) collectJoin(set metrics.Set, labels ...string) {
+	var silent bool
+	s.locked(func() { silent = s.silent != nil })
+	set(silentMetric, metrics.Flag(silent), labels...)
+	set(outcomesMetric, float64(s.outcomes.Load()), labels...)
+	set(joinedMetric, float64(s.joined.Load()), labels...)
+	set(leftOutMetric, float64(s.leftOut.Load()), labels...)
+
+	count := func(kind join.Kind) float64 { return float64(s.kinds[kind].Load()) }
+	set(joinedOutcomesMetric, count(join.Joined), labels...)
+	set(earlyOutcomesMetric, count(join.Early), labels...)
+	set(lateOutcomesMetric, count(join.Late)+count(join.Missed), labels...)
+	set(missedOutcomesMetric, count(join.Missed), labels...)
+	set(repeatedOutcomesMetric, count(join.Repeated), labels...)
+	set(unusableOutcomesMetric, count(join.Unusable), labels...)
+	set(unmatchedOutcomesMetric, count(join.Unmatched), labels...)
 }
