@@ -243,7 +243,7 @@ groups:
             before they are read are lost.
 
       - alert: JubatusKafkaPaused
-        expr: jubatus_kafka_ready == 0
+        expr: jubatus_kafka_ready == 0 unless jubatus_kafka_outcomes_silent == 1
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -251,6 +251,29 @@ groups:
           action: >-
             Its log and /readyz say whether it waits for its server or for the brokers, and then continues by itself, or
             whether it rejects all records.
+
+      - alert: JubatusKafkaOutcomesSilent
+        expr: jubatus_kafka_outcomes_silent == 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "The consumer {{ $labels.instance }} holds back the events of {{ $labels.topic }}, because their outcomes have stopped"
+          action: >-
+            Repair the producer of the outcomes, and the consumer continues by itself. If these events really had no outcomes,
+            restart it with --ignore_silence.
+
+      - alert: JubatusKafkaOutcomesUnused
+        expr: |
+          sum by (group, topic) (rate(jubatus_kafka_early_outcomes_total[15m]))
+          + max by (group, topic) (rate(jubatus_kafka_missed_outcomes_total[15m]) + rate(jubatus_kafka_unusable_outcomes_total[15m]))
+          > 0.02 * sum by (group, topic) (rate(jubatus_kafka_joined_outcomes_total[15m]))
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group {{ $labels.group }} learns events of {{ $labels.topic }} without their outcomes"
+          action: >-
+            The log says whether the outcomes are early, late or unusable. Correct the producer, --time or --within, and then
+            roll the model back, so that it learns these events again.
 
       - alert: JubatusKafkaRejects
         expr: |

@@ -208,6 +208,24 @@ tests:
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaPaused"}', value: 1}]}
 
+  - name: the outcomes fall silent
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_kafka_ready', values: 1x10 0x20}
+      - {series: 'jubatus_kafka_outcomes_silent', values: 0x10 1x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaOutcomesSilent"}', value: 1}]}
+
+  - name: many outcomes precede their events
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_kafka_joined_outcomes_total', values: 0+100x30}
+      - {series: 'jubatus_kafka_early_outcomes_total', values: 0+10x30}
+      - {series: 'jubatus_kafka_missed_outcomes_total', values: 0x30}
+      - {series: 'jubatus_kafka_unusable_outcomes_total', values: 0x30}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusKafkaOutcomesUnused"}', value: 1}]}
+
   - name: a consumer rejects many records
     interval: 1m
     input_series:
