@@ -64,7 +64,6 @@ func ParseTopic(c *cli.Context, names []string, endless string, outcomes join.Op
 		MaxRejected:   c.Int("max_rejected"),
 		PassUnlabeled: !c.IsSet("max_rejected"),
 		Registry:      c.String("schema_registry"),
-		RawTypes:      c.Bool("raw_types"),
 		Join:          outcomes,
 		Port:          c.String("port"),
 		Security: kafka.Security{

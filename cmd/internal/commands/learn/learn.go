@@ -234,6 +234,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.input.Missing == nil && existing != nil {
 		r.input.Missing = r.known.Missing()
 	}
+	r.input.Record.Numbers = r.known.Numbers()
 	// The user's configuration is not replaced by one with the kinds of the columns.
 	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}

@@ -63,7 +63,7 @@ func (s *literalScanner) skipValue() {
 // unwrap returns the row in an object, as Options.Record says.
 func (o *objects) unwrap(object []byte) ([]byte, error) {
 	if o.record.Path == "" {
-		return object, nil
+		return o.convert(object, object, ""), nil
 	}
 	if !json.Valid(object) {
 		return nil, errNoObject
@@ -71,7 +71,7 @@ func (o *objects) unwrap(object []byte) ([]byte, error) {
 	at, found := Select(object, o.record.Path)
 	switch {
 	case !found && o.record.Optional:
-		return object, nil
+		return o.convert(object, object, ""), nil
 	case !found:
 		return nil, fmt.Errorf("the record has no member %q, which --record names", short(o.record.Path))
 	case object[at.Start] == 'n':
@@ -79,17 +79,26 @@ func (o *objects) unwrap(object []byte) ([]byte, error) {
 	case object[at.Start] != '{':
 		return nil, fmt.Errorf("the member %q, which --record names, is not an object", short(o.record.Path))
 	}
-	return o.conversion(object).Apply(object[at.Start:at.End]), nil
+	return o.convert(object, object[at.Start:at.End], o.record.Path), nil
+}
+
+// convert converts the logical types in the row that an object has at a path.
+func (o *objects) convert(object, row []byte, path string) []byte {
+	c := o.declared
+	if o.record.Raw || c == nil && path == "" {
+		return row
+	}
+	if c == nil && strings.HasPrefix(path, "payload") {
+		c = o.conversion(object)
+	}
+	return c.at(path).Apply(row, o.record.Numbers)
 }
 
 // maxConversions is how many schemas of envelopes a reader remembers.
 const maxConversions = 8
 
-// conversion returns that of the row in a valid object, if the object is an envelope of Kafka Connect with a schema.
+// conversion returns that of a valid object, if it is an envelope of Kafka Connect with a schema.
 func (o *objects) conversion(object []byte) *Conversion {
-	if o.record.Raw || !strings.HasPrefix(o.record.Path, "payload") {
-		return nil
-	}
 	at, found := Select(object, "schema")
 	if !found {
 		return nil
@@ -102,11 +111,6 @@ func (o *objects) conversion(object []byte) *Conversion {
 	var schema connectSchema
 	_ = json.Unmarshal(text, &schema) // parts with another form declare no logical types
 	c := Container(map[string]*Conversion{"payload": schema.conversion()}, nil)
-	for name := range strings.SplitSeq(o.record.Path, "/") {
-		if c != nil {
-			c = c.fields[name]
-		}
-	}
 
 	if o.conversions == nil || len(o.conversions) == maxConversions {
 		o.conversions = map[string]*Conversion{}
@@ -144,4 +148,7 @@ type Record struct {
 	Path     string // as for Select
 	Optional bool   // whether an object without that member is a row itself
 	Raw      bool   // whether the logical types of Kafka Connect stay as they are written
+
+	// Numbers has the largest value of each column that the model knows as numbers.
+	Numbers map[string]float64
 }

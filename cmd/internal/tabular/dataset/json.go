@@ -30,7 +30,8 @@ type objects struct {
 	lenient        bool     // malformed objects are skipped
 	bare           bool     // rows have no Fields
 	record         Record
-	conversions    map[string]*Conversion // of rows, by the schema in their envelope
+	conversions    map[string]*Conversion // of envelopes, by their schemas
+	declared       *Conversion            // of the latest message
 	unwrapped      []byte                 // the row in the object that was decoded last
 	started        bool
 	line           int               // in which the latest value began

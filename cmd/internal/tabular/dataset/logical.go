@@ -1,9 +1,11 @@
 package dataset
 
 import (
+	"cmp"
 	"encoding/json"
 	"math/big"
 	"strconv"
+	"strings"
 	"time"
 )
 
@@ -14,21 +16,36 @@ import (
 // such as a decimal that its connector has already written as a number. scale is a parameter of the type.
 type jsonConverter func(value, scale string) string
 
-// logicalTypes has the converters by the name in a schema. Other types, such as ZonedTimestamp, need none.
-var logicalTypes = map[string]jsonConverter{
-	"org.apache.kafka.connect.data.Decimal":   fixedDecimal,
-	"org.apache.kafka.connect.data.Date":      sinceEpoch(unixDay),
-	"org.apache.kafka.connect.data.Timestamp": sinceEpoch(time.UnixMilli),
-	"org.apache.kafka.connect.data.Time":      inSeconds(3),
+// logicalType is a type whose values need a conversion.
+type logicalType struct {
+	meaning meaning
+	convert jsonConverter
+}
 
-	"io.debezium.data.VariableScaleDecimal": variableDecimal,
-	"io.debezium.time.Date":                 sinceEpoch(unixDay),
-	"io.debezium.time.Timestamp":            sinceEpoch(time.UnixMilli),
-	"io.debezium.time.MicroTimestamp":       sinceEpoch(time.UnixMicro),
-	"io.debezium.time.NanoTimestamp":        sinceEpoch(func(n int64) time.Time { return time.Unix(0, n) }),
-	"io.debezium.time.Time":                 inSeconds(3),
-	"io.debezium.time.MicroTime":            inSeconds(6),
-	"io.debezium.time.NanoTime":             inSeconds(9),
+// meaning is what the values of a logical type stand for.
+type meaning int
+
+const (
+	decimalNumber meaning = iota
+	pointInTime
+	sinceMidnight
+)
+
+// logicalTypes has the types by their names in a schema. Others, such as ZonedTimestamp, need no conversion.
+var logicalTypes = map[string]logicalType{
+	"org.apache.kafka.connect.data.Decimal":   {decimalNumber, fixedDecimal},
+	"org.apache.kafka.connect.data.Date":      {pointInTime, sinceEpoch(unixDay)},
+	"org.apache.kafka.connect.data.Timestamp": {pointInTime, sinceEpoch(time.UnixMilli)},
+	"org.apache.kafka.connect.data.Time":      {sinceMidnight, inSeconds(3)},
+
+	"io.debezium.data.VariableScaleDecimal": {decimalNumber, variableDecimal},
+	"io.debezium.time.Date":                 {pointInTime, sinceEpoch(unixDay)},
+	"io.debezium.time.Timestamp":            {pointInTime, sinceEpoch(time.UnixMilli)},
+	"io.debezium.time.MicroTimestamp":       {pointInTime, sinceEpoch(time.UnixMicro)},
+	"io.debezium.time.NanoTimestamp":        {pointInTime, sinceEpoch(func(n int64) time.Time { return time.Unix(0, n) })},
+	"io.debezium.time.Time":                 {sinceMidnight, inSeconds(3)},
+	"io.debezium.time.MicroTime":            {sinceMidnight, inSeconds(6)},
+	"io.debezium.time.NanoTime":             {sinceMidnight, inSeconds(9)},
 }
 
 // maxConnectDecimal limits the bytes and the scale of a decimal.
@@ -96,21 +113,21 @@ func sinceEpoch(toTime func(int64) time.Time) jsonConverter {
 	}
 }
 
-func unixDay(days int64) time.Time { return time.Unix(days*24*60*60, 0) }
+func unixDay(days int64) time.Time { return time.Unix(days*secondsPerDay, 0) }
 
 // Conversion says which parts of a JSON value have logical types. It is nil if none has.
 type Conversion struct {
 	fields   map[string]*Conversion // of a struct
 	elements *Conversion            // of an array, or the values of a map
 
-	convert jsonConverter
-	scale   string
+	logicalType // zero for a container
+	scale       string
 }
 
 // LogicalType returns the conversion of the type with a name, or nil. Only decimals have a scale.
 func LogicalType(name, scale string) *Conversion {
-	if convert := logicalTypes[name]; convert != nil {
-		return &Conversion{convert: convert, scale: scale}
+	if t, known := logicalTypes[name]; known {
+		return &Conversion{logicalType: t, scale: scale}
 	}
 	return nil
 }
@@ -127,47 +144,77 @@ func Container(fields map[string]*Conversion, elements *Conversion) *Conversion 
 	return &Conversion{fields: fields, elements: elements}
 }
 
+// at returns the conversion of the value at a path as for Select, or of the whole value if the path is empty.
+func (c *Conversion) at(path string) *Conversion {
+	for name := range strings.SplitSeq(path, "/") {
+		if c != nil && name != "" {
+			c = c.fields[name]
+		}
+	}
+	return c
+}
+
 // Apply returns a valid JSON object with its logical types converted. All else stays as it is written.
-func (c *Conversion) Apply(object []byte) []byte {
+// numbers is as in Record.
+func (c *Conversion) Apply(object []byte, numbers map[string]float64) []byte {
 	if c == nil {
 		return object
 	}
-	return c.appendValue(make([]byte, 0, len(object)), &literalScanner{rest: string(object)})
+	w := rewriter{in: literalScanner{rest: string(object)}, out: make([]byte, 0, len(object)), numbers: numbers}
+	w.value(c, "")
+	return w.out
 }
 
-// appendValue reads a value, and appends its converted form.
-func (c *Conversion) appendValue(b []byte, s *literalScanner) []byte {
-	first := s.peek()
+// rewriter copies JSON, and converts some of its values.
+type rewriter struct {
+	in      literalScanner
+	out     []byte
+	numbers map[string]float64
+}
+
+// value copies the next value, which belongs to a column. c may be nil.
+func (w *rewriter) value(c *Conversion, column string) {
+	first := w.in.peek()
 	if c != nil && c.convert == nil && (first == '{' || first == '[') {
-		return c.appendContainer(b, s)
+		w.container(c, column)
+		return
 	}
 
-	start := s.rest
-	s.skipValue()
-	value := start[:len(start)-len(s.rest)]
-	if c != nil && c.convert != nil {
+	start := w.in.rest
+	w.in.skipValue()
+	value := start[:len(start)-len(w.in.rest)]
+	if c != nil && c.convert != nil && !w.learnedAsCount(column, c.meaning) {
 		value = c.convert(value, c.scale)
 	}
-	return append(b, value...)
+	w.out = append(w.out, value...)
 }
 
-func (c *Conversion) appendContainer(b []byte, s *literalScanner) []byte {
-	bracket := s.token()
-	b = append(b, bracket...)
+// learnedAsCount reports whether the model knows a column's times as they are written, which is how
+// releases before 1.6.0 have taught them. It would not recognize the converted values.
+func (w *rewriter) learnedAsCount(column string, m meaning) bool {
+	largest, isNumber := w.numbers[column]
+	return m == pointInTime && isNumber || m == sinceMidnight && largest > secondsPerDay
+}
 
-	for i := 0; s.peek() != '}' && s.peek() != ']'; i++ {
-		if i > 0 {
-			b = append(b, ',')
-		}
-		inner := c.elements
-		if bracket == "{" {
-			key := s.token()
-			b = append(append(b, key...), ':')
-			if inner == nil {
-				inner = c.fields[Unquote(key)]
-			}
-		}
-		b = inner.appendValue(b, s)
+// container copies an object or an array.
+func (w *rewriter) container(c *Conversion, column string) {
+	bracket := w.in.token()
+	w.out = append(w.out, bracket...)
+	if bracket == "{" && column != "" {
+		column += "/"
 	}
-	return append(b, s.token()...)
+
+	for i := 0; w.in.peek() != '}' && w.in.peek() != ']'; i++ {
+		if i > 0 {
+			w.out = append(w.out, ',')
+		}
+		name := ""
+		if bracket == "{" {
+			key := w.in.token()
+			w.out = append(append(w.out, key...), ':')
+			name = Unquote(key)
+		}
+		w.value(cmp.Or(c.elements, c.fields[name]), column+name)
+	}
+	w.out = append(w.out, w.in.token()...)
 }

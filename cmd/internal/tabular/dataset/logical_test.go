@@ -43,6 +43,29 @@ func TestLogicalTypes(t *testing.T) {
 	}
 }
 
+func TestModelKeepsTheTimesThatItHasLearned(t *testing.T) {
+	row := Container(map[string]*Conversion{
+		"day": LogicalType("io.debezium.time.Date", ""),
+		"at":  LogicalType("io.debezium.time.Time", ""),
+	}, nil)
+	m := Message{Text: []byte(`{"after":{"day":1,"at":2000}}`), Conversion: Container(map[string]*Conversion{"after": row}, nil)}
+
+	for _, c := range []struct {
+		record Record
+		want   string
+	}{
+		{Record{Path: "after"}, `[day "1970-01-02T00:00:00Z" at 2]`},
+		{Record{Path: "after", Numbers: map[string]float64{"at": 86000}}, `[day "1970-01-02T00:00:00Z" at 2]`},
+		{Record{Path: "after", Numbers: map[string]float64{"day": 9, "at": 86e6}}, `[day 1 at 2000]`},
+		{Record{Numbers: map[string]float64{"after/day": 9}}, `[after/day 1 after/at 2]`},
+	} {
+		got, _, err := OpenMessages(nil, Options{Record: c.record}).Parse(m)
+		if fmt.Sprint(got.Fields) != c.want {
+			t.Errorf("%+v: got %v, %v; want %s", c.record, got.Fields, err, c.want)
+		}
+	}
+}
+
 func FuzzLogicalTypes(f *testing.F) {
 	f.Add(centsType, `"B88="`)
 	f.Add(`"items": {"name": "io.debezium.data.VariableScaleDecimal"}`, `[{"scale": 1, "value": {"$base64": "AQ=="}}]`)

@@ -16,6 +16,9 @@ type Message struct {
 	Partition int32
 	Offset    int64
 	Time      int64 // in milliseconds since 1970
+
+	// Conversion is from the schema of an Avro record, or nil. If it is set, Text must be a valid object.
+	Conversion *Conversion
 }
 
 // Messages is a source of messages.
@@ -59,6 +62,7 @@ const partitionBits = 16
 // OpenMessages. The Values of the row are valid until the next call.
 func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 	o := d.messages
+	o.declared = m.Conversion
 	switch object = bytes.TrimSpace(m.Text); {
 	case len(object) > maxRecord:
 		return Row{}, nil, fmt.Errorf("the record has more than %d MB", maxRecord>>20)

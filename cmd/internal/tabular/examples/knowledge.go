@@ -107,6 +107,17 @@ func (k *Knowledge) checkLabel(s *schema) error {
 	return nil
 }
 
+// Numbers returns the largest value of each column of numbers.
+func (k *Knowledge) Numbers() map[string]float64 {
+	largest := map[string]float64{}
+	for _, c := range k.Columns {
+		if c.Kind == cell.Number.String() {
+			largest[c.Key] = c.Max
+		}
+	}
+	return largest
+}
+
 // Missing returns the marks for missing values that learn has declared, or nil.
 func (k *Knowledge) Missing() []string {
 	if i := slices.IndexFunc(k.declared, func(d declared.Column) bool { return d.Missing != nil && !omitsZeros(d) }); i >= 0 {

@@ -28,7 +28,7 @@ type Files struct {
 // ReadFile reads the file with the outcomes. input is how to read the file with the events.
 func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, error) {
 	own := dataset.Options{Missing: input.Missing, SkipBadLines: input.SkipBadLines, Names: []string{o.On.Outcome, o.Label}}
-	own.Record = dataset.Record{Path: input.Record.Path, Optional: true}
+	own.Record = dataset.Record{Path: input.Record.Path, Optional: true, Raw: input.Record.Raw}
 	t, err := table.Open(ctx, o.Outcomes, nil, own, table.Ahead{Bytes: 1}, nil)
 	if err != nil {
 		return nil, err

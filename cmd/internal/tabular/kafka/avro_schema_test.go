@@ -15,7 +15,7 @@ func decodeWithFields(fields, body string) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return s.conversion.Apply(text), nil
+	return s.conversion.Apply(text, nil), nil
 }
 
 var decodableSchemas = []struct{ fields, body, want string }{

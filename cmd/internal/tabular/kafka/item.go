@@ -18,6 +18,8 @@ type item struct {
 	reason   error // Why the item is rejected.
 	reported bool  // Whether the rejection has been logged, and written to the topic of --rejected.
 	joined   bool  // Whether the event has an outcome.
+
+	conversion *dataset.Conversion // The types of Kafka Connect in the text of an Avro record.
 }
 
 // itemState is what becomes of a record. An item never returns to pending.
@@ -42,7 +44,7 @@ func (x *item) leftOut() bool {
 }
 
 func (x *item) message() dataset.Message {
-	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Time: x.at}
+	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Time: x.at, Conversion: x.conversion}
 }
 
 // admit returns the item for a record. Tombstones, blank values and the records of --exclude are skipped.
@@ -57,6 +59,8 @@ func (t *Topic) admit(ctx context.Context, r record) (*item, error) {
 	x.text = text
 	if reason != nil {
 		x.reject(reason)
+	} else {
+		x.conversion = t.registry.conversion(r.Value)
 	}
 	return x, err
 }

@@ -33,7 +33,6 @@ type Options struct {
 	MaxRejected  int      // the number of rejected records in a row at which a consumer stops; 0 for no limit
 	Port         string   // [HOST:]PORT for health checks and metrics
 	Registry     string   // the URL of a schema registry
-	RawTypes     bool     // as Raw in dataset.Record
 	Join         join.Options
 	Security
 
@@ -101,11 +100,8 @@ func New(url string, o Options) (*Topic, error) {
 	if t.security, err = o.clientOptions(); err != nil {
 		return nil, err
 	}
-	if t.registry, err = newRegistry(o.Registry, o.Security); err != nil {
-		return nil, err
-	}
-	t.registry.raw = o.RawTypes
-	return t, nil
+	t.registry, err = newRegistry(o.Registry, o.Security)
+	return t, err
 }
 
 // IsURL reports whether an argument names a topic.

@@ -43,7 +43,6 @@ const (
 // registry converts the values of records to JSON, with the schemas of a registry in Confluent's protocol.
 type registry struct {
 	client  *sr.Client // nil without --schema_registry
-	raw     bool       // as in dataset.Record
 	schemas map[uint32]schema
 
 	missing map[uint32]time.Time // when the wait ends, for each id that the registry has lacked so far
@@ -104,7 +103,7 @@ var (
 
 // text returns the JSON of a record's value, or the reason why it has none. An error is that of the registry.
 func (r *registry) text(ctx context.Context, value []byte) (text []byte, reason, err error) {
-	if len(value) < prefixSize || value[0] != 0 {
+	if !hasSchemaID(value) {
 		return value, nil, nil
 	}
 	body := value[prefixSize:]
@@ -122,8 +121,18 @@ func (r *registry) text(ctx context.Context, value []byte) (text []byte, reason,
 	if text, reason = avroToJSON(s.avro, body); reason != nil {
 		return nil, fmt.Errorf("the record is not Avro with the schema %d: %w", id, reason), nil
 	}
-	return s.conversion.Apply(text), nil, nil
+	return text, nil, nil
 }
+
+// conversion returns that of a value for which text has just been called, or nil.
+func (r *registry) conversion(value []byte) *dataset.Conversion {
+	if !hasSchemaID(value) {
+		return nil
+	}
+	return r.schemas[binary.BigEndian.Uint32(value[1:])].conversion
+}
+
+func hasSchemaID(value []byte) bool { return len(value) >= prefixSize && value[0] == 0 }
 
 // schema returns the one with an id.
 func (r *registry) schema(ctx context.Context, id uint32) (schema, error) {
@@ -199,9 +208,6 @@ func (r *registry) load(ctx context.Context, id uint32) (schema, error) {
 	s, err := parseAvro(texts)
 	if err != nil {
 		s.reason = fmt.Errorf("the schema %d is not valid Avro: %w", id, err)
-	}
-	if r.raw {
-		s.conversion = nil
 	}
 	return s, nil
 }
