@@ -186,7 +186,8 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return r.consume(c, server)
 	}
 	p, err := r.run(c.Context, server)
-	if errors.Is(err, kafka.ErrNothingNew) {
+	unchanged := errors.Is(err, kafka.ErrNothingNew)
+	if unchanged {
 		p, err = r.keepUnchanged()
 	}
 	if err == nil && format == "json" {
@@ -194,7 +195,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		e.SetIndent("", "  ")
 		err = e.Encode(p)
 	}
-	if err == nil && !p.Interrupted {
+	if err == nil && !p.Interrupted && !unchanged {
 		err = r.Stopped()
 	}
 	return err
@@ -331,7 +332,7 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		return nil, err
 	}
 	defer t.Close()
-	if r.Rows, err = examples.ForTraining(t, r.known, r.Choices); err != nil {
+	if r.Rows, err = r.examplesOf(t); err != nil {
 		return nil, err
 	}
 	// Whether all rows of a pipe arrive in time for a server is chance.

@@ -1,12 +1,17 @@
 package learn
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
@@ -37,6 +42,35 @@ func (r *run) recordPositions(ctx context.Context, m *estimator.Model) error {
 	params := kafka.Reached(r.Rows.Table).Append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""))
 	_, err := m.Transport().Call(ctx, positions.Set.Name, params, false)
 	return err
+}
+
+// examplesOf returns the examples in a table. The records that are new to a model may be few, and must not fail a command
+// that fits the whole topic: they may lack columns, or wait for the next run.
+func (r *run) examplesOf(t *table.Table) (*examples.Converter, error) {
+	if !kafka.Continues(t) {
+		return examples.ForTraining(t, r.known, r.Choices)
+	}
+	if strings.HasSuffix(r.test, "%") && len(t.First) < 2 {
+		return nil, kafka.ErrNothingNew
+	}
+
+	// The label is the model's own, so that a misspelled --label is still an error.
+	label, weight := r.known.Given()
+	for _, name := range slices.Concat(r.Text, r.Numbers, r.Ignore, []string{label, cmp.Or(r.Weight, weight)}) {
+		_, missing := examples.Find(t, name)
+		if name == "" || missing == nil || examples.Covers(t, name) {
+			continue
+		}
+		if _, err := t.AddColumn(name); err != nil {
+			return nil, err
+		}
+	}
+
+	rows, err := examples.ForTraining(t, r.known, r.Choices)
+	if errors.Is(err, examples.ErrNoLabels) && t.Whole {
+		return nil, kafka.ErrNothingNew
+	}
+	return rows, err
 }
 
 // keepUnchanged writes the model of --from as the result, because its topic has nothing new. A nightly job needs that file

@@ -145,12 +145,15 @@ func (s *schema) findLabel(t *table.Table, label string, needed bool) (names []s
 	return names, err
 }
 
+// ErrNoLabels ends the error for a table in which no row has a label.
+var ErrNoLabels = errors.New("is empty")
+
 // decide chooses the type of the model.
 func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 	c := &s.Columns[s.Label]
 	c.Use, c.Why = asLabel, ""
 	if label.present == 0 && (!t.Endless || want.Strict) {
-		return fmt.Errorf("the column %q is empty", c.Name)
+		return fmt.Errorf("the column %q %w", c.Name, ErrNoLabels)
 	}
 	if c.forced && cmp.Or(want.Type, want.Server) == "regression" {
 		return fmt.Errorf("the column %q cannot be text, because a regression needs numbers", c.Name)

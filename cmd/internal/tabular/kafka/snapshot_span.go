@@ -14,7 +14,7 @@ import (
 func (t *Topic) Continue(learned positions.Map) { t.learned = learned }
 
 // ErrNothingNew is the error of Open if there is no usable record after the model's positions.
-var ErrNothingNew = errors.New("the topic has no usable records that the model has not learned")
+var ErrNothingNew = errors.New("the topic has no or too few usable records that the model has not learned")
 
 // span is the part of a partition that a snapshot has read.
 type span struct {
@@ -97,6 +97,12 @@ func (s *snapshot) continues() bool {
 		}
 	}
 	return false
+}
+
+// Continues reports whether a table from Open has only the records after a model's positions.
+func Continues(t *table.Table) bool {
+	s, isTopic := t.Closer.(*snapshot)
+	return isTopic && s.continues()
 }
 
 // Reached returns the request that stores in a model how far a table from Open has been read.
