@@ -25,12 +25,14 @@ import (
 const (
 	extension = ".tar.zst"
 	checksums = "testdata/SHA256SUMS"
+
+	commandLists = "testdata/commands/*.txt"
 )
 
 func TestFixturesAreUnchanged(t *testing.T) {
 	t.Parallel()
 	var got []string
-	for _, path := range glob(t, "testdata", "*", "*"+extension) {
+	for _, path := range append(glob(t, "testdata", "*", "*"+extension), glob(t, commandLists)...) {
 		got = append(got, checksumLine(t, path))
 	}
 	want := listtest.Read(t, checksums)

@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	writeCommit  = flag.String("release", "", "commit whose program writes new fixtures")
+	writeCommit  = flag.String("release", "", "commit whose program writes new fixtures, or runs its command lines")
 	writeFormat  = flag.Int("format", 0, "number of the directory for new fixtures")
 	writeEdition = flag.Int("edition", 0, "edition to freeze, instead of a format")
 )
