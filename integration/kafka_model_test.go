@@ -90,6 +90,16 @@ func TestKafkaPositionsInACluster(t *testing.T) {
 	says(t, 0, "", "model", "rollback", "m", "--to", archive, "--yes")
 	want["promoted"] = 60
 	s.awaitCounts(t, labels, want)
+
+	writeLabeled(t, topic, 90, "skipped", noon.Add(3*time.Hour))
+	want["skipped"] = 90
+	s.awaitCounts(t, labels, want)
+	for i, skip := range []string{"--skip_records", "--skip_records=false"} {
+		says(t, 0, "is back", "model", "rollback", "m", "--to", "last", "--yes", skip)
+		writeLabeled(t, topic, 3, "later", noon.Add(3*time.Hour))
+		s.awaitCounts(t, labels, map[string]int{"old": 600, "good": 900, "later": 3 * (i + 1)})
+	}
+
 	says(t, 0, "true", "call", s.gateway, "m", "clear")
 	writeLabeled(t, topic, 3, "cleared", noon.Add(4*time.Hour))
 	s.awaitCounts(t, labels, map[string]int{"cleared": 3})
