@@ -45,6 +45,15 @@ func (f fetched) of(number int32) (*kmsg.FetchResponseTopicPartition, error) {
 	return nil, cmp.Or(kerr.ErrorForCode(f.response.ErrorCode), errIncomplete)
 }
 
+// throttle returns for how long a broker refuses fetches because the client has exceeded its quota, or 0. Such a response
+// has no partitions.
+func (f fetched) throttle() time.Duration {
+	if f.err != nil || f.response.ErrorCode != 0 || len(f.response.Topics) > 0 {
+		return 0
+	}
+	return time.Duration(f.response.ThrottleMillis) * time.Millisecond
+}
+
 // empty reports whether the response has no batch.
 func (f fetched) empty() bool {
 	return !slices.ContainsFunc(f.cursors, func(p *cursor) bool {
@@ -83,7 +92,7 @@ func (r *reader) launch(awaited bool) {
 
 	for broker, d := range demands {
 		switch {
-		case len(d.short) == 0 || r.busy[broker]:
+		case len(d.short) == 0 || r.busy[broker] || now.Before(r.throttled[broker]):
 		case d.behind && r.backlogFetches() >= maxFetches:
 		case d.behind:
 			r.fetch(broker, d.short, 0)

@@ -45,12 +45,13 @@ type reader struct {
 	// timeOf replaces the time of a record, and reports whether it could. It is nil if timestamps count.
 	timeOf func(*record) (found bool, err error)
 
-	fetching context.Context
-	cancel   func()
-	fetches  sync.WaitGroup
-	results  chan fetched
-	polled   map[int32]time.Time // When the last fetch from each broker began.
-	busy     map[int32]bool      // The brokers from which a fetch is running.
+	fetching  context.Context
+	cancel    func()
+	fetches   sync.WaitGroup
+	results   chan fetched
+	polled    map[int32]time.Time // When the last fetch from each broker began.
+	busy      map[int32]bool      // The brokers from which a fetch is running.
+	throttled map[int32]time.Time // Until when each broker refuses fetches because of a quota.
 }
 
 // newReader returns a reader without partitions. close must follow.
@@ -62,6 +63,7 @@ func newReader(ctx context.Context, b brokers, name string) (*reader, error) {
 	r := &reader{
 		brokers: b, topicMetadata: meta, described: time.Now(), decompressor: b.OptValue(kgo.WithDecompressor).(kgo.Decompressor),
 		lookahead: join.Lookahead, results: make(chan fetched), polled: map[int32]time.Time{}, busy: map[int32]bool{},
+		throttled: map[int32]time.Time{},
 	}
 	r.fetching, r.cancel = context.WithCancel(context.WithoutCancel(ctx))
 	return r, nil
@@ -269,6 +271,12 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 	for _, p := range result.cursors {
 		p.fetching = false
 	}
+	if throttle := result.throttle(); throttle > 0 {
+		// The partitions are healthy, so they keep their turns.
+		r.throttled[result.broker] = time.Now().Add(throttle)
+		return nil
+	}
+
 	for _, p := range result.cursors {
 		if r.cursor(p.number) != p {
 			// The partition has been dropped or moved during the fetch.
@@ -282,7 +290,8 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 			p.accept(response, result.began, r.budget())
 			err = r.refill(p)
 		}
-		if err == nil && p.starved && result.empty() { // so that a broker which withholds records is not asked at full speed
+		if err == nil && p.starved && result.empty() {
+			// A broker that withholds records must not be asked again at full speed.
 			err = errIncomplete
 		}
 

@@ -1,13 +1,16 @@
 package kafka
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kfake"
 	"github.com/twmb/franz-go/pkg/kgo"
+	"github.com/twmb/franz-go/pkg/kmsg"
 )
 
 func TestBacklogHasTheOrderOfTime(t *testing.T) {
@@ -32,31 +35,9 @@ func TestReaderStaysWithinItsBudget(t *testing.T) {
 	}
 	s.cluster.Compress(t)
 	s.topic.WriteRecords(t, all...)
-	topic, _ := New(s.topic.URL, Options{})
-	b, err := topic.connect(t.Context())
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer b.Close()
-	r, err := newReader(t.Context(), b, topic.Name)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.close()
-	for _, number := range r.numbers() {
-		r.seek(number, start{})
-	}
-	for n := 0; n < len(all); {
-		p, _, err := r.earliest()
-		if p == nil && err == nil {
-			err = r.await(t.Context())
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if p == nil {
-			continue
-		}
+	r := s.openReader(t)
+	for n := range all {
+		p := awaitEarliest(t, r)
 		held := 0
 		for _, p := range r.cursors {
 			held += len(p.records) * len(filler)
@@ -64,7 +45,6 @@ func TestReaderStaysWithinItsBudget(t *testing.T) {
 		if got := p.take(); string(got.Value) != string(all[n].Value) || held > readerBudget {
 			t.Fatalf("record %d is %.10s, with %d bytes in memory", n, got.Value, held)
 		}
-		n++
 	}
 }
 
@@ -77,5 +57,62 @@ func TestProducerAbortsAndCommits(t *testing.T) {
 	s.awaitCommitted(t, 31)
 	if got := readAll(t, s.topic, ""); !slices.Equal(got, []int{0, 1, 2, 0, 1, 2, 3}) {
 		t.Errorf("got %v", got)
+	}
+}
+
+// openReader returns a reader at the start of all partitions, whose client has some options.
+func (s *scene) openReader(t *testing.T, options ...kgo.Opt) *reader {
+	topic, _ := New(s.topic.URL, Options{})
+	topic.security = options
+	b, err := topic.connect(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(b.Close)
+	r, err := newReader(t.Context(), b, topic.Name)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(r.close)
+	for _, number := range r.numbers() {
+		r.seek(number, start{})
+	}
+	return r
+}
+
+// awaitEarliest returns the cursor with the next record.
+func awaitEarliest(t *testing.T, r *reader) *cursor {
+	for {
+		p, _, err := r.earliest()
+		if p != nil {
+			return p
+		}
+		if err == nil {
+			err = r.await(t.Context())
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// Under a quota, Apache Kafka answers with only the time for which the client must wait.
+func TestThrottledPartitionsAreAvailable(t *testing.T) {
+	s := imitated(t, 2, kfake.NumBrokers(1))
+	s.topic.Write(t, numbered(0, 10)...)
+	s.cluster.Fake.ControlKey(kmsg.Fetch.Int16(), func(request kmsg.Request) (kmsg.Response, error, bool) {
+		response := request.ResponseKind().(*kmsg.FetchResponse)
+		response.ThrottleMillis = 100
+		return response, nil, true
+	})
+
+	r := s.openReader(t)
+	for !r.cursor(0).located() {
+		if err := cmp.Or(r.await(t.Context()), r.cursor(0).err); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(r.throttled) != 1 || len(r.cursor(0).records) != 5 {
+		t.Errorf("%d brokers have throttled, and %d records were read", len(r.throttled), len(r.cursor(0).records))
 	}
 }
