@@ -136,15 +136,15 @@ func batchLength(b []byte) int {
 	return int(n)
 }
 
-// accept keeps the first batch of a response, and further ones within a budget.
-func (p *cursor) accept(response *kmsg.FetchResponseTopicPartition, began time.Time, budget int) {
+// accept keeps the first batch of a response, and further complete ones within maxPartitionFetch.
+func (p *cursor) accept(response *kmsg.FetchResponseTopicPartition, began time.Time) {
 	p.fetchedAt = began.UnixMilli()
 	p.logStart, p.lastStable, p.highWatermark = response.LogStartOffset, response.LastStableOffset, response.HighWatermark
 	p.lenient = false
 
 	all := response.RecordBatches
 	kept := batchLength(all)
-	for n := batchLength(all[kept:]); n > 0 && kept+n <= budget; n = batchLength(all[kept:]) {
+	for n := batchLength(all[kept:]); n > 0 && kept+n <= maxPartitionFetch; n = batchLength(all[kept:]) {
 		kept += n
 	}
 	p.batches = bytes.Clone(all[:kept])
@@ -180,7 +180,7 @@ func (p *cursor) decode(topic string, decompressor kgo.Decompressor, budget int)
 		p.batches = p.batches[n:]
 		left -= used
 	}
-	if len(p.batches) == 0 || len(p.batches) > budget || p.ended() {
+	if len(p.batches) == 0 || p.ended() {
 		p.batches = nil
 	}
 	return nil

@@ -120,15 +120,15 @@ func (r *reader) backlogFetches() int {
 func (r *reader) fetch(broker int32, cursors []*cursor, wait time.Duration) {
 	// A broker fills its response from the first partition on, and only that one can get an oversized batch.
 	slices.SortStableFunc(cursors, func(a, b *cursor) int { return cmp.Compare(a.servedAt, b.servedAt) })
+
+	// A partition asks for room for a typical batch, because a broker sends a useless part of one that does not fit.
+	maxBytes := min(max(r.budget(), r.batchSize+r.batchSize/8), maxPartitionFetch)
 	topic := kmsg.FetchRequestTopic{Topic: r.name, TopicID: r.id}
 	for _, p := range cursors {
 		one := kmsg.NewFetchRequestTopicPartition()
 		one.Partition, one.FetchOffset = p.number, p.next
 		one.CurrentLeaderEpoch = r.partitions[p.number].LeaderEpoch
-		one.PartitionMaxBytes = int32(min(readerBudget/len(r.cursors), maxPartitionFetch))
-		if len(topic.Partitions) == 0 || p.starved {
-			one.PartitionMaxBytes = maxPartitionFetch
-		}
+		one.PartitionMaxBytes = int32(maxBytes)
 		topic.Partitions = append(topic.Partitions, one)
 		p.fetching = true
 	}

@@ -20,6 +20,9 @@ const (
 	// readerBudget is the number of bytes that all partitions of a reader may have in decoded records, and again in
 	// compressed batches. Besides these, it decodes one batch at a time.
 	readerBudget = 12 << 20
+	// batchReserve is the number of further bytes for batches that exceed their partitions' shares. Without room there, such a
+	// batch is fetched again for each part that is decoded. The readers of a join leave most of that memory to the outcomes.
+	batchReserve, joinBatchReserve = 48 << 20, 12 << 20
 	// orderPatience is how long a partition that cannot be read holds back the records of the others.
 	orderPatience = 5 * time.Second
 	// staleEnd is for how long a partition that was at its end counts as having no earlier record than another one.
@@ -42,6 +45,7 @@ type reader struct {
 	complete     bool      // Whether no record may overtake a partition that cannot be read.
 	skipsDeleted bool      // Whether the reader passes records that retention has deleted, instead of failing.
 	lookahead    int       // How many records each cursor should have, as far as its budget permits.
+	batchSize    int       // The size of the first batch that a fetch has brought last.
 	// timeOf replaces the time of a record, and reports whether it could. It is nil if timestamps count.
 	timeOf func(*record) (found bool, err error)
 
@@ -124,7 +128,22 @@ func (r *reader) refill(p *cursor) error {
 	if err := p.decode(r.name, r.decompressor, r.budget()); err != nil {
 		return fmt.Errorf("read partition %d of %s at offset %d: %w", p.number, r.name, p.next, err)
 	}
+	if len(p.batches) > r.budget() && r.reserveExceeded() {
+		p.batches = nil
+	}
 	return nil
+}
+
+// reserveExceeded reports whether the batches that exceed their partitions' shares need too much memory.
+func (r *reader) reserveExceeded() bool {
+	excess := 0
+	for _, p := range r.cursors {
+		excess += max(len(p.batches)-r.budget(), 0)
+	}
+	if r.topic.join.Outcomes != "" {
+		return excess > joinBatchReserve
+	}
+	return excess > batchReserve
 }
 
 // prepare decodes records of a partition, and places the first one in time. That waits for a fetch if the record disagrees
@@ -287,7 +306,8 @@ func (r *reader) receive(ctx context.Context, result fetched) error {
 		if errors.Is(err, kerr.OffsetOutOfRange) {
 			err = r.relocate(ctx, p)
 		} else if err == nil {
-			p.accept(response, result.began, r.budget())
+			p.accept(response, result.began)
+			r.batchSize = cmp.Or(batchLength(p.batches), r.batchSize)
 			err = r.refill(p)
 		}
 		if err == nil && p.starved && result.empty() {

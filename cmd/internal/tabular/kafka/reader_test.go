@@ -2,9 +2,11 @@ package kafka
 
 import (
 	"cmp"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -114,5 +116,37 @@ func TestThrottledPartitionsAreAvailable(t *testing.T) {
 	}
 	if len(r.throttled) != 1 || len(r.cursor(0).records) != 5 {
 		t.Errorf("%d brokers have throttled, and %d records were read", len(r.throttled), len(r.cursor(0).records))
+	}
+}
+
+// byteCounter is a hook that counts what a client receives.
+type byteCounter struct{ atomic.Int64 }
+
+func (c *byteCounter) OnBrokerRead(_ kgo.BrokerMetadata, _ int16, n int, _, _ time.Duration, _ error) {
+	c.Add(int64(n))
+}
+
+// Each partition has one batch of about three times its share of the budget, which does not compress.
+func TestLargeBatchesAreFetchedOnce(t *testing.T) {
+	const partitions, each, length = 64, 12, 50_000
+	s := imitated(t, partitions)
+	first := time.Now().Add(-time.Hour)
+	values := make([]byte, each*length)
+	rand.Read(values)
+	for partition := range int32(partitions) {
+		var batch []*kgo.Record
+		for value := range slices.Chunk(values, length) {
+			batch = append(batch, &kgo.Record{Value: value, Partition: partition, Timestamp: first.Add(time.Duration(len(batch)) * time.Second)})
+		}
+		s.topic.WriteRecords(t, batch...)
+	}
+
+	var received byteCounter
+	r := s.openReader(t, kgo.WithHooks(&received))
+	for range partitions * each {
+		awaitEarliest(t, r).take()
+	}
+	if ratio := float64(received.Load()) / (partitions * each * length); ratio > 1.5 {
+		t.Errorf("the topic was fetched %.1f times", ratio)
 	}
 }
