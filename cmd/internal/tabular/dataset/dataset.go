@@ -81,8 +81,8 @@ type Options struct {
 	Lazy         bool   // rows may have Plain instead of Values and Fields
 }
 
-// Completer adds values to a row that has no Plain. at is the Time of a message, or else 0.
-type Completer func(d *Reader, row *Row, at int64) error
+// Completer adds values to a row that has no Plain.
+type Completer func(d *Reader, row *Row) error
 
 // Kind is what a file says about the type of a value.
 type Kind uint8

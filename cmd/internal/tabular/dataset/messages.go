@@ -15,7 +15,6 @@ type Message struct {
 	Text      []byte
 	Partition int32
 	Offset    int64
-	Time      int64 // in milliseconds since 1970
 
 	// Conversion is from the schema of an Avro record, or nil. If it is set, Text must be a valid object.
 	Conversion *Conversion
@@ -74,7 +73,7 @@ func (d *Reader) Parse(m Message) (row Row, object []byte, err error) {
 	o.line = int(m.Offset<<partitionBits|int64(m.Partition)) + 1
 	row, err = o.decoded()
 	if err == nil && d.complete != nil {
-		err = d.complete(d, &row, m.Time)
+		err = d.complete(d, &row)
 	}
 	return row, object, err
 }

@@ -188,7 +188,7 @@ func (c *chain) next() (Row, error) {
 		err = c.adapt(&row, part)
 	}
 	if err == nil && c.complete != nil {
-		err = c.complete(c.Reader, &row, 0)
+		err = c.complete(c.Reader, &row)
 	}
 	if err != nil {
 		return Row{}, fmt.Errorf("%s: %w", part.Path, err)

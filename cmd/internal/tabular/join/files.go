@@ -114,13 +114,13 @@ func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, oth
 // a label stays as it is.
 func (f *Files) Completer(labeled bool) dataset.Completer {
 	var label dataset.Completer
-	return func(rows *dataset.Reader, row *dataset.Row, _ int64) (err error) {
+	return func(rows *dataset.Reader, row *dataset.Row) (err error) {
 		if label == nil {
 			if label, err = f.begin(rows, *row, labeled); err != nil {
 				return err
 			}
 		}
-		return label(rows, row, 0)
+		return label(rows, row)
 	}
 }
 
@@ -128,7 +128,7 @@ func (f *Files) Completer(labeled bool) dataset.Completer {
 func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (dataset.Completer, error) {
 	o := f.options
 	if labeled && valueIn(rows, first, o.Label) != nil {
-		return func(*dataset.Reader, *dataset.Row, int64) error { return nil }, nil
+		return func(*dataset.Reader, *dataset.Row) error { return nil }, nil
 	}
 	if _, named := rows.Index(o.On.Event); !named {
 		return nil, fmt.Errorf("there is no column %q, which --on names. %s", o.On.Event, columns(rows))
@@ -141,7 +141,7 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (da
 	if err == nil && column == "" && o.Within > 0 {
 		err = fmt.Errorf("--within needs the times of the events, too; --time COLUMN names them. %s", columns(rows))
 	}
-	return func(rows *dataset.Reader, row *dataset.Row, _ int64) error { return f.complete(rows, row, column) }, err
+	return func(rows *dataset.Reader, row *dataset.Row) error { return f.complete(rows, row, column) }, err
 }
 
 // complete labels an event whose time is in a column. One without an id or a time gets no label.

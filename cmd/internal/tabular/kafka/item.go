@@ -44,7 +44,7 @@ func (x *item) leftOut() bool {
 }
 
 func (x *item) message() dataset.Message {
-	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Time: x.at, Conversion: x.conversion}
+	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Conversion: x.conversion}
 }
 
 // admit returns the item for a record. Tombstones, blank values and the records of --exclude are skipped.

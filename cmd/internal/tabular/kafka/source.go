@@ -93,7 +93,7 @@ func (s *source) message(x *item) dataset.Message {
 }
 
 // label is the dataset.Completer that labels the row of the latest message.
-func (s *source) label(rows *dataset.Reader, row *dataset.Row, _ int64) error {
+func (s *source) label(rows *dataset.Reader, row *dataset.Row) error {
 	id, err := s.outcomes.EventID(rows, *row)
 	if err != nil {
 		return err
