@@ -75,8 +75,6 @@ type History interface {
 	Run(ctx context.Context, c coord.Coordinator, cached func() (*Record, []Machine))
 	// Keep returns when a version has the present model of a name.
 	Keep(ctx context.Context, c coord.Coordinator, name string, r versions.Request) (versions.Version, error)
-	// Import adds the model file of one of this machine's sources to a history.
-	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
 	// Holds reports whether the machine has versions of a history.
 	Holds(id string) bool
 	// Erase deletes them.

@@ -38,6 +38,12 @@ type Stager interface {
 	Stage(ctx context.Context, s manifest.Store, hold, path string) error
 }
 
+// Importer is a History that can make a version of a source.
+type Importer interface {
+	// Import adds the model file of one of this machine's sources to a history.
+	Import(ctx context.Context, c coord.Coordinator, id string, s Source) (versions.Version, error)
+}
+
 const (
 	sourcePeriod = 100 * time.Millisecond // between looks at the cached record
 	sourcePause  = 5 * time.Second        // after a failed attempt
@@ -127,9 +133,9 @@ func (k *Keeper) follow(ctx context.Context, s manifest.Store, cached Model) err
 // importSource makes a version of a source before the servers load it. A full disk must not prevent that load.
 func (k *Keeper) importSource(ctx context.Context, s manifest.Store, m Model) error {
 	var imported versions.Version
-	if k.History != nil && m.Versions.Keeps() {
+	if importer, ok := k.History.(Importer); ok && m.Versions.Keeps() {
 		var err error
-		imported, err = k.History.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
+		imported, err = importer.Import(ctx, s.Coordinator, m.Versions.ID, *m.Source)
 		if err != nil {
 			k.Log.Warn(fmt.Sprintf("the file for the model %s is not kept as a version: %v", Base(s.Name), err))
 		}
