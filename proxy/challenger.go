@@ -82,6 +82,7 @@ func (o *original) Send(b *rpc.Batch, result []byte) {
 	c := &duplicate{m: o.m, params: o.params}
 	if o.m.Routing == service.Random && o.key != nil {
 		positions.Uncheck(o.params)
+		c.affinity = o.key
 	}
 	if o.reported {
 		c.first, result = trial.Split(bytes.Clone(result))

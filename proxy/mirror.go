@@ -42,12 +42,25 @@ type duplicate struct {
 	id     []byte       // of the prediction that it makes or labels
 	first  trial.Report // of the model that has executed the original
 
+	// affinity is that of a consumer's call, or nil. A trial.Request at the end of the params hides it there. Until the
+	// next MIX, only the server that has learned a record can recognize its repetition.
+	affinity []byte
+
 	to       *mirror
 	deadline time.Time
 }
 
 func (c *duplicate) size() int64 {
 	return int64(len(c.params) + len(c.first.Datum) + scoreBytes*len(c.first.Scores))
+}
+
+// key returns the bytes that choose the copy's server, or nil if any will do.
+func (c *duplicate) key() ([]byte, error) {
+	if c.affinity != nil {
+		return c.affinity, nil
+	}
+	_, key, err := address(c.m.Method, c.params)
+	return key, err
 }
 
 // update reports whether the model lacks something without the copy.
@@ -122,7 +135,7 @@ func (m *mirror) run(ctx context.Context) {
 // a restart misses nothing.
 func (m *mirror) send(ctx context.Context, c *duplicate) {
 	p := m.contest.p
-	_, key, err := address(c.m.Method, c.params)
+	key, err := c.key()
 	for err == nil && time.Now().Before(c.deadline) {
 		to := p.named(c.m.of.Type, m.cluster)
 		if server := healthyFor(c.id, to.actives(ctx, nil)); server != nil {

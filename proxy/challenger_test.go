@@ -1,0 +1,40 @@
+package proxy
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/internal/wire/trial"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// discardedReply is a client that ignores its answer.
+type discardedReply struct{}
+
+func (discardedReply) Send(*rpc.Batch, []byte) {}
+func (discardedReply) Fail(*rpc.Batch, error)  {}
+
+func TestCopiesOfAConsumerKeepItsAffinity(t *testing.T) {
+	classifier, _ := service.Lookup("classifier")
+	train, _ := classifier.Method("train")
+
+	for scores := range 2 {
+		params := mpack.AppendArrayHeader(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 3), "ads"), 0)
+		params = positions.Request{Epoch: 1, Ranges: []positions.Range{{Source: "clicks"}}}.Append(params)
+		want := bytes.Clone(positions.Affinity(params))
+
+		c := &contest{p: &Proxy{}}
+		challenger := &mirror{contest: c, queue: make(chan *duplicate, 1)}
+		c.mirrors[1] = challenger
+		call := outgoing{m: served{Method: train}, params: params, key: want}
+		o := original{outgoing: call, client: discardedReply{}, contest: c, answers: "ads", reported: true}
+		o.Send(nil, mpack.AppendNil(trial.Report{Scores: make([]trial.Score, scores)}.Begin(nil)))
+
+		if got, err := (<-challenger.queue).key(); err != nil || !bytes.Equal(got, want) {
+			t.Errorf("with %d scores, the copy has the key %x, %v; want %x", scores, got, err, want)
+		}
+	}
+}
