@@ -116,16 +116,6 @@ func (m Map) AddGap(source string, generation uint64, g Gap) {
 	}
 }
 
-// HasGaps reports whether any source has one.
-func (m Map) HasGaps() bool {
-	for key := range m {
-		if strings.Contains(key, gapNote) {
-			return true
-		}
-	}
-	return false
-}
-
 // Gaps returns those that a reader meets from a position of a source on.
 func (m Map) Gaps(source string, from Position) (all Gaps) {
 	prefix := gapPrefix(source, from.Generation)

@@ -1,8 +1,14 @@
 package positions
 
-import "maps"
+import (
+	"fmt"
+	"maps"
+	"path"
+	"strconv"
+	"strings"
+)
 
-// RolledBack returns the positions with which a rollback's target replaces the present model. It adds the present gaps,
+// RolledBack returns the positions with which a rollback's target replaces the present model. It adds gaps,
 // so that records which an earlier rollback has skipped do not return. With skip, all records
 // between the two models become such a gap.
 func RolledBack(target, present Map, skip bool) Map {
@@ -14,17 +20,50 @@ func RolledBack(target, present Map, skip bool) Map {
 		if skip && now.After(back) {
 			// The position moves, too, because consumers of release 1.5.0 know no gaps.
 			next[source] = now
-			next.AddGap(source, back.Generation, Gap{back.Offset, now.Offset})
+			next.addSkipped(source, now.Generation, Gap{back.Offset, now.Offset})
 			if last, found := present.Bookmark(source); found {
 				next.SetBookmark(source, now.Generation, last)
 			}
 		}
+	}
 
-		// Gaps behind the new position stay as well, for a rollback that goes further back.
+	// Skipped ranges behind the new positions stay as well, for a rollback that goes further back.
+	for key, end := range present {
+		if strings.Contains(key, skippedNote) {
+			next.Merge(Map{key: end})
+		}
+	}
+
+	for key, end := range maps.Clone(next) {
+		source, rest, isSkipped := strings.Cut(key, skippedNote)
+		from, err := strconv.ParseInt(path.Base(rest), 10, 64)
 		generation := next[source].Generation
-		for _, gap := range present.Gaps(source, Position{Generation: generation}) {
-			next.AddGap(source, generation, gap)
+		movedSince := generation > end.Generation
+		if isSkipped && err == nil && !movedSince {
+			next.AddGap(source, generation, Gap{from, end.Offset})
 		}
 	}
 	return next
+}
+
+// skippedNote is like gapNote for a range that a rollback has discarded. Readers ignore it. Each later rollback makes a
+// gap of it in its target's generation, unless that is a later one, in which a user has chosen another start.
+const skippedNote = "#skipped/"
+
+// addSkipped notes a discarded range of a source, unless it is empty.
+func (m Map) addSkipped(source string, generation uint64, g Gap) {
+	if g.From < g.To {
+		key := fmt.Sprintf("%s%s%d/%d", source, skippedNote, generation, g.From)
+		m.Merge(Map{key: {Generation: generation, Offset: g.To}})
+	}
+}
+
+// HasSkipped reports whether a rollback has discarded records of any source.
+func (m Map) HasSkipped() bool {
+	for key := range m {
+		if strings.Contains(key, skippedNote) {
+			return true
+		}
+	}
+	return false
 }

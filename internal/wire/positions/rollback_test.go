@@ -46,3 +46,24 @@ func TestSkippedRecordsNeverReturn(t *testing.T) {
 		t.Errorf("after --since, consumers send only %v", got)
 	}
 }
+
+func TestRollbackAcrossGenerations(t *testing.T) {
+	at := func(generation uint64, offset int64) Map { return Map{"a": {Generation: generation, Offset: offset}} }
+	skipped := RolledBack(at(1, 4), at(1, 8), true)
+	relearning := at(1, 0)
+	relearning.AddGap("a", 1, Gap{4, 8})
+
+	for name, c := range map[string]struct {
+		target, present Map
+		want            []int64
+	}{
+		"to before the first --since": {nil, skipped, []int64{0, 1, 2, 3, 8, 9}},
+		"there, and forward again":    {at(1, 3), RolledBack(nil, skipped, false), []int64{3, 8, 9}},
+		"to after a later --since":    {at(2, 6), skipped, []int64{6, 7, 8, 9}},
+		"to before a relearned clear": {at(0, 6), relearning, []int64{6, 7, 8, 9}},
+	} {
+		if got := refill(RolledBack(c.target, c.present, false), "a"); !slices.Equal(got, c.want) {
+			t.Errorf("%s: consumers send %v, want %v", name, got, c.want)
+		}
+	}
+}

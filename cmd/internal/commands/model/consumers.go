@@ -53,7 +53,7 @@ func (r *run) confirmRollback(m versioned, to target, consequence string) (targe
 	if err := r.confirm(fmt.Sprintf("%s goes back to %s. The present model is kept.\n%sGo back?", r.args[0], to.what, consequence)); err != nil {
 		return to, err
 	}
-	if !skip && !present.HasGaps() {
+	if !skip && !present.HasSkipped() {
 		return to, nil
 	}
 
