@@ -165,6 +165,17 @@ groups:
           action: >-
             Run jubatus cluster check, and bring the missing machine back or replace it.
 
+      - alert: JubatusSinglePointOfFailure
+        expr: max by (job, model, cost) (jubatus_single_point_of_failure) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "The failure of one machine would cost the {{ $labels.cost }} {{ $labels.model }}"
+          action: >-
+            jubatus cluster check names the machine and the remedy. Give a model a second server with jubatus model scale,
+            and coordination a third machine. Rows need all machines running and upgraded. The keys of stat always have a
+            single copy: schedule backups, and silence this alert for that model.
+
       - alert: JubatusClientExpiry
         expr: abs(max by (job, credential, name) (jubatus_client_expiry_timestamp_seconds) - time()) < 14 * 24 * 3600
         for: 5m
@@ -219,17 +230,6 @@ groups:
 
   - name: kafka
     rules:
-      - alert: JubatusSinglePointOfFailure
-        expr: max by (job, model, cost) (jubatus_single_point_of_failure) == 1
-        for: 15m
-        labels: {severity: warning}
-        annotations:
-          summary: "The failure of one machine would cost the {{ $labels.cost }} {{ $labels.model }}"
-          action: >-
-            jubatus cluster check names the machine and the remedy. Give a model a second server with jubatus model scale,
-            and coordination a third machine. Rows need all machines running and upgraded. The keys of stat always have a
-            single copy: schedule backups, and silence this alert for that model.
-
       - alert: JubatusKafkaLag
         expr: |
           sum by (group, topic) (jubatus_kafka_lag_records) > 1000
