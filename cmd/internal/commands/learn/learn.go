@@ -235,7 +235,10 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.input.Missing == nil && existing != nil {
 		r.input.Missing = r.known.Missing()
 	}
-	r.input.Record.Numbers = r.known.Numbers()
+	r.input.Record.Forms = r.known.Forms()
+	if r.compare {
+		r.input.Record.Forms.RawTimes = true // The winner may have edition 1.
+	}
 	// The user's configuration is not replaced by one with the kinds of the columns.
 	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}

@@ -78,7 +78,7 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if p.Input = t.input; p.Input.Missing == nil {
 		p.Input.Missing = t.known.Missing()
 	}
-	p.Input.Record.Numbers = t.known.Numbers()
+	p.Input.Record.Forms = t.known.Forms()
 	if t.Server == recommender {
 		if t.ratings.User == "" || t.ratings.Item == "" {
 			return p, errNoRatings

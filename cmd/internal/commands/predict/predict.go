@@ -109,7 +109,7 @@ func predict(c *cli.Context, args []string) error {
 	if input.Names = append(known.Names(), c.String("label")); input.Missing == nil {
 		input.Missing = known.Missing()
 	}
-	input.Record.Numbers = known.Numbers()
+	input.Record.Forms = known.Forms()
 	input.Learned = known.Learned()
 	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()

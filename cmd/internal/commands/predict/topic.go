@@ -71,7 +71,7 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 		if p.Follows = a.known.Kinds && a.model.Remote; p.Input.Missing == nil {
 			p.Input.Missing = a.known.Missing()
 		}
-		p.Input.Record.Numbers = a.known.Numbers()
+		p.Input.Record.Forms = a.known.Forms()
 	}
 	if errors.Is(err, estimator.ErrUntrained) && !a.model.Remote {
 		err = fmt.Errorf("%s: %v", a.where, err) // not wrapped, because waiting does not help

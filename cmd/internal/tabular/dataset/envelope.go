@@ -91,7 +91,7 @@ func (o *objects) convert(object, row []byte, path string) []byte {
 	if c == nil && strings.HasPrefix(path, "payload") {
 		c = o.conversion(object)
 	}
-	return c.at(path).Apply(row, o.record.Numbers)
+	return c.at(path).Apply(row, o.record.Forms)
 }
 
 // maxConversions is how many schemas of envelopes a reader remembers.
@@ -149,6 +149,6 @@ type Record struct {
 	Optional bool   // whether an object without that member is a row itself
 	Raw      bool   // whether the logical types of Kafka Connect stay as they are written
 
-	// Numbers has the largest value of each column that the model knows as numbers.
-	Numbers map[string]float64
+	// Forms says which columns the model has learned unconverted. It may be nil.
+	Forms *Forms
 }

@@ -155,21 +155,21 @@ func (c *Conversion) at(path string) *Conversion {
 }
 
 // Apply returns a valid JSON object with its logical types converted. All else stays as it is written.
-// numbers is as in Record.
-func (c *Conversion) Apply(object []byte, numbers map[string]float64) []byte {
+// forms may be nil.
+func (c *Conversion) Apply(object []byte, forms *Forms) []byte {
 	if c == nil {
 		return object
 	}
-	w := rewriter{in: literalScanner{rest: string(object)}, out: make([]byte, 0, len(object)), numbers: numbers}
+	w := rewriter{in: literalScanner{rest: string(object)}, out: make([]byte, 0, len(object)), forms: forms}
 	w.value(c, "")
 	return w.out
 }
 
 // rewriter copies JSON, and converts some of its values.
 type rewriter struct {
-	in      literalScanner
-	out     []byte
-	numbers map[string]float64
+	in    literalScanner
+	out   []byte
+	forms *Forms
 }
 
 // value copies the next value, which belongs to a column. c may be nil.
@@ -183,17 +183,10 @@ func (w *rewriter) value(c *Conversion, column string) {
 	start := w.in.rest
 	w.in.skipValue()
 	value := start[:len(start)-len(w.in.rest)]
-	if c != nil && c.convert != nil && !w.learnedAsCount(column, c.meaning) {
+	if c != nil && c.convert != nil && !w.forms.raw(column, c.meaning) {
 		value = c.convert(value, c.scale)
 	}
 	w.out = append(w.out, value...)
-}
-
-// learnedAsCount reports whether the model knows a column's times as they are written, which is how
-// releases before 1.6.0 have taught them. It would not recognize the converted values.
-func (w *rewriter) learnedAsCount(column string, m meaning) bool {
-	largest, isNumber := w.numbers[column]
-	return m == pointInTime && isNumber || m == sinceMidnight && largest > secondsPerDay
 }
 
 // container copies an object or an array.

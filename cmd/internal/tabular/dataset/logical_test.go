@@ -55,13 +55,27 @@ func TestModelKeepsTheTimesThatItHasLearned(t *testing.T) {
 		want   string
 	}{
 		{Record{Path: "after"}, `[day "1970-01-02T00:00:00Z" at 2]`},
-		{Record{Path: "after", Numbers: map[string]float64{"at": 86000}}, `[day "1970-01-02T00:00:00Z" at 2]`},
-		{Record{Path: "after", Numbers: map[string]float64{"day": 9, "at": 86e6}}, `[day 1 at 2000]`},
-		{Record{Numbers: map[string]float64{"after/day": 9}}, `[after/day 1 after/at 2]`},
+		{Record{Path: "after", Forms: &Forms{Numbers: map[string]float64{"at": 86000}}}, `[day "1970-01-02T00:00:00Z" at 2]`},
+		{Record{Path: "after", Forms: &Forms{Numbers: map[string]float64{"day": 9, "at": 86e6}}}, `[day 1 at 2000]`},
+		{Record{Path: "after", Forms: &Forms{RawTimes: true}}, `[day 1 at 2000]`},
+		{Record{Path: "after", Forms: &Forms{Texts: map[string]string{"day": "9", "at": "86000"}}}, `[day 1 at 2]`},
+		{Record{Forms: &Forms{Numbers: map[string]float64{"after/day": 9}}}, `[after/day 1 after/at 2]`},
 	} {
 		got, _, err := OpenMessages(nil, Options{Record: c.record}).Parse(m)
 		if fmt.Sprint(got.Fields) != c.want {
 			t.Errorf("%+v: got %v, %v; want %s", c.record, got.Fields, err, c.want)
+		}
+	}
+}
+
+func TestModelKeepsTheDecimalsThatItHasLearned(t *testing.T) {
+	row := Container(map[string]*Conversion{"price": LogicalType("org.apache.kafka.connect.data.Decimal", "2")}, nil)
+	const raw, converted = `{"price":"B88="}`, `{"price":19.99}`
+
+	for learned, want := range map[string]string{"AfM=": raw, "4.99": converted, "1000": converted, "unknown": converted} {
+		forms := &Forms{RawTimes: true, Texts: map[string]string{"price": learned}}
+		if got := row.Apply([]byte(raw), forms); string(got) != want {
+			t.Errorf("a model that knows %q gets %s, want %s", learned, got, want)
 		}
 	}
 }

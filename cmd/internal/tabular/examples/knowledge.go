@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
@@ -107,15 +108,18 @@ func (k *Knowledge) checkLabel(s *schema) error {
 	return nil
 }
 
-// Numbers returns the largest value of each column of numbers.
-func (k *Knowledge) Numbers() map[string]float64 {
-	largest := map[string]float64{}
+// Forms describes the values that the model has learned. One of edition 1 would take a converted date for a word.
+func (k *Knowledge) Forms() *dataset.Forms {
+	forms := &dataset.Forms{RawTimes: k.Edition == 1, Numbers: map[string]float64{}, Texts: map[string]string{}}
 	for _, c := range k.Columns {
-		if c.Kind == cell.Number.String() {
-			largest[c.Key] = c.Max
+		switch {
+		case c.Kind == cell.Number.String():
+			forms.Numbers[c.Key] = c.Max
+		case c.Kind != cell.Time.String() && len(c.Values) > 0:
+			forms.Texts[c.Key] = c.Values[0].Value
 		}
 	}
-	return largest
+	return forms
 }
 
 // Missing returns the marks for missing values that learn has declared, or nil.

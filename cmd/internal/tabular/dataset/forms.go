@@ -1,0 +1,42 @@
+package dataset
+
+import (
+	"encoding/base64"
+	"strconv"
+)
+
+// Forms describes the values that a model has learned. Releases before 1.6.0 have taught it the logical types as they
+// are written, and it would not recognize the converted values.
+type Forms struct {
+	RawTimes bool               // Whether all dates and times are counts, for a model that records no columns.
+	Numbers  map[string]float64 // The largest value of each column of numbers.
+	Texts    map[string]string  // A frequent value of each other column.
+}
+
+// raw reports whether a column must stay as it is written. f may be nil.
+func (f *Forms) raw(column string, m meaning) bool {
+	if f == nil {
+		return false
+	}
+
+	largest, isNumber := f.Numbers[column]
+	text, isText := f.Texts[column]
+	if isText {
+		n, err := strconv.ParseFloat(text, 64)
+		largest, isNumber = n, err == nil
+	}
+
+	switch m {
+	case pointInTime:
+		return f.RawTimes || isNumber
+	case sinceMidnight:
+		return f.RawTimes || largest > secondsPerDay
+	default:
+		return isText && !isNumber && isBase64(text)
+	}
+}
+
+func isBase64(text string) bool {
+	decoded, err := base64.StdEncoding.DecodeString(text)
+	return err == nil && len(decoded) > 0
+}
