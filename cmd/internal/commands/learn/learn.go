@@ -248,7 +248,12 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	} else if !examples.Supervised(typ) && (r.test != "" || r.compare) {
 		return nil, fmt.Errorf("--test and --compare need labels, which the type %s does not have", typ)
 	}
-	return r.learn(ctx, existing)
+
+	p, err := r.learn(ctx, existing)
+	if r.needsUncoveredEvents(err) {
+		return r.learn(ctx, existing)
+	}
+	return p, err
 }
 
 // adopt sets the type to that of an existing model, or fails if the user has chosen another one.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 )
@@ -67,6 +68,17 @@ func (r *run) readOutcomes(input dataset.Options) (err error) {
 		return fmt.Errorf("--outcomes: %w", err)
 	}
 	return nil
+}
+
+// needsUncoveredEvents reports whether learning has failed for lack of the events that a topic's join has left out. If so, it
+// warns and includes them from now on: release 1.5.0 wrote a model in this case, and scripts rely on getting one.
+func (r *run) needsUncoveredEvents(err error) bool {
+	tooFew := errors.Is(err, kafka.ErrNoRecords) || errors.Is(err, examples.ErrOneLabel)
+	if !tooFew || r.topic == nil || !r.topic.AssumeCoverage() {
+		return false
+	}
+	display.Warn(r.diag, r.file, "labels may be wrong: the outcomes cover too few events for a model, so the others are learned, too")
+	return true
 }
 
 // reportOutcomes says how many events have had one.

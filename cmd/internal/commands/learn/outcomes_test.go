@@ -10,6 +10,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/twmb/franz-go/pkg/kgo"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -94,6 +97,30 @@ func TestJoinFiles(t *testing.T) {
 				t.Errorf("%s: learned %v and %v, %v", options, labels, kinds(t, "views.jubatus"), err)
 			}
 		}
+	}
+}
+
+// Release 1.5.0 wrote a model, although only views with a click are certain.
+func TestTooFewCoveredEventsStillGiveAModel(t *testing.T) {
+	folder(t, nil)
+	brokers := kafkatest.Start(t)
+	views, clicks := brokers.Topic(t, 1), brokers.Topic(t, 1)
+	first := time.Now().Add(-24 * time.Hour)
+	for topic, n := range map[*kafkatest.Topic]int{views: 600, clicks: 200} {
+		var records []*kgo.Record
+		for i := range n {
+			records = append(records, &kgo.Record{Value: fmt.Appendf(nil, `{"id": %d, "ad": "a%d"}`, i, i%7), Timestamp: first.Add(time.Duration(i) * time.Second)})
+		}
+		topic.WriteRecords(t, records...)
+	}
+
+	code, _, stderr := execute("", strings.Fields(views.URL+" --out m --label clicked --on id --within 1m --otherwise no --outcomes "+clicks.Name)...)
+	if code != 0 || !strings.Contains(stderr, "the outcomes cover too few events") {
+		t.Fatalf("code %d:\n%s", code, stderr)
+	}
+	labels, err := openClassifier(t, "m.jubatus").GetLabels(t.Context())
+	if err != nil || !maps.Equal(labels, map[string]uint64{"yes": 200, "no": 400}) {
+		t.Errorf("learned %v, %v", labels, err)
 	}
 }
 

@@ -16,6 +16,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
+// ErrOneLabel is the error for a new classifier whose rows all have the same label.
+var ErrOneLabel = errors.New("there is nothing to learn")
+
 // schema is how the rows of a file become examples.
 type schema struct {
 	Columns []Column
@@ -179,7 +182,7 @@ func (s *schema) decide(label *stats, want Choices, t *table.Table) error {
 		}
 		c.Values, c.Other = label.different(), 0
 		if len(label.seen) == 1 && !t.Paused && !want.continues {
-			return fmt.Errorf("there is nothing to learn: the column %q is always %q", c.Name, label.example)
+			return fmt.Errorf("%w: the column %q is always %q", ErrOneLabel, c.Name, label.example)
 		}
 		return nil
 	}

@@ -130,7 +130,7 @@ func (s *Stream) judge(e Event, in Situation) Decision {
 		return Decision{Action: LeaveOut, Reason: errAhead}
 	case window.from < s.horizon:
 		return Decision{Action: LeaveOut, Reason: errBehind}
-	case earlier.from <= s.retained():
+	case s.expired(earlier):
 		return Decision{Action: LeaveOut, Reason: errExpired}
 	}
 

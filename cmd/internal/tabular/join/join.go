@@ -32,6 +32,8 @@ type Options struct {
 	Within time.Duration
 	// IgnoreSilence says that a period without any outcomes is no outage, so that its events get the label Otherwise.
 	IgnoreSilence bool
+	// PartlyRetained labels an event unless retention has deleted its whole window in all partitions that it has cut.
+	PartlyRetained bool
 }
 
 // Outcome is what has happened to the event with an id.

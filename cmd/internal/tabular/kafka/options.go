@@ -59,6 +59,8 @@ type Topic struct {
 	passUnlabeled       bool
 	join                join.Options
 
+	uncovered bool // Whether a table from Open has left out events whose outcomes could not be seen.
+
 	membersWait time.Duration // How long --since waits for an empty group. A killed member expires within it.
 	rivalsWait  time.Duration // How long another model's consumers get to leave the group.
 }

@@ -218,10 +218,6 @@ func TestAllOutcomesHaveExpired(t *testing.T) {
 	s.awaitCommitted(t, 100)
 	r.stop(t)
 	s.checkLabels(t, 0)
-
-	if n := s.snapshotRows(t); n != 100 {
-		t.Errorf("the snapshot has %d rows, but had all in release 1.5.0", n)
-	}
 }
 
 func TestFutureEventHidesNoLag(t *testing.T) {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/logging"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 )
 
@@ -37,17 +36,22 @@ func (t *Topic) Open(ctx context.Context, o dataset.Options, first table.Ahead, 
 		return rows, err
 	}
 
-	_, leftOut := errors.AsType[join.LeftOutError](s.lastReason)
-	switch {
-	case s.continues(), leftOut && t.learned != nil:
+	modelStays := t.uncovered && t.learned != nil
+	if s.continues() || modelStays {
 		return nil, ErrNothingNew
-	case leftOut && !t.join.IgnoreSilence:
-		// Release 1.5.0 wrote a model in this case, so scripts rely on getting one.
-		s.log.Warn("labels may be wrong: the outcomes cover no event, so the topic is read again as with --ignore_silence")
-		t.join.IgnoreSilence = true
-		return t.Open(ctx, o, first, progress, log)
 	}
-	return nil, errors.Join(fmt.Errorf("%s has no records that can be read", t.URL), s.lastReason)
+	return nil, errors.Join(fmt.Errorf("%s %w", t.URL, ErrNoRecords), s.lastReason)
+}
+
+// ErrNoRecords is the error of Open if the table would have no rows.
+var ErrNoRecords = errors.New("has no records that can be read")
+
+// AssumeCoverage makes the next table include the events that the outcomes may not cover, as release 1.5.0 did. It reports
+// whether the last table has left out any events.
+func (t *Topic) AssumeCoverage() bool {
+	t.join.IgnoreSilence = true
+	t.join.PartlyRetained = true
+	return t.uncovered
 }
 
 // snapshot reads a topic up to the offsets at which it ended when the reading began. It joins no group and commits nothing.

@@ -120,7 +120,8 @@ func (s *snapshot) lacksOutcomes(waited time.Duration) bool {
 	if reason == nil {
 		return false
 	}
-	s.lastReason = join.LeftOutError(reason.Error())
+	s.lastReason = reason
+	s.topic.uncovered = true
 	s.log.Warn(fmt.Sprintf("the remaining events are left out: %v", reason))
 	return true
 }
@@ -129,6 +130,9 @@ func (s *snapshot) lacksOutcomes(waited time.Duration) bool {
 func (s *snapshot) Reject(reason error) error {
 	s.latest.reject(reason)
 	s.lastReason = reason
+	if s.latest.leftOut() {
+		s.topic.uncovered = true
+	}
 	s.unreported = append(s.unreported, s.latest)
 	if len(s.unreported) < maxBatch && len(s.latest.Value) < maxWrite {
 		return nil
@@ -154,7 +158,7 @@ func (s *snapshot) Close() error {
 	s.count()
 	if s.outcomes != nil && s.latest != nil {
 		s.log.Info(s.outcomes.Summary(int(s.counters.outcomes.Load()), int(s.counters.joined.Load())))
-		if s.counters.joined.Load() == 0 {
+		if s.counters.joined.Load() == 0 && !s.topic.uncovered {
 			s.log.Warn(s.outcomes.Mismatch())
 		}
 	}
