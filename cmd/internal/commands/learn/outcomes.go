@@ -67,14 +67,22 @@ func (r *run) readOutcomes(input dataset.Options) (err error) {
 	if r.outcomes, err = join.ReadFile(r.reading, r.join, input); err != nil {
 		return fmt.Errorf("--outcomes: %w", err)
 	}
+	r.outcomes.Survey(r.reading, r.files, input)
 	return nil
 }
 
-// needsUncoveredEvents reports whether learning has failed for lack of the events that a topic's join has left out. If so, it
+// needsUncoveredEvents reports whether learning has failed for lack of the events that a join has left out. If so, it
 // warns and includes them from now on: release 1.5.0 wrote a model in this case, and scripts rely on getting one.
 func (r *run) needsUncoveredEvents(err error) bool {
-	tooFew := errors.Is(err, kafka.ErrNoRecords) || errors.Is(err, examples.ErrOneLabel)
-	if !tooFew || r.topic == nil || !r.topic.AssumeCoverage() {
+	tooFew := errors.Is(err, kafka.ErrNoRecords) || errors.Is(err, examples.ErrOneLabel) || errors.Is(err, examples.ErrNoLabels)
+	if !tooFew {
+		return false
+	}
+
+	r.join.IgnoreSilence = true
+	inFiles := r.outcomes != nil && r.outcomes.LeftOut() > 0
+	inTopic := r.topic != nil && r.topic.AssumeCoverage()
+	if !inFiles && !inTopic {
 		return false
 	}
 	display.Warn(r.diag, r.file, "labels may be wrong: the outcomes cover too few events for a model, so the others are learned, too")

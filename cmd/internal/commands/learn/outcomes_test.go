@@ -64,6 +64,7 @@ func TestJoinFiles(t *testing.T) {
 		}),
 		"early.csv": "id,at\n" + lines(50, func(i int) string { return fmt.Sprintf("%d,%s", 4*i, viewed(4*i-i%2*5).Format(time.RFC3339)) }),
 		"half.csv":  "id,at\n" + lines(100, func(i int) string { return fmt.Sprintf("%d,%s", i, viewed(i).Format(time.RFC3339)) }),
+		"cut.csv":   "id,at\n" + lines(50, func(i int) string { return fmt.Sprintf("%d,%s", 2*i, viewed(2*i).Format(time.RFC3339)) }),
 		"ids.csv":   "id,clicked\n0,buy\n1,cart\n1,buy\n",
 		"twice.csv": "id,sent,seen\n0,2026-05-31 12:01,2026-05-31 13:00\n",
 	})
@@ -74,6 +75,8 @@ func TestJoinFiles(t *testing.T) {
 		"clicks.csv --on id --within 10m --otherwise no":                {map[string]uint64{"yes": 25, "no": 175}, "25 other outcomes were late"},
 		"early.csv --on id --within 10m --otherwise no":                 {map[string]uint64{"yes": 25, "no": 175}, "25 are from before their events"},
 		"half.csv --on id --within 10m --otherwise no":                  {map[string]uint64{"yes": 100, "no": 100}, "no outcomes since 2026-05-31T13:39:00Z"},
+		"cut.csv --on id --within 10m --otherwise no":                   {map[string]uint64{"yes": 45, "no": 44}, "111 events of such periods are left out"},
+		"cut.csv --on id --within 10m --otherwise no --ignore_silence":  {map[string]uint64{"yes": 50, "no": 150}, ""},
 		"ids.csv --on id --otherwise none":                              {map[string]uint64{"buy": 1, "cart": 1, "none": 198}, "2 joined, 0 early, 0 late, 1 repeated"},
 		"clicks.csv --on id --otherwise no":                             {map[string]uint64{"yes": 50, "no": 150}, "50 events had an outcome"},
 		"clicks.json --on id=view --within 10m --otherwise false":       {map[string]uint64{"true": 25, "false": 175}, "25 events"},

@@ -20,8 +20,10 @@ type Files struct {
 	time     string // The outcomes' column with times, or "".
 	ids      int    // The number of different ids among the outcomes.
 	events   int
-	joined   int // The events that had an outcome.
-	lacking  int // The events without an id or a time.
+	joined   int      // The events that had an outcome.
+	lacking  int      // The events without an id or a time.
+	leftOut  int      // The events whose windows reach into the silences.
+	silences []period // In order. Survey finds them.
 	warnings []string
 }
 
@@ -141,11 +143,12 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (da
 	if err == nil && column == "" && o.Within > 0 {
 		err = fmt.Errorf("--within needs the times of the events, too; --time COLUMN names them. %s", columns(rows))
 	}
-	return func(rows *dataset.Reader, row *dataset.Row) error { return f.complete(rows, row, column) }, err
+	return func(rows *dataset.Reader, row *dataset.Row) error { return f.complete(rows, row, column, !labeled) }, err
 }
 
-// complete labels an event whose time is in a column. One without an id or a time gets no label.
-func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string) error {
+// complete labels an event whose time is in a column. One without an id or a time gets no label. Neither does a
+// surveyed one that the outcomes do not cover, even if it has an outcome, which would inflate their share.
+func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string, surveyed bool) error {
 	o := f.options
 	f.events++
 	id, hasID := text(rows, *row, o.On.Event)
@@ -160,6 +163,11 @@ func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string) 
 	window := period{distantPast, distantFuture}
 	if o.Within > 0 {
 		window.from, window.to = o.Window(at)
+		if surveyed && f.uncovered(window) {
+			f.leftOut++
+			_, err := o.removeLabel(rows, row)
+			return err
+		}
 		f.timeline.pass(window)
 	}
 	label, joined := f.outcomes.match(f.outcomes.key(id), window)
@@ -184,9 +192,13 @@ func (f *Files) Report() (summary string, warnings []string) {
 	if f.joined == 0 {
 		warnings = append(warnings, o.Mismatch())
 	}
-	if events, first := f.timeline.silences(float64(f.joined) / float64(f.events)); events > 0 && !o.IgnoreSilence {
+	if f.leftOut > 0 {
+		warnings = append(warnings, fmt.Sprintf("%s has no outcomes %s. %s events of such periods are left out; --ignore_silence learns them",
+			o.Outcomes, f.silences[0], display.Count(f.leftOut)))
+	}
+	if silences, events := f.timeline.silences(float64(f.joined) / float64(f.events)); events > 0 && !o.IgnoreSilence {
 		warnings = append(warnings, fmt.Sprintf("%s has no outcomes %s. %s events of such periods got the label %q, which may be wrong; remove them from the file",
-			o.Outcomes, first, display.Count(events), o.Otherwise))
+			o.Outcomes, silences[0], display.Count(events), o.Otherwise))
 	}
 
 	counts := f.outcomes.all

@@ -136,14 +136,14 @@ func (t *timeline) forget(before int64) {
 	}
 }
 
-// silences returns how many of the passed events were in silences, and the first silence. rate is the share of events
-// that have an outcome.
-func (t *timeline) silences(rate float64) (events int, first period) {
-	for i, r := range slices.Backward(t.runs) {
+// silences returns the gaps that are silences, in order, and how many of the passed events were in them. rate is the share of
+// events that have an outcome.
+func (t *timeline) silences(rate float64) (all []period, events int) {
+	for i, r := range t.runs {
 		if float64(r.passed)*rate >= silentOutcomes {
+			all = append(all, t.gap(i, 1))
 			events += r.passed
-			first = t.gap(i, 1)
 		}
 	}
-	return events, first
+	return all, events
 }
