@@ -191,6 +191,29 @@ func TestNewGroupRelearnsWhatWasCleared(t *testing.T) {
 	}
 }
 
+// The new group learns neither the records before --since, nor again the one that the old group has sent after the clear.
+func TestNewGroupRelearnsFromTheSameSince(t *testing.T) {
+	s := begin(t, 1)
+	s.store("m")
+	option := since(s.writeMinutes(t, 30, 1).Add(20 * time.Minute))
+	r := s.start(t, option)
+	s.awaitCommitted(t, 30)
+
+	s.mu.Lock()
+	clear(s.learned)
+	s.state.Positions.NoteClear()
+	s.state.Epoch++
+	s.mu.Unlock()
+	s.topic.WriteRecords(t, &kgo.Record{Value: []byte(`{"n": 30}`)})
+	s.awaitCommitted(t, 31)
+	r.stop(t)
+
+	r = s.start(t, option, func(t *Topic) { t.group += "-second" })
+	poll.Until(t, "the group is at the end", func() bool { return s.cluster.Committed(t, s.topic.Name+"-second") == 31 })
+	r.stop(t)
+	s.check(t, 11, 0)
+}
+
 // The mirror has a prefix, lacks the first records and the group's offsets, and ten records share each timestamp.
 func TestMoveToAMirrorAndBack(t *testing.T) {
 	s := begin(t, 2)

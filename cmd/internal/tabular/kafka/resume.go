@@ -72,6 +72,10 @@ func (k storedProgress) resume() resumption {
 		r.origin = c.offset
 		r.generation++
 		r.since = c.since()
+		if k.newGroup && c.offset < k.cleared {
+			r.learned = positions.Gap{From: k.cleared, To: k.position.Offset}
+			r.warning = moveWarning(k.cleared, c.offset)
+		}
 
 	case !claim.stored && mayBeOwn:
 		// The model has learned up to the commit without storing a position, as with release 1.4.0.

@@ -21,6 +21,9 @@ func (b brokers) rewind(ctx context.Context, group string, meta topicMetadata, s
 	}
 
 	t := b.topic
+	if relearns(stored, meta, t.group) {
+		stored = nil // The model's last --since was for the records that it has forgotten.
+	}
 	for begin := time.Now(); ; {
 		commits, err := b.commits(ctx, group, meta)
 		if err != nil {
@@ -39,6 +42,19 @@ func (b brokers) rewind(ctx context.Context, group string, meta topicMetadata, s
 			return fmt.Errorf("--since: the group %s has running consumers; stop them first", group)
 		}
 	}
+}
+
+// relearns reports whether a model has been cleared, and --group names a group that has not sent it the topic's last records.
+func relearns(stored positions.Map, meta topicMetadata, group string) bool {
+	cleared := false
+	for number := range meta.partitions {
+		source := meta.source(number)
+		if last, found := stored.Bookmark(source); found && last.Group == groupChecksum(group) {
+			return false
+		}
+		cleared = cleared || stored.Cleared(source) > 0
+	}
+	return cleared && group != ""
 }
 
 // hasMoved reports whether a value of --since has been applied. Only the model knows that once a group's offsets have expired.
