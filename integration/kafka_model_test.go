@@ -162,6 +162,26 @@ func TestKafkaContinuesAModelFile(t *testing.T) {
 	}
 }
 
+// A rating is a recommender's label. Retention has deleted the only record that the model has learned.
+func TestKafkaPassesUnratedRecords(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	c := kafkatest.Start(t)
+	topic := c.Topic(t, 1)
+	s := serve(t, "jubarecommender", recommended("recommender"))
+	consumeUntil := func(offset int) {
+		consumer := consume(t, topic, "learn", "--server", s.addr, "--user", "u", "--item", "i", "--rating", "r")
+		poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == offset })
+		consumer.stop(t)
+	}
+
+	topic.Write(t, `{"u": "a", "i": "x", "r": 5}`)
+	consumeUntil(1)
+	topic.Write(t, slices.Repeat([]string{`{"u": "a", "i": "y"}`}, 700)...)
+	topic.Delete(t, 1)
+	consumeUntil(701)
+}
+
 // The session on the Kafka page works as shown, except for addresses and the names of the topics.
 func TestKafkaPage(t *testing.T) {
 	need.System(t)

@@ -126,7 +126,12 @@ func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 		if err := t.raters.Add(row, t.rated); err != nil || t.raters.Skipped == skipped {
 			return false, err
 		}
-		return false, errors.New("the record lacks the user, the item or the rating")
+
+		const reason = "the record lacks the user, the item or the rating"
+		if t.raters.Identified(row) {
+			return false, kafka.UnlabeledError(reason)
+		}
+		return false, errors.New(reason)
 	}
 	x := examples.Example{Row: row}
 	t.Rows.Encode(&x)

@@ -112,6 +112,11 @@ func (s *session) hasLearned(ctx context.Context, group, owner string) (bool, er
 
 	advanced := offsets{}
 	for number := range s.source.partitions {
+		// Unlike the offsets, a bookmark still shows it when retention has deleted the learned records.
+		if _, found := s.model.Positions.Bookmark(s.source.source(number)); found {
+			return true, nil
+		}
+
 		c := commits[number]
 		claim, claimed := c.claim()
 		own := !claimed || claim.owner == owner || claim.owner == noOwner

@@ -138,6 +138,11 @@ func (r *Reader) Add(row dataset.Row, to Set) error {
 	return nil
 }
 
+// Identified reports whether a row has a user and an item.
+func (r *Reader) Identified(row dataset.Row) bool {
+	return Name(row, r.user) != "" && Name(row, r.item) != ""
+}
+
 func (r *Reader) number(v *dataset.Value) (float64, bool) {
 	if v.Kind == dataset.Number {
 		return v.Number, true
