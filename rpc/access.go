@@ -203,7 +203,8 @@ func (c *conn) terms(m *method) *terms {
 	if redact := c.redactor(m); redact != nil {
 		return &terms{redact: redact}
 	}
-	if !m.audited || m.name == methodMix && c.role == role.Node {
+	ownTraffic := m.name == methodMix && c.role == role.Node
+	if !m.audited || ownTraffic {
 		return nil
 	}
 

@@ -175,7 +175,9 @@ type rewriter struct {
 // value copies the next value, which belongs to a column. c may be nil.
 func (w *rewriter) value(c *Conversion, column string) {
 	first := w.in.peek()
-	if c != nil && c.convert == nil && (first == '{' || first == '[') {
+	convertsParts := c != nil && c.convert == nil
+	isContainer := first == '{' || first == '['
+	if convertsParts && isContainer {
 		w.container(c, column)
 		return
 	}

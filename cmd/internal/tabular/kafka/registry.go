@@ -184,7 +184,8 @@ func (r *registry) awaits(id uint32, now time.Time) bool {
 	}
 
 	plausible := int64(id) <= int64(r.highest)+maxIDGap
-	if len(r.missing) >= maxSchemas || len(r.missing) >= maxAwaited && !plausible {
+	garbage := len(r.missing) >= maxAwaited && !plausible
+	if garbage || len(r.missing) >= maxSchemas {
 		return false
 	}
 	r.missing[id] = now.Add(replicationLag)
