@@ -56,10 +56,11 @@ func (e savedEngine) allAnswers(c engineClient) map[string]goldentest.Value {
 	return all
 }
 
-// chapter9 returns the command of the manual's last chapter that begins with a text, adapted to a cluster.
+// chapter9 returns the command in the manual's move from the original that begins with a text, adapted to a cluster.
 func chapter9(t *testing.T, beginning string, replacements ...string) string {
 	t.Helper()
-	found := regexp.MustCompile(`(?m)^\$ (` + regexp.QuoteMeta(beginning) + `.*)$`).FindStringSubmatch(read(t, "docs/manual/9-upgrade.md"))
+	_, section, _ := strings.Cut(read(t, "docs/manual/9-upgrade.md"), "\n## Move from the original Jubatus\n")
+	found := regexp.MustCompile(`(?m)^\$ (` + regexp.QuoteMeta(beginning) + `.*)$`).FindStringSubmatch(section)
 	if found == nil {
 		t.Fatalf("the manual has no command %q", beginning)
 	}
