@@ -69,7 +69,8 @@ func (s *session) join(ctx context.Context) error {
 	}
 	s.status.setGroup(group)
 
-	if s.topic.passUnlabeled && s.plan.Repeats {
+	learns := s.topic.to == ""
+	if learns && s.topic.passUnlabeled {
 		s.streak.passUnlabeled = true
 		if s.streak.learnedBefore, err = s.hasLearned(ctx, group, owner); err != nil {
 			return err
