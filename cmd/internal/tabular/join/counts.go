@@ -32,7 +32,7 @@ func (c Counts) String() string {
 		n(c[Joined]), n(c[Early]), n(c[Late]+c[Missed]), n(c[Repeated]), n(c[Unusable]), n(c[Unmatched]))
 }
 
-// Doubt is a warning that many outcomes of a kind have labeled no event.
+// Doubt is a warning that many outcomes were not joined with any event, all for the same reason.
 type Doubt struct {
 	Kind Kind
 	Text string
