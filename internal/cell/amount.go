@@ -4,6 +4,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 )
 
 // amount matches a number as reports and spreadsheets show it. Its groups are a sign, a currency
@@ -51,6 +52,8 @@ type Spelling struct {
 	Notation Notation
 	Unit     string   // that numbers may have, or their currency
 	Missing  []string // the marks for missing values; nil for the usual ones
+
+	Zone *time.Location // to which times are converted; nil if each keeps its own offset
 }
 
 // Number returns the number that a value stands for. A number with another unit is none.

@@ -16,9 +16,15 @@ var layouts = [...]string{
 // ParseTime reads a date or a time as in ISO 8601, also with a blank before the hour or the zone.
 // A time without a zone is in UTC, and a date is its midnight.
 func ParseTime(text []byte) (time.Time, bool) {
+	t, _, ok := ParseTimeOffset(text)
+	return t, ok
+}
+
+// ParseTimeOffset is like ParseTime, and also reports whether the text has an offset, such as Z or +09:00.
+func ParseTimeOffset(text []byte) (t time.Time, hasOffset, ok bool) {
 	const date, longest = len(time.DateOnly), 40
 	if len(text) < date || len(text) > longest || text[4] != '-' || text[7] != '-' {
-		return time.Time{}, false
+		return time.Time{}, false, false
 	}
 	s := string(text)
 	if len(s) > date && strings.ContainsRune(" Tt", rune(s[date])) {
@@ -26,10 +32,10 @@ func ParseTime(text []byte) (time.Time, bool) {
 	}
 	for _, layout := range layouts {
 		if t, err := time.ParseInLocation(layout, s, time.UTC); err == nil {
-			return t, true
+			return t, strings.Contains(layout, "Z"), true
 		}
 	}
-	return time.Time{}, false
+	return time.Time{}, false, false
 }
 
 // UnixTime returns the time of a number in a column of times: seconds since 1970 up to the year

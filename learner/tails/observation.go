@@ -22,7 +22,8 @@ type observation struct {
 	categories int  // the number of strings that are no identifiers
 
 	time  float64 // the latest time in the datum, in seconds since 1970
-	timed bool    // whether there is one
+	hour  int     // of that time, as hourOf returns it
+	timed bool    // whether there is a time
 }
 
 type number struct {
@@ -75,7 +76,7 @@ func (o *observation) reading(arrival time.Time, third bool) reading {
 		p.time = o.time
 	}
 	if o.timed {
-		p.hour = hourOf(time.Unix(int64(math.Floor(o.time)), 0))
+		p.hour = o.hour
 	}
 	if len(o.numbers) > 1 {
 		p.handicap = math.Log10(float64(len(o.numbers)))
@@ -119,9 +120,18 @@ func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
 			}
 		case c.Kind == cell.Time && (!o.timed || c.Number > o.time):
 			o.time, o.timed = c.Number, true
+			o.hour = hourOfCell(c)
 		}
 	}
 	return o, nil
+}
+
+// hourOfCell returns the hour of a time in its column's zone, or in UTC if the column declares none.
+func hourOfCell(c *columns.Cell) int {
+	if c.Zoned {
+		return hourOf(c.Clock())
+	}
+	return hourOf(time.Unix(int64(math.Floor(c.Number)), 0))
 }
 
 // observeString adds a string to the scratch's observation, unless it repeats the last one.

@@ -27,6 +27,7 @@ const maxMarks = 100
 // Read reads the name of a kind, or an object with a kind. Errors are those of package config.
 func Read(key string, v *config.Value) (Column, error) {
 	c, kind, notation, noted := Column{Key: key}, v.Str, "", false
+	zone, zoned := "", false
 	invalid := func(format string, args ...any) (Column, error) {
 		return c, config.Invalid(fmt.Sprintf(format, append([]any{key}, args...)...))
 	}
@@ -35,6 +36,7 @@ func Read(key string, v *config.Value) (Column, error) {
 		kind = o.String("kind")
 		notation, noted = o.OptString("notation")
 		c.Unit, _ = o.OptString("unit")
+		zone, zoned = o.OptString("zone")
 		c.Target, _ = o.OptBool("target")
 		c.Guessed, _ = o.OptBool("guessed")
 		if err := o.Err(); err != nil {
@@ -50,6 +52,12 @@ func Read(key string, v *config.Value) (Column, error) {
 	}
 	if c.Unit != "" && !c.numeric() {
 		return invalid("the column %.100q cannot have a unit: only columns of numbers have one")
+	}
+	if zoned && c.Kind != cell.Time {
+		return invalid("the column %.100q cannot have a zone: only columns of times have one")
+	}
+	if c.Zone, ok = cell.ZoneNamed(zone); zoned && !ok {
+		return invalid(`the column %.100q has the unknown zone %.100q: use one such as "America/New_York", "UTC" or "+09:00"`, zone)
 	}
 	if c.Target && c.Kind != cell.Ignored {
 		return invalid(`the column %.100q is the target, so its kind must be "ignored"`)
@@ -111,6 +119,9 @@ func (c Column) String() string {
 	}
 	if c.Unit != "" {
 		more += `, "unit": ` + encode(c.Unit)
+	}
+	if c.Zone != nil {
+		more += `, "zone": ` + encode(c.Zone.String())
 	}
 	if c.Missing != nil {
 		more += `, "missing": ` + encode(c.Missing)

@@ -17,6 +17,10 @@ func TestReadAndWrite(t *testing.T) {
 		`"a": {"kind": "text", "unit": "kg"}`:                                                      "cannot have a unit",
 		`"a": {"kind": "number", "missing": [-999]}`:                                               "array of up to 100 strings",
 		`"a": {"kind": "number", "missing": "x"}`:                                                  "array of up to 100 strings",
+		`"at": {"kind": "time", "zone": "America/New_York"}`:                                       "",
+		`"at": {"kind": "time", "zone": "+09:00", "guessed": true}`:                                "",
+		`"at": {"kind": "time", "zone": "Local"}`:                                                  "unknown zone",
+		`"at": {"kind": "number", "zone": "UTC"}`:                                                  "cannot have a zone",
 	} {
 		cfg, err := config.Parse([]byte(`{"columns": {` + member + `}}`))
 		if err != nil {

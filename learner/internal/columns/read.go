@@ -271,9 +271,10 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 		t.addString(c, v, cell.Unknown, r)
 		return
 	}
+	spelling := cmp.Or(c.spelling, &plainSpelling)
 	x, isNumber := v.code()
 	if c.declared && v.form == stringForm {
-		x, isNumber = cmp.Or(c.spelling, &plainSpelling).Number(text)
+		x, isNumber = spelling.Number(text)
 	}
 	if isNumber && c.kind != cell.Time {
 		added := t.addCell(c, cell.Number, r)
@@ -281,15 +282,16 @@ func (t *Table) readValue(c *column, v *value, r *Row) {
 		added.Number, added.quoted = x, v.form == stringForm && !boolean
 		return
 	}
-	when, isTime := cell.ParseTime(text)
+	when, isTime := spelling.Time(text)
 	if isNumber {
-		when, isTime = cell.UnixTime(x)
+		when, isTime = spelling.UnixTime(x)
 	}
 	switch {
 	case isTime && (c.kind == cell.Time || !c.declared && !t.literal):
 		added := t.addCell(c, cell.Time, r)
 		_, offset := when.Zone()
 		added.Number, added.offset = cell.Seconds(when), int32(offset)
+		added.Zoned = spelling.Zone != nil
 		if !isNumber {
 			added.Text = text
 		}

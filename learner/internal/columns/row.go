@@ -52,6 +52,8 @@ type Cell struct {
 	// Kind is that of this value, and never cell.Unknown or cell.Ignored. Mostly is that of most
 	// values of the column that the table had learned before.
 	Kind, Mostly cell.Kind
+	// Zoned reports whether it is a time whose column declares a zone.
+	Zoned bool
 
 	known    bool // whether the column is recorded, or the table cannot record it
 	declared bool
@@ -65,7 +67,7 @@ func (c *Cell) IsString() bool {
 	return c.Kind == cell.Category || c.Kind == cell.Text || c.Kind == cell.Set
 }
 
-// Clock returns the time of a cell as a clock in its own zone shows it.
+// Clock returns the time of a cell as a clock shows it in the column's zone, or else in the value's own.
 func (c *Cell) Clock() time.Time {
 	return time.UnixMilli(int64(c.Number*1e3) + 1e3*int64(c.offset)).UTC()
 }

@@ -35,9 +35,9 @@ func (r *Reader) readValue(v *value, row *Row) error {
 		}
 	}
 	x, isNumber := v.read()
-	when, isTime := cell.ParseTime(v.text)
+	when, isTime := k.spelling.Time(v.text)
 	if isNumber && k.kind == cell.Time {
-		when, isTime = cell.UnixTime(x)
+		when, isTime = k.spelling.UnixTime(x)
 		isNumber = !isTime && k.guessed
 	}
 	switch {
