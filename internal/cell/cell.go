@@ -7,6 +7,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"unicode/utf8"
 )
 
 // Kind is what the values of a column are.
@@ -82,6 +83,13 @@ func IsName(text []byte) bool {
 	}
 	_, boolean := Bool(text)
 	return !boolean && !Missing(text)
+}
+
+// IsText reports whether a binary value can be read as a string, as the bytes of a Parquet file are.
+// A long one cannot, because its words might exceed the limits of a datum.
+func IsText(value []byte) bool {
+	const longest = 64 << 10
+	return len(value) <= longest && utf8.Valid(value) && bytes.IndexByte(value, 0) < 0
 }
 
 // is reports whether a text is a word in any case. The word begins with a small letter.

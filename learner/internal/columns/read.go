@@ -146,11 +146,15 @@ func (t *Table) readColumn(c column, r *Row) error {
 	if c.kind == cell.Ignored {
 		return nil
 	}
+	bytesAreText := c.declared && isString(c.kind) && !t.literal // other bytes are left to binary rules
 	numbers := 0
 	for i := range r.values {
 		v := &r.values[i]
 		if v.number-v.number != 0 {
 			return finite.Check("the number "+strconv.Quote(string(v.key)), v.number)
+		}
+		if v.form == binaryForm && bytesAreText && cell.IsText(v.text) {
+			v.form = stringForm
 		}
 		if v.form == numberForm && v.indexed() {
 			numbers++

@@ -65,6 +65,10 @@ func (r *Reader) readValue(v *value, row *Row) error {
 // prepare trims a value of a column, and reports whether it is not to be read: because it is missing,
 // ignored, binary or wrong.
 func (v *value) prepare(column *Key, row *Row) (skip bool, err error) {
+	refusesText := column.kind == cell.Vector || column.kind == cell.Weight
+	if v.form == binaryForm && !refusesText && cell.IsText(v.text) {
+		v.form = stringForm
+	}
 	if v.form == stringForm {
 		v.text = bytes.TrimSpace(v.text)
 	}

@@ -14,12 +14,14 @@ import (
 
 // encode returns a datum of keys and values.
 func encode(pairs ...any) []byte {
-	var lists [2][][]byte
+	var lists [3][][]byte
 	for i := 0; i < len(pairs); i += 2 {
 		b, list := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), pairs[i].(string)), 1
 		switch v := pairs[i+1].(type) {
 		case string:
 			b, list = mpack.AppendRaw(b, v), 0
+		case []byte:
+			b, list = mpack.AppendRaw(b, string(v)), 2
 		case int:
 			b = mpack.AppendInt(b, int64(v))
 		case float64:
@@ -27,7 +29,7 @@ func encode(pairs ...any) []byte {
 		}
 		lists[list] = append(lists[list], b)
 	}
-	b := mpack.AppendArrayHeader(nil, 2)
+	b := mpack.AppendArrayHeader(nil, len(lists))
 	for _, list := range lists {
 		b = append(mpack.AppendArrayHeader(b, len(list)), slices.Concat(list...)...)
 	}
@@ -87,6 +89,7 @@ func TestKinds(t *testing.T) {
 		{"", 999, "number 999"}, {"", " 3.5 ", "number 3.5"}, {"", "true", "number 1"}, {"", "null", ""}, {"", "red", "category red"},
 		{"", "New York", "category New York, category of 2"}, {"", "see you all soon", "text of 4"}, {"", "1970-01-02", "time 86400"},
 		{"", 921282716561251189, "code 921282716561251189"}, {"", "921282716561251189", "code 921282716561251189"},
+		{"", []byte("red"), "category red"}, {"", []byte("\x89PNG"), "binary of 0"}, {`"vector"`, []byte("red"), "binary of 0"},
 		{"", math.NaN(), `the number "k" is not a finite number: NaN`},
 		{`"number"`, "red", "ignored of 0"}, {`"number"`, "-", ""}, {`{"kind":"number","missing":["-999"]}`, -999.0, ""},
 		{guessedNumber, "5 kg", "number 5"}, {guessedNumber, "pro", "category pro"}, {guessedNumber, "-", ""},
