@@ -191,6 +191,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
+	otherZones := !n.fits(f.System.Config) && n.fitsWithoutZones(f.System.Config)
 	id := f.System.ID // so that the file is not kept in memory
 	return func() {
 		replace()
@@ -200,13 +201,16 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		n.growth.replaced()
 		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
+		if otherZones {
+			n.log.Warn(path + " declares other time zones than the server's configuration, which still applies")
+		}
 	}, nil
 }
 
 // modelIn returns the model in a file, if that fits the node.
 func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
-	if err == nil && !n.fits(f.System.Config) {
+	if err == nil && !n.fits(f.System.Config) && !n.fitsWithoutZones(f.System.Config) {
 		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
 	}
 	if err != nil {

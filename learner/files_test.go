@@ -191,6 +191,21 @@ func TestLoadAfterTuning(t *testing.T) {
 	}
 }
 
+func TestLoadWithOtherZone(t *testing.T) {
+	dir := t.TempDir()
+	classifier := func(zone string) *running {
+		text := `{"edition": 3, "method": "adaptive", "columns": {"at": {"kind": "time"` + zone + `}}}`
+		return start(t, configFile(t, text), func(o *Options) { o.Type, o.DataDir = "classifier", dir })
+	}
+	classifier(`, "zone": "America/New_York"`).must(t, "save", "", "m")
+
+	classifier("").must(t, "load", "", "m")
+	classifier(`, "zone": "-04:00"`).must(t, "load", "", "m")
+	if _, failure := classifier(`, "zone": "UTC"`).call(t, "load", "", "m"); !strings.Contains(failure, "server config mismatched") {
+		t.Errorf("load: %q", failure)
+	}
+}
+
 // If servers have different data, a load without a member's file would lose some.
 func TestLoadNeedsEveryMember(t *testing.T) {
 	member := durableCluster(t, "recommender", rowsConfig("inverted_index"))

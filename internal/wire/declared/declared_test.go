@@ -34,3 +34,11 @@ func TestReadAndWrite(t *testing.T) {
 		}
 	}
 }
+
+func TestWithoutZones(t *testing.T) {
+	const text = `{"columns": {"a": {"kind": "time", "zone": "UTC", "guessed": true}, "zone": "text", "b": {"zone":"-05:00", "kind": "time"}}}`
+	const want = `{"columns": {"a": {"kind": "time", "guessed": true}, "zone": "text", "b": {"kind": "time"}}}`
+	if got := WithoutZones(text); got != want {
+		t.Errorf("got %s", got)
+	}
+}

@@ -227,7 +227,13 @@ func (r *run) export() error {
 		return fmt.Errorf("%s exists: to replace it, name it as FILE", file)
 	}
 	var report strings.Builder
-	if err := stream.Write(r.ctx, file, func(path string) error { return write(path, &report) }); err != nil {
+	produce := func(path string) error {
+		if err := write(path, &report); err != nil || !r.cli.Bool("without_zones") {
+			return err
+		}
+		return removeZones(path)
+	}
+	if err := stream.Write(r.ctx, file, produce); err != nil {
 		return err
 	}
 	out := r.cli.App.Writer

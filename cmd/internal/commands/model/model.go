@@ -68,8 +68,9 @@ func Command() *cli.Command {
 			}),
 			command.New(command.Spec{
 				Name: "export", Usage: "write a model to a file, a pipe or -; by default to NAME.jubatus", Args: nameOrServer + " [FILE]",
-				Flags: flags(token, &cli.StringFlag{Name: "at", Usage: "a `VERSION` or a time as for rollback, instead of the present model"}),
-				Run:   steps(nil, inClusterOrServer, (*run).export),
+				Flags: flags(token, &cli.StringFlag{Name: "at", Usage: "a `VERSION` or a time as for rollback, instead of the present model"},
+					&cli.BoolFlag{Name: "without_zones", Usage: "leave out the time zones of the columns, for releases before 1.6.0"}),
+				Run: steps(nil, inClusterOrServer, (*run).export),
 			}),
 			command.New(command.Spec{
 				Name: "try", Usage: "start a challenger, which learns from copies of a model's updates", Args: nameAndFiles,

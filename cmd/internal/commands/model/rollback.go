@@ -122,5 +122,8 @@ func (r *run) readModel(files []string, typ string) (merged backup.Merged, err e
 		}
 		return err
 	})
+	if err == nil && r.server == nil {
+		err = r.dropRefusedZones(&merged)
+	}
 	return merged, err
 }

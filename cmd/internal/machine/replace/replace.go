@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 )
@@ -38,6 +39,11 @@ type Target struct {
 
 // Reconfigures reports whether the model gets another configuration.
 func (t Target) Reconfigures() bool { return t.Restart != "" && t.Restart != t.Config }
+
+// ChangesMoreThanZones is like Reconfigures, but ignores time zones, which "jubatus learn" infers from each run's data.
+func (t Target) ChangesMoreThanZones() bool {
+	return t.Reconfigures() && !fits(t.Model.Type, declared.WithoutZones(t.Config), declared.WithoutZones(t.Restart))
+}
 
 // Settled returns an error while a model's configuration or data are being replaced.
 func Settled(name string, m wanted.Model) error {
