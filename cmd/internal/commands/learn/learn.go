@@ -34,6 +34,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // Command returns the command. called returns how to call another one.
@@ -73,6 +74,7 @@ If the labels come later or never, --outcomes joins them from another topic or f
 			&cli.StringSliceFlag{Name: "number", Usage: "use a `COLUMN` as numbers"},
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`"},
 			&cli.StringFlag{Name: "weight", Usage: "the `COLUMN` that says how much each row counts"},
+			&cli.StringFlag{Name: "zone", Usage: "the `ZONE` to which the model converts times, such as Europe/Berlin, or none (default: that of the data)"},
 			&cli.BoolFlag{Name: "keep_order", Usage: "learn the rows in the order of the file, instead of shuffling them"},
 			&cli.StringFlag{Name: "test", Usage: "a `FILE` to test the model with after it has learned, or a share such as 20%, for the last rows"},
 			&cli.BoolFlag{Name: "compare", Usage: "train every method, and keep the best one"},
@@ -125,7 +127,7 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 	}
 	r := &run{
 		Choices: examples.Choices{Label: c.String("label"), Weight: c.String("weight"), Type: c.String("type"), Text: c.StringSlice("text"),
-			Numbers: c.StringSlice("number"), Ignore: c.StringSlice("ignore"), Missing: input.Missing, Decimal: decimal},
+			Numbers: c.StringSlice("number"), Ignore: c.StringSlice("ignore"), Missing: input.Missing, Decimal: decimal, Zone: c.String("zone")},
 		test: c.String("test"), config: c.String("config"), from: c.String("from"), addr: c.String("server"), name: c.String("name"),
 		prefix: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"), linear: c.Bool("linear"),
 		keepOrder: c.Bool("keep_order"), clusters: c.Int("clusters"), input: input, called: called,
@@ -158,6 +160,8 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		return fmt.Errorf("--format is text or json, not %q; --input-format is for FILE", format)
 	case r.addr != "" && (r.config != "" || r.compare):
 		return errors.New("--server cannot be combined with --config or --compare: the server has its own configuration")
+	case r.Zone != "" && (r.addr != "" || r.from != ""):
+		return errors.New("--zone cannot be combined with --server or --from: the model has its own configuration")
 	case r.addr == "" && r.name != "":
 		return errors.New("--name needs --server")
 	case r.linear && (r.config != "" || r.addr != "" || r.compare || !examples.Supervised(r.Type)):
@@ -243,6 +247,9 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
+	if err := r.checkZone(); err != nil {
+		return nil, err
+	}
 	if typ := cmp.Or(r.Type, r.Server); typ == recommender {
 		return r.learnRatings(ctx, existing)
 	} else if !examples.Supervised(typ) && (r.test != "" || r.compare) {
@@ -254,6 +261,21 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		return r.learn(ctx, existing)
 	}
 	return p, err
+}
+
+// checkZone checks --zone, and turns zones off if the model cannot get declarations.
+func (r *run) checkZone() error {
+	declares := (!r.Undeclared || r.compare) && r.Type != recommender
+	chosen := r.Zone != "" && r.Zone != examples.NoZone
+	switch _, known := cell.ZoneNamed(r.Zone); {
+	case chosen && !known:
+		return fmt.Errorf("--zone is a zone such as America/New_York, UTC or +09:00, or none, not %q", r.Zone)
+	case chosen && !declares:
+		return errors.New("--zone is for a new model whose columns learn declares; this one has the zones of its own configuration")
+	case !declares:
+		r.Zone = examples.NoZone
+	}
+	return nil
 }
 
 // adopt sets the type to that of an existing model, or fails if the user has chosen another one.

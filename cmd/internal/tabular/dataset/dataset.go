@@ -131,6 +131,7 @@ type Reader struct {
 	next        func() (Row, error)
 	complete    Completer // may be nil
 	categorical map[int32]bool
+	zones       map[int32]*time.Location
 	sparse      *sparseRow  // nil for other formats
 	chain       *chain      // nil for a single file
 	messages    *objects    // nil unless the rows are from messages
@@ -224,6 +225,9 @@ func (d *Reader) Named() bool { return d.named }
 
 // Categorical reports whether the file says that the values of a column are categories.
 func (d *Reader) Categorical(column int) bool { return d.categorical[int32(column)] }
+
+// Zone returns the time zone that the file names for a column, or nil.
+func (d *Reader) Zone(column int) *time.Location { return d.zones[int32(column)] }
 
 // Separator returns that of a table, and 0 for other formats.
 func (d *Reader) Separator() byte { return d.separatedBy }

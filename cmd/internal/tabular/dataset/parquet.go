@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -11,6 +12,8 @@ import (
 	"github.com/parquet-go/parquet-go"
 	"github.com/parquet-go/parquet-go/compress"
 	"github.com/parquet-go/parquet-go/format"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // columnar reads the rows of a Parquet file. Nested values have the names that they have in a datum.
@@ -58,7 +61,8 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 	}
 	c := &columnar{Reader: d, rows: parquet.NewGenericReader[any](file), keys: mapKeys{}, all: file.NumRows(), size: size}
 	d.named, d.next, d.categorical = true, c.next, map[int32]bool{}
-	if err = c.addLeaves(file); !o.NoFields {
+	d.zones = map[int32]*time.Location{}
+	if err = c.addLeaves(file, o); !o.NoFields {
 		c.fields = len(d.names)
 	}
 	return err
@@ -83,8 +87,9 @@ func tolerantCodecs() parquet.FileOption {
 }
 
 // addLeaves prepares to read the columns of a file, and names those that have one value in a row.
-func (c *columnar) addLeaves(file *parquet.File) (err error) {
+func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 	schema, _ := file.Lookup("ARROW:schema")
+	_, bySpark := file.Lookup("org.apache.spark.sql.parquet.row.metadata")
 	c.leaves = make([]leaf, len(file.Schema().Columns()))
 	types, zones := arrowTypes(schema, len(c.leaves)), map[string]*time.Location{"": nil}
 	for column, n := range nestings(file.Root()) {
@@ -92,9 +97,13 @@ func (c *columnar) addLeaves(file *parquet.File) (err error) {
 			continue
 		}
 		t := types[column.Index()]
+		isInstant := bySpark && column.Type().Kind() == parquet.Int96 // other writers also store local times in this type
+		if isInstant && !o.Record.Forms.timesAreWords() {
+			t.zone = cmp.Or(t.zone, "UTC")
+		}
 		if _, ok := zones[t.zone]; !ok {
-			if zones[t.zone] = zoneNamed(t.zone); zones[t.zone] == nil {
-				c.general = append(c.general, fmt.Sprintf("this machine does not know the time zone %q, so its times are in UTC", short(t.zone)))
+			if zones[t.zone], _ = cell.ZoneNamed(t.zone); zones[t.zone] == nil {
+				c.general = append(c.general, fmt.Sprintf("the time zone %q is unknown, so its times are in UTC", short(t.zone)))
 			}
 		}
 		l := &c.leaves[column.Index()]
@@ -104,6 +113,7 @@ func (c *columnar) addLeaves(file *parquet.File) (err error) {
 				return err
 			}
 			c.categorical[l.id] = t.categorical
+			c.zones[l.id] = zones[t.zone]
 		}
 	}
 	return nil

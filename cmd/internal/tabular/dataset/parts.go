@@ -13,6 +13,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -102,6 +103,7 @@ type chain struct {
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
 	o.Lazy = false // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
+	d.zones = map[int32]*time.Location{}
 	d.complete, o.Complete = o.Complete, nil
 	c := &chain{Reader: d, ctx: ctx, options: o, parts: parts}
 	d.chain, d.next = c, c.next
@@ -210,6 +212,9 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 			}
 		}
 		c.columns, c.categorical[id] = append(c.columns, id), c.categorical[id] || r.Categorical(i)
+		if zone := r.Zone(i); zone != nil {
+			c.zones[id] = zone
+		}
 	}
 	for i := range row.Values {
 		row.Values[i].Column = c.columns[row.Values[i].Column]

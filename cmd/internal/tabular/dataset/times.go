@@ -22,13 +22,3 @@ func zonedTime(t time.Time, zone *time.Location) string {
 	}
 	return t.In(zone).Format("2006-01-02T15:04:05.999999Z07:00")
 }
-
-// zoneNamed returns a zone such as Asia/Tokyo or +09:00, or nil if it is not known.
-func zoneNamed(name string) *time.Location {
-	if t, err := time.Parse("Z07:00", name); err == nil {
-		_, offset := t.Zone()
-		return time.FixedZone(name, offset)
-	}
-	zone, _ := time.LoadLocation(name)
-	return zone
-}

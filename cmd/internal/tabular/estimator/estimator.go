@@ -50,7 +50,7 @@ type Model struct {
 	name   string // of the cluster
 	factor factor
 	sent   tally
-	times  []string // the keys in which an anomaly detector looks for gaps; set by Knowledge
+	times  map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
 
 	servers  int  // that share the calls
 	anyOrder bool // whether the model ignores the order of a datum's keys
@@ -179,10 +179,10 @@ func (m *Model) Knowledge(ctx context.Context) (k *examples.Knowledge, err error
 		return nil, err
 	}
 	m.anyOrder = ignoresOrder(k)
-	m.times = nil
+	m.times = map[string]*time.Location{}
 	for _, c := range k.Columns {
 		if c.Kind == cell.Time.String() && k.Gaps {
-			m.times = append(m.times, c.Key)
+			m.times[c.Key] = k.Zone(c.Key)
 		}
 	}
 	k.LogOdds = k.LogOdds && k.Kinds
@@ -209,23 +209,27 @@ func (m *Model) scores(ctx context.Context, batch []examples.Example) (all []Ans
 // backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. The rows of a
 // file are not learned, so each would otherwise follow a gap that begins with the model's last point.
 func (m *Model) backdated(d client.Datum) client.Datum {
-	for _, key := range m.times {
-		if t, ok := Time(d[key]); ok && t.Year() > 1400 {
-			d[key] = t.UTC().AddDate(-400, 0, 0).Format(time.RFC3339)
+	for key, zone := range m.times {
+		if t, ok := timeIn(zone, d[key]); ok && t.Year() > 1400 {
+			d[key] = t.AddDate(-400, 0, 0).Format(time.DateTime) // without an offset, because the zone had another one then
 		}
 	}
 	return d
 }
 
 // Time returns the time that a value of a datum stands for in a column of times.
-func Time(value any) (time.Time, bool) {
+func Time(value any) (time.Time, bool) { return timeIn(nil, value) }
+
+// timeIn is like Time for a column with a zone, which may be nil.
+func timeIn(zone *time.Location, value any) (time.Time, bool) {
+	spelling := cell.Spelling{Zone: zone}
 	x, number := value.(float64)
 	if text, ok := value.(string); ok {
 		if x, number = cell.Point.Parse(text); !number {
-			return cell.ParseTime([]byte(text))
+			return spelling.Time([]byte(text))
 		}
 	}
-	t, ok := cell.UnixTime(x)
+	t, ok := spelling.UnixTime(x)
 	return t, ok && number
 }
 

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -43,6 +44,9 @@ type Column struct {
 	spelling cell.Spelling
 	forced   bool // whether the user or a model has chosen the use
 	guessed  bool // whether a guessing model also learns values that do not fit it
+
+	zone         *time.Location // that a new model declares; may be nil
+	seasonalZone *time.Location // a zone with daylight saving time that fits the values as well; may be nil
 
 	keepsZeros bool // whether a 0 that is written in a sparse format is sent
 	rare       bool // whether the model learns it from a sparse format, without zeros, so that none is sent in any format

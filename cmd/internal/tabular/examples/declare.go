@@ -99,6 +99,9 @@ func (s *schema) listKinds() {
 		if d.Guessed = c.guessed && !d.Target; d.Kind == cell.Number || d.Kind == cell.Weight {
 			d.Spelling = c.spelling
 		}
+		if d.Kind == cell.Time {
+			d.Zone = c.zone
+		}
 		if d.Kind != cell.Ignored || d.Target {
 			d.Missing = s.missing
 		}

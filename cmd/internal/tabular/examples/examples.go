@@ -18,6 +18,9 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if want.Weight, err = k.weightOf(t, want.Weight, want.Undeclared); err != nil {
 		return nil, err
 	}
+	if want.Server != "" { // its columns are declared already
+		want.Zone = NoZone
+	}
 	var keys []string
 	if k.Examples() > 0 {
 		if keys, err = k.keys(t); err != nil {
@@ -51,7 +54,7 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if err := cmp.Or(c.checkWeights(), c.checkLists()); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
-	c.doubts = slices.Concat(c.doubts, c.leaks(), c.missedCounters())
+	c.doubts = slices.Concat(c.doubts, s.doubtfulZones(), c.leaks(), c.missedCounters())
 	c.FirstRequest, c.learns = c.request(t.First.At(0)), true
 	c.Reset()
 	return c, nil

@@ -50,6 +50,7 @@ type Choices struct {
 	Text, Numbers, Ignore []string
 	Missing               []string
 	Decimal               string // "point", "comma" or empty
+	Zone                  string // of all times, NoZone, or empty to infer it for each column
 	Type                  string // of the model, or empty
 	Server                string // the type of the server or the model file; empty for a new model
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
@@ -104,6 +105,7 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 		return nil, s.noInput()
 	}
 	if want.kinds {
+		s.chooseZones(t, want.Zone, Supervised(typ))
 		s.listKinds()
 	}
 	s.countMissing(t.Format().Sparse())

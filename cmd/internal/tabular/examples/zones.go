@@ -1,0 +1,126 @@
+package examples
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// NoZone is the value of Choices.Zone with which no column gets a zone.
+const NoZone = "none"
+
+// seasonalZones has a zone for each common rule of daylight saving time. Text files name no zone, but their offsets can follow such a rule.
+var seasonalZones = []string{
+	"America/New_York", "America/Chicago", "America/Denver", "America/Los_Angeles", "America/Anchorage", "America/Halifax",
+	"America/St_Johns", "Europe/London", "Europe/Berlin", "Europe/Athens", "Australia/Sydney", "Australia/Adelaide",
+	"Pacific/Auckland", "America/Santiago", "Asia/Jerusalem", "Africa/Cairo",
+}
+
+// zoneEvidence has the zones that agree with the offsets of all times of a column so far.
+type zoneEvidence struct {
+	started  bool
+	named    *time.Location // by the file; may be nil
+	fixed    *time.Location // the offset of all times; may be nil
+	seasonal []*time.Location
+}
+
+// add rules out the zones in which a time has another offset.
+func (e *zoneEvidence) add(t time.Time) {
+	if !e.started {
+		e.start(t)
+	}
+
+	_, offset := t.Zone()
+	differs := func(zone *time.Location) bool {
+		if zone == nil {
+			return true
+		}
+		_, own := t.In(zone).Zone()
+		return own != offset
+	}
+	if differs(e.named) {
+		e.named = nil
+	}
+	if differs(e.fixed) {
+		e.fixed = nil
+	}
+	e.seasonal = slices.DeleteFunc(e.seasonal, differs)
+}
+
+// start sets the candidates, given the first time.
+func (e *zoneEvidence) start(first time.Time) {
+	e.started = true
+	e.fixed = time.UTC
+	if _, offset := first.Zone(); offset != 0 {
+		e.fixed, _ = cell.ZoneNamed(first.Format("-07:00"))
+	}
+	for _, name := range seasonalZones {
+		zone, _ := cell.ZoneNamed(name) // the program embeds them
+		e.seasonal = append(e.seasonal, zone)
+	}
+}
+
+// zone returns the zone of all times, or nil. If that is an offset, alternative may be a zone that has it for only part of the year.
+func (e *zoneEvidence) zone() (zone, alternative *time.Location) {
+	switch {
+	case e.named != nil:
+		return e.named, nil
+	case e.fixed == time.UTC || len(e.seasonal) == 0:
+		return e.fixed, nil
+	case e.fixed == nil:
+		return e.seasonal[0], nil
+	}
+	return e.fixed, e.seasonal[0]
+}
+
+// inferZone returns the result of zoneEvidence.zone for the rows in memory. A time without an offset fits any zone.
+func inferZone(t *table.Table, column int) (zone, alternative *time.Location) {
+	evidence := zoneEvidence{named: t.Zone(column)}
+	for _, v := range t.First.Column(column) {
+		if when, hasOffset, _ := cell.ParseTimeOffset([]byte(v.Text)); hasOffset {
+			evidence.add(when)
+		}
+	}
+	return evidence.zone()
+}
+
+// chooseZones sets the zones of the columns of times for a new model. Without labels, it infers none: those models compare instants.
+func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
+	for i := range s.Columns {
+		switch c := &s.Columns[i]; {
+		case c.Use != AsTime || chosen == NoZone:
+		case chosen != "":
+			c.zone, _ = cell.ZoneNamed(chosen) // the command has checked it
+		case !supervised:
+		case s.stats[i].isUnixTime():
+			c.zone = time.UTC
+		default:
+			c.zone, c.seasonalZone = inferZone(t, i)
+		}
+	}
+}
+
+// doubtfulZones returns warnings about the columns whose offset may be that of only one season.
+func (s *schema) doubtfulZones() (all []string) {
+	for _, c := range s.Columns {
+		if c.seasonalZone != nil && len(all) < display.MaxWarnings {
+			all = append(all, fmt.Sprintf("the model converts the times in the column %q to %s all year. If they follow daylight saving time, "+
+				"name their zone, as in --zone %s", display.Cut(c.Name, 40), c.zone, c.seasonalZone))
+		}
+	}
+	return all
+}
+
+// Zone returns the one that the configuration declares for a column, or else UTC.
+func (k *Knowledge) Zone(key string) *time.Location {
+	for _, d := range k.declared {
+		if d.Zone != nil && (d.Key == key || d.Key == key[:cell.Base(key)]) {
+			return d.Zone
+		}
+	}
+	return time.UTC
+}
