@@ -245,7 +245,7 @@ func (s *stats) addNumber(v *dataset.Value, gap int) {
 	if s.numbers.add(x); v.Kind == dataset.String {
 		s.strings++
 	}
-	if x == s.last+float64(gap) {
+	if x-s.last == float64(gap) { // adding the gap to a long id would not change it
 		s.steps++
 	}
 	s.last, s.zeros = x, s.zeros || x == 0
