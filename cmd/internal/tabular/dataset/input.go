@@ -12,6 +12,7 @@ import (
 	"time"
 	"unicode/utf8"
 
+	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
 	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
@@ -68,13 +69,9 @@ func openText(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
 			in.pipe = f
 		}
 	}
-	text := bufio.NewReaderSize(in, sample)
-	if start, _ := text.Peek(2); bytes.Equal(start, []byte{0x1f, 0x8b}) {
-		z, err := gzip.NewReader(text)
-		if err != nil {
-			return nil, nil, fmt.Errorf("decompress: %w", err)
-		}
-		text = bufio.NewReaderSize(z, sample)
+	text, err := decompress(bufio.NewReaderSize(in, sample))
+	if err != nil {
+		return nil, nil, fmt.Errorf("decompress: %w", err)
 	}
 	start, _ := text.Peek(3) // errors come back with the next read
 	switch {
@@ -86,6 +83,25 @@ func openText(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
 		text = bufio.NewReaderSize(utf16.Reader(text), sample)
 	}
 	return in, text, nil
+}
+
+// maxWindow limits the memory for zstd. It is also the default limit of the program zstd.
+const maxWindow = 128 << 20
+
+// decompress returns the content of a file, which may be compressed with gzip or zstd.
+func decompress(file *bufio.Reader) (_ *bufio.Reader, err error) {
+	const gzipMagic, zstdMagic, skippableFrame = "\x1f\x8b", "\x28\xb5\x2f\xfd", "\x50\x2a\x4d\x18"
+	var content io.Reader
+	switch start, _ := file.Peek(len(zstdMagic)); {
+	case bytes.HasPrefix(start, []byte(gzipMagic)):
+		content, err = gzip.NewReader(file)
+	case string(start) == zstdMagic || string(start) == skippableFrame:
+		// Without concurrency, the decoder has no goroutines, and need not be closed.
+		content, err = zstd.NewReader(file, zstd.WithDecoderConcurrency(1), zstd.WithDecoderMaxWindow(maxWindow), zstd.WithDecoderMaxMemory(maxWindow))
+	default:
+		return file, nil
+	}
+	return bufio.NewReaderSize(content, sample), err
 }
 
 // decode returns a text in UTF-8. Other text is taken for Windows-1252, of which
