@@ -33,23 +33,31 @@ func FileFlags() []cli.Flag {
 		&cli.StringFlag{Name: "header", Usage: "yes or no: whether the first line names the columns, if that is not recognized"},
 		&cli.StringFlag{Name: "separator", Usage: "the `CHARACTER` between fields, tab or space, if it is not recognized"},
 		&cli.StringFlag{Name: "decimal", Usage: "point or comma: the decimal mark, if numbers such as 1.500 are ambiguous"},
-		&cli.StringFlag{Name: "quotes", Usage: "no: quotation marks are ordinary characters"},
+		&cli.StringFlag{Name: "quotes", Usage: "no: quotation marks are ordinary characters; double or backslash: how they are escaped, if that is not recognized"},
 		&cli.IntFlag{Name: "skip", Usage: "leave out the first `N` lines"},
 		&cli.StringFlag{Name: "bad-lines", Usage: "skip: leave out malformed lines instead of failing"},
 		&cli.StringSliceFlag{Name: "missing", Usage: "the `VALUES` that mean missing, instead of NA, NaN, null and the like; an empty one always does"},
 	}
 }
 
+// choices has the name of each option with fixed values, followed by these.
+var choices = [][]string{
+	{"header", "yes", "no"}, {"quotes", "double", "backslash", "yes", "no"}, {"decimal", "point", "comma"}, {"bad-lines", "error", "skip"},
+}
+
+var escapes = map[string]dataset.Escape{"double": dataset.Doubled, "backslash": dataset.Backslash}
+
 // ParseFile reads the options of FileFlags.
 func ParseFile(c *cli.Context) (o dataset.Options, decimal string, err error) {
-	for _, choice := range [][3]string{{"header", "yes", "no"}, {"quotes", "yes", "no"}, {"decimal", "point", "comma"}, {"bad-lines", "error", "skip"}} {
+	for _, choice := range choices {
 		if value := c.String(choice[0]); value != "" && !slices.Contains(choice[1:], value) {
-			return o, "", fmt.Errorf("--%s is %s or %s, not %q", choice[0], choice[1], choice[2], value)
+			last := len(choice) - 1
+			return o, "", fmt.Errorf("--%s is %s or %s, not %q", choice[0], strings.Join(choice[1:last], ", "), choice[last], value)
 		}
 	}
 	o = dataset.Options{
 		Format: dataset.Format(c.String("input-format")), Header: c.String("header"), Skip: c.Int("skip"), Sheet: c.String("sheet"),
-		NoQuotes: c.String("quotes") == "no", SkipBadLines: c.String("bad-lines") == "skip",
+		NoQuotes: c.String("quotes") == "no", Escape: escapes[c.String("quotes")], SkipBadLines: c.String("bad-lines") == "skip",
 		Record: dataset.Record{Path: c.String("record"), Raw: c.Bool("raw_types")},
 	}
 	if c.IsSet("missing") {

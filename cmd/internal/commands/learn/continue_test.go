@@ -124,7 +124,7 @@ func TestProblemsInSeveralFiles(t *testing.T) {
 			t.Errorf("the warnings lack %s: %s", want, warnings)
 		}
 	}
-	for file, want := range map[string]string{"bad.csv": "bad.csv: line 11", "c.svm": "c.svm: it has the format libsvm", ".": "without Parquet files"} {
+	for file, want := range map[string]string{"bad.csv": "bad.csv: line 11", "c.svm": "c.svm: it has the format libsvm", t.TempDir() + "/*.csv": "does not exist"} {
 		if code, _, stderr := execute("", "a.csv", file, "--label", "queue"); code != 1 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: code %d, %s", file, code, stderr)
 		}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
@@ -53,10 +54,10 @@ func (r *run) checkFiles() error {
 
 // prefix returns the start of the names of the files for an input file.
 func prefix(file string) string {
-	name := strings.TrimSuffix(filepath.Base(file), ".gz")
+	name := dataset.Uncompressed(filepath.Base(file))
 	name = strings.TrimSuffix(name, filepath.Ext(name))
 	switch {
-	case file == "-" || strings.Trim(name, "./") == "":
+	case file == "-" || strings.Trim(name, "./") == "" || strings.Contains(name, "*") || name == "_SUCCESS":
 		return "model"
 	case filepath.Base(file) == name+configFile:
 		return name + "-model" // the input is not the configuration

@@ -44,7 +44,7 @@ func Command(called func(name string) string) *cli.Command {
 		Usage:     "train a model with the rows of a file, and show how good it is",
 		UsageText: "jubatus learn FILE... --label COLUMN [OPTION...]",
 		Description: `Reads CSV, TSV, JSON, xlsx, Parquet, LIBSVM or Vowpal Wabbit text from FILE or, if it
-is -, from standard input. Several files, or the Parquet files in a directory, are one
+is -, from standard input. Several files, or those of a folder or a pattern, are one
 table:
 
    jubatus learn iris.csv --label species

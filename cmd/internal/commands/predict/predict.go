@@ -36,7 +36,7 @@ func Command() *cli.Command {
 	return command.New(command.Spec{
 		Name:      "predict",
 		Usage:     "add the answers of a model to the rows of a file",
-		UsageText: "jubatus predict MODEL FILE [OPTION...]",
+		UsageText: "jubatus predict MODEL FILE... [OPTION...]",
 		Description: `MODEL is a model file, the address of a server, or those of several gateways with commas.
 FILE is read as by "jubatus learn", and - is standard input:
 
@@ -59,7 +59,7 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
 			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
 		}, inputs.FileFlags(), connect.ServerFlags(), inputs.TopicFlags()),
-		Args: "MODEL FILE",
+		Args: "MODEL FILE...",
 		Hint: "for example: jubatus predict iris.jubatus flowers.csv",
 		Run:  predict,
 	})
@@ -92,7 +92,7 @@ func predict(c *cli.Context, args []string) error {
 		if topic != nil {
 			return topic.Open(ctx, input, firstToPredict, nil, c.App.ErrWriter)
 		}
-		return table.Open(ctx, args[1], c.App.Reader, input, firstToPredict, nil)
+		return table.OpenAll(ctx, args[1:], c.App.Reader, input, firstToPredict, nil)
 	}
 	m, err := locate(c.Context, c, args[0], inputs.Patience(c.Context, c.App.ErrWriter))
 	if err != nil {
@@ -133,10 +133,10 @@ func predict(c *cli.Context, args []string) error {
 		status = io.Discard
 	}
 	if err := p.run(c.Context, status); err != nil {
-		return fmt.Errorf("%s: %w", args[1], err)
+		return fmt.Errorf("%s: %w", table.NameOf(args[1:]), err)
 	}
 	if t.Stopped != nil && !errors.Is(t.Stopped, table.ErrInterrupted) {
-		return fmt.Errorf("%s: %w", args[1], t.Stopped)
+		return fmt.Errorf("%s: %w", table.NameOf(args[1:]), t.Stopped)
 	}
 	return nil
 }

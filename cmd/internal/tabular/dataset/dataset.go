@@ -1,6 +1,6 @@
 // Package dataset reads rows from files as people have them: CSV from a
 // spreadsheet or a program, TSV, JSON, LIBSVM and Vowpal Wabbit text, also
-// compressed with gzip, and xlsx and Parquet.
+// compressed with gzip or zstd, and xlsx and Parquet.
 //
 //	r, err := dataset.Open(ctx, file, dataset.Options{Name: "iris.csv"})
 //	for {
@@ -76,9 +76,12 @@ type Options struct {
 	Separator    byte   // a blank stands for any number of blanks and tabs
 	Skip         int    // lines before the table
 	NoQuotes     bool   // quotation marks are ordinary characters
+	Escape       Escape // if it is not to be guessed
 	SkipBadLines bool   // instead of failing at a line that is malformed
 	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
 	Lazy         bool   // rows may have Plain instead of Values and Fields
+
+	vectorFields bool // the vectors of Spark ML are read like other structs
 }
 
 // Completer adds values to a row that has no Plain.
@@ -243,10 +246,13 @@ func (d *Reader) Offset() int64 {
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
 func (d *Reader) Notes() []string {
 	if d.chain != nil {
-		return d.chain.notesSoFar()
+		return slices.Concat(d.general, d.chain.notesSoFar())
 	}
-	return slices.Concat(d.general, d.notes.texts())
+	return slices.Concat(d.general, d.vectorNotes(), d.notes.texts())
 }
+
+// AddNotes adds sentences to the result of Notes.
+func (d *Reader) AddNotes(notes []string) { d.general = append(d.general, notes...) }
 
 var errNoEnvelope = errors.New("--record is for JSON and Avro, which this file is not")
 

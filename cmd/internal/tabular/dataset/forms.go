@@ -13,8 +13,8 @@ type Forms struct {
 	Texts    map[string]string  // A frequent value of each other column.
 }
 
-// timesAreWords reports whether the model may learn times by their spelling, which must then not change. f may be nil.
-func (f *Forms) timesAreWords() bool { return f != nil && f.RawTimes }
+// mayLackColumns reports whether the model may have edition 1, which cannot say how it has learned a value. f may be nil.
+func (f *Forms) mayLackColumns() bool { return f != nil && f.RawTimes }
 
 // raw reports whether a column must stay as it is written. f may be nil.
 func (f *Forms) raw(column string, m meaning) bool {

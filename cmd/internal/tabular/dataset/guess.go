@@ -1,6 +1,9 @@
 package dataset
 
 import (
+	"cmp"
+	"io"
+	"os"
 	"path/filepath"
 	"regexp"
 	"strings"
@@ -17,9 +20,46 @@ var (
 	vwLine   = regexp.MustCompile(`^(([-+.\d]+(,[-+.\d]+)*\s+){1,3}[^\s|]*\s*|[-+.\d]*|'\S*\s*)\|.* `)
 )
 
+// Uncompressed returns the name of a file without the extension of its compression.
+func Uncompressed(name string) string {
+	switch ext := filepath.Ext(name); ext {
+	case ".gz", ".zst", ".zstd":
+		return strings.TrimSuffix(name, ext)
+	}
+	return name
+}
+
+func extension(name string) string { return filepath.Ext(Uncompressed(strings.ToLower(name))) }
+
+// typeOf returns the format of a file in a folder, or else its extension.
+func typeOf(path string) string {
+	switch ext := extension(path); {
+	case isParquet(path):
+		return string(Parquet)
+	case ext == ".xlsx":
+		return string(XLSX)
+	default:
+		return cmp.Or(string(extensions[ext]), ext)
+	}
+}
+
+// isParquet reports whether a file has the extension or the start of Parquet. Hive writes no extension.
+func isParquet(path string) bool {
+	if info, err := os.Stat(path); filepath.Ext(path) == ".parquet" || err != nil || !info.Mode().IsRegular() {
+		return filepath.Ext(path) == ".parquet"
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return filepath.Ext(path) == "" // so that the error is reported for a possible part
+	}
+	defer f.Close()
+	start, _ := io.ReadAll(io.LimitReader(f, 4))
+	return string(start) == "PAR1"
+}
+
 // guessFormat returns the format of a file with a name and first lines.
 func guessFormat(name string, start *lines) Format {
-	if f, ok := extensions[filepath.Ext(strings.TrimSuffix(strings.ToLower(name), ".gz"))]; ok {
+	if f, ok := extensions[extension(name)]; ok {
 		return f
 	}
 	for {

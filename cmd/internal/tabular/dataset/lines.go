@@ -38,7 +38,7 @@ func openLines(ctx context.Context, r io.Reader) (*lines, error) {
 
 // of returns the lines of a sample.
 func (l *lines) of(start []byte) *lines {
-	return &lines{input: &input{}, text: bufio.NewReader(bytes.NewReader(start)), end: l.end, number: l.number}
+	return &lines{input: &input{}, text: bufio.NewReaderSize(bytes.NewReader(start), len(start)), end: l.end, number: l.number}
 }
 
 // sample skips some lines, and returns the start of the rest without reading it. That ends with a
@@ -157,6 +157,25 @@ func (l *lines) read() (string, error) {
 	l.block.Write(line)
 	// A byte order mark remains where files were joined.
 	return decode(strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff")), nil
+}
+
+// upcoming returns the next complete lines that fit into the buffer, without reading them or waiting for a pipe.
+func (l *lines) upcoming() string {
+	var b strings.Builder
+	for _, line := range slices.Backward(l.again) {
+		b.WriteString(line + string(l.end))
+	}
+
+	size := l.text.Size()
+	if l.input.pipe != nil {
+		size = l.text.Buffered()
+	}
+	text, err := l.text.Peek(size) // errors come back with the next read
+	if !errors.Is(err, io.EOF) {
+		text = text[:bytes.LastIndexByte(text, l.end)+1]
+	}
+	b.Write(text)
+	return b.String()
 }
 
 // unread makes the lines that were read last the next ones.

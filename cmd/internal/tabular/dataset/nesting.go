@@ -15,6 +15,7 @@ type nesting struct {
 	parts  []string // of a name, before, between and after its levels
 	levels []level  // the lists and maps that contain the values, from the outside
 	key    bool     // the values are the keys of the innermost map
+	vector bool     // the values belong to a vector of Spark ML
 }
 
 type level struct {
@@ -59,6 +60,7 @@ func (n nesting) field(c *parquet.Column, suffix string, yield func(*parquet.Col
 			return n.field(repeated, "", yield)
 		}
 	}
+	n.vector = n.vector || isVector(c)
 	for _, child := range c.Columns() {
 		if !n.field(child, "/"+decode(child.Name()), yield) {
 			return false
@@ -68,7 +70,7 @@ func (n nesting) field(c *parquet.Column, suffix string, yield func(*parquet.Col
 }
 
 func (n nesting) within(l level) nesting {
-	return nesting{parts: append(n.parts, ""), levels: append(n.levels, l)}
+	return nesting{parts: append(n.parts, ""), levels: append(n.levels, l), vector: n.vector}
 }
 
 // advance moves to the next value, which has a repetition level.

@@ -19,17 +19,18 @@ import (
 // columnar reads the rows of a Parquet file. Nested values have the names that they have in a datum.
 type columnar struct {
 	*Reader
-	rows   *parquet.GenericReader[any]
-	leaves []leaf
-	keys   mapKeys // of the current row
-	fields int     // in each row
-	buffer [64]parquet.Row
-	ahead  []parquet.Row // the part of buffer that has not been returned
-	failed error         // after these rows
-	values []Value       // of the last row
-	read   int
-	all    int64 // rows
-	size   int64 // of the file
+	rows    *parquet.GenericReader[any]
+	leaves  []leaf
+	keys    mapKeys // of the current row
+	vectors vectors // of the current row
+	fields  int     // in each row
+	buffer  [64]parquet.Row
+	ahead   []parquet.Row // the part of buffer that has not been returned
+	failed  error         // after these rows
+	values  []Value       // of the last row
+	read    int
+	all     int64 // rows
+	size    int64 // of the file
 }
 
 // leaf is a column of a Parquet file.
@@ -59,7 +60,7 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("not a Parquet file: %w", err)
 	}
-	c := &columnar{Reader: d, rows: parquet.NewGenericReader[any](file), keys: mapKeys{}, all: file.NumRows(), size: size}
+	c := &columnar{Reader: d, rows: parquet.NewGenericReader[any](file), keys: mapKeys{}, vectors: vectors{}, all: file.NumRows(), size: size}
 	d.named, d.next, d.categorical = true, c.next, map[int32]bool{}
 	d.zones = map[int32]*time.Location{}
 	if err = c.addLeaves(file, o); !o.NoFields {
@@ -90,6 +91,7 @@ func tolerantCodecs() parquet.FileOption {
 func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 	schema, _ := file.Lookup("ARROW:schema")
 	_, bySpark := file.Lookup("org.apache.spark.sql.parquet.row.metadata")
+	readsVectors := !o.vectorFields && !learnedVectorFields(o)
 	c.leaves = make([]leaf, len(file.Schema().Columns()))
 	types, zones := arrowTypes(schema, len(c.leaves)), map[string]*time.Location{"": nil}
 	for column, n := range nestings(file.Root()) {
@@ -98,17 +100,18 @@ func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 		}
 		t := types[column.Index()]
 		isInstant := bySpark && column.Type().Kind() == parquet.Int96 // other writers also store local times in this type
-		if isInstant && !o.Record.Forms.timesAreWords() {
+		if isInstant && !o.Record.Forms.mayLackColumns() {
 			t.zone = cmp.Or(t.zone, "UTC")
 		}
 		if _, ok := zones[t.zone]; !ok {
 			if zones[t.zone], _ = cell.ZoneNamed(t.zone); zones[t.zone] == nil {
-				c.general = append(c.general, fmt.Sprintf("the time zone %q is unknown, so its times are in UTC", short(t.zone)))
+				c.general = append(c.general, fmt.Sprintf("this machine does not know the time zone %q, so its times are in UTC", short(t.zone)))
 			}
 		}
 		l := &c.leaves[column.Index()]
 		l.nesting, l.convert = n, converterOf(column.Type(), t.perSecond, zones[t.zone])
-		if len(n.levels) == 0 {
+		l.vector = n.vector && readsVectors
+		if len(n.levels) == 0 && !l.vector {
 			if l.id, err = c.column(n.parts[0]); err != nil {
 				return err
 			}
@@ -149,8 +152,9 @@ func (c *columnar) next() (row Row, err error) {
 			}
 		}
 	}
+	err = c.addVectors(&row)
 	c.values = row.Values
-	return row, nil
+	return row, err
 }
 
 // add adds the values of a leaf to a row.
@@ -160,6 +164,10 @@ func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 			continue
 		}
 		name := l.name(c.keys)
+		if l.vector {
+			c.vectors.add(name, stored)
+			continue
+		}
 		v, ok := l.convert(stored)
 		switch {
 		case !ok:

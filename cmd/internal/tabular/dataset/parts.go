@@ -6,102 +6,36 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
-	"net/url"
 	"os"
-	"path/filepath"
-	"regexp"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// Part is one of several files that are read as one table.
-type Part struct {
-	Path      string
-	partition [][2]string // the names and values of further columns, from folders such as year=2024
-	before    int         // the lines of the earlier parts; set when it is opened
-}
-
-var digits = regexp.MustCompile(`\d+`)
-
-// Parts returns the Parquet files in and below a directory, in the order of their names and the numbers in
-// these. Names that begin with . or _ are left out, as Spark and pyarrow do.
-func Parts(dir string) (all []Part, err error) {
-	if err := checkLakeAbove(dir); err != nil {
-		return nil, err
-	}
-	err = fs.WalkDir(os.DirFS(dir), ".", func(name string, e fs.DirEntry, err error) error {
-		part := Part{Path: filepath.Join(dir, name)}
-		switch hidden := name != "." && strings.ContainsAny(filepath.Base(name)[:1], "._"); {
-		case hidden && e.IsDir():
-			return fs.SkipDir
-		case err == nil && e.IsDir():
-			return checkLake(part.Path)
-		case err != nil || hidden || !isParquet(part.Path):
-			return err
-		}
-		for folder := range strings.SplitSeq(filepath.Dir(name), "/") {
-			if key, value, ok := strings.Cut(folder, "="); ok {
-				part.partition = append(part.partition, [2]string{unescape(key), strings.TrimPrefix(unescape(value), "__HIVE_DEFAULT_PARTITION__")})
-			}
-		}
-		all = append(all, part)
-		return nil
-	})
-	if err == nil && len(all) == 0 {
-		err = fmt.Errorf("%s is a directory without Parquet files; name other files one by one, as in %s", dir, filepath.Join(dir, "*.csv"))
-	}
-	padded := map[string]string{}
-	for _, p := range all {
-		padded[p.Path] = digits.ReplaceAllStringFunc(p.Path, func(n string) string { return fmt.Sprintf("%020s", n) })
-	}
-	slices.SortStableFunc(all, func(a, b Part) int { return cmp.Compare(padded[a.Path], padded[b.Path]) })
-	return all, err
-}
-
-func unescape(text string) string {
-	plain, _ := url.PathUnescape(text)
-	return cmp.Or(plain, text)
-}
-
-// isParquet reports whether a file has the extension or the start of Parquet. Hive writes no extension.
-func isParquet(path string) bool {
-	if info, err := os.Stat(path); filepath.Ext(path) == ".parquet" || err != nil || !info.Mode().IsRegular() {
-		return filepath.Ext(path) == ".parquet"
-	}
-	f, err := os.Open(path)
-	if err != nil {
-		return true // so that the error is reported
-	}
-	defer f.Close()
-	start, _ := io.ReadAll(io.LimitReader(f, 4))
-	return string(start) == "PAR1"
-}
-
 // chain reads several files one after the other, and matches their columns by name. The lines of its
 // rows count on through all files.
 type chain struct {
 	*Reader
-	ctx     context.Context
-	options Options
-	parts   []Part
-	opened  int      // parts, of which the last is the current one
-	file    *os.File // of that
-	current *Reader
-	columns []int32  // of the chain, by those of the current part
-	first   []string // the names of the first part when it was opened
-	line    int      // of the latest row
-	read    int64    // the bytes of the earlier parts
-	remarks []string // the notes of these
+	ctx       context.Context
+	options   Options
+	parts     []Part
+	opened    int      // parts, of which the last is the current one
+	file      *os.File // of that
+	current   *Reader
+	columns   []int32  // of the chain, by those of the current part
+	first     []string // the names of the first part when it was opened
+	firstPath string   // of that part, which is not empty
+	line      int      // of the latest row
+	read      int64    // the bytes of the earlier parts
+	remarks   []string // the notes of these
 }
 
 // OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
-	o.Lazy = false // a plain line has the columns of its own file
+	o.vectorFields = learnedVectorFields(o) // before Names are those of the first part
+	o.Lazy = false                          // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
 	d.complete, o.Complete = o.Complete, nil
@@ -109,7 +43,10 @@ func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, 
 	d.chain, d.next = c, c.next
 	if err := c.open(); err != nil {
 		c.Close()
-		return nil, nil, fmt.Errorf("%s: %w", parts[0].Path, err)
+		if errors.Is(err, io.EOF) {
+			err = errEmpty
+		}
+		return nil, nil, fmt.Errorf("%s: %w", parts[c.opened-1].Path, err)
 	}
 	return d, c, nil
 }
@@ -117,8 +54,22 @@ func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, 
 // Close closes the current file.
 func (c *chain) Close() error { return c.file.Close() }
 
-// open proceeds to the next part.
-func (c *chain) open() (err error) {
+// open proceeds to the next part that is not empty, or returns io.EOF. Spark writes an empty file for a task without rows.
+func (c *chain) open() error {
+	for c.opened < len(c.parts) {
+		if err := c.openNext(); !errors.Is(err, errEmpty) {
+			return err
+		}
+		c.Close()
+		if path := c.parts[c.opened-1].Path; isParquet(path) { // which has a footer even without rows
+			return errEmpty
+		}
+	}
+	return io.EOF
+}
+
+// openNext proceeds to the next part.
+func (c *chain) openNext() (err error) {
 	if c.current != nil {
 		c.read, c.remarks = c.read+c.current.Offset(), c.notesSoFar()
 		c.Close()
@@ -135,7 +86,9 @@ func (c *chain) open() (err error) {
 	if err != nil {
 		return err
 	}
-	if c.current, c.lines = r, r.lines; c.opened == 1 {
+	c.current, c.lines = r, r.lines
+	if c.firstPath == "" {
+		c.firstPath = part.Path
 		c.format, c.named, c.separatedBy, c.first = r.format, r.named, r.separatedBy, slices.Clone(r.names)
 	}
 	if r.sparse != nil && c.sparse == nil {
@@ -146,9 +99,10 @@ func (c *chain) open() (err error) {
 
 // compare checks that a part fits the first one.
 func (c *chain) compare(path string, r *Reader) error {
-	first := c.parts[0].Path
+	first := c.firstPath
+	fieldsDiffer := !c.options.NoFields && (r.format == JSON || c.format == JSON)
 	switch {
-	case r.format != c.format && (r.format.Sparse() || c.format.Sparse()):
+	case r.format != c.format && (r.format.Sparse() || c.format.Sparse() || fieldsDiffer):
 		return fmt.Errorf("it has the format %s, but %s has %s", r.format, first, c.format)
 	case r.sparse != nil:
 		r.sparse.valued, r.sparse.prefixes = c.sparse.valued, c.sparse.prefixes
@@ -176,6 +130,9 @@ func without(names, others []string) []string {
 
 // next implements Reader.Read.
 func (c *chain) next() (Row, error) {
+	if c.current == nil { // the last parts were empty
+		return Row{}, io.EOF
+	}
 	row, err := c.current.Read()
 	for errors.Is(err, io.EOF) {
 		if c.opened == len(c.parts) {
@@ -198,7 +155,7 @@ func (c *chain) next() (Row, error) {
 	return row, nil
 }
 
-// adapt gives a row of the current part the line and the columns of the chain. Its Fields must be those of a table.
+// adapt gives a row of the current part the line and the columns of the chain.
 func (c *chain) adapt(row *Row, part *Part) (err error) {
 	r := c.current
 	for i := len(c.columns); i < len(r.names); i++ {
@@ -220,15 +177,20 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 		row.Values[i].Column = c.columns[row.Values[i].Column]
 	}
 	for _, p := range part.partition {
-		id, err := c.column(p[0])
+		id, err := c.column(p.column)
 		if err != nil {
 			return err
 		}
-		if _, stored := r.ids[p[0]]; !stored && !c.spelling.IsMissing(p[1]) {
-			row.Values = append(row.Values, Value{Text: p[1], Column: id})
+		if _, stored := r.ids[p.column]; stored || c.spelling.IsMissing(p.value) {
+			continue
+		}
+		row.Values = append(row.Values, Value{Text: p.value, Column: id})
+		if r.format == JSON && !c.options.NoFields {
+			row.Fields = append(row.Fields, p.column, display.JSON(p.value))
 		}
 	}
-	if fields := row.Fields; fields != nil {
+	fieldPerColumn := r.format != JSON && !r.format.Sparse()
+	if fields := row.Fields; fields != nil && fieldPerColumn {
 		row.Fields = make([]string, len(c.names))
 		for _, v := range row.Values {
 			row.Fields[v.Column] = scalar(v).field()

@@ -14,6 +14,8 @@ type records struct {
 	*lines
 	separator byte
 	quotes    bool
+	escape    Escape
+	examined  int // the line up to which decideEscape has found no evidence
 	width     int // the number of columns; 0 if it is not known
 
 	spare []string // memory for the fields of the next record; may be nil
@@ -47,6 +49,7 @@ func (r *records) read() (record, error) {
 		x.fields = r.plain(line)
 		return x, nil
 	}
+	r.decideEscape(line)
 	return x, r.unquote(&x)
 }
 
@@ -177,7 +180,7 @@ func (r *records) split(text string, rule closing) (fields []string, open int) {
 				return fields, len(text) - len(start)
 			}
 			if after := start[end+1:]; r.endsField(after) {
-				fields = append(fields, strings.ReplaceAll(start[1:end], `""`, `"`))
+				fields = append(fields, r.escape.remove(start[1:end]))
 				_, rest, more = r.cut(after)
 				continue
 			}
@@ -205,19 +208,16 @@ func (r *records) cut(text string) (before, after string, found bool) {
 
 // closer returns the position of the quotation mark that ends the value at the start of a text, or -1.
 func (r *records) closer(text string, rule closing) int {
+	if rule != closesAtSeparator {
+		return r.escape.closer(text)
+	}
 	for at := 1; ; at++ {
 		i := strings.IndexByte(text[at:], '"')
 		if i < 0 {
 			return -1
 		}
-		switch at += i; {
-		case rule == closesAtSeparator:
-			if r.endsField(text[at+1:]) {
-				return at
-			}
-		case strings.HasPrefix(text[at+1:], `"`):
-			at++
-		default:
+		at += i
+		if r.endsField(text[at+1:]) {
 			return at
 		}
 	}

@@ -28,7 +28,7 @@ type table struct {
 }
 
 func (d *Reader) newTable(o Options) *table {
-	return &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes}, lenient: o.SkipBadLines, bare: o.NoFields}
+	return &table{Reader: d, records: records{lines: d.lines, separator: o.Separator, quotes: !o.NoQuotes, escape: o.Escape}, lenient: o.SkipBadLines, bare: o.NoFields}
 }
 
 // openTable reads up to the first row.
@@ -180,6 +180,8 @@ func (t *table) next() (Row, error) {
 			t.notes.add(comment, x.line, x.text)
 		case x.broken != nil && t.lenient:
 			t.notes.add(malformed, x.line, x.text)
+		case x.broken != nil && t.quotes && t.escape != Backslash && strings.Contains(x.text, `\"`):
+			return Row{}, atLine(x.line, fmt.Errorf("%w. If backslashes escape quotation marks, as in Spark, add --quotes backslash", x.broken))
 		case x.broken != nil:
 			return Row{}, atLine(x.line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.broken))
 		case t.named && slices.Equal(x.fields, t.header):

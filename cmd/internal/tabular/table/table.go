@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -60,7 +59,7 @@ func (p Progress) Begin(task string, rows int) (set func(done int), end func()) 
 	return p(task, rows)
 }
 
-// Open opens a file, a directory of Parquet files, or stdin if the name is "-", and reads the first rows.
+// Open opens a file, a folder, a pattern, or stdin if the name is "-", and reads the first rows.
 func Open(ctx context.Context, name string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
 	return OpenAll(ctx, []string{name}, stdin, o, first, progress)
 }
@@ -73,31 +72,59 @@ func NameOf(files []string) string {
 	return fmt.Sprintf("%s and %d more", files[0], len(files)-1)
 }
 
-// OpenAll is like Open for several files or directories, which are one table. Only a single one can be stdin.
+// OpenAll is like Open for several names, which are one table. Only a single one can be stdin.
 func OpenAll(ctx context.Context, names []string, stdin io.Reader, o dataset.Options, first Ahead, progress Progress) (*Table, error) {
 	t := &Table{Closer: io.NopCloser(nil), Name: NameOf(names), ctx: ctx}
-	parts, err := t.find(names)
-	if err != nil {
-		return nil, err
-	}
-	switch o.NoFields, o.Lazy = !first.Fields, true; {
-	case len(parts) == 0 && o.Complete != nil:
+	o.NoFields, o.Lazy = !first.Fields, true
+	var err error
+	switch {
+	case t.Name == "-" && o.Complete != nil:
 		return nil, errors.New("--outcomes needs the events in a file or a topic, not in standard input")
-	case len(parts) == 0:
+	case t.Name == "-":
 		t.Reader, err = dataset.Open(ctx, stdin, o)
-	case len(parts) == 1 && parts[0].Path == t.Name && o.Complete == nil:
-		f, failed := os.Open(t.Name)
-		if failed != nil {
-			return nil, failed
-		}
-		t.Closer, o.Name = f, t.Name
-		t.Reader, err = dataset.Open(ctx, f, o)
+	case slices.Contains(names, "-"):
+		return nil, errors.New("standard input cannot be combined with other files")
 	default:
-		if t.Reader, t.Closer, err = dataset.OpenAll(ctx, parts, o); err != nil {
+		if err := t.openFiles(names, o); err != nil {
 			return nil, err
 		}
 	}
 	return t.begin(err, first, progress)
+}
+
+// openFiles starts to read the files for some names.
+func (t *Table) openFiles(names []string, o dataset.Options) error {
+	files, err := dataset.Expand(names, o)
+	if err != nil {
+		return err
+	}
+
+	if files.IsOnly(t.Name) && o.Complete == nil {
+		err = t.openFile(o)
+	} else {
+		t.Reader, t.Closer, err = dataset.OpenAll(t.ctx, files.Parts, o)
+	}
+	if err != nil {
+		return err
+	}
+	t.size = files.Size
+	t.AddNotes(files.Notes())
+	return nil
+}
+
+// openFile starts to read the file with the table's name.
+func (t *Table) openFile(o dataset.Options) error {
+	f, err := os.Open(t.Name)
+	if err != nil {
+		return err
+	}
+	o.Name = t.Name
+	if t.Reader, err = dataset.Open(t.ctx, f, o); err != nil {
+		f.Close()
+		return fmt.Errorf("%s: %w", t.Name, err)
+	}
+	t.Closer = f
+	return nil
 }
 
 // OpenMessages is like Open for the messages of a topic. Closing the table closes the closer.
@@ -119,33 +146,6 @@ func (t *Table) begin(err error, first Ahead, progress Progress) (*Table, error)
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
 	return t, nil
-}
-
-// find returns the files for some names, or none for stdin, and sets their size.
-func (t *Table) find(names []string) (all []dataset.Part, err error) {
-	if t.Name == "-" {
-		return nil, nil
-	} else if slices.Contains(names, "-") {
-		return nil, errors.New("standard input cannot be combined with other files")
-	}
-	for _, name := range names {
-		parts := []dataset.Part{{Path: name}}
-		if info, err := os.Stat(name); err == nil && info.IsDir() {
-			if parts, err = dataset.Parts(name); err != nil {
-				return nil, err
-			}
-		}
-		all = append(all, parts...)
-	}
-	for _, part := range all {
-		info, err := os.Stat(part.Path)
-		if err != nil {
-			return nil, &fs.PathError{Op: "open", Path: part.Path, Err: errors.Unwrap(err)}
-		} else if info.Mode().IsRegular() {
-			t.size += info.Size()
-		}
-	}
-	return all, nil
 }
 
 func (t *Table) load(first Ahead, step func(rows int)) error {

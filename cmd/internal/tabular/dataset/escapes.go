@@ -1,0 +1,110 @@
+package dataset
+
+import "strings"
+
+// Escape is how a table writes a quotation mark within a value in quotes.
+type Escape uint8
+
+// The escapes. With the zero value, the text decides.
+const (
+	undecided Escape = iota
+	Doubled          // "", as in RFC 4180
+	Backslash        // \", and \\ for a backslash, as Spark writes
+)
+
+var backslashes = strings.NewReplacer(`\\`, `\`, `\"`, `"`)
+
+// remove returns the value for the text between its quotes.
+func (e Escape) remove(text string) string {
+	if e == Backslash {
+		return backslashes.Replace(text)
+	}
+	return strings.ReplaceAll(text, `""`, `"`)
+}
+
+// closer returns the position of the first unescaped quotation mark after the one that begins a text, or -1.
+func (e Escape) closer(text string) int {
+	for at := 1; ; at++ {
+		i := strings.IndexByte(text[at:], '"')
+		if i < 0 {
+			return -1
+		}
+		at += i
+
+		switch {
+		case e == Backslash:
+			if before := at - len(strings.TrimRight(text[:at], `\`)); before%2 == 0 {
+				return at
+			}
+		case strings.HasPrefix(text[at+1:], `"`):
+			at++
+		default:
+			return at
+		}
+	}
+}
+
+// quoting is how well a text follows the rules for quotes, from worst to best.
+type quoting int
+
+const (
+	strayQuote quoting = iota // a quotation mark is in the middle of a field
+	openQuote                 // the text ends within a value, which may continue
+	wellQuoted
+)
+
+// check rates a text that begins with a record.
+func (e Escape) check(text string, separator byte) quoting {
+	isBoundary := func(i int) bool {
+		return i < 0 || i == len(text) || text[i] == separator || text[i] == '\n' || text[i] == '\r'
+	}
+	for at := 0; ; {
+		i := strings.IndexByte(text[at:], '"')
+		if i < 0 {
+			return wellQuoted
+		}
+		at += i
+		if !isBoundary(at - 1) {
+			return strayQuote
+		}
+
+		end := e.closer(text[at:])
+		if end < 0 {
+			return openQuote
+		}
+		at += end + 1
+		if !isBoundary(at) {
+			return strayQuote
+		}
+	}
+}
+
+// guessEscape returns the escape with which a text is better formed. A backslash before a quotation mark
+// is no proof by itself, because a value such as "C:\" ends with one.
+func guessEscape(text string, separator byte) Escape {
+	if !strings.Contains(text, `\"`) {
+		return undecided
+	}
+	switch doubled, backslash := Doubled.check(text, separator), Backslash.check(text, separator); {
+	case backslash > doubled && (backslash == wellQuoted || closesEscapedValue(text)):
+		return Backslash
+	case doubled > backslash && backslash == strayQuote:
+		return Doubled
+	}
+	return undecided
+}
+
+// closesEscapedValue reports whether a text has a complete value with \" in it.
+func closesEscapedValue(text string) bool {
+	return Backslash.closer(text[strings.Index(text, `\"`)+1:]) >= 0
+}
+
+// decideEscape examines the first line of a record and those after it, unless it has done so recently.
+func (r *records) decideEscape(line string) {
+	if r.escape != undecided || r.number <= r.examined {
+		return
+	}
+	ahead := r.upcoming()
+	r.escape = guessEscape(line+"\n"+ahead, r.separator)
+	r.examined = r.number + strings.Count(ahead, string(r.end))/2 // the last records may be incomplete
+}

@@ -1,0 +1,105 @@
+package dataset
+
+import (
+	"bytes"
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/klauspost/compress/zstd"
+	"github.com/parquet-go/parquet-go"
+	"pgregory.net/rapid"
+)
+
+func TestEscapesAreRecognized(t *testing.T) {
+	long := strings.Repeat("\"one, two\",1\n", sample/5)
+	for _, test := range []struct{ field, want string }{
+		{`"said \"no\", and left"`, `said "no", and left`},
+		{`"27\""`, `27"`},
+		{`"\""`, `"`},
+		{`"a\\b\\\"c\\"`, `a\b\"c\`},
+		{"\"two\n\\\"lines\\\"\"", "two\n\"lines\""},
+		{`"C:\dir\"`, `C:\dir\`},
+		{`"\\host\share\\"`, `\\host\share\\`},
+		{`"{""a"": ""\""b\""""}"`, `{"a": "\"b\""}`},
+		{"\"a\\\"\"\nb\"", "a\\\"\nb"},
+		{`a\"b`, `a\"b`},
+	} {
+		for _, around := range []string{"", long} {
+			got, err := render(strings.NewReader("note,n\n"+around+test.field+",2\n"+around), Options{})
+			if err != nil || !strings.Contains(got, "note="+test.want+" n=2\n") || strings.Contains(got, "!") {
+				t.Errorf("%s after %d bytes: %.80q, %v", test.field, len(around), got, err)
+			}
+		}
+	}
+}
+
+func TestBackslashesInStandardCSVRemain(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		text, want := "note,n\n", ""
+		for _, value := range rapid.SliceOfN(rapid.StringMatching(`[\\",a](\n?[\\",a]){0,4}`), 1, 6).Draw(t, "values") {
+			text += `"` + strings.ReplaceAll(value, `"`, `""`) + "\",1\n"
+			want += "note=" + value + " n=1\n"
+		}
+		if got, err := render(strings.NewReader(text), Options{Header: "yes", Separator: ','}); err != nil || !strings.HasPrefix(got, want) {
+			t.Fatalf("%s is read as %s, %v", text, got, err)
+		}
+	})
+}
+
+func TestZstd(t *testing.T) {
+	encoder, err := zstd.NewWriter(nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	frames := encoder.EncodeAll([]byte("\"3\"\t4\n"), encoder.EncodeAll([]byte("a\tb\n1\t2\n"), nil))
+	if got, err := render(bytes.NewReader(frames), Options{Name: "t.tsv.zst"}); err != nil || got != "a=1 b=2\na=3 b=4\n" {
+		t.Errorf("got %q, %v", got, err)
+	}
+
+	long := encoder.EncodeAll([]byte("a,b\n"+strings.Repeat("\"1\",2\n", sample)), nil)
+	if _, err := render(bytes.NewReader(long[:len(long)-6]), Options{}); err == nil {
+		t.Error("a truncated file is read")
+	}
+
+	const gigabyteWindow = "\x28\xb5\x2f\xfd\x00\xa0\x01\x00\x00"
+	if _, err := render(strings.NewReader(gigabyteWindow), Options{}); !errors.Is(err, zstd.ErrWindowSizeExceeded) {
+		t.Errorf("a large window: %v", err)
+	}
+}
+
+func TestSparkVectors(t *testing.T) {
+	type fields struct {
+		Type    int8      `parquet:"type"`
+		Size    int32     `parquet:"size,optional"`
+		Indices []int32   `parquet:"indices,list"`
+		Values  []float64 `parquet:"values,list"`
+	}
+	type row struct {
+		V fields `parquet:"v"`
+	}
+	for _, test := range []struct {
+		vector  fields
+		learned []string
+		want    string
+	}{
+		{fields{1, 0, nil, []float64{0, 5, 0}}, nil, "v[0]:0 v[1]:5 v[2]:0\n"},
+		{fields{0, 3, []int32{1}, []float64{5}}, nil, "v[0]:0 v[1]:5 v[2]:0\n"},
+		{fields{0, 2, nil, nil}, nil, "v[0]:0 v[1]:0\n"},
+		{fields{0, 1 << 30, []int32{70312}, []float64{5}}, nil, "v/70312:5\n"},
+		{fields{0, 3, []int32{3}, []float64{5}}, nil, "row 1: the indices"},
+		{fields{0, 3, []int32{1}, []float64{5}}, []string{"v/type", "v/values[0]"}, "v/type=0 v/size=3 v/indices[0]=1 v/values[0]:5\n! \"v\" seems"},
+	} {
+		var file bytes.Buffer
+		if err := parquet.Write(&file, []row{{test.vector}}); err != nil {
+			t.Fatal(err)
+		}
+		got, err := render(bytes.NewReader(file.Bytes()), Options{Names: test.learned})
+		if err != nil {
+			got = err.Error()
+		}
+		if !strings.HasPrefix(got, test.want) {
+			t.Errorf("%v: got %q, want %q", test.vector, got, test.want)
+		}
+	}
+}

@@ -1,0 +1,143 @@
+package dataset
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/parquet-go/parquet-go"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// vectorFields are those of the struct in which Spark ML stores a vector.
+var vectorFields = []string{"type", "size", "indices", "values"}
+
+// maxFilledVector is the size up to which a sparse vector gets its zeros. The Python client has the same limit.
+const maxFilledVector = 4096
+
+// isVector reports whether a column of a Parquet file has vectors of Spark ML. Its shape decides, because copies lack Spark's metadata.
+func isVector(c *parquet.Column) bool {
+	fields := c.Columns()
+	if !slices.EqualFunc(fields, vectorFields, func(f *parquet.Column, name string) bool { return f.Name() == name }) {
+		return false
+	}
+	isInteger := func(f *parquet.Column) bool { return f.Leaf() && f.Type().Kind() == parquet.Int32 }
+	return isInteger(fields[0]) && isInteger(fields[1]) && isListOf(fields[2], parquet.Int32) && isListOf(fields[3], parquet.Double)
+}
+
+func isListOf(c *parquet.Column, kind parquet.Kind) bool {
+	outside := c.MaxRepetitionLevel()
+	for len(c.Columns()) == 1 {
+		c = c.Columns()[0]
+	}
+	return c.Leaf() && c.Type().Kind() == kind && c.MaxRepetitionLevel() == outside+1
+}
+
+// learnedVectorFields reports whether a model may have learned the fields of vectors as columns, as releases before 1.6.0 read them.
+func learnedVectorFields(o Options) bool {
+	if o.Record.Forms.mayLackColumns() {
+		return true
+	}
+	for _, name := range o.Names {
+		if vector, ok := strings.CutSuffix(name[:cell.Base(name)], "/values"); ok && slices.Contains(o.Names, vector+"/type") {
+			return true
+		}
+	}
+	return false
+}
+
+// vectorNotes returns a note if a reader has the indices of sparse vectors as columns.
+func (d *Reader) vectorNotes() []string {
+	for _, name := range d.names {
+		vector, ok := strings.CutSuffix(name, "/indices[0]")
+		if ok && slices.Contains(d.names, vector+"/size") {
+			return []string{fmt.Sprintf("%q seems to be a sparse vector of Spark ML, but its indices are read as quantities. "+
+				"A new model of the recommended method learns it as a vector from Parquet", short(vector))}
+		}
+	}
+	return nil
+}
+
+// vector is one of Spark ML.
+type vector struct {
+	sparse  bool
+	size    int
+	indices []int
+	values  []float64
+}
+
+// vectors collects those of a row by their names.
+type vectors map[string]*vector
+
+// add adds a value with a name such as features/indices[2].
+func (all vectors) add(name string, stored parquet.Value) {
+	slash := strings.LastIndexByte(name, '/')
+	v := all[name[:slash]]
+	if v == nil {
+		v = &vector{}
+		all[name[:slash]] = v
+	}
+
+	switch name[slash+1 : cell.Base(name)] {
+	case "type":
+		v.sparse = stored.Int32() == 0
+	case "size":
+		v.size = int(stored.Int32())
+	case "indices":
+		v.indices = append(v.indices, int(stored.Int32()))
+	default:
+		v.values = append(v.values, stored.Double())
+	}
+}
+
+// fill makes a sparse vector dense unless it is too long. It reports whether the vector is valid.
+func (v *vector) fill() bool {
+	if !v.sparse {
+		return true
+	}
+	outside := func(i int) bool { return i < 0 || i >= v.size }
+	if v.size < 0 || len(v.indices) != len(v.values) || slices.ContainsFunc(v.indices, outside) {
+		return false
+	}
+
+	if v.size <= maxFilledVector {
+		dense := make([]float64, v.size)
+		for i, index := range v.indices {
+			dense[index] = v.values[i]
+		}
+		*v = vector{values: dense}
+	}
+	return true
+}
+
+// addVectors adds the collected vectors to a row: a dense one as a list, and a sparse one as a map from indices to values.
+func (c *columnar) addVectors(row *Row) error {
+	if len(c.vectors) == 0 {
+		return nil
+	}
+	defer clear(c.vectors)
+
+	for _, name := range slices.Sorted(maps.Keys(c.vectors)) {
+		v := c.vectors[name]
+		if !v.fill() {
+			return fmt.Errorf("row %d: the indices of the sparse vector %q do not fit its size or its values", row.Line, short(name))
+		}
+		for i, x := range v.values {
+			element := name + "[" + strconv.Itoa(i) + "]"
+			if v.sparse {
+				element = name + "/" + strconv.Itoa(v.indices[i])
+			}
+			id, err := c.column(element)
+			if err != nil {
+				return err
+			}
+			if x-x == 0 && !c.spelling.IsMissingNumber(x) {
+				row.Values = append(row.Values, Value{Number: x, Kind: Number, Column: id})
+			}
+		}
+	}
+	return nil
+}
