@@ -6,7 +6,7 @@ import re
 import warnings
 from typing import Any, Callable, Collection, Dict, Iterable, Iterator, List, Mapping, Optional, Set, Tuple, Union
 
-from .common import _encoding, _values
+from .common import _encoding, _nested, _values
 from .common._frames import Column, Frame
 
 _NARROW = 100  # a table of up to this many columns keeps all its zeros
@@ -58,7 +58,11 @@ class Table:
 
     def _read_rows(self, rows: List[Any]) -> None:
         self.count = len(rows)
-        if all(_is_list(row) for row in rows):
+        fields = _nested.spark_fields(rows[0]) if rows else None
+        if fields and len(set(fields)) == len(fields) and all(_nested.spark_fields(row) == fields for row in rows):
+            self.names, self.width = list(fields), len(fields)
+            self.rows = lambda: (dict(zip(fields, row)) for row in rows)
+        elif all(_is_list(row) for row in rows):
             widths = sorted({len(row) for row in rows}) or [0]
             if len(widths) > 1:
                 raise ValueError("the rows of X differ in length, from %d to %d values" % (widths[0], widths[-1]))

@@ -2,7 +2,7 @@
 
 from typing import Any, Iterator, List, Optional, Sequence, Union
 
-from . import _values
+from . import _nested, _values
 
 _CELLS = 250_000  # in a slice
 _TEXT = 8 << 20  # characters in a slice, as estimated from the previous one
@@ -59,9 +59,9 @@ class Frame:
         if hasattr(table, "itertuples"):
             return [_of_pandas(column) for _, column in table.iloc[start:end].items()]
         if hasattr(table, "iter_rows"):
-            return [column.to_list() for column in table[start:end].get_columns()]
+            return [_nested.cells(column) for column in table[start:end].get_columns()]
         if hasattr(table, "to_pylist"):
-            return [column.to_pylist() for column in table.slice(start, end - start).columns]
+            return [_nested.cells(column) for column in table.slice(start, end - start).columns]
         if table.dtype.names:
             return [_of_numpy(table[name][start:end]) for name in self.names]
         return _of_numpy(table[start:end].T)
@@ -77,7 +77,7 @@ def _sampled_size(column: Column) -> int:
 
 def _of_pandas(column: Any) -> Column:
     if not str(getattr(column.dtype, "storage", "")).startswith("pyarrow") or column.dtype.type is not str:
-        return list(column.tolist())
+        return _nested.cells(column)
     codes, texts = column.array.factorize()  # creating a text for each row would take much longer
     return Coded(texts.to_numpy(dtype=object).tolist(), codes.tolist())
 

@@ -3,25 +3,40 @@
 import datetime
 import decimal
 import re
+import uuid
 from collections import abc
 from numbers import Integral, Real
 from typing import Any, Iterable, List, Mapping, Optional, Union
 
+from . import _nested
+
 
 def plain(value: Any) -> Any:
-    """Returns a value as None, text, a number or a list if it has an obvious meaning, and otherwise unchanged."""
+    """Returns a value as None, text, a number, a list or a mapping if it has an obvious meaning, or else unchanged."""
+    if isinstance(value, abc.Mapping):
+        elements = _nested.stored_vector(value)
+        return value if elements is None else elements
+    if type(value).__name__ == "MonthDayNano":  # an interval of Arrow
+        return (30 * value.months + value.days) * 86400 + value.nanoseconds / 1e9
+    if isinstance(value, tuple):
+        return _nested.struct(value) or value
+
     kind = getattr(getattr(value, "dtype", None), "kind", None)
     if type(value).__name__ in ("NAType", "NaTType"):
         return None
     if getattr(value, "ndim", 0) > 0:
         return list(value)
+    if kind == "V" and _fields(value):
+        return row(value)
     if kind == "M":
         return None if str(value) == "NaT" else str(value)
     if kind == "m":
         return float(value / type(value)(1, "s"))
     if kind is not None and hasattr(value, "item"):
         return value.item()
-    if isinstance(value, (datetime.date, datetime.time)):
+    if isinstance(value, datetime.time):
+        return _nested.short_time(value.isoformat()) if value.microsecond else value.isoformat()
+    if isinstance(value, datetime.date):
         return value.isoformat()
     if isinstance(value, datetime.timedelta):
         return value.total_seconds()
@@ -29,7 +44,15 @@ def plain(value: Any) -> Any:
         return number(value)
     if isinstance(value, abc.Set):
         return sorted(value, key=str)
-    return _range(value) or value
+    if isinstance(value, uuid.UUID):
+        return str(value)
+    return _nested.struct(value) or _nested.vector(value) or _range(value) or value
+
+
+def element(value: Any) -> Any:
+    """Returns an element of an array. A time in it is learned as text, so it gets the spelling of a file's."""
+    text = plain(value) if isinstance(value, datetime.datetime) or type(value).__name__ == "datetime64" else None
+    return value if text is None else _nested.short_time(text)
 
 
 def number(value: Any) -> Union[float, int]:
@@ -73,6 +96,9 @@ def row(value: Any) -> Optional[Mapping[Any, Any]]:
                 raise ValueError("a column has lost its name and is called %s, as happens in itertuples to names that "
                                  "are not identifiers; pass the DataFrame itself or its to_dict('records')" % key)
         return {key: x for i, (key, x) in enumerate(fields.items()) if i > 0 or key != "Index"}  # of itertuples
+    members = _nested.struct(value) or _nested.vector(value)
+    if members is not None:
+        return members if isinstance(members, dict) else dict(enumerate(members))
     if _fields(value):
         return dict(zip(_fields(value), value)) if value.ndim == 0 else None
     if getattr(value, "ndim", 0) != 1 or len(value) > 0 and isinstance(next(iter(value)), abc.Mapping):
@@ -105,13 +131,13 @@ def distinct_columns(table: Any) -> Optional[List[Any]]:
 def rows(table: Any) -> Any:
     """Returns the rows of a table with names as dictionaries, an Arrow array as a list, and anything else unchanged."""
     names = distinct_columns(table)
-    if hasattr(table, "to_pylist"):
-        return table.to_pylist()
     if names is None:
-        return table
+        return _nested.cells(table) if hasattr(table, "to_pylist") else table
     values: Iterable[Any] = table
     if hasattr(table, "itertuples"):
-        values = table.itertuples(index=False, name=None)
+        values = zip(*(_nested.cells(column) for _, column in table.items()))
     elif hasattr(table, "iter_rows"):
-        values = table.iter_rows()
+        values = zip(*map(_nested.cells, table.get_columns()))
+    elif hasattr(table, "to_pylist"):
+        values = zip(*map(_nested.cells, table.columns)) if names else [()] * len(table)
     return (dict(zip(names, each)) for each in values)

@@ -3,7 +3,7 @@
 from collections import abc
 from typing import Any, Iterator, List, Mapping, Sequence, Tuple, Union
 
-from . import _values
+from . import _nested, _values
 from .message_string_generator import MessageStringGenerator
 from .types import TDatum, TFloat, TList, TRaw, TString, TTuple, describe
 
@@ -56,8 +56,8 @@ class Datum:
 
         {"user": {"age": 31}, "tags": ["a", "b"]} has the values user/age,
         tags[0] and tags[1]. True and False are the numbers 1 and 0, and None and
-        NaN are left out. A row of pandas or numpy can take the place of the
-        dictionary.
+        NaN are left out. A named tuple, a dataclass, or a row of pandas, numpy or
+        Spark can take the place of the dictionary.
         """
         if isinstance(values, cls):
             return values
@@ -90,8 +90,9 @@ class Datum:
             for name, element in value.items():
                 self._add("%s/%s" % (key, name), element)
         elif isinstance(value, (list, tuple)):
+            _nested.warn_of_pairs(value, (str, bytes))
             for i, element in enumerate(value):
-                self._add("%s[%d]" % (key, i), element)
+                self._add("%s[%d]" % (key, i), element if type(element) is float else _values.element(element))
         else:
             raise TypeError("%s is %s, but a datum has text, numbers and bytes" % (key, describe(value)))
 

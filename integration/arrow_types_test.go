@@ -1,0 +1,16 @@
+package integration
+
+import (
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+)
+
+// Each type of Arrow gets the same answers from a Parquet file and from Python.
+func TestPythonArrowTypes(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	if out, err := currentPython(t, "python/arrow_types.py").CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}

@@ -1,0 +1,126 @@
+"""Recognizes structs, maps and vectors in the forms that Python's libraries give them."""
+
+import dataclasses
+import datetime
+import re
+import uuid
+import warnings
+from typing import Any, Dict, List, Mapping, Optional, Union
+
+_VECTOR_FIELDS = {"type", "size", "indices", "values"}
+_MAX_FILLED_VECTOR = 4096  # a sparse vector up to this size gets its zeros, as in the reader of Parquet
+
+Vector = Union[List[float], Dict[int, float]]
+
+
+def spark_fields(value: Any) -> Optional[List[str]]:
+    """Returns the names in a Row of Spark, or None for anything else."""
+    return getattr(value, "__fields__", None) if isinstance(value, tuple) else None
+
+
+def struct(value: Any) -> Optional[Dict[str, Any]]:
+    """Returns the fields of a named tuple, a Row of Spark, a dataclass or a model of pydantic, and otherwise None."""
+    kind = type(value)
+    if isinstance(value, tuple):
+        names = spark_fields(value) or getattr(kind, "_fields", None)
+        return dict(zip(names, value)) if names else None
+    if dataclasses.is_dataclass(kind):
+        return {field.name: getattr(value, field.name) for field in dataclasses.fields(kind)}
+    return dict(value) if hasattr(kind, "model_fields") else None
+
+
+def vector(value: Any) -> Optional[Vector]:
+    """Returns the elements of a vector of Spark ML, and None for anything else."""
+    if not hasattr(type(value), "toArray"):
+        return None
+    if hasattr(value, "indices"):
+        return _sparse(value.size, value.indices, value.values)
+    return list(value.toArray().tolist())
+
+
+def stored_vector(fields: Mapping[Any, Any]) -> Optional[Vector]:
+    """Is like vector for the struct in which Spark stores one."""
+    if fields.keys() != _VECTOR_FIELDS or not _is_array(fields["values"]):
+        return None
+    if fields["type"] == 1 and fields["indices"] is None:
+        return list(fields["values"])
+    if fields["type"] == 0 and fields["size"] is not None and _is_array(fields["indices"]):
+        return _sparse(int(fields["size"]), fields["indices"], fields["values"])
+    return None
+
+
+def _is_array(value: Any) -> bool:
+    return isinstance(value, list) or getattr(value, "ndim", 0) == 1
+
+
+def _sparse(size: int, indices: Any, values: Any) -> Vector:
+    if len(indices) != len(values) or not all(0 <= index < size for index in indices):
+        raise ValueError("the indices of a sparse vector do not fit its size or its values")
+    stored = dict(zip(map(int, indices), values))
+    return stored if size > _MAX_FILLED_VECTOR else [stored.get(index, 0.0) for index in range(size)]
+
+
+def cells(column: Any) -> List[Any]:
+    """Returns the values in a column of Arrow, Polars or pandas, with dictionaries for its maps."""
+    if hasattr(column, "to_pylist"):
+        values, kind = column.to_pylist(), str(column.type)
+    else:
+        values, kind = column.to_list(), str(column.dtype)
+
+    if kind.startswith("Extension('arrow.uuid'"):  # Polars returns their bytes
+        return [value and uuid.UUID(bytes=value) for value in values]
+    if "map<" in kind or "Map(" in kind:
+        return [_typed_maps(value) for value in values]
+    if kind == "object" and not set(map(type, values)) <= {str, float, int, bool, type(None)}:
+        return [_guessed_maps(value) for value in values]
+    return list(values)
+
+
+def _typed_maps(value: Any) -> Any:
+    """Converts the maps in a value of Arrow or Polars, in which only their entries are tuples."""
+    if isinstance(value, dict) or _is_pairs(value, object):
+        return {_key(key): _typed_maps(element) for key, element in dict(value).items()}
+    return [_typed_maps(element) for element in value] if isinstance(value, list) else value
+
+
+def _guessed_maps(value: Any) -> Any:
+    """Converts the maps in a value of pandas, which has lost its type. Pairs of numbers may also be points."""
+    if _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value):
+        return {_key(key): _guessed_maps(element) for key, element in value}
+    if type(value) is dict:
+        return {key: _guessed_maps(element) for key, element in value.items()}
+
+    warn_of_pairs(value, (int, datetime.date))
+    has_objects = type(value).__name__ == "ndarray" and value.ndim > 0 and value.dtype.kind == "O"
+    return [_guessed_maps(element) for element in value] if has_objects else value
+
+
+def _is_pairs(value: Any, keys: Any) -> bool:
+    """Reports whether a value has the form in which Arrow returns a map whose keys have certain types."""
+    if type(value) is not list or not value:
+        return False
+    return all(type(pair) is tuple and len(pair) == 2 and isinstance(pair[0], keys) for pair in value)
+
+
+def warn_of_pairs(value: Any, keys: Any) -> None:
+    """Warns if a list may be a map of Arrow whose keys have certain types."""
+    if _is_pairs(value, keys):
+        warnings.warn("a list of pairs is sent as an array. If it is a map, pass dict(pairs) or the Arrow table; "
+                      "otherwise, write the pairs as lists")
+
+
+def _key(key: Any) -> str:
+    """Returns the key of a map as the reader of Parquet writes it."""
+    if isinstance(key, bytes):
+        return key.decode("utf-8", "surrogateescape")
+    if isinstance(key, bool):
+        return str(key).lower()
+    if isinstance(key, (datetime.date, datetime.time)):
+        return short_time(key.isoformat())
+    return str(int(key) if isinstance(key, float) and key.is_integer() else key)
+
+
+def short_time(iso: str) -> str:
+    """Returns a time in ISO 8601 as the reader of Parquet writes it, for places where a model learns it as text."""
+    iso = re.sub(r"(\.\d{1,6})\d*", lambda fraction: fraction[1].rstrip("0").rstrip("."), iso)
+    return re.sub(r"T00:00:00$", "", iso).replace("+00:00", "Z")

@@ -1,0 +1,56 @@
+"""Tests how structs, maps and vectors become the values of a datum."""
+
+import collections
+import dataclasses
+import unittest
+
+from jubatus import Datum
+from jubatus._tables import Table
+
+Point = collections.namedtuple("Point", "x y")
+
+
+@dataclasses.dataclass
+class Place:
+    x: float
+    y: object
+
+
+class Row(tuple):
+    """Stores its names as a Row of Spark does."""
+
+    def __new__(cls, **fields):
+        row = super().__new__(cls, fields.values())
+        row.__fields__ = list(fields)
+        return row
+
+
+class SparseVector:
+    """Has the attributes of Spark's."""
+
+    def __init__(self, size, indices, values):
+        self.size, self.indices, self.values = size, indices, values
+
+    def toArray(self):
+        raise MemoryError
+
+
+class NestedTest(unittest.TestCase):
+    def test_structs_keep_their_names(self):
+        for struct in dict, Point, Place, Row:
+            datum = Datum.of(struct(x=1, y=[struct(x=2, y={"k": struct(x=3, y=None)})]))
+            self.assertEqual(dict(datum), {"x": 1, "y[0]/x": 2, "y[0]/y/k/x": 3}, struct)
+            self.assertEqual(Table([struct(x=1, y=2)]).names, ["x", "y"])
+
+    def test_sparse_vectors(self):
+        self.assertEqual(dict(Datum.of({"v": SparseVector(2, [1], [5.0])})), {"v[0]": 0, "v[1]": 5})
+        self.assertEqual(dict(Datum.of({"v": SparseVector(1 << 30, [9], [5.0])})), {"v/9": 5})
+        with self.assertRaisesRegex(ValueError, "indices"):
+            Datum.of({"v": SparseVector(2, [2], [5.0])})
+
+    def test_pairs_remain_arrays(self):
+        with self.assertWarnsRegex(UserWarning, "If it is a map"):
+            self.assertEqual(dict(Datum.of({"m": [("a", 1)]})), {"m[0][0]": "a", "m[0][1]": 1})
+
+    def test_bytes_remain_binary(self):
+        self.assertEqual(Datum.of({"a": {"b": b"text"}}).binary_values, [("a/b", b"text")])
