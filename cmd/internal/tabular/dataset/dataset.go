@@ -80,8 +80,6 @@ type Options struct {
 	SkipBadLines bool   // instead of failing at a line that is malformed
 	NoFields     bool   // rows need no Fields, which saves time, and empty ones are left out
 	Lazy         bool   // rows may have Plain instead of Values and Fields
-
-	vectorFields bool // the vectors of Spark ML are read like other structs
 }
 
 // Completer adds values to a row that has no Plain.
@@ -246,7 +244,7 @@ func (d *Reader) Offset() int64 {
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
 func (d *Reader) Notes() []string {
 	if d.chain != nil {
-		return slices.Concat(d.general, d.chain.notesSoFar())
+		return slices.Concat(d.general, d.vectorNotes(), d.chain.notesSoFar())
 	}
 	return slices.Concat(d.general, d.vectorNotes(), d.notes.texts())
 }

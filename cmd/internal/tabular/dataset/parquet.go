@@ -91,7 +91,6 @@ func tolerantCodecs() parquet.FileOption {
 func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 	schema, _ := file.Lookup("ARROW:schema")
 	_, bySpark := file.Lookup("org.apache.spark.sql.parquet.row.metadata")
-	readsVectors := !o.vectorFields && !learnedVectorFields(o)
 	c.leaves = make([]leaf, len(file.Schema().Columns()))
 	types, zones := arrowTypes(schema, len(c.leaves)), map[string]*time.Location{"": nil}
 	for column, n := range nestings(file.Root()) {
@@ -110,7 +109,7 @@ func (c *columnar) addLeaves(file *parquet.File, o Options) (err error) {
 		}
 		l := &c.leaves[column.Index()]
 		l.nesting, l.convert = n, converterOf(column.Type(), t.perSecond, zones[t.zone])
-		l.vector = n.vector && readsVectors
+		l.vector = n.vector && !learnedAsStruct(n, o)
 		if len(n.levels) == 0 && !l.vector {
 			if l.id, err = c.column(n.parts[0]); err != nil {
 				return err

@@ -34,7 +34,6 @@ type chain struct {
 
 // OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
-	o.vectorFields = learnedVectorFields(o) // before Names are those of the first part
 	o.Lazy = false                          // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
@@ -209,7 +208,7 @@ func (c *chain) notesSoFar() []string {
 	const most = 20
 	all := slices.Clone(c.remarks)
 	if c.current != nil {
-		for _, note := range c.current.Notes() {
+		for _, note := range slices.Concat(c.current.general, c.current.notes.texts()) {
 			all = append(all, c.parts[c.opened-1].Path+": "+note)
 		}
 	}

@@ -80,7 +80,7 @@ func TestSparkVectors(t *testing.T) {
 	}
 	for _, test := range []struct {
 		vector  fields
-		learned []string
+		learned map[string]bool
 		want    string
 	}{
 		{fields{1, 0, nil, []float64{0, 5, 0}}, nil, "v[0]:0 v[1]:5 v[2]:0\n"},
@@ -88,13 +88,13 @@ func TestSparkVectors(t *testing.T) {
 		{fields{0, 2, nil, nil}, nil, "v[0]:0 v[1]:0\n"},
 		{fields{0, 1 << 30, []int32{70312}, []float64{5}}, nil, "v/70312:5\n"},
 		{fields{0, 3, []int32{3}, []float64{5}}, nil, "row 1: the indices"},
-		{fields{0, 3, []int32{1}, []float64{5}}, []string{"v/type", "v/values[0]"}, "v/type=0 v/size=3 v/indices[0]=1 v/values[0]:5\n! \"v\" seems"},
+		{fields{0, 3, []int32{1}, []float64{5}}, map[string]bool{"v/values[0]": true}, "v/type=0 v/size=3 v/indices[0]=1 v/values[0]:5\n! \"v\" seems"},
 	} {
 		var file bytes.Buffer
 		if err := parquet.Write(&file, []row{{test.vector}}); err != nil {
 			t.Fatal(err)
 		}
-		got, err := render(bytes.NewReader(file.Bytes()), Options{Names: test.learned})
+		got, err := render(bytes.NewReader(file.Bytes()), Options{Learned: test.learned})
 		if err != nil {
 			got = err.Error()
 		}

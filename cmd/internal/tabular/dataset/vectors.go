@@ -36,17 +36,18 @@ func isListOf(c *parquet.Column, kind parquet.Kind) bool {
 	return c.Leaf() && c.Type().Kind() == kind && c.MaxRepetitionLevel() == outside+1
 }
 
-// learnedVectorFields reports whether a model may have learned the fields of vectors as columns, as releases before 1.6.0 read them.
-func learnedVectorFields(o Options) bool {
-	if o.Record.Forms.mayLackColumns() {
-		return true
-	}
-	for _, name := range o.Names {
-		if vector, ok := strings.CutSuffix(name[:cell.Base(name)], "/values"); ok && slices.Contains(o.Names, vector+"/type") {
+// learnedAsStruct reports whether a model may have learned the fields of a vector as columns, as releases
+// before 1.6.0 read them. field is one of these.
+func learnedAsStruct(field nesting, o Options) bool {
+	name := strings.Join(field.parts, "[0]")
+	vector := name[:strings.LastIndexByte(name, '/')+1]
+	for learned := range o.Learned {
+		member, within := strings.CutPrefix(learned[:cell.Base(learned)], vector)
+		if within && slices.Contains(vectorFields, member) {
 			return true
 		}
 	}
-	return false
+	return o.Record.Forms.mayLackColumns()
 }
 
 // vectorNotes returns a note if a reader has the indices of sparse vectors as columns.
