@@ -1,0 +1,19 @@
+package model
+
+import (
+	"bytes"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+)
+
+func TestOnlyZonesAreRemoved(t *testing.T) {
+	file := func(zone string) []byte {
+		model := []byte{0x92, 1, 2}
+		system := modelfile.System{Time: 7, Type: "classifier", ID: "learn", Config: `{"columns": {"at": {"kind": "time"` + zone + `}}}`}
+		return append(modelfile.Head(system, model), model...)
+	}
+	if got, err := withoutZones(file(`, "zone": "UTC"`)); err != nil || !bytes.Equal(got, file("")) {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
