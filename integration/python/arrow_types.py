@@ -67,7 +67,7 @@ COLUMNS = {
 LOST = {
     "pandas": {"map_of_integers", "map_of_bools", "int64", "uint64"},
     "pandas with Arrow's types": {"string_view", "binary_view"},
-    "Polars": {"decimal256"},
+    "Polars": {"decimal256", "uuid"},
 }
 
 # A file's narrow float is its shortest decimal, and Python's is its exact value. Other answers must be identical.

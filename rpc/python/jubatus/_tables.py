@@ -61,7 +61,7 @@ class Table:
         fields = _nested.spark_fields(rows[0]) if rows else None
         if fields and len(set(fields)) == len(fields) and all(_nested.spark_fields(row) == fields for row in rows):
             self.names, self.width = list(fields), len(fields)
-            self.rows = lambda: (dict(zip(fields, row)) for row in rows)
+            self.rows = lambda: (dict(zip(self.keys(), row)) for row in rows)
         elif all(_is_list(row) for row in rows):
             widths = sorted({len(row) for row in rows}) or [0]
             if len(widths) > 1:
@@ -234,7 +234,8 @@ def _without_zeros(values: Column) -> List[Any]:
 
 def _named(row: Any) -> Mapping[str, Any]:
     """Returns the values of a row by their names."""
-    values = None if _is_list(row) else _values.row(row)
+    unnamed = _is_list(row) and not hasattr(row, "toArray")  # dense vectors of Spark may be among sparse ones
+    values = None if unnamed else _values.row(row)
     if values is None:
         raise ValueError("X must have two dimensions, or consist only of dictionaries or only of texts. "
                          "Reshape your data if it is a single row or column")

@@ -3,7 +3,6 @@
 import dataclasses
 import datetime
 import re
-import uuid
 import warnings
 from typing import Any, Dict, List, Mapping, Optional, Union
 
@@ -67,8 +66,6 @@ def cells(column: Any) -> List[Any]:
     else:
         values, kind = column.to_list(), str(column.dtype)
 
-    if kind.startswith("Extension('arrow.uuid'"):  # Polars returns their bytes
-        return [value and uuid.UUID(bytes=value) for value in values]
     if "map<" in kind or "Map(" in kind:
         return [_typed_maps(value) for value in values]
     if kind == "object" and not set(map(type, values)) <= {str, float, int, bool, type(None)}:
