@@ -3,6 +3,7 @@ package serve
 import (
 	"context"
 	"io"
+	"net"
 	"os"
 	"time"
 
@@ -38,6 +39,9 @@ type server struct {
 	prompt  bool   // share updates at once
 	serving func() // is called when it answers calls; may be nil
 
+	owned    bool
+	listener net.Listener // nil unless it is owned
+
 	dataDir                    string
 	configPath, modelPath      string
 	configTest                 bool
@@ -60,7 +64,15 @@ func (s Server) Run(args []string) int {
 		os.Unsetenv(commandVariable)
 		r.listAs(command)
 	}
-	return r.execute(args, r.check, r.main)
+	r.options.BoolVar(&r.owned, "owned", 0, "choose a free port, write it to the socket on standard input, and end with that socket or the parent process instead of on signals")
+
+	check := func() error {
+		if r.owned {
+			return r.checkOwned()
+		}
+		return r.check()
+	}
+	return r.execute(args, check, r.main)
 }
 
 // declare declares the options in the order of the usage text.
@@ -118,11 +130,15 @@ func (r *server) test() error {
 	return n.Test(context.Background(), r.stderr)
 }
 
-// serve answers calls until a signal stops it.
+// serve answers calls until a signal or its owner stops it.
 func (r *server) serve() error {
 	if err := mix.Known(r.mixer); err != nil {
 		return r.fatal(err)
 	}
+	if r.owned {
+		return r.serveOwner()
+	}
+
 	n, err := r.node()
 	if err != nil {
 		return r.fatal(err)
@@ -152,9 +168,10 @@ func (r *server) node() (*learner.Node, error) {
 		Program: r.program,
 		Version: version.Protocol,
 
-		Addr: r.addr,
-		Bind: r.bind,
-		Port: r.Port,
+		Addr:     r.addr,
+		Bind:     r.bind,
+		Port:     r.Port,
+		Listener: r.listener,
 
 		Machine: r.machineName(),
 
