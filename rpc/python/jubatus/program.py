@@ -3,31 +3,16 @@
 import json
 import os
 import shutil
-import socket
-import subprocess
-import tempfile
-import time
-import weakref
-from typing import IO, Any, Dict, Iterable, List, Mapping, Optional, Type, TypeVar, Union
+import threading
+from typing import Any, Dict, Iterable, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _pool
+from . import _locks, _pool, _process
 from .common.client import ClientBase
 from .errors import Error
 from .rpc import Address, Client
 from .services import Services
 
 _Service = TypeVar("_Service", bound=ClientBase)
-
-# Runs a program until standard input ends, which it does when this process
-# closes the pipe or has itself ended, for whatever reason.
-_UNTIL_EOF = """
-exec 3<&0
-"$@" </dev/null 3<&- & program=$!
-{ read -r _ <&3; kill $program; } & watch=$!
-exec 3<&-
-wait $program
-kill $watch 2>/dev/null
-"""
 
 
 class StartError(Error):
@@ -62,19 +47,23 @@ class Local(Services):
         self._programs: Dict[str, Program] = {}
 
     def _service(self, kind: Type[_Service]) -> _Service:
-        program = Program(kind.SERVICE, self._config, self._options, self._path)
-        self._programs[kind.SERVICE] = program
-        client: Client = _pool.Pool([program.address], self._timeout)
-        service = kind.on(client, "")
-        service.program = program  # type: ignore # which must not end before the client
-        return service
+        with _locks.of(self):
+            if kind.SERVICE not in vars(self):  # another thread may have been first
+                program = Program(kind.SERVICE, self._config, self._options, self._path)
+                client: Client = _pool.Pool([program.address], self._timeout)
+                service = kind.on(client, "")
+                service.program = program  # type: ignore # which must not end before the client
+                vars(self)[kind.SERVICE] = service
+                self._programs[kind.SERVICE] = program
+            return vars(self)[kind.SERVICE]
 
     def close(self) -> None:
         """Ends the programs."""
-        while self._programs:
-            service, program = self._programs.popitem()
-            vars(self).pop(service).get_client().close()
-            program.stop()
+        with _locks.of(self):
+            while self._programs:
+                service, program = self._programs.popitem()
+                vars(self).pop(service).get_client().close()
+                program.stop()
 
     def __enter__(self) -> "Local":
         return self
@@ -88,47 +77,25 @@ class Program:
 
     def __init__(self, service: str, config: Union[Mapping[str, Any], str], options: Iterable[str] = (),
                  path: Optional[str] = None) -> None:
-        self.address = Address("127.0.0.1", _free_port())
-        command = find(service, path) + [
-            "--listen_addr", self.address.host, "--rpc-port", str(self.address.port), "--timeout", "0", *options]
-        with tempfile.TemporaryDirectory(prefix="jubatus-") as folder, tempfile.TemporaryFile() as log:
+        command = find(service, path) + ["--listen_addr", _process.HOST, "--timeout", "0", *options]
+        with _process.TemporaryFolder() as folder:
             file = _file(config, folder)
             command += ["--model_file" if _is_model(file) else "--configpath", file]
-            # In a session of its own it does not receive the signal of Ctrl-C.
-            process = subprocess.Popen(["sh", "-c", _UNTIL_EOF, "sh"] + command, stdin=subprocess.PIPE,
-                                       stdout=log, stderr=log, start_new_session=True)
-            self.stop = weakref.finalize(self, _stop, process)
-            _processes.add(process)
-            self._await(process, log)
-
-    def _await(self, process: subprocess.Popen, log: IO[bytes]) -> None:
-        """Waits until the program answers."""
-        while process.poll() is None:
             try:
-                self.address.socket(1).close()
-                return
-            except OSError:
-                time.sleep(0.005)
-        self.stop()
-        log.seek(0)
-        text = log.read().decode("utf-8", "replace")
-        raise StartError("the program has ended:\n" + text[max(text.rfind(" FATAL "), 0):].strip())
-
-
-def _stop(process: subprocess.Popen) -> None:
-    assert process.stdin is not None
-    process.stdin.close()
-    process.wait()
-
-
-_processes: "weakref.WeakSet[subprocess.Popen]" = weakref.WeakSet()
+                self._process, address = _process.start(command)
+            except _process.Ended as ended:
+                raise StartError("the program has ended:\n%s" % ended) from None
+            except OSError as error:
+                raise StartError("cannot run %s: %s" % (command[0], error.strerror)) from error
+        self.address: Address = address
+        self.stop = self._process.stop
 
 
 def _forked() -> None:
-    """Closes a new process's copies of the pipes, which would keep the programs of its parent running."""
-    for process in list(_processes):
-        assert process.stdin is not None
-        process.stdin.close()
+    """Replaces the locks that cached_property has before Python 3.12, which a thread holds while a program starts."""
+    for attribute in vars(Services).values():
+        if hasattr(attribute, "lock"):
+            attribute.lock = threading.RLock()
 
 
 if hasattr(os, "register_at_fork"):
@@ -148,7 +115,7 @@ def find(service: str, path: Optional[str] = None) -> List[str]:
     command = "juba" + service
     path = path or os.environ.get("JUBATUS_PROGRAM") or shutil.which("jubatus")
     if path:
-        return [path, command]
+        return [os.fspath(path), command]
     path = shutil.which(command)
     if path:
         return [path]
@@ -166,9 +133,3 @@ def _file(config: Union[Mapping[str, Any], str], folder: str) -> str:
     with open(name, "w", encoding="utf-8") as file:
         file.write(config if isinstance(config, str) else json.dumps(config, indent=2))
     return name
-
-
-def _free_port() -> int:
-    with socket.socket() as probe:
-        probe.bind(("127.0.0.1", 0))
-        return probe.getsockname()[1]
