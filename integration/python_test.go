@@ -23,7 +23,7 @@ import (
 // python returns a command that runs python3 with the client.
 func python(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
 	t.Helper()
-	need.Tools(t, "python3", "sh") // the client starts servers with sh
+	need.Tools(t, "python3", "sh") // the client starts earlier programs with sh
 	client, err := filepath.Abs("../rpc/python")
 	if err != nil {
 		t.Fatal(err)
@@ -48,6 +48,14 @@ func TestPythonServices(t *testing.T) {
 	t.Parallel()
 	out, err := python(t.Context(), t, "-W", "error", "python/services.py").CombinedOutput()
 	if err != nil {
+		t.Errorf("%v\n%s", err, out)
+	}
+}
+
+// A local server ends with its owner, and only then.
+func TestPythonOwner(t *testing.T) {
+	t.Parallel()
+	if out, err := python(t.Context(), t, "-W", "error", "python/owner.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -85,6 +93,15 @@ func TestPythonCurrentPackages(t *testing.T) {
 		if out, err := currentPython(t, args...).CombinedOutput(); err != nil || strings.Contains(string(out), "skipped=") {
 			t.Errorf("%v\n%s", err, out)
 		}
+	}
+}
+
+// Estimators are safe in a service.
+func TestPythonEstimators(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	if out, err := currentPython(t, "-m", "unittest", "python/shared.py").CombinedOutput(); err != nil {
+		t.Errorf("%v\n%s", err, out)
 	}
 }
 

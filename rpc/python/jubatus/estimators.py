@@ -1,19 +1,19 @@
 """Estimators for scikit-learn, which must be installed. Each runs a program of its own, as jubatus.local does."""
 
+import copy
 import importlib
 import itertools
 import json
 import os
 import random
-import tempfile
-import weakref
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, TypeVar, Union
 
-from . import _tables
-from . import program as _program
+from . import _locks, _model, _tables
+from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _values
 from .common.client import _first_argument
 from .msgpack import packb as _packb
+from .regression.client import Regression as _Regression
 
 __all__ = ["JubatusClassifier", "JubatusRegressor"]
 
@@ -25,6 +25,10 @@ _Self = TypeVar("_Self", bound="_Estimator")
 
 _WEIGHT = "jubatus:sample_weight"  # the key of an example's weight
 _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
+
+# The attributes of a fitted estimator. is_fitted_ is set last and removed first, because queries take no lock.
+_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "classes_", "n_features_in_",
+            "feature_names_in_")
 
 
 def _table(X: Any) -> _tables.Table:
@@ -67,7 +71,7 @@ def _declarable(config: Any) -> Optional[Dict[str, Any]]:
 
 
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
-    _SERVICE = ""
+    _SERVICE: Any = None
     _CONFIG: Mapping[str, Any] = {}
 
     def __init__(self, config: Union[Mapping[str, Any], str, None] = None, passes: Optional[int] = None,
@@ -83,8 +87,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         With another method or edition than the default, it learns a small table several times.
         sample_weight says how much each row counts; 0 leaves it out.
         """
-        self.close()
-        with _chunks.Spool() as examples:
+        with _locks.of(self), _chunks.Spool() as examples:
+            self._forget()
             examples.extend(self._examples(X, y, sample_weight))
             usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
             self._train(examples, self.passes or usual, self.shuffle)
@@ -92,12 +96,26 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def close(self) -> None:
         """Ends the program and forgets the model. That also happens when the estimator is no longer used."""
-        services = self.__dict__.get("_services")
-        if services is not None:
-            services.close()
-        for name in ("_services", "_saved", "_columns", "_declared", "_weighted",
-                     "classes_", "n_features_in_", "feature_names_in_", "is_fitted_"):
+        with _locks.of(self):
+            model = self.__dict__.get("_model")
+            self._forget()
+            if model is not None:
+                model.close()
+
+    def _forget(self) -> None:
+        """Drops the model. Its server ends when the queries of other threads have finished."""
+        for name in _LEARNED:
             self.__dict__.pop(name, None)
+
+    def _fitted(self: _Self) -> _Self:
+        """Returns a view for one query, whose attributes no other thread replaces. Raises NotFittedError."""
+        view = object.__new__(type(self))
+        view.__dict__ = self.__dict__.copy()
+        if "is_fitted_" not in view.__dict__:
+            with _locks.of(self):  # another thread may be in fit
+                _validation.check_is_fitted(self, "is_fitted_")
+                view.__dict__ = self.__dict__.copy()
+        return view
 
     def _examples(self, X: Any, y: Any, sample_weight: Any) -> Iterator[bytes]:
         """Checks a table, and returns its encoded examples."""
@@ -111,6 +129,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                 raise ValueError("sample_weight must have a weight that is not zero")
             self._columns = _tables.Columns(table, type(self).__name__)
             self._declare(table)
+            self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
             if table.ordered:
                 self.n_features_in_ = table.width
             if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
@@ -146,15 +165,24 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _train(self, examples: _chunks.Spool, passes: int, shuffle: bool) -> None:
         indexes, order = examples.indexes(), random.Random(0)
-        for _ in range(passes if examples else 0):
-            if shuffle:
-                order.shuffle(indexes)
-            begin = self._client().jubatus_client._beginner("train", True, _chunks.COUNT)  # True keeps the order
-            _chunks.Update(begin, in_order=not shuffle).send(_chunks.split(examples.read(indexes)))
+        with self._model.updating(self.program) as client:
+            for _ in range(passes if examples else 0):
+                if shuffle:
+                    order.shuffle(indexes)
+                begin = client.jubatus_client._beginner("train", True, _chunks.COUNT)  # True keeps the order
+                _chunks.Update(begin, in_order=not shuffle).send(_chunks.split(examples.read(indexes)))
+        self._set_fitted()
+
+    def _set_fitted(self) -> None:
+        self._model.copy_on_fork()  # not sooner, because a fork would wait for the whole fit
         self.is_fitted_ = True
 
-    def _train_more(self, X: Any, y: Any, sample_weight: Any) -> None:
-        with _chunks.Spool() as examples:
+    def _train_more(self, X: Any, y: Any, sample_weight: Any, classes: Optional[Iterable[Any]] = None) -> None:
+        with _locks.of(self), _chunks.Spool() as examples:
+            if not hasattr(self, "is_fitted_"):
+                self._forget()  # what a failed call has left
+            if classes is not None:
+                self._targets(_numpy.asarray(list(classes)))
             examples.extend(self._examples(X, y, sample_weight))
             self._train(examples, 1, bool(self.shuffle and self.__dict__.get("_declared")))
 
@@ -165,20 +193,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def _client(self) -> Any:
         """Returns the client of the program, which it starts if necessary."""
-        if "_services" not in self.__dict__:
-            with tempfile.TemporaryDirectory(prefix="jubatus-") as folder:
-                model = os.path.join(folder, "model.jubatus")
-                config: Any = self.__dict__.get("_declared") or self.config or self._CONFIG
-                if "_saved" in self.__dict__:
-                    with open(model, "wb") as file:
-                        file.write(self._saved)
-                    config = model
-                services = _program.local(config, program=self.program, timeout=0)
-                getattr(services, self._SERVICE)
-            self._services: _program.Local = services
-            weakref.finalize(self, services.close)
-            self.__dict__.pop("_saved", None)
-        return getattr(self._services, self._SERVICE)
+        return self._model.client(self.program)
 
     def __sklearn_tags__(self) -> Any:
         tags = super().__sklearn_tags__()
@@ -192,16 +207,19 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
     def __getstate__(self) -> Dict[str, Any]:
         """Returns the attributes, with a saved model instead of the program."""
-        state = dict(self.__dict__)
-        if state.pop("_services", None) is not None:
-            path, = self._client().save("estimator-" + os.urandom(8).hex()).values()
-            with open(path, "rb") as file:
-                state["_saved"] = file.read()
-            os.remove(path)
-        return state
+        with _locks.of(self):
+            state = dict(self.__dict__)
+            if "is_fitted_" not in state:
+                return {name: value for name, value in state.items() if name not in _LEARNED}
+            state["_saved"] = state.pop("_model").content()
+            state["_columns"] = copy.deepcopy(state.get("_columns"))  # partial_fit changes them
+            return state
 
     def __setstate__(self, state: Dict[str, Any]) -> None:
         self.__dict__.update(state)
+        if "_saved" in state:
+            self._model = _model.Model(self._SERVICE, None, self.__dict__.pop("_saved"))
+            self._model.copy_on_fork()
 
 
 class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc]
@@ -211,7 +229,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
     how often fit learns all rows, and shuffle whether it changes their order. program is as for jubatus.local.
     """
 
-    _SERVICE = "classifier"
+    _SERVICE = _Classifier
     _CONFIG = {"edition": 3, "method": "adaptive", "parameter": {"probabilities": True}}
 
     def partial_fit(self, X: Any, y: Any, classes: Optional[Iterable[Any]] = None,
@@ -220,9 +238,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
         classes may name labels that have not occurred yet.
         """
-        if classes is not None:
-            self._targets(_numpy.asarray(list(classes)))
-        self._train_more(X, y, sample_weight)
+        self._train_more(X, y, sample_weight, classes)
         return self
 
     def _targets(self, y: Any) -> Iterable[Any]:
@@ -236,7 +252,9 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
     def predict_proba(self, X: Any) -> Any:
         """Returns the probabilities of classes_ for each row; for other methods, the softmax of the scores."""
-        _validation.check_is_fitted(self, "is_fitted_")
+        return self._fitted()._probabilities(X)
+
+    def _probabilities(self, X: Any) -> Any:
         names = [str(_label(label)).encode("utf-8", "surrogateescape") for label in self.classes_]
 
         def matrix(answers: List[Any]) -> Any:
@@ -247,20 +265,23 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         scores = self._ask("classify", X, matrix)
         config, _ = json.JSONDecoder().raw_decode(self._client().get_config().lstrip())  # text may follow the JSON
         if (config.get("parameter") or {}).get("probabilities"):
-            return _numpy.maximum(scores, 0)
+            shares = _numpy.maximum(scores, 0)
+            # A part is missing if another thread has added a label during this query.
+            total = shares.sum(axis=1, keepdims=True)
+            return _numpy.divide(shares, total, out=shares, where=(total > 0) & (total < 1 - 1e-9))
         odds = _numpy.exp(scores - scores.max(axis=1, keepdims=True))
         return odds / odds.sum(axis=1, keepdims=True)
 
     def predict(self, X: Any) -> Any:
         """Returns the most probable label for each row."""
-        best = self.predict_proba(X).argmax(axis=1)
-        return self.classes_[best]
+        fitted = self._fitted()
+        return fitted.classes_[fitted.predict_proba(X).argmax(axis=1)]
 
 
 class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
     """A regression, with the data and the parameters of JubatusClassifier."""
 
-    _SERVICE = "regression"
+    _SERVICE = _Regression
     _CONFIG = {"edition": 3, "method": "adaptive"}
 
     def partial_fit(self, X: Any, y: Any, sample_weight: Any = None) -> "JubatusRegressor":
@@ -270,5 +291,4 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
 
     def predict(self, X: Any) -> Any:
         """Returns the estimate for each row."""
-        _validation.check_is_fitted(self, "is_fitted_")
-        return self._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))
+        return self._fitted()._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))

@@ -1,0 +1,123 @@
+"""The model of an estimator. It lives in a server, but a fork gets a copy, as of any other object."""
+
+import contextlib
+import os
+import tempfile
+import threading
+import weakref
+from typing import Any, Iterator, Optional, Type
+
+from . import _locks, _pool, _process
+from .common.client import ClientBase
+from .errors import Error, TransportError
+from .program import Program
+
+
+class Model:
+    """A model whose server starts at the first call, and ends with this object. Threads can share it."""
+
+    def __init__(self, service: Type[ClientBase], config: Any, content: Optional[bytes] = None) -> None:
+        """config is as for jubatus.local. content is that of a model file, and takes precedence."""
+        self._service = service
+        self._config = config
+        self._content = content  # None unless it is up to date
+        self._program: Optional[Program] = None
+        self._client: Any = None
+
+    def client(self, program: Optional[str]) -> Any:
+        """Returns a client for queries. program is the path for starting the server, as for jubatus.local."""
+        if not self._has_own_server():
+            with _locks.of(self):
+                if not self._has_own_server():
+                    self._start(program)
+        self._check_running()
+        return self._client
+
+    @contextlib.contextmanager
+    def updating(self, program: Optional[str]) -> Iterator[Any]:
+        """Yields a client for updates. Copies and forks wait for the with statement."""
+        with _locks.of(self):
+            client = self.client(program)
+            self._content = None
+            try:
+                yield client
+            finally:
+                self._content = None  # a signal handler may have forked meanwhile
+
+    def content(self) -> bytes:
+        """Returns the model as the content of a file."""
+        with _locks.of(self):
+            if self._content is not None:
+                return self._content
+            assert self._program is not None
+            self._check_running()
+
+            # A signal handler may have interrupted a call on the usual connection.
+            with contextlib.closing(_pool.Pool([self._program.address], 0)) as connection:
+                path, = ClientBase.on(connection, "").save("estimator-" + os.urandom(8).hex()).values()
+            try:
+                with open(path, "rb") as file:
+                    return file.read()
+            finally:
+                os.remove(path)
+
+    def copy_on_fork(self) -> None:
+        """Gives future forks the model as it is then, even if this process later changes it or ends."""
+        with _locks.of(_copied):
+            _copied.add(self)
+
+    def close(self) -> None:
+        """Ends the server."""
+        if self._program is not None:
+            self._client.get_client().close()
+            self._program.stop()
+
+    def __del__(self) -> None:
+        self.close()
+
+    def _has_own_server(self) -> bool:
+        return self._program is not None and not self._program._process.inherited()
+
+    def _check_running(self) -> None:
+        """Raises an error if the server has ended, because another one may have its port by now."""
+        if self._program is not None and self._has_own_server():
+            code = self._program._process.child.poll()
+            if code is not None:
+                raise TransportError("the estimator's server has ended with code %d, so its model is lost" % code)
+
+    def _start(self, path: Optional[str]) -> None:
+        with _process.TemporaryFolder() as folder:
+            config = self._config
+            # A fork by C code has no content, and so asks its parent's server now.
+            if self._content is not None or self._program is not None:
+                config = os.path.join(folder, "model.jubatus")
+                with open(config, "wb") as file:
+                    file.write(self.content())
+            program = Program(self._service.SERVICE, config, ["--datadir", tempfile.gettempdir()], path)
+
+        self._client = self._service.on(_pool.Pool([program.address], 0), "")
+        self._program = program
+        self._content = None
+
+
+_copied: "weakref.WeakSet[Model]" = weakref.WeakSet()
+_forking = threading.local()  # its attribute locks has those that the thread holds for its fork
+
+
+def _before_fork() -> None:
+    """Saves the models that have changed, and keeps them from changing until the fork is done."""
+    locks = _forking.locks = contextlib.ExitStack()
+    locks.enter_context(_locks.of(_copied))
+    for model in list(_copied):
+        locks.enter_context(_locks.of(model))
+        with contextlib.suppress(Error, OSError):  # the fork tries again if it uses the model, and gets the error
+            model._content = model.content()
+
+
+def _after_fork() -> None:
+    vars(_forking).pop("locks", contextlib.ExitStack()).close()
+
+
+# Python calls this before the hook of _process, which is the order in which Model takes the locks, too.
+if hasattr(os, "register_at_fork"):
+    os.register_at_fork(before=_before_fork, after_in_parent=_after_fork)
