@@ -45,9 +45,9 @@ func (s *site) document(table *service.Service) object {
 	for _, m := range slices.Concat(table.Methods, service.Common()) {
 		if m.Role != service.Node {
 			paths[prefix+m.Name] = s.pathItem(table.Type, &m)
-			addStructs(schemas, m.Result.Type)
+			addStructs(schemas, m.Result.Type, true)
 			for _, a := range m.Args {
-				addStructs(schemas, a.Type)
+				addStructs(schemas, a.Type, false)
 			}
 		}
 	}
@@ -55,14 +55,17 @@ func (s *site) document(table *service.Service) object {
 		"openapi":    "3.1.0",
 		"info":       object{"title": s.Program, "version": s.Version, "description": table.Doc},
 		"paths":      paths,
-		"components": object{"schemas": schemas},
+		"components": object{"schemas": schemas, "securitySchemes": object{"token": tokenScheme}},
+		"security":   []object{{"token": []string{}}, {}}, // not every server or caller needs a token
 	}
 }
 
+var tokenScheme = object{"type": "http", "scheme": "bearer", "description": "A token of the cluster, as jubatus client prints it."}
+
 var errorSchema = object{
-	"type": "object", "required": []string{"error"},
+	"type": "object", "required": []string{"error"}, "additionalProperties": true,
 	"properties": object{"error": object{
-		"type": "object", "required": []string{"code", "message"},
+		"type": "object", "required": []string{"code", "message"}, "additionalProperties": true,
 		"properties": object{
 			"code":     object{"type": "string", "description": "The kind of error, such as bad_argument."},
 			"message":  object{"type": "string", "description": "What went wrong."},
@@ -130,17 +133,24 @@ func bodySchema(m *service.Method) object {
 	return body
 }
 
-// addStructs adds the structs in a type to the schemas.
-func addStructs(schemas object, t *service.Type) {
+// addStructs adds the structs in a type to the schemas. Those in results explicitly allow the fields of
+// later releases, because some generated clients otherwise refuse them.
+func addStructs(schemas object, t *service.Type, inResult bool) {
 	for t.Elem != nil {
 		t = t.Elem
 	}
-	if t.Kind != service.Struct || schemas[t.Name] != nil {
+	if t.Kind != service.Struct {
 		return
 	}
-	schemas[t.Name] = members(t.Fields(), optional.Fields(t.Name)...)
+
+	if schemas[t.Name] == nil {
+		schemas[t.Name] = members(t.Fields(), optional.Fields(t.Name)...)
+	}
+	if inResult {
+		schemas[t.Name].(object)["additionalProperties"] = true
+	}
 	for _, f := range t.Fields() {
-		addStructs(schemas, f.Type)
+		addStructs(schemas, f.Type, inResult)
 	}
 }
 
@@ -170,9 +180,9 @@ func schema(t *service.Type) object {
 	case service.Int32:
 		return object{"type": "integer", "format": "int32"}
 	case service.Uint32:
-		return object{"type": "integer", "minimum": 0, "maximum": uint32(math.MaxUint32)}
+		return object{"type": "integer", "format": "int64", "minimum": 0, "maximum": uint32(math.MaxUint32)}
 	case service.Uint64:
-		return object{"type": "integer", "minimum": 0}
+		return object{"type": "integer", "format": "int64", "minimum": 0}
 	case service.Float, service.Double:
 		return object{"type": "number", "format": t.Name}
 	case service.List:

@@ -79,3 +79,40 @@ func TestOpenAPI(t *testing.T) {
 		}
 	}
 }
+
+// A generated client can send a token, read large counts, and read the results of a later release.
+func TestOpenAPIForGenerators(t *testing.T) {
+	for _, svc := range service.Services() {
+		doc := (&site{}).document(svc)
+		components := doc["components"].(object)
+		scheme := components["securitySchemes"].(object)["token"].(object)
+		if scheme["scheme"] != "bearer" || doc["security"].([]object)[0]["token"] == nil {
+			t.Errorf("%s: calls do not use a bearer scheme", svc.Type)
+		}
+
+		for path, item := range doc["paths"].(object) {
+			responses := item.(object)["post"].(object)["responses"].(object)
+			walk(responses, components["schemas"].(object), func(o object) {
+				if o["type"] == "object" && o["additionalProperties"] == nil {
+					t.Errorf("%s %s: allows no new fields: %v", svc.Type, path, o)
+				}
+				if unsigned := o["minimum"] == 0; unsigned && o["format"] != "int64" {
+					t.Errorf("%s %s: would overflow: %v", svc.Type, path, o)
+				}
+			})
+		}
+	}
+}
+
+// walk visits an object, those within it, and the schemas that they refer to.
+func walk(o, schemas object, visit func(object)) {
+	visit(o)
+	if ref, ok := o["$ref"].(string); ok {
+		walk(schemas[filepath.Base(ref)].(object), schemas, visit)
+	}
+	for _, member := range o {
+		if inner, ok := member.(object); ok {
+			walk(inner, schemas, visit)
+		}
+	}
+}

@@ -8,6 +8,7 @@ import (
 	"os"
 
 	"github.com/go-faster/jx"
+	"github.com/ogen-go/ogen/ogenerrors"
 
 	"client/api"
 )
@@ -19,8 +20,15 @@ func main() {
 	}
 }
 
+// noToken is the security source for a server without certificates.
+type noToken struct{}
+
+func (noToken) Token(context.Context, api.OperationName) (api.Token, error) {
+	return api.Token{}, ogenerrors.ErrSkipClientSecurity
+}
+
 func run(ctx context.Context, url string) error {
-	c, err := api.NewClient(url)
+	c, err := api.NewClient(url, noToken{})
 	if err != nil {
 		return err
 	}
