@@ -28,6 +28,10 @@ def _installed(name: str) -> Type[Exception]:
 class Error(Exception):
     """The base class of all errors below."""
 
+    # Set if an update with a list of rows has failed.
+    learned: int
+    uncertain: int
+
 
 class RPCError(Error, _installed("RPCError")):
     """A call failed. The first argument is what the server answered."""

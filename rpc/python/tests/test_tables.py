@@ -144,6 +144,15 @@ class ChunksTest(unittest.TestCase):
             self.assertEqual((caught.exception.learned, caught.exception.uncertain), (learned, uncertain))
             self.assertEqual(len(model.calls), 3)
 
+    def test_failure_of_a_single_call(self):
+        for table, learned in (examples(8), 4), ([("a", {"i": object()})], 0):
+            model = Model(fail="bad [learned 4]")
+            model.calls = [[], []]
+            with self.assertRaises((jubatus.RPCError, TypeError)) as caught:
+                self.train(model, table)
+            self.assertEqual((caught.exception.learned, caught.exception.uncertain), (learned, 0))
+            self.assertNotIn("learned", str(caught.exception))
+
     def test_wrong_types(self):
         for row, learned in (49, 0), (75, 70):
             model = Model()

@@ -150,6 +150,7 @@ class Update:
         self._learned = 0  # rows whose calls have succeeded
         self._uncertain = 0  # rows after them that may have been learned
         self._in_order = in_order  # whether the rows have the order of the caller's table
+        self._noted = True  # whether the text of an error says how many rows were learned
 
     def send_table(self, rows: Iterator[bytes], shuffles: Callable[[], bool]) -> List[Any]:
         """Like send, for chunks that a model learns as it would learn one call with all rows.
@@ -157,8 +158,15 @@ class Update:
         shuffles reports whether the model learns a call in random order.
         """
         def chunks() -> Iterator[List[bytes]]:
-            head, more = take(rows, _CHECKED)
-            table = itertools.chain(head, rows)
+            self._noted = False  # the error of a single call keeps the server's text
+            only, table = sole_chunk(rows)
+            if only is not None:
+                yield only
+                return
+
+            self._noted = True
+            head, more = take(table, _CHECKED)
+            table = itertools.chain(head, table)
             if not shuffles():
                 yield from split(table)
             elif not more:
@@ -201,8 +209,11 @@ class Update:
 
     def _annotate(self, error: BaseException) -> None:
         """Gives an error the attributes learned and uncertain, and a text that has them."""
-        note = _note(self._learned, self._uncertain, self._in_order)
         vars(error).update(learned=self._learned, uncertain=self._uncertain)
+        if not self._noted:
+            return
+
+        note = _note(self._learned, self._uncertain, self._in_order)
         if isinstance(error, RPCError):
             error._note = note
         elif type(error) in (TypeError, ValueError) and len(error.args) == 1:

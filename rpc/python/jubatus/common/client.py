@@ -72,9 +72,6 @@ class ConvertingClient(Client):
         convert = functools.partial(_results.convert, ret_type)
         if method in _QUERIES:
             return _chunks.combined(_chunks.answers(self._beginner(method), rows, convert))
-        first, rows = _chunks.sole_chunk(rows)
-        if first is not None:
-            return convert(self._beginner(method)(_chunks.packed(first), 1)())
         further = [_chunks.COUNT] if method == "train" else []
         update = _chunks.Update(self._beginner(method, *further))
         results = update.send_table(rows, functools.partial(self._shuffles, args_type[0].type))
