@@ -8,6 +8,7 @@ import weakref
 from typing import Any, Iterator, Optional, Type
 
 from . import _locks, _pool, _process
+from ._modelfile import Path
 from .common.client import ClientBase
 from .errors import Error, TransportError
 from .program import Program
@@ -24,7 +25,7 @@ class Model:
         self._program: Optional[Program] = None
         self._client: Any = None
 
-    def client(self, program: Optional[str]) -> Any:
+    def client(self, program: Optional[Path]) -> Any:
         """Returns a client for queries. program is the path for starting the server, as for jubatus.local."""
         if not self._has_own_server():
             with _locks.of(self):
@@ -34,7 +35,7 @@ class Model:
         return self._client
 
     @contextlib.contextmanager
-    def updating(self, program: Optional[str]) -> Iterator[Any]:
+    def updating(self, program: Optional[Path]) -> Iterator[Any]:
         """Yields a client for updates. Copies and forks wait for the with statement."""
         with _locks.of(self):
             client = self.client(program)
@@ -85,7 +86,7 @@ class Model:
             if code is not None:
                 raise TransportError("the estimator's server has ended with code %d, so its model is lost" % code)
 
-    def _start(self, path: Optional[str]) -> None:
+    def _start(self, path: Optional[Path]) -> None:
         with _process.TemporaryFolder() as folder:
             config = self._config
             # A fork by C code has no content, and so asks its parent's server now.

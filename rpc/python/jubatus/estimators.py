@@ -6,9 +6,11 @@ import itertools
 import json
 import os
 import random
-from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, TypeVar, Union
+import warnings
+from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _locks, _model, _tables
+from . import _labels, _locks, _model, _modelfile, _stored_columns, _tables
+from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _values
 from .common.client import _first_argument
@@ -23,11 +25,11 @@ _validation: Any = importlib.import_module("sklearn.utils.validation")
 
 _Self = TypeVar("_Self", bound="_Estimator")
 
-_WEIGHT = "jubatus:sample_weight"  # the key of an example's weight
+_WEIGHT = _modelfile.WEIGHT
 _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
 # The attributes of a fitted estimator. is_fitted_ is set last and removed first, because queries take no lock.
-_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "classes_", "n_features_in_",
+_LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_spellings", "classes_", "n_features_in_",
             "feature_names_in_")
 
 
@@ -74,8 +76,8 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE: Any = None
     _CONFIG: Mapping[str, Any] = {}
 
-    def __init__(self, config: Union[Mapping[str, Any], str, None] = None, passes: Optional[int] = None,
-                 shuffle: bool = True, program: Optional[str] = None) -> None:
+    def __init__(self, config: Union[Mapping[str, Any], _modelfile.Path, None] = None, passes: Optional[int] = None,
+                 shuffle: bool = True, program: Optional[_modelfile.Path] = None) -> None:
         self.config = config
         self.passes = passes
         self.shuffle = shuffle
@@ -93,6 +95,32 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
             self._train(examples, self.passes or usual, self.shuffle)
         return self
+
+    def save(self, path: _modelfile.Path) -> None:
+        """Writes a model file for "jubatus serve", "jubatus model create --from" and load."""
+        with _locks.of(self):
+            _validation.check_is_fitted(self, "is_fitted_")
+            content = self._model.content()
+            config = _modelfile.describe(content).config
+            note = self._note()
+            if self._columns.zeros is not None:
+                config = self._with_rare_columns(config)
+        _modelfile.write(path, _modelfile.rewrite(content, config, note))
+
+    @classmethod
+    def load(cls: Type[_Self], path: _modelfile.Path, program: Optional[_modelfile.Path] = None) -> _Self:
+        """Returns an estimator with the model of save, "jubatus learn" or "jubatus model export"."""
+        estimator = cls(program=program)
+        config = estimator._open(path)
+        estimator._declared = _declarable(config)
+        estimator._publish_columns()
+        estimator._set_fitted()
+
+        # With this, fit and clone start a new model of the same kind.
+        estimator.config = unweighted = copy.deepcopy(config)
+        if estimator._weighted:
+            del unweighted["columns"][_WEIGHT]
+        return estimator
 
     def close(self) -> None:
         """Ends the program and forgets the model. That also happens when the estimator is no longer used."""
@@ -117,6 +145,81 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                 view.__dict__ = self.__dict__.copy()
         return view
 
+    def _note(self) -> Dict[str, Any]:
+        """Returns what load needs besides the model."""
+        return {"columns": _stored_columns.record(self._columns)}
+
+    def _with_rare_columns(self, config: Dict[str, Any]) -> Dict[str, Any]:
+        """Returns a configuration with which a server omits the zeros that this estimator does."""
+        declared = _declarable(config)
+        complete = False
+        if declared is not None:
+            complete = _stored_columns.declare_rare(self._columns, self._client().get_columns(), declared["columns"])
+        if not complete:
+            warnings.warn("the model has learned columns that are mostly 0 without their zeros; "
+                          "callers of a server must omit these zeros, too")
+        return declared or config
+
+    def _open(self, path: _modelfile.Path) -> Dict[str, Any]:
+        """Takes the model, columns and labels of a file, and returns its configuration."""
+        with open(path, "rb") as file:
+            content = file.read()
+        try:
+            service, config, note = _modelfile.describe(content)
+        except ValueError as error:
+            raise ValueError("cannot load %s: %s" % (path, error)) from None
+        if service != self._SERVICE.SERVICE:
+            raise ValueError("%s cannot load %s: its model has the type %s" % (type(self).__name__, path, service))
+
+        self._model = _model.Model(self._SERVICE, None, content)
+        self._restore(note, config)
+        return config
+
+    def _restore(self, note: Mapping[str, Any], config: Mapping[str, Any]) -> None:
+        """Sets the attributes that follow from the model and from the result of _note, which may be empty."""
+        client = self._client()
+        learned = client.get_columns() if config.get("edition", 1) >= 2 else []
+        declared = config.get("columns") or {}
+        self._weighted = _WEIGHT in declared
+        self._columns = _stored_columns.restore(note.get("columns"), learned, declared, type(self).__name__)
+
+    def _publish_columns(self) -> None:
+        """Sets scikit-learn's attributes for the columns of a file."""
+        if self._columns.ordered:
+            self.n_features_in_ = self._columns.width
+        if self._columns.ordered and self._columns.named:
+            self.feature_names_in_ = _numpy.array(self._columns.names, dtype=object)
+
+    def _begin(self, X: Any, table: _tables.Table) -> None:
+        """Prepares the model for its first table."""
+        columns = _tables.Columns(table, type(self).__name__)
+        config = self.config
+        if not isinstance(config, (str, os.PathLike)) or not _program._is_model(os.fspath(config)):
+            self._columns = columns
+            self._declare(table)
+            self._model = _model.Model(self._SERVICE, self._declared or config or self._CONFIG)
+        elif self._continue_file(config, table):
+            self._publish_columns()
+            return
+        else:
+            self._columns = columns
+
+        if table.ordered:
+            self.n_features_in_ = table.width
+        if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
+            self.feature_names_in_ = _numpy.array(table.names, dtype=object)
+
+    def _continue_file(self, path: _modelfile.Path, table: _tables.Table) -> bool:
+        """Opens a model file that is given as config. Reports whether it has the table's columns, and their order."""
+        self._declared = None
+        self._open(path)
+        try:
+            self._columns._match(table)
+        except ValueError as error:
+            warnings.warn("the columns of X may be new to the model of %s: %s" % (path, error))
+            return False
+        return self._columns.ordered
+
     def _examples(self, X: Any, y: Any, sample_weight: Any) -> Iterator[bytes]:
         """Checks a table, and returns its encoded examples."""
         table, targets = _table(X), _validation.column_or_1d(y, warn=True)
@@ -127,16 +230,11 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if not hasattr(self, "is_fitted_"):
             if weights is not None and not weights.any():
                 raise ValueError("sample_weight must have a weight that is not zero")
-            self._columns = _tables.Columns(table, type(self).__name__)
-            self._declare(table)
-            self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
-            if table.ordered:
-                self.n_features_in_ = table.width
-            if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
-                self.feature_names_in_ = _numpy.array(table.names, dtype=object)
+            self._begin(X, table)
         if weights is not None and not self.__dict__.get("_weighted"):
             raise ValueError('sample_weight needs a model with "edition": 3, "method": "adaptive", '
-                             'no converter but "auto", and no weight column of its own')
+                             'no converter but "auto", and no weight column of its own. '
+                             'A model from a file must have been fitted by an estimator')
         data = self._columns.data(table, True, self._key, None if weights is None else (_WEIGHT, weights))
         pairs = zip(self._targets(targets), _first_argument("train", data))
         examples = (b"\x92" + _packb(target) + datum for target, datum in pairs)
@@ -181,9 +279,9 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         with _locks.of(self), _chunks.Spool() as examples:
             if not hasattr(self, "is_fitted_"):
                 self._forget()  # what a failed call has left
+            examples.extend(self._examples(X, y, sample_weight))
             if classes is not None:
                 self._targets(_numpy.asarray(list(classes)))
-            examples.extend(self._examples(X, y, sample_weight))
             self._train(examples, 1, bool(self.shuffle and self.__dict__.get("_declared")))
 
     def _ask(self, method: str, X: Any, convert: Callable[[List[Any]], Any]) -> Any:
@@ -212,7 +310,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             if "is_fitted_" not in state:
                 return {name: value for name, value in state.items() if name not in _LEARNED}
             state["_saved"] = state.pop("_model").content()
-            state["_columns"] = copy.deepcopy(state.get("_columns"))  # partial_fit changes them
+            state["_columns"] = copy.deepcopy(self._columns)  # partial_fit changes them
             return state
 
     def __setstate__(self, state: Dict[str, Any]) -> None:
@@ -241,21 +339,73 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         self._train_more(X, y, sample_weight, classes)
         return self
 
+    @classmethod
+    def load(cls, path: _modelfile.Path, program: Optional[_modelfile.Path] = None,
+             label_type: Optional[type] = None) -> "JubatusClassifier":
+        """Returns a classifier with the model of save, "jubatus learn" or "jubatus model export".
+
+        label_type is the type of the classes: str, int, float or bool. The default is the one that save has recorded,
+        or else int or bool if all labels look like that.
+        """
+        estimator = super().load(path, program)
+        if label_type is not None:
+            labels = [estimator._spell(each) for each in estimator.classes_]
+            classes = _labels.parse(labels, label_type.__name__)
+            if classes is None:
+                raise ValueError("cannot read the labels %s as %s" % (_tables._some(labels), label_type.__name__))
+            estimator._set_classes(classes, labels)
+        return estimator
+
     def _targets(self, y: Any) -> Iterable[Any]:
         shared: Dict[Optional[str], Optional[str]] = {}  # a text for each row would need much memory
         labels = [shared.setdefault(label, label) for label in map(_label, y)]
         if None in shared:
             raise ValueError("Unknown label type: labels are texts or integers, not %r" % y[labels.index(None)])
-        known = self.__dict__.get("classes_")
-        self.classes_: Any = _numpy.unique(y if known is None else _numpy.concatenate([known, y]))
-        return labels
+        self._add_classes(_numpy.unique(y))
+        spellings = self.__dict__.get("_spellings", {})
+        return map(spellings.get, labels, labels)
+
+    def _add_classes(self, new: Any) -> None:
+        known = self.__dict__.get("classes_", ())
+        if not len(known):
+            # Other clients of a served model send a bool as its name.
+            self._spellings = {"0": "False", "1": "True"} if _labels.type_name(new) == "bool" else {}
+            self.classes_: Any = new
+        elif len(new) and isinstance(known[0], str) != isinstance(new[0], str):
+            self.classes_ = _numpy.unique([self._spell(each) for each in [*known, *new]])
+        elif len(new):
+            self.classes_ = _numpy.unique(_numpy.concatenate([known, new]))
+
+    def _spell(self, value: Any) -> str:
+        """Returns the model's label for a class."""
+        label = str(_label(value))
+        return str(self.__dict__.get("_spellings", {}).get(label, label))
+
+    def _note(self) -> Dict[str, Any]:
+        unseen = set(map(self._spell, self.classes_)) - set(self._client().get_labels())
+        return dict(super()._note(), label_type=_labels.type_name(self.classes_), unseen_labels=sorted(unseen))
+
+    def _restore(self, note: Mapping[str, Any], config: Mapping[str, Any]) -> None:
+        super()._restore(note, config)
+        labels = sorted({*self._client().get_labels(), *note.get("unseen_labels", ())})
+        kind = note.get("label_type")
+        classes = _labels.parse(labels, kind) if kind else _labels.infer(labels)
+        if classes is None:
+            warnings.warn("the model has learned labels that are not of the type %s, so its classes are texts" % kind)
+            classes = labels
+        self._set_classes(classes, labels)
+
+    def _set_classes(self, classes: List[Any], labels: List[str]) -> None:
+        self._spellings = {str(_label(each)): label for each, label in zip(classes, labels)}
+        exact = _numpy.array(classes).tolist() == classes  # numpy turns a mix of large integers into floats
+        self.classes_ = _numpy.array(sorted(classes), dtype=None if exact else object)
 
     def predict_proba(self, X: Any) -> Any:
         """Returns the probabilities of classes_ for each row; for other methods, the softmax of the scores."""
         return self._fitted()._probabilities(X)
 
     def _probabilities(self, X: Any) -> Any:
-        names = [str(_label(label)).encode("utf-8", "surrogateescape") for label in self.classes_]
+        names = [self._spell(label).encode("utf-8", "surrogateescape") for label in self.classes_]
 
         def matrix(answers: List[Any]) -> Any:
             by_label: List[Dict[bytes, float]] = [dict(answer) for answer in answers]
