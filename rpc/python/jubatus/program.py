@@ -6,7 +6,8 @@ import shutil
 import threading
 from typing import Any, Dict, Iterable, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _locks, _pool, _process
+from . import _installed, _locks, _pool, _process
+from ._modelfile import Path as _Path
 from .common.client import ClientBase
 from .errors import Error
 from .rpc import Address, Client
@@ -19,7 +20,7 @@ class StartError(Error):
     """A program could not be started."""
 
 
-def local(config: Union[Mapping[str, Any], str], *options: str, program: Optional[str] = None,
+def local(config: Union[Mapping[str, Any], _Path], *options: str, program: Optional[_Path] = None,
           timeout: float = 10) -> "Local":
     """Returns services that run on this machine, for this process alone.
 
@@ -30,7 +31,8 @@ def local(config: Union[Mapping[str, Any], str], *options: str, program: Optiona
     this process. options are further options of the program.
 
     program is the path of the program jubatus. Without it, the environment
-    variable JUBATUS_PROGRAM names it, or it is found in PATH.
+    variable JUBATUS_PROGRAM names it, or it is that of a platform wheel, or it
+    is found in PATH.
     """
     return Local(config, options, program, timeout)
 
@@ -38,7 +40,7 @@ def local(config: Union[Mapping[str, Any], str], *options: str, program: Optiona
 class Local(Services):
     """Services of programs that end with this object."""
 
-    def __init__(self, config: Union[Mapping[str, Any], str], options: Iterable[str], program: Optional[str],
+    def __init__(self, config: Union[Mapping[str, Any], _Path], options: Iterable[str], program: Optional[_Path],
                  timeout: float) -> None:
         self._config = config
         self._options = options
@@ -75,8 +77,8 @@ class Local(Services):
 class Program:
     """A running server. It ends with this object."""
 
-    def __init__(self, service: str, config: Union[Mapping[str, Any], str], options: Iterable[str] = (),
-                 path: Optional[str] = None) -> None:
+    def __init__(self, service: str, config: Union[Mapping[str, Any], _Path], options: Iterable[str] = (),
+                 path: Optional[_Path] = None) -> None:
         command = find(service, path) + ["--listen_addr", _process.HOST, "--timeout", "0", *options]
         with _process.TemporaryFolder() as folder:
             file = _file(config, folder)
@@ -86,7 +88,7 @@ class Program:
             except _process.Ended as ended:
                 raise StartError("the program has ended:\n%s" % ended) from None
             except OSError as error:
-                raise StartError("cannot run %s: %s" % (command[0], error.strerror)) from error
+                raise StartError("cannot run %s: %s. %s" % (command[0], error.strerror, _installed.ADVICE)) from error
         self.address: Address = address
         self.stop = self._process.stop
 
@@ -110,20 +112,19 @@ def _is_model(name: str) -> bool:
         return False
 
 
-def find(service: str, path: Optional[str] = None) -> List[str]:
+def find(service: str, path: Optional[_Path] = None) -> List[str]:
     """Returns the command that starts the program of a service."""
     command = "juba" + service
-    path = path or os.environ.get("JUBATUS_PROGRAM") or shutil.which("jubatus")
+    path = path or os.environ.get("JUBATUS_PROGRAM") or _installed.program()
     if path:
         return [os.fspath(path), command]
     path = shutil.which(command)
     if path:
         return [path]
-    raise StartError("neither jubatus nor %s is in PATH; "
-                     "JUBATUS_PROGRAM or the argument program can name the program's file" % command)
+    raise StartError("neither jubatus nor %s is in PATH. %s" % (command, _installed.ADVICE))
 
 
-def _file(config: Union[Mapping[str, Any], str], folder: str) -> str:
+def _file(config: Union[Mapping[str, Any], _Path], folder: str) -> str:
     """Returns the name of a file with the configuration."""
     if isinstance(config, os.PathLike):
         return os.fspath(config)
