@@ -1,6 +1,7 @@
 """Calls a server with certificates: python3 security.py PORT DIRECTORY TOKEN"""
 
 import os
+import pathlib
 import pickle
 import sys
 import tempfile
@@ -10,7 +11,7 @@ import jubatus
 port, directory, token = sys.argv[1:]
 address = "127.0.0.1:" + port
 
-with jubatus.connect(address, tls=directory) as reader:
+with jubatus.connect(address, tls=pathlib.Path(directory)) as reader:
     assert reader.classifier.get_labels() == {}
     try:
         reader.classifier.clear()

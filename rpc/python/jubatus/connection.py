@@ -4,6 +4,7 @@ import collections
 import contextlib
 import copy
 import itertools
+import os
 import types
 from typing import Any, Callable, Deque, Iterable, List, Optional, Tuple, Type, TypeVar, Union
 
@@ -17,7 +18,7 @@ _Result = TypeVar("_Result")
 
 
 def connect(address: Union[str, Iterable[str]] = "localhost:9199", name: str = "", timeout: float = 10,
-            tls: Union[None, str, TLS] = None, token: Optional[str] = None) -> "Connection":
+            tls: Union[None, str, "os.PathLike[str]", TLS] = None, token: Optional[str] = None) -> "Connection":
     """Connects to a server or a proxy, host:port.
 
     address can also be several gateways of one cluster, as a list or separated
@@ -30,7 +31,9 @@ def connect(address: Union[str, Iterable[str]] = "localhost:9199", name: str = "
     A cluster with certificates needs tls, the directory with ca.crt, tls.crt and
     tls.key. With a token, ca.crt is enough.
     """
-    client = _pool.Pool(_parse_all(address), timeout, tls=TLS(tls) if isinstance(tls, str) else tls, token=token)
+    if isinstance(tls, (str, os.PathLike)):
+        tls = TLS(tls)
+    client = _pool.Pool(_parse_all(address), timeout, tls=tls, token=token)
     client.connect()
     return Connection(client, name)
 

@@ -7,7 +7,7 @@ import ssl
 import threading
 import time
 import weakref
-from typing import Any, Callable, Dict, NoReturn, Optional, Tuple
+from typing import Any, Callable, Dict, NoReturn, Optional, Tuple, Union
 
 from . import _compiled, errors
 from .msgpack import Unpacker, append
@@ -59,7 +59,7 @@ class TLS:
     A pickle has the content of ca.crt, but only the paths of tls.crt and tls.key.
     """
 
-    def __init__(self, directory: str, server_name: Optional[str] = None) -> None:
+    def __init__(self, directory: Union[str, "os.PathLike[str]"], server_name: Optional[str] = None) -> None:
         directory = os.path.abspath(directory)
         with open(os.path.join(directory, "ca.crt"), encoding="ascii", errors="ignore") as file:
             self._authority = file.read()

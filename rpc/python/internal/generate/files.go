@@ -179,12 +179,21 @@ func hint(t *service.Type) string {
 // accepts returns the type hint of an argument.
 func accepts(t *service.Type) string {
 	switch t.Kind {
+	case service.String:
+		return "_hints.Name"
+	case service.Int32, service.Uint32, service.Uint64:
+		return "_hints.Integer"
+	case service.Float, service.Double:
+		return "_hints.Number"
 	case service.Datum:
-		return "DatumLike"
+		return "_hints.Row"
 	case service.List:
+		if t.Elem.Kind == service.Datum {
+			return "_hints.Rows"
+		}
 		return "Many[" + accepts(t.Elem) + "]"
 	case service.Map:
-		return "Mapping[str, " + accepts(t.Elem) + "]"
+		return "Mapping[Any, " + accepts(t.Elem) + "]" // with Name, Dict[str, …] would not match
 	case service.Struct:
 		return class(t.Name) + "Like"
 	default:

@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service anomaly."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -15,7 +16,7 @@ class Anomaly(jubatus.common.ClientBase):
 
     SERVICE = "anomaly"
 
-    def clear_row(self, id: str) -> bool:
+    def clear_row(self, id: _hints.Name) -> bool:
         """Deletes a row.
 
         Args:
@@ -27,7 +28,7 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear_row", [id], TBool(), [TString()])
 
-    def add(self, row: DatumLike) -> IdWithScore:
+    def add(self, row: _hints.Row) -> IdWithScore:
         """Adds a row under a new id and returns its outlier score.
 
         Args:
@@ -39,7 +40,7 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "add", [row], TUserDef(IdWithScore), [TDatum()])
 
-    def add_bulk(self, data: Many[DatumLike]) -> List[str]:
+    def add_bulk(self, data: _hints.Rows) -> List[str]:
         """Adds rows under new ids, without returning their scores.
 
         Args:
@@ -51,7 +52,7 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "add_bulk", [data], TList(TString()), [TList(TDatum())])
 
-    def update(self, id: str, row: DatumLike) -> float:
+    def update(self, id: _hints.Name, row: _hints.Row) -> float:
         """Replaces the given values of a row and returns its outlier score.
 
         Args:
@@ -64,7 +65,7 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "update", [id, row], TFloat(), [TString(), TDatum()])
 
-    def overwrite(self, id: str, row: DatumLike) -> float:
+    def overwrite(self, id: _hints.Name, row: _hints.Row) -> float:
         """Replaces a whole row and returns its outlier score.
 
         Args:
@@ -86,7 +87,7 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
 
-    def calc_score(self, row: DatumLike) -> float:
+    def calc_score(self, row: _hints.Row) -> float:
         """Returns the outlier score of a datum without adding it.
 
         Args:

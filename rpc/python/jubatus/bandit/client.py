@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service bandit."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -15,7 +16,7 @@ class Bandit(jubatus.common.ClientBase):
 
     SERVICE = "bandit"
 
-    def register_arm(self, arm_id: str) -> bool:
+    def register_arm(self, arm_id: _hints.Name) -> bool:
         """Adds an arm, an alternative to choose from.
 
         Args:
@@ -27,7 +28,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "register_arm", [arm_id], TBool(), [TString()])
 
-    def delete_arm(self, arm_id: str) -> bool:
+    def delete_arm(self, arm_id: _hints.Name) -> bool:
         """Deletes an arm and what is known about it.
 
         Args:
@@ -39,7 +40,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "delete_arm", [arm_id], TBool(), [TString()])
 
-    def choose(self, data: DatumLike) -> Choice:
+    def choose(self, data: _hints.Row) -> Choice:
         """Chooses an arm for a context, and keeps both for the method reward; needs the method adaptive.
 
         Args:
@@ -51,7 +52,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "choose", [data], TUserDef(Choice), [TDatum()])
 
-    def choose_among(self, data: DatumLike, arm_ids: Many[str]) -> Choice:
+    def choose_among(self, data: _hints.Row, arm_ids: Many[_hints.Name]) -> Choice:
         """Chooses like choose, but among the arms that are available.
 
         Args:
@@ -64,7 +65,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "choose_among", [data, arm_ids], TUserDef(Choice), [TDatum(), TList(TString())])
 
-    def reward(self, id: str, reward: float) -> bool:
+    def reward(self, id: _hints.Name, reward: _hints.Number) -> bool:
         """Reports the reward of a choice, and learns from it.
 
         Args:
@@ -89,7 +90,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "train", [data], TInt(True, 4), [TList(TUserDef(RewardedDatum))])
 
-    def select_arm(self, player_id: str) -> str:
+    def select_arm(self, player_id: _hints.Name) -> str:
         """Chooses an arm for a player.
 
         Args:
@@ -101,7 +102,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "select_arm", [player_id], TString(), [TString()])
 
-    def register_reward(self, player_id: str, arm_id: str, reward: float) -> bool:
+    def register_reward(self, player_id: _hints.Name, arm_id: _hints.Name, reward: _hints.Number) -> bool:
         """Reports the reward that an arm brought for a player.
 
         Args:
@@ -115,7 +116,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "register_reward", [player_id, arm_id, reward], TBool(), [TString(), TString(), TFloat()])
 
-    def get_arm_info(self, player_id: str) -> Dict[str, ArmInfo]:
+    def get_arm_info(self, player_id: _hints.Name) -> Dict[str, ArmInfo]:
         """Returns what is known about each arm for a player.
 
         Args:
@@ -136,7 +137,7 @@ class Bandit(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_arms", [], TMap(TString(), TUserDef(ArmTotal)), [])
 
-    def reset(self, player_id: str) -> bool:
+    def reset(self, player_id: _hints.Name) -> bool:
         """Deletes what is known about the arms for a player.
 
         Args:

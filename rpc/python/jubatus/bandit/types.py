@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -25,7 +26,7 @@ class ValueCount(Struct):
         self.count = count
 
 
-ValueCountLike = Union[ValueCount, Tuple[str, int], Mapping[str, Any]]
+ValueCountLike = Union[ValueCount, Tuple[_hints.Name, _hints.Integer], Mapping[str, Any]]
 
 
 class Column(Struct):
@@ -61,7 +62,7 @@ class Column(Struct):
         self.values = values
 
 
-ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]
 
 
 class Choice(Struct):
@@ -83,7 +84,7 @@ class Choice(Struct):
         self.probability = probability
 
 
-ChoiceLike = Union[Choice, Tuple[str, str, float], Mapping[str, Any]]
+ChoiceLike = Union[Choice, Tuple[_hints.Name, _hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class RewardedDatum(Struct):
@@ -105,7 +106,7 @@ class RewardedDatum(Struct):
         self.context = context
 
 
-RewardedDatumLike = Union[RewardedDatum, Tuple[str, float, DatumLike], Mapping[str, Any]]
+RewardedDatumLike = Union[RewardedDatum, Tuple[_hints.Name, _hints.Number, _hints.Row], Mapping[str, Any]]
 
 
 class BanditWindow(Struct):
@@ -125,7 +126,7 @@ class BanditWindow(Struct):
         self.mean_reward = mean_reward
 
 
-BanditWindowLike = Union[BanditWindow, Tuple[int, float], Mapping[str, Any]]
+BanditWindowLike = Union[BanditWindow, Tuple[_hints.Integer, _hints.Number], Mapping[str, Any]]
 
 
 class BanditPoint(Struct):
@@ -149,7 +150,7 @@ class BanditPoint(Struct):
         self.drifts = drifts
 
 
-BanditPointLike = Union[BanditPoint, Tuple[float, int, float, int], Mapping[str, Any]]
+BanditPointLike = Union[BanditPoint, Tuple[_hints.Number, _hints.Integer, _hints.Number, _hints.Integer], Mapping[str, Any]]
 
 
 class BanditEvaluation(Struct):
@@ -177,7 +178,7 @@ class BanditEvaluation(Struct):
         self.drifts = drifts
 
 
-BanditEvaluationLike = Union[BanditEvaluation, Tuple[int, float, BanditWindowLike, BanditWindowLike, Many[BanditPointLike], int], Mapping[str, Any]]
+BanditEvaluationLike = Union[BanditEvaluation, Tuple[_hints.Integer, _hints.Number, BanditWindowLike, BanditWindowLike, Many[BanditPointLike], _hints.Integer], Mapping[str, Any]]
 
 
 class ArmInfo(Struct):
@@ -197,7 +198,7 @@ class ArmInfo(Struct):
         self.weight = weight
 
 
-ArmInfoLike = Union[ArmInfo, Tuple[int, float], Mapping[str, Any]]
+ArmInfoLike = Union[ArmInfo, Tuple[_hints.Integer, _hints.Number], Mapping[str, Any]]
 
 
 class ArmTotal(Struct):
@@ -217,4 +218,4 @@ class ArmTotal(Struct):
         self.weight = weight
 
 
-ArmTotalLike = Union[ArmTotal, Tuple[int, float], Mapping[str, Any]]
+ArmTotalLike = Union[ArmTotal, Tuple[_hints.Integer, _hints.Number], Mapping[str, Any]]

@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service burst."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -27,7 +28,7 @@ class Burst(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "add_documents", [data], TInt(True, 4), [TList(TUserDef(Document))])
 
-    def get_result(self, keyword: str) -> Window:
+    def get_result(self, keyword: _hints.Name) -> Window:
         """Returns the newest window of a keyword.
 
         Args:
@@ -39,7 +40,7 @@ class Burst(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_result", [keyword], TUserDef(Window), [TString()])
 
-    def get_result_at(self, keyword: str, pos: float) -> Window:
+    def get_result_at(self, keyword: _hints.Name, pos: _hints.Number) -> Window:
         """Returns the newest window of a keyword that covers a position.
 
         Args:
@@ -61,7 +62,7 @@ class Burst(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_all_bursted_results", [], TMap(TString(), TUserDef(Window)), [])
 
-    def get_all_bursted_results_at(self, pos: float) -> Dict[str, Window]:
+    def get_all_bursted_results_at(self, pos: _hints.Number) -> Dict[str, Window]:
         """Returns the windows of all keywords that were bursting at a position.
 
         Args:
@@ -94,7 +95,7 @@ class Burst(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "add_keyword", [keyword], TBool(), [TUserDef(KeywordWithParams)])
 
-    def remove_keyword(self, keyword: str) -> bool:
+    def remove_keyword(self, keyword: _hints.Name) -> bool:
         """Stops watching a keyword and deletes its windows.
 
         Args:

@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -27,7 +28,7 @@ class KeywordWithParams(Struct):
         self.gamma = gamma
 
 
-KeywordWithParamsLike = Union[KeywordWithParams, Tuple[str, float, float], Mapping[str, Any]]
+KeywordWithParamsLike = Union[KeywordWithParams, Tuple[_hints.Name, _hints.Number, _hints.Number], Mapping[str, Any]]
 
 
 class Batch(Struct):
@@ -49,7 +50,7 @@ class Batch(Struct):
         self.burst_weight = burst_weight
 
 
-BatchLike = Union[Batch, Tuple[int, int, float], Mapping[str, Any]]
+BatchLike = Union[Batch, Tuple[_hints.Integer, _hints.Integer, _hints.Number], Mapping[str, Any]]
 
 
 class Window(Struct):
@@ -69,7 +70,7 @@ class Window(Struct):
         self.batches = batches
 
 
-WindowLike = Union[Window, Tuple[float, Many[BatchLike]], Mapping[str, Any]]
+WindowLike = Union[Window, Tuple[_hints.Number, Many[BatchLike]], Mapping[str, Any]]
 
 
 class Document(Struct):
@@ -89,4 +90,4 @@ class Document(Struct):
         self.text = text
 
 
-DocumentLike = Union[Document, Tuple[float, str], Mapping[str, Any]]
+DocumentLike = Union[Document, Tuple[_hints.Number, _hints.Name], Mapping[str, Any]]

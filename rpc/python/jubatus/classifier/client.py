@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service classifier."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -27,7 +28,7 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "train", [data], TInt(True, 4), [TList(TUserDef(LabeledDatum))])
 
-    def classify(self, data: Many[DatumLike]) -> List[List[EstimateResult]]:
+    def classify(self, data: _hints.Rows) -> List[List[EstimateResult]]:
         """Returns the score of every label for each datum.
 
         Args:
@@ -39,7 +40,7 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "classify", [data], TList(TList(TUserDef(EstimateResult))), [TList(TDatum())])
 
-    def predict(self, data: DatumLike) -> LabelPrediction:
+    def predict(self, data: _hints.Row) -> LabelPrediction:
         """Classifies a datum whose label will be known later, and keeps it for the method label.
 
         Args:
@@ -51,7 +52,7 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "predict", [data, True], TUserDef(LabelPrediction), [TDatum(), TBool()])
 
-    def label(self, id: str, label: str) -> bool:
+    def label(self, id: _hints.Name, label: _hints.Name) -> bool:
         """Sets the right label of a datum given to predict: scores the answer, then learns.
 
         Args:
@@ -64,7 +65,7 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "label", [id, label], TBool(), [TString(), TString()])
 
-    def explain(self, data: DatumLike) -> List[LabelExplanation]:
+    def explain(self, data: _hints.Row) -> List[LabelExplanation]:
         """Returns what speaks for and against each label.
 
         Args:
@@ -112,7 +113,7 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_labels", [], TMap(TString(), TInt(False, 8)), [])
 
-    def set_label(self, new_label: str) -> bool:
+    def set_label(self, new_label: _hints.Name) -> bool:
         """Adds a label without an example.
 
         Args:
@@ -133,7 +134,7 @@ class Classifier(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
 
-    def delete_label(self, target_label: str) -> bool:
+    def delete_label(self, target_label: _hints.Name) -> bool:
         """Deletes a label and what was learned about it.
 
         Args:

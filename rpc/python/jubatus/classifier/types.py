@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -25,7 +26,7 @@ class IdWithScore(Struct):
         self.score = score
 
 
-IdWithScoreLike = Union[IdWithScore, Tuple[str, float], Mapping[str, Any]]
+IdWithScoreLike = Union[IdWithScore, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class LabeledDatum(Struct):
@@ -45,7 +46,7 @@ class LabeledDatum(Struct):
         self.data = data
 
 
-LabeledDatumLike = Union[LabeledDatum, Tuple[str, DatumLike], Mapping[str, Any]]
+LabeledDatumLike = Union[LabeledDatum, Tuple[_hints.Name, _hints.Row], Mapping[str, Any]]
 
 
 class EstimateResult(Struct):
@@ -65,7 +66,7 @@ class EstimateResult(Struct):
         self.score = score
 
 
-EstimateResultLike = Union[EstimateResult, Tuple[str, float], Mapping[str, Any]]
+EstimateResultLike = Union[EstimateResult, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class Feature(Struct):
@@ -85,7 +86,7 @@ class Feature(Struct):
         self.value = value
 
 
-FeatureLike = Union[Feature, Tuple[str, float], Mapping[str, Any]]
+FeatureLike = Union[Feature, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class ValueCount(Struct):
@@ -105,7 +106,7 @@ class ValueCount(Struct):
         self.count = count
 
 
-ValueCountLike = Union[ValueCount, Tuple[str, int], Mapping[str, Any]]
+ValueCountLike = Union[ValueCount, Tuple[_hints.Name, _hints.Integer], Mapping[str, Any]]
 
 
 class Column(Struct):
@@ -141,7 +142,7 @@ class Column(Struct):
         self.values = values
 
 
-ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]
 
 
 class LabelPrediction(Struct):
@@ -167,7 +168,7 @@ class LabelPrediction(Struct):
         self.scores = scores
 
 
-LabelPredictionLike = Union[LabelPrediction, Tuple[str, str, Many[EstimateResultLike]], Mapping[str, Any]]
+LabelPredictionLike = Union[LabelPrediction, Tuple[_hints.Name, _hints.Name, Many[EstimateResultLike]], Mapping[str, Any]]
 
 
 class LabelExplanation(Struct):
@@ -191,7 +192,7 @@ class LabelExplanation(Struct):
         self.neighbors = neighbors
 
 
-LabelExplanationLike = Union[LabelExplanation, Tuple[str, float, Many[FeatureLike], Many[IdWithScoreLike]], Mapping[str, Any]]
+LabelExplanationLike = Union[LabelExplanation, Tuple[_hints.Name, _hints.Number, Many[FeatureLike], Many[IdWithScoreLike]], Mapping[str, Any]]
 
 
 class LabelQuality(Struct):
@@ -219,7 +220,7 @@ class LabelQuality(Struct):
         self.recall = recall
 
 
-LabelQualityLike = Union[LabelQuality, Tuple[str, int, int, int, float, float], Mapping[str, Any]]
+LabelQualityLike = Union[LabelQuality, Tuple[_hints.Name, _hints.Integer, _hints.Integer, _hints.Integer, _hints.Number, _hints.Number], Mapping[str, Any]]
 
 
 class Confusion(Struct):
@@ -241,7 +242,7 @@ class Confusion(Struct):
         self.count = count
 
 
-ConfusionLike = Union[Confusion, Tuple[str, str, int], Mapping[str, Any]]
+ConfusionLike = Union[Confusion, Tuple[_hints.Name, _hints.Name, _hints.Integer], Mapping[str, Any]]
 
 
 class ClassifierWindow(Struct):
@@ -273,7 +274,7 @@ class ClassifierWindow(Struct):
         self.confusion = confusion
 
 
-ClassifierWindowLike = Union[ClassifierWindow, Tuple[int, int, float, float, Many[LabelQualityLike], Many[ConfusionLike]], Mapping[str, Any]]
+ClassifierWindowLike = Union[ClassifierWindow, Tuple[_hints.Integer, _hints.Integer, _hints.Number, _hints.Number, Many[LabelQualityLike], Many[ConfusionLike]], Mapping[str, Any]]
 
 
 class ClassifierPoint(Struct):
@@ -303,7 +304,7 @@ class ClassifierPoint(Struct):
         self.drifts = drifts
 
 
-ClassifierPointLike = Union[ClassifierPoint, Tuple[float, int, int, float, int], Mapping[str, Any]]
+ClassifierPointLike = Union[ClassifierPoint, Tuple[_hints.Number, _hints.Integer, _hints.Integer, _hints.Number, _hints.Integer], Mapping[str, Any]]
 
 
 class ClassifierMistake(Struct):
@@ -329,7 +330,7 @@ class ClassifierMistake(Struct):
         self.features = features
 
 
-ClassifierMistakeLike = Union[ClassifierMistake, Tuple[float, DatumLike, str, str, Many[FeatureLike]], Mapping[str, Any]]
+ClassifierMistakeLike = Union[ClassifierMistake, Tuple[_hints.Number, _hints.Row, _hints.Name, _hints.Name, Many[FeatureLike]], Mapping[str, Any]]
 
 
 class ClassifierEvaluation(Struct):
@@ -371,4 +372,4 @@ class ClassifierEvaluation(Struct):
         self.mistakes = mistakes
 
 
-ClassifierEvaluationLike = Union[ClassifierEvaluation, Tuple[int, int, float, float, Many[LabelQualityLike], Many[ConfusionLike], ClassifierWindowLike, ClassifierWindowLike, Many[ClassifierPointLike], int, Many[ClassifierMistakeLike]], Mapping[str, Any]]
+ClassifierEvaluationLike = Union[ClassifierEvaluation, Tuple[_hints.Integer, _hints.Integer, _hints.Number, _hints.Number, Many[LabelQualityLike], Many[ConfusionLike], ClassifierWindowLike, ClassifierWindowLike, Many[ClassifierPointLike], _hints.Integer, Many[ClassifierMistakeLike]], Mapping[str, Any]]

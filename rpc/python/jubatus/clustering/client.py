@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service clustering."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -63,7 +64,7 @@ class Clustering(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_k_center", [], TList(TDatum()), [])
 
-    def get_nearest_cluster(self, point: DatumLike) -> ClusterDistance:
+    def get_nearest_cluster(self, point: _hints.Row) -> ClusterDistance:
         """Returns the number of the cluster nearest to a datum, and its distance.
 
         Args:
@@ -75,7 +76,7 @@ class Clustering(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_nearest_cluster", [point], TUserDef(ClusterDistance), [TDatum()])
 
-    def get_nearest_center(self, point: DatumLike) -> Datum:
+    def get_nearest_center(self, point: _hints.Row) -> Datum:
         """Returns the cluster center nearest to a datum.
 
         Args:
@@ -87,7 +88,7 @@ class Clustering(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_nearest_center", [point], TDatum(), [TDatum()])
 
-    def get_nearest_members(self, point: DatumLike) -> List[WeightedDatum]:
+    def get_nearest_members(self, point: _hints.Row) -> List[WeightedDatum]:
         """Returns the members of the cluster nearest to a datum, with their data.
 
         Args:
@@ -99,7 +100,7 @@ class Clustering(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_nearest_members", [point], TList(TUserDef(WeightedDatum)), [TDatum()])
 
-    def get_nearest_members_light(self, point: DatumLike) -> List[WeightedIndex]:
+    def get_nearest_members_light(self, point: _hints.Row) -> List[WeightedIndex]:
         """Returns the members of the cluster nearest to a datum, by their ids.
 
         Args:

@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -25,7 +26,7 @@ class ValueCount(Struct):
         self.count = count
 
 
-ValueCountLike = Union[ValueCount, Tuple[str, int], Mapping[str, Any]]
+ValueCountLike = Union[ValueCount, Tuple[_hints.Name, _hints.Integer], Mapping[str, Any]]
 
 
 class Column(Struct):
@@ -61,7 +62,7 @@ class Column(Struct):
         self.values = values
 
 
-ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]
 
 
 class IndexedPoint(Struct):
@@ -81,7 +82,7 @@ class IndexedPoint(Struct):
         self.point = point
 
 
-IndexedPointLike = Union[IndexedPoint, Tuple[str, DatumLike], Mapping[str, Any]]
+IndexedPointLike = Union[IndexedPoint, Tuple[_hints.Name, _hints.Row], Mapping[str, Any]]
 
 
 class ClusterDistance(Struct):
@@ -101,7 +102,7 @@ class ClusterDistance(Struct):
         self.distance = distance
 
 
-ClusterDistanceLike = Union[ClusterDistance, Tuple[int, float], Mapping[str, Any]]
+ClusterDistanceLike = Union[ClusterDistance, Tuple[_hints.Integer, _hints.Number], Mapping[str, Any]]
 
 
 class WeightedDatum(Struct):
@@ -121,7 +122,7 @@ class WeightedDatum(Struct):
         self.point = point
 
 
-WeightedDatumLike = Union[WeightedDatum, Tuple[float, DatumLike], Mapping[str, Any]]
+WeightedDatumLike = Union[WeightedDatum, Tuple[_hints.Number, _hints.Row], Mapping[str, Any]]
 
 
 class WeightedIndex(Struct):
@@ -141,4 +142,4 @@ class WeightedIndex(Struct):
         self.id = id
 
 
-WeightedIndexLike = Union[WeightedIndex, Tuple[float, str], Mapping[str, Any]]
+WeightedIndexLike = Union[WeightedIndex, Tuple[_hints.Number, _hints.Name], Mapping[str, Any]]

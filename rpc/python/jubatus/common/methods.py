@@ -3,6 +3,7 @@
 
 from typing import Any, Dict
 
+from . import _hints
 from .types import TBool, TMap, TString
 
 _QUERIES = {"classify", "estimate"}  # the methods that take a table and change nothing
@@ -88,7 +89,7 @@ class Methods:
         return self.jubatus_client.call(
             "get_config", [], TString(), [])
 
-    def save(self, id: str) -> Dict[str, str]:
+    def save(self, id: _hints.Name) -> Dict[str, str]:
         """Saves the model to a file on each server.
 
         Args:
@@ -100,7 +101,7 @@ class Methods:
         return self.jubatus_client.call(
             "save", [id], TMap(TString(), TString()), [TString()])
 
-    def load(self, id: str) -> bool:
+    def load(self, id: _hints.Name) -> bool:
         """Replaces the model by one that was saved on the same server.
 
         Args:

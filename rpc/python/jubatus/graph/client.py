@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service graph."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -24,7 +25,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "create_node", [], TString(), [])
 
-    def remove_node(self, node_id: str) -> bool:
+    def remove_node(self, node_id: _hints.Name) -> bool:
         """Deletes a node, which must not have edges.
 
         Args:
@@ -36,7 +37,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "remove_node", [node_id], TBool(), [TString()])
 
-    def update_node(self, node_id: str, property: Mapping[str, str]) -> bool:
+    def update_node(self, node_id: _hints.Name, property: Mapping[Any, _hints.Name]) -> bool:
         """Replaces the properties of a node; from edition 2 on, it also creates the node.
 
         Args:
@@ -49,7 +50,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "update_node", [node_id, property], TBool(), [TString(), TMap(TString(), TString())])
 
-    def create_edge(self, node_id: str, e: EdgeLike) -> int:
+    def create_edge(self, node_id: _hints.Name, e: EdgeLike) -> int:
         """Adds an edge between two nodes; from edition 2 on, it also creates them.
 
         Args:
@@ -62,7 +63,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "create_edge", [node_id, e], TInt(False, 8), [TString(), TUserDef(Edge)])
 
-    def update_edge(self, node_id: str, edge_id: int, e: EdgeLike) -> bool:
+    def update_edge(self, node_id: _hints.Name, edge_id: _hints.Integer, e: EdgeLike) -> bool:
         """Replaces the properties of an edge.
 
         Args:
@@ -76,7 +77,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "update_edge", [node_id, edge_id, e], TBool(), [TString(), TInt(False, 8), TUserDef(Edge)])
 
-    def remove_edge(self, node_id: str, edge_id: int) -> bool:
+    def remove_edge(self, node_id: _hints.Name, edge_id: _hints.Integer) -> bool:
         """Deletes an edge.
 
         Args:
@@ -89,7 +90,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "remove_edge", [node_id, edge_id], TBool(), [TString(), TInt(False, 8)])
 
-    def get_centrality(self, node_id: str, centrality_type: int, query: PresetQueryLike) -> float:
+    def get_centrality(self, node_id: _hints.Name, centrality_type: _hints.Integer, query: PresetQueryLike) -> float:
         """Returns how central a node is.
 
         Args:
@@ -181,7 +182,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
 
-    def get_node(self, node_id: str) -> Node:
+    def get_node(self, node_id: _hints.Name) -> Node:
         """Returns a node.
 
         Args:
@@ -193,7 +194,7 @@ class Graph(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_node", [node_id], TUserDef(Node), [TString()])
 
-    def get_edge(self, node_id: str, edge_id: int) -> Edge:
+    def get_edge(self, node_id: _hints.Name, edge_id: _hints.Integer) -> Edge:
         """Returns an edge.
 
         Args:

@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -27,7 +28,7 @@ class Node(Struct):
         self.out_edges = out_edges
 
 
-NodeLike = Union[Node, Tuple[Mapping[str, str], Many[int], Many[int]], Mapping[str, Any]]
+NodeLike = Union[Node, Tuple[Mapping[Any, _hints.Name], Many[_hints.Integer], Many[_hints.Integer]], Mapping[str, Any]]
 
 
 class Edge(Struct):
@@ -49,7 +50,7 @@ class Edge(Struct):
         self.target = target
 
 
-EdgeLike = Union[Edge, Tuple[Mapping[str, str], str, str], Mapping[str, Any]]
+EdgeLike = Union[Edge, Tuple[Mapping[Any, _hints.Name], _hints.Name, _hints.Name], Mapping[str, Any]]
 
 
 class Query(Struct):
@@ -69,7 +70,7 @@ class Query(Struct):
         self.to_id = to_id
 
 
-QueryLike = Union[Query, Tuple[str, str], Mapping[str, Any]]
+QueryLike = Union[Query, Tuple[_hints.Name, _hints.Name], Mapping[str, Any]]
 
 
 class PresetQuery(Struct):
@@ -113,4 +114,4 @@ class ShortestPathQuery(Struct):
         self.query = query
 
 
-ShortestPathQueryLike = Union[ShortestPathQuery, Tuple[str, str, int, PresetQueryLike], Mapping[str, Any]]
+ShortestPathQueryLike = Union[ShortestPathQuery, Tuple[_hints.Name, _hints.Name, _hints.Integer, PresetQueryLike], Mapping[str, Any]]

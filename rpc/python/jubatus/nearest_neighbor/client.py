@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service nearest_neighbor."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -24,7 +25,7 @@ class NearestNeighbor(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
 
-    def set_row(self, id: str, d: DatumLike) -> bool:
+    def set_row(self, id: _hints.Name, d: _hints.Row) -> bool:
         """Adds or replaces a row.
 
         Args:
@@ -37,7 +38,7 @@ class NearestNeighbor(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "set_row", [id, d], TBool(), [TString(), TDatum()])
 
-    def neighbor_row_from_id(self, id: str, size: int) -> List[IdWithScore]:
+    def neighbor_row_from_id(self, id: _hints.Name, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows nearest to a row, with distances.
 
         Args:
@@ -50,7 +51,7 @@ class NearestNeighbor(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "neighbor_row_from_id", [id, size], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
 
-    def neighbor_row_from_datum(self, query: DatumLike, size: int) -> List[IdWithScore]:
+    def neighbor_row_from_datum(self, query: _hints.Row, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows nearest to a datum, with distances.
 
         Args:
@@ -63,7 +64,7 @@ class NearestNeighbor(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "neighbor_row_from_datum", [query, size], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4)])
 
-    def similar_row_from_id(self, id: str, ret_num: int) -> List[IdWithScore]:
+    def similar_row_from_id(self, id: _hints.Name, ret_num: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows most similar to a row.
 
         Args:
@@ -76,7 +77,7 @@ class NearestNeighbor(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_id", [id, ret_num], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
 
-    def similar_row_from_datum(self, query: DatumLike, ret_num: int) -> List[IdWithScore]:
+    def similar_row_from_datum(self, query: _hints.Row, ret_num: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows most similar to a datum.
 
         Args:

@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -25,7 +26,7 @@ class IdWithScore(Struct):
         self.score = score
 
 
-IdWithScoreLike = Union[IdWithScore, Tuple[str, float], Mapping[str, Any]]
+IdWithScoreLike = Union[IdWithScore, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class ValueCount(Struct):
@@ -45,7 +46,7 @@ class ValueCount(Struct):
         self.count = count
 
 
-ValueCountLike = Union[ValueCount, Tuple[str, int], Mapping[str, Any]]
+ValueCountLike = Union[ValueCount, Tuple[_hints.Name, _hints.Integer], Mapping[str, Any]]
 
 
 class Column(Struct):
@@ -81,4 +82,4 @@ class Column(Struct):
         self.values = values
 
 
-ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]

@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service recommender."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -15,7 +16,7 @@ class Recommender(jubatus.common.ClientBase):
 
     SERVICE = "recommender"
 
-    def clear_row(self, id: str) -> bool:
+    def clear_row(self, id: _hints.Name) -> bool:
         """Deletes a row.
 
         Args:
@@ -27,7 +28,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear_row", [id], TBool(), [TString()])
 
-    def update_row(self, id: str, row: DatumLike) -> bool:
+    def update_row(self, id: _hints.Name, row: _hints.Row) -> bool:
         """Adds a row, or replaces the given values of one.
 
         Args:
@@ -49,7 +50,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
 
-    def recommend_from_id(self, id: str, size: int) -> List[IdWithScore]:
+    def recommend_from_id(self, id: _hints.Name, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the best items that a user does not have; needs the method items.
 
         Args:
@@ -62,7 +63,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_id", [id, size], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
 
-    def recommend_from_id_among(self, id: str, size: int, items: Many[str]) -> List[IdWithScore]:
+    def recommend_from_id_among(self, id: _hints.Name, size: _hints.Integer, items: Many[_hints.Name]) -> List[IdWithScore]:
         """Returns the best of some items, like recommend_from_id.
 
         Args:
@@ -76,7 +77,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_id_among", [id, size, items], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4), TList(TString())])
 
-    def recommend_from_id_except(self, id: str, size: int, items: Many[str]) -> List[IdWithScore]:
+    def recommend_from_id_except(self, id: _hints.Name, size: _hints.Integer, items: Many[_hints.Name]) -> List[IdWithScore]:
         """Returns the best items except for some, like recommend_from_id.
 
         Args:
@@ -90,7 +91,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_id_except", [id, size, items], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4), TList(TString())])
 
-    def recommend_from_datum(self, row: DatumLike, size: int) -> List[IdWithScore]:
+    def recommend_from_datum(self, row: _hints.Row, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the best further items for a user with some items; needs the method items.
 
         Args:
@@ -103,7 +104,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_datum", [row, size], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4)])
 
-    def recommend_from_datum_among(self, row: DatumLike, size: int, items: Many[str]) -> List[IdWithScore]:
+    def recommend_from_datum_among(self, row: _hints.Row, size: _hints.Integer, items: Many[_hints.Name]) -> List[IdWithScore]:
         """Returns the best of some items, like recommend_from_datum.
 
         Args:
@@ -117,7 +118,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_datum_among", [row, size, items], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4), TList(TString())])
 
-    def recommend_from_datum_except(self, row: DatumLike, size: int, items: Many[str]) -> List[IdWithScore]:
+    def recommend_from_datum_except(self, row: _hints.Row, size: _hints.Integer, items: Many[_hints.Name]) -> List[IdWithScore]:
         """Returns the best items except for some, like recommend_from_datum.
 
         Args:
@@ -131,7 +132,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "recommend_from_datum_except", [row, size, items], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4), TList(TString())])
 
-    def delete_item(self, item: str) -> bool:
+    def delete_item(self, item: _hints.Name) -> bool:
         """Removes an item from all users; needs the method items.
 
         Args:
@@ -143,7 +144,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "delete_item", [item], TBool(), [TString()])
 
-    def complete_row_from_id(self, id: str) -> Datum:
+    def complete_row_from_id(self, id: _hints.Name) -> Datum:
         """Returns a row with the values it lacks filled in from similar rows.
 
         Args:
@@ -155,7 +156,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "complete_row_from_id", [id], TDatum(), [TString()])
 
-    def complete_row_from_datum(self, row: DatumLike) -> Datum:
+    def complete_row_from_datum(self, row: _hints.Row) -> Datum:
         """Returns a datum with the values it lacks filled in from similar rows.
 
         Args:
@@ -167,7 +168,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "complete_row_from_datum", [row], TDatum(), [TDatum()])
 
-    def similar_row_from_id(self, id: str, size: int) -> List[IdWithScore]:
+    def similar_row_from_id(self, id: _hints.Name, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows most similar to a row.
 
         Args:
@@ -180,7 +181,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_id", [id, size], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
 
-    def similar_row_from_id_and_score(self, id: str, score: float) -> List[IdWithScore]:
+    def similar_row_from_id_and_score(self, id: _hints.Name, score: _hints.Number) -> List[IdWithScore]:
         """Returns all rows that are at least so similar to a row.
 
         Args:
@@ -193,7 +194,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_id_and_score", [id, score], TList(TUserDef(IdWithScore)), [TString(), TFloat()])
 
-    def similar_row_from_id_and_rate(self, id: str, rate: float) -> List[IdWithScore]:
+    def similar_row_from_id_and_rate(self, id: _hints.Name, rate: _hints.Number) -> List[IdWithScore]:
         """Returns a share of all rows, those most similar to a row.
 
         Args:
@@ -206,7 +207,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_id_and_rate", [id, rate], TList(TUserDef(IdWithScore)), [TString(), TFloat()])
 
-    def similar_row_from_datum(self, row: DatumLike, size: int) -> List[IdWithScore]:
+    def similar_row_from_datum(self, row: _hints.Row, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows most similar to a datum.
 
         Args:
@@ -219,7 +220,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_datum", [row, size], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4)])
 
-    def similar_row_from_datum_and_score(self, row: DatumLike, score: float) -> List[IdWithScore]:
+    def similar_row_from_datum_and_score(self, row: _hints.Row, score: _hints.Number) -> List[IdWithScore]:
         """Returns all rows that are at least so similar to a datum.
 
         Args:
@@ -232,7 +233,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_datum_and_score", [row, score], TList(TUserDef(IdWithScore)), [TDatum(), TFloat()])
 
-    def similar_row_from_datum_and_rate(self, row: DatumLike, rate: float) -> List[IdWithScore]:
+    def similar_row_from_datum_and_rate(self, row: _hints.Row, rate: _hints.Number) -> List[IdWithScore]:
         """Returns a share of all rows, those most similar to a datum.
 
         Args:
@@ -245,7 +246,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "similar_row_from_datum_and_rate", [row, rate], TList(TUserDef(IdWithScore)), [TDatum(), TFloat()])
 
-    def decode_row(self, id: str) -> Datum:
+    def decode_row(self, id: _hints.Name) -> Datum:
         """Returns the data of a row.
 
         Args:
@@ -266,7 +267,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "get_all_rows", [], TList(TString()), [])
 
-    def calc_similarity(self, lhs: DatumLike, rhs: DatumLike) -> float:
+    def calc_similarity(self, lhs: _hints.Row, rhs: _hints.Row) -> float:
         """Returns the similarity of two data.
 
         Args:
@@ -279,7 +280,7 @@ class Recommender(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "calc_similarity", [lhs, rhs], TFloat(), [TDatum(), TDatum()])
 
-    def calc_l2norm(self, row: DatumLike) -> float:
+    def calc_l2norm(self, row: _hints.Row) -> float:
         """Returns the norm of a datum.
 
         Args:

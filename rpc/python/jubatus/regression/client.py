@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service regression."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -27,7 +28,7 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "train", [train_data], TInt(True, 4), [TList(TUserDef(ScoredDatum))])
 
-    def estimate(self, estimate_data: Many[DatumLike]) -> List[float]:
+    def estimate(self, estimate_data: _hints.Rows) -> List[float]:
         """Predicts the value of each datum.
 
         Args:
@@ -39,7 +40,7 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "estimate", [estimate_data], TList(TFloat()), [TList(TDatum())])
 
-    def predict(self, data: DatumLike) -> ValuePrediction:
+    def predict(self, data: _hints.Row) -> ValuePrediction:
         """Predicts a value that will be known later, and keeps the datum for the method label.
 
         Args:
@@ -51,7 +52,7 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "predict", [data], TUserDef(ValuePrediction), [TDatum()])
 
-    def label(self, id: str, label: float) -> float:
+    def label(self, id: _hints.Name, label: _hints.Number) -> float:
         """Sets the right value of a datum given to predict: scores the prediction, then learns.
 
         Args:
@@ -64,7 +65,7 @@ class Regression(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "label", [id, label], TFloat(), [TString(), TFloat()])
 
-    def explain(self, data: DatumLike) -> ValueExplanation:
+    def explain(self, data: _hints.Row) -> ValueExplanation:
         """Returns what a predicted value consists of.
 
         Args:

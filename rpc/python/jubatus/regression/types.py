@@ -4,6 +4,7 @@
 from typing import Any, Dict, List, Mapping, Tuple, Union
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -25,7 +26,7 @@ class IdWithScore(Struct):
         self.score = score
 
 
-IdWithScoreLike = Union[IdWithScore, Tuple[str, float], Mapping[str, Any]]
+IdWithScoreLike = Union[IdWithScore, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class ScoredDatum(Struct):
@@ -45,7 +46,7 @@ class ScoredDatum(Struct):
         self.data = data
 
 
-ScoredDatumLike = Union[ScoredDatum, Tuple[float, DatumLike], Mapping[str, Any]]
+ScoredDatumLike = Union[ScoredDatum, Tuple[_hints.Number, _hints.Row], Mapping[str, Any]]
 
 
 class Feature(Struct):
@@ -65,7 +66,7 @@ class Feature(Struct):
         self.value = value
 
 
-FeatureLike = Union[Feature, Tuple[str, float], Mapping[str, Any]]
+FeatureLike = Union[Feature, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class ValueCount(Struct):
@@ -85,7 +86,7 @@ class ValueCount(Struct):
         self.count = count
 
 
-ValueCountLike = Union[ValueCount, Tuple[str, int], Mapping[str, Any]]
+ValueCountLike = Union[ValueCount, Tuple[_hints.Name, _hints.Integer], Mapping[str, Any]]
 
 
 class Column(Struct):
@@ -121,7 +122,7 @@ class Column(Struct):
         self.values = values
 
 
-ColumnLike = Union[Column, Tuple[str, str, bool, int, float, float, int, Many[ValueCountLike]], Mapping[str, Any]]
+ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]
 
 
 class ValuePrediction(Struct):
@@ -141,7 +142,7 @@ class ValuePrediction(Struct):
         self.value = value
 
 
-ValuePredictionLike = Union[ValuePrediction, Tuple[str, float], Mapping[str, Any]]
+ValuePredictionLike = Union[ValuePrediction, Tuple[_hints.Name, _hints.Number], Mapping[str, Any]]
 
 
 class ValueExplanation(Struct):
@@ -163,7 +164,7 @@ class ValueExplanation(Struct):
         self.neighbors = neighbors
 
 
-ValueExplanationLike = Union[ValueExplanation, Tuple[float, Many[FeatureLike], Many[IdWithScoreLike]], Mapping[str, Any]]
+ValueExplanationLike = Union[ValueExplanation, Tuple[_hints.Number, Many[FeatureLike], Many[IdWithScoreLike]], Mapping[str, Any]]
 
 
 class RegressionWindow(Struct):
@@ -189,7 +190,7 @@ class RegressionWindow(Struct):
         self.rmse = rmse
 
 
-RegressionWindowLike = Union[RegressionWindow, Tuple[int, float, float], Mapping[str, Any]]
+RegressionWindowLike = Union[RegressionWindow, Tuple[_hints.Integer, _hints.Number, _hints.Number], Mapping[str, Any]]
 
 
 class RegressionPoint(Struct):
@@ -215,7 +216,7 @@ class RegressionPoint(Struct):
         self.drifts = drifts
 
 
-RegressionPointLike = Union[RegressionPoint, Tuple[float, int, float, float, int], Mapping[str, Any]]
+RegressionPointLike = Union[RegressionPoint, Tuple[_hints.Number, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer], Mapping[str, Any]]
 
 
 class RegressionMistake(Struct):
@@ -241,7 +242,7 @@ class RegressionMistake(Struct):
         self.features = features
 
 
-RegressionMistakeLike = Union[RegressionMistake, Tuple[float, DatumLike, float, float, Many[FeatureLike]], Mapping[str, Any]]
+RegressionMistakeLike = Union[RegressionMistake, Tuple[_hints.Number, _hints.Row, _hints.Number, _hints.Number, Many[FeatureLike]], Mapping[str, Any]]
 
 
 class RegressionEvaluation(Struct):
@@ -277,4 +278,4 @@ class RegressionEvaluation(Struct):
         self.mistakes = mistakes
 
 
-RegressionEvaluationLike = Union[RegressionEvaluation, Tuple[int, float, float, RegressionWindowLike, RegressionWindowLike, Many[RegressionPointLike], int, Many[RegressionMistakeLike]], Mapping[str, Any]]
+RegressionEvaluationLike = Union[RegressionEvaluation, Tuple[_hints.Integer, _hints.Number, _hints.Number, RegressionWindowLike, RegressionWindowLike, Many[RegressionPointLike], _hints.Integer, Many[RegressionMistakeLike]], Mapping[str, Any]]

@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service stat."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -15,7 +16,7 @@ class Stat(jubatus.common.ClientBase):
 
     SERVICE = "stat"
 
-    def push(self, key: str, value: float) -> bool:
+    def push(self, key: _hints.Name, value: _hints.Number) -> bool:
         """Adds a value to a key.
 
         Args:
@@ -28,7 +29,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "push", [key, value], TBool(), [TString(), TFloat()])
 
-    def sum(self, key: str) -> float:
+    def sum(self, key: _hints.Name) -> float:
         """Returns the sum of a key's values.
 
         Args:
@@ -40,7 +41,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "sum", [key], TFloat(), [TString()])
 
-    def stddev(self, key: str) -> float:
+    def stddev(self, key: _hints.Name) -> float:
         """Returns the standard deviation of a key's values.
 
         Args:
@@ -52,7 +53,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "stddev", [key], TFloat(), [TString()])
 
-    def max(self, key: str) -> float:
+    def max(self, key: _hints.Name) -> float:
         """Returns the largest of a key's values.
 
         Args:
@@ -64,7 +65,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "max", [key], TFloat(), [TString()])
 
-    def min(self, key: str) -> float:
+    def min(self, key: _hints.Name) -> float:
         """Returns the smallest of a key's values.
 
         Args:
@@ -76,7 +77,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "min", [key], TFloat(), [TString()])
 
-    def entropy(self, key: str) -> float:
+    def entropy(self, key: _hints.Name) -> float:
         """Returns how evenly the values are distributed over all keys.
 
         Args:
@@ -88,7 +89,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "entropy", [key], TFloat(), [TString()])
 
-    def moment(self, key: str, degree: int, center: float) -> float:
+    def moment(self, key: _hints.Name, degree: _hints.Integer, center: _hints.Number) -> float:
         """Returns a moment of a key's values about a center.
 
         Args:
@@ -111,7 +112,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "clear", [], TBool(), [])
 
-    def count(self, key: str) -> int:
+    def count(self, key: _hints.Name) -> int:
         """Returns how many values a key has in the window.
 
         Args:
@@ -123,7 +124,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "count", [key], TInt(False, 8), [TString()])
 
-    def mean(self, key: str) -> float:
+    def mean(self, key: _hints.Name) -> float:
         """Returns the mean of a key's values.
 
         Args:
@@ -135,7 +136,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "mean", [key], TFloat(), [TString()])
 
-    def quantile(self, key: str, probability: float) -> float:
+    def quantile(self, key: _hints.Name, probability: _hints.Number) -> float:
         """Returns a quantile of a key's values.
 
         Args:
@@ -148,7 +149,7 @@ class Stat(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "quantile", [key, probability], TFloat(), [TString(), TFloat()])
 
-    def remove_key(self, key: str) -> bool:
+    def remove_key(self, key: _hints.Name) -> bool:
         """Deletes a key with its values.
 
         Args:

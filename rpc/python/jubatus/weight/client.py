@@ -1,9 +1,10 @@
 # Code generated from the service tables by go generate. DO NOT EDIT.
 """The client of the service weight."""
 
-from typing import Dict, List, Mapping
+from typing import Any, Dict, List, Mapping
 
 import jubatus.common
+from jubatus.common import _hints
 from jubatus.common.datum import Datum, DatumLike
 from jubatus.common.types import *
 
@@ -15,7 +16,7 @@ class Weight(jubatus.common.ClientBase):
 
     SERVICE = "weight"
 
-    def update(self, d: DatumLike) -> List[Feature]:
+    def update(self, d: _hints.Row) -> List[Feature]:
         """Counts a datum as a document and returns its features.
 
         Args:
@@ -27,7 +28,7 @@ class Weight(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "update", [d], TList(TUserDef(Feature)), [TDatum()])
 
-    def calc_weight(self, d: DatumLike) -> List[Feature]:
+    def calc_weight(self, d: _hints.Row) -> List[Feature]:
         """Returns the features of a datum without counting it.
 
         Args:
