@@ -14,7 +14,7 @@ import (
 
 //go:generate go run ./internal/generate
 
-//go:embed pyproject.toml msgpackrpc.py jubatus/*.py jubatus/py.typed jubatus/*/*.py
+//go:embed LICENSE pyproject.toml msgpackrpc.py jubatus/*.py jubatus/py.typed jubatus/*/*.py
 var files embed.FS
 
 // Zip returns the client in a given version as a zip file. Python imports the

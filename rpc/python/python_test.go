@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"io"
+	"os"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/version"
@@ -59,5 +60,16 @@ func TestVersionInTheRepository(t *testing.T) {
 		if text, err := files.ReadFile(name); err != nil || !bytes.Contains(text, []byte(line+version.Program+`"`)) {
 			t.Errorf("%s lacks the version %s: %v", name, version.Program, err)
 		}
+	}
+}
+
+// pip and go:embed only see this folder, so it has a copy of the license.
+func TestLicense(t *testing.T) {
+	want, err := os.ReadFile("../../LICENSE")
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got, err := files.ReadFile("LICENSE"); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("LICENSE differs from that of the repository: %v", err)
 	}
 }
