@@ -25,7 +25,7 @@ def declare_rare(columns: Columns, learned: Sequence[Any], declared: Dict[str, A
     if columns.zeros is None:
         return True
 
-    numbers = sorted((each for each in learned if each.kind == "number"), key=lambda each: -each.count)
+    numbers = sorted((each for each in learned if each.kind == "number"), key=lambda each: -int(each.count))
     inputs = set(columns.names or ())
     unnested = [each.key for each in numbers if each.key in inputs or len(_roots(each.key)) == 1]
     rare = [key for key in unnested if key not in columns.zeros]

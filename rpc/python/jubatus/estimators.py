@@ -75,6 +75,7 @@ def _declarable(config: Any) -> Optional[Dict[str, Any]]:
 class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE: Any = None
     _CONFIG: Mapping[str, Any] = {}
+    _declared: Optional[Dict[str, Any]]  # the configuration, if it can declare columns
 
     def __init__(self, config: Union[Mapping[str, Any], _modelfile.Path, None] = None, passes: Optional[int] = None,
                  shuffle: bool = True, program: Optional[_modelfile.Path] = None) -> None:
