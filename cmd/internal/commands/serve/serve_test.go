@@ -64,6 +64,7 @@ options:
       --keep_every              time between versions of a standalone model that changes, such as 10m; the state directory remembers it (string [=])
       --keep_for                time for which versions are kept, such as 30d, or 0 for none; the state directory remembers it (string [=])
       --replace_config          if the cluster has another configuration than configpath, wait until no server uses it, and replace it
+      --owned                   choose a free port, write it to the socket on standard input, and end with that socket or the parent process instead of on signals
   -?, --help                    print this message
 `
 
