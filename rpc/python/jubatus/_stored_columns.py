@@ -27,7 +27,7 @@ def declare_rare(columns: Columns, learned: Sequence[Any], declared: Dict[str, A
 
     numbers = sorted((each for each in learned if each.kind == "number"), key=lambda each: -int(each.count))
     inputs = set(columns.names or ())
-    unnested = [each.key for each in numbers if each.key in inputs or len(_roots(each.key)) == 1]
+    unnested = [each.key for each in numbers if each.key in inputs or len(roots(each.key)) == 1]
     rare = [key for key in unnested if key not in columns.zeros]
     for key in rare[:_MAX_RARE]:
         declared.setdefault(key, {"kind": "number", "missing": [_ZERO], "guessed": True})
@@ -83,7 +83,7 @@ class ModelColumns(Columns):
 
         given = set(table.names)
         enclosing = _all_roots(given)
-        missing = {key for key in self.common if key not in enclosing and not _roots(key) & given}
+        missing = {key for key in self.common if key not in enclosing and not roots(key) & given}
         if missing and table.ordered:
             raise ValueError("X lacks columns that the model has learned: " + _some(missing))
         if missing and given - self.known:  # dictionaries omit missing values
@@ -98,7 +98,7 @@ def _covers(recorded: Mapping[str, Any], keys: List[str]) -> bool:
     if recorded["names"] is None:
         return all(re.match(r"[0-9]+($|[/\[])", key) for key in keys)
     names = _all_roots(recorded["names"])
-    return all(_roots(key) & names for key in keys)
+    return all(roots(key) & names for key in keys)
 
 
 def _order(keys: List[str], declared: Mapping[str, Any]) -> Optional[List[str]]:
@@ -128,10 +128,10 @@ def _omits_zeros(declaration: Any) -> bool:
     return _ZERO in (_options(declaration).get("missing") or ())
 
 
-def _roots(key: str) -> Set[str]:
+def roots(key: str) -> Set[str]:
     """Returns the names of the columns from which a key may come: user/age is also a part of user."""
     return {key, *(key[:separator.start()] for separator in re.finditer(r"[/\[]", key))}
 
 
 def _all_roots(keys: Iterable[str]) -> Set[str]:
-    return {root for key in keys for root in _roots(key)}
+    return {root for key in keys for root in roots(key)}

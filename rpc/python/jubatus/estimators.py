@@ -9,7 +9,7 @@ import random
 import warnings
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _labels, _locks, _model, _modelfile, _stored_columns, _tables
+from . import _labels, _locks, _model, _modelfile, _stored_columns, _tables, _zones
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _values
@@ -199,6 +199,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             self._columns = columns
             self._declare(table)
             self._model = _model.Model(self._SERVICE, self._declared or config or self._CONFIG)
+            self._declare_zones(table)
         elif self._continue_file(config, table):
             self._publish_columns()
             return
@@ -254,6 +255,27 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         for name, kind in self._columns.declarations(table).items():
             if len(columns) < _MAX_DECLARATIONS:
                 columns.setdefault(self._key(name), kind)
+
+    def _declare_zones(self, table: _tables.Table) -> None:
+        """Replaces the empty model by one that knows the zones of undeclared columns, if the program accepts them."""
+        if self._declared is None:
+            return
+        columns = dict(self._declared["columns"])
+        for name, zone in _zones.of(table, self._columns).items():
+            # The declaration of an object, such as ignored, also applies to its members.
+            if not _stored_columns.roots(self._key(name)) & columns.keys():
+                columns[self._key(name)] = {"kind": "time", "zone": zone, "guessed": True}
+        if columns == self._declared["columns"]:
+            return
+
+        declared = dict(self._declared, columns=columns)
+        model = _model.Model(self._SERVICE, declared)
+        try:
+            model.client(self.program)
+        except _program.StartError:
+            return  # the program is older than 1.6.0 or lacks a zone; the next start reports any other cause
+        self._declared = declared
+        self._model = model
 
     def _key(self, name: str) -> str:
         """Returns the key for a column. None has that of the weights, and no two have the same."""

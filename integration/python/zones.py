@@ -1,0 +1,62 @@
+"""Tests that estimators declare the zones of their columns of times."""
+
+import json
+import unittest
+from unittest import mock
+
+import numpy as np
+import pandas as pd
+import polars
+import pyarrow
+
+from jubatus.estimators import JubatusClassifier
+
+NEW_YORK = "America/New_York"
+TIMES = pd.date_range("2024-02-01", periods=400, freq="7h", tz=NEW_YORK)
+OPEN = (TIMES.hour >= 8) & (TIMES.hour < 20)
+
+
+def frame(times):
+    return pd.DataFrame({"at": times})
+
+
+def zones(table, config=None):
+    model = JubatusClassifier(config).fit(table, OPEN)
+    columns = json.loads(model._client().get_config()).get("columns", {})
+    return {key: each["zone"] for key, each in columns.items() if "zone" in each}
+
+
+class Zones(unittest.TestCase):
+    def test_an_instant_has_one_answer(self):
+        model = JubatusClassifier().fit(frame(TIMES), OPEN)
+        self.assertGreater(model.score(frame(TIMES), OPEN), 0.95)
+        np.testing.assert_array_equal(model.predict_proba(frame(TIMES.tz_convert("Asia/Tokyo"))),
+                                      model.predict_proba(frame(TIMES)))
+
+    def test_declarations(self):
+        for i, (table, want) in enumerate([
+            (frame(TIMES.where(OPEN)), {"at": NEW_YORK}),
+            (polars.from_pandas(frame(TIMES)), {"at": NEW_YORK}),
+            (pyarrow.table(frame(TIMES)), {"at": NEW_YORK}),
+            (frame(TIMES.tz_convert("dateutil/Europe/Berlin")), {"at": "Europe/Berlin"}),
+            ([{"order": {"at": time}} for time in TIMES], {"order/at": NEW_YORK}),
+            (frame(TIMES.tz_convert("UTC")), {"at": "UTC"}),
+            (frame(TIMES.tz_convert("Asia/Kolkata").astype(str)), {"at": "+05:30"}),
+            (frame(TIMES.astype(str)), {}),
+            (frame(TIMES.tz_localize(None)), {}),
+            (frame([*TIMES[1:], TIMES[0].tz_convert("UTC")]), {}),
+        ]):
+            with self.subTest(i):
+                self.assertEqual(zones(table), want)
+
+    def test_the_configuration_decides(self):
+        config = {"edition": 3, "method": "adaptive", "columns": {"at": "time", "order": "ignored"}}
+        self.assertEqual(zones([{"at": time, "order": {"at": time}} for time in TIMES], config), {})
+
+    def test_a_zone_that_the_program_refuses(self):
+        with mock.patch("jubatus._zones._name", return_value="Mars/Olympus"):
+            self.assertEqual(zones(frame(TIMES)), {})
+
+
+if __name__ == "__main__":
+    unittest.main()
