@@ -68,8 +68,8 @@ class Model:
             _copied.add(self)
 
     def close(self) -> None:
-        """Ends the server."""
-        if self._program is not None:
+        """Ends the server, unless it is that of a parent process."""
+        if self._program is not None and self._has_own_server():
             self._client.get_client().close()
             self._program.stop()
 
