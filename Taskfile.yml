@@ -57,7 +57,7 @@ tasks:
       - .ci/run {{.CLI_ARGS}}
 
   release:
-    desc: Build archives, deb and rpm packages and the Python wheel in dist/
+    desc: Build archives, deb and rpm packages and Python wheels in dist/
     cmds:
       - .ci/release {{.CLI_ARGS}}
 
@@ -78,6 +78,21 @@ tasks:
     cmds:
       - .ci/install kafka
       - go test -count=1 -timeout 20m -v -run TestApacheKafka ./integration
+
+  spark:
+    desc: Run the Spark recipe of docs/python.md against a cluster; needs Java 17
+    env:
+      JUBATUS_TORTURE: "1"
+    cmds:
+      - .ci/install spark
+      - go test -count=1 -timeout 20m -v -run TestSparkRecipe ./integration
+
+  java:
+    desc: Generate the client of docs/java.md, and call a cluster with it; needs a JDK and Maven
+    env:
+      JUBATUS_TORTURE: "1"
+    cmds:
+      - go test -count=1 -timeout 20m -v -run TestJavaRecipe ./integration
 
   systemd:
     desc: Test the package under load on three machines with systemd, in namespaces of their own; needs root and mmdebstrap
