@@ -60,6 +60,10 @@ class Shared(unittest.TestCase):
             self.assertEqual(list(model.classes_), [*before, *"uvwxyz"])
             self.assertEqual(counts(model), dict.fromkeys(model.classes_, 1))
 
+    def test_a_refused_table_adds_no_class(self):
+        self.assertRaises(TypeError, self.model.partial_fit, [{"word": object()}], ["c"])
+        self.assertEqual(list(self.model.classes_), LABELS)
+
     def test_a_query_survives_fit(self):
         def rows():
             self.model.fit(ROWS, ["x", "y"])

@@ -302,9 +302,15 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         with _locks.of(self), _chunks.Spool() as examples:
             if not hasattr(self, "is_fitted_"):
                 self._forget()  # what a failed call has left
-            examples.extend(self._examples(X, y, sample_weight))
-            if classes is not None:
-                self._targets(_numpy.asarray(list(classes)))
+
+            before = self.__dict__.copy()
+            try:
+                examples.extend(self._examples(X, y, sample_weight))
+                if classes is not None:
+                    self._targets(_numpy.asarray(list(classes)))
+            except BaseException:
+                self.__dict__.update(before)  # a refused table adds no classes
+                raise
             self._train(examples, 1, bool(self.shuffle and self.__dict__.get("_declared")))
 
     def _ask(self, method: str, X: Any, convert: Callable[[List[Any]], Any]) -> Any:
