@@ -108,6 +108,11 @@ class Files(unittest.TestCase):
         model = JubatusRegressor.load(self.learn(nested.assign(id=range(150), y=X["petal_width"])))
         self.assertGreater(model.score(nested, X["petal_width"]), 0.85)
 
+    def test_numbered_columns_of_learn(self):
+        matrix = np.column_stack([np.zeros(150), X])  # learn leaves out the constant column
+        model = JubatusClassifier.load(self.learn(pd.DataFrame(matrix).assign(y=y)))
+        self.assertGreater(model.score(matrix, y), 0.9)
+
     def test_model_of_plain_calls(self):
         for config in {"edition": 3, "method": "adaptive"}, "../docs/examples/classifier/arow.json":
             with jubatus.local(config, "--datadir", str(self.folder), timeout=0) as services:

@@ -103,17 +103,21 @@ def _covers(recorded: Mapping[str, Any], keys: List[str]) -> bool:
 
 def _order(keys: List[str], declared: Mapping[str, Any]) -> Optional[List[str]]:
     """Returns the names for the columns of a matrix, or None if they are unknown."""
-    if keys and set(keys) == set(_numbers(0, len(keys))):
-        return _numbers(0, len(keys))
-
     # Only jubatus learn declares the target, and it keeps the order of its file.
     options = {key: _options(declaration) for key, declaration in declared.items()}
     inputs = [key for key, each in options.items() if not each.get("target") and each["kind"] != "weight"]
-    if not any(each.get("target") for each in options.values()) or not set(keys) <= set(inputs):
-        return None
+    complete = any(each.get("target") for each in options.values()) and set(keys) <= set(inputs)
+    if not complete:
+        return _consecutive(keys, 0)
     if all(key.isdigit() for key in inputs):  # LIBSVM text names its features in any order
-        return _numbers(1, len(inputs)) if set(inputs) == set(_numbers(1, len(inputs))) else None
+        return _consecutive(inputs, 0) or _consecutive(inputs, 1)
     return inputs
+
+
+def _consecutive(keys: List[str], first: int) -> Optional[List[str]]:
+    """Returns keys in their order if they are the numbers from first on, and otherwise None."""
+    numbers = _numbers(first, len(keys))
+    return numbers if keys and set(keys) == set(numbers) else None
 
 
 def _numbers(first: int, count: int) -> List[str]:
