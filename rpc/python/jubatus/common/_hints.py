@@ -26,6 +26,14 @@ class _SparkRow(Protocol):
     def asDict(self) -> Any: ...
 
 
+class _SparkVector(Protocol):
+    def toArray(self) -> Any: ...
+
+
+class _PydanticModel(Protocol):
+    def model_dump(self) -> Any: ...
+
+
 class _Dataclass(Protocol):
     __dataclass_fields__: ClassVar[Dict[str, Any]]
 
@@ -33,5 +41,5 @@ class _Dataclass(Protocol):
 Name = Union[str, SupportsIndex]  # a label, an id or a key
 Integer = Union[int, SupportsIndex]
 Number = Union[float, SupportsFloat]
-Row = Union[DatumLike, Mapping[Any, Any], _Array, _NamedTuple, _SparkRow, _Dataclass]
+Row = Union[DatumLike, Mapping[Any, Any], _Array, _NamedTuple, _SparkRow, _SparkVector, _PydanticModel, _Dataclass]
 Rows = Union[Row, Iterable[Row], _ArrowTable]
