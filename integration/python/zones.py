@@ -1,5 +1,6 @@
 """Tests that estimators declare the zones of their columns of times."""
 
+import collections
 import json
 import unittest
 from unittest import mock
@@ -10,6 +11,8 @@ import polars
 import pyarrow
 
 from jubatus.estimators import JubatusClassifier
+
+Order = collections.namedtuple("Order", "at")
 
 NEW_YORK = "America/New_York"
 TIMES = pd.date_range("2024-02-01", periods=400, freq="7h", tz=NEW_YORK)
@@ -40,6 +43,8 @@ class Zones(unittest.TestCase):
             (pyarrow.table(frame(TIMES)), {"at": NEW_YORK}),
             (frame(TIMES.tz_convert("dateutil/Europe/Berlin")), {"at": "Europe/Berlin"}),
             ([{"order": {"at": time}} for time in TIMES], {"order/at": NEW_YORK}),
+            ([{"order": Order(time)} for time in TIMES], {"order/at": NEW_YORK}),
+            ([{"size": {"x": 1, "y": 2}, "at": time} for time in TIMES.where(OPEN)], {"at": NEW_YORK}),
             (frame(TIMES.tz_convert("UTC")), {"at": "UTC"}),
             (frame(TIMES.tz_convert("Asia/Kolkata").astype(str)), {"at": "+05:30"}),
             (frame(TIMES.astype(str)), {}),

@@ -5,6 +5,7 @@ import re
 from typing import Any, Dict, Iterable, Mapping, Optional
 
 from ._tables import Columns, Table, _is_missing, _parts
+from .common import _nested
 
 _TIME = re.compile(r"\s*\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:[.,]\d+)?)? ?(?:Z|([-+]\d\d):?(\d\d)?)\s*")
 _DATEUTIL_FILE = re.compile(r"tzfile\('(?:.*/zoneinfo/)?([^/].*)'\)")
@@ -16,10 +17,14 @@ def of(table: Table, columns: Columns) -> Dict[str, str]:
         return {}
 
     zones: Dict[str, Optional[str]] = {}  # None once a key is known to have none
+    ruled_out = set()  # columns
     for part in _parts(table):
         for key, values in part:
-            _observe(zones, columns._name(key), values)
-        if len(zones) >= table.width and not any(zones.values()):
+            name = columns._name(key)
+            _observe(zones, name, values)
+            if name in zones and zones[name] is None:
+                ruled_out.add(name)
+        if len(ruled_out) == table.width:
             break
     return {key: zone for key, zone in sorted(zones.items()) if zone}
 
@@ -28,8 +33,9 @@ def _observe(zones: Dict[str, Optional[str]], key: str, values: Iterable[Any]) -
     for value in values:
         if key in zones and zones[key] is None:
             return
-        if isinstance(value, Mapping):
-            for name, member in value.items():
+        members = value if isinstance(value, Mapping) else _nested.struct(value)
+        if members is not None:
+            for name, member in members.items():
                 _observe(zones, "%s/%s" % (key, name), [member])
             continue
 
