@@ -202,7 +202,8 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
 		if otherZones {
-			n.log.Warn(path + " declares other time zones than the server's configuration, which still applies")
+			n.log.Warn(path + " declares other time zones than the server's configuration, which still applies. " +
+				"To use the file's zones, start a server from the file")
 		}
 	}, nil
 }

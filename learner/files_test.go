@@ -201,9 +201,7 @@ func TestLoadWithOtherZone(t *testing.T) {
 
 	classifier("").must(t, "load", "", "m")
 	classifier(`, "zone": "-04:00"`).must(t, "load", "", "m")
-	if _, failure := classifier(`, "zone": "UTC"`).call(t, "load", "", "m"); !strings.Contains(failure, "server config mismatched") {
-		t.Errorf("load: %q", failure)
-	}
+	classifier(`, "zone": "UTC"`).must(t, "load", "", "m")
 }
 
 // If servers have different data, a load without a member's file would lose some.

@@ -113,13 +113,9 @@ func (n *Node) fits(config string) bool {
 	return config == n.configText || durable.Keeps(n.opts.Type, config, n.config)
 }
 
-// fitsWithoutZones is like fits, but ignores time zones unless they conflict. "jubatus learn" declares zones from
+// fitsWithoutZones is like fits, but ignores time zones. "jubatus learn" declares zones from
 // release 1.6.0 on, and its files must still load into a server that has the configuration of an earlier run.
 func (n *Node) fitsWithoutZones(text string) bool {
-	learned, err := config.Parse([]byte(text))
-	if err != nil || declared.ZonesConflict(learned, n.config) {
-		return false
-	}
 	own, err := config.Parse([]byte(declared.WithoutZones(n.configText)))
 	return err == nil && durable.Keeps(n.opts.Type, declared.WithoutZones(text), own)
 }
