@@ -20,6 +20,9 @@ var seasonalZones = []string{
 	"Pacific/Auckland", "America/Santiago", "Asia/Jerusalem", "Africa/Cairo",
 }
 
+// yearRoundOffsets occur in seasonalZones, but far more often in places without daylight saving time, such as Brazil and Turkey.
+var yearRoundOffsets = []string{"-03:00", "+03:00"}
+
 // zoneEvidence has the zones that agree with the offsets of all times of a column so far.
 type zoneEvidence struct {
 	started  bool
@@ -64,17 +67,18 @@ func (e *zoneEvidence) start(first time.Time) {
 	}
 }
 
-// zone returns the zone of all times, or nil. If that is an offset, alternative may be a zone that has it for only part of the year.
+// zone returns the likeliest zone of all times, or nil. Times of one season fit both an offset and a zone with daylight
+// saving time, and alternative is then the other of these.
 func (e *zoneEvidence) zone() (zone, alternative *time.Location) {
 	switch {
 	case e.named != nil:
 		return e.named, nil
 	case e.fixed == time.UTC || len(e.seasonal) == 0:
 		return e.fixed, nil
-	case e.fixed == nil:
-		return e.seasonal[0], nil
+	case e.fixed != nil && slices.Contains(yearRoundOffsets, e.fixed.String()):
+		return e.fixed, e.seasonal[0]
 	}
-	return e.fixed, e.seasonal[0]
+	return e.seasonal[0], e.fixed
 }
 
 // inferZone returns the result of zoneEvidence.zone for the rows in memory. A time without an offset fits any zone.
@@ -99,7 +103,7 @@ func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
 		case s.stats[i].isUnixTime():
 			c.zone = time.UTC
 		default:
-			c.zone, c.seasonalZone = inferZone(t, i)
+			c.zone, c.otherZone = inferZone(t, i)
 		}
 	}
 }
@@ -107,9 +111,9 @@ func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
 // doubtfulZones returns warnings about the columns whose offset may be that of only one season.
 func (s *schema) doubtfulZones() (all []string) {
 	for _, c := range s.Columns {
-		if c.seasonalZone != nil && len(all) < display.MaxWarnings {
-			all = append(all, fmt.Sprintf("the model converts the times in the column %q to %s all year. If they follow daylight saving time, "+
-				"name their zone, as in --zone %s", display.Cut(c.Name, 40), c.zone, c.seasonalZone))
+		if c.otherZone != nil && len(all) < display.MaxWarnings {
+			all = append(all, fmt.Sprintf("the times in the column %q do not show whether they follow daylight saving time. "+
+				"The model converts them to %s; if that is wrong, name their zone, as in --zone %s", display.Cut(c.Name, 40), c.zone, c.otherZone))
 		}
 	}
 	return all
