@@ -90,3 +90,22 @@ func TestFolderAroundTheTableIsNoColumn(t *testing.T) {
 		t.Errorf("the output has the columns %q", records[0])
 	}
 }
+
+func TestListedFilesWithoutHeaderKeepTheirWidth(t *testing.T) {
+	shops(t, ".csv", func(label string) string { return strings.Repeat("1,"+label+"\n2,"+label+"\n", 20) })
+	const north, south = "t/shop=north/part-1.csv", "t/shop=south/part-0.csv"
+
+	p := outcomes(t, "", north, south, "--label", "2", "--linear", "--out", "listed")
+	if !strings.Contains(fmt.Sprint(p.Warnings), `"shop"`) {
+		t.Errorf("the warnings are %q", p.Warnings)
+	}
+	outcomes(t, "", north, south, "--from", "listed.jubatus", "--out", "listed")
+	outcomes(t, "shop,label\n1,a\n2,b\n1,a\n", "-", "--label", "label", "--linear", "--out", "header")
+	outcomes(t, "", "t", "--label", "2", "--linear", "--out", "folder")
+
+	for model, want := range map[string]bool{"listed": false, "header": false, "folder": true} {
+		if records, _ := predicted(t, "", model+".jubatus", south); slices.Contains(records[1], "south") != want {
+			t.Errorf("%s: the output has the row %q", model, records[1])
+		}
+	}
+}

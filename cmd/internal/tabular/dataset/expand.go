@@ -32,6 +32,7 @@ type omission struct {
 type Part struct {
 	Path      string
 	size      int64
+	listed    bool // whether the user has named the file itself
 	partition []partition
 	before    int // the lines of the earlier parts; set when it is opened
 }
@@ -104,7 +105,7 @@ func (l *Listing) addName(name string, inList bool, format Format) error {
 	case info.IsDir():
 		return l.addFolder(name, format)
 	default:
-		part := Part{Path: name, partition: partitionsOf(filepath.Dir(name), true)}
+		part := Part{Path: name, listed: true, partition: partitionsOf(filepath.Dir(name), true)}
 		if info.Mode().IsRegular() {
 			part.size = info.Size()
 		}

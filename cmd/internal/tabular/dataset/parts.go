@@ -34,7 +34,7 @@ type chain struct {
 
 // OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
-	o.Lazy = false                          // a plain line has the columns of its own file
+	o.Lazy = false // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
 	d.complete, o.Complete = o.Complete, nil
@@ -93,7 +93,28 @@ func (c *chain) openNext() (err error) {
 	if r.sparse != nil && c.sparse == nil {
 		c.names, c.sparse = []string{"label"}, newSparseRow(c.Reader, o)
 	}
+	if part.listed && !r.named && r.sparse == nil {
+		c.dropUnlearnedPartitions(part)
+	}
 	return c.compare(part.Path, r)
+}
+
+// dropUnlearnedPartitions is for a file without a header. Its columns are matched with a model's by position, so it keeps
+// only the partitions that the model has learned with such files.
+func (c *chain) dropUnlearnedPartitions(part *Part) {
+	known := c.options.Names
+	byPosition := slices.Contains(known, "column1") || slices.Contains(known, "column2") // one of them may be the label
+
+	var kept []partition
+	for _, p := range part.partition {
+		note := fmt.Sprintf("files without a header do not get the column %q from their paths; to add it, name the table's folder", short(p.column))
+		if byPosition && slices.Contains(known, p.column) {
+			kept = append(kept, p)
+		} else if !slices.Contains(c.remarks, note) {
+			c.remarks = append(c.remarks, note)
+		}
+	}
+	part.partition = kept
 }
 
 // compare checks that a part fits the first one.
