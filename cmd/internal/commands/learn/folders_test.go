@@ -66,6 +66,7 @@ func TestSkippedFilesAreNamed(t *testing.T) {
 	shops(t, ".csv", csvRows)
 	err := errors.Join(
 		os.Symlink("shop=north", "t/latest"), os.Symlink("..", "t/up"), os.Symlink("../t", "elsewhere/back"), os.Symlink("gone", "t/broken"),
+		os.MkdirAll("lakes/orders/_delta_log", 0o700), os.WriteFile("lakes/a.csv", []byte(csvRows("2")), 0o600), os.Symlink("../lakes", "t/source"),
 		os.WriteFile("t/_old.csv", []byte(csvRows("2")), 0o600), os.WriteFile("t/schema.json", []byte("{}"), 0o600))
 	if err != nil {
 		t.Fatal(err)
@@ -75,7 +76,7 @@ func TestSkippedFilesAreNamed(t *testing.T) {
 	if n := p.Results[0].Learned.Examples; n != 80 {
 		t.Errorf("%d rows are learned", n)
 	}
-	for _, name := range []string{"t/latest", "t/up", "t/shop=south/back", "t/broken", "t/_old.csv", "t/schema.json"} {
+	for _, name := range []string{"t/latest", "t/up", "t/shop=south/back", "t/broken", "t/source", "t/_old.csv", "t/schema.json"} {
 		if !strings.Contains(fmt.Sprint(p.Warnings), name) {
 			t.Errorf("the warnings lack %s: %q", name, p.Warnings)
 		}

@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -21,6 +22,8 @@ var lakes = []struct {
 	{"Apache Hive with transactions", []string{"base_[0-9]*"}},
 }
 
+var errLake = errors.New("whose files also have deleted rows; export it first")
+
 // checkLake returns an error if a folder is a table of one of the lakes.
 func checkLake(dir string) error {
 	for _, lake := range lakes {
@@ -30,7 +33,7 @@ func checkLake(dir string) error {
 			found = found && len(matches) > 0
 		}
 		if found {
-			return fmt.Errorf("%s is a table of %s, whose files also have deleted rows; export it first", dir, lake.name)
+			return fmt.Errorf("%s is a table of %s, %w", dir, lake.name, errLake)
 		}
 	}
 	return nil

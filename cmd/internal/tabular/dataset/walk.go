@@ -1,6 +1,7 @@
 package dataset
 
 import (
+	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -69,12 +70,24 @@ func (w *walker) follow(name string) error {
 	resolved, err := realPath(path)
 	switch {
 	case err == nil:
-		return w.visit(name, resolved)
+		return w.visitTarget(name, resolved)
 	case slices.Contains(Formats(), Format(typeOf(path))): // a part is missing
 		return &fs.PathError{Op: "open", Path: path, Err: err}
 	}
 	w.listing.skip("broken links", path)
 	return nil
+}
+
+// visitTarget is visit for a link. It skips a folder that cannot be read, which may have nothing to do with the table.
+func (w *walker) visitTarget(name, resolved string) error {
+	files, links := w.files, w.links
+	err := w.visit(name, resolved)
+	if errors.Is(err, errLake) || errors.Is(err, fs.ErrPermission) {
+		w.files, w.links = files, links
+		w.listing.skip("links to folders that cannot be read", filepath.Join(w.root, name)+" ("+err.Error()+")")
+		return nil
+	}
+	return err
 }
 
 // enter visits the entries of a folder, given its name and its real path.
