@@ -110,3 +110,16 @@ func TestListedFilesWithoutHeaderKeepTheirWidth(t *testing.T) {
 		}
 	}
 }
+
+// DVC and git-annex store parts with equal contents as links to one file.
+func TestPartsCanShareTheirContent(t *testing.T) {
+	shops(t, ".csv", csvRows)
+	err := errors.Join(os.WriteFile("blob", []byte(csvRows("1")), 0o600), os.Symlink("../blob", "t/a.csv"), os.Symlink("../blob", "t/b.csv"),
+		os.Symlink("shop=north/part-1.csv", "t/latest.csv"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if n := outcomes(t, "", "t", "--label", "label", "--linear").Results[0].Learned.Examples; n != 160 {
+		t.Errorf("%d rows are learned, want 160", n)
+	}
+}

@@ -28,12 +28,12 @@ type walker struct {
 	listing *Listing // gets what is skipped
 	root    string
 	pattern []string        // the segments that names must match; empty for all names
-	seen    map[string]bool // the real paths of the folders and files so far
+	seen    map[string]bool // the real paths of the folders so far and of their entries, but not of linked files, which equal parts can share
 	links   []string        // that have not been followed yet
 	files   []Part
 }
 
-// walk returns the sorted files below a folder, each once. It follows links last, so that a link such
+// walk returns the sorted files below a folder. It follows links last, so that a link such
 // as latest does not hide the name of a partition.
 func (l *Listing) walk(root string, pattern []string) ([]Part, error) {
 	if err := checkLakeAbove(root); err != nil {
@@ -111,9 +111,11 @@ func (w *walker) enter(dir, resolved string) error {
 		case e.Type() == fs.ModeSymlink:
 			w.links = append(w.links, name)
 		default:
-			if err := w.visit(name, filepath.Join(resolved, e.Name())); err != nil {
+			entry := filepath.Join(resolved, e.Name())
+			if err := w.visit(name, entry); err != nil {
 				return err
 			}
+			w.seen[entry] = true
 		}
 	}
 	return nil
@@ -133,7 +135,6 @@ func (w *walker) visit(name, resolved string) error {
 	case !info.Mode().IsRegular():
 		w.listing.skip("pipes and devices", path)
 	default:
-		w.seen[resolved] = true
 		partitions := slices.Concat(partitionsOf(filepath.Clean(w.root), true), partitionsOf(filepath.Dir(name), false))
 		w.files = append(w.files, Part{Path: path, size: info.Size(), partition: partitions})
 	}
