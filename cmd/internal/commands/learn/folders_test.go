@@ -123,3 +123,16 @@ func TestPartsCanShareTheirContent(t *testing.T) {
 		t.Errorf("%d rows are learned, want 160", n)
 	}
 }
+
+func TestReadmeIsNoPart(t *testing.T) {
+	for extension, readme := range map[string]string{"": "t/README", ".txt": "t/readme.txt", ".data": "t/about.md"} {
+		shops(t, extension, csvRows)
+		if err := os.WriteFile(readme, []byte(strings.Repeat("Sales by shop.\n", 100)), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		p := outcomes(t, "", "t", "--label", "label", "--linear")
+		if p.Results[0].Learned.Examples != 80 || !strings.Contains(fmt.Sprint(p.Warnings), "folder: "+readme) {
+			t.Errorf("%s: %+v", readme, p)
+		}
+	}
+}

@@ -148,6 +148,8 @@ func (l *Listing) addFolder(dir string, format Format) error {
 // rank orders the results of typeOf by how likely such files are the table in a folder. chosen may be empty.
 func rank(typ string, chosen Format) int {
 	switch format := Format(typ); {
+	case typ == documentation:
+		return -1
 	case !slices.Contains(Formats(), format):
 		return 0
 	case format == chosen:

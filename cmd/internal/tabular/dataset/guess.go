@@ -31,11 +31,18 @@ func Uncompressed(name string) string {
 
 func extension(name string) string { return filepath.Ext(Uncompressed(strings.ToLower(name))) }
 
-// typeOf returns the format of a file in a folder, or else its extension.
+// documentation is the result of typeOf for a file that describes a table.
+const documentation = "documentation"
+
+var documentationName = regexp.MustCompile(`(?i)^(readme|licen[cs]e|notice)(\.txt)?$|\.(md|rst|html|pdf)$`)
+
+// typeOf returns the format of a file in a folder, documentation, or else its extension.
 func typeOf(path string) string {
 	switch ext := extension(path); {
 	case isParquet(path):
 		return string(Parquet)
+	case documentationName.MatchString(filepath.Base(path)):
+		return documentation
 	case ext == ".xlsx":
 		return string(XLSX)
 	default:
