@@ -86,12 +86,29 @@ func guessEscape(text string, separator byte) Escape {
 		return undecided
 	}
 	switch doubled, backslash := Doubled.check(text, separator), Backslash.check(text, separator); {
+	case backslash > doubled && backslashesEndValues(text, separator):
+		return undecided // an inch mark in a later row only seems to close such a value
 	case backslash > doubled && (backslash == wellQuoted || closesEscapedValue(text)):
 		return Backslash
 	case doubled > backslash && backslash == strayQuote:
 		return Doubled
 	}
 	return undecided
+}
+
+// needsDoubled reports whether a line is a complete record in RFC 4180, but not with backslash escapes.
+func needsDoubled(line string, separator byte) bool {
+	return Backslash.check(line, separator) != wellQuoted && Doubled.check(line, separator) == wellQuoted
+}
+
+// backslashesEndValues reports whether needsDoubled holds for each line with \" in a text.
+func backslashesEndValues(text string, separator byte) bool {
+	for line := range strings.Lines(text) {
+		if strings.Contains(line, `\"`) && !needsDoubled(line, separator) {
+			return false
+		}
+	}
+	return true
 }
 
 // closesEscapedValue reports whether a text has a complete value with \" in it.

@@ -47,6 +47,13 @@ func TestBackslashesInStandardCSVRemain(t *testing.T) {
 	})
 }
 
+func TestInchMarkDoesNotClosePath(t *testing.T) {
+	got, err := render(strings.NewReader("note,n\n\"C:\\\",1\nscreen 27\",2\n"), Options{})
+	if err != nil || got != "note=C:\\ n=1\nnote=screen 27\" n=2\n" {
+		t.Errorf("got %q, %v", got, err)
+	}
+}
+
 func TestZstd(t *testing.T) {
 	encoder, err := zstd.NewWriter(nil)
 	if err != nil {
