@@ -118,10 +118,21 @@ func closesEscapedValue(text string) bool {
 
 // decideEscape examines the first line of a record and those after it, unless it has done so recently.
 func (r *records) decideEscape(line string) {
-	if r.escape != undecided || r.number <= r.examined {
+	if r.number <= r.examined || r.escape != undecided && !r.contradictsGuess(line) {
 		return
 	}
 	ahead := r.upcoming()
 	r.escape = guessEscape(line+"\n"+ahead, r.separator)
 	r.examined = r.number + strings.Count(ahead, string(r.end))/2 // the last records may be incomplete
+}
+
+// contradictsGuess reports whether backslash escapes were guessed, but a line is a whole row only without them.
+func (r *records) contradictsGuess(line string) bool {
+	guessed := r.escape == Backslash && r.examined > 0
+	if !guessed || !needsDoubled(line, r.separator) {
+		return false
+	}
+	standard := records{separator: r.separator, escape: Doubled}
+	fields, _ := standard.split(line, closesAtOnce)
+	return len(fields) == r.width
 }

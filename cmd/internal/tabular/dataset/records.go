@@ -15,7 +15,7 @@ type records struct {
 	separator byte
 	quotes    bool
 	escape    Escape
-	examined  int // the line up to which decideEscape has found no evidence
+	examined  int // the line up to which decideEscape has examined the text; 0 if the user has chosen the escape
 	width     int // the number of columns; 0 if it is not known
 
 	spare []string // memory for the fields of the next record; may be nil

@@ -54,6 +54,16 @@ func TestInchMarkDoesNotClosePath(t *testing.T) {
 	}
 }
 
+func TestGuessedEscapeIsRevised(t *testing.T) {
+	start := "note,n\n" + `"a \"b\" c",1` + strings.Repeat("\nan ordinary row,1", sample/10)
+	for field, want := range map[string]string{`"C:\"`: `C:\`, `"a"", ""b"`: `a", "b`} {
+		got, err := render(strings.NewReader(start+"\n"+field+",2\n"), Options{})
+		if err != nil || !strings.HasSuffix(got, "note="+want+" n=2\n") {
+			t.Errorf("%s is not read as %s: %v", field, want, err)
+		}
+	}
+}
+
 func TestZstd(t *testing.T) {
 	encoder, err := zstd.NewWriter(nil)
 	if err != nil {
