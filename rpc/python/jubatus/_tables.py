@@ -27,6 +27,7 @@ class Table:
         self.ordered = True  # whether the columns have an order, which the keys of dictionaries do not
         self.sparse = hasattr(X, "tocsr")  # whether an omitted value is 0 instead of missing
         self.texts = False
+        self.tuples = False  # whether the rows are Spark's, which are matched by position if their names do not match
         self.categories: List[str] = []  # the columns that a frame stores as such
         columns = _values.columns(X)
         if columns is not None:
@@ -61,6 +62,7 @@ class Table:
         fields = _nested.spark_fields(rows[0]) if rows else None
         if fields and len(set(fields)) == len(fields) and all(_nested.spark_fields(row) == fields for row in rows):
             self.names, self.width = list(fields), len(fields)
+            self.tuples = True
             self.rows = lambda: (dict(zip(self.keys(), row)) for row in rows)
         elif all(_is_list(row) for row in rows):
             widths = sorted({len(row) for row in rows}) or [0]
@@ -85,7 +87,7 @@ class Columns:
             raise ValueError("X has 0 feature(s) (shape=(%d, 0)) while a minimum of 1 is required." % table.count)
         self.owner = owner  # the estimator's name in messages
         self.names = ["text"] if table.texts else table.names  # None if they are the positions
-        self.named = table.names is not None
+        self.named = table.names is not None and not table.tuples  # whether other names are an error
         self.width = table.width
         self.ordered = table.ordered
         # The keys that all learned dictionaries had. Others may come and go.
@@ -181,7 +183,8 @@ class Columns:
                                  "pass dictionaries or a DataFrame" % self.owner)
             self._check_width(table)
             return {}
-        if not self.ordered:
+        is_single_value = table.tuples and table.width == self.width == 1
+        if not self.ordered and not is_single_value:
             return {}
         given, known = set(table.names), set(map(self._name, range(self.width)))
         unseen = given - known
@@ -190,7 +193,7 @@ class Columns:
             return {}
         if given == set(map(str, range(self.width))):  # a matrix in a DataFrame
             return {name: int(name) for name in given}
-        if self.named:
+        if self.named and not table.tuples:
             raise ValueError("The feature names should match those that were passed during fit." + "".join(
                 "\nFeature names %s: %s" % (cause, _some(names))
                 for cause, names in (("unseen at fit time", unseen), ("seen at fit time, yet now missing", missing))
@@ -199,7 +202,10 @@ class Columns:
             raise ValueError("X has the keys %s, but %s was fitted without feature names; pass rows as in fit"
                              % (_some(unseen), self.owner))
         self._check_width(table)
-        warnings.warn("X has feature names, but %s was fitted without feature names" % self.owner)
+        if self.names is not None and self.names != ["text"]:
+            warnings.warn("X is matched by position, because %s was fitted without %s" % (self.owner, _some(unseen)))
+        elif not table.tuples:
+            warnings.warn("X has feature names, but %s was fitted without feature names" % self.owner)
         return {name: i for i, name in enumerate(table.names)}
 
     def _check_width(self, table: Table) -> None:

@@ -3,9 +3,10 @@
 import collections
 import dataclasses
 import unittest
+import warnings
 
 from jubatus import Datum
-from jubatus._tables import Table
+from jubatus._tables import Columns, Table
 
 Point = collections.namedtuple("Point", "x y")
 
@@ -54,3 +55,15 @@ class NestedTest(unittest.TestCase):
 
     def test_bytes_remain_binary(self):
         self.assertEqual(Datum.of({"a": {"b": b"text"}}).binary_values, [("a/b", b"text")])
+
+    def test_rows_with_other_names_are_matched_by_position(self):
+        def encoded(fitted, row):
+            return list(Columns(Table([fitted]), "Model").data(Table([row]), False, str))
+
+        for fitted, row in (Row(x=1, y=2), Row(a=1, b=2)), ({"x": 1}, Row(a=1)):
+            with self.assertWarnsRegex(UserWarning, "by position"):
+                self.assertEqual(encoded(fitted, row), encoded(fitted, fitted))
+        with warnings.catch_warnings():
+            warnings.simplefilter("error")
+            for fitted in Row(x=1, y=2), (2, 1):
+                self.assertEqual(encoded(fitted, Row(y=2, x=1)), encoded(fitted, fitted))
