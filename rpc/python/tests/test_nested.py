@@ -67,3 +67,8 @@ class NestedTest(unittest.TestCase):
             warnings.simplefilter("error")
             for fitted in Row(x=1, y=2), (2, 1):
                 self.assertEqual(encoded(fitted, Row(y=2, x=1)), encoded(fitted, fitted))
+
+    def test_row_with_repeated_names_loses_no_value(self):
+        joined = Row(a=1, b=2)
+        joined.__fields__ = ["id", "id"]
+        self.assertEqual(dict(Datum.of({"v": joined})), {"v[0]": 1, "v[1]": 2})

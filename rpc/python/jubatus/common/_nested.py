@@ -22,7 +22,7 @@ def struct(value: Any) -> Optional[Dict[str, Any]]:
     kind = type(value)
     if isinstance(value, tuple):
         names = spark_fields(value) or getattr(kind, "_fields", None)
-        return dict(zip(names, value)) if names else None
+        return dict(zip(names, value)) if names and len(set(names)) == len(value) else None
     if dataclasses.is_dataclass(kind):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(kind)}
     return dict(value) if hasattr(kind, "model_fields") else None
