@@ -72,3 +72,8 @@ class NestedTest(unittest.TestCase):
         joined = Row(a=1, b=2)
         joined.__fields__ = ["id", "id"]
         self.assertEqual(dict(Datum.of({"v": joined})), {"v[0]": 1, "v[1]": 2})
+
+    def test_dictionary_that_is_no_vector(self):
+        for size in 1, "large":
+            datum = Datum.of({"v": {"type": 0, "size": size, "indices": [3], "values": [5]}})
+            self.assertEqual(dict(datum), {"v/type": 0, "v/size": size, "v/indices[0]": 3, "v/values[0]": 5})

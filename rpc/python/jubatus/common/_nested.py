@@ -1,5 +1,6 @@
 """Recognizes structs, maps and vectors in the forms that Python's libraries give them."""
 
+import contextlib
 import dataclasses
 import datetime
 import re
@@ -43,8 +44,9 @@ def stored_vector(fields: Mapping[Any, Any]) -> Optional[Vector]:
         return None
     if fields["type"] == 1 and fields["indices"] is None:
         return list(fields["values"])
-    if fields["type"] == 0 and fields["size"] is not None and _is_array(fields["indices"]):
-        return _sparse(int(fields["size"]), fields["indices"], fields["values"])
+    if fields["type"] == 0 and _is_array(fields["indices"]):
+        with contextlib.suppress(TypeError, ValueError):  # other data may have the same keys
+            return _sparse(int(fields["size"]), fields["indices"], fields["values"])
     return None
 
 
