@@ -36,6 +36,16 @@ class SparseVector:
         raise MemoryError
 
 
+class Model:
+    """Has the method with which pydantic writes a model."""
+
+    def __init__(self, dumped):
+        self.dumped = dumped
+
+    def model_dump(self):
+        return self.dumped
+
+
 class NestedTest(unittest.TestCase):
     def test_structs_keep_their_names(self):
         for struct in dict, Point, Place, Row:
@@ -77,3 +87,7 @@ class NestedTest(unittest.TestCase):
         for size in 1, "large":
             datum = Datum.of({"v": {"type": 0, "size": size, "indices": [3], "values": [5]}})
             self.assertEqual(dict(datum), {"v/type": 0, "v/size": size, "v/indices[0]": 3, "v/values[0]": 5})
+
+    def test_pydantic_model_is_its_dump(self):
+        for dumped in {"keys": 3}, {}, [1, 2], "id":
+            self.assertEqual(dict(Datum.of({"v": Model(dumped)})), dict(Datum.of({"v": dumped})))

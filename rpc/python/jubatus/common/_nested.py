@@ -18,7 +18,7 @@ def spark_fields(value: Any) -> Optional[List[str]]:
     return getattr(value, "__fields__", None) if isinstance(value, tuple) else None
 
 
-def struct(value: Any) -> Optional[Dict[str, Any]]:
+def struct(value: Any) -> Any:
     """Returns the fields of a named tuple, a Row of Spark, a dataclass or a model of pydantic, and otherwise None."""
     kind = type(value)
     if isinstance(value, tuple):
@@ -26,7 +26,7 @@ def struct(value: Any) -> Optional[Dict[str, Any]]:
         return dict(zip(names, value)) if names and len(set(names)) == len(value) else None
     if dataclasses.is_dataclass(kind):
         return {field.name: getattr(value, field.name) for field in dataclasses.fields(kind)}
-    return dict(value) if hasattr(kind, "model_fields") else None
+    return value.model_dump() if hasattr(kind, "model_dump") else None  # a RootModel can also be a list or a scalar
 
 
 def vector(value: Any) -> Optional[Vector]:

@@ -46,7 +46,11 @@ def plain(value: Any) -> Any:
         return sorted(value, key=str)
     if isinstance(value, uuid.UUID):
         return str(value)
-    return _nested.struct(value) or _nested.vector(value) or _range(value) or value
+
+    members = _nested.struct(value)
+    if members is not None:
+        return plain(members)
+    return _nested.vector(value) or _range(value) or value
 
 
 def element(value: Any) -> Any:
@@ -97,7 +101,7 @@ def row(value: Any) -> Optional[Mapping[Any, Any]]:
                                  "are not identifiers; pass the DataFrame itself or its to_dict('records')" % key)
         return {key: x for i, (key, x) in enumerate(fields.items()) if i > 0 or key != "Index"}  # of itertuples
     members = _nested.struct(value) or _nested.vector(value)
-    if members is not None:
+    if isinstance(members, (dict, list)):
         return members if isinstance(members, dict) else dict(enumerate(members))
     if _fields(value):
         return dict(zip(_fields(value), value)) if value.ndim == 0 else None
