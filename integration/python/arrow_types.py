@@ -66,7 +66,6 @@ COLUMNS = {
 # These libraries lose the type or the digits of some columns, or cannot read them.
 LOST = {
     "pandas": {"map_of_integers", "map_of_bools", "int64", "uint64"},
-    "pandas with Arrow's types": {"string_view", "binary_view"},
     "Polars": {"decimal256", "uuid"},
 }
 

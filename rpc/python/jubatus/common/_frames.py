@@ -76,6 +76,8 @@ def _sampled_size(column: Column) -> int:
 
 
 def _of_pandas(column: Any) -> Column:
+    if "_view" in str(column.dtype):  # pandas stores these types of Arrow, but cannot convert them
+        return _nested.cells(column.array.__arrow_array__())
     if not str(getattr(column.dtype, "storage", "")).startswith("pyarrow") or column.dtype.type is not str:
         return _nested.cells(column)
     codes, texts = column.array.factorize()  # creating a text for each row would take much longer
