@@ -13,6 +13,8 @@ from . import _nested
 
 def plain(value: Any) -> Any:
     """Returns a value as None, text, a number, a list or a mapping if it has an obvious meaning, or else unchanged."""
+    if type(value).__name__ in ("float64", "float32", "int64"):  # numpy's usual numbers skip the slower tests below
+        return value.item()
     if isinstance(value, abc.Mapping):
         elements = _nested.stored_vector(value)
         return value if elements is None else elements

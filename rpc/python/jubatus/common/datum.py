@@ -92,7 +92,9 @@ class Datum:
         elif isinstance(value, (list, tuple)):
             _nested.warn_of_pairs(value, (str, bytes))
             for i, element in enumerate(value):
-                self._add("%s[%d]" % (key, i), element if type(element) is float else _values.element(element))
+                if not isinstance(element, (float, str, int)):
+                    element = _values.element(element)
+                self._add("%s[%d]" % (key, i), element)
         else:
             raise TypeError("%s is %s, but a datum has text, numbers and bytes" % (key, describe(value)))
 
