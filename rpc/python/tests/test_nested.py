@@ -91,3 +91,8 @@ class NestedTest(unittest.TestCase):
     def test_pydantic_model_is_its_dump(self):
         for dumped in {"keys": 3}, {}, [1, 2], "id":
             self.assertEqual(dict(Datum.of({"v": Model(dumped)})), dict(Datum.of({"v": dumped})))
+
+    def test_documented_ways_to_keep_earlier_keys(self):
+        dense = {"type": 1, "size": None, "indices": None, "values": [5]}
+        datum = Datum.of({"p": tuple(Point(1, 2)), "v": {**dense, "unused": None}})
+        self.assertEqual(dict(datum), {"p[0]": 1, "p[1]": 2, "v/type": 1, "v/values[0]": 5})
