@@ -63,7 +63,8 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 	c := &columnar{Reader: d, rows: parquet.NewGenericReader[any](file), keys: mapKeys{}, vectors: vectors{}, all: file.NumRows(), size: size}
 	d.named, d.next, d.categorical = true, c.next, map[int32]bool{}
 	d.zones = map[int32]*time.Location{}
-	if err = c.addLeaves(file, o); !o.NoFields {
+	err = c.addLeaves(file, o)
+	if !o.NoFields {
 		c.fields = len(d.names)
 	}
 	return err

@@ -120,9 +120,11 @@ func (c *chain) dropUnlearnedPartitions(part *Part) {
 // compare checks that a part fits the first one.
 func (c *chain) compare(path string, r *Reader) error {
 	first := c.firstPath
-	fieldsDiffer := !c.options.NoFields && (r.format == JSON || c.format == JSON)
+	eitherSparse := r.format.Sparse() || c.format.Sparse()
+	jsonFields := !c.options.NoFields && (r.format == JSON || c.format == JSON) // which have names, unlike a table's
+	needsOneFormat := eitherSparse || jsonFields
 	switch {
-	case r.format != c.format && (r.format.Sparse() || c.format.Sparse() || fieldsDiffer):
+	case needsOneFormat && r.format != c.format:
 		return fmt.Errorf("it has the format %s, but %s has %s", r.format, first, c.format)
 	case r.sparse != nil:
 		r.sparse.valued, r.sparse.prefixes = c.sparse.valued, c.sparse.prefixes
