@@ -24,7 +24,7 @@ def frame(times):
 
 
 def zones(table, config=None):
-    model = JubatusClassifier(config).fit(table, OPEN)
+    model = JubatusClassifier(config).fit(table, OPEN[:len(table)])
     columns = json.loads(model._client().get_config()).get("columns", {})
     return {key: each["zone"] for key, each in columns.items() if "zone" in each}
 
@@ -47,12 +47,31 @@ class Zones(unittest.TestCase):
             ([{"size": {"x": 1, "y": 2}, "at": time} for time in TIMES.where(OPEN)], {"at": NEW_YORK}),
             (frame(TIMES.tz_convert("UTC")), {"at": "UTC"}),
             (frame(TIMES.tz_convert("Asia/Kolkata").astype(str)), {"at": "+05:30"}),
-            (frame(TIMES.astype(str)), {}),
+            (frame(TIMES.astype(str)), {"at": NEW_YORK}),
+            (frame(TIMES.tz_convert("America/Bogota").astype(str)), {"at": "-05:00"}),
+            (frame(TIMES.tz_convert("Europe/London").astype(str)), {"at": "Europe/London"}),
+            (frame(["9999-12-31T23:59:59-05:00", *TIMES[1:].astype(str)]), {"at": NEW_YORK}),
             (frame(TIMES.tz_localize(None)), {}),
             (frame([*TIMES[1:], TIMES[0].tz_convert("UTC")]), {}),
         ]):
             with self.subTest(i):
                 self.assertEqual(zones(table), want)
+
+    def test_texts_of_one_winter(self):
+        with self.assertWarnsRegex(UserWarning, "converts them to America/New_York.*-05:00"):
+            model = JubatusClassifier().fit(frame(TIMES[:120].astype(str)), OPEN[:120])
+        summer = TIMES[-100:]
+        want = model.predict_proba(frame(summer.tz_localize(None)))
+        for times in summer.astype(str), summer.tz_convert("UTC"):
+            np.testing.assert_array_equal(model.predict_proba(frame(times)), want)
+
+    def test_a_few_rows_do_not_decide(self):
+        self.assertEqual(zones(frame(TIMES[:9])), {})
+
+    def test_an_offset_without_a_database_of_zones(self):
+        texts = frame(TIMES[:120].astype(str))
+        with mock.patch.dict("sys.modules", zoneinfo=None):
+            self.assertEqual(zones(texts), {})
 
     def test_the_configuration_decides(self):
         config = {"edition": 3, "method": "adaptive", "columns": {"at": "time", "order": "ignored"}}

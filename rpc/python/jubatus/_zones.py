@@ -1,64 +1,144 @@
-"""Finds the time zones of a table's columns."""
+"""Finds the time zones of a table's columns, by the rules of jubatus learn."""
 
+import contextlib
 import datetime
+import importlib
 import re
-from typing import Any, Dict, Iterable, Mapping, Optional
+import warnings
+from typing import Any, Callable, Dict, Iterable, List, Mapping, Optional
 
 from ._tables import Columns, Table, _is_missing, _parts
 from .common import _nested
 
-_TIME = re.compile(r"\s*\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?::\d\d(?:[.,]\d+)?)? ?(?:Z|([-+]\d\d):?(\d\d)?)\s*")
+_MIN_ROWS = 10  # fewer rows of a stream from many zones often have one zone by chance
+
+# A zone for each common rule of daylight saving time. Texts name no zone, but their offsets can follow such a rule.
+_SEASONAL = ("America/New_York", "America/Chicago", "America/Denver", "America/Los_Angeles", "America/Anchorage",
+             "America/Halifax", "America/St_Johns", "Europe/London", "Europe/Berlin", "Europe/Athens",
+             "Australia/Sydney", "Australia/Adelaide", "Pacific/Auckland", "America/Santiago", "Asia/Jerusalem",
+             "Africa/Cairo")
+
+# These offsets occur in _SEASONAL, but far more often in places without daylight saving time.
+_YEAR_ROUND = ("-03:00", "+03:00")
+
+_TIME = re.compile(r"\s*(\d{4}-\d\d-\d\d[T ]\d\d:\d\d)(?::\d\d(?:[.,]\d+)?)? ?(?:Z|([-+]\d\d):?(\d\d)?)\s*")
 _DATEUTIL_FILE = re.compile(r"tzfile\('(?:.*/zoneinfo/)?([^/].*)'\)")
 
 
-def of(table: Table, columns: Columns) -> Dict[str, str]:
-    """Returns the zone for each key whose values are all times in one zone."""
-    if table.sparse:
+class _Evidence:
+    """The zones that agree with all times of a key so far."""
+
+    def __init__(self, first: datetime.datetime) -> None:
+        self.name = _name(first.tzinfo)
+        self.offset = first.utcoffset()
+        self.seasonal = _seasonal_zones()
+        if not self.seasonal and self.offset:
+            self.offset = None  # without a database of zones, it may be that of only one season
+
+    def add(self, time: datetime.datetime) -> None:
+        """Rules out the zones that do not fit a time."""
+        offset = time.utcoffset()
+        if self.name and self.name != _name(time.tzinfo):
+            self.name = None
+        if self.offset != offset:
+            self.offset = None
+        with contextlib.suppress(OverflowError, ValueError):  # the years 1 and 9999 occur as placeholders
+            self.seasonal = [zone for zone in self.seasonal
+                             if datetime.datetime.fromtimestamp(time.timestamp(), zone).utcoffset() == offset]
+
+    def zones(self) -> List[str]:
+        """Returns the zones that fit, the likeliest first. Times of one season fit both an offset and a rule."""
+        if self.name:
+            return [self.name]
+        seasonal = [str(zone) for zone in self.seasonal[:1]]
+        if self.offset is None:
+            return seasonal
+        if not self.offset:
+            return ["UTC"]
+        fixed = str(datetime.timezone(self.offset))[len("UTC"):]
+        return [fixed, *seasonal] if fixed in _YEAR_ROUND else [*seasonal, fixed]
+
+
+_Found = Dict[str, Optional[_Evidence]]  # None for a key that has other values than times with offsets
+
+
+def of(table: Table, columns: Columns, wanted: Callable[[str], bool]) -> Dict[str, str]:
+    """Returns the zone for each wanted key whose values are all times in one zone. Warns if it is a guess."""
+    if table.sparse or table.count < _MIN_ROWS:
         return {}
 
-    zones: Dict[str, Optional[str]] = {}  # None once a key is known to have none
-    ruled_out = set()  # columns
+    chosen = {}
+    for key, evidence in sorted(_scan(table, columns).items()):
+        zones = evidence.zones() if evidence and wanted(key) else []
+        if zones:
+            chosen[key] = zones[0]
+        if len(zones) > 1:
+            warnings.warn("the times in the column %r do not show whether they follow daylight saving time. "
+                          "The model converts them to %s; if that is wrong, pass times with a named zone, "
+                          "or declare a zone such as %s in config" % (key, zones[0], zones[1]))
+    return chosen
+
+
+def _scan(table: Table, columns: Columns) -> _Found:
+    """Reads a table until further rows cannot change the result."""
+    found: _Found = {}
+    settled = set()  # columns
     for part in _parts(table):
         for key, values in part:
             name = columns._name(key)
-            _observe(zones, name, values)
-            if name in zones and zones[name] is None:
-                ruled_out.add(name)
-        if len(ruled_out) == table.width:
+            if name not in settled:
+                _observe(found, name, values)
+            if name not in found:
+                continue
+
+            evidence = found[name]
+            if evidence is None:
+                settled.add(name)
+        if len(settled) == table.width:
             break
-    return {key: zone for key, zone in sorted(zones.items()) if zone}
+    return found
 
 
-def _observe(zones: Dict[str, Optional[str]], key: str, values: Iterable[Any]) -> None:
+def _observe(found: _Found, key: str, values: Iterable[Any]) -> None:
     for value in values:
-        if key in zones and zones[key] is None:
+        if key in found and found[key] is None:
             return
         members = value if isinstance(value, Mapping) else _nested.struct(value)
         if members is not None:
             for name, member in members.items():
-                _observe(zones, "%s/%s" % (key, name), [member])
+                _observe(found, "%s/%s" % (key, name), [member])
             continue
 
-        zone = _zone(value)
-        if zone is not None:
-            zones[key] = zone if zones.get(key, zone) == zone else None
+        time = _time(value)
+        if time is not None:
+            evidence = found[key] = found.get(key) or _Evidence(time)
+            evidence.add(time)
         elif not _is_blank(value):
-            zones[key] = None
+            found[key] = None
 
 
 def _is_blank(value: Any) -> bool:
     return not value.strip() if isinstance(value, str) else _is_missing(value)
 
 
-def _zone(value: Any) -> Optional[str]:
-    """Returns the IANA name of a time's zone, or else its offset. Other values have none."""
-    if isinstance(value, datetime.datetime) and value.tzinfo is not None:
-        return _name(value.tzinfo) or _offset(value.isoformat())
-    return _offset(value) if isinstance(value, str) else None
+def _time(value: Any) -> Optional[datetime.datetime]:
+    """Returns a value as a time, or None unless it is one with an offset."""
+    if isinstance(value, datetime.datetime):
+        return None if value.tzinfo is None else value
+
+    match = _TIME.fullmatch(value) if isinstance(value, str) else None
+    if match is None:
+        return None
+    try:
+        return datetime.datetime.fromisoformat("%s%s:%s" % (match[1], match[2] or "+00", match[3] or "00"))
+    except ValueError:
+        return None
 
 
-def _name(zone: datetime.tzinfo) -> Optional[str]:
-    """Returns the name of a zone of zoneinfo, pytz or dateutil."""
+def _name(zone: Optional[datetime.tzinfo]) -> Optional[str]:
+    """Returns the name of UTC, or of a zone of zoneinfo, pytz or dateutil."""
+    if zone is datetime.timezone.utc:
+        return "UTC"
     name = getattr(zone, "key", None) or getattr(zone, "zone", None)
     if isinstance(name, str):
         return name
@@ -66,9 +146,9 @@ def _name(zone: datetime.tzinfo) -> Optional[str]:
     return file[1] if file else None
 
 
-def _offset(text: str) -> Optional[str]:
-    time = _TIME.fullmatch(text)
-    if time is None:
-        return None
-    offset = "%s:%s" % (time[1] or "+00", time[2] or "00")
-    return "UTC" if offset[1:] == "00:00" else offset
+def _seasonal_zones() -> List[datetime.tzinfo]:
+    """Returns the zones of _SEASONAL, or none in Python 3.8 or on a machine without a database of zones."""
+    try:
+        return list(map(importlib.import_module("zoneinfo").ZoneInfo, _SEASONAL))
+    except (ImportError, KeyError):
+        return []

@@ -261,10 +261,13 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if self._declared is None:
             return
         columns = dict(self._declared["columns"])
-        for name, zone in _zones.of(table, self._columns).items():
+
+        def undeclared(name: str) -> bool:
             # The declaration of an object, such as ignored, also applies to its members.
-            if not _stored_columns.roots(self._key(name)) & columns.keys():
-                columns[self._key(name)] = {"kind": "time", "zone": zone, "guessed": True}
+            return not _stored_columns.roots(self._key(name)) & columns.keys()
+
+        for name, zone in _zones.of(table, self._columns, undeclared).items():
+            columns[self._key(name)] = {"kind": "time", "zone": zone, "guessed": True}
         if columns == self._declared["columns"]:
             return
 
