@@ -10,6 +10,7 @@ import pandas as pd
 import polars
 import pyarrow
 
+from jubatus import _zones
 from jubatus.estimators import JubatusClassifier
 
 Order = collections.namedtuple("Order", "at")
@@ -72,6 +73,13 @@ class Zones(unittest.TestCase):
         texts = frame(TIMES[:120].astype(str))
         with mock.patch.dict("sys.modules", zoneinfo=None):
             self.assertEqual(zones(texts), {})
+
+    def test_a_type_with_a_zone_needs_only_the_first_rows(self):
+        arrow = pyarrow.table(frame(TIMES))
+        for table in frame(TIMES), arrow, polars.from_arrow(arrow), arrow.to_pandas(types_mapper=pd.ArrowDtype):
+            with mock.patch.object(_zones, "_time", wraps=_zones._time) as read:
+                self.assertEqual(zones(table), {"at": NEW_YORK})
+            self.assertLess(read.call_count, 20)
 
     def test_the_configuration_decides(self):
         config = {"edition": 3, "method": "adaptive", "columns": {"at": "time", "order": "ignored"}}

@@ -92,7 +92,7 @@ def _scan(table: Table, columns: Columns) -> _Found:
                 continue
 
             evidence = found[name]
-            if evidence is None:
+            if evidence is None or (evidence.name and name in table.zoned):
                 settled.add(name)
         if len(settled) == table.width:
             break
