@@ -64,6 +64,14 @@ class Shared(unittest.TestCase):
         self.assertRaises(TypeError, self.model.partial_fit, [{"word": object()}], ["c"])
         self.assertEqual(list(self.model.classes_), LABELS)
 
+    def test_a_failed_first_call_keeps_what_it_has_learned(self):
+        config = {"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}
+        model = JubatusClassifier(config)
+        with self.assertRaises(jubatus.RPCError) as caught:
+            model.partial_fit([[1]] * 1000 + [[np.inf]], ["a"] * 1001)
+        self.assertEqual(caught.exception.learned, 1000)
+        self.assertEqual(counts(model.partial_fit([[2]], ["b"])), {"a": 1000, "b": 1})
+
     def test_a_query_survives_fit(self):
         def rows():
             self.model.fit(ROWS, ["x", "y"])

@@ -314,7 +314,13 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             except BaseException:
                 self.__dict__.update(before)  # a refused table adds no classes
                 raise
-            self._train(examples, 1, bool(self.shuffle and self.__dict__.get("_declared")))
+
+            try:
+                self._train(examples, 1, bool(self.shuffle and self.__dict__.get("_declared")))
+            except BaseException as error:
+                if getattr(error, "learned", 0) or getattr(error, "uncertain", 0):
+                    self._set_fitted()  # the caller may continue with the remaining rows
+                raise
 
     def _ask(self, method: str, X: Any, convert: Callable[[List[Any]], Any]) -> Any:
         """Returns an array with the answers, given the function that returns it for the result of a call."""
