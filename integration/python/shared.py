@@ -72,6 +72,20 @@ class Shared(unittest.TestCase):
         self.assertEqual(caught.exception.learned, 1000)
         self.assertEqual(counts(model.partial_fit([[2]], ["b"])), {"a": 1000, "b": 1})
 
+    def test_a_subclass_sees_only_its_own_instance(self):
+        class Recording(JubatusClassifier):
+            def predict_proba(self, X):
+                self.last = X
+                return super().predict_proba(X)
+
+            def __del__(self):
+                self.close()
+
+        model = Recording().fit(ROWS, LABELS)
+        for _ in range(2):
+            self.assertEqual(list(model.predict(ROWS)), LABELS)
+        self.assertIs(model.last, ROWS)
+
     def test_a_query_survives_fit(self):
         def rows():
             self.model.fit(ROWS, ["x", "y"])

@@ -136,9 +136,12 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         for name in _LEARNED:
             self.__dict__.pop(name, None)
 
-    def _fitted(self: _Self) -> _Self:
-        """Returns a view for one query, whose attributes no other thread replaces. Raises NotFittedError."""
-        view = object.__new__(type(self))
+    def _fitted(self, kind: Type[_Self]) -> _Self:
+        """Returns a view for one query, whose attributes no other thread replaces. Raises NotFittedError.
+
+        kind is a class of this module, because the __del__ of a subclass may close the model.
+        """
+        view = object.__new__(kind)
         view.__dict__ = self.__dict__.copy()
         if "is_fitted_" not in view.__dict__:
             with _locks.of(self):  # another thread may be in fit
@@ -440,7 +443,7 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
     def predict_proba(self, X: Any) -> Any:
         """Returns the probabilities of classes_ for each row; for other methods, the softmax of the scores."""
-        return self._fitted()._probabilities(X)
+        return self._fitted(JubatusClassifier)._probabilities(X)
 
     def _probabilities(self, X: Any) -> Any:
         names = [self._spell(label).encode("utf-8", "surrogateescape") for label in self.classes_]
@@ -462,8 +465,10 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
     def predict(self, X: Any) -> Any:
         """Returns the most probable label for each row."""
-        fitted = self._fitted()
-        return fitted.classes_[fitted.predict_proba(X).argmax(axis=1)]
+        overridden = type(self).predict_proba is not JubatusClassifier.predict_proba
+        fitted = self if overridden else self._fitted(JubatusClassifier)
+        best = fitted.predict_proba(X).argmax(axis=1)
+        return fitted.classes_[best]
 
 
 class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
@@ -479,4 +484,4 @@ class JubatusRegressor(_base.RegressorMixin, _Estimator):  # type: ignore[misc]
 
     def predict(self, X: Any) -> Any:
         """Returns the estimate for each row."""
-        return self._fitted()._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))
+        return self._fitted(JubatusRegressor)._ask("estimate", X, lambda answers: _numpy.array(answers, dtype=float))
