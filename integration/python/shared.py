@@ -6,8 +6,10 @@ import multiprocessing
 import os
 import pickle
 import signal
+import tempfile
 import threading
 import unittest
+from unittest import mock
 
 import numpy as np
 
@@ -122,6 +124,12 @@ class Shared(unittest.TestCase):
     def test_copies_are_independent(self):
         for duplicate in copy.copy, copy.deepcopy:
             self.assertEqual(teach(duplicate(self.model), "a"), {"a": 2, "b": 1})
+
+    def test_it_outlives_the_temporary_folder(self):
+        with tempfile.TemporaryDirectory() as parent:
+            with tempfile.TemporaryDirectory(dir=parent) as folder, mock.patch("tempfile.tempdir", folder):
+                self.model.fit(ROWS, LABELS)
+            self.assertEqual(counts(copy.copy(self.model)), {"a": 1, "b": 1})
 
     def test_a_signal_handler_can_pickle(self):
         saved = []

@@ -24,6 +24,7 @@ class Model:
         self._content = content  # None unless it is up to date
         self._program: Optional[Program] = None
         self._client: Any = None
+        self._datadir = ""  # that of the running server
 
     def client(self, program: Optional[Path]) -> Any:
         """Returns a client for queries. program is the path for starting the server, as for jubatus.local."""
@@ -52,6 +53,7 @@ class Model:
                 return self._content
             assert self._program is not None
             self._check_running()
+            os.makedirs(self._datadir, 0o700, exist_ok=True)  # a job's TMPDIR may be removed before its model
 
             # A signal handler may have interrupted a call on the usual connection.
             with contextlib.closing(_pool.Pool([self._program.address], 0)) as connection:
@@ -94,8 +96,10 @@ class Model:
                 config = os.path.join(folder, "model.jubatus")
                 with open(config, "wb") as file:
                     file.write(self.content())
-            program = Program(self._service.SERVICE, config, ["--datadir", tempfile.gettempdir()], path)
+            datadir = tempfile.gettempdir()
+            program = Program(self._service.SERVICE, config, ["--datadir", datadir], path)
 
+        self._datadir = datadir
         self._client = self._service.on(_pool.Pool([program.address], 0), "")
         self._program = program
         self._content = None
