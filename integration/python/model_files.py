@@ -103,6 +103,12 @@ class Files(unittest.TestCase):
         continued = JubatusClassifier(self.path).partial_fit(X.to_numpy()[:1], CODES[:1])
         self.assertGreater(continued.score(X, CODES), 0.9)
 
+    def test_bools_continue_a_file_with_0_and_1(self):
+        JubatusClassifier().fit(X, (CODES > 9).astype(int)).save(self.path)
+        model = JubatusClassifier(self.path).partial_fit(X, CODES > 9)
+        self.assertEqual(model.predict(X).dtype, bool)
+        self.assertEqual(model._client().get_labels(), {"0": 200, "1": 100})
+
     def test_nested_and_unused_columns_of_learn(self):
         nested = pd.DataFrame({"flower": X.iloc[:, :3].to_dict("records")})
         model = JubatusRegressor.load(self.learn(nested.assign(id=range(150), y=X["petal_width"])))

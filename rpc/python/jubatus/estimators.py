@@ -197,13 +197,13 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     def _begin(self, X: Any, table: _tables.Table) -> None:
         """Prepares the model for its first table."""
         columns = _tables.Columns(table, type(self).__name__)
-        config = self.config
-        if not isinstance(config, (str, os.PathLike)) or not _program._is_model(os.fspath(config)):
+        path = self._model_file()
+        if path is None:
             self._columns = columns
             self._declare(table)
-            self._model = _model.Model(self._SERVICE, self._declared or config or self._CONFIG)
+            self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
             self._declare_zones(table)
-        elif self._continue_file(config, table):
+        elif self._continue_file(path, table):
             self._publish_columns()
             return
         else:
@@ -213,6 +213,12 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             self.n_features_in_ = table.width
         if table.ordered and all(isinstance(name, str) for name in _values.columns(X) or [None]):
             self.feature_names_in_ = _numpy.array(table.names, dtype=object)
+
+    def _model_file(self) -> Optional[_modelfile.Path]:
+        """Returns config if it names a model file."""
+        if isinstance(self.config, (str, os.PathLike)) and _program._is_model(os.fspath(self.config)):
+            return self.config
+        return None
 
     def _continue_file(self, path: _modelfile.Path, table: _tables.Table) -> bool:
         """Opens a model file that is given as config. Reports whether it has the table's columns, and their order."""
@@ -408,6 +414,10 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
 
     def _add_classes(self, new: Any) -> None:
         known = self.__dict__.get("classes_", ())
+        follows_file = not hasattr(self, "is_fitted_") and self._model_file() is not None
+        if follows_file and _labels.type_name(new) == "bool" and set(known) <= {0, 1}:
+            known = _numpy.array(known, dtype=bool)
+
         if not len(known):
             # Other clients of a served model send a bool as its name.
             self._spellings = {"0": "False", "1": "True"} if _labels.type_name(new) == "bool" else {}
