@@ -143,6 +143,14 @@ class Shared(unittest.TestCase):
         self.model.partial_fit(rows(), LABELS)
         self.assertEqual(counts(pickle.loads(saved[0])), {"a": 1, "b": 1})
 
+    def test_save_does_not_use_the_connection_that_a_signal_may_interrupt(self):
+        self.model.fit(np.eye(120), LABELS * 60)  # so wide that save also asks for the columns
+        connection = self.model._client().get_client()
+        with tempfile.TemporaryDirectory() as folder, mock.patch.object(connection, "send_request", None):
+            path = os.path.join(folder, "model.jubatus")
+            self.model.save(path)
+            self.assertEqual(counts(JubatusClassifier.load(path)), {"a": 60, "b": 60})
+
     def test_a_killed_server_is_an_error(self):
         server = self.model._model._program._process.child
         os.kill(server.pid, signal.SIGKILL)

@@ -46,18 +46,23 @@ class Model:
             finally:
                 self._content = None  # a signal handler may have forked meanwhile
 
+    @contextlib.contextmanager
+    def separate_client(self) -> Iterator[Any]:
+        """Yields a client of the running server that shares no lock with a call that a signal has interrupted."""
+        assert self._program is not None
+        with contextlib.closing(_pool.Pool([self._program.address], 0)) as connection:
+            yield self._service.on(connection, "")
+
     def content(self) -> bytes:
         """Returns the model as the content of a file."""
         with _locks.of(self):
             if self._content is not None:
                 return self._content
-            assert self._program is not None
             self._check_running()
             os.makedirs(self._datadir, 0o700, exist_ok=True)  # a job's TMPDIR may be removed before its model
 
-            # A signal handler may have interrupted a call on the usual connection.
-            with contextlib.closing(_pool.Pool([self._program.address], 0)) as connection:
-                path, = ClientBase.on(connection, "").save("estimator-" + os.urandom(8).hex()).values()
+            with self.separate_client() as client:
+                path, = client.save("estimator-" + os.urandom(8).hex()).values()
             try:
                 with open(path, "rb") as file:
                     return file.read()

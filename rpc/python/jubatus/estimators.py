@@ -103,9 +103,12 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             _validation.check_is_fitted(self, "is_fitted_")
             content = self._model.content()
             config = _modelfile.describe(content).config
-            note = self._note()
-            if self._columns.zeros is not None:
-                config = self._with_rare_columns(config)
+
+            self._client()  # starts the server of a copy
+            with self._model.separate_client() as client:
+                note = self._note(client)
+                if self._columns.zeros is not None:
+                    config = self._with_rare_columns(config, client)
         _modelfile.write(path, _modelfile.rewrite(content, config, note))
 
     @classmethod
@@ -149,16 +152,16 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
                 view.__dict__ = self.__dict__.copy()
         return view
 
-    def _note(self) -> Dict[str, Any]:
+    def _note(self, client: Any) -> Dict[str, Any]:
         """Returns what load needs besides the model."""
         return {"columns": _stored_columns.record(self._columns)}
 
-    def _with_rare_columns(self, config: Dict[str, Any]) -> Dict[str, Any]:
+    def _with_rare_columns(self, config: Dict[str, Any], client: Any) -> Dict[str, Any]:
         """Returns a configuration with which a server omits the zeros that this estimator does."""
         declared = _declarable(config)
         complete = False
         if declared is not None:
-            complete = _stored_columns.declare_rare(self._columns, self._client().get_columns(), declared["columns"])
+            complete = _stored_columns.declare_rare(self._columns, client.get_columns(), declared["columns"])
         if not complete:
             warnings.warn("the model has learned columns that are mostly 0 without their zeros; "
                           "callers of a server must omit these zeros, too")
@@ -432,9 +435,9 @@ class JubatusClassifier(_base.ClassifierMixin, _Estimator):  # type: ignore[misc
         label = str(_label(value))
         return str(self.__dict__.get("_spellings", {}).get(label, label))
 
-    def _note(self) -> Dict[str, Any]:
-        unseen = set(map(self._spell, self.classes_)) - set(self._client().get_labels())
-        return dict(super()._note(), label_type=_labels.type_name(self.classes_), unseen_labels=sorted(unseen))
+    def _note(self, client: Any) -> Dict[str, Any]:
+        unseen = set(map(self._spell, self.classes_)) - set(client.get_labels())
+        return dict(super()._note(client), label_type=_labels.type_name(self.classes_), unseen_labels=sorted(unseen))
 
     def _restore(self, note: Mapping[str, Any], config: Mapping[str, Any]) -> None:
         super()._restore(note, config)
