@@ -11,6 +11,7 @@ import sys
 import tempfile
 import threading
 import unittest
+from unittest import mock
 
 import jubatus
 
@@ -39,6 +40,24 @@ class Owner(unittest.TestCase):
                     services.stat.push("x", 1)
             self.assertEqual(services.stat.sum("x"), 100)
         self.assertRaises(ProcessLookupError, os.kill, server, 0)
+
+    def test_a_signal_handler_can_call_while_its_thread_waits(self):
+        receive = jubatus.rpc.Client._receive
+        pending = [signal.SIGTERM]
+
+        def interrupted(*args):
+            if pending:
+                signal.raise_signal(pending.pop())
+            return receive(*args)
+
+        with jubatus.local(CONFIG, timeout=60) as services:
+            stat = services.stat
+            stat.push("x", 2)
+            previous = signal.signal(signal.SIGTERM, lambda *_: stat.push("y", 3))
+            self.addCleanup(signal.signal, signal.SIGTERM, previous)
+            with mock.patch.object(jubatus.rpc.Client, "_receive", interrupted):
+                self.assertEqual(stat.sum("x"), 2)
+            self.assertEqual(stat.sum("y"), 3)
 
     def test_threads_start_one_that_outlives_them(self):
         together = threading.Barrier(4)

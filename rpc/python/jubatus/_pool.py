@@ -47,9 +47,10 @@ class Pool(Client):
     def send_request(self, method: str, args: Any) -> Future:
         request = self._request(method, args)
         pipeline = self._pipelines.get(threading.current_thread())
-        call = pipeline.send(request) if pipeline is not None else None
+        nested = pipeline is not None and pipeline.interrupted()
+        call = None if pipeline is None or nested else pipeline.send(request)
         while call is None:
-            call = self._new_pipeline(request).send(request)
+            call = self._new_pipeline(request, nested).send(request)
         return call
 
     def notify(self, method: str, *args: Any) -> None:
@@ -70,10 +71,11 @@ class Pool(Client):
         # The arguments are packed once, because the caller may change them before a retry.
         return Request(self._gateways, method, _Packed([packb(args)]), self._timeout or math.inf)
 
-    def _new_pipeline(self, request: Request) -> "Pipeline":
+    def _new_pipeline(self, request: Request, nested: bool = False) -> "Pipeline":
+        """Returns the thread's next pipeline. A nested one is for a single call, and does not replace the thread's."""
         thread = threading.current_thread()
         slots = self._slots
-        pipelines = self._pipelines
+        pipelines = {} if nested else self._pipelines
 
         def release() -> None:
             pipelines.pop(thread, None)
@@ -131,6 +133,11 @@ class Pipeline:
         self._only_queries = True
         self._failed = False  # whether the gateway has failed a call
         self._retries = True
+        self._reader: Optional[int] = None  # the id of the thread that waits for an answer
+
+    def interrupted(self) -> bool:
+        """Reports whether the caller has interrupted its own thread's wait for an answer, as a signal handler does."""
+        return self._reader == threading.get_ident()
 
     def send(self, request: Request) -> Optional["Call"]:
         """Begins a call, or returns None if the pipeline has ended."""
@@ -210,6 +217,7 @@ class Pipeline:
         call = self._calls[0]
         request = call.request
         try:
+            self._reader = threading.get_ident()
             if request.receive(self._channel, call.attempt, self._only_queries):
                 self._failed = True
             if self._retries:
@@ -225,6 +233,7 @@ class Pipeline:
                 self._retries = False
             self._calls.popleft()
             self._end_if_empty()
+            self._reader = None
             call.set(request.error, request.result)
 
     def _end_if_empty(self) -> None:
