@@ -69,7 +69,11 @@ func CheckpointCommand() *cli.Command {
 	})
 }
 
-// yield makes this process use only the processor time that others leave, and the first to end
+// niceness gives a thread a third of the usual share of a busy processor. At the lowest priority it would get a
+// seventieth, so a busy machine would postpone checkpoints, and the commands that wait for them, by minutes.
+const niceness = 5
+
+// yield lowers the priority of this process, and makes it the first to end
 // when there is not enough memory. On Linux, each thread has a priority, which those that it
 // starts inherit.
 func yield() {
@@ -77,11 +81,11 @@ func yield() {
 	for range 2 {                                               // other threads may have started some meanwhile
 		threads, err := os.ReadDir("/proc/self/task")
 		if err != nil {
-			unix.Setpriority(unix.PRIO_PROCESS, 0, 19) //nolint:errcheck // not possible everywhere
+			unix.Setpriority(unix.PRIO_PROCESS, 0, niceness) //nolint:errcheck // not possible everywhere
 		}
 		for _, t := range threads {
 			id, _ := strconv.Atoi(t.Name())
-			unix.Setpriority(unix.PRIO_PROCESS, id, 19) //nolint:errcheck // it may have ended
+			unix.Setpriority(unix.PRIO_PROCESS, id, niceness) //nolint:errcheck // it may have ended
 		}
 	}
 }
