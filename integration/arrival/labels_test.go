@@ -29,7 +29,7 @@ func TestBackfills(t *testing.T) {
 		{"one call", recommended, 1, 100, 100, false},
 		{"a call for each", recommended, 1, 100, 1, false},
 		{"mostly frauds", recommended, 0.8, 500, 500, false},
-		{"mostly frauds, a call for each", recommended, 0.8, 500, 1, false},
+		{"mostly frauds, in the smallest calls for imports", recommended, 0.8, 512, 64, false},
 		{"a loaded model", recommended, 1, 100, 100, true},
 		{"a loaded model, mostly frauds", recommended, 0.8, 500, 500, true},
 		{"without the network", linear, 1, 100, 100, false},
@@ -42,6 +42,52 @@ func TestBackfills(t *testing.T) {
 		}
 		s.train(c.size, generate(r, c.rows, selected(c.share)))
 		s.expect(c.name, test, before+0.03)
+	}
+}
+
+// In small calls, a backfill with several labels looks like a wave. Ordinary rows undo its effect.
+func TestMixedBackfillFades(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	test := generate(r, 2000, payment)
+	s.train(1000, generate(r, 5000, payment))
+	before := s.measure(test)
+
+	s.train(1, generate(r, 500, selected(0.8)))
+	s.expect("after the backfill", test, 0.2)
+	s.train(1, generate(r, 200, payment))
+	s.expect("200 rows later", test, before+0.03)
+}
+
+// A new kind of fraud becomes a large share of the traffic.
+func TestWaveIsFollowed(t *testing.T) {
+	r := begin(t)
+	newFraud := func(r *rand.Rand) row {
+		return row{label: "fraud", group: fmt.Sprint("shop", r.IntN(3)), x: r.NormFloat64()/2 - 1.5, y: r.NormFloat64()/2 + 1.5}
+	}
+	for _, share := range []float64{0.4, 0.8} {
+		for _, late := range []bool{false, true} {
+			s := start(t, classifier, recommended, 1)
+			s.train(1000, generate(r, 5000, payment))
+			wave := generate(r, int(100/share), func(r *rand.Rand) row {
+				if r.Float64() < share {
+					return newFraud(r)
+				}
+				return payment(r)
+			})
+
+			if late {
+				var labels []func()
+				for _, p := range wave {
+					labels = append(labels, s.predict(p))
+				}
+				for _, label := range labels {
+					label()
+				}
+			} else {
+				s.train(20, wave)
+			}
+			s.expect(fmt.Sprintf("after 100 frauds, share %v, late %v", share, late), generate(r, 500, newFraud), 0.2)
+		}
 	}
 }
 

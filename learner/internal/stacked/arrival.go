@@ -38,6 +38,11 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		m.inherit()
 	}
 	x.order = m.bursts.Add(row)
+	if x.order == burst.Burst && m.isWave(row) {
+		x.order = burst.Mixed
+		x.opinions = &s.opinions // earlier ones cannot show which expert has learned the wave
+	}
+
 	selected := x.order == burst.Burst // by the outcome
 	if m.inUpload(x) && (row.Bulk || x.order != burst.Series && m.upload.rows >= bulkRows) {
 		x.order = burst.Burst
@@ -60,6 +65,12 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 	} else if !m.regression && selected {
 		x.pace = m.labelPace(class)
 	}
+}
+
+// isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports and runs of one
+// label, because nothing distinguishes another backfill from a real surge, which it must follow at once.
+func (m *Model) isWave(row burst.Row) bool {
+	return !m.regression && !row.Bulk && m.bursts.Run() <= shortRun
 }
 
 // labelPace returns the pace for a label with a number, in a burst of labels.
