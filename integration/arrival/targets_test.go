@@ -165,3 +165,19 @@ func TestTrendIsExplained(t *testing.T) {
 		}
 	}
 }
+
+// A mistyped input far beyond a long tail must not multiply the estimate, also after a MIX and in a model file.
+func TestLongTailIsHardlyExtrapolated(t *testing.T) {
+	r := begin(t)
+	for _, n := range []int{1, 3} {
+		s := start(t, regression, recommended, n)
+		largest := 0.0
+		s.train(callRows, generate(r, 2000, func(r *rand.Rand) row {
+			x := math.Exp(r.NormFloat64())
+			largest = max(largest, x)
+			return row{target: x + r.NormFloat64(), x: x}
+		}))
+		s.reload()
+		s.expect(fmt.Sprint(n, " servers"), []row{{target: 1.2 * largest, x: 3 * largest}}, 0.3*largest)
+	}
+}

@@ -16,6 +16,9 @@ type trendExpert struct {
 	trend.Fit
 	blending coefficient // of the trend's distance from the stack's answer
 	damping  coefficient // the part of the slopes that has not held beyond the range
+
+	// robust turns on the guards against long tails. A model of 1.5.0 lacks it, and so keeps its answers until it learns again.
+	robust bool
 }
 
 // share returns the trend's share of every estimate. Where the latest rows leave that open, a trend that is at least
@@ -24,7 +27,14 @@ func (t *trendExpert) share() float64 {
 	const enough = 32 // rows
 	c := &t.blending
 	relativeLoss := (c.yy - 2*c.xy + c.xx + 1e-9) / (c.yy + 1e-10)
-	return c.value(min(max(2-1.5*relativeLoss, 0), 1) * min(t.Weight()/enough, 1))
+	prior := min(max(2-1.5*relativeLoss, 0), 1) * min(t.Weight()/enough, 1)
+	if !t.robust {
+		return c.value(prior)
+	}
+
+	// A trend that is clearly worse gets nothing. With long-tailed targets, a few lucky rows would earn it a share.
+	competitive := min(max((1.1-relativeLoss)/0.2, 0), 1)
+	return competitive * c.value(prior)
 }
 
 // reach returns the part of the slopes with which the stack's answer continues.
@@ -33,6 +43,7 @@ func (t *trendExpert) reach() float64 { return 1 - t.damping.value(0) }
 // merge makes the expert a mixture in which another one has a share.
 func (t *trendExpert) merge(other *trendExpert, share float64) {
 	t.Merge(&other.Fit, share)
+	t.robust = t.robust || other.robust
 	theirs := other.numbers()
 	for i, x := range t.numbers() {
 		*x = (1-share)**x + share**theirs[i]
@@ -43,12 +54,17 @@ func (t *trendExpert) numbers() []*float64 {
 	return []*float64{&t.blending.xx, &t.blending.xy, &t.blending.yy, &t.damping.xx, &t.damping.xy, &t.damping.yy}
 }
 
-// encode returns [fit, the sums of the coefficients], or nil if the expert has learned nothing.
+// encode returns [fit, the sums of the coefficients] followed by robust, which 1.5.0 ignores. It returns nil if the
+// expert has learned nothing.
 func (t *trendExpert) encode() []byte {
 	if !t.Ready() {
 		return nil
 	}
-	return flat.AppendFields(t.Append(mpack.AppendArrayHeader(nil, 2)), t.numbers())
+	b := flat.AppendFields(t.Append(mpack.AppendArrayHeader(nil, 2)), t.numbers())
+	if t.robust {
+		b = mpack.AppendBool(b, true)
+	}
+	return b
 }
 
 // decodeTrend reverses encode. If that fails, so does the decoder from which the bytes are.
@@ -56,12 +72,15 @@ func decodeTrend(from *mpack.Decoder, encoded []byte) trendExpert {
 	if len(encoded) == 0 {
 		return trendExpert{}
 	}
-	d := mpack.Decode(new(mpack.NewReader(encoded)))
+	r := mpack.NewReader(encoded)
+	d := mpack.Decode(&r)
 	d.ArrayOf(2)
 	t := trendExpert{Fit: trend.Read(d)}
 	flat.ReadFields(d, t.numbers(), 1e100)
 	flat.Require(d, min(t.blending.xx, t.blending.yy, t.damping.xx) >= 0)
 	from.Fail(d.Err())
+
+	t.robust, _ = r.Bool() // in a model of 1.5.0, only padding follows
 	return t
 }
 
@@ -122,6 +141,7 @@ func (m *Model) learnTrend(x *example, s *Scratch) {
 		}
 	}
 	m.trend.Learn(s.values, y, x.truth.Weight*float64(stride))
+	m.trend.robust = true
 }
 
 // trendHasOutliers reports whether the trend has learned numbers that have since turned out to be outliers, as

@@ -38,11 +38,19 @@ type number struct {
 }
 
 // divide divides a number outside the range of its column between the experts and a trend that has the column.
-func (n *number) divide() {
+func (n *number) divide(robust bool) {
 	n.known = min(max(n.X, n.shape.Least), n.shape.Most)
-	if !n.shape.Wild(n.X) {
-		n.input = n.known
-		n.beyond = n.X - n.known
+	if n.shape.Wild(n.X) {
+		return
+	}
+
+	n.input = n.known
+	n.beyond = n.X - n.known
+
+	// At the end of a long tail, the slope rests on a few rows, and a still larger number is often a mistake.
+	const longTail = 4 // standard deviations
+	if robust && math.Abs(n.shape.Raw.Score(n.known)) > longTail {
+		n.beyond = clip(n.beyond, (n.shape.Most-n.shape.Least)/4)
 	}
 }
 
@@ -82,7 +90,7 @@ func (f *features) placeNumbers() {
 		n.input, n.known = x.X, x.X
 		n.beyond = 0
 		if trended && (x.X < n.shape.Least || x.X > n.shape.Most) && f.model.trend.Deviation(n.shape.Hash) > 0 {
-			n.divide()
+			n.divide(f.model.trend.robust)
 		}
 		count++
 	}

@@ -75,7 +75,8 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 	m.misfit = false
 	m.fitted = m.target.Raw
 	n := min(len(m.reservoir.rows), most)
-	if n < fewest {
+	// Among mixed rows, it is usually one extreme target that moves the scale. A refit would overfit it.
+	if n < fewest || m.regression && order == burst.Mixed {
 		return
 	}
 	m.refitted += float64(n)
