@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
@@ -191,7 +192,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 	if err != nil {
 		return nil, modelfile.Broken(err)
 	}
-	otherZones := !n.fits(f.System.Config) && n.fitsWithoutZones(f.System.Config)
+	otherZones := !declared.SameZones(f.System.Config, n.configText)
 	id := f.System.ID // so that the file is not kept in memory
 	return func() {
 		replace()
@@ -211,7 +212,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 // modelIn returns the model in a file, if that fits the node.
 func (n *Node) modelIn(f *modelfile.File) (mpack.Reader, error) {
 	err := f.CheckType(n.opts.Type)
-	if err == nil && !n.fits(f.System.Config) && !n.fitsWithoutZones(f.System.Config) {
+	if err == nil && !n.fits(f.System.Config) {
 		err = f.Check(n.opts.Type, n.configText, n.config) // for the original's message
 	}
 	if err != nil {

@@ -204,6 +204,19 @@ func TestLoadWithOtherZone(t *testing.T) {
 	classifier(`, "zone": "UTC"`).must(t, "load", "", "m")
 }
 
+func TestRestartWithOtherZone(t *testing.T) {
+	dir := t.TempDir()
+	for i, zone := range []string{"", `, "zone": "Asia/Tokyo"`, `, "zone": "UTC"`} {
+		t.Run(zone, func(t *testing.T) { // whose end stops the server
+			text := `{"edition": 3, "method": "adaptive", "columns": {"at": {"kind": "time"` + zone + `}}}`
+			r := start(t, configFile(t, text), func(o *Options) { o.Type, o.State = "classifier", dir })
+			if isNew := r.must(t, "set_label", "", "open"); isNew != (i == 0) {
+				t.Errorf("set_label returns %v", isNew)
+			}
+		})
+	}
+}
+
 // If servers have different data, a load without a member's file would lose some.
 func TestLoadNeedsEveryMember(t *testing.T) {
 	member := durableCluster(t, "recommender", rowsConfig("inverted_index"))

@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
@@ -111,13 +110,6 @@ func (n *Node) first(ctx context.Context) (changes.Model, error) {
 // fits reports whether the node can use a model that has learned with a configuration.
 func (n *Node) fits(config string) bool {
 	return config == n.configText || durable.Keeps(n.opts.Type, config, n.config)
-}
-
-// fitsWithoutZones is like fits, but ignores time zones. "jubatus learn" declares zones from
-// release 1.6.0 on, and its files must still load into a server that has the configuration of an earlier run.
-func (n *Node) fitsWithoutZones(text string) bool {
-	own, err := config.Parse([]byte(declared.WithoutZones(n.configText)))
-	return err == nil && durable.Keeps(n.opts.Type, declared.WithoutZones(text), own)
 }
 
 // keep returns the RPC handler of an engine's method. If the node has a state directory, what

@@ -3,9 +3,11 @@ package durable
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 )
@@ -19,7 +21,8 @@ var adjustable = map[string][]string{
 }
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
-// the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change.
+// the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
+// time zones of columns, which "jubatus learn" infers from each run's data.
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -31,9 +34,26 @@ func keeps(typ string, before, after *config.Value) bool {
 		}
 		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 	}
-	p, before := fixed(before)
-	q, after := fixed(after)
+	p, before := fixed(withoutZones(before))
+	q, after := fixed(withoutZones(after))
 	return config.Equal(p, q) && config.Equal(before, after)
+}
+
+// withoutZones returns a configuration whose columns have no time zones. It does not change c.
+func withoutZones(c *config.Value) *config.Value {
+	columns, ok := c.Member("columns")
+	if !ok {
+		return c
+	}
+	plain := *columns
+	plain.Members = slices.Clone(columns.Members)
+	for i, column := range plain.Members {
+		plain.Members[i].Value = column.Value.Without("zone")
+	}
+
+	rest := c.Without("columns")
+	rest.Members = append(rest.Members, config.Member{Name: "columns", Value: &plain})
+	return rest
 }
 
 // Keeps reports whether the model of a type of server stays valid when its configuration
@@ -87,5 +107,8 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 		return 0, err
 	}
 	r.Log.Info("the configuration has changed, and the model is kept")
+	if !declared.SameZones(other.text, r.Text) {
+		r.Log.Warn("the time zones of the columns have changed, but the model has learned its hours in the earlier ones")
+	}
 	return next, r.checkpoints.packTo(next)
 }

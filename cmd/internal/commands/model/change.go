@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/mecabopt"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 )
@@ -193,6 +194,9 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 	kept := durable.Keeps(m.Type, r.learnedWith(m, string(before)), next)
 	if kept {
 		r.printf("%s keeps what it has learned. It does not answer while its servers restart.\n", name)
+		if !declared.SameZones(string(before), string(text)) {
+			r.warn("the time zones of the columns change, but the model has learned its hours in the earlier ones")
+		}
 	} else {
 		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
 		if !m.Versions.Keeps() {

@@ -42,7 +42,7 @@ func (t Target) Reconfigures() bool { return t.Restart != "" && t.Restart != t.C
 
 // ChangesMoreThanZones is like Reconfigures, but ignores time zones, which "jubatus learn" infers from each run's data.
 func (t Target) ChangesMoreThanZones() bool {
-	return t.Reconfigures() && !fits(t.Model.Type, declared.WithoutZones(t.Config), declared.WithoutZones(t.Restart))
+	return t.Reconfigures() && !fits(t.Model.Type, t.Config, t.Restart)
 }
 
 // Settled returns an error while a model's configuration or data are being replaced.
@@ -87,8 +87,9 @@ func (c Client) Prepare(ctx context.Context, name, learned string, exact bool) (
 		return t, err
 	}
 	t.Config = string(stored)
+	needed := !fits(t.Model.Type, t.Config, learned) || !declared.SameZones(t.Config, learned)
 	switch {
-	case !Same(t.Config, learned) && (exact || !fits(t.Model.Type, t.Config, learned)):
+	case !Same(t.Config, learned) && (exact || needed):
 		t.Restart = learned
 		err = c.Network.CheckConfig(ctx, c.Coordinator, t.Model, learned)
 	case t.Broken:
