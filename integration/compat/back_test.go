@@ -119,7 +119,7 @@ func TestWayBack(t *testing.T) {
 		machine = up(upgraded)
 		expect(`{"before":1}`)
 		upgraded.run(t, "call", gateway, "mail", "train", `[["after", {"x": 2}]]`)
-		follow(upgraded, "model export mail latest.jubatus")
+		follow(upgraded, "model export mail latest.jubatus --without_zones")
 		machine.stop(t, syscall.SIGTERM)
 
 		up(old)
