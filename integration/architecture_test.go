@@ -134,7 +134,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	exceptions := map[string]string{"learner/fv": "learner/internal/network", "learner": "learner/internal/unusable"}
+	exceptions := map[string][]string{"learner/fv": {"learner/internal/network"}, "learner": {"learner/internal/unusable", "learner/internal/skew"}}
 	imports := ownPackages(t, "Imports")
 	for name, others := range imports {
 		if !within(name, "learner") {
@@ -148,7 +148,7 @@ func TestGroupsOfLearner(t *testing.T) {
 		for _, other := range others {
 			networked := within(other, "coord", "rpc") && other != "rpc/mpack"
 			if networked && own != "node" && own != "assembly" ||
-				within(other, "learner") && !slices.Contains(allowed[own], group(other)) && exceptions[name] != other {
+				within(other, "learner") && !slices.Contains(allowed[own], group(other)) && !slices.Contains(exceptions[name], other) {
 				t.Errorf("%s, of the group %s, must not import %s", name, own, other)
 			}
 		}

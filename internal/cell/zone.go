@@ -16,13 +16,29 @@ var (
 	loadedZones sync.Map
 )
 
+// ParseOffset returns the seconds of an offset from UTC, such as +09:00.
+func ParseOffset(text string) (seconds int32, ok bool) {
+	t, err := time.Parse("-07:00", text)
+	_, offset := t.Zone()
+	return int32(offset), err == nil && zoneOffset.MatchString(text)
+}
+
+// AppendOffset reverses ParseOffset.
+func AppendOffset(b []byte, seconds int32) []byte {
+	sign := byte('+')
+	if seconds < 0 {
+		sign = '-'
+		seconds = -seconds
+	}
+	hours, minutes := byte(seconds/3600), byte(seconds/60%60)
+	return append(b, sign, '0'+hours/10, '0'+hours%10, ':', '0'+minutes/10, '0'+minutes%10)
+}
+
 // ZoneNamed returns a zone such as UTC, Asia/Tokyo or +09:00, whose String method returns that name.
 // It knows no name for the machine's own zone, because a model must mean the same everywhere.
 func ZoneNamed(name string) (*time.Location, bool) {
-	if zoneOffset.MatchString(name) {
-		t, err := time.Parse("-07:00", name)
-		_, offset := t.Zone()
-		return time.FixedZone(name, offset), err == nil
+	if offset, ok := ParseOffset(name); ok {
+		return time.FixedZone(name, int(offset)), true
 	}
 	if name == "Local" || !zoneName.MatchString(name) {
 		return nil, false
@@ -42,17 +58,23 @@ func ZoneNamed(name string) (*time.Location, bool) {
 // Time is like ParseTime for a value of the column. If that has a zone, a time with an offset is
 // converted to it, and a date or a time without an offset is a local time there.
 func (s *Spelling) Time(text []byte) (time.Time, bool) {
-	t, hasOffset, ok := ParseTimeOffset(text)
+	t, _, ok := s.TimeOffset(text)
+	return t, ok
+}
+
+// TimeOffset is like Time, and also reports whether the text has an offset.
+func (s *Spelling) TimeOffset(text []byte) (t time.Time, hasOffset, ok bool) {
+	t, hasOffset, ok = ParseTimeOffset(text)
 	switch {
 	case !ok || s.Zone == nil:
-		return t, ok
+		return t, hasOffset, ok
 	case hasOffset:
-		return t.In(s.Zone), true
+		return t.In(s.Zone), true, true
 	}
 
 	// A fixed offset keeps the hour and the date as they are written, even if daylight saving time skips that hour.
 	_, offset := time.Date(t.Year(), t.Month(), t.Day(), t.Hour(), t.Minute(), t.Second(), 0, s.Zone).Zone()
-	return t.Add(-time.Duration(offset) * time.Second).In(time.FixedZone("", offset)), true
+	return t.Add(-time.Duration(offset) * time.Second).In(time.FixedZone("", offset)), false, true
 }
 
 // UnixTime is like the function UnixTime, but converts the time to the column's zone if it has one.

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/skew"
 	"github.com/jubatus/jubatus-go/learner/internal/stacked"
 	"github.com/jubatus/jubatus-go/learner/internal/waiting"
 	"github.com/jubatus/jubatus-go/learner/shared"
@@ -281,6 +282,9 @@ func (e *stackedEngine) Bound(bytes uint64) (overflow func() error) {
 	e.model.SetLimit(bytes)
 	return e.model.Overflow
 }
+
+// Describe implements skew.Describer.
+func (e *stackedEngine) Describe(column *skew.Examples) { e.model.Describe(column) }
 
 // Settle ends the training with a table. It needs exclusive access.
 func (e *stackedEngine) Settle() { e.model.Settle() }

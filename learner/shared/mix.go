@@ -30,7 +30,7 @@ func (t *Table[V]) Put(r *mpack.Reader) (ok bool, err error) {
 	if err := d.Err(); err != nil {
 		return false, err
 	}
-	if t.waiting && t.contributed(result) {
+	if t.waiting && (t.AssumeIncluded || t.contributed(result)) {
 		for i := range t.diff {
 			t.rows[i].drop(sent)
 		}

@@ -46,6 +46,9 @@ type Table[V any] struct {
 	// If not, its common part is removed.
 	Accept func(id []byte, v V) bool
 
+	// AssumeIncluded makes Put assume that a result contains the last diff unless Requeue was called, even if it lacks an ID.
+	AssumeIncluded bool
+
 	kind    Kind[V]
 	rows    []row[V]
 	numbers map[string]int32         // of the rows by ID

@@ -35,9 +35,10 @@ func (r *Reader) readValue(v *value, row *Row) error {
 		}
 	}
 	x, isNumber := v.read()
-	when, isTime := k.spelling.Time(v.text)
+	when, hasOffset, isTime := k.spelling.TimeOffset(v.text)
 	if isNumber && k.kind == cell.Time {
 		when, isTime = k.spelling.UnixTime(x)
+		hasOffset = true
 		isNumber = !isTime && k.guessed
 	}
 	switch {
@@ -52,7 +53,8 @@ func (r *Reader) readValue(v *value, row *Row) error {
 		r.numbers = append(r.numbers, n)
 	case isTime && (k.kind == cell.Time || !k.Declared()):
 		_, offset := when.Zone()
-		r.numbers = append(r.numbers, Number{Key: k, X: cell.Seconds(when), Offset: int32(offset), Time: true})
+		zoned := hasOffset && k.spelling.Zone == nil
+		r.numbers = append(r.numbers, Number{Key: k, X: cell.Seconds(when), Offset: int32(offset), Time: true, Zoned: zoned})
 	case (k.kind == cell.Number || k.kind == cell.Time) && cell.Placeholder(string(v.text)):
 	case k.Declared():
 		row.add(k, cell.Ignored)

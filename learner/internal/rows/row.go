@@ -41,6 +41,7 @@ type Number struct {
 	Offset int32 // of a time's zone, in seconds
 	digits int32 // of a long integer: their index among the row's strings, plus 1
 	Time   bool
+	Zoned  bool // of a time: whether the value has set Offset, rather than its column or the default
 	Quoted bool // whether it was a string
 	Coded  bool // whether it is also a category, whatever the model has seen
 }

@@ -110,6 +110,7 @@ const (
 // New returns a model that has learned nothing.
 func New(o Options) *Model {
 	m := &Model{options: o, regression: o.Regression, frequent: shared.New(columns.Frequents)}
+	m.frequent.AssumeIncluded = true // the replay of an earlier release's journal adds rows that its MIX results lack
 	m.state = m.empty()
 	m.rehearsal.reader = rows.NewReader(o.Declarations)
 	return m

@@ -30,6 +30,9 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 		if c.addNumber(n); n.Coded {
 			t.addFrequent(c, n.Key, x.Digits(n), x.sampled)
 		}
+		if n.Time && n.Zoned {
+			t.addOffset(n.Key.Name, n.Offset)
+		}
 		tracker, bin := t.shape(c, n.Key.Name), -1
 		if len(placed) > 0 && placed[0].Number == n {
 			reshaped = reshaped || placed[0].beyond != 0 // the range now includes it
