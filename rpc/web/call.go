@@ -26,17 +26,14 @@ func (t target) appendHead(b []byte) []byte {
 	if !t.named {
 		return mpack.AppendArrayHeader(b, len(t.Args))
 	}
-	n := 1 + len(t.Args)
-	if optional.In(t.Method) {
-		n++
-	}
+	n := 1 + len(t.Args) + optional.Flags(t.Method)
 	return mpack.AppendRaw(mpack.AppendArrayHeader(b, n), t.cluster)
 }
 
 // appendTail appends what follows the arguments: the request for the optional fields of the result.
 func (t target) appendTail(b []byte) []byte {
-	if t.named && optional.In(t.Method) {
-		return mpack.AppendBool(b, true)
+	for range optional.Flags(t.Method) {
+		b = mpack.AppendBool(b, true)
 	}
 	return b
 }

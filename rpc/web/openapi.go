@@ -144,7 +144,7 @@ func addStructs(schemas object, t *service.Type, inResult bool) {
 	}
 
 	if schemas[t.Name] == nil {
-		schemas[t.Name] = members(t.Fields(), optional.Fields(t.Name)...)
+		schemas[t.Name] = members(t.Fields(), optional.All(t.Name)...)
 	}
 	if inResult {
 		schemas[t.Name].(object)["additionalProperties"] = true

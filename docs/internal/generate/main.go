@@ -56,13 +56,14 @@ func generate() []byte {
 		writeMethods(w, s.Methods)
 	}
 	fmt.Fprint(w, "\n## Structs\n\nIn MessagePack-RPC, a struct is an array of its fields in this order. In HTTP, it is an object.\n"+
-		"MessagePack-RPC returns an optional field only if `true` follows the call's arguments.\n")
+		"MessagePack-RPC returns an optional field only if `true` follows the call's arguments.\n"+
+		"`skew` and `reason` need a second `true`. An optional field before them is nil if it has no value.\n")
 	for _, s := range service.Structs() {
 		fmt.Fprintf(w, "\n### `%s`\n\n%s\n\n", s.Name, s.Doc)
 		for _, f := range s.Fields {
 			writeField(w, "`"+f.Name+"`", f)
 		}
-		for _, f := range optional.Fields(s.Name) {
+		for _, f := range optional.All(s.Name) {
 			writeField(w, "Optional `"+f.Name+"`", f)
 		}
 	}

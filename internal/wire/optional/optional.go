@@ -3,7 +3,7 @@
 //
 // Released clients refuse a struct with more fields, so a server appends an optional field only if the
 // call has true as a surplus argument, which older servers and proxies ignore. It also leaves the
-// field out if the model has no value for it. A struct has at most one such field.
+// field out if the model has no value for it. A struct has at most one such field, and one remark.
 package optional
 
 import (
@@ -47,16 +47,13 @@ func baselines(which string) []service.Field {
 	}}
 }
 
-// Fields returns the optional fields of a struct, which follow its others. The caller must not modify them.
-func Fields(name string) []service.Field { return fields[name] }
-
-// In reports whether the result of a method can have optional fields.
-func In(m *service.Method) bool {
+// structOf returns the type of a method's result, or that of its elements.
+func structOf(m *service.Method) *service.Type {
 	t := m.Result.Type
 	for t.Elem != nil {
 		t = t.Elem
 	}
-	return t.Kind == service.Struct && fields[t.Name] != nil
+	return t
 }
 
 // Wanted reports whether the arguments of a method that takes n ask for optional fields.

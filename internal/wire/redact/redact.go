@@ -46,6 +46,7 @@ var replacements = map[member]func([]byte, *mpack.Decoder) []byte{
 	{"classifier_evaluation", "mistakes"}: appendEmptyList,
 	{"regression_evaluation", "mistakes"}: appendEmptyList,
 	{"column", "values"}:                  appendEmptyList,
+	{"column", "skew"}:                    appendSkew,
 
 	// To read a sparse file correctly, "jubatus predict" must know whether a column's range includes 0.
 	{"column", "min"}: appendSign,
@@ -55,6 +56,11 @@ var replacements = map[member]func([]byte, *mpack.Decoder) []byte{
 func appendEmptyList(b []byte, d *mpack.Decoder) []byte {
 	d.Skip()
 	return mpack.AppendArrayHeader(b, 0)
+}
+
+func appendSkew(b []byte, d *mpack.Decoder) []byte {
+	d.Skip()
+	return mpack.AppendRaw(b, "queries differ from the examples; the details need the role read")
 }
 
 func appendSign(b []byte, d *mpack.Decoder) []byte {
@@ -81,7 +87,7 @@ func appendValue(b []byte, d *mpack.Decoder, t *service.Type) []byte {
 // appendStruct is appendValue for a struct. It drops the fields of later releases, which could contain anything.
 func appendStruct(b []byte, d *mpack.Decoder, t *service.Type) []byte {
 	n := d.Array()
-	known := slices.Concat(t.Fields(), optional.Fields(t.Name))
+	known := slices.Concat(t.Fields(), optional.All(t.Name))
 	known = known[:min(n, len(known))]
 
 	b = mpack.AppendArrayHeader(b, len(known))

@@ -16,7 +16,7 @@ func exposesRows(t *service.Type, redacted bool) bool {
 		return exposesRows(t.Elem, redacted && t.Kind == service.List) // maps are copied as they are
 	}
 
-	fields := slices.Concat(t.Fields(), optional.Fields(t.Name))
+	fields := slices.Concat(t.Fields(), optional.All(t.Name))
 	return t.Kind == service.Datum || slices.ContainsFunc(fields, func(f service.Field) bool {
 		if replacements[member{t.Name, f.Name}] != nil {
 			return !redacted
@@ -52,8 +52,8 @@ func columns(t testing.TB, fields ...any) []byte {
 
 func TestColumns(t *testing.T) {
 	classifier, _ := service.Lookup("classifier")
-	result := columns(t, "pay", "number", true, 9, -2.5, 81000.0, 0, []any{[]any{"secret", 3}}, 7, "a later field")
-	want := columns(t, "pay", "number", true, 9, -1.0, 1.0, 0, []any{}, 7)
+	result := columns(t, "pay", "number", true, 9, -2.5, 81000.0, 0, []any{[]any{"secret", 3}}, 7, "examples -2.5 to 81,000", "a later field")
+	want := columns(t, "pay", "number", true, 9, -1.0, 1.0, 0, []any{}, 7, "queries differ from the examples; the details need the role read")
 
 	if got, err := Result(classifier, "get_columns", result); err != nil || !bytes.Equal(got, want) {
 		t.Errorf("got %q, %v; want %q", got, err, want)

@@ -96,12 +96,15 @@ func appendStruct(b []byte, t *service.Type, r *mpack.Reader) ([]byte, error) {
 	n, err := r.ArrayHeader()
 	fields := t.Fields()
 	if n > len(fields) {
-		fields = slices.Concat(fields, optional.Fields(t.Name))
+		fields = slices.Concat(fields, optional.All(t.Name))
 	}
 	b = append(b, '{')
 	for i := 0; i < n && err == nil; i++ {
 		if i >= len(fields) {
 			err = r.Skip()
+			continue
+		}
+		if i >= len(t.Fields()) && r.SkipNil() { // an optional field without a value
 			continue
 		}
 		b = append(appendKey(b, i, []byte(fields[i].Name)), ':')

@@ -24,9 +24,9 @@ var templates = template.Must(template.New("").Funcs(template.FuncMap{
 	"lower":   lower,
 	"queries": queries,
 
-	"idempotent":  idempotent,
-	"optional":    optional.Fields,
-	"hasOptional": func(m service.Method) bool { return optional.In(&m) },
+	"idempotent": idempotent,
+	"optional":   optional.All,
+	"flags":      func(m service.Method) int { return optional.Flags(&m) },
 }).Parse(source))
 
 // files returns the text of every generated file by its name.

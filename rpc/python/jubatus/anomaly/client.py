@@ -133,4 +133,4 @@ class Anomaly(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [True], TList(TUserDef(Column)), [TBool()])
+            "get_columns", [True, True], TList(TUserDef(Column)), [TBool(), TBool()])

@@ -50,7 +50,7 @@ class Classifier(jubatus.common.ClientBase):
             The answer and its id.
         """
         return self.jubatus_client.call(
-            "predict", [data, True], TUserDef(LabelPrediction), [TDatum(), TBool()])
+            "predict", [data, True, True], TUserDef(LabelPrediction), [TDatum(), TBool(), TBool()])
 
     def label(self, id: _hints.Name, label: _hints.Name) -> bool:
         """Sets the right label of a datum given to predict: scores the answer, then learns.
@@ -93,7 +93,7 @@ class Classifier(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [True], TList(TUserDef(Column)), [TBool()])
+            "get_columns", [True, True], TList(TUserDef(Column)), [TBool(), TBool()])
 
     def get_example(self) -> Datum:
         """Returns the approximate median of each column of numbers, to show what usual data look like.

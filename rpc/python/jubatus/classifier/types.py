@@ -122,14 +122,16 @@ class Column(Struct):
         length: The number of elements of the longest vector.
         values: The most frequent categories or elements of sets, the most frequent one first.
         dropped: How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3. Otherwise None.
+        skew: How the latest queries differ from the examples; only while they do. Otherwise None.
     """
 
     NAME = "column"
     FIELDS = ("key", "kind", "declared", "count", "min", "max", "length", "values")
     TYPE = TTuple(TString(), TString(), TBool(), TInt(False, 8), TFloat(), TFloat(), TInt(False, 4), TList(TUserDef(ValueCount)))
-    _OPTIONAL = ("dropped", TInt(False, 8))
+    _OPTIONAL = [("dropped", TInt(False, 8)), ("skew", TString())]
 
     dropped: Union[int, None] = None
+    skew: Union[str, None] = None
 
     def __init__(self, key: str, kind: str, declared: bool, count: int, min: float, max: float, length: int, values: List[ValueCount]) -> None:
         self.key = key
@@ -153,14 +155,16 @@ class LabelPrediction(Struct):
         label: The label with the best score, empty if there are no labels or no key of the datum is known.
         scores: All labels and their scores; none if no key of the datum is known.
         probability: The probability that the label is right; only with the method adaptive. Otherwise None.
+        reason: Why there is no answer; only from release 1.6.0 on. Otherwise None.
     """
 
     NAME = "label_prediction"
     FIELDS = ("id", "label", "scores")
     TYPE = TTuple(TString(), TString(), TList(TUserDef(EstimateResult)))
-    _OPTIONAL = ("probability", TFloat())
+    _OPTIONAL = [("probability", TFloat()), ("reason", TString())]
 
     probability: Union[float, None] = None
+    reason: Union[str, None] = None
 
     def __init__(self, id: str, label: str, scores: List[EstimateResult]) -> None:
         self.id = id
@@ -261,7 +265,7 @@ class ClassifierWindow(Struct):
     NAME = "classifier_window"
     FIELDS = ("examples", "right", "accuracy", "log_loss", "labels", "confusion")
     TYPE = TTuple(TInt(False, 8), TInt(False, 8), TFloat(), TFloat(), TList(TUserDef(LabelQuality)), TList(TUserDef(Confusion)))
-    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+    _OPTIONAL = [("baselines", TMap(TString(), TFloat()))]
 
     baselines: Union[Dict[str, float], None] = None
 
@@ -292,7 +296,7 @@ class ClassifierPoint(Struct):
     NAME = "classifier_point"
     FIELDS = ("until", "examples", "right", "log_loss", "drifts")
     TYPE = TTuple(TFloat(), TInt(False, 8), TInt(False, 8), TFloat(), TInt(False, 8))
-    _OPTIONAL = ("label_shift", TFloat())
+    _OPTIONAL = [("label_shift", TFloat())]
 
     label_shift: Union[float, None] = None
 
@@ -354,7 +358,7 @@ class ClassifierEvaluation(Struct):
     NAME = "classifier_evaluation"
     FIELDS = ("examples", "right", "accuracy", "log_loss", "labels", "confusion", "last_500", "last_5000", "curve", "drifts", "mistakes")
     TYPE = TTuple(TInt(False, 8), TInt(False, 8), TFloat(), TFloat(), TList(TUserDef(LabelQuality)), TList(TUserDef(Confusion)), TUserDef(ClassifierWindow), TUserDef(ClassifierWindow), TList(TUserDef(ClassifierPoint)), TInt(False, 8), TList(TUserDef(ClassifierMistake)))
-    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+    _OPTIONAL = [("baselines", TMap(TString(), TFloat()))]
 
     baselines: Union[Dict[str, float], None] = None
 

@@ -119,7 +119,7 @@ class Clustering(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [True], TList(TUserDef(Column)), [TBool()])
+            "get_columns", [True, True], TList(TUserDef(Column)), [TBool(), TBool()])
 
     def clear(self) -> bool:
         """Deletes all points and clusters.

@@ -42,14 +42,16 @@ class Column(Struct):
         length: The number of elements of the longest vector.
         values: The most frequent categories or elements of sets, the most frequent one first.
         dropped: How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3. Otherwise None.
+        skew: How the latest queries differ from the examples; only while they do. Otherwise None.
     """
 
     NAME = "column"
     FIELDS = ("key", "kind", "declared", "count", "min", "max", "length", "values")
     TYPE = TTuple(TString(), TString(), TBool(), TInt(False, 8), TFloat(), TFloat(), TInt(False, 4), TList(TUserDef(ValueCount)))
-    _OPTIONAL = ("dropped", TInt(False, 8))
+    _OPTIONAL = [("dropped", TInt(False, 8)), ("skew", TString())]
 
     dropped: Union[int, None] = None
+    skew: Union[str, None] = None
 
     def __init__(self, key: str, kind: str, declared: bool, count: int, min: float, max: float, length: int, values: List[ValueCount]) -> None:
         self.key = key

@@ -275,16 +275,18 @@ class Struct:
     NAME = ""
     FIELDS: Tuple[str, ...] = ()
     TYPE: Any = None
-    _OPTIONAL: Any = None  # the name and type of an attribute that a result may have after its members
+    _OPTIONAL: Any = ()  # the names and types of the attributes that a result may have after its members
 
     def to_msgpack(self) -> list:
         return self.TYPE.to_msgpack(tuple(self))
 
     @classmethod
     def from_msgpack(cls, arg: Any) -> Any:
-        if cls._OPTIONAL and isinstance(arg, (list, tuple)) and len(arg) == len(cls.FIELDS) + 1:
-            (name, kind), struct = cls._OPTIONAL, cls.from_msgpack(arg[:-1])
-            setattr(struct, name, kind.from_msgpack(arg[-1]))
+        required = len(cls.FIELDS)
+        if isinstance(arg, (list, tuple)) and required < len(arg) <= required + len(cls._OPTIONAL):
+            struct = cls.from_msgpack(arg[:required])
+            for (name, kind), value in zip(cls._OPTIONAL, arg[required:]):
+                setattr(struct, name, None if value is None else kind.from_msgpack(value))
             return struct
         return cls(*cls.TYPE.from_msgpack(arg))
 

@@ -50,7 +50,7 @@ class Regression(jubatus.common.ClientBase):
             The predicted value and its id.
         """
         return self.jubatus_client.call(
-            "predict", [data], TUserDef(ValuePrediction), [TDatum()])
+            "predict", [data, True, True], TUserDef(ValuePrediction), [TDatum(), TBool(), TBool()])
 
     def label(self, id: _hints.Name, label: _hints.Number) -> float:
         """Sets the right value of a datum given to predict: scores the prediction, then learns.
@@ -93,7 +93,7 @@ class Regression(jubatus.common.ClientBase):
             The columns in the order of their keys.
         """
         return self.jubatus_client.call(
-            "get_columns", [True], TList(TUserDef(Column)), [TBool()])
+            "get_columns", [True, True], TList(TUserDef(Column)), [TBool(), TBool()])
 
     def get_example(self) -> Datum:
         """Returns the approximate median of each column of numbers, to show what usual data look like.

@@ -102,14 +102,16 @@ class Column(Struct):
         length: The number of elements of the longest vector.
         values: The most frequent categories or elements of sets, the most frequent one first.
         dropped: How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3. Otherwise None.
+        skew: How the latest queries differ from the examples; only while they do. Otherwise None.
     """
 
     NAME = "column"
     FIELDS = ("key", "kind", "declared", "count", "min", "max", "length", "values")
     TYPE = TTuple(TString(), TString(), TBool(), TInt(False, 8), TFloat(), TFloat(), TInt(False, 4), TList(TUserDef(ValueCount)))
-    _OPTIONAL = ("dropped", TInt(False, 8))
+    _OPTIONAL = [("dropped", TInt(False, 8)), ("skew", TString())]
 
     dropped: Union[int, None] = None
+    skew: Union[str, None] = None
 
     def __init__(self, key: str, kind: str, declared: bool, count: int, min: float, max: float, length: int, values: List[ValueCount]) -> None:
         self.key = key
@@ -131,11 +133,15 @@ class ValuePrediction(Struct):
     Attributes:
         id: The id for the method label.
         value: The predicted value; NaN if the model is untrained, or knows no key of the datum.
+        reason: Why there is no answer; only from release 1.6.0 on. Otherwise None.
     """
 
     NAME = "value_prediction"
     FIELDS = ("id", "value")
     TYPE = TTuple(TString(), TFloat())
+    _OPTIONAL = [("reason", TString())]
+
+    reason: Union[str, None] = None
 
     def __init__(self, id: str, value: float) -> None:
         self.id = id
@@ -180,7 +186,7 @@ class RegressionWindow(Struct):
     NAME = "regression_window"
     FIELDS = ("examples", "mae", "rmse")
     TYPE = TTuple(TInt(False, 8), TFloat(), TFloat())
-    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+    _OPTIONAL = [("baselines", TMap(TString(), TFloat()))]
 
     baselines: Union[Dict[str, float], None] = None
 
@@ -263,7 +269,7 @@ class RegressionEvaluation(Struct):
     NAME = "regression_evaluation"
     FIELDS = ("examples", "mae", "rmse", "last_500", "last_5000", "curve", "drifts", "mistakes")
     TYPE = TTuple(TInt(False, 8), TFloat(), TFloat(), TUserDef(RegressionWindow), TUserDef(RegressionWindow), TList(TUserDef(RegressionPoint)), TInt(False, 8), TList(TUserDef(RegressionMistake)))
-    _OPTIONAL = ("baselines", TMap(TString(), TFloat()))
+    _OPTIONAL = [("baselines", TMap(TString(), TFloat()))]
 
     baselines: Union[Dict[str, float], None] = None
 
