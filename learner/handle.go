@@ -94,6 +94,7 @@ func (n *Node) bindMethods() error {
 	}
 	n.bindPositions()
 	n.bindLateLabels()
+	n.bindSkew()
 	n.enterTrials()
 	return nil
 }

@@ -26,6 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/skew"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -55,6 +56,7 @@ type Node struct {
 	configPath  string // as get_status reports it
 	engine      engine.Engine
 	stored      *positioned.Engine // the same with its positions in topics, for files, the journal and MIX
+	skew        *skew.Watcher      // nil if the model records no columns
 	started     time.Time
 	directoryID string // of a standalone node; set before it serves
 

@@ -129,6 +129,7 @@ func (n *Node) assemble() error {
 	if err := n.bindMethods(); err != nil {
 		return err
 	}
+	n.recordQueries()
 	n.report() // so that there is one
 	if n.cluster == nil {
 		return nil

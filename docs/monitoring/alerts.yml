@@ -228,6 +228,15 @@ groups:
             The server's log names the label, and the last version before the jump. If a backfill has made the model
             favor that label, roll back to that version.
 
+      - alert: JubatusQuerySkew
+        expr: max by (type, cluster, column, cause) (jubatus_query_skew) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Queries to {{ $labels.type }}/{{ $labels.cluster }} differ from its examples in the column {{ $labels.column }}: {{ $labels.cause }}"
+          action: >-
+            The page and get_columns describe both sides. Correct the caller, or train the model with data like its queries.
+
   - name: kafka
     rules:
       - alert: JubatusKafkaLag

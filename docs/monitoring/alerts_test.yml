@@ -191,6 +191,13 @@ tests:
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusLabelShift"}', value: 1}]}
 
+  - name: queries differ from the examples
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_query_skew{column="price", cause="range"}', values: 1x30}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusQuerySkew"}', value: 1}]}
+
   - name: one group is far behind, and a fast one has the same lag
     interval: 1m
     input_series:
