@@ -136,7 +136,7 @@ func TestMonitoring(t *testing.T) {
 	says(t, 0, "learns from", "model", "try", "m", "--config", writeFile(t, "config.json", clusterConfig))
 
 	names := make(map[string]bool)
-	for _, s := range slices.Concat(m.standalone, clustered, []*server{consumer, {addr: machine.gateway}, {addr: machine.agent}}, newFleet(t, countingStat.typ, countingStat.config).servers) {
+	for _, s := range slices.Concat(m.standalone, clustered, []*server{consumer, skewedServer(t, "classifier"), {addr: machine.gateway}, {addr: machine.agent}}, newFleet(t, countingStat.typ, countingStat.config).servers) {
 		text := s.get(t, "/metrics")
 		promtool(t, text, "check", "metrics")
 		for _, name := range samples.FindAllString(text, -1) {

@@ -95,6 +95,7 @@ func (n *Node) bindMethods() error {
 	n.bindPositions()
 	n.bindLateLabels()
 	n.bindSkew()
+	n.explainUnanswered()
 	n.enterTrials()
 	return nil
 }

@@ -1,0 +1,86 @@
+package learner
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// explainUnanswered lets predict say on request why it has no answer.
+func (n *Node) explainUnanswered() {
+	m, ok := n.service.Method("predict")
+	if !ok {
+		return
+	}
+
+	usual := *n.handlers[m.Name]
+	*n.handlers[m.Name] = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		start := len(out)
+		out, err := usual(ctx, req, out)
+		if err != nil || !isUnanswered(out[start:]) || !optional.WantsRemarks(arguments(req), 1) {
+			return out, err
+		}
+
+		prediction := mpack.Decode(new(mpack.NewReader(bytes.Clone(out[start:]))))
+		return optional.AppendWithRemark(out[:start], prediction, m, n.whyUnanswered(arguments(req))), nil
+	}
+}
+
+// isUnanswered reports whether a prediction is [id, NaN], or [id, label, scores] without scores.
+func isUnanswered(prediction []byte) bool {
+	r := mpack.NewReader(prediction)
+	d := mpack.Decode(&r)
+	fields := d.Array()
+	d.Skip()
+	if fields == 2 {
+		return math.IsNaN(d.Float64())
+	}
+	d.Skip()
+	return d.Array() == 0
+}
+
+// whyUnanswered returns the reason for an empty answer to the datum in some arguments.
+func (n *Node) whyUnanswered(args mpack.Reader) string {
+	const untrained = "the model has learned no examples yet"
+	unknown := "the model knows none of the datum's keys (" + someKeys(args) + "), or their values are missing; get_columns lists the known keys"
+
+	n.model.RLock()
+	defer n.model.RUnlock()
+	switch counter, counts := n.engine.(interface{ Examples() uint64 }); {
+	case n.skew == nil, counts && counter.Examples() == 0: // a model without columns takes no key for unknown
+		return untrained
+	case counts:
+		return unknown
+	}
+	return untrained + ", or " + unknown
+}
+
+// someKeys quotes the first keys of a valid datum.
+func someKeys(encoded mpack.Reader) string {
+	const most = 3
+	var d datum.Datum
+	_ = d.Decode(&encoded)
+
+	var keys []string
+	for _, x := range d.Strings[:min(len(d.Strings), most)] {
+		keys = append(keys, fmt.Sprintf("%.60q", x.Key))
+	}
+	for _, x := range d.Nums[:min(len(d.Nums), most-len(keys))] {
+		keys = append(keys, fmt.Sprintf("%.60q", x.Key))
+	}
+
+	switch {
+	case len(d.Strings)+len(d.Nums)+len(d.Binaries) > len(keys):
+		keys = append(keys, "…")
+	case len(keys) == 0:
+		return "it has none"
+	}
+	return strings.Join(keys, ", ")
+}
