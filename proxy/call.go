@@ -98,6 +98,10 @@ func (p *Proxy) forward(ctx context.Context, req *rpc.Request, reply *rpc.Reply,
 
 // start sends a call to a cluster.
 func (p *Proxy) start(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) {
+	if p.gatherSkew(ctx, b, r, to, reply) {
+		return
+	}
+
 	c := p.calls.Get().(*call)
 	c.m, c.method, c.reply, c.conn = r.m.Method, r.m.number, reply, r.conn
 	c.cluster, c.deadline = to, r.deadline

@@ -1,0 +1,109 @@
+package proxy
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// Any server can list the columns, but each knows only the skew of its own queries. A call of get_columns that asks
+// for skew therefore goes to all healthy servers. Unlike a broadcast, it succeeds if any of them answers.
+
+// skewWait is how long such a call waits for further answers after the first.
+const skewWait = 250 * time.Millisecond
+
+// gatherSkew starts a call if it asks for the skew of several servers, and reports whether it has.
+func (p *Proxy) gatherSkew(ctx context.Context, b *rpc.Batch, r outgoing, to *cluster, reply replier) bool {
+	if r.m.Name != "get_columns" || r.server != nil {
+		return false
+	}
+	if list, wanted := optional.WantsSkew(r.params); !wanted || len(list) > 0 {
+		return false
+	}
+
+	var servers []*backend
+	for _, server := range to.actives(ctx, b) {
+		if server.state() == healthy {
+			servers = append(servers, server)
+		}
+	}
+	if len(servers) < 2 {
+		return false
+	}
+
+	g := &gathering{client: reply, pending: len(servers), skew: map[string]string{}}
+	for _, r.server = range servers {
+		p.start(ctx, b, r, to, g)
+	}
+	return true
+}
+
+// gathering is the replier that merges the answers.
+type gathering struct {
+	mu      sync.Mutex
+	client  replier // nil once it has its reply
+	pending int
+	first   []byte      // the first valid result
+	timer   *time.Timer // runs from then on
+	skew    map[string]string
+}
+
+// Send implements replier.
+func (g *gathering) Send(b *rpc.Batch, result []byte) {
+	skew, err := optional.ReadSkew(result)
+	if err != nil {
+		g.Fail(b, errNoResult)
+		return
+	}
+
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	maps.Copy(g.skew, skew)
+	if g.first == nil {
+		g.first = bytes.Clone(result)
+		g.timer = time.AfterFunc(skewWait, g.expire)
+	}
+
+	g.pending--
+	if g.pending == 0 {
+		g.reply(b)
+	}
+}
+
+// Fail implements replier.
+func (g *gathering) Fail(b *rpc.Batch, err error) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	g.pending--
+	switch {
+	case g.pending > 0:
+	case g.first == nil:
+		g.client.Fail(b, err)
+	default:
+		g.reply(b)
+	}
+}
+
+func (g *gathering) expire() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.reply(nil)
+}
+
+// reply sends the first result with the skew of all, unless that has been done. The caller holds the lock.
+func (g *gathering) reply(b *rpc.Batch) {
+	if g.client == nil {
+		return
+	}
+
+	g.timer.Stop()
+	merged, _ := optional.AppendWithSkew(nil, g.first, g.skew) // Send has read it without an error
+	g.client.Send(b, merged)
+	g.client = nil
+}
