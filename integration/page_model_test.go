@@ -70,6 +70,7 @@ func TestPageShowsTheModel(t *testing.T) {
 			[]string{"100.0 % right", "shapes.jubatus on 30 test rows, after learning 270 rows", "most common label is right for 33 %"}},
 		"regression": {learnedServer(t, "regression", "--label", "width"),
 			[]string{"(RMSE)", "on 300 rows, each answered before it was learned", "The mean is off by 32.8."}},
+		"skew":       {skewedServer(t, "classifier"), []string{"<i>price</i>: " + skewOfPrices}},
 		"first-call": {taughtServer(t, "classifier", examples(300, "fine")), []string{"Too early to tell", "has learned 300 examples"}},
 		"backfill": {taughtServer(t, "classifier", examples(300, "fine"), examples(400, "fine"), examples(100, "fraud")),
 			[]string{"does not beat the most frequent label or the previous label", "the most frequent label 80", "shares of the labels jumped"}},

@@ -8,6 +8,7 @@ import {past, recall, before, shiftTime, versionAt, rollback, legend} from './hi
 import {matrix} from './matrix.js';
 import {feature} from './why.js';
 import {measured} from './measured.js';
+import {skew} from './skew.js';
 import * as anomaly from './anomalies.js';
 import * as bandit from './arms.js';
 import * as clustering from './clusters.js';
@@ -129,7 +130,7 @@ function shifts(at) {
 export function view() {
   refresh();
   if (data === undefined) return problem && [h('h1', null, 'No figures'), h('p', {class: 'sub isbad'}, problem)];
-  return [method('get_evaluation') && quality(), content && facts.method && contents().view(content, facts)];
+  return [skew(), method('get_evaluation') && quality(), content && facts.method && contents().view(content, facts)];
 }
 
 // quality shows the server's own figures or, until it has enough, those of its model file.
