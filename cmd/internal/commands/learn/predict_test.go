@@ -209,3 +209,28 @@ func TestWarnings(t *testing.T) {
 		t.Errorf("%s, %v", config, err)
 	}
 }
+
+func TestPredictWarnsOfSkew(t *testing.T) {
+	prices := func(format string) string {
+		return repeat("price,shop,label", 2000, func(i int) string {
+			return fmt.Sprintf(format+",s%d,%t", 1+i*7%9, i%4, i*7%9 > 4)
+		})
+	}
+	folder(t, map[string]string{"a.csv": prices("%d")})
+	outcomes(t, "", "a.csv", "--label", "label")
+
+	for _, c := range []struct {
+		rows, want string
+		mentions   int
+	}{
+		{prices("%d"), "", 0},
+		{prices("%d000"), `the column "price": queries have 1,000 to 9,000, examples 1 to 9`, 1},
+		{prices("about %d"), "is no number", 1},
+		{strings.Replace(prices("%d"), "price", "cost", 1), "the file lacks", 1},
+	} {
+		_, stderr := predicted(t, c.rows, "a.jubatus", "-")
+		if !strings.Contains(stderr, c.want) || strings.Count(stderr, "price") != c.mentions {
+			t.Errorf("%.40q: %s", c.rows, stderr)
+		}
+	}
+}

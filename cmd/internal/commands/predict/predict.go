@@ -179,6 +179,9 @@ type prediction struct {
 
 	score             *score.Score // of the rows with a label
 	blank, firstBlank int          // the rows without a usable value, and the line of the first
+
+	sample sample   // of the rows that have not been compared with the examples
+	skewed []string // the columns that have had a warning
 }
 
 func (p *prediction) warn(warnings ...string) { display.Warn(p.diag, p.rows.Name, warnings...) }
@@ -209,6 +212,9 @@ func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	bar.Clear()
 	p.warn(append(p.rows.Warnings(), p.out.warnings()...)...)
 	p.warn(p.blankWarnings()...)
+	if err == nil {
+		p.warnOfSkew(ctx)
+	}
 	if err != nil || p.score.Rows == 0 {
 		return err
 	}
@@ -251,6 +257,7 @@ func (p *prediction) write(batch []examples.Example, answers []estimator.Answer)
 			p.score.Add(x.Truth, answer)
 		}
 		p.countBlank(x, answer)
+		p.sampleRow(x)
 		p.out.write(x.Row, p.answerValues(answer))
 	}
 }

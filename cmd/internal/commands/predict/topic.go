@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path/filepath"
 	"slices"
+	"time"
 
 	"github.com/urfave/cli/v2"
 
@@ -31,12 +32,19 @@ func consume(c *cli.Context, model string, topic *kafka.Topic, input dataset.Opt
 	ctx, stop := inputs.Interruptible(c.Context)
 	defer stop()
 	a := &answerer{cli: c, where: model, input: input, choices: choices, envelope: envelope{path: input.Record.Path}}
+	a.diag = c.App.ErrWriter
 	err := topic.Consume(ctx, a, progress.NewLine(c.App.ErrWriter))
 	if a.model != nil {
 		a.model.Close()
 	}
 	return err
 }
+
+// A consumer compares its records with the examples when it has this many new ones, but at most once in a period.
+const (
+	skewRecords = 500
+	skewPeriod  = time.Second
+)
 
 // answerer is the kafka.Job that adds answers to records.
 type answerer struct {
@@ -46,8 +54,9 @@ type answerer struct {
 	input    dataset.Options
 	choices  examples.Choices
 	envelope envelope
-	names    []string // of the answers
-	warnings []string // about the model
+	names    []string  // of the answers
+	warnings []string  // about the model
+	compared time.Time // when records were last compared with the examples
 
 	user   string // the column with a recommender's users
 	column int    // its index
@@ -137,7 +146,13 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 			return nil, estimator.ErrUntrained
 		}
 		a.countBlank(&batch[i], answer)
+		a.sampleRow(&batch[i])
 		objects[i] = a.envelope.answer(objects[i], a.names, a.answerValues(answer))
+	}
+
+	if a.sample.seen >= skewRecords && time.Since(a.compared) >= skewPeriod {
+		a.warnOfSkew(ctx)
+		a.compared = time.Now()
 	}
 	return objects, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -131,6 +132,15 @@ func (m *Model) columns(ctx context.Context) (all []client.Column, known bool, e
 		return nil, false, nil
 	}
 	return all, err == nil, err
+}
+
+// Skew returns how some encoded data differ from the examples, by the keys of the columns. Servers before 1.6.0 find nothing.
+func (m *Model) Skew(ctx context.Context, data [][]byte) (map[string]string, error) {
+	result, err := m.Transport().Call(ctx, "get_columns", optional.SkewOfData(m.name, data), true)
+	if err != nil {
+		return nil, err
+	}
+	return optional.ReadSkew(result)
 }
 
 // Totals are the sums of a server's evaluation: its examples, the right answers or squared errors, and the absolute errors.
