@@ -32,6 +32,7 @@ func (t *Table[V]) Put(r *mpack.Reader) (ok bool, err error) {
 	}
 	if t.waiting && (t.AssumeIncluded || t.contributed(result)) {
 		for i := range t.diff {
+			t.split(&t.rows[i])
 			t.rows[i].drop(sent)
 		}
 	}
