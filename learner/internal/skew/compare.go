@@ -87,7 +87,11 @@ func missing(c *column, q *queries) *Finding {
 
 	replacement, similar := q.replacement(e.Key, q.rows-c.present)
 	required := e.Share == 1
-	vanished := c.present == 0 && (e.Share >= 0.5 || e.Share == 0 && replacement != "")
+	usual := e.Share >= 0.5
+	if e.Share == 0 { // the share is unknown, so only a new key in its place is evidence
+		usual = replacement != ""
+	}
+	vanished := c.present == 0 && usual
 	if !required && !vanished && !similar {
 		return nil
 	}
