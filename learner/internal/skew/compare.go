@@ -56,6 +56,10 @@ func compare(q *queries) (findings []Finding) {
 		return nil
 	}
 
+	for _, c := range q.columns {
+		c.stuck = c.isStuck()
+	}
+
 	for _, key := range slices.Sorted(maps.Keys(q.columns)) {
 		for _, rule := range rules {
 			if f := rule(q.columns[key], q); f != nil {

@@ -3,6 +3,9 @@
 package skew
 
 import (
+	"cmp"
+	"slices"
+
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -41,6 +44,9 @@ const columnFields = 8
 // fewestExamples is the number of values from which on a column is compared.
 const fewestExamples = 100
 
+// maxColumns limits a comparison to the most frequent columns, and so bounds its time and memory.
+const maxColumns = 1024
+
 // readExamples returns the comparable columns in a result of get_columns, and the keys of all columns.
 func readExamples(result []byte) (columns []Examples, keys map[string]bool, err error) {
 	keys = map[string]bool{}
@@ -52,7 +58,9 @@ func readExamples(result []byte) (columns []Examples, keys map[string]bool, err 
 			columns = append(columns, e)
 		}
 	}
-	return columns, keys, d.Err()
+
+	slices.SortStableFunc(columns, func(a, b Examples) int { return cmp.Compare(b.Count, a.Count) })
+	return columns[:min(len(columns), maxColumns)], keys, d.Err()
 }
 
 func readColumn(d *mpack.Decoder) Examples {

@@ -81,14 +81,17 @@ func shifted(c *column) bool {
 
 // constant finds a number that all queries have although it is rare among the examples, as a default value is.
 func constant(c *column, q *queries) *Finding {
-	if len(q.distinct) < variedQueries || c.stepwise || !c.isStuck() {
+	if len(q.distinct) < variedQueries || c.stepwise || !c.stuck {
 		return nil
 	}
 
 	// Several constant columns usually describe what the queries have in common, such as their customer or day.
 	x := c.numbers[0]
 	for _, other := range q.columns {
-		if other != c && other.isStuck() && !(isPlaceholder(x) && isPlaceholder(other.numbers[0])) {
+		if other == c || !other.stuck {
+			continue
+		}
+		if !isPlaceholder(x) || !isPlaceholder(other.numbers[0]) {
 			return nil
 		}
 	}

@@ -34,6 +34,7 @@ type column struct {
 	misfits int    // values of another kind than the examples'
 	misfit  string // describes the first of them
 
+	stuck    bool // caches isStuck during a comparison
 	stepwise bool // whether it keeps a value for many queries and then changes, as the current month does
 }
 

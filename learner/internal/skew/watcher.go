@@ -15,10 +15,6 @@ import (
 )
 
 const (
-	// Comparisons take one part in restShare of a processor's time, unless they would be more than longestRest apart.
-	restShare   = 200
-	longestRest = 2 * time.Second
-
 	// While there is a warning, the latest queries are compared again every reviewPeriod, because the model may change.
 	reviewPeriod = 10 * time.Second
 	// idleLimit is the time without queries after which all warnings end.
@@ -88,9 +84,13 @@ func (w *Watcher) Run(ctx context.Context) {
 
 		began := time.Now()
 		w.Update()
-		wait.Sleep(ctx, min(restShare*time.Since(began), longestRest))
+		wait.Sleep(ctx, rest(time.Since(began)))
 	}
 }
+
+// rest returns the pause after a comparison, which limits comparisons to 0.5 % of a processor. Those of very wide rows
+// get up to 2 %, so that their warnings still come within seconds.
+func rest(took time.Duration) time.Duration { return max(min(200*took, 2*time.Second), 50*took) }
 
 // Update compares the latest queries with the examples now.
 func (w *Watcher) Update() {
