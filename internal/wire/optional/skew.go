@@ -32,7 +32,10 @@ func WantsSkew(params []byte) (list []byte, wanted bool) {
 	d := mpack.Decode(&r)
 	d.Array()
 	d.Skip() // the cluster's name
-	wanted = d.Bool() && d.Bool()
+
+	wanted = WantsRemarks(r, 0)
+	d.Skip()
+	d.Skip()
 	return r.Rest(), wanted && d.Err() == nil
 }
 
