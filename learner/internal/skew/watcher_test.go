@@ -3,6 +3,7 @@ package skew_test
 import (
 	"log/slog"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -14,7 +15,15 @@ import (
 type watched struct {
 	*model
 	watcher *skew.Watcher
-	log     strings.Builder
+	log     warningCounter
+}
+
+// warningCounter is a log that only counts its warnings.
+type warningCounter struct{ atomic.Int64 }
+
+func (c *warningCounter) Write(line []byte) (int, error) {
+	c.Add(int64(strings.Count(string(line), "level=WARN")))
+	return len(line), nil
 }
 
 func watch(t *testing.T, scenario func(*watched)) {
@@ -38,8 +47,8 @@ func (w *watched) ask(calls, size int, c change) {
 func (w *watched) expect(situation string, findings, warnings int) {
 	w.t.Helper()
 	synctest.Wait()
-	if len(w.watcher.Findings()) != findings || strings.Count(w.log.String(), "WARN") != warnings {
-		w.t.Errorf("%s: %v, want %d findings and %d warnings\n%s", situation, w.watcher.Findings(), findings, warnings, &w.log)
+	if len(w.watcher.Findings()) != findings || int(w.log.Load()) != warnings {
+		w.t.Errorf("%s: %v after %d warnings, want %d findings after %d", situation, w.watcher.Findings(), w.log.Load(), findings, warnings)
 	}
 }
 
