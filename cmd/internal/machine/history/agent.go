@@ -41,10 +41,16 @@ type Agent struct {
 type history struct {
 	versions.Keeper
 	replicating waitlock.Mutex // held while versions are copied to this machine, handed over or erased
-	spreading   atomic.Bool    // see versions.Listing
+	spreading   atomic.Uint64  // the number of the version that is being added and copied, or 0
 	undone      atomic.Int64   // when a replaced model was last kept, in nanoseconds since 1970
 
 	last kept // guarded by the keeper's turn
+}
+
+// spreadsLast reports whether the last of some entries is being copied. A version gets its number before
+// it is listed, and until then the last entry is an earlier one, which must stay visible.
+func (h *history) spreadsLast(entries []versions.Entry) bool {
+	return len(entries) > 0 && entries[len(entries)-1].Number == h.spreading.Load()
 }
 
 // kept is the result of the last request for a version.
@@ -250,8 +256,9 @@ func (a *Agent) Handle(s *rpc.Server) {
 		if r.ID == "" { // the caller takes the agent for a standalone server
 			return l, rpc.ErrMethodNotFound
 		}
-		l = a.history(r.ID).Listing()
-		l.Spreading = a.history(r.ID).spreading.Load()
+		h := a.history(r.ID)
+		l = h.Listing()
+		l.Spreading = h.spreadsLast(l.Entries)
 		return l, nil
 	})
 	versions.HandleRead(s, func(r versions.Request, part []byte) (int, error) { return a.Store.Read(r.ID, r, part) })

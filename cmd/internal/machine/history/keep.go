@@ -48,8 +48,8 @@ func (a *Agent) keep(ctx context.Context, c coord.Coordinator, r versions.Reques
 	if all := a.Store.List(r.ID); len(all) == 0 || all[len(all)-1].Number < m.Versions.Last {
 		_ = a.fetch(ctx, c, m) // without the last version, the model counts as changed
 	}
-	running.numbered = func() { h.spreading.Store(true) }
-	defer h.spreading.Store(false)
+	running.numbered = h.spreading.Store
+	defer h.spreading.Store(0)
 	e, added, err := h.Keep(ctx, running, r)
 	if added {
 		a.Log.Info(fmt.Sprintf("kept version %d of the model %s", e.Number, m.Name))
@@ -80,8 +80,8 @@ func (a *Agent) Import(ctx context.Context, c coord.Coordinator, id string, s wa
 		return versions.Version{}, err
 	}
 
-	running := &servers{Model: m, c: c, numbered: func() { h.spreading.Store(true) }}
-	defer h.spreading.Store(false)
+	running := &servers{Model: m, c: c, numbered: h.spreading.Store}
+	defer h.spreading.Store(0)
 	v, err := h.Import(ctx, running, versions.ModelFile{Path: path, Config: system.Config, Examples: s.Examples})
 	if err == nil {
 		a.Log.Info(fmt.Sprintf("kept a file as version %d of the model %s", v.Number, m.Name))
@@ -114,8 +114,8 @@ type servers struct {
 	c        coord.Coordinator
 	network  fleet.Network
 	request  versions.Request
-	numbered func() // is called before a new version is listed
-	epoch    uint64 // of the reports
+	numbered func(number uint64) // is called before a new version is listed
+	epoch    uint64              // of the reports
 }
 
 func (s *servers) report(ctx context.Context, addr string) (versions.Report, error) {
@@ -216,6 +216,6 @@ func (s *servers) Number(ctx context.Context, above uint64) (number uint64, err 
 		r.Models[s.Cluster] = m
 		return nil
 	})
-	s.numbered()
+	s.numbered(number)
 	return number, err
 }
