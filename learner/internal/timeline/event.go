@@ -1,0 +1,148 @@
+package timeline
+
+import (
+	"cmp"
+	"math"
+	"slices"
+	"time"
+)
+
+// Event is an update of a user. All its items have the same time.
+type Event struct {
+	User    string
+	Ratings []Rating
+
+	Source string // the partition of a topic that has delivered the event, or ""
+	Offset uint64 // of its record there
+
+	Arrival   int64 // in a cluster, when this server first received it, in Unix nanoseconds
+	Withdrawn int   // how many items have the rating 0 in the user's original data afterwards
+}
+
+// Rating is an item in an event.
+type Rating struct {
+	Item  string
+	Value float64
+}
+
+// progress says which events a user's history contains.
+type progress struct {
+	latest     uint64     // the time of the last one
+	events     uint64     // their number
+	arrival    int64      // of the last one, as in Event
+	deliveries []delivery // sorted by source
+
+	// These differ between servers.
+	secondhand bool   // whether the last event came with another server's history, and not as a call
+	withdrawn  uint32 // as in Event
+}
+
+// delivery is the latest record of a user in a partition.
+type delivery struct{ source, offset uint64 }
+
+// copyDelay is the longest expected time between the arrivals of a call at the two owners of a user.
+const copyDelay = 2 * time.Second
+
+// contains reports whether an event has been counted. A consumer repeats records after a failure. And in a cluster, the
+// other owner's history can overtake a call, or come before the replay of this server's journal.
+func (p *progress) contains(e Event) bool {
+	if e.Source == "" {
+		return p.secondhand && e.Arrival != 0 && e.Arrival <= p.arrival+int64(copyDelay)
+	}
+	at, found := p.findSource(hashOf(e.Source))
+	return found && e.Offset <= p.deliveries[at].offset
+}
+
+func (p *progress) findSource(source uint64) (at int, found bool) {
+	return slices.BinarySearchFunc(p.deliveries, source, func(d delivery, source uint64) int { return cmp.Compare(d.source, source) })
+}
+
+// deliver records a delivery, unless there is a later one from its source.
+func (p *progress) deliver(d delivery) {
+	at, found := p.findSource(d.source)
+	if found && d.offset <= p.deliveries[at].offset {
+		return
+	}
+
+	p.deliveries = slices.Clone(p.deliveries) // the stored user still has the old list
+	if found {
+		p.deliveries[at] = d
+	} else {
+		p.deliveries = slices.Insert(p.deliveries, at, d)
+	}
+}
+
+// count records a new event.
+func (p *progress) count(e Event, now uint64) {
+	p.latest = now
+	p.events++
+	p.arrival = max(p.arrival, e.Arrival)
+	p.secondhand = false
+	if e.Source != "" {
+		p.deliver(delivery{hashOf(e.Source), e.Offset})
+	}
+}
+
+// merge adds what another server knows.
+func (p *progress) merge(other progress) {
+	p.secondhand = p.secondhand || other.events > p.events
+	p.latest = max(p.latest, other.latest)
+	p.events = max(p.events, other.events)
+	p.arrival = max(p.arrival, other.arrival)
+	for _, d := range other.deliveries {
+		p.deliver(d)
+	}
+}
+
+// Learn records an event, after which the user has the items in a row. It first tries to predict a sample of the
+// events. For these it returns how well that went, and for the others nil.
+func (t *Timeline) Learn(e Event, row Row) (outcome *Outcome) {
+	p := t.find(e.User).progress
+	p.withdrawn = uint32(e.Withdrawn)
+	if p.contains(e) {
+		t.store(e.User, row, p, keepOr(t.now))
+		return nil
+	}
+
+	t.observeSorting(e)
+	if !t.sorting.suspected() && t.samples() {
+		outcome = t.rehearse(e)
+	}
+	if t.sorting.certain() {
+		t.sorting.rows++
+	} else {
+		t.observeOrder(e)
+		t.now++
+	}
+	p.count(e, t.now)
+
+	taken := make(map[uint64]bool, len(e.Ratings))
+	for _, r := range e.Ratings {
+		taken[hashOf(r.Item)] = true
+		if r.Value == 0 {
+			t.retired += itemBytes(r.Item)
+		}
+	}
+	t.store(e.User, row, p, func(hash uint64, old stamp) stamp {
+		if old.count > 0 && !taken[hash] {
+			return old
+		}
+		return stamp{t.now, min(old.count, math.MaxUint32-1) + 1}
+	})
+	return outcome
+}
+
+// Follow gives a user the items in a row that has changed without an event, such as a copy from another owner. New items
+// count as old until a MIX brings their times.
+func (t *Timeline) Follow(id string, row Row) {
+	p := t.find(id).progress
+	if t.horizon != (moment{}) {
+		p.latest = max(p.latest, t.horizon.time+1)
+	}
+	t.store(id, row, p, keepOr(p.latest))
+}
+
+// keepOr keeps all stamps, and gives a time to new items.
+func keepOr(time uint64) restamp {
+	return func(_ uint64, old stamp) stamp { return cmp.Or(old, stamp{time, 1}) }
+}

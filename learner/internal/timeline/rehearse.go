@@ -1,0 +1,153 @@
+package timeline
+
+import (
+	"cmp"
+	"math"
+	"slices"
+)
+
+// Outcome has the nDCG@10 of two rankings for the items of an event, which were made before it was learned.
+type Outcome struct {
+	Model   float64
+	Popular float64 // of the items that most users took in the latest events
+}
+
+// samples reports whether the next event is a trial. A trial costs as much as a query, so they become rarer as the blends
+// settle. The choice looks random, so that it does not fall in step with a periodic log.
+func (t *Timeline) samples() bool {
+	const longestInterval = 128
+	trialsPerLevel := uint64(8)
+	if t.repeats || t.order.itemsChange() || t.order.usersChange() {
+		trialsPerLevel = 48 // the blends are in use
+	}
+
+	// A server of a cluster gets only some of the events, but must learn as fast as a single one.
+	level := min(t.trials/trialsPerLevel, longestInterval-1)
+	interval := 1 + uint64(float64(level)/t.eventsPerTick())
+	return scramble(t.now)%interval == 0
+}
+
+// rehearse predicts an event, and teaches its items to the blends. It returns nil if none of them could be recommended.
+func (t *Timeline) rehearse(e Event) *Outcome {
+	own := t.find(e.User).entries
+	wanted := t.wanted(e, own)
+	if len(wanted) == 0 {
+		return nil
+	}
+	t.trials++
+
+	self, known := t.users.numbers[e.User]
+	if !known {
+		self = nobody
+	}
+	s := &t.search
+	s.gather(t, own, self, true)
+	s.score()
+
+	recent := func(c *choice) float64 { return float64(s.candidates.find(c.item).recent) }
+	outcome := &Outcome{s.ndcg(utilityOf, wanted), s.ndcg(recent, wanted)}
+	s.teach(wanted)
+	firstBasket := len(own) == 0 && len(wanted) > 1
+	if firstBasket && s.timely {
+		t.rehearseBasket(wanted)
+	}
+	return outcome
+}
+
+// wanted returns the items of an event that would have been good recommendations.
+func (t *Timeline) wanted(e Event, own []entry) []Rating {
+	excluded := map[string]bool{}
+	if !t.repeats {
+		for _, x := range own {
+			excluded[t.items.names[x.item]] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(e.Ratings), func(r Rating) bool { return r.Value <= 0 || excluded[r.Item] })
+}
+
+// rehearseBasket predicts some items of a new user from the others. Where each user comes only once, nothing else could
+// teach the blend for users with items.
+func (t *Timeline) rehearseBasket(basket []Rating) {
+	if t.repeats {
+		return // a basket has no item twice, which would speak against all repeats
+	}
+
+	lot := func(r Rating) uint64 { return scramble(hashOf(r.Item) + t.now) }
+	slices.SortFunc(basket, func(a, b Rating) int { return cmp.Compare(lot(a), lot(b)) })
+	hidden := (len(basket) + 3) / 4
+	shown := func(yield func(string, float64) bool) {
+		for _, r := range basket[hidden:] {
+			if !yield(r.Item, r.Value) {
+				return
+			}
+		}
+	}
+
+	s := &t.search
+	s.gather(t, t.entriesOf(shown, nobody), nobody, true)
+	s.score()
+	s.teach(basket[:hidden])
+}
+
+// gains returns the ratings of known items by their numbers.
+func (t *Timeline) gains(wanted []Rating) map[uint32]float64 {
+	gains := make(map[uint32]float64, len(wanted))
+	for _, r := range wanted {
+		if item, ok := t.items.numbers[r.Item]; ok {
+			gains[item] = r.Value
+		}
+	}
+	return gains
+}
+
+// teach makes the wanted items among the choices more likely. Only the best choices take part: a blend that fits the
+// long tail orders the first ten worse.
+func (s *Search) teach(wanted []Rating) {
+	const contenders = 100
+	if !s.timely {
+		s.weigh(s.blended)
+	}
+
+	var expected vector
+	var lessons []lesson
+	total, mass := 0.0, 0.0
+	gains := s.gains(wanted)
+	for _, c := range s.best(contenders, utilityOf, everyChoice) {
+		mass += c.probability
+		expected.add(c.probability, &c.signals)
+		if gain, ok := gains[c.item]; ok {
+			lessons = append(lessons, lesson{c.signals, gain})
+			total += gain
+		}
+	}
+	if len(lessons) == 0 {
+		return
+	}
+
+	for i := range lessons {
+		lessons[i].gradient.add(-1/mass, &expected)
+		lessons[i].share /= total
+	}
+	s.blends[s.audience].learn(lessons, &floors[s.audience])
+}
+
+// ndcg returns the normalized discounted cumulative gain of the ten choices with the highest values.
+func (s *Search) ndcg(value func(*choice) float64, wanted []Rating) float64 {
+	const top = 10
+	discount := func(place int) float64 { return 1 / math.Log2(float64(place+2)) }
+
+	got := 0.0
+	gains := s.gains(wanted)
+	for place, c := range s.best(top, value, everyChoice) {
+		got += gains[c.item] * discount(place)
+	}
+
+	most := 0.0
+	ideal := slices.SortedFunc(slices.Values(wanted), func(a, b Rating) int { return cmp.Compare(b.Value, a.Value) })
+	for place, r := range ideal[:min(top, len(ideal))] {
+		most += r.Value * discount(place)
+	}
+	return got / most
+}
+
+func everyChoice(*choice) bool { return true }
