@@ -30,6 +30,7 @@ type rows interface {
 	engine.Requeuer
 	engine.Part
 	Remove(id []byte) bool
+	Evict(id []byte)
 	Clear()
 	Len() int
 	All(yield func(row int, id []byte) bool)

@@ -66,3 +66,39 @@ func without(v *fv.Vector, column *points.Column, row int, name string) (has boo
 	}
 	return has
 }
+
+// Zeros returns how many of a row's original values are 0.
+func (p originalsPart) Zeros(id []byte) (n int) {
+	row, _ := p.Row(id)
+	for _, e := range row {
+		if e.Value == 0 {
+			n++
+		}
+	}
+	return n
+}
+
+// Compact forgets the names of the features that no row has. Index.Begin must be called before the next update.
+func (p originalsPart) Compact() {
+	next := sparse.New()
+	var v fv.Vector
+	for _, key := range slices.Sorted(p.IDs) {
+		id := []byte(key)
+		p.Vector(id, &v)
+		next.Merge(id, &v)
+
+		if times, _ := p.Times(id); len(times) > 0 {
+			byFeature := map[string]uint64{noFeature: times.At(0)}
+			for i := range v.Len() {
+				byFeature[string(v.Key(i))] = times.At(i)
+			}
+			next.SetTimes(id, func(feature string) uint64 { return byFeature[feature] })
+		}
+	}
+
+	for id := range p.RemovedIDs {
+		_, removed := p.Times([]byte(id))
+		next.MarkRemoved([]byte(id), removed)
+	}
+	*p.Store = *next
+}

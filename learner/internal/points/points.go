@@ -151,6 +151,11 @@ func (c *Column) forgetFeatures() {
 	if c.index != nil || len(c.features.list) <= tolerated+2*c.features.values {
 		return
 	}
+	c.renumberFeatures()
+}
+
+// renumberFeatures keeps only the features that rows have. There must be no index.
+func (c *Column) renumberFeatures() {
 	old := c.features
 	c.features = newFeatures()
 	for row := range c.Len() {

@@ -232,6 +232,14 @@ func (t *Table) Remove(id []byte) bool {
 	return true
 }
 
+// Evict removes the row with an id, if there is one. Unlike Remove, it never affects other nodes.
+func (t *Table) Evict(id []byte) {
+	if row, ok := t.Find(id); ok {
+		t.drop(row)
+		t.changes++
+	}
+}
+
 // drop removes a row.
 func (c *content) drop(row int) {
 	last := c.ids.Len() - 1

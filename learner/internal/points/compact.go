@@ -1,0 +1,9 @@
+package points
+
+// Compact forgets the features that no row has, and builds the index again. It takes as long as storing all rows.
+func (c *Column) Compact() {
+	c.index, c.next = nil, nil
+	c.schedule = schedule{}
+	c.renumberFeatures()
+	c.maintain()
+}
