@@ -13,6 +13,10 @@ func Merge(out []byte, results [][]byte) ([]byte, error) {
 	if len(results) == 1 {
 		return append(out, results[0]...), nil
 	}
+	if areRankings(results) {
+		return mergeRankings(out, results)
+	}
+
 	var sum result
 	var k kind
 	for i, encoded := range results {
