@@ -196,6 +196,9 @@ func (n *Node) bound() {
 	}
 	// The model stays at its limit forever, so checkpoints must fit beside it.
 	overflow := e.Bound(uint64(min(n.growth.max, debug.SetMemoryLimit(-1)/2)))
+	if overflow == nil { // not with this configuration
+		return
+	}
 	n.growth.overflow.Store(new(func() error {
 		n.model.RLock()
 		defer n.model.RUnlock()

@@ -96,6 +96,10 @@ var qualities = map[string]*metrics.Metric{
 		"Mean absolute error of the last 500 estimates."),
 	"rmse": metrics.Gauge("jubatus_quality_root_mean_square_error",
 		"Root of the mean square error of the last 500 estimates."),
+	"ndcg": metrics.Gauge("jubatus_quality_ndcg",
+		"Mean nDCG@10 of a recommender for the last 500 tested updates, from 0 to 1."),
+	"popularity_ndcg": metrics.Gauge("jubatus_quality_popularity_ndcg",
+		"Mean nDCG@10 of the recently most popular items for the same updates."),
 	"mean_reward": metrics.Gauge("jubatus_quality_mean_reward",
 		"Mean of the last 500 rewards."),
 }

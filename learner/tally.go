@@ -40,7 +40,7 @@ func (t *tally) counter(m *service.Method) func(examples int) {
 type counted interface{ Examples() uint64 }
 
 // qualityFigures are those of engine.Evaluated that a version records.
-var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true}
+var qualityFigures = map[string]bool{"accuracy": true, "log_loss": true, "mae": true, "rmse": true, "mean_reward": true, "ndcg": true}
 
 // reportModel describes the present model.
 func (n *Node) reportModel() (r versions.Report, err error) {

@@ -22,6 +22,8 @@ const (
 	// keptExamplesVersion is for the classifiers and regressions that keep examples. Release 1.5.0 wrote the same content as
 	// the first version, which release 1.4.0 takes for damage.
 	keptExamplesVersion = 2
+	// timelineVersion is for the recommender "items". Releases before 1.6.0 would lose the order of its events.
+	timelineVersion = 2
 )
 
 // stateVersion returns the lowest version that describes the state of a model, so that earlier releases open all that
@@ -38,6 +40,9 @@ func stateVersion(system modelfile.System) byte {
 	adaptive := hasMethod && method.Str == "adaptive"
 	if supervised && adaptive && number >= edition.Third {
 		return keptExamplesVersion
+	}
+	if system.Type == "recommender" && hasMethod && method.Str == "items" {
+		return timelineVersion
 	}
 	return firstVersion
 }

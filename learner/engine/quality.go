@@ -10,7 +10,7 @@ type Evaluated interface {
 	// suddenly became worse. A classifier also counts "label_shifts".
 	// The others cover the last 500, or up to 5,000 if they are sampled, and are missing
 	// before the first one: "accuracy" and "log_loss" of a classifier, "mae" and
-	// "rmse" of a regression, and "mean_reward" of a bandit.
+	// "rmse" of a regression, "ndcg" and "popularity_ndcg" of a recommender, and "mean_reward" of a bandit.
 	Quality() []Figure
 }
 

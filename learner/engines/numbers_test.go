@@ -341,7 +341,7 @@ func TestAutoConverter(t *testing.T) {
 	for _, path := range paths {
 		typ := filepath.Base(filepath.Dir(path))
 		for _, converter := range []string{`"auto"`, `{"auto": true, "binary_rules": []}`} {
-			if typ == "graph" || filepath.Base(path) == "items.json" { // which have no converter
+			if typ == "graph" || strings.HasPrefix(filepath.Base(path), "items") { // which have no converter
 				continue
 			}
 			s := newServer(t, typ, configuration(t, path, converter))

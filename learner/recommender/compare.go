@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -23,7 +22,7 @@ func (r Recommender) calcSimilarity(out []byte, c *call) ([]byte, error) {
 
 // coordinates returns a vector in the units in which it is compared with rows.
 func (r Recommender) coordinates(v *fv.Vector) *fv.Vector {
-	if rows, ok := r.Model.Rows.(*exact.Index); ok {
+	if rows, ok := r.Model.Rows.(interface{ Coordinates(v *fv.Vector) *fv.Vector }); ok {
 		return rows.Coordinates(v)
 	}
 	return v

@@ -32,3 +32,12 @@ func (f filter) features(yield func(name []byte) bool) {
 		}
 	}
 }
+
+// items is like features, for strings.
+func (f filter) items(yield func(name string) bool) {
+	for name := range f.features {
+		if !yield(string(name)) {
+			return
+		}
+	}
+}

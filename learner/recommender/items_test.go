@@ -211,3 +211,23 @@ func BenchmarkGoalRecommenderGrowth(b *testing.B) {
 	}
 	goal.Ratio(b, "recommender: time for 50,000 users / for 5,000, each with 500 recommendations", 3, run(5000), run(50_000), 15)
 }
+
+// Visitors have 6 of 3,000 items, whose frequencies fall with their ranks.
+func BenchmarkGoalRecommendationAmongManyUsers(b *testing.B) {
+	among := func(users int) func(int) {
+		s, zipf := newShop(b), rand.NewZipf(rand.New(rand.NewPCG(1, 1)), 1.01, 10, 3000)
+		for user := range users {
+			var pairs strings.Builder
+			for range 6 {
+				fmt.Fprint(&pairs, "i", zipf.Uint64(), " 1 ")
+			}
+			s.rate(fmt.Sprint(user), pairs.String())
+		}
+		return func(step int) {
+			for user := range 100 {
+				s.ask("recommend_from_id", fmt.Sprintf(`"%d", 10`, 100*step+user))
+			}
+		}
+	}
+	goal.Ratio(b, "recommender: time of a recommendation among 160,000 users / among 10,000", 21, among(10_000), among(160_000), 2)
+}

@@ -6,10 +6,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/timeline"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -36,9 +36,17 @@ func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error
 	if err := o.Err(); err != nil {
 		return nil, err
 	}
+	options, parameter, err := readItemsOptions(parameter)
+	if err != nil {
+		return nil, err
+	}
+
 	return vectors.WithConverter(&config.Value{Kind: config.Object}, env, func() (*model, error) {
 		rows, err := similar.NewEdition(e, "cosine", parameter, ".parameter", env)
-		return &model{Index: rows}, err
+		if err != nil {
+			return nil, err
+		}
+		return &model{Index: rows, users: newUsers(rows, options, env)}, nil
 	})
 }
 
@@ -50,7 +58,7 @@ var (
 func (r Recommender) hasItems() bool { return r.converter == items{} }
 
 // users returns the index of the method "items".
-func (r Recommender) users() *points.Column { return r.Model.Rows.(*exact.Index).Points() }
+func (r Recommender) users() *points.Column { return r.Model.users.Points() }
 
 // readUser sets the vector of a call to the items of the user with its id, and returns the user's
 // row, or -1 if there is none.
@@ -85,17 +93,37 @@ func (r Recommender) recommend(out []byte, c *call) ([]byte, error) {
 
 // appendRecommendations appends [[item, score]…] for the vector of a call.
 func (r Recommender) appendRecommendations(out []byte, c *call, self int) []byte {
-	c.taste.consult(r.users(), &c.vector, self)
-	list := c.taste.recommend(c.cut.size, c.filter)
+	list := r.recommendations(c, self)
 	out = mpack.AppendArrayHeader(out, len(list))
 	for _, x := range list {
-		out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), itemName(r.users().Name(x.item)))
-		out = mpack.AppendFloat64(out, x.score)
+		out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 2), itemName(x.Item))
+		out = mpack.AppendFloat64(out, x.Score)
 	}
 	return out
 }
 
-// featureRemover is the part of a similar.Index that has the original features.
+// leastEvents is the number of updates before which their order counts for nothing. So few show no trend, and a model from
+// before release 1.6.0 answers as it did until it has learned that many.
+const leastEvents = 100
+
+// recommendations returns the best items for the vector of a call. self is the user's row, or -1.
+func (r Recommender) recommendations(c *call, self int) (list []timeline.Recommendation) {
+	u := r.Model.users
+	if u.repeats || u.timeline.Now() >= leastEvents {
+		return u.timeline.Recommend(timeline.Query{
+			User: string(c.id), Stored: self >= 0, Row: itemsIn(&c.vector),
+			Size: c.cut.size, Listed: c.filter.items, Among: c.filter.allows,
+		}, &c.prediction)
+	}
+
+	c.taste.consult(r.users(), &c.vector, self)
+	for _, x := range c.taste.recommend(c.cut.size, c.filter) {
+		list = append(list, timeline.Recommendation{Item: r.users().Name(x.item), Score: x.score})
+	}
+	return list
+}
+
+// featureRemover removes a feature from an index and from the original data.
 type featureRemover interface {
 	RemoveFeature(column *points.Column, name string) (found bool, err error)
 }
@@ -110,14 +138,14 @@ func (r Recommender) readItem(args *mpack.Reader, c *call) error {
 
 // deleteItem removes the item with the id of a call from all users.
 func (r Recommender) deleteItem(out []byte, c *call) ([]byte, error) {
-	for _, part := range r.Model.Parts {
-		if originals, ok := part.(featureRemover); ok {
-			r.Model.Begin(c.Call)
-			found, err := originals.RemoveFeature(r.users(), string(c.id)+itemSuffix)
-			return mpack.AppendBool(out, found), err
-		}
+	u := r.Model.users
+	name := string(c.id) + itemSuffix
+	r.Model.Begin(c.Call)
+	found, err := u.originals.RemoveFeature(r.users(), name)
+	for _, id := range u.timeline.Takers(name) {
+		u.follow([]byte(id))
 	}
-	return nil, errNoItems
+	return mpack.AppendBool(out, found), err
 }
 
 // completeRatings returns the vector of a call with the expected ratings of further items.

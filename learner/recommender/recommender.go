@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/timeline"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 	"github.com/jubatus/jubatus-go/learner/vectors"
@@ -29,6 +30,7 @@ type Recommender struct {
 // start or the last clear.
 type model struct {
 	*similar.Index
+	users             *users // the rows of the method "items"; nil for the others
 	updates, removals uint64
 }
 
@@ -89,6 +91,7 @@ type call struct {
 	filter        filter
 	search        similar.Search
 	taste         taste
+	prediction    timeline.Search
 }
 
 // Handlers implements engine.Engine.
@@ -114,6 +117,7 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 		"similar_row_from_datum_and_score": engine.Handle(r.similar, r.readDatum, readScore),
 		"similar_row_from_datum_and_rate":  engine.Handle(r.similar, r.readDatum, readRate),
 		"get_columns":                      engine.Append0(r.getColumns),
+		"get_evaluation":                   engine.Append0(r.getEvaluation),
 		"get_all_rows":                     engine.Append0(r.ids),
 		"calc_similarity":                  engine.Handle(r.calcSimilarity, r.readDatum, r.readOther),
 		"calc_l2norm":                      engine.Handle(r.calcNorm, r.readDatum),
@@ -151,7 +155,13 @@ func (r Recommender) convert(args *mpack.Reader, c *call, v *fv.Vector) error {
 
 func (r Recommender) update(out []byte, c *call) ([]byte, error) {
 	r.Model.Begin(c.Call)
-	if err := r.Model.Update(c.id, &c.vector); err != nil {
+	var err error
+	if r.hasItems() {
+		err = r.Model.learn(c)
+	} else {
+		err = r.Model.Update(c.id, &c.vector)
+	}
+	if err != nil {
 		return nil, err
 	}
 	r.Model.updates++
@@ -212,6 +222,15 @@ func (r Recommender) ranking(out []byte, c *call, list []topk.Match) []byte {
 	return similar.AppendMatches(out, r.Model.Rows, list)
 }
 
+// Update is that of the index. For the method "items", it is no event of the user.
+func (m *model) Update(id []byte, v *fv.Vector) error {
+	err := m.Index.Update(id, v)
+	if err == nil && m.users != nil {
+		m.users.follow(id)
+	}
+	return err
+}
+
 // Clear implements vectors.Model.
 func (m *model) Clear() {
 	m.Index.Clear()
@@ -223,5 +242,8 @@ func (m *model) Status(set func(key, value string)) {
 	set("update_row_cnt", strconv.FormatUint(m.updates, 10))
 	set("clear_row_cnt", strconv.FormatUint(m.removals, 10))
 	set("num_rows", strconv.Itoa(m.Rows.Len()))
+	if m.users != nil && m.users.dropsUsers {
+		set("dropped_users", strconv.FormatUint(m.users.dropped, 10))
+	}
 	m.Index.Status(set)
 }

@@ -94,7 +94,7 @@ func TestDeletingAnItem(t *testing.T) {
 		t.Error("the model still has the item's name")
 	}
 	s.rate("0-1", "recalled 1")
-	s.want("recommend_from_datum", rated("recalled 1")+", 2", "case 0.32 phone 0.32") // 1 / 300^0.2
+	s.want("recommend_from_datum", rated("recalled 1")+", 2", "case 0.5 phone 0.5")
 	if got := (shop{t, goldentest.InProcess(build(t, "inverted_index", "{}"))}).ask("delete_item", `"x"`); !strings.Contains(got, "only the method") {
 		t.Errorf("with another method: %s", got)
 	}

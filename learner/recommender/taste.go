@@ -3,16 +3,18 @@ package recommender
 import (
 	"cmp"
 	"math"
-	"slices"
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/timeline/selection"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 
 // taste derives a user's further items from the most similar users (user-based collaborative
 // filtering). It reads only the index, which all servers of a cluster have. Its memory is reusable.
+//
+// It fills in ratings. It also ranks items until the timeline has seen some events.
 type taste struct {
 	rows      *points.Column
 	neighbors neighbors
@@ -106,20 +108,20 @@ func (t *taste) recommend(size int, f filter) []recommendation {
 			t.cast(item, weight, x)
 		}
 	})
-	best := selection{size: size, compare: t.compare}
+	best := selection.New(size, t.compare, nil)
 	for _, item := range t.voted {
 		if sum := t.votes[item].sum; sum > 0 && admitted(item) {
-			best.add(recommendation{item, sum / total / math.Pow(float64(t.rows.Frequency(item)), rarity)})
+			best.Add(recommendation{item, sum / total / math.Pow(float64(t.rows.Frequency(item)), rarity)})
 		}
 	}
-	if len(best.list) < size {
+	if len(best.Sorted()) < size {
 		for item := range uint32(t.rows.Features()) {
 			if t.votes[item].weight == 0 && t.rows.Frequency(item) > 0 && admitted(item) {
-				best.add(recommendation{item, 0})
+				best.Add(recommendation{item, 0})
 			}
 		}
 	}
-	return best.sorted()
+	return best.Sorted()
 }
 
 // compare orders recommendations, the best first. The numbers of items differ between servers, so
@@ -129,28 +131,6 @@ func (t *taste) compare(a, b recommendation) int {
 		return c
 	}
 	return strings.Compare(itemName(t.rows.Name(a.item)), itemName(t.rows.Name(b.item)))
-}
-
-// selection keeps the first recommendations in an order.
-type selection struct {
-	size    int
-	compare func(a, b recommendation) int
-	list    []recommendation
-	cut     bool // whether list[size-1] bounds the result
-}
-
-func (s *selection) add(r recommendation) {
-	if s.size == 0 || s.cut && s.compare(r, s.list[s.size-1]) > 0 {
-		return
-	}
-	if s.list = append(s.list, r); len(s.list)/2 >= s.size {
-		s.list, s.cut = s.sorted(), true
-	}
-}
-
-func (s *selection) sorted() []recommendation {
-	slices.SortFunc(s.list, s.compare)
-	return s.list[:min(len(s.list), s.size)]
 }
 
 // complete appends the expected ratings of the neighbors' other items to those of the user: the

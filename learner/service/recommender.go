@@ -1,12 +1,12 @@
 package service
 
 var (
-	userID        = entry{"id", "string", "The id of the user's row; an unknown user gets the most frequent items."}
+	userID        = entry{"id", "string", "The id of the user's row; an unknown user gets the items that are popular now."}
 	userItems     = entry{"row", "datum", "The user's items."}
 	allowedItems  = entry{"items", "[string]", "The items that may be returned, such as those in stock."}
 	excludedItems = entry{"items", "[string]", "The items that must not be returned."}
 	itemCount     = entry{"size", "uint32", "The largest number of items to return."}
-	recommended   = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only frequent."}
+	recommended   = result{"items", "[id_with_score]", "The items and their scores, the best first; 0 for those that are only popular."}
 )
 
 var recommenderService = &Service{
@@ -17,7 +17,7 @@ var recommenderService = &Service{
 		clearRow,
 		keyedLearn("update_row", 2, "Adds a row, or replaces the given values of one.", args{rowID, rowData}, done, AllAnd),
 		clearMethod("Deletes all rows."),
-		open(keyed("recommend_from_id", 2, "Returns the best items that a user does not have; needs the method items.",
+		open(keyed("recommend_from_id", 2, "Returns the items that a user is most likely to take next; needs the method items.",
 			args{userID, itemCount}, recommended)),
 		open(keyed("recommend_from_id_among", 2, "Returns the best of some items, like recommend_from_id.",
 			args{userID, itemCount, allowedItems}, recommended)),
@@ -53,6 +53,25 @@ var recommenderService = &Service{
 		open(query("calc_l2norm", "Returns the norm of a datum.", args{{"row", "datum", "The datum."}},
 			result{"norm", "double", "The Euclidean norm of its features."})),
 		getColumns,
+		evaluated("Returns how well a sample of the updates was predicted before it was learned; needs the method items.", "recommender_evaluation"),
 		listRows, getRows, putRows,
 	},
+}
+
+var (
+	testedUpdates  = entry{"examples", "uint64", "How many updates were tested."}
+	modelNDCG      = entry{"ndcg", "double", "The mean nDCG@10 of the recommendations for their items, from 0 to 1."}
+	popularityNDCG = entry{"popularity_ndcg", "double", "The same for the items that were recently most popular."}
+)
+
+var recommenderStructs = []StructType{
+	structOf("recommender_window", "The latest tested updates.", testedUpdates, modelNDCG, popularityNDCG),
+	structOf("recommender_point", "Successive tested updates.",
+		entry{"until", "double", "The time of the last one, in Unix seconds."},
+		testedUpdates, modelNDCG, popularityNDCG),
+	structOf("recommender_evaluation", "The tested updates since the server started.",
+		testedUpdates, modelNDCG, popularityNDCG,
+		entry{"last_500", "recommender_window", "The same for the last 500 tested updates."},
+		entry{"last_5000", "recommender_window", "The same for the last 5,000 tested updates."},
+		entry{"curve", "[recommender_point]", "The whole time in up to 240 points."}),
 }

@@ -17,7 +17,7 @@ func structOf(name, doc string, members ...entry) StructType {
 	return StructType{Name: name, Doc: doc, Fields: fields(members)}
 }
 
-var structs = slices.Concat(learningStructs, banditStructs, anomalyStructs, burstStructs, clusteringStructs, graphStructs)
+var structs = slices.Concat(learningStructs, banditStructs, anomalyStructs, burstStructs, clusteringStructs, graphStructs, recommenderStructs)
 
 // learningStructs are the structs of classifiers and regressions, and those that several services have.
 var learningStructs = []StructType{

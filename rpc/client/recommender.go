@@ -38,11 +38,11 @@ func (s Recommender) Clear(ctx context.Context) error {
 	return s.do(ctx, "clear", ifNotSent, s.encoder(0))
 }
 
-// RecommendFromID returns the best items that a user does not have; needs the method items.
+// RecommendFromID returns the items that a user is most likely to take next; needs the method items.
 //
-//   - id: the id of the user's row; an unknown user gets the most frequent items
+//   - id: the id of the user's row; an unknown user gets the items that are popular now
 //   - size: the largest number of items to return
-//   - items: the items and their scores, the best first; 0 for those that are only frequent
+//   - items: the items and their scores, the best first; 0 for those that are only popular
 func (s Recommender) RecommendFromID(ctx context.Context, id string, size int) (items []RowScore, err error) {
 	e := s.encoder(2)
 	e.string(id)
@@ -52,10 +52,10 @@ func (s Recommender) RecommendFromID(ctx context.Context, id string, size int) (
 
 // RecommendFromIDAmong returns the best of some items, like RecommendFromID.
 //
-//   - id: the id of the user's row; an unknown user gets the most frequent items
+//   - id: the id of the user's row; an unknown user gets the items that are popular now
 //   - size: the largest number of items to return
 //   - items: the items that may be returned, such as those in stock
-//   - result: the items and their scores, the best first; 0 for those that are only frequent
+//   - result: the items and their scores, the best first; 0 for those that are only popular
 func (s Recommender) RecommendFromIDAmong(ctx context.Context, id string, size int, items ...string) (result []RowScore, err error) {
 	e := s.encoder(3)
 	e.string(id)
@@ -66,10 +66,10 @@ func (s Recommender) RecommendFromIDAmong(ctx context.Context, id string, size i
 
 // RecommendFromIDExcept returns the best items except for some, like RecommendFromID.
 //
-//   - id: the id of the user's row; an unknown user gets the most frequent items
+//   - id: the id of the user's row; an unknown user gets the items that are popular now
 //   - size: the largest number of items to return
 //   - items: the items that must not be returned
-//   - result: the items and their scores, the best first; 0 for those that are only frequent
+//   - result: the items and their scores, the best first; 0 for those that are only popular
 func (s Recommender) RecommendFromIDExcept(ctx context.Context, id string, size int, items ...string) (result []RowScore, err error) {
 	e := s.encoder(3)
 	e.string(id)
@@ -82,7 +82,7 @@ func (s Recommender) RecommendFromIDExcept(ctx context.Context, id string, size 
 //
 //   - row: the user's items
 //   - size: the largest number of items to return
-//   - items: the items and their scores, the best first; 0 for those that are only frequent
+//   - items: the items and their scores, the best first; 0 for those that are only popular
 func (s Recommender) RecommendFromDatum(ctx context.Context, row Datum, size int) (items []RowScore, err error) {
 	e := s.encoder(2)
 	e.datum(row)
@@ -95,7 +95,7 @@ func (s Recommender) RecommendFromDatum(ctx context.Context, row Datum, size int
 //   - row: the user's items
 //   - size: the largest number of items to return
 //   - items: the items that may be returned, such as those in stock
-//   - result: the items and their scores, the best first; 0 for those that are only frequent
+//   - result: the items and their scores, the best first; 0 for those that are only popular
 func (s Recommender) RecommendFromDatumAmong(ctx context.Context, row Datum, size int, items ...string) (result []RowScore, err error) {
 	e := s.encoder(3)
 	e.datum(row)
@@ -109,7 +109,7 @@ func (s Recommender) RecommendFromDatumAmong(ctx context.Context, row Datum, siz
 //   - row: the user's items
 //   - size: the largest number of items to return
 //   - items: the items that must not be returned
-//   - result: the items and their scores, the best first; 0 for those that are only frequent
+//   - result: the items and their scores, the best first; 0 for those that are only popular
 func (s Recommender) RecommendFromDatumExcept(ctx context.Context, row Datum, size int, items ...string) (result []RowScore, err error) {
 	e := s.encoder(3)
 	e.datum(row)
@@ -264,4 +264,11 @@ func (s Recommender) CalcL2Norm(ctx context.Context, row Datum) (norm float64, e
 //   - columns: the columns in the order of their keys
 func (s Recommender) GetColumns(ctx context.Context) (columns []Column, err error) {
 	return call(ctx, s.Common, "get_columns", always, s.encoder(0), func(d *decoder) []Column { return decodeList(d, (*decoder).column) })
+}
+
+// GetEvaluation returns how well a sample of the updates was predicted before it was learned; needs the method items.
+//
+//   - evaluation: how good the answers were
+func (s Recommender) GetEvaluation(ctx context.Context) (evaluation RecommenderEvaluation, err error) {
+	return call(ctx, s.Common, "get_evaluation", always, s.encoder(0), (*decoder).recommenderEvaluation)
 }

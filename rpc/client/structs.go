@@ -688,3 +688,56 @@ func (e *encoder) pathQuery(v PathQuery) {
 	e.integer(v.MaxHop)
 	e.graphQuery(v.Query)
 }
+
+// RecommenderWindow is the latest tested updates.
+type RecommenderWindow struct {
+	Examples       uint64  // how many updates were tested
+	Ndcg           float64 // the mean nDCG@10 of the recommendations for their items, from 0 to 1
+	PopularityNdcg float64 // the same for the items that were recently most popular
+}
+
+func (d *decoder) recommenderWindow() (v RecommenderWindow) {
+	d.ArrayOf(3)
+	v.Examples = d.Uint64()
+	v.Ndcg = d.Float64()
+	v.PopularityNdcg = d.Float64()
+	return v
+}
+
+// RecommenderPoint is successive tested updates.
+type RecommenderPoint struct {
+	Until          float64 // the time of the last one, in Unix seconds
+	Examples       uint64  // how many updates were tested
+	Ndcg           float64 // the mean nDCG@10 of the recommendations for their items, from 0 to 1
+	PopularityNdcg float64 // the same for the items that were recently most popular
+}
+
+func (d *decoder) recommenderPoint() (v RecommenderPoint) {
+	d.ArrayOf(4)
+	v.Until = d.Float64()
+	v.Examples = d.Uint64()
+	v.Ndcg = d.Float64()
+	v.PopularityNdcg = d.Float64()
+	return v
+}
+
+// RecommenderEvaluation is the tested updates since the server started.
+type RecommenderEvaluation struct {
+	Examples       uint64             // how many updates were tested
+	Ndcg           float64            // the mean nDCG@10 of the recommendations for their items, from 0 to 1
+	PopularityNdcg float64            // the same for the items that were recently most popular
+	Last500        RecommenderWindow  // the same for the last 500 tested updates
+	Last5000       RecommenderWindow  // the same for the last 5,000 tested updates
+	Curve          []RecommenderPoint // the whole time in up to 240 points
+}
+
+func (d *decoder) recommenderEvaluation() (v RecommenderEvaluation) {
+	d.ArrayOf(6)
+	v.Examples = d.Uint64()
+	v.Ndcg = d.Float64()
+	v.PopularityNdcg = d.Float64()
+	v.Last500 = d.recommenderWindow()
+	v.Last5000 = d.recommenderWindow()
+	v.Curve = decodeList(d, (*decoder).recommenderPoint)
+	return v
+}

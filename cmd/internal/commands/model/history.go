@@ -109,7 +109,7 @@ func (l listing) timeOf(v versions.Version) string {
 
 // quality returns the main one of some figures.
 func quality(figures map[string]float64) string {
-	for _, name := range []string{"accuracy", "mae", "mean_reward"} {
+	for _, name := range []string{"accuracy", "mae", "mean_reward", "ndcg"} {
 		if x, ok := figures[name]; ok {
 			return fmt.Sprintf("%s %.3g", name, x)
 		}

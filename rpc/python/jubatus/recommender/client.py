@@ -51,14 +51,14 @@ class Recommender(jubatus.common.ClientBase):
             "clear", [], TBool(), [])
 
     def recommend_from_id(self, id: _hints.Name, size: _hints.Integer) -> List[IdWithScore]:
-        """Returns the best items that a user does not have; needs the method items.
+        """Returns the items that a user is most likely to take next; needs the method items.
 
         Args:
-            id: The id of the user's row; an unknown user gets the most frequent items.
+            id: The id of the user's row; an unknown user gets the items that are popular now.
             size: The largest number of items to return.
 
         Returns:
-            The items and their scores, the best first; 0 for those that are only frequent.
+            The items and their scores, the best first; 0 for those that are only popular.
         """
         return self.jubatus_client.call(
             "recommend_from_id", [id, size], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4)])
@@ -67,12 +67,12 @@ class Recommender(jubatus.common.ClientBase):
         """Returns the best of some items, like recommend_from_id.
 
         Args:
-            id: The id of the user's row; an unknown user gets the most frequent items.
+            id: The id of the user's row; an unknown user gets the items that are popular now.
             size: The largest number of items to return.
             items: The items that may be returned, such as those in stock.
 
         Returns:
-            The items and their scores, the best first; 0 for those that are only frequent.
+            The items and their scores, the best first; 0 for those that are only popular.
         """
         return self.jubatus_client.call(
             "recommend_from_id_among", [id, size, items], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4), TList(TString())])
@@ -81,12 +81,12 @@ class Recommender(jubatus.common.ClientBase):
         """Returns the best items except for some, like recommend_from_id.
 
         Args:
-            id: The id of the user's row; an unknown user gets the most frequent items.
+            id: The id of the user's row; an unknown user gets the items that are popular now.
             size: The largest number of items to return.
             items: The items that must not be returned.
 
         Returns:
-            The items and their scores, the best first; 0 for those that are only frequent.
+            The items and their scores, the best first; 0 for those that are only popular.
         """
         return self.jubatus_client.call(
             "recommend_from_id_except", [id, size, items], TList(TUserDef(IdWithScore)), [TString(), TInt(False, 4), TList(TString())])
@@ -99,7 +99,7 @@ class Recommender(jubatus.common.ClientBase):
             size: The largest number of items to return.
 
         Returns:
-            The items and their scores, the best first; 0 for those that are only frequent.
+            The items and their scores, the best first; 0 for those that are only popular.
         """
         return self.jubatus_client.call(
             "recommend_from_datum", [row, size], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4)])
@@ -113,7 +113,7 @@ class Recommender(jubatus.common.ClientBase):
             items: The items that may be returned, such as those in stock.
 
         Returns:
-            The items and their scores, the best first; 0 for those that are only frequent.
+            The items and their scores, the best first; 0 for those that are only popular.
         """
         return self.jubatus_client.call(
             "recommend_from_datum_among", [row, size, items], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4), TList(TString())])
@@ -127,7 +127,7 @@ class Recommender(jubatus.common.ClientBase):
             items: The items that must not be returned.
 
         Returns:
-            The items and their scores, the best first; 0 for those that are only frequent.
+            The items and their scores, the best first; 0 for those that are only popular.
         """
         return self.jubatus_client.call(
             "recommend_from_datum_except", [row, size, items], TList(TUserDef(IdWithScore)), [TDatum(), TInt(False, 4), TList(TString())])
@@ -300,3 +300,12 @@ class Recommender(jubatus.common.ClientBase):
         """
         return self.jubatus_client.call(
             "get_columns", [True, True], TList(TUserDef(Column)), [TBool(), TBool()])
+
+    def get_evaluation(self) -> RecommenderEvaluation:
+        """Returns how well a sample of the updates was predicted before it was learned; needs the method items.
+
+        Returns:
+            How good the answers were.
+        """
+        return self.jubatus_client.call(
+            "get_evaluation", [], TUserDef(RecommenderEvaluation), [])

@@ -85,3 +85,77 @@ class Column(Struct):
 
 
 ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]
+
+
+class RecommenderWindow(Struct):
+    """The latest tested updates.
+
+    Attributes:
+        examples: How many updates were tested.
+        ndcg: The mean nDCG@10 of the recommendations for their items, from 0 to 1.
+        popularity_ndcg: The same for the items that were recently most popular.
+    """
+
+    NAME = "recommender_window"
+    FIELDS = ("examples", "ndcg", "popularity_ndcg")
+    TYPE = TTuple(TInt(False, 8), TFloat(), TFloat())
+
+    def __init__(self, examples: int, ndcg: float, popularity_ndcg: float) -> None:
+        self.examples = examples
+        self.ndcg = ndcg
+        self.popularity_ndcg = popularity_ndcg
+
+
+RecommenderWindowLike = Union[RecommenderWindow, Tuple[_hints.Integer, _hints.Number, _hints.Number], Mapping[str, Any]]
+
+
+class RecommenderPoint(Struct):
+    """Successive tested updates.
+
+    Attributes:
+        until: The time of the last one, in Unix seconds.
+        examples: How many updates were tested.
+        ndcg: The mean nDCG@10 of the recommendations for their items, from 0 to 1.
+        popularity_ndcg: The same for the items that were recently most popular.
+    """
+
+    NAME = "recommender_point"
+    FIELDS = ("until", "examples", "ndcg", "popularity_ndcg")
+    TYPE = TTuple(TFloat(), TInt(False, 8), TFloat(), TFloat())
+
+    def __init__(self, until: float, examples: int, ndcg: float, popularity_ndcg: float) -> None:
+        self.until = until
+        self.examples = examples
+        self.ndcg = ndcg
+        self.popularity_ndcg = popularity_ndcg
+
+
+RecommenderPointLike = Union[RecommenderPoint, Tuple[_hints.Number, _hints.Integer, _hints.Number, _hints.Number], Mapping[str, Any]]
+
+
+class RecommenderEvaluation(Struct):
+    """The tested updates since the server started.
+
+    Attributes:
+        examples: How many updates were tested.
+        ndcg: The mean nDCG@10 of the recommendations for their items, from 0 to 1.
+        popularity_ndcg: The same for the items that were recently most popular.
+        last_500: The same for the last 500 tested updates.
+        last_5000: The same for the last 5,000 tested updates.
+        curve: The whole time in up to 240 points.
+    """
+
+    NAME = "recommender_evaluation"
+    FIELDS = ("examples", "ndcg", "popularity_ndcg", "last_500", "last_5000", "curve")
+    TYPE = TTuple(TInt(False, 8), TFloat(), TFloat(), TUserDef(RecommenderWindow), TUserDef(RecommenderWindow), TList(TUserDef(RecommenderPoint)))
+
+    def __init__(self, examples: int, ndcg: float, popularity_ndcg: float, last_500: RecommenderWindow, last_5000: RecommenderWindow, curve: List[RecommenderPoint]) -> None:
+        self.examples = examples
+        self.ndcg = ndcg
+        self.popularity_ndcg = popularity_ndcg
+        self.last_500 = last_500
+        self.last_5000 = last_5000
+        self.curve = curve
+
+
+RecommenderEvaluationLike = Union[RecommenderEvaluation, Tuple[_hints.Integer, _hints.Number, _hints.Number, RecommenderWindowLike, RecommenderWindowLike, Many[RecommenderPointLike]], Mapping[str, Any]]

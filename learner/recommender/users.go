@@ -1,0 +1,85 @@
+package recommender
+
+import (
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/exact"
+	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/timeline"
+	"github.com/jubatus/jubatus-go/learner/similar"
+)
+
+// users are the similar.Rows of the method "items": the index of "cosine", and a timeline that follows its rows.
+type users struct {
+	*exact.Index
+	itemsOptions
+	env       engine.Env
+	originals originals
+	timeline  *timeline.Timeline
+	quality   *prequential.Rankings
+
+	limit   uint64 // the bytes at which users are dropped, or 0
+	dropped uint64 // since the start or the last clear
+}
+
+// originals is the part of a similar.Index that has the original features.
+type originals interface {
+	engine.Part
+	featureRemover
+	Remove(id []byte) bool
+	Compact()
+	Zeros(id []byte) int
+}
+
+// newUsers puts users in the place of the rows of an index.
+func newUsers(x *similar.Index, options itemsOptions, env engine.Env) *users {
+	u := &users{
+		Index: x.Rows.(*exact.Index), itemsOptions: options, env: env,
+		originals: x.Parts[len(x.Parts)-2].(originals),
+		timeline:  timeline.New(options.repeats),
+		quality:   prequential.NewRankings(env),
+	}
+	x.Rows = u
+	return u
+}
+
+// Remove implements similar.Rows.
+func (u *users) Remove(id []byte) bool {
+	u.timeline.Remove(string(id))
+	return u.Index.Remove(id)
+}
+
+// Clear implements similar.Rows.
+func (u *users) Clear() {
+	u.Index.Clear()
+	u.timeline = timeline.New(u.repeats)
+	u.quality.Clear()
+	u.dropped = 0
+}
+
+// itemsOf returns the items that the index has for a user, who must be there.
+func (u *users) itemsOf(id []byte) timeline.Row {
+	row, _ := u.Find(id)
+	column := u.Points()
+	return func(yield func(string, float64) bool) {
+		for item, rating := range column.Values(row) {
+			if !yield(column.Name(item), rating) {
+				return
+			}
+		}
+	}
+}
+
+// follow passes a row that has changed without an event to the timeline.
+func (u *users) follow(id []byte) { u.timeline.Follow(string(id), u.itemsOf(id)) }
+
+// itemsIn returns the items of a vector.
+func itemsIn(v *fv.Vector) timeline.Row {
+	return func(yield func(string, float64) bool) {
+		for i := range v.Len() {
+			if !yield(string(v.Key(i)), v.Value(i)) {
+				return
+			}
+		}
+	}
+}
