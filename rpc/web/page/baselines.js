@@ -20,6 +20,14 @@ export const size = part => part.rewards ?? part.examples - (part.baselines?.una
 // recent returns the short window of an evaluation, or the long one if the short one is a small sample.
 export const recent = d => (d.last_500.baselines?.sample_size < size(d.last_500) / 4 ? d.last_5000 : d.last_500);
 
+// popularity compares a recommender's window with the recently popular items.
+export function popularity({ndcg, popularity_ndcg: popular}) {
+  if (popular === undefined) return null;
+  return h('p', {class: 'read baselines'},
+    ndcg <= popular && h('b', null, 'The model does not beat recent popularity. '),
+    `nDCG@10: the model ${short(ndcg)}, the recently most popular items ${short(popular)}.`);
+}
+
 // baselines shows the field of that name of a window, once enough examples have been compared.
 export function baselines(service, field, enough) {
   if (!(field?.compared >= enough)) return null;

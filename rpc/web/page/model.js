@@ -2,7 +2,7 @@
 // latest mistakes. The server answers each example before it learns from it.
 import {h, changed} from './draw.js';
 import {server, method, ask, evaluation} from './server.js';
-import {baselines, recent, size} from './baselines.js';
+import {baselines, popularity, recent, size} from './baselines.js';
 import {curve} from './curve.js';
 import {past, recall, before, shiftTime, versionAt, rollback, legend} from './history.js';
 import {matrix} from './matrix.js';
@@ -76,6 +76,11 @@ const kinds = {
     text: n => `on average over the last ${whole(n)} examples. The server answers each one before it sees the number.`,
     value: p => p.mae, write: short,
   },
+  recommender: {
+    title: d => `nDCG ${short(recent(d).ndcg)}`, count: d => d.examples, counted: 'Tested',
+    text: n => `of the first ten items, for the last ${whole(n)} tested updates. The server recommends before it learns them; 1 is perfect.`,
+    value: p => p.ndcg, write: short,
+  },
   bandit: {
     title: d => `${short(recent(d).mean_reward)} per choice`, count: d => d.rewards,
     text: n => `is the average of the last ${whole(n)} rewards.`,
@@ -84,7 +89,7 @@ const kinds = {
 };
 
 function lead(kind) {
-  const list = [['Method', facts.method], ['Learned', whole(kind.count(data))], ['Labels', data.labels && whole(data.labels.length)],
+  const list = [['Method', facts.method], [kind.counted ?? 'Learned', whole(kind.count(data))], ['Labels', data.labels && whole(data.labels.length)],
     ['Features', facts.features > 0 && whole(facts.features)]];
   return h('div', {class: 'lead'},
     h('div', null, h('h1', null, kind.title(data)), h('p', {class: 'sub'}, kind.text(size(recent(data))))),
@@ -137,6 +142,7 @@ export function view() {
 function quality() {
   const kind = kinds[server.about.service], count = data ? kind.count(data) : 0, {file} = facts;
   if (count < enough && file) return [h('h1', null, file.title), h('p', {class: 'sub'}, file.text)];
+  if (!data && kind === kinds.recommender) return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'Only the method items is evaluated.')];
   if (!data) return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'The configuration turns evaluation off.')];
   const unit = data.rewards === undefined ? 'example' : 'reward';
   if (count < enough) {
@@ -148,7 +154,7 @@ function quality() {
   const shifted = shiftTime(data.curve), drifted = before(data.curve), named = versionAt(shifted) ?? drifted;
   const plot = curve(data.curve, {...kind, ...past, named, guess: recent(data).baselines?.most_frequent_accuracy, unit: `${unit}s`});
   return [lead(kind), baselines(server.about.service, recent(data).baselines, enough),
-    plot, plot && legend(kind, enough), shifts(shifted), drifts(drifted),
+    popularity(recent(data)), plot, plot && legend(kind, enough), shifts(shifted), drifts(drifted),
     file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),
     data.labels || data.mistakes ? h('div', {class: data.labels ? 'split' : ''}, data.labels && matrix(data), data.mistakes && mistakes()) : null];
 }
