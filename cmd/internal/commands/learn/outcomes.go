@@ -21,7 +21,7 @@ func outcomeFlags() []cli.Flag {
 		&cli.StringFlag{Name: "on", Usage: "the `COLUMN` with the id that an event shares with its outcome, or EVENTS=OUTCOMES if its names differ"},
 		&cli.StringFlag{Name: "within", Usage: "the `DURATION` after an event in which an outcome counts, such as 10m or 2d"},
 		&cli.StringFlag{Name: "otherwise", Usage: "the `LABEL` of an event without an outcome"},
-		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with the times of events and outcomes, written like --on (default: a topic's timestamps, or the column that is recognized in a file)"},
+		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` by which a recommender's rows are sorted; or that with the times of events and outcomes, written like --on (default: a topic's timestamps, or the column that is recognized in a file)"},
 		&cli.BoolFlag{Name: "ignore_silence", Usage: "learn the events of a period without any outcomes, instead of taking it for an outage"},
 	}
 }
@@ -34,7 +34,9 @@ func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 	}
 	if o.Outcomes == "" {
 		for _, f := range outcomeFlags() {
-			if name := f.Names()[0]; c.IsSet(name) {
+			name := f.Names()[0]
+			sortsRatings := name == "time" && r.ratings.Time != ""
+			if c.IsSet(name) && !sortsRatings {
 				return fmt.Errorf("--%s needs --outcomes with the name of a topic or a file", name)
 			}
 		}

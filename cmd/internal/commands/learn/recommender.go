@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
+	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -33,12 +34,13 @@ func (r *run) parseRatings(c *cli.Context) error {
 	if r.ratings == (ratings.Columns{}) {
 		return nil
 	}
+	r.ratings.Time = c.String("time")
 	if r.Type = cmp.Or(r.Type, recommender); r.Type != recommender {
 		return errors.New("--user, --item and --rating are for --type recommender")
 	}
 	for _, flag := range []string{"label", "text", "number", "ignore", "weight", "keep_order", "compare", "linear"} {
 		if c.IsSet(flag) {
-			return fmt.Errorf("--%s is not for a recommender, which learns only --user, --item and --rating", flag)
+			return fmt.Errorf("--%s is not for a recommender, which learns only --user, --item, --rating and --time", flag)
 		}
 	}
 	return nil
@@ -55,7 +57,7 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	} else if existing == nil {
 		defer trial.Model.Close()
 	}
-	rows, err := r.openRatings(r.open)
+	rows, err := r.openRatings(r.ratings, r.open)
 	if err != nil {
 		return nil, err
 	}
@@ -64,13 +66,17 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	r.Rows.FirstRequest = "[" + display.JSON(rows.FirstUser()) + ", 10]"
 	p := report.Of(r.file, recommender, r.out, r.diag)
 	model := trial.Model.Recommender(r.name)
-	held, err := r.teachRatings(ctx, p, trial.Model, rows)
+	repeats, err := recommendsRepeats(ctx, model)
+	if err != nil {
+		return nil, err
+	}
+	held, err := r.teachRatings(ctx, p, trial.Model, rows, repeats)
 	if err != nil {
 		return nil, err
 	}
 	if p.ShowRatings(rows); r.test != "" && !p.Interrupted {
 		bar := progress.New(r.diag, "testing users", 0)
-		score, err := held.Test(ctx, model, bar.Step)
+		score, err := held.Test(ctx, model, repeats, bar.Step)
 		if bar.Clear(); err != nil {
 			return nil, fmt.Errorf("--test: %w", err)
 		}
@@ -100,14 +106,33 @@ func (r *run) recommenderTrial(ctx context.Context, existing *estimator.Model) (
 	return t, err
 }
 
-func (r *run) openRatings(open func(dataset.Options, table.Ahead) (*table.Table, error)) (*ratings.Reader, error) {
+// recommendsRepeats reports whether a model's configuration has the parameter "repeats".
+func recommendsRepeats(ctx context.Context, model client.Recommender) (bool, error) {
+	text, err := model.GetConfig(ctx)
+	if err != nil {
+		return false, err
+	}
+	cfg, err := config.Parse([]byte(text))
+	if err != nil {
+		return false, err
+	}
+
+	parameter := config.Read(cfg, "").OptAny("parameter")
+	if parameter == nil {
+		return false, nil
+	}
+	repeats, _ := config.Read(parameter, "").OptBool("repeats")
+	return repeats, nil
+}
+
+func (r *run) openRatings(columns ratings.Columns, open func(dataset.Options, table.Ahead) (*table.Table, error)) (*ratings.Reader, error) {
 	input := r.input
 	input.Names = []string{r.ratings.User, r.ratings.Item}
 	t, err := open(input, ratings.First)
 	if err != nil {
 		return nil, err
 	}
-	rows, err := ratings.NewReader(t, r.ratings, r.Decimal)
+	rows, err := ratings.NewReader(t, columns, r.Decimal)
 	if err != nil {
 		t.Close()
 	}
@@ -115,34 +140,39 @@ func (r *run) openRatings(open func(dataset.Options, table.Ahead) (*table.Table,
 }
 
 // teachRatings trains a recommender, and returns the ratings for --test.
-func (r *run) teachRatings(ctx context.Context, p *report.Report, model ratings.Learner, rows *ratings.Reader) (held ratings.Set, err error) {
+func (r *run) teachRatings(ctx context.Context, p *report.Report, model ratings.Learner, rows *ratings.Reader, repeats bool) (held ratings.Holdout, err error) {
 	limit, share := 1<<20, 0.0
 	if text, ok := strings.CutSuffix(r.test, "%"); ok {
 		percent, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 		if limit, share = 0, percent/100; err != nil || !(percent > 0 && percent < 100) {
-			return nil, fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
+			return held, fmt.Errorf("--test %s: the share must be above 0%% and below 100%%", r.test)
 		}
 	} else if r.test != "" {
-		tests, err := r.openRatings(func(input dataset.Options, first table.Ahead) (*table.Table, error) {
+		columns := r.ratings
+		columns.Time = "" // a test needs no order
+		tests, err := r.openRatings(columns, func(input dataset.Options, first table.Ahead) (*table.Table, error) {
 			return table.Open(r.reading, r.test, r.in, input, first, progress.Bars(r.diag))
 		})
 		if err == nil {
 			defer tests.Close()
 			r.Tests = examples.Unused(tests.Table)
-			err = tests.Sets(0, func(s ratings.Set) error { held = s; return nil })
+			err = tests.Logs(0, func(l ratings.Log) error {
+				held.Set = ratings.SetOf(l.Ratings)
+				return nil
+			})
 		}
 		if err != nil {
-			return nil, fmt.Errorf("--test needs a FILE or a share such as 20%%: %w", err)
+			return held, fmt.Errorf("--test needs a FILE or a share such as 20%%: %w", err)
 		}
 		p.Warn(r.test, tests.Warnings()...)
 	}
-	bar := progress.New(r.diag, "learning users", 0)
+	bar := progress.New(r.diag, "learning rows", 0)
 	defer bar.Clear()
-	err = rows.Sets(limit, func(s ratings.Set) error {
+	err = rows.Logs(limit, func(l ratings.Log) error {
 		if share > 0 {
-			held = s.HoldOut(share)
+			held = l.HoldOut(share, repeats)
 		}
-		return s.Teach(ctx, model, bar.Step)
+		return l.Teach(ctx, model, bar.Step)
 	})
 	return held, err
 }

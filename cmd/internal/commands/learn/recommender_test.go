@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
@@ -77,6 +79,7 @@ func TestRefusalsOfARecommender(t *testing.T) {
 		"learn o.csv --user u --item 1":                 "different columns",
 		"learn o.csv --user u --item x":                 `--item: there is no column "x"`,
 		"learn o.csv --user u --item i --rating r":      `line 3: the rating "good" is not a number`,
+		"learn o.csv --user u --item i --time r":        `line 3: --time: "good" in the column "r" is neither`,
 		"learn o.csv --user u --item i --test 20":       "a share such as 20%",
 		"learn o.csv --user u --item i --test 50%":      "no user has a further item",
 		"learn o.csv --user u --item i --config c.json": `only the method "items"`,
@@ -86,5 +89,39 @@ func TestRefusalsOfARecommender(t *testing.T) {
 		if code, _, stderr := executeAny("", strings.Fields(args)...); code == 0 || !strings.Contains(stderr, want) {
 			t.Errorf("%s: code %d, %s, want %s", args, code, stderr, want)
 		}
+	}
+}
+
+// newsFile returns the clicks of 51 readers on the latest articles, in some order of their times.
+func newsFile(times []int) string {
+	text := "reader,article,time\n"
+	for _, at := range times {
+		text += fmt.Sprintf("u%d,a%d,%d\n", at*at%101, at/20+at%3, 1_700_000_000+at)
+	}
+	return text
+}
+
+func TestLearningALogInTheOrderOfTime(t *testing.T) {
+	shuffled := rand.New(rand.NewPCG(1, 1)).Perm(400)
+	sorted := slices.Sorted(slices.Values(shuffled))
+	reversed := slices.Clone(sorted)
+	slices.Reverse(reversed)
+	folder(t, map[string]string{"sorted.csv": newsFile(sorted), "shuffled.csv": newsFile(shuffled), "reversed.csv": newsFile(reversed)})
+
+	const columns = " --user reader --item article --force --out news"
+	for _, args := range []string{"sorted.csv", "shuffled.csv --time time", "reversed.csv --time time"} {
+		// Most articles of the last rows did not exist before, so only a test that sees the future finds them.
+		if s := rankingTest(t, args+columns+" --test 40%"); s.Random != "" || s.NDCG > 0.3 {
+			t.Errorf("%s: got %+v", args, s)
+		}
+		_, stdout, _ := executeAny("reader\nnew\n", "predict", "news.jubatus", "-", "--top", "1")
+		if !regexp.MustCompile("new,a1[0-3]\n").MatchString(stdout) {
+			t.Errorf("%s: a new reader gets %q, want one of the last four of the 14 learned articles", args, stdout)
+		}
+	}
+
+	_, stdout, stderr := execute("", strings.Fields("reversed.csv --test 20%"+columns)...)
+	if !strings.Contains(stdout, "random sample, because the rows are sorted newest first") || !strings.Contains(stderr, "--time sorts them") {
+		t.Errorf("without --time:\n%s%s", stdout, stderr)
 	}
 }

@@ -21,7 +21,9 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/wire/delivery"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
+	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -35,6 +37,9 @@ func (r *run) consume(c *cli.Context, server connect.Server) error {
 		if c.IsSet(flag) {
 			return fmt.Errorf("--%s is not for a topic with --server, which has no end and no report", flag)
 		}
+	}
+	if r.ratings.Time != "" {
+		return errors.New("--time cannot sort a topic with --server, which has no end: its records are learned in their order")
 	}
 	if r.join.Outcomes != "" && os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(joinGCPercent)
@@ -54,8 +59,8 @@ type trainer struct {
 	server connect.Server
 	model  *estimator.Model
 
-	raters *ratings.Reader // for a recommender, instead of Rows
-	rated  ratings.Set     // for the next call
+	raters *ratings.Reader  // for a recommender, instead of Rows
+	rated  []ratings.Rating // for the next call
 
 	encoded      []byte // the examples for the next call
 	count        int    // of these
@@ -99,7 +104,6 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 // Begin implements kafka.Job.
 func (t *trainer) Begin(first *table.Table, strict bool) (err error) {
 	if t.Server == recommender {
-		t.rated = ratings.Set{}
 		t.raters, err = ratings.NewReader(first, t.ratings, t.Decimal)
 		return err
 	}
@@ -116,15 +120,15 @@ func (t *trainer) Positions(ctx context.Context) (positions.State, error) {
 // Reset implements kafka.Job.
 func (t *trainer) Reset() {
 	t.encoded, t.count = t.encoded[:0], 0
-	clear(t.rated)
+	t.rated = t.rated[:0]
 }
 
 // Add implements kafka.Job. It encodes the row at once, because a client.Datum would take most of the time.
 func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 	if t.raters != nil {
 		skipped := t.raters.Skipped
-		if err := t.raters.Add(row, t.rated); err != nil || t.raters.Skipped == skipped {
-			return false, err
+		if err := t.raters.Add(row, &t.rated); err != nil || t.raters.Skipped == skipped {
+			return err == nil, err
 		}
 
 		const reason = "the record lacks the user, the item or the rating"
@@ -158,12 +162,14 @@ func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 	return true, nil
 }
 
-// Call implements kafka.Job. A recommender gets its positions after its rows, which are on different servers. Ratings that are
-// sent twice count once.
+// Call implements kafka.Job. A recommender gets its positions after its rows, which are on different servers.
 func (t *trainer) Call(ctx context.Context, r *positions.Request) ([][]byte, error) {
 	if len(t.rated) > 0 {
-		if err := t.rated.Teach(ctx, t.model.Recommender(t.name), func() {}); err != nil {
+		if err := t.sendRatings(ctx, r); err != nil {
 			return nil, err
+		}
+		if r != nil {
+			r.Steps = nil // the call with the positions has no examples
 		}
 	}
 	method := cmp.Or(map[string]string{"anomaly": "add", "clustering": "push"}[t.Server], "train")
@@ -191,6 +197,28 @@ func (t *trainer) Call(ctx context.Context, r *positions.Request) ([][]byte, err
 	}
 	_, err := t.model.Transport().Call(ctx, method, t.params, false)
 	return nil, err
+}
+
+// sendRatings sends each rating with the name of its record, so that it counts once if it is sent again. r is nil for a model
+// that stores no positions.
+func (t *trainer) sendRatings(ctx context.Context, r *positions.Request) error {
+	var d datum.Datum
+	for i, rating := range t.rated {
+		var record delivery.Record
+		if r != nil {
+			step := r.Steps[i]
+			record = delivery.Record{Source: r.Ranges[step.Range].Source, Offset: uint64(step.Offset)}
+		}
+		d.Reset()
+		d.AddNum(rating.Item, rating.Value)
+
+		t.params = mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], 4), t.name)
+		t.params = record.Append(d.Append(mpack.AppendRaw(t.params, rating.User)))
+		if _, err := t.model.Transport().Call(ctx, "update_row", t.params, false); err != nil {
+			return fmt.Errorf("the user %.40q: %w", rating.User, err)
+		}
+	}
+	return nil
 }
 
 // Warnings implements kafka.Job.

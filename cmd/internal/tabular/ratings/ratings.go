@@ -2,11 +2,8 @@
 package ratings
 
 import (
-	"context"
 	"errors"
 	"fmt"
-	"maps"
-	"slices"
 	"strings"
 	"time"
 
@@ -16,33 +13,22 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// Set has ratings by user and item.
-type Set map[string]map[string]float64
-
-func (s Set) add(user, item string, rating float64) {
-	if s[user] == nil {
-		s[strings.Clone(user)] = map[string]float64{}
-	}
-	s[user][strings.Clone(item)] = rating
-}
-
-// users returns the users in the order of their names.
-func (s Set) users() []string { return slices.Sorted(maps.Keys(s)) }
-
-// Columns are the names or numbers of a table's columns. Without Rating, all ratings are 1.
-type Columns struct{ User, Item, Rating string }
+// Columns are the names or numbers of a table's columns. Without Rating, all ratings are 1. Time is optional, too.
+type Columns struct{ User, Item, Rating, Time string }
 
 // Reader reads the ratings in a table.
 type Reader struct {
 	*table.Table
-	Columns            Columns // by their names
-	user, item, rating int     // their indexes; -1 for none
-	decimal            string  // as in examples.Choices
+	Columns                  Columns // by their names
+	user, item, rating, time int     // their indexes; -1 for none
+	decimal                  string  // as in examples.Choices
 
 	Rows, Skipped, zeros int // so far: the rows with a rating, those that lack a value, and those with the rating 0
+
+	lastTime  float64 // of the previous row
+	backwards int     // the rows whose time is before that
 }
 
 // First are the rows that a table of ratings reads ahead, which only have to show its columns.
@@ -65,13 +51,14 @@ func NewReader(t *table.Table, want Columns, decimal string) (r *Reader, err err
 	r.user, r.Columns.User = find("user", want.User)
 	r.item, r.Columns.Item = find("item", want.Item)
 	r.rating, r.Columns.Rating = find("rating", want.Rating)
+	r.time, r.Columns.Time = find("time", want.Time)
 	if err == nil && (r.user == r.item || r.rating == r.user || r.rating == r.item) {
 		err = errors.New("--user, --item and --rating must be different columns")
 	}
 	return r, err
 }
 
-// FirstUser returns that of the first row, before Sets is called.
+// FirstUser returns that of the first row, before Logs is called.
 func (r *Reader) FirstUser() string { return Name(r.First.At(0), r.user) }
 
 // Name returns the text in a column of a row, or "" if it is missing.
@@ -91,32 +78,37 @@ func valueOf(row dataset.Row, column int) *dataset.Value {
 	return nil
 }
 
-// Sets calls a function with the ratings of up to limit rows at a time, or of fewer if a pipe pauses. Of
-// several rows for a user and an item, the last one counts. A limit of 0 makes one set.
-func (r *Reader) Sets(limit int, f func(Set) error) error {
-	s, n := Set{}, 0
+// Logs calls a function with the ratings of up to limit rows at a time, or of fewer if a pipe pauses. A limit of 0 makes one
+// log, and so does a column of times, by which that is sorted.
+func (r *Reader) Logs(limit int, f func(Log) error) error {
+	sorts := r.Columns.Time != ""
+	var all []Rating
 	for row, err := range r.All {
 		if err != nil {
 			return fmt.Errorf("%s: %w", r.Table.Name, err)
 		}
-		if err := r.Add(row, s); err != nil {
+		if err := r.Add(row, &all); err != nil {
 			return fmt.Errorf("%s: %s: %w", r.Table.Name, r.Where(row.Line), err)
 		}
-		if n++; limit > 0 && (n == limit || r.Waits()) {
-			if err := f(s); err != nil {
+		if !sorts && limit > 0 && (len(all) == limit || r.Waits()) {
+			if err := f(logOf(all)); err != nil {
 				return err
 			}
-			s, n = Set{}, 0
+			all = nil
 		}
 	}
-	if r.Rows == 0 {
+
+	switch {
+	case r.Rows == 0:
 		return fmt.Errorf("%s: %w", r.Table.Name, r.Explain(errors.New("no row has a value in each of the chosen columns")))
+	case sorts:
+		return f(sortedLog(all))
 	}
-	return f(s)
+	return f(logOf(all))
 }
 
-// Add adds the rating in a row to a set, or counts the row as skipped.
-func (r *Reader) Add(row dataset.Row, to Set) error {
+// Add appends the rating in a row to a list, or counts the row as skipped.
+func (r *Reader) Add(row dataset.Row, to *[]Rating) error {
 	user, item, v, rating := Name(row, r.user), Name(row, r.item), valueOf(row, r.rating), 1.0
 	if user == "" || item == "" || v == nil && r.rating >= 0 {
 		r.Skipped++
@@ -131,10 +123,24 @@ func (r *Reader) Add(row dataset.Row, to Set) error {
 	if strings.HasSuffix(item, "[0]") {
 		return fmt.Errorf("the name of the item %q would be read as the start of a list", display.Cut(item, 40))
 	}
-	if r.Rows++; rating == 0 {
+
+	if r.Rows == 0 && r.Columns.Time == "" {
+		r.time = r.guessTime(row)
+	}
+	at, err := r.timeOf(row)
+	if err != nil {
+		return err
+	}
+	if r.Rows > 0 && at < r.lastTime {
+		r.backwards++
+	}
+	r.lastTime = at
+
+	r.Rows++
+	if rating == 0 {
 		r.zeros++
 	}
-	to.add(user, item, rating)
+	*to = append(*to, Rating{strings.Clone(user), strings.Clone(item), rating, at})
 	return nil
 }
 
@@ -168,33 +174,18 @@ func (r *Reader) Warnings() []string {
 	return all
 }
 
+// IgnoredTime returns a column with times that are out of order, and that --time does not name, or "".
+func (r *Reader) IgnoredTime() string {
+	if r.backwards == 0 || r.Columns.Time != "" {
+		return ""
+	}
+	return r.Names()[r.time]
+}
+
 // rowsWith returns a number of rows with the verb that agrees with it.
 func rowsWith(n int, singular, plural string) string {
 	if n == 1 {
 		return "1 row " + singular
 	}
 	return display.Count(n) + " rows " + plural
-}
-
-// Learner is a recommender that takes ratings.
-type Learner interface {
-	UpdateRow(ctx context.Context, user string, ratings client.Datum) error
-}
-
-// Teach adds the ratings to a recommender's users. It calls step after each user.
-func (s Set) Teach(ctx context.Context, to Learner, step func()) error {
-	const atOnce = 1 << 16 // items, which is less than a datum may have
-	for _, user := range s.users() {
-		for items := range slices.Chunk(slices.Collect(maps.Keys(s[user])), atOnce) {
-			d := client.Datum{}
-			for _, item := range items {
-				d[item] = s[user][item]
-			}
-			if err := to.UpdateRow(ctx, user, d); err != nil {
-				return fmt.Errorf("the user %q: %w", display.Cut(user, 40), err)
-			}
-		}
-		step()
-	}
-	return nil
 }

@@ -1,0 +1,81 @@
+package ratings
+
+import (
+	"maps"
+	"math/rand/v2"
+	"slices"
+)
+
+// Set has ratings by user and item.
+type Set map[string]map[string]float64
+
+// SetOf returns the last rating for each user and item.
+func SetOf(all []Rating) Set {
+	s := Set{}
+	for _, r := range all {
+		if s[r.User] == nil {
+			s[r.User] = map[string]float64{}
+		}
+		s[r.User][r.Item] = r.Value
+	}
+	return s
+}
+
+// users returns the users in the order of their names.
+func (s Set) users() []string { return slices.Sorted(maps.Keys(s)) }
+
+// Holdout has the ratings for a test.
+type Holdout struct {
+	Set
+	// Random says why they are a random sample and not the last rows, or is empty.
+	Random string
+}
+
+// HoldOut removes the last share of the ratings and returns them, or a random share if the last ones make no test.
+// repeats is whether the model recommends items again.
+func (l *Log) HoldOut(share float64, repeats bool) Holdout {
+	if l.Unordered != "" {
+		return Holdout{l.holdOutRandom(share), "the rows are " + l.Unordered}
+	}
+
+	all := l.Ratings
+	cut := len(all) - max(int(share*float64(len(all))), 1)
+	for cut > 0 && l.together(all[cut-1], all[cut]) {
+		cut--
+	}
+
+	learned := SetOf(all[:cut])
+	testable := func(r Rating) bool {
+		own := learned[r.User]
+		return own != nil && r.Value > 0 && (repeats || own[r.Item] == 0)
+	}
+	if !slices.ContainsFunc(all[cut:], testable) {
+		return Holdout{l.holdOutRandom(share), "the last rows have no further item of an earlier user"}
+	}
+
+	l.Ratings = all[:cut]
+	return Holdout{Set: SetOf(all[cut:])}
+}
+
+// holdOutRandom removes a random share of each user's items, always the same, and returns them. Each user keeps at least one.
+func (l *Log) holdOutRandom(share float64) Set {
+	held, random := SetOf(l.Ratings), rand.New(rand.NewPCG(1, 2))
+	for _, user := range held.users() {
+		items := slices.Sorted(maps.Keys(held[user]))
+		random.Shuffle(len(items), func(i, j int) { items[i], items[j] = items[j], items[i] })
+
+		hidden := min(int(share*float64(len(items))+random.Float64()), len(items)-1)
+		for _, item := range items[hidden:] {
+			delete(held[user], item)
+		}
+		if hidden == 0 {
+			delete(held, user)
+		}
+	}
+
+	l.Ratings = slices.DeleteFunc(l.Ratings, func(r Rating) bool {
+		_, hidden := held[r.User][r.Item]
+		return hidden
+	})
+	return held
+}
