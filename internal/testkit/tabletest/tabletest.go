@@ -20,6 +20,12 @@ func Records(t testing.TB, name string) [][]string {
 	return read(t, "engines/"+name)
 }
 
+// Log returns the records of a table in "logs", without its header.
+func Log(t testing.TB, name string) [][]string {
+	t.Helper()
+	return read(t, "logs/"+name)[1:]
+}
+
 // Table is one in the folder "tables". Its label is the last column.
 type Table struct {
 	Name               string
