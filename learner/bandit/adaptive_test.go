@@ -234,7 +234,7 @@ func TestMixIsDamped(t *testing.T) {
 			t.Fatal(err)
 		}
 		byArm := make([]estimate, 3)
-		a.Model.contexts.estimate(s.trial, byArm, make([]sums, 3))
+		a.Model.contexts.estimate(s.trial, byArm, &s.workspace)
 		return byArm[0].gain
 	}
 	before := expected()

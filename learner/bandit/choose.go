@@ -19,6 +19,7 @@ type scratch struct {
 	datum         datum.Datum
 	vector, trial *fv.Vector
 	encoded       []byte
+	workspace     workspace
 
 	available            []uint32 // the numbers of the arms to choose from
 	byArm, sums          []sums
@@ -127,7 +128,7 @@ func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 	m.contexts.rewards.addTo(s.byArm, rewardsID)
 	all := total(valuesOf(s.sums[:0], m.arms.order, s.byArm))
 	s.sums = valuesOf(s.sums[:0], s.available, s.byArm)
-	m.contexts.estimate(s.trial, s.expected, s.byArm)
+	m.contexts.estimate(s.trial, s.expected, &s.workspace)
 	s.estimates, s.zeros = valuesOf(s.estimates[:0], s.available, s.expected), a.choices.unlearnedZeros(s.zeros[:0], m.arms, s.available)
 	s.probabilities = probabilities(s.probabilities[:0], all, s.estimates, s.sums, s.zeros)
 
@@ -199,7 +200,7 @@ func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) b
 	default:
 		a.quality.Add(o.reward)
 	}
-	s.sums = a.Model.contexts.learn(v, arm, o.reward, o.presumed, s.sums)
+	a.Model.contexts.learn(v, arm, o.reward, o.presumed, &s.workspace)
 	c.Learned++
 	return true
 }

@@ -1,6 +1,7 @@
 package bandit
 
 import (
+	"bytes"
 	"math"
 	"slices"
 
@@ -14,8 +15,15 @@ import (
 // regression with a diagonal covariance. Rewards are centered but not scaled: only ratios of
 // variances enter an update, so the unit of rewards has no effect.
 type contexts struct {
+	arms     *arms
 	features features
 	rewards  ledger // has the sums of all rewards under one id, as for a player
+}
+
+func newContexts(a *arms, retention float64) contexts {
+	c := contexts{a, features{newLedger(a, retention)}, newLedger(a, retention)}
+	c.features.AssumeIncluded = true // the MIX results in journals before release 1.6.0 lack centersID
+	return c
 }
 
 // priorPrecision is that of a weight, in units of the rewards' precision.
@@ -24,6 +32,9 @@ const priorPrecision = 1 / 0.03
 var (
 	rewardsID = []byte("all")
 	biasID    = []byte("bias") // the feature that is 1 in every context; the converter makes none with this name
+	// centersID is no feature. Its sums weight each trial as those of the bias do, but add up the mean rewards
+	// on which the trials were centered.
+	centersID = []byte("centers")
 )
 
 // features has the evidence by feature.
@@ -65,21 +76,49 @@ func featuresOf(v *fv.Vector) func(yield func(id []byte, x float64) bool) {
 	}
 }
 
-// add adds a feature with the value x, given its sums for the arm.
-func (e *estimate) add(x float64, s sums) {
-	share := x / (priorPrecision + s.n)
-	e.gain += share * s.sum
-	e.variance += share * x
+// weight is the distribution of a feature's weight for an arm. The variance is in units of that of the rewards.
+type weight struct{ mean, variance float64 }
+
+// posterior returns a weight, given its sums.
+func posterior(s sums) weight {
+	variance := 1 / (priorPrecision + s.n)
+	return weight{s.sum * variance, variance}
 }
 
-// estimate sets the estimates of all arms, by their numbers. scratch has the same length.
-func (c contexts) estimate(v *fv.Vector, byArm []estimate, scratch []sums) {
+// add adds a feature with the value x.
+func (e *estimate) add(x float64, w weight) {
+	e.gain += x * w.mean
+	e.variance += x * x * w.variance
+}
+
+// workspace is the reusable memory of estimate and learn.
+type workspace struct {
+	byArm   []sums
+	weights []weight
+}
+
+// sumsOf returns the sums of a feature by the numbers of arms, for rewards that are centered on a mean.
+func (c contexts) sumsOf(id []byte, mean float64, w *workspace) []sums {
+	w.byArm = zeros(w.byArm, c.arms)
+	if bytes.Equal(id, biasID) {
+		// Each trial was centered on the mean of its time. Without a correction, arms that
+		// ran in different periods would be measured against different means.
+		c.features.addTo(w.byArm, centersID)
+		for arm, centers := range w.byArm {
+			w.byArm[arm] = sums{sum: centers.sum - centers.n*mean}
+		}
+	}
+	c.features.addTo(w.byArm, id)
+	return w.byArm
+}
+
+// estimate sets the estimates of all arms, by their numbers.
+func (c contexts) estimate(v *fv.Vector, byArm []estimate, w *workspace) {
 	clear(byArm)
+	mean, _ := c.total().spread()
 	for id, x := range featuresOf(v) {
-		clear(scratch)
-		c.features.addTo(scratch, id)
-		for arm, s := range scratch {
-			byArm[arm].add(x, s)
+		for arm, s := range c.sumsOf(id, mean, w) {
+			byArm[arm].add(x, posterior(s))
 		}
 	}
 }
@@ -95,8 +134,8 @@ func (c contexts) total() (all sums) {
 }
 
 // learn learns the reward of an arm in a context. If it corrects a reward of 0 that was learned for the
-// same choice, it is no further trial. learn returns scratch, which is reusable memory.
-func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool, scratch []sums) []sums {
+// same choice, it is no further trial.
+func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool, w *workspace) {
 	reward = truncate(reward, c.total())
 	outcome := sums{1, reward, reward * reward}
 	if corrects {
@@ -106,24 +145,29 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 	mean, _ := c.total().spread()
 
 	var e estimate
-	scratch = slices.Grow(scratch[:0], v.Len()+1)
+	w.weights = w.weights[:0]
 	for id, x := range featuresOf(v) {
-		scratch = append(scratch, c.features.of(id, arm))
-		e.add(x, scratch[len(scratch)-1])
+		known := posterior(c.sumsOf(id, mean, w)[arm])
+		w.weights = append(w.weights, known)
+		e.add(x, known)
 	}
-	surprise, i := reward-mean-e.gain, 0
+
+	surprise := reward - mean - e.gain
+	i := 0
 	for id, x := range featuresOf(v) {
 		// Given the other weights, the reward measures this one, with their uncertainty as further noise.
-		precision := priorPrecision + scratch[i].n
-		noise := 1 + max(e.variance-x*x/precision, 0)
-		measured := surprise + x*scratch[i].sum/precision
+		noise := 1 + max(e.variance-x*x*w.weights[i].variance, 0)
+		measured := surprise + x*w.weights[i].mean
 		if corrects {
 			measured = reward
 		}
-		c.features.record(id, arm, sums{n: outcome.n * x * x / noise, sum: x * measured / noise}, !corrects)
+		precision := outcome.n * x * x / noise
+		c.features.record(id, arm, sums{n: precision, sum: x * measured / noise}, !corrects)
+		if bytes.Equal(id, biasID) {
+			c.features.record(centersID, arm, sums{n: precision, sum: precision * mean}, !corrects)
+		}
 		i++
 	}
-	return scratch
 }
 
 // truncate limits a reward so that it multiplies the variance of all rewards by ten at most. A single

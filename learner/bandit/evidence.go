@@ -111,16 +111,6 @@ func (l ledger) addTo(byArm []sums, id []byte) {
 	}
 }
 
-// of returns the sums of one arm.
-func (l ledger) of(id []byte, arm uint32) (s sums) {
-	for e, factor := range l.parts(id) {
-		if i, ok := e.find(arm); ok {
-			s = s.plus(factor, e.arms[i].sums)
-		}
-	}
-	return s
-}
-
 func (l ledger) removeArm(arm uint32) {
 	for parts := range l.All {
 		for i := range parts {
