@@ -26,9 +26,6 @@ func newContexts(a *arms, retention float64) contexts {
 	return c
 }
 
-// priorPrecision is that of a weight, in units of the rewards' precision.
-const priorPrecision = 1 / 0.03
-
 var (
 	rewardsID = []byte("all")
 	biasID    = []byte("bias") // the feature that is 1 in every context; the converter makes none with this name
@@ -76,21 +73,6 @@ func featuresOf(v *fv.Vector) func(yield func(id []byte, x float64) bool) {
 	}
 }
 
-// weight is the distribution of a feature's weight for an arm. The variance is in units of that of the rewards.
-type weight struct{ mean, variance float64 }
-
-// posterior returns a weight, given its sums.
-func posterior(s sums) weight {
-	variance := 1 / (priorPrecision + s.n)
-	return weight{s.sum * variance, variance}
-}
-
-// add adds a feature with the value x.
-func (e *estimate) add(x float64, w weight) {
-	e.gain += x * w.mean
-	e.variance += x * x * w.variance
-}
-
 // workspace is the reusable memory of estimate and learn.
 type workspace struct {
 	byArm   []sums
@@ -117,8 +99,10 @@ func (c contexts) estimate(v *fv.Vector, byArm []estimate, w *workspace) {
 	clear(byArm)
 	mean, _ := c.total().spread()
 	for id, x := range featuresOf(v) {
-		for arm, s := range c.sumsOf(id, mean, w) {
-			byArm[arm].add(x, posterior(s))
+		all := c.sumsOf(id, mean, w)
+		prior := sharedWeight(all)
+		for arm, s := range all {
+			byArm[arm].add(x, armWeight(s, prior))
 		}
 	}
 }
@@ -147,7 +131,8 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 	var e estimate
 	w.weights = w.weights[:0]
 	for id, x := range featuresOf(v) {
-		known := posterior(c.sumsOf(id, mean, w)[arm])
+		all := c.sumsOf(id, mean, w)
+		known := armWeight(all[arm], sharedWeight(all))
 		w.weights = append(w.weights, known)
 		e.add(x, known)
 	}

@@ -54,3 +54,18 @@ func TestConsecutiveCampaignsAreComparable(t *testing.T) {
 		}
 	}
 }
+
+func TestNewArmStartsAtWhatAContextBrings(t *testing.T) {
+	n := adaptiveNode(t, "")
+	for range 30 {
+		n.log("a", "member", 20, 0)
+		n.log("a", "guest", 2, 0)
+		n.log("b", "guest", 2, 0)
+	}
+	n.must("register_arm", "new")
+	for context, want := range map[string]float64{"member": 0.2, "guest": 0.02} {
+		if got := n.expected("new", context); math.Abs(got-want) > 0.03 {
+			t.Errorf("a new arm is expected to earn %.3f of a %s, want %v", got, context, want)
+		}
+	}
+}
