@@ -15,9 +15,10 @@ import (
 // adjustable lists, by type of server, the parameters that only affect what follows: what the
 // server learns from now on, or how it answers. A model stays valid when they change.
 var adjustable = map[string][]string{
-	"bandit":     {"epsilon", "decreasing_rate", "tau", "gamma", "seed", "memory", "reward_timeout"},
-	"classifier": {"regularization_weight", "nearest_neighbor_num", "local_sensitivity", "probabilities"},
-	"regression": {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
+	"bandit":           {"epsilon", "decreasing_rate", "tau", "gamma", "seed", "memory", "reward_timeout"},
+	"nearest_neighbor": {"strict"},
+	"classifier":       {"regularization_weight", "nearest_neighbor_num", "local_sensitivity", "probabilities"},
+	"regression":       {"regularization_weight", "sensitivity", "learning_rate", "nearest_neighbor_num", "weight"},
 }
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside

@@ -38,6 +38,9 @@ type Options struct {
 	// Predicts reports whether the engine predicts from what it has learned. Convert then leaves
 	// out the keys that it has never learned.
 	Predicts bool
+	// Searches reports whether the results of Convert are queries for stored rows. Those that cannot
+	// be compared with any row are then Unknown.
+	Searches bool
 	// Inputs reports whether the converter "auto" also sets Vector.Inputs.
 	Inputs bool
 }
@@ -88,6 +91,9 @@ func (c *Converter) read(d *datum.Datum, v *Vector, s *scratch, update bool) err
 	if c.options.Predicts && !update && !v.trial {
 		s.row.DropUnknown()
 		v.unknown = len(s.row.Cells) == 0 && s.row.Data > 0
+	}
+	if c.options.Searches && !update {
+		v.unknown = s.row.Data > 0 && !c.columns.Comparable(&s.row)
 	}
 	return nil
 }

@@ -28,6 +28,7 @@ type model struct {
 	store
 	updates uint64
 	cluster bool
+	unknown unknownQueries
 }
 
 type store interface {
@@ -48,10 +49,10 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	options.Numbers = fv.Raw
 	if method, ok := cfg.Member("method"); ok && exact.IsMethod(method.Str) {
 		options.Numbers = fv.Rescaled
+		options.Searches = true
 	}
 	e, err := vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
-		rows, err := newRows(options.Edition, method, parameter, env)
-		return &model{store: rows, cluster: env.Cluster}, err
+		return newModel(options.Edition, method, parameter, env)
 	}, "euclid", "cosine")
 	if err != nil {
 		return nil, err
@@ -59,22 +60,25 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	return NearestNeighbor{e}, nil
 }
 
-// newRows returns the rows of a method: those of package exact, or of package knn for methods that
-// need parameters.
-func newRows(e edition.Edition, method string, parameter *config.Value, env engine.Env) (store, error) {
+// newModel returns an empty model. Its rows are those of package exact, or of package knn for signature methods.
+func newModel(e edition.Edition, method string, parameter *config.Value, env engine.Env) (*model, error) {
 	if !exact.IsMethod(method) {
 		rows, err := knn.New(method, parameter, ".parameter", env.ID)
 		if mistake := (*config.Error)(nil); errors.As(err, &mistake) && mistake.Supported != nil {
 			mistake.Supported = append([]string{"euclid", "cosine"}, mistake.Supported...)
 		}
-		return rows, err
+		return &model{store: rows, cluster: env.Cluster}, err
 	}
-	if parameter != nil {
-		if err := config.Read(parameter, ".parameter").Err(); err != nil {
-			return nil, err
-		}
+
+	m := &model{store: exact.NewEdition(e, method, env), cluster: env.Cluster, unknown: unknownQueries{log: env.Log}}
+	if parameter == nil {
+		return m, nil
 	}
-	return exact.NewEdition(e, method, env), nil
+	r := config.Read(parameter, ".parameter")
+	if e >= edition.Second { // edition 1 does not record columns
+		m.unknown.strict, _ = r.OptBool("strict")
+	}
+	return m, r.Err()
 }
 
 // call contains the arguments of a call and reusable memory.
@@ -147,6 +151,12 @@ type score = func(s topk.Scale, score float64) float64
 func (n NearestNeighbor) nearest(score score) func(out []byte, c *call) ([]byte, error) {
 	return func(out []byte, c *call) ([]byte, error) {
 		c.matches = n.Model.Nearest(&c.query, int(c.limit), c.matches)
+		expectsRows := c.limit > 0 && n.Model.Len() > 0
+		if expectsRows && len(c.matches) == 0 {
+			if err := n.Model.unknown.report(); err != nil {
+				return nil, err
+			}
+		}
 		return n.append(out, c.matches, score), nil
 	}
 }

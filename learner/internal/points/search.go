@@ -10,7 +10,12 @@ import (
 
 // Nearest returns up to limit rows nearest to a vector, the nearest first, in dst if it has enough
 // capacity. The scores are distances or cosines. With cells, it can miss a few rows.
+// An unknown vector has no neighbors.
 func (c *Column) Nearest(v *fv.Vector, limit int, dst []topk.Match) []topk.Match {
+	if v.Unknown() {
+		return dst[:0]
+	}
+
 	s := c.newSearch()
 	defer c.searches.Put(s)
 	rest2 := s.setQuery(v)
