@@ -22,6 +22,7 @@ type Vector struct {
 	dense    bool // see Dense
 	zero     bool // see Zero
 	unknown  bool // see Unknown
+	partial  bool // see Partial
 	trial    bool // converters do not count the features
 
 	// reserved features and bytes of keys count against the limits, so that a
@@ -79,6 +80,7 @@ func (v *Vector) Reset() {
 	}
 	v.keys, v.features, v.full, v.merged, v.dense, v.zero = v.keys[:0], v.features[:0], false, false, false, false
 	v.unknown, v.Inputs, v.inputKeys = false, v.Inputs[:0], v.inputKeys[:0]
+	v.partial = false
 }
 
 // CurrentCall implements plugin.Sink.
@@ -102,6 +104,9 @@ func (v *Vector) Zero() bool { return v.zero }
 // Unknown reports whether the model has learned from data, but from none of the keys that
 // have values in the datum. Only converters of edition 2 detect that.
 func (v *Vector) Unknown() bool { return v.unknown }
+
+// Partial reports whether the vector is a query that must be compared with rows only in its own columns.
+func (v *Vector) Partial() bool { return v.partial }
 
 // SetZero makes Zero return true.
 func (v *Vector) SetZero() { v.zero = true }

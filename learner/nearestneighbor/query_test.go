@@ -2,7 +2,10 @@ package nearestneighbor_test
 
 import (
 	"fmt"
+	"maps"
+	"math"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 
@@ -47,6 +50,7 @@ func TestQueryMustShareAColumn(t *testing.T) {
 		found int
 	}{
 		"another key":          {client.Datum{"embedding": v}, 0},
+		"a nested vector":      {client.Datum{"v": []any{v}}, 0},
 		"a vector in a string": {client.Datum{"v": fmt.Sprint(v)}, 0},
 		"a word for a number":  {client.Datum{"views": "many"}, 0},
 		"a missing value":      {client.Datum{"views": "N/A"}, 0},
@@ -64,6 +68,77 @@ func TestQueryMustShareAColumn(t *testing.T) {
 		}
 		if _, err := empty.SimilarRowFromDatum(t.Context(), c.query, 1); err != nil {
 			t.Errorf("%s fails without rows: %v", name, err)
+		}
+	}
+}
+
+func documents(n, length int) (rows []client.Datum) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for i := range n {
+		rows = append(rows, client.Datum{
+			"v": embedding(r, length), "views": r.IntN(1000), "tenant": fmt.Sprint("t", i%3),
+			"created": fmt.Sprintf("2024-%02d-01", 1+r.IntN(12)),
+			"title":   fmt.Sprintf("w%d w%d w%d w%d w%d", r.IntN(9), r.IntN(30), r.IntN(30), r.IntN(90), r.IntN(90)),
+		})
+	}
+	return rows
+}
+
+// only returns rows without their other columns.
+func only(rows []client.Datum, keys ...string) (reduced []client.Datum) {
+	for _, row := range rows {
+		row = maps.Clone(row)
+		maps.DeleteFunc(row, func(key string, _ any) bool { return !slices.Contains(keys, key) })
+		reduced = append(reduced, row)
+	}
+	return reduced
+}
+
+// A query has the neighbors that it would have if the rows lacked the other columns, too.
+func TestMetadataDoNotCount(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 3))
+	for _, c := range []struct {
+		method string
+		rows   int // more than 256 have an index
+		keys   []string
+		images bool // whether rows have a second vector
+	}{
+		{"euclid", 300, []string{"v"}, false},
+		{"cosine", 300, []string{"v"}, true},
+		{"cosine", 100, []string{"v", "tenant"}, false},
+		{"euclid", 100, []string{"v", "views"}, true},
+		{"euclid", 100, []string{"title"}, false},
+	} {
+		all := documents(c.rows+5, 32)
+		for i := 0; c.images && i < len(all); i += 2 {
+			all[i]["image"] = embedding(r, 40)
+		}
+		all[0] = client.Datum{"created": "2024-01-01"} // which has nothing to compare
+		config := fmt.Sprintf(`{"edition": 3, "method": %q}`, c.method)
+		reduced := only(all, c.keys...)
+		full, plain := withRows(t, config, all[:c.rows]...), withRows(t, config, reduced[:c.rows]...)
+
+		for _, query := range reduced[c.rows:] {
+			want, err := plain.NeighborRowFromDatum(t.Context(), query, c.rows)
+			if err != nil {
+				t.Fatal(err)
+			}
+			want = slices.DeleteFunc(want, func(m client.RowScore) bool { return m.ID == "0" })[:5]
+			got, err := full.NeighborRowFromDatum(t.Context(), query, 5)
+			same := func(a, b client.RowScore) bool { return a.ID == b.ID && math.Abs(a.Score-b.Score) < 1e-4 }
+			if err != nil || !slices.EqualFunc(got, want, same) {
+				t.Errorf("%v: got %v, %v; want %v", c, got, err, want)
+			}
+		}
+	}
+}
+
+func BenchmarkVectorBesideMetadata(b *testing.B) {
+	rows := documents(20_000, 384)
+	model := withRows(b, `{"edition": 3, "method": "euclid"}`, rows...)
+	for b.Loop() {
+		if _, err := model.NeighborRowFromDatum(b.Context(), client.Datum{"v": rows[0]["v"]}, 10); err != nil {
+			b.Fatal(err)
 		}
 	}
 }

@@ -31,6 +31,26 @@ func kindOf(name []byte) (k kind, key []byte) {
 	return word, key
 }
 
+// vectorKey returns KEY[] for the element KEY[I]@num of a vector, KEY[][] for that of a
+// nested one, and nil for other features. It reuses memory.
+func vectorKey(memory, name []byte) []byte {
+	key, isNumber := bytes.CutSuffix(name, []byte("@num"))
+	depth := 0
+	for isNumber && bytes.HasSuffix(key, []byte("]")) {
+		key = key[:max(bytes.LastIndexByte(key, '['), 0)]
+		depth++
+	}
+	if depth == 0 {
+		return nil
+	}
+
+	key = append(memory[:0], key...)
+	for range depth {
+		key = append(key, "[]"...)
+	}
+	return key
+}
+
 // hasRule reports whether text contains @TYPE#WEIGHT/, as the features of string rules do.
 func hasRule(text []byte) bool {
 	_, text, _ = bytes.Cut(text, []byte("@"))
@@ -48,14 +68,20 @@ func Standardized(feature string) bool {
 // features numbers the features of a column and counts the rows that have them.
 type features struct {
 	names  *numbering.Numbering
-	keys   *numbering.Numbering // of words
+	keys   *numbering.Numbering // of words and vectors
 	list   []feature
 	values int // in all rows
+	plain  int // those of plain features
+	byKey  []keyCount
 }
+
+// keyCount is how many values of a key all rows have, and how many of them are plain.
+type keyCount struct{ all, plain int }
 
 type feature struct {
 	kind  kind
-	key   uint32  // of a word
+	keyed bool    // whether it is a word or an element of a vector
+	key   uint32  // if it is keyed
 	rows  int     // how many have the feature
 	first float64 // of a standardized number: its value when no other row had it
 }
@@ -83,9 +109,15 @@ func (t *features) intern(name []byte, probably uint32) uint32 {
 	number := t.names.Intern(name)
 	if int(number) == len(t.list) {
 		k, key := kindOf(name)
-		f := feature{kind: k}
-		if k == word {
+		if k == plain {
+			key = vectorKey(nil, name)
+		}
+		f := feature{kind: k, keyed: key != nil}
+		if f.keyed {
 			f.key = t.keys.Intern(key)
+		}
+		if len(t.byKey) < t.keys.Len() {
+			t.byKey = append(t.byKey, keyCount{})
 		}
 		t.list = append(t.list, f)
 	}
@@ -95,8 +127,7 @@ func (t *features) intern(name []byte, probably uint32) uint32 {
 // count counts a vector that is added (1) or removed (-1).
 func (t *features) count(v *vector, by int) {
 	for number := range v.block.all {
-		t.list[number].rows += by
-		t.values += by
+		t.countValue(&t.list[number], by)
 	}
 	if v.exact == nil {
 		return
@@ -106,8 +137,21 @@ func (t *features) count(v *vector, by int) {
 		if f.rows == 0 {
 			f.first = v.exact.values[i]
 		}
-		f.rows += by
-		t.values += by
+		t.countValue(f, by)
+	}
+}
+
+func (t *features) countValue(f *feature, by int) {
+	f.rows += by
+	t.values += by
+	plainBy := 0
+	if f.kind == plain {
+		plainBy = by
+	}
+	t.plain += plainBy
+	if f.keyed {
+		t.byKey[f.key].all += by
+		t.byKey[f.key].plain += plainBy
 	}
 }
 

@@ -10,7 +10,7 @@ import (
 
 // Nearest returns up to limit rows nearest to a vector, the nearest first, in dst if it has enough
 // capacity. The scores are distances or cosines. With cells, it can miss a few rows.
-// An unknown vector has no neighbors.
+// An unknown vector has no neighbors, and a partial one is compared only in its own columns.
 func (c *Column) Nearest(v *fv.Vector, limit int, dst []topk.Match) []topk.Match {
 	if v.Unknown() {
 		return dst[:0]
@@ -18,6 +18,9 @@ func (c *Column) Nearest(v *fv.Vector, limit int, dst []topk.Match) []topk.Match
 
 	s := c.newSearch()
 	defer c.searches.Put(s)
+	if v.Partial() && v.Len() > 0 { // a vector of zeros has no features that would name its column
+		s.projects = s.projection.set(&c.features, v) < c.features.values
+	}
 	rest2 := s.setQuery(v)
 	return s.run(rest2, limit, dst)
 }
@@ -77,6 +80,10 @@ type search struct {
 	values  []float64 // like dense, for the original values
 	row     point
 
+	// projects reports whether rows have columns that must not count. The index is then of no use, since it groups rows by all columns.
+	projects   bool
+	projection projection
+
 	cells    cells.Search
 	reach    float64 // converts distances to those of sketches
 	rounding float64 // the error of distances between sketches
@@ -93,6 +100,7 @@ func (c *Column) newSearch() *search {
 		s = &search{column: c}
 	}
 	s.scale = c.scale()
+	s.projects = false
 	return s
 }
 
@@ -134,7 +142,7 @@ func (s *search) run(rest2 float64, limit int, dst []topk.Match) []topk.Match {
 	}
 	s.top.Reset(limit)
 	switch x := c.index; {
-	case x == nil || limit == c.Len():
+	case x == nil || s.projects || limit == c.Len():
 		for row := range c.Len() {
 			s.Consider(uint32(row))
 		}
@@ -171,7 +179,15 @@ func reach(q *point) float64 {
 
 // Consider implements cells.Selection.
 func (s *search) Consider(row uint32) bool {
-	s.column.setPoint(&s.row, s.column.rows.at(int(row)), s.scale, 0)
+	v := s.column.rows.at(int(row))
+	if s.projects {
+		v = s.projection.of(v)
+	}
+	if v == nil {
+		return false
+	}
+
+	s.column.setPoint(&s.row, v, s.scale, 0)
 	q := &s.query
 	if s.row.block.n > 0 {
 		q = &s.rounded
