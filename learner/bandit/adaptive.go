@@ -92,8 +92,7 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 	if len(m.arms.order) == 0 {
 		return errNoArms
 	}
-	s.byArm = zeros(s.byArm, m.arms)
-	m.players.addTo(s.byArm, player)
+	s.byArm = m.players.load(s.byArm, player)
 	s.sums = valuesOf(s.sums[:0], m.arms.order, s.byArm)
 	chosen := m.arms.list[m.arms.order[sampleBest(s.sums, m.random)]].name
 	// A replay, which may be on the model of another node, counts the arm that the client has got.
@@ -102,7 +101,7 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 		return err
 	}
 	if arm, place := m.arms.find(name); a.assumeUnrewarded && place >= 0 {
-		m.players.record(player, arm, sums{n: 1}, true)
+		m.players.record(player, arm, sums{n: 1}, 1)
 		a.quality.Choose()
 	}
 	c.Out = mpack.AppendRaw(c.Out, name)
@@ -121,10 +120,10 @@ func (a *adaptive) registerReward(c *engine.Call) error {
 	case place < 0:
 		return errUnknownArm(name)
 	case a.assumeUnrewarded:
-		a.Model.players.record(player, arm, sums{0, reward, reward * reward}, false)
+		a.Model.players.record(player, arm, sums{0, reward, reward * reward}, 0)
 		a.quality.Credit(reward)
 	default:
-		a.Model.players.record(player, arm, sums{1, reward, reward * reward}, true)
+		a.Model.players.record(player, arm, sums{1, reward, reward * reward}, 1)
 		a.quality.Add(reward)
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
@@ -132,17 +131,18 @@ func (a *adaptive) registerReward(c *engine.Call) error {
 }
 
 func (a *adaptive) getArmInfo(out, player []byte) ([]byte, error) {
-	byArm := zeros[sums](nil, a.Model.arms)
-	a.Model.players.addTo(byArm, player)
-	return a.appendArms(out, byArm), nil
+	return a.appendArms(out, a.Model.players.load(nil, player)), nil
 }
 
 func (a *adaptive) getArms(out []byte) []byte {
 	m := a.Model
-	byArm := zeros[sums](nil, m.arms)
-	m.contexts.rewards.addTo(byArm, rewardsID)
+	byArm := m.contexts.rewards.load(nil, rewardsID)
+	var ofPlayer []sums
 	for _, player := range m.players.IDs() {
-		m.players.addTo(byArm, []byte(player))
+		ofPlayer = m.players.load(ofPlayer, []byte(player))
+		for arm, s := range ofPlayer {
+			byArm[arm] = byArm[arm].plus(1, s)
+		}
 	}
 	return a.appendArms(out, byArm)
 }

@@ -21,7 +21,7 @@ type adaptiveModel struct {
 
 func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel {
 	a := newArms()
-	return &adaptiveModel{a, newLedger(a, retention), newContexts(a, retention), random}
+	return &adaptiveModel{a, newLedger(a, aging{retention: retention}), newContexts(a, retention), random}
 }
 
 func (m *adaptiveModel) ledgers() [3]ledger {

@@ -124,13 +124,15 @@ func readAvailable(dst []uint32, args *mpack.Reader, a *arms) ([]uint32, error) 
 // appendChoice chooses one of s.available for a context with the features s.trial.
 func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 	m := a.Model
-	s.byArm, s.expected = zeros(s.byArm, m.arms), zeros(s.expected, m.arms)
-	m.contexts.rewards.addTo(s.byArm, rewardsID)
+	s.byArm = m.contexts.rewards.load(s.byArm, rewardsID)
 	all := total(valuesOf(s.sums[:0], m.arms.order, s.byArm))
 	s.sums = valuesOf(s.sums[:0], s.available, s.byArm)
+
+	s.expected = zeros(s.expected, m.arms)
 	m.contexts.estimate(s.trial, s.expected, &s.workspace)
 	s.estimates, s.zeros = valuesOf(s.estimates[:0], s.available, s.expected), a.choices.unlearnedZeros(s.zeros[:0], m.arms, s.available)
-	s.probabilities = probabilities(s.probabilities[:0], all, s.estimates, s.sums, s.zeros)
+	trials := min(all.n, m.contexts.features.horizon(all, len(s.available)))
+	s.probabilities = probabilities(s.probabilities[:0], all, trials, s.estimates, s.sums, s.zeros)
 
 	id, place := a.choices.draw(s.probabilities, m.arms, s.available, context)
 	out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id)

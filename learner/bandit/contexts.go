@@ -15,13 +15,12 @@ import (
 // regression with a diagonal covariance. Rewards are centered but not scaled: only ratios of
 // variances enter an update, so the unit of rewards has no effect.
 type contexts struct {
-	arms     *arms
 	features features
 	rewards  ledger // has the sums of all rewards under one id, as for a player
 }
 
 func newContexts(a *arms, retention float64) contexts {
-	c := contexts{a, features{newLedger(a, retention)}, newLedger(a, retention)}
+	c := contexts{features{newLedger(a, agingOfEstimates(retention))}, newLedger(a, aging{retention: retention})}
 	c.features.AssumeIncluded = true // the MIX results in journals before release 1.6.0 lack centersID
 	return c
 }
@@ -41,7 +40,7 @@ type features struct{ ledger }
 // correlated features, so the plain sum of their diffs would overshoot. The sums of a feature and an arm from
 // k nodes are therefore divided by √k. The fold counts the nodes in the squares, which features do not use.
 func (f features) NewFold() engine.Fold {
-	plain := evidenceKind(newArms(), f.retention)
+	plain := evidenceKind(newArms(), aging{retention: f.retention}) // the diffs cover the same period, so none drifts
 	damped := plain
 	damped.Read = func(d *mpack.Decoder) evidence {
 		e := plain.Read(d)
@@ -75,29 +74,28 @@ func featuresOf(v *fv.Vector) func(yield func(id []byte, x float64) bool) {
 
 // workspace is the reusable memory of estimate and learn.
 type workspace struct {
-	byArm   []sums
-	weights []weight
+	byArm, centers []sums
+	weights        []weight
 }
 
 // sumsOf returns the sums of a feature by the numbers of arms, for rewards that are centered on a mean.
 func (c contexts) sumsOf(id []byte, mean float64, w *workspace) []sums {
-	w.byArm = zeros(w.byArm, c.arms)
+	w.byArm = c.features.load(w.byArm, id)
 	if bytes.Equal(id, biasID) {
 		// Each trial was centered on the mean of its time. Without a correction, arms that
 		// ran in different periods would be measured against different means.
-		c.features.addTo(w.byArm, centersID)
-		for arm, centers := range w.byArm {
-			w.byArm[arm] = sums{sum: centers.sum - centers.n*mean}
+		w.centers = c.features.load(w.centers, centersID)
+		for arm, centers := range w.centers {
+			w.byArm[arm].sum += centers.sum - centers.n*mean
 		}
 	}
-	c.features.addTo(w.byArm, id)
 	return w.byArm
 }
 
 // estimate sets the estimates of all arms, by their numbers.
 func (c contexts) estimate(v *fv.Vector, byArm []estimate, w *workspace) {
 	clear(byArm)
-	mean, _ := c.total().spread()
+	mean, _ := c.total(w).spread()
 	for id, x := range featuresOf(v) {
 		all := c.sumsOf(id, mean, w)
 		prior := sharedWeight(all)
@@ -108,25 +106,23 @@ func (c contexts) estimate(v *fv.Vector, byArm []estimate, w *workspace) {
 }
 
 // total returns the sums of all arms' rewards.
-func (c contexts) total() (all sums) {
-	for e, factor := range c.rewards.parts(rewardsID) {
-		for _, a := range e.arms {
-			all = all.plus(factor, a.sums)
-		}
-	}
-	return all
+func (c contexts) total(w *workspace) sums {
+	w.byArm = c.rewards.load(w.byArm, rewardsID)
+	return total(w.byArm)
 }
 
 // learn learns the reward of an arm in a context. If it corrects a reward of 0 that was learned for the
 // same choice, it is no further trial.
 func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool, w *workspace) {
-	reward = truncate(reward, c.total())
-	outcome := sums{1, reward, reward * reward}
+	earlier := c.total(w)
+	reward = truncate(reward, earlier)
+	trials := uint64(1)
 	if corrects {
-		outcome.n = 0
+		trials = 0
 	}
-	c.rewards.record(rewardsID, arm, outcome, !corrects)
-	mean, _ := c.total().spread()
+	steps := trials * c.features.stepsOf(earlier)
+	c.rewards.record(rewardsID, arm, sums{float64(trials), reward, reward * reward}, trials)
+	mean, _ := c.total(w).spread()
 
 	var e estimate
 	w.weights = w.weights[:0]
@@ -146,10 +142,10 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 		if corrects {
 			measured = reward
 		}
-		precision := outcome.n * x * x / noise
-		c.features.record(id, arm, sums{n: precision, sum: x * measured / noise}, !corrects)
+		precision := float64(trials) * x * x / noise
+		c.features.record(id, arm, sums{n: precision, sum: x * measured / noise}, steps)
 		if bytes.Equal(id, biasID) {
-			c.features.record(centersID, arm, sums{n: precision, sum: precision * mean}, !corrects)
+			c.features.record(centersID, arm, sums{n: precision, sum: precision * mean}, steps)
 		}
 		i++
 	}

@@ -32,7 +32,7 @@ func (s sums) spread() (mean, deviation float64) {
 
 // evidence is the sums of a player or a feature for all arms.
 type evidence struct {
-	steps uint64    // the trials, by which earlier evidence has aged
+	steps uint64    // by which earlier evidence has aged
 	arms  []armSums // in ascending order
 }
 
@@ -57,58 +57,59 @@ func (e *evidence) add(arm uint32, s sums) {
 	e.arms[i].sums = e.arms[i].plus(1, s)
 }
 
-// age counts trials, each of which shrinks all sums by a factor.
-func (e *evidence) age(steps uint64, retention float64) {
-	if e.steps += steps; retention < 1 {
-		factor := math.Pow(retention, float64(steps))
-		for i := range e.arms {
-			e.arms[i].sums = sums{}.plus(factor, e.arms[i].sums)
-		}
+// age applies a decay to the sums of all arms.
+func (e *evidence) age(d decay) {
+	e.steps += d.later.steps
+	if d.none() {
+		return
+	}
+	for i, a := range e.arms {
+		e.arms[i].sums = d.of(a)
 	}
 }
 
 // ledger stores evidence by player or feature, and shares it through MIX.
 type ledger struct {
 	*shared.Table[evidence]
-	retention float64 // see adaptiveOptions
+	aging
+	arms *arms
 }
 
-func newLedger(a *arms, retention float64) ledger {
-	return ledger{shared.New(evidenceKind(a, retention)), retention}
+func newLedger(a *arms, aging aging) ledger {
+	return ledger{shared.New(evidenceKind(a, aging)), aging, a}
 }
 
-// record adds to the sums of an arm. If that is a trial, the earlier evidence ages.
-func (l ledger) record(id []byte, arm uint32, s sums, trial bool) {
+// record ages the evidence with an id by some steps, and adds to the sums of an arm.
+func (l ledger) record(id []byte, arm uint32, s sums, steps uint64) {
 	e := l.Own(l.Row(id))
-	if trial {
-		e.age(1, l.retention)
-	}
+	e.age(l.decayBy(&evidence{steps: steps}))
 	e.add(arm, s)
 }
 
-// parts yields the parts of the evidence with an id, with the factors by which they have aged.
-func (l ledger) parts(id []byte) func(yield func(*evidence, float64) bool) {
-	return func(yield func(*evidence, float64) bool) {
-		row := l.Find(id)
-		if row < 0 {
-			return
-		}
-		parts, factor := l.Parts(row), 1.0
-		for i := len(parts) - 1; i >= 0 && yield(&parts[i], factor); i-- {
-			if l.retention < 1 && i > 0 {
-				factor *= math.Pow(l.retention, float64(parts[i].steps))
+// load returns the sums with an id by the numbers of arms, in memory if it is large enough.
+// The result is that of merging the parts of the evidence.
+func (l ledger) load(memory []sums, id []byte) []sums {
+	byArm := zeros(memory, l.arms)
+	row := l.Find(id)
+	if row < 0 {
+		return byArm
+	}
+
+	parts := l.Parts(row)
+	empty := true
+	for i := range parts {
+		if !empty && parts[i].steps > 0 {
+			d := l.decayBy(&parts[i])
+			for arm, s := range byArm {
+				byArm[arm] = d.of(armSums{uint32(arm), s})
 			}
 		}
-	}
-}
-
-// addTo adds the sums with an id to those in a list, which is by the numbers of arms.
-func (l ledger) addTo(byArm []sums, id []byte) {
-	for e, factor := range l.parts(id) {
-		for _, a := range e.arms {
-			byArm[a.arm] = byArm[a.arm].plus(factor, a.sums)
+		for _, a := range parts[i].arms {
+			byArm[a.arm] = byArm[a.arm].plus(1, a.sums)
+			empty = false
 		}
 	}
+	return byArm
 }
 
 func (l ledger) removeArm(arm uint32) {
@@ -122,16 +123,16 @@ func (l ledger) removeArm(arm uint32) {
 }
 
 // NewFold implements engine.Mixable. A fold numbers arms independently of the model.
-func (l ledger) NewFold() engine.Fold { return shared.NewFold(evidenceKind(newArms(), l.retention)) }
+func (l ledger) NewFold() engine.Fold { return shared.NewFold(evidenceKind(newArms(), l.aging)) }
 
 var errSums = errors.New("the sums of an arm are not valid")
 
 // evidenceKind returns how to merge and encode evidence: [steps, {arm: [n, sum, squares]}].
-func evidenceKind(a *arms, retention float64) shared.Kind[evidence] {
+func evidenceKind(a *arms, aging aging) shared.Kind[evidence] {
 	return shared.Kind[evidence]{
 		Merge: func(earlier, later evidence) evidence {
 			earlier.arms = slices.Clone(earlier.arms)
-			earlier.age(later.steps, retention)
+			earlier.age(aging.decayBy(&later))
 			for _, x := range later.arms {
 				earlier.add(x.arm, x.sums)
 			}

@@ -50,7 +50,7 @@ const (
 // all has the sums of all arms, and the lists describe the available ones. If only rewards other than 0 are
 // reported, these arrive before the zeros, and the arms that were chosen lately would seem better than they
 // are. The zeros that are not learned yet therefore lower a positive estimate.
-func probabilities(dst []float64, all sums, estimates []estimate, learned []sums, zeros []float64) []float64 {
+func probabilities(dst []float64, all sums, trials float64, estimates []estimate, learned []sums, zeros []float64) []float64 {
 	mean, deviation := all.spread()
 	arms := float64(len(estimates))
 	for i, e := range estimates {
@@ -62,7 +62,7 @@ func probabilities(dst []float64, all sums, estimates []estimate, learned []sums
 	}
 	top, sharpness := slices.Max(dst), 0.0
 	if deviation > 0 {
-		sharpness = greed * math.Sqrt(arms*all.n) / deviation
+		sharpness = greed * math.Sqrt(arms*trials) / deviation
 	}
 	// The arms that tie for the best share what the others leave.
 	rest, best := 1.0, 0.0

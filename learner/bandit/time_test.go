@@ -28,7 +28,7 @@ func (n node) expected(arm, likes string) float64 {
 	byArm := zeros[estimate](nil, a.Model.arms)
 	a.Model.contexts.estimate(s.trial, byArm, &s.workspace)
 	number, _ := a.Model.arms.find([]byte(arm))
-	mean, _ := a.Model.contexts.total().spread()
+	mean, _ := a.Model.contexts.total(&s.workspace).spread()
 	return mean + byArm[number].gain
 }
 
@@ -57,15 +57,50 @@ func TestConsecutiveCampaignsAreComparable(t *testing.T) {
 
 func TestNewArmStartsAtWhatAContextBrings(t *testing.T) {
 	n := adaptiveNode(t, "")
-	for range 30 {
+	for range 100 {
 		n.log("a", "member", 20, 0)
 		n.log("a", "guest", 2, 0)
+		n.log("b", "member", 20, 0)
 		n.log("b", "guest", 2, 0)
 	}
 	n.must("register_arm", "new")
 	for context, want := range map[string]float64{"member": 0.2, "guest": 0.02} {
 		if got := n.expected("new", context); math.Abs(got-want) > 0.03 {
 			t.Errorf("a new arm is expected to earn %.3f of a %s, want %v", got, context, want)
+		}
+	}
+}
+
+func TestEvidenceOfContextsAges(t *testing.T) {
+	for _, servers := range []int{1, 3} {
+		c, nodes := adaptiveNodes(t, "", servers)
+		play := func(hundreds, clicks int) {
+			for i := range hundreds {
+				nodes[i%servers].log("a", "a", clicks, 0)
+				if servers > 1 && i%10 == 9 {
+					c.Mix()
+				}
+			}
+		}
+		play(300, 40)
+		play(60, 10)
+
+		// Without aging, it would still be about 0.3.
+		if got := nodes[0].expected("a", "a"); math.Abs(got-0.1) > 0.04 {
+			t.Errorf("%d servers expect %.3f after the rate has fallen to 0.1", servers, got)
+		}
+		if trials, rewards := nodes[0].totals(); trials != 36_000 || rewards != 12_600 {
+			t.Errorf("%d servers count %d trials with the rewards %v", servers, trials, rewards)
+		}
+	}
+}
+
+func TestRareRewardsAgeSlowly(t *testing.T) {
+	for all, want := range map[sums]uint64{
+		{}: 1, {1000, 0, 0}: 1, {1000, 2, 2}: 1, {1000, 20, 20}: 4, {1000, 20e30, 20e60}: 4, {1000, 300, 300}: 10, {1000, -2e5, 5e7}: 10,
+	} {
+		if got := agingOfEstimates(1).stepsOf(all); got != want {
+			t.Errorf("after the rewards %v, a trial has %d steps, want %d", all, got, want)
 		}
 	}
 }

@@ -1,27 +1,27 @@
 package bandit
 
-// Precisions and variances are in units of those of the rewards.
-const (
-	priorPrecision  = 1 / 0.03 // of an arm's weight around the weight that all arms share
-	sharedPrecision = 100      // of the shared weight around 0
-)
+// priorPrecision is that of an arm's weight around the shared one, in units of the rewards' precision.
+const priorPrecision = 1 / 0.03
 
-// weight is the distribution of a feature's weight.
+// weight is the distribution of a feature's weight for an arm. The variance is in units of that of the rewards.
 type weight struct{ mean, variance float64 }
 
 // sharedWeight returns the weight of a feature over the trials of all arms. It is the prior mean of
 // each arm's weight, so an untried arm is expected to earn what a context usually brings.
-func sharedWeight(byArm []sums) weight {
+//
+// It fades in as the feature becomes established. Before that, it would credit all arms with the
+// first successes of one, and so delay the decision between them.
+func sharedWeight(byArm []sums) float64 {
+	const established = 2000 // the precision from which it counts fully
 	all := total(byArm)
-	variance := 1 / (sharedPrecision + all.n)
-	return weight{all.sum * variance, variance}
+	share := min(all.n/established, 1)
+	return share * all.sum / max(all.n, established)
 }
 
 // armWeight returns the weight of an arm with some sums.
-func armWeight(s sums, shared weight) weight {
+func armWeight(s sums, shared float64) weight {
 	variance := 1 / (priorPrecision + s.n)
-	reliance := priorPrecision * variance // on the shared weight
-	return weight{s.sum*variance + reliance*shared.mean, variance + reliance*reliance*shared.variance}
+	return weight{(s.sum + priorPrecision*shared) * variance, variance}
 }
 
 // add adds a feature with the value x.
