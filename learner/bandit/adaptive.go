@@ -66,10 +66,10 @@ func (a *adaptive) Handlers() map[string]engine.Handler {
 		"reward":          withScratch(a.reward),
 		"train":           withScratch(a.train),
 		"select_arm":      withScratch(a.selectArm),
-		"register_reward": a.registerReward,
+		"register_reward": withScratch(a.registerReward),
 		"get_arm_info":    engine.Append1(a.getArmInfo),
 		"get_arms":        engine.Append0(a.getArms),
-		"reset":           engine.Do1(a.reset),
+		"reset":           engine.Do1(a.Model.players.reset),
 		"get_columns":     engine.Append0(a.Converter.AppendColumns),
 		"get_evaluation":  engine.Append0(a.getEvaluation),
 		"clear":           a.clear,
@@ -92,8 +92,7 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 	if len(m.arms.order) == 0 {
 		return errNoArms
 	}
-	s.byArm = m.players.load(s.byArm, player)
-	s.sums = valuesOf(s.sums[:0], m.arms.order, s.byArm)
+	s.sums = valuesOf(s.sums[:0], m.arms.order, m.players.remembered(player, &s.workspace))
 	chosen := m.arms.list[m.arms.order[sampleBest(s.sums, m.random)]].name
 	// A replay, which may be on the model of another node, counts the arm that the client has got.
 	name, err := c.Bytes(func() ([]byte, error) { return []byte(chosen), nil })
@@ -101,14 +100,14 @@ func (a *adaptive) selectArm(c *engine.Call, s *scratch) error {
 		return err
 	}
 	if arm, place := m.arms.find(name); a.assumeUnrewarded && place >= 0 {
-		m.players.record(player, arm, sums{n: 1}, 1)
+		m.players.learn(player, arm, sums{n: 1}, &s.workspace)
 		a.quality.Choose()
 	}
 	c.Out = mpack.AppendRaw(c.Out, name)
 	return nil
 }
 
-func (a *adaptive) registerReward(c *engine.Call) error {
+func (a *adaptive) registerReward(c *engine.Call, s *scratch) error {
 	d := mpack.Decode(&c.Args)
 	player, name, reward := d.Raw(), d.Raw(), d.Float64()
 	if d.Fail(finite.Check("the reward", reward)); d.Err() != nil {
@@ -120,10 +119,10 @@ func (a *adaptive) registerReward(c *engine.Call) error {
 	case place < 0:
 		return errUnknownArm(name)
 	case a.assumeUnrewarded:
-		a.Model.players.record(player, arm, sums{0, reward, reward * reward}, 0)
+		a.Model.players.learn(player, arm, sums{0, reward, reward * reward}, &s.workspace)
 		a.quality.Credit(reward)
 	default:
-		a.Model.players.record(player, arm, sums{1, reward, reward * reward}, 1)
+		a.Model.players.learn(player, arm, sums{1, reward, reward * reward}, &s.workspace)
 		a.quality.Add(reward)
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
@@ -155,14 +154,6 @@ func (a *adaptive) appendArms(out []byte, byArm []sums) []byte {
 		out = armInfo{int64(math.Round(byArm[arm].n)), byArm[arm].sum}.append(mpack.AppendRaw(out, arms.list[arm].name))
 	}
 	return out
-}
-
-func (a *adaptive) reset(player []byte) (bool, error) {
-	row := a.Model.players.Find(player)
-	if row >= 0 {
-		a.Model.players.Remove(row)
-	}
-	return row >= 0, nil
 }
 
 func (a *adaptive) getEvaluation(out []byte) ([]byte, error) {

@@ -14,18 +14,32 @@ import (
 // learn separately. It implements vectors.Model.
 type adaptiveModel struct {
 	arms     *arms
-	players  ledger
+	players  audience
 	contexts contexts
 	random   *mt19937.Source // of players
 }
 
 func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel {
 	a := newArms()
-	return &adaptiveModel{a, newLedger(a, aging{retention: retention}), newContexts(a, retention), random}
+	counts := newLedger(a, aging{retention: retention})
+	rewards := newLedger(a, aging{retention: retention})
+	weights := newLedger(a, agingOfEstimates(retention))
+
+	// The replay of a journal from before release 1.6.0 adds rows that its MIX results lack.
+	rewards.AssumeIncluded = true
+	weights.AssumeIncluded = true
+	return &adaptiveModel{a, audience{counts, rewards}, contexts{features{weights}, rewards}, random}
+}
+
+// workspace is memory that players and contexts reuse. Their results are valid until its next use.
+type workspace struct {
+	byArm, second []sums // of a row, and of the row that corrects it
+	weights       []weight
+	id            []byte
 }
 
 func (m *adaptiveModel) ledgers() [3]ledger {
-	return [3]ledger{m.players, m.contexts.rewards, m.contexts.features.ledger}
+	return [3]ledger{m.players.ledger, m.contexts.rewards, m.contexts.features.ledger}
 }
 
 // valuesOf appends the values of some arms, given those of all arms by number.
@@ -65,7 +79,7 @@ func (m *adaptiveModel) Clear() {
 
 // Mixables implements vectors.Model. Arms are registered and deleted on all nodes instead.
 func (m *adaptiveModel) Mixables() []engine.Mixable {
-	return []engine.Mixable{m.players, m.contexts.rewards, m.contexts.features}
+	return []engine.Mixable{m.players.ledger, m.contexts.rewards, m.contexts.features}
 }
 
 // Pack implements vectors.Model: the arms, and then the common part and the diff of each ledger.

@@ -19,12 +19,6 @@ type contexts struct {
 	rewards  ledger // has the sums of all rewards under one id, as for a player
 }
 
-func newContexts(a *arms, retention float64) contexts {
-	c := contexts{features{newLedger(a, agingOfEstimates(retention))}, newLedger(a, aging{retention: retention})}
-	c.features.AssumeIncluded = true // the MIX results in journals before release 1.6.0 lack centersID
-	return c
-}
-
 var (
 	rewardsID = []byte("all")
 	biasID    = []byte("bias") // the feature that is 1 in every context; the converter makes none with this name
@@ -72,20 +66,14 @@ func featuresOf(v *fv.Vector) func(yield func(id []byte, x float64) bool) {
 	}
 }
 
-// workspace is the reusable memory of estimate and learn.
-type workspace struct {
-	byArm, centers []sums
-	weights        []weight
-}
-
 // sumsOf returns the sums of a feature by the numbers of arms, for rewards that are centered on a mean.
 func (c contexts) sumsOf(id []byte, mean float64, w *workspace) []sums {
 	w.byArm = c.features.load(w.byArm, id)
 	if bytes.Equal(id, biasID) {
 		// Each trial was centered on the mean of its time. Without a correction, arms that
 		// ran in different periods would be measured against different means.
-		w.centers = c.features.load(w.centers, centersID)
-		for arm, centers := range w.centers {
+		w.second = c.features.load(w.second, centersID)
+		for arm, centers := range w.second {
 			w.byArm[arm].sum += centers.sum - centers.n*mean
 		}
 	}

@@ -112,6 +112,15 @@ func (l ledger) load(memory []sums, id []byte) []sums {
 	return byArm
 }
 
+// remove removes the evidence with an id, and reports whether there was any.
+func (l ledger) remove(id []byte) bool {
+	row := l.Find(id)
+	if row >= 0 {
+		l.Remove(row)
+	}
+	return row >= 0
+}
+
 func (l ledger) removeArm(arm uint32) {
 	for parts := range l.All {
 		for i := range parts {

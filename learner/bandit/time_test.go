@@ -1,7 +1,9 @@
 package bandit
 
 import (
+	"bytes"
 	"math"
+	"math/rand/v2"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
@@ -102,5 +104,46 @@ func TestRareRewardsAgeSlowly(t *testing.T) {
 		if got := agingOfEstimates(1).stepsOf(all); got != want {
 			t.Errorf("after the rewards %v, a trial has %d steps, want %d", all, got, want)
 		}
+	}
+}
+
+func TestPlayerLeavesAnArmThatHasBecomeWorse(t *testing.T) {
+	c, nodes := adaptiveNodes(t, "", 2)
+	r := rand.New(rand.NewPCG(1, 1))
+	means := map[string]float64{"a": 3, "b": 2, "c": 1}
+	reward := func(arm string) float64 { return means[arm] + r.NormFloat64() }
+	nodes[0].play(20_000, "a", reward)
+	c.Mix()
+
+	// Another server becomes the player's owner. Without aging, it would need 20,000 trials.
+	owner := nodes[1]
+	means["a"] = 1
+	owner.play(4000, "b", reward)
+	if share := owner.play(500, "b", reward); share < 0.9 {
+		t.Errorf("the best arm has %.2f of the choices", share)
+	}
+	if trials, _ := owner.totals(); trials != 24_500 {
+		t.Errorf("there are %d trials, want 24,500", trials)
+	}
+	if !bytes.Equal(c.Repeat(t, 1).Pack(nil), owner.Pack(nil)) {
+		t.Error("the replay leads to another model")
+	}
+
+	owner.must("reset", "p")
+	if bytes.Contains(owner.Pack(nil), []byte("forgotten")) {
+		t.Error("reset leaves a trace of the player")
+	}
+}
+
+func TestPlayerThatAnEarlierReleaseHasReset(t *testing.T) {
+	n := adaptiveNode(t, "")
+	players := n.Engine.(*adaptive).Model.players
+	n.play(4000, "a", func(arm string) float64 { return map[string]float64{"a": 1}[arm] })
+	players.remove([]byte("p"))
+
+	n.play(2*forgetEvery, "a", func(arm string) float64 { return map[string]float64{"a": 2}[arm] })
+	got := players.remembered([]byte("p"), &workspace{})[0]
+	if got.n < forgetEvery || math.Abs(got.sum/got.n-2) > 0.01 {
+		t.Errorf("the sums are %v, want most of 1,000 trials with the mean 2", got)
 	}
 }
