@@ -233,9 +233,9 @@ func TestMixIsDamped(t *testing.T) {
 		if err := a.convert(goldentest.Append(nil, context), s.trial, s); err != nil {
 			t.Fatal(err)
 		}
-		byArm := make([]estimate, 3)
+		byArm := zeros[estimate](nil, a.Model.arms)
 		a.Model.contexts.estimate(s.trial, byArm, &s.workspace)
-		return byArm[0].gain
+		return byArm[a.Model.arms.order[0]].gain
 	}
 	before := expected()
 	c.Mix()

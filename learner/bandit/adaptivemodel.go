@@ -20,7 +20,7 @@ type adaptiveModel struct {
 }
 
 func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel {
-	a := newArms()
+	a := newArmsWithShared()
 	counts := newLedger(a, aging{retention: retention})
 	rewards := newLedger(a, aging{retention: retention})
 	weights := newLedger(a, agingOfEstimates(retention))
@@ -33,8 +33,8 @@ func newAdaptiveModel(retention float64, random *mt19937.Source) *adaptiveModel 
 
 // workspace is memory that players and contexts reuse. Their results are valid until its next use.
 type workspace struct {
-	byArm, second []sums // of a row, and of the row that corrects it
-	weights       []weight
+	byArm, second []sums   // of a row, and of the row that corrects it
+	own, shared   []weight // by feature
 	id            []byte
 }
 
@@ -71,7 +71,7 @@ func (m *adaptiveModel) deleteArm(name []byte) (bool, error) {
 
 // Clear implements vectors.Model.
 func (m *adaptiveModel) Clear() {
-	*m.arms = *newArms()
+	*m.arms = *newArmsWithShared()
 	for _, l := range m.ledgers() {
 		l.Clear()
 	}

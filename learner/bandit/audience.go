@@ -49,15 +49,8 @@ func isPart(forgotten, all []sums) bool {
 // learn adds an outcome, which is a trial unless it only brings the reward of an earlier one.
 func (p audience) learn(player []byte, arm uint32, outcome sums, w *workspace) {
 	p.record(player, arm, outcome, uint64(outcome.n))
-	if outcome.n == 0 || p.retention < 1 {
-		return
-	}
-
-	trials := uint64(0)
-	for _, part := range p.Parts(p.Find(player)) {
-		trials += part.steps
-	}
-	if trials%forgetEvery == 0 {
+	drifts := outcome.n > 0 && p.retention == 1
+	if drifts && p.steps(player)%forgetEvery == 0 {
 		p.forget(player, w)
 	}
 }

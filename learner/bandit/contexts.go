@@ -84,11 +84,12 @@ func (c contexts) sumsOf(id []byte, mean float64, w *workspace) []sums {
 func (c contexts) estimate(v *fv.Vector, byArm []estimate, w *workspace) {
 	clear(byArm)
 	mean, _ := c.total(w).spread()
+	share := sharing(c.rewards.steps(rewardsID))
 	for id, x := range featuresOf(v) {
 		all := c.sumsOf(id, mean, w)
-		prior := sharedWeight(all)
+		prior := share * posterior(all[sharedArm], 0, sharedPrecision).mean
 		for arm, s := range all {
-			byArm[arm].add(x, armWeight(s, prior))
+			byArm[arm].add(x, posterior(s, prior, armPrecision))
 		}
 	}
 }
@@ -112,28 +113,49 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 	c.rewards.record(rewardsID, arm, sums{float64(trials), reward, reward * reward}, trials)
 	mean, _ := c.total(w).spread()
 
-	var e estimate
-	w.weights = w.weights[:0]
-	for id, x := range featuresOf(v) {
+	share := sharing(c.rewards.steps(rewardsID))
+	w.own, w.shared = w.own[:0], w.shared[:0]
+	for id := range featuresOf(v) {
 		all := c.sumsOf(id, mean, w)
-		known := armWeight(all[arm], sharedWeight(all))
-		w.weights = append(w.weights, known)
-		e.add(x, known)
+		common := posterior(all[sharedArm], 0, sharedPrecision)
+		w.shared = append(w.shared, common)
+		w.own = append(w.own, posterior(all[arm], share*common.mean, armPrecision))
 	}
 
-	surprise := reward - mean - e.gain
+	t := trial{context: v, reward: reward, mean: mean, corrects: corrects}
+	c.regress(t, arm, w.own, steps)
+	c.regress(t, sharedArm, w.shared, 0) // the rows have just aged
+}
+
+// trial is what a regression learns.
+type trial struct {
+	context  *fv.Vector
+	reward   float64
+	mean     float64 // of all rewards
+	corrects bool    // as in learn
+}
+
+// regress adds a trial to the regression of an arm, given its present weights for the context's features.
+func (c contexts) regress(t trial, arm uint32, weights []weight, steps uint64) {
+	var e estimate
 	i := 0
-	for id, x := range featuresOf(v) {
+	for _, x := range featuresOf(t.context) {
+		e.add(x, weights[i])
+		i++
+	}
+
+	surprise := t.reward - t.mean - e.gain
+	i = 0
+	for id, x := range featuresOf(t.context) {
 		// Given the other weights, the reward measures this one, with their uncertainty as further noise.
-		noise := 1 + max(e.variance-x*x*w.weights[i].variance, 0)
-		measured := surprise + x*w.weights[i].mean
-		if corrects {
-			measured = reward
+		noise := 1 + max(e.variance-x*x*weights[i].variance, 0)
+		measured := sums{n: x * x / noise, sum: x * (surprise + x*weights[i].mean) / noise}
+		if t.corrects {
+			measured = sums{sum: x * t.reward / noise}
 		}
-		precision := float64(trials) * x * x / noise
-		c.features.record(id, arm, sums{n: precision, sum: x * measured / noise}, steps)
+		c.features.record(id, arm, measured, steps)
 		if bytes.Equal(id, biasID) {
-			c.features.record(centersID, arm, sums{n: precision, sum: precision * mean}, steps)
+			c.features.record(centersID, arm, sums{n: measured.n, sum: measured.n * t.mean}, steps)
 		}
 		i++
 	}

@@ -112,6 +112,16 @@ func (l ledger) load(memory []sums, id []byte) []sums {
 	return byArm
 }
 
+// steps returns by how many steps the evidence with an id has aged since it began.
+func (l ledger) steps(id []byte) (steps uint64) {
+	if row := l.Find(id); row >= 0 {
+		for _, part := range l.Parts(row) {
+			steps += part.steps
+		}
+	}
+	return steps
+}
+
 // remove removes the evidence with an id, and reports whether there was any.
 func (l ledger) remove(id []byte) bool {
 	row := l.Find(id)

@@ -59,15 +59,13 @@ func TestConsecutiveCampaignsAreComparable(t *testing.T) {
 
 func TestNewArmStartsAtWhatAContextBrings(t *testing.T) {
 	n := adaptiveNode(t, "")
-	for range 100 {
+	for range 60 {
 		n.log("a", "member", 20, 0)
-		n.log("a", "guest", 2, 0)
-		n.log("b", "member", 20, 0)
 		n.log("b", "guest", 2, 0)
 	}
 	n.must("register_arm", "new")
 	for context, want := range map[string]float64{"member": 0.2, "guest": 0.02} {
-		if got := n.expected("new", context); math.Abs(got-want) > 0.03 {
+		if got := n.expected("new", context); math.Abs(got-want) > 0.01 {
 			t.Errorf("a new arm is expected to earn %.3f of a %s, want %v", got, context, want)
 		}
 	}
@@ -142,7 +140,7 @@ func TestPlayerThatAnEarlierReleaseHasReset(t *testing.T) {
 	players.remove([]byte("p"))
 
 	n.play(2*forgetEvery, "a", func(arm string) float64 { return map[string]float64{"a": 2}[arm] })
-	got := players.remembered([]byte("p"), &workspace{})[0]
+	got := players.remembered([]byte("p"), &workspace{})[players.arms.order[0]]
 	if got.n < forgetEvery || math.Abs(got.sum/got.n-2) > 0.01 {
 		t.Errorf("the sums are %v, want most of 1,000 trials with the mean 2", got)
 	}

@@ -1,27 +1,35 @@
 package bandit
 
-// priorPrecision is that of an arm's weight around the shared one, in units of the rewards' precision.
-const priorPrecision = 1 / 0.03
+// sharedArm is the number of an arm that is never registered. Its regression learns the trials of all arms, and its
+// weights are the prior means of theirs. So an untried arm is expected to earn what a context usually brings.
+const sharedArm = 0
+
+// newArmsWithShared returns no arms but sharedArm. Releases before 1.6.0 mix and save its sums like those of a deleted arm.
+func newArmsWithShared() *arms {
+	a := newArms()
+	a.number([]byte("\x00shared prior"))
+	return a
+}
+
+// The precisions of priors, in units of that of the rewards.
+const (
+	sharedPrecision = 100      // of a shared weight around 0
+	armPrecision    = 1 / 0.03 // of an arm's weight around the shared one
+)
+
+// sharing returns how much the shared weights count after some trials. In a young model, they would
+// credit all arms with the first successes of one, and so delay the decision between them.
+func sharing(trials uint64) float64 {
+	const mature = 10_000
+	return min(float64(trials)/mature, 1)
+}
 
 // weight is the distribution of a feature's weight for an arm. The variance is in units of that of the rewards.
 type weight struct{ mean, variance float64 }
 
-// sharedWeight returns the weight of a feature over the trials of all arms. It is the prior mean of
-// each arm's weight, so an untried arm is expected to earn what a context usually brings.
-//
-// It fades in as the feature becomes established. Before that, it would credit all arms with the
-// first successes of one, and so delay the decision between them.
-func sharedWeight(byArm []sums) float64 {
-	const established = 2000 // the precision from which it counts fully
-	all := total(byArm)
-	share := min(all.n/established, 1)
-	return share * all.sum / max(all.n, established)
-}
-
-// armWeight returns the weight of an arm with some sums.
-func armWeight(s sums, shared float64) weight {
+func posterior(s sums, priorMean, priorPrecision float64) weight {
 	variance := 1 / (priorPrecision + s.n)
-	return weight{(s.sum + priorPrecision*shared) * variance, variance}
+	return weight{(s.sum + priorPrecision*priorMean) * variance, variance}
 }
 
 // add adds a feature with the value x.
