@@ -1,0 +1,119 @@
+// Package visittest simulates the visitors of a site whose banners a bandit chooses.
+package visittest
+
+import (
+	"math"
+	"math/rand/v2"
+	"slices"
+)
+
+// Visitor is the context of a choice.
+type Visitor struct {
+	Member bool
+	Device int // 0 to 2
+}
+
+// Trial is an arm that a visitor has seen.
+type Trial struct {
+	Visitor
+	Arm    int
+	Reward float64
+}
+
+// Policy is a bandit under test.
+type Policy interface {
+	// SetArms replaces the list of available arms.
+	SetArms(arms []int)
+	// Train learns logged trials.
+	Train(trials []Trial)
+	// Choose sets the arms of trials.
+	Choose(trials []Trial)
+	// Reward learns the trials of the last call of Choose.
+	Reward(trials []Trial)
+}
+
+// Situation describes how visitors click.
+type Situation struct {
+	Name string
+	// Rates returns the click rates by arm. Arms with the rate 0 do not exist. Time counts visitors, and is negative in the log.
+	Rates  func(time int, v Visitor) []float64
+	Logged int  // visitors who have seen their best arm, or in a fifth of the cases any
+	Money  bool // whether a click brings a random amount instead of 1
+}
+
+// Clicks are the expected clicks per visitor with a policy's arms, with the best ones, and with random ones.
+type Clicks struct{ Chosen, Best, Random float64 }
+
+// Regret returns the lost clicks as a share of those that random choice loses.
+func (c Clicks) Regret() float64 { return (c.Best - c.Chosen) / (c.Best - c.Random) }
+
+// batch is the number of visitors who are served before their rewards are reported.
+const batch = 100
+
+// Run trains a policy with the log, and then lets it serve a number of visitors.
+func (s Situation) Run(p Policy, seed uint64, visitors int) (mean Clicks) {
+	random := rand.New(rand.NewPCG(seed, 1))
+	for time := -s.Logged; time < visitors; time += batch {
+		arms := s.arms(time)
+		p.SetArms(arms)
+		trials := s.arrivals(time, arms, random)
+		if time < 0 {
+			s.click(time, trials, random)
+			p.Train(trials)
+			continue
+		}
+
+		p.Choose(trials)
+		s.click(time, trials, random)
+		p.Reward(trials)
+
+		for _, trial := range trials {
+			rates := s.Rates(time, trial.Visitor)
+			mean.Chosen += rates[trial.Arm] / float64(visitors)
+			mean.Best += slices.Max(rates) / float64(visitors)
+			for _, rate := range rates {
+				mean.Random += rate / float64(len(arms)*visitors)
+			}
+		}
+	}
+	return mean
+}
+
+func (s Situation) arms(time int) (arms []int) {
+	for arm, rate := range s.Rates(time, Visitor{}) {
+		if rate > 0 {
+			arms = append(arms, arm)
+		}
+	}
+	return arms
+}
+
+// arrivals returns the next visitors. Those of the log have an arm.
+func (s Situation) arrivals(time int, arms []int, random *rand.Rand) []Trial {
+	trials := make([]Trial, batch)
+	for i := range trials {
+		trials[i].Visitor = Visitor{Member: random.IntN(4) == 0, Device: random.IntN(3)}
+		if time >= 0 {
+			continue
+		}
+		rates := s.Rates(time, trials[i].Visitor)
+		trials[i].Arm = slices.Index(rates, slices.Max(rates))
+		if random.IntN(5) == 0 {
+			trials[i].Arm = arms[random.IntN(len(arms))]
+		}
+	}
+	return trials
+}
+
+// click draws the rewards of trials.
+func (s Situation) click(time int, trials []Trial, random *rand.Rand) {
+	for i, trial := range trials {
+		amount := 1.0
+		if s.Money {
+			amount = math.Exp(3 + 0.7*random.NormFloat64())
+		}
+		if random.Float64() < s.Rates(time, trial.Visitor)[trial.Arm] {
+			trials[i].Reward = amount
+		}
+	}
+}
