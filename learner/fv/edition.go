@@ -94,7 +94,7 @@ func (c *Converter) read(d *datum.Datum, v *Vector, s *scratch, update bool) err
 	}
 	if c.options.Searches && !update {
 		v.unknown = s.row.Data > 0 && !c.columns.Comparable(&s.row)
-		v.partial = c.auto && s.row.IsContent()
+		v.partial = c.auto && s.row.HasVector() // the columns that it lacks are then metadata, not missing values
 	}
 	return nil
 }

@@ -107,7 +107,7 @@ func TestMetadataDoNotCount(t *testing.T) {
 		{"cosine", 300, []string{"v"}, true},
 		{"cosine", 100, []string{"v", "tenant"}, false},
 		{"euclid", 100, []string{"v", "views"}, true},
-		{"euclid", 100, []string{"title"}, false},
+		{"euclid", 100, []string{"v", "title"}, false},
 	} {
 		all := documents(c.rows+5, 32)
 		for i := 0; c.images && i < len(all); i += 2 {

@@ -35,19 +35,7 @@ func similarKinds(kind cell.Kind) []cell.Kind {
 	return []cell.Kind{kind}
 }
 
-// IsContent reports whether a query describes the content of a document: it has a vector, or a text
-// but no number. The columns that it lacks are then metadata, and not values that are missing.
-func (r *Row) IsContent() bool {
-	var hasText, hasNumber bool
-	for i := range r.Cells {
-		switch c := &r.Cells[i]; {
-		case c.Kind == cell.Vector:
-			return true
-		case c.IsString():
-			hasText = hasText || c.Mostly == cell.Text
-		default:
-			hasNumber = true
-		}
-	}
-	return hasText && !hasNumber
+// HasVector reports whether a row has a vector.
+func (r *Row) HasVector() bool {
+	return slices.ContainsFunc(r.Cells, func(c Cell) bool { return c.Kind == cell.Vector })
 }
