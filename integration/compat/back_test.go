@@ -68,7 +68,9 @@ func expectAnswersOrLaterFormat(t *testing.T, old program, engine, dir string) {
 		expectAnswers(t, dial(t, server.addr), dir)
 		return
 	}
-	if !bytes.Contains(readFile(t, server.log), []byte("has format version")) {
+	log := string(readFile(t, server.log))
+	laterMethod := engine == "nearest_neighbor" && strings.Contains(log, `there is no method "clear_row": a later release may have recorded it`)
+	if !laterMethod && !strings.Contains(log, "has format version") {
 		t.Error("the server has ended without naming a later format")
 	}
 	if !bytes.Equal(before, tarOf(t, dir)) {

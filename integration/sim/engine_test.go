@@ -25,6 +25,7 @@ type engine struct {
 	deletion kind   // removes what an update has added; zero if nothing does
 	read     func(c client, ids []string) (counts map[string]int64, err error)
 	keyed    bool // whether only the proxy knows where data belong
+	routed   bool // whether changes must go through the proxy, although all servers get all data
 	unmixed  bool // whether updates start no MIX
 	oneCopy  bool // whether only one server has them
 

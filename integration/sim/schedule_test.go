@@ -95,7 +95,7 @@ func hasState(m *machine) bool {
 
 // target returns the address of the proxy or of a server.
 func (s *schedule) target() string {
-	if m := s.pick(up); m != nil && s.random.IntN(2) == 0 && !s.engine.keyed {
+	if m := s.pick(up); m != nil && s.random.IntN(2) == 0 && !s.engine.keyed && !s.engine.routed {
 		return m.addr()
 	}
 	return proxyAddr
@@ -104,7 +104,7 @@ func (s *schedule) target() string {
 func (s *schedule) update() { s.updateAt(s.target()) }
 
 func (s *schedule) updateAt(addr string) {
-	if s.engine.keyed {
+	if s.engine.keyed || s.engine.routed {
 		addr = proxyAddr
 	}
 	s.execute("", s.oracle.beginUpdate(addr, s.engine.updates[s.random.IntN(len(s.engine.updates))]))

@@ -15,7 +15,11 @@ func init() {
 	classifier.variant, classifier.configs = "starter", starters("classifier", classifier.configs[0])
 	regression.variant, regression.read = "starter", countColumns
 	regression.configs = starters("regression", `{"edition":2,"method":"adaptive"}`)
-	engines = append(engines, classifier, regression, recommender, weight, limited(), engine{
+	neighbors := engineOf("nearest_neighbor")
+	neighbors.variant, neighbors.configs = "starter", starters("nearest_neighbor", `{"edition":3,"method":"cosine"}`)
+	neighbors.routed = true
+	neighbors.deletion = by(mixed, "clear_row", just)
+	engines = append(engines, classifier, regression, recommender, neighbors, weight, limited(), engine{
 		typ: "bandit", variant: "starter", configs: starters("bandit", `{"edition":2,"method":"adaptive",`+converter+`}`),
 		updates: []kind{
 			tryArm("train", func(id string) []any { return []any{[]any{[]any{id, 1.0, numbers("x")}}} }),

@@ -98,6 +98,7 @@ func (n NearestNeighbor) Handlers() map[string]engine.Handler {
 	return map[string]engine.Handler{
 		"clear":                   n.Clear,
 		"set_row":                 engine.Handle(n.set, readID, n.reader(n.Converter.ConvertUpdate)),
+		"clear_row":               n.clearRow(),
 		"neighbor_row_from_id":    engine.Handle(n.nearestTo(topk.Scale.Distance), readID, readLimit),
 		"neighbor_row_from_datum": engine.Handle(distances, n.reader(n.Converter.Convert), readLimit),
 		"similar_row_from_id":     engine.Handle(n.nearestTo(topk.Scale.Similarity), readID, readLimit),
@@ -141,6 +142,24 @@ func (n NearestNeighbor) set(out []byte, c *call) ([]byte, error) {
 	}
 	n.Model.updates++
 	return mpack.AppendBool(out, true), nil
+}
+
+// errKeepsRows is the error of signature methods, whose MIX is the original's and cannot share a removal.
+var errKeepsRows = errors.New(`only the methods "euclid" and "cosine" can delete a row`)
+
+// clearRow returns the handler of clear_row.
+func (n NearestNeighbor) clearRow() engine.Handler {
+	if _, ok := n.Model.store.(*exact.Index); !ok {
+		return func(*engine.Call) error { return errKeepsRows }
+	}
+	return engine.Handle(n.remove, readID)
+}
+
+func (n NearestNeighbor) remove(out []byte, c *call) ([]byte, error) {
+	if n.Model.cluster && n.Model.Superseded(c.Call, c.id) {
+		return out, nil
+	}
+	return mpack.AppendBool(out, n.Model.Remove(c.id)), nil
 }
 
 // score converts the scores of matches on a scale.

@@ -29,6 +29,16 @@ func (s NearestNeighbor) SetRow(ctx context.Context, id string, data Datum) erro
 	return s.do(ctx, "set_row", ifNotSent, e)
 }
 
+// ClearRow deletes a row; needs the method euclid or cosine.
+//
+//   - id: the row's id
+//   - deleted: whether there was such a row
+func (s NearestNeighbor) ClearRow(ctx context.Context, id string) (deleted bool, err error) {
+	e := s.encoder(1)
+	e.string(id)
+	return call(ctx, s.Common, "clear_row", ifNotSent, e, (*decoder).Bool)
+}
+
 // NeighborRowFromID returns the rows nearest to a row, with distances.
 //
 //   - id: the row's id

@@ -38,6 +38,18 @@ class NearestNeighbor(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "set_row", [id, d], TBool(), [TString(), TDatum()])
 
+    def clear_row(self, id: _hints.Name) -> bool:
+        """Deletes a row; needs the method euclid or cosine.
+
+        Args:
+            id: The row's id.
+
+        Returns:
+            Whether there was such a row.
+        """
+        return self.jubatus_client.call(
+            "clear_row", [id], TBool(), [TString()])
+
     def neighbor_row_from_id(self, id: _hints.Name, size: _hints.Integer) -> List[IdWithScore]:
         """Returns the rows nearest to a row, with distances.
 
