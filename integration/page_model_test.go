@@ -86,6 +86,8 @@ func TestPageShowsTheModel(t *testing.T) {
 		"arms": {taughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"register_arm", "<i>blue</i>"}, []any{"register_arm", "green"},
 			[]any{"train", [][]any{{"red", 0, map[string]any{}}, {"<i>blue</i>", 1, map[string]any{}}, {"<i>blue</i>", 0, map[string]any{}}}}),
 			[]string{"3 arms, led by <i>blue</i>", "0.500", "2 trials"}},
+		"logged": {taughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"train", slices.Repeat([][]any{{"red", 2, map[string]any{}}}, 100)}),
+			[]string{"includes 100 logged choices, which have earned 2"}},
 	} {
 		p := open(t, browser, "http://"+test.server.addr+"/#model", "light", 1280, 900)
 		for _, text := range test.says {

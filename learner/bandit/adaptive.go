@@ -25,7 +25,7 @@ type adaptive struct {
 	*vectors.Engine[*adaptiveModel]
 	assumeUnrewarded bool
 	choices          *choices
-	quality          *evaluation.Rewards // nil if evaluation is off
+	quality          *prequential.Rewards // nil if evaluation is off
 }
 
 func newAdaptive(cfg *config.Value, env engine.Env) (engine.Engine, error) {
@@ -51,7 +51,7 @@ func newAdaptive(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	}
 	a := &adaptive{Engine: e, assumeUnrewarded: o.assumeUnrewarded, choices: newChoices(o, env)}
 	if evaluate {
-		a.quality = evaluation.NewRewards(env)
+		a.quality = prequential.NewRewards(env)
 	}
 	return a, nil
 }
@@ -71,7 +71,7 @@ func (a *adaptive) Handlers() map[string]engine.Handler {
 		"get_arms":        engine.Append0(a.getArms),
 		"reset":           engine.Do1(a.Model.players.reset),
 		"get_columns":     engine.Append0(a.Converter.AppendColumns),
-		"get_evaluation":  engine.Append0(a.getEvaluation),
+		"get_evaluation":  a.quality.Handler(),
 		"clear":           a.clear,
 	}
 }
@@ -120,10 +120,10 @@ func (a *adaptive) registerReward(c *engine.Call, s *scratch) error {
 		return errUnknownArm(name)
 	case a.assumeUnrewarded:
 		a.Model.players.learn(player, arm, sums{0, reward, reward * reward}, &s.workspace)
-		a.quality.Credit(reward)
+		a.quality.Credit(prequential.Trial{Reward: reward})
 	default:
 		a.Model.players.learn(player, arm, sums{1, reward, reward * reward}, &s.workspace)
-		a.quality.Add(reward)
+		a.quality.Add(prequential.Trial{Reward: reward})
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
 	return nil
@@ -156,13 +156,6 @@ func (a *adaptive) appendArms(out []byte, byArm []sums) []byte {
 	return out
 }
 
-func (a *adaptive) getEvaluation(out []byte) ([]byte, error) {
-	if a.quality == nil {
-		return nil, evaluation.ErrOff
-	}
-	return a.quality.Append(out), nil
-}
-
 func (a *adaptive) clear(c *engine.Call) error {
 	err := a.Clear(c)
 	a.choices.clear()
@@ -179,7 +172,7 @@ func (a *adaptive) Resume() { a.choices.resume() }
 // NewEpoch is called when the model has been replaced.
 func (a *adaptive) NewEpoch() {
 	a.choices.modelReplaced()
-	(*prequential.Rewards)(a.quality).Restart()
+	a.quality.Restart()
 }
 
 // Status implements engine.Engine.

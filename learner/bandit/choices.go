@@ -23,6 +23,8 @@ type choices struct {
 	queue []waiting.Key  // of all later choices; zero for those that have been learned
 	open  map[string]int // by arm: how many of these have not been learned
 
+	counterfactuals counterfactuals
+
 	late  lateness
 	since uint64 // the choice that is the first one for late
 
@@ -57,13 +59,16 @@ func (c *choices) unlearnedZeros(dst []float64, a *arms, available []uint32) []f
 }
 
 // draw draws the place of an available arm, and keeps the choice with its encoded context.
-func (c *choices) draw(probabilities []float64, a *arms, available []uint32, context []byte) (id string, place int) {
+func (c *choices) draw(o offer, a *arms, available []uint32, context []byte) (id string, place int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	place = pick(probabilities, c.random.Float64())
+	place = pick(o.probabilities, c.random.Float64())
+	number := c.first + uint64(len(c.queue))
+	c.counterfactuals.add(number, o, place)
+
 	name := a.list[available[place]].name
 	c.open[name]++
-	id = c.store.Add(context, append(binary.LittleEndian.AppendUint64(nil, c.first+uint64(len(c.queue))), name...))
+	id = c.store.Add(context, append(binary.LittleEndian.AppendUint64(nil, number), name...))
 	c.queue = append(c.queue, waiting.KeyOf(id))
 	return id, place
 }
@@ -97,10 +102,15 @@ func (c *choices) resume() {
 	c.since = c.first
 }
 
-// settle returns the outcome of a choice with the reward 0, and its sequence number. If it was open,
+// settle returns the outcome of a choice with a reward, and its sequence number. If it was open,
 // it no longer is.
-func (c *choices) settle(e waiting.Entry) (o feedback, number uint64) {
+func (c *choices) settle(e waiting.Entry, reward float64) (o feedback, number uint64) {
 	o, number = readChoice(e)
+	o.reward = reward
+	if !e.Inherited {
+		o.random = c.counterfactuals.byChoice[number]
+		c.counterfactuals.observe(o)
+	}
 	if !o.presumed && !e.Inherited {
 		if i := number - c.first; i < uint64(len(c.queue)) {
 			c.queue[i] = waiting.Key{}
@@ -108,6 +118,15 @@ func (c *choices) settle(e waiting.Entry) (o feedback, number uint64) {
 		if c.open[string(o.arm)]--; c.open[string(o.arm)] == 0 {
 			delete(c.open, string(o.arm))
 		}
+	}
+	return o, number
+}
+
+// end is like settle for a choice that has left the store.
+func (c *choices) end(e waiting.Entry, reward float64) (o feedback, number uint64) {
+	o, number = c.settle(e, reward)
+	if !e.Inherited {
+		delete(c.counterfactuals.byChoice, number)
 	}
 	return o, number
 }
@@ -123,7 +142,7 @@ func (c *choices) take(id string, reward float64) (feedback, error) {
 	if err != nil {
 		return feedback{}, errNoChoice
 	}
-	o, number := c.settle(e)
+	o, number := c.end(e, reward)
 	if e.Inherited { // its number is another server's
 		return o, nil
 	}
@@ -137,7 +156,7 @@ func (c *choices) zeros() (list []feedback) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for _, e := range c.store.Expired(atOnce) {
-		if o, _ := c.settle(e); !o.presumed {
+		if o, _ := c.end(e, 0); !o.presumed {
 			list = append(list, o)
 		}
 	}
@@ -149,7 +168,7 @@ func (c *choices) zeros() (list []feedback) {
 			break
 		}
 		if e, ok := c.store.Settle(c.queue[0]); ok {
-			o, _ := c.settle(e)
+			o, _ := c.settle(e, 0)
 			list = append(list, o)
 		}
 	}
@@ -173,6 +192,7 @@ func (c *choices) count() (n int) {
 func (c *choices) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.counterfactuals = counterfactuals{}
 	if c.store.Preserving() {
 		c.replaced = c.first
 		return

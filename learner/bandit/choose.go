@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -46,12 +47,17 @@ type feedback struct {
 	reward   float64
 	context  []byte // encoded
 	presumed bool   // whether it has been learned with the reward 0
+
+	// These are only for the evaluation.
+	origin prequential.Origin
+	random prequential.Counterfactual
 }
 
 func readFeedback(r *mpack.Reader) (o feedback, err error) {
 	d := mpack.Decode(r)
 	d.ArrayOf(3)
 	o.arm, o.reward, o.context = d.Raw(), d.Float64(), mpack.Read(d, (*mpack.Reader).Object)
+	o.origin = prequential.Logged
 	d.Fail(finite.Check("the reward", o.reward))
 	return o, d.Err()
 }
@@ -134,7 +140,7 @@ func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 	trials := min(all.n, m.contexts.features.horizon(all, len(s.available)))
 	s.probabilities = probabilities(s.probabilities[:0], all, trials, s.estimates, s.sums, s.zeros)
 
-	id, place := a.choices.draw(s.probabilities, m.arms, s.available, context)
+	id, place := a.choices.draw(offer{s.estimates, s.probabilities, all}, m.arms, s.available, context)
 	out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id)
 	return mpack.AppendFloat64(mpack.AppendRaw(out, m.arms.list[s.available[place]].name), s.probabilities[place])
 }
@@ -145,7 +151,7 @@ func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 	if d.Fail(finite.Check("the reward", reward)); d.Err() != nil {
 		return d.Err()
 	}
-	o := feedback{presumed: true} // only corrections are replayed as this method
+	o := feedback{reward: reward, presumed: true} // only corrections are replayed as this method
 	if !c.Repeated() {
 		var err error
 		if o, err = a.choices.take(id, reward); err != nil {
@@ -153,7 +159,6 @@ func (a *adaptive) reward(c *engine.Call, s *scratch) error {
 		}
 		a.learnZeros(c, s)
 	}
-	o.reward = reward
 	learned, err := a.conclude(c, o, s)
 	c.Out = mpack.AppendBool(c.Out, learned)
 	return err
@@ -194,13 +199,17 @@ func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) b
 	c.Lock()
 	defer c.Unlock()
 	arm, place := a.Model.arms.find(o.arm)
+	evaluated := prequential.Trial{Reward: o.reward, Origin: o.origin, Random: o.random}
+	if c.Repeated() {
+		evaluated.Origin = prequential.Replayed
+	}
 	switch {
 	case place < 0:
 		return false
 	case o.presumed:
-		a.quality.Credit(o.reward)
+		a.quality.Credit(evaluated)
 	default:
-		a.quality.Add(o.reward)
+		a.quality.Add(evaluated)
 	}
 	a.Model.contexts.learn(v, arm, o.reward, o.presumed, &s.workspace)
 	c.Learned++

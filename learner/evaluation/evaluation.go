@@ -106,13 +106,17 @@ func (r *Rewards) Clear() { (*prequential.Rewards)(r).Clear() }
 
 // Add records the reward of a choice. Rewards that are not finite, or so large
 // that their sum might not be, do not count.
-func (r *Rewards) Add(reward float64) { (*prequential.Rewards)(r).Add(reward) }
+func (r *Rewards) Add(reward float64) {
+	(*prequential.Rewards)(r).Add(prequential.Trial{Reward: reward})
+}
 
 // Choose records a choice whose reward is 0, unless Credit follows.
 func (r *Rewards) Choose() { (*prequential.Rewards)(r).Choose() }
 
 // Credit adds a reward to the latest choice, even if it is for an earlier one.
-func (r *Rewards) Credit(reward float64) { (*prequential.Rewards)(r).Credit(reward) }
+func (r *Rewards) Credit(reward float64) {
+	(*prequential.Rewards)(r).Credit(prequential.Trial{Reward: reward})
+}
 
 // Append appends the result of get_evaluation.
 func (r *Rewards) Append(b []byte) []byte { return (*prequential.Rewards)(r).Append(b) }

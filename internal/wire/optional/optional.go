@@ -27,6 +27,8 @@ var fields = map[string][]service.Field{
 	"classifier_window":     classifierBaselines,
 	"regression_evaluation": regressionBaselines,
 	"regression_window":     regressionBaselines,
+	"bandit_evaluation":     banditBaselines,
+	"bandit_window":         banditBaselines,
 	"classifier_point": {{
 		Name: "label_shift", Type: double,
 		Doc: "When the labels' shares jumped, in Unix seconds; only if that was noticed during this point.",
@@ -38,6 +40,10 @@ var (
 
 	classifierBaselines = baselines("the most frequent and the previous label")
 	regressionBaselines = baselines("the mean and the previous value")
+	banditBaselines     = []service.Field{{
+		Name: "baselines", Type: &service.Type{Kind: service.Map, Elem: double},
+		Doc: "The rewards of the bandit's own choices, of logged ones and of random choice; only with the method adaptive.",
+	}}
 )
 
 func baselines(which string) []service.Field {

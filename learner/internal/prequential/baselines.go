@@ -21,6 +21,8 @@ type baselines struct {
 	unanswered    float64             // examples for which the model had no answer
 	// answered is the number of the other examples, and weights the sum of the sizes of their strata.
 	answered, weights float64
+
+	trials trialSums // of a bandit, which has nothing else
 }
 
 // count counts an example from a stratum of some size.
@@ -41,6 +43,7 @@ func (b *baselines) add(o *baselines) {
 	b.unanswered += o.unanswered
 	b.answered += o.answered
 	b.weights += o.weights
+	b.trials.add(o.trials)
 	for i := range predictors {
 		b.first[i] += o.first[i]
 		b.second[i] += o.second[i]
@@ -57,6 +60,10 @@ func (k kind) keys() (first, second []string) {
 
 // appendBaselines appends the field baselines. It has no means if no example was compared.
 func (k kind) appendBaselines(out []byte, b *baselines) []byte {
+	if k == rewards {
+		return b.trials.append(out)
+	}
+
 	var first, second []string
 	if b.compared > 0 {
 		first, second = k.keys()
@@ -82,6 +89,10 @@ func (k kind) readBaselines(d *mpack.Decoder, examples uint64) baselines {
 		key := d.String()
 		field[key] = d.Float64()
 	}
+	if k == rewards {
+		return baselines{trials: trialSumsOf(field)}
+	}
+
 	b := baselines{compared: field["compared"], unanswered: field["unanswered"]}
 	b.answered = float64(examples) - b.unanswered
 	if size := field["sample_size"]; size > 0 {

@@ -123,7 +123,7 @@ func (k kind) read(d *mpack.Decoder) *result {
 // readHeader reads the header of a struct with n members, and reports whether the optional one follows them.
 func (k kind) readHeader(d *mpack.Decoder, n int) bool {
 	got := d.Array()
-	extended := got == n+1 && k != rewards
+	extended := got == n+1
 	if got != n && !extended {
 		d.Fail(mpack.ErrLength)
 	}

@@ -78,12 +78,11 @@ func (k kind) append(b []byte, r *result) []byte {
 		b = k.appendPoint(b, &r.curve[i], r.extended)
 	}
 	b = mpack.AppendUint(b, r.drifts)
-	if k == rewards {
-		return b
-	}
-	b = mpack.AppendArrayHeader(b, len(r.mistakes))
-	for _, m := range r.mistakes {
-		b = append(b, m.encoded...)
+	if k != rewards {
+		b = mpack.AppendArrayHeader(b, len(r.mistakes))
+		for _, m := range r.mistakes {
+			b = append(b, m.encoded...)
+		}
 	}
 	if r.extended {
 		b = k.appendBaselines(b, &r.total.baselines)

@@ -9,8 +9,14 @@ import (
 // Rewards evaluates a bandit by the rewards that its choices brought.
 type Rewards struct {
 	progress
-	latest latest[float64]
+	latest latest[rewarded]
 	scale  scale
+}
+
+// rewarded is a trial, with the late rewards of earlier ones that have arrived before the next.
+type rewarded struct {
+	reward float64
+	trials trialSums
 }
 
 // NewRewards returns an empty evaluation.
@@ -27,20 +33,24 @@ func (r *Rewards) Clear() {
 // Restart forgets the latest rewards, which are those of a model that has been replaced. The totals stay.
 func (r *Rewards) Restart() {
 	if r != nil {
-		r.latest = latest[float64]{}
+		r.latest = latest[rewarded]{}
 		r.scale, r.detector = scale{}, detector{}
 	}
 }
 
-// Add records the reward of a choice. Rewards that are not finite, or so large
-// that their sum might not be, do not count.
-func (r *Rewards) Add(reward float64) {
-	if r == nil || !(math.Abs(reward) <= largest) {
+// Add records a trial. Rewards that are not finite, or so large that their sum might not be, do not count.
+func (r *Rewards) Add(t Trial) {
+	if r == nil || !(math.Abs(t.Reward) <= largest) {
 		return
 	}
-	r.latest.add(reward)
-	r.add(sums{examples: 1, first: reward})
-	r.compare(reward)
+	r.count(t)
+	r.compare(t.Reward)
+}
+
+func (r *Rewards) count(t Trial) {
+	r.latest.add(rewarded{t.Reward, t.sums(1)})
+	r.add(sums{examples: 1, first: t.Reward})
+	r.baselines.trials.add(t.sums(1))
 }
 
 // Choose records a choice whose reward is 0, unless Credit follows.
@@ -49,28 +59,29 @@ func (r *Rewards) Choose() {
 		return
 	}
 	if last := r.latest.newest(); last != nil {
-		r.compare(*last)
+		r.compare(last.reward)
 	}
-	r.latest.add(0)
-	r.add(sums{examples: 1})
+	r.count(Trial{})
 }
 
-// Credit adds a reward to the latest choice, even if it is for an earlier one.
-func (r *Rewards) Credit(reward float64) {
-	if r == nil || !(math.Abs(reward) <= largest) {
+// Credit adds the reward of a trial that has counted as 0 to the latest trial.
+func (r *Rewards) Credit(t Trial) {
+	if r == nil || !(math.Abs(t.Reward) <= largest) {
 		return
+	}
+	if r.latest.newest() == nil {
+		r.count(Trial{Origin: t.Origin})
 	}
 	last := r.latest.newest()
-	if last == nil {
-		r.Choose()
-		last = r.latest.newest()
-	}
-	if math.Abs(*last+reward) > largest {
+	if math.Abs(last.reward+t.Reward) > largest {
 		return
 	}
-	*last += reward
-	r.total.first += reward
-	r.curve.points[len(r.curve.points)-1].first += reward
+
+	last.reward += t.Reward
+	last.trials.add(t.sums(0))
+	r.total.first += t.Reward
+	r.baselines.trials.add(t.sums(0))
+	r.curve.points[len(r.curve.points)-1].first += t.Reward
 }
 
 // compare looks for a drift.
@@ -83,17 +94,23 @@ func (r *Rewards) compare(reward float64) {
 }
 
 // last evaluates the latest n rewards.
-func (r *Rewards) last(n int) (s sums) {
-	for reward := range r.latest.last(n) {
-		s.add(sums{examples: 1, first: *reward})
+func (r *Rewards) last(n int) (p part) {
+	for one := range r.latest.last(n) {
+		p.sums.add(sums{examples: 1, first: one.reward})
+		p.baselines.trials.add(one.trials)
 	}
-	return s
+	return p
 }
 
-// Append appends the result of get_evaluation.
-func (r *Rewards) Append(b []byte) []byte {
-	return rewards.append(b, r.result(part{sums: r.total}, part{sums: r.last(few)}, part{sums: r.last(many)}))
+func (r *Rewards) report() *result {
+	return r.result(part{sums: r.total, baselines: r.baselines}, r.last(few), r.last(many))
 }
+
+// Append appends the result of get_evaluation, without the optional fields.
+func (r *Rewards) Append(b []byte) []byte { return rewards.append(b, r.report()) }
+
+// Handler returns the handler of get_evaluation.
+func (r *Rewards) Handler() engine.Handler { return rewards.handler(r != nil, r.report) }
 
 // Quality returns the figures for engine.Evaluated.
 func (r *Rewards) Quality() []engine.Figure {

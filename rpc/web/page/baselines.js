@@ -30,7 +30,7 @@ export function popularity({ndcg, popularity_ndcg: popular}) {
 
 // baselines shows the field of that name of a window, once enough examples have been compared.
 export function baselines(service, field, enough) {
-  if (!(field?.compared >= enough)) return null;
+  if (!(field?.compared >= enough) || !kinds[service]) return null;
   const {figure, what, write, beats, others} = kinds[service];
   const of = key => field[`${key}_${figure}`];
   const unbeaten = Object.keys(others).filter(key => !beats(of('model'), of(key))).map(key => others[key]);
@@ -39,4 +39,17 @@ export function baselines(service, field, enough) {
   return h('p', {class: 'read baselines'},
     unbeaten.length > 0 && h('b', null, `The model does not beat ${unbeaten.join(' or ')}. `),
     `${what} on the last ${whole(field.compared)} examples${sampled}: ${figures.join(', ')}.`);
+}
+
+// earnings shows the baselines of a bandit's totals. Those of a window rest on too few explored choices.
+export function earnings(field, enough) {
+  const sentences = [];
+  if (field?.compared >= enough) {
+    sentences.push(`In ${whole(field.compared)} choices, the bandit has earned ${short(field.model_reward)} on average.`,
+      `Random choice would have earned ${short(field.random_reward)} ± ${short(2 * field.random_error)}.`);
+  }
+  if (field?.logged > 0) {
+    sentences.push(`The curve includes ${whole(field.logged)} logged choices, which have earned ${short(field.logged_reward)}.`);
+  }
+  return sentences.length > 0 ? h('p', {class: 'read baselines'}, sentences.join(' ')) : null;
 }

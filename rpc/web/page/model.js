@@ -2,7 +2,7 @@
 // latest mistakes. The server answers each example before it learns from it.
 import {h, changed} from './draw.js';
 import {server, method, ask, evaluation} from './server.js';
-import {baselines, popularity, recent, size} from './baselines.js';
+import {baselines, earnings, popularity, recent, size} from './baselines.js';
 import {curve} from './curve.js';
 import {past, recall, before, shiftTime, versionAt, rollback, legend} from './history.js';
 import {matrix} from './matrix.js';
@@ -154,6 +154,7 @@ function quality() {
   const shifted = shiftTime(data.curve), drifted = before(data.curve), named = versionAt(shifted) ?? drifted;
   const plot = curve(data.curve, {...kind, ...past, named, guess: recent(data).baselines?.most_frequent_accuracy, unit: `${unit}s`});
   return [lead(kind), baselines(server.about.service, recent(data).baselines, enough),
+    kind === kinds.bandit && earnings(data.baselines, enough),
     popularity(recent(data)), plot, plot && legend(kind, enough), shifts(shifted), drifts(drifted),
     file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),
     data.labels || data.mistakes ? h('div', {class: data.labels ? 'split' : ''}, data.labels && matrix(data), data.mistakes && mistakes()) : null];

@@ -156,7 +156,7 @@ class Bandit(jubatus.common.ClientBase):
             How good the answers were.
         """
         return self.jubatus_client.call(
-            "get_evaluation", [], TUserDef(BanditEvaluation), [])
+            "get_evaluation", [True], TUserDef(BanditEvaluation), [TBool()])
 
     def get_columns(self) -> List[Column]:
         """Returns what the keys of the data mean to the model; needs edition 2 or later.

@@ -117,11 +117,15 @@ class BanditWindow(Struct):
     Attributes:
         rewards: How many rewards there are.
         mean_reward: Their mean.
+        baselines: The rewards of the bandit's own choices, of logged ones and of random choice; only with the method adaptive. Otherwise None.
     """
 
     NAME = "bandit_window"
     FIELDS = ("rewards", "mean_reward")
     TYPE = TTuple(TInt(False, 8), TFloat())
+    _OPTIONAL = [("baselines", TMap(TString(), TFloat()))]
+
+    baselines: Union[Dict[str, float], None] = None
 
     def __init__(self, rewards: int, mean_reward: float) -> None:
         self.rewards = rewards
@@ -165,11 +169,15 @@ class BanditEvaluation(Struct):
         last_5000: The same for the last 5,000 rewards.
         curve: The whole time in up to 240 points.
         drifts: How often the rewards suddenly became lower.
+        baselines: The rewards of the bandit's own choices, of logged ones and of random choice; only with the method adaptive. Otherwise None.
     """
 
     NAME = "bandit_evaluation"
     FIELDS = ("rewards", "mean_reward", "last_500", "last_5000", "curve", "drifts")
     TYPE = TTuple(TInt(False, 8), TFloat(), TUserDef(BanditWindow), TUserDef(BanditWindow), TList(TUserDef(BanditPoint)), TInt(False, 8))
+    _OPTIONAL = [("baselines", TMap(TString(), TFloat()))]
+
+    baselines: Union[Dict[str, float], None] = None
 
     def __init__(self, rewards: int, mean_reward: float, last_500: BanditWindow, last_5000: BanditWindow, curve: List[BanditPoint], drifts: int) -> None:
         self.rewards = rewards
