@@ -1,0 +1,77 @@
+package compat
+
+import (
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+)
+
+// bothReleases starts a cluster with a server of the latest release and one of the working tree.
+func bothReleases(t *testing.T, s sample) (old, now *process) {
+	need.System(t) // it builds the release
+	t.Parallel()
+	e := released(t, releases[len(releases)-1].commit).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+	e.configure(t, s, t.TempDir())
+	old = e.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
+	upgraded := *e
+	upgraded.program = current(t)
+	now = upgraded.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
+	mix(t, old, now)
+	return old, now
+}
+
+// Each release learns the best arm for one kind of visitor, and gets that for the other by MIX.
+func TestRollingUpgradeOfBandit(t *testing.T) {
+	old, now := bothReleases(t, sample{"bandit", "adaptive", `{"edition": 3, "method": "adaptive"}`})
+	servers := map[string]caller{"old": dial(t, old.addr), "new": dial(t, now.addr)} // by the arm that is best in their logs
+	visitor := func(likes string) []any { return []any{[][]string{{"likes", likes}}, []any{}, []any{}} }
+	for _, c := range servers {
+		call[bool](t, c, "register_arm", clusterName, "old")
+		call[bool](t, c, "register_arm", clusterName, "new")
+	}
+
+	for _, masterFirst := range [][]*process{{old, now}, {now, old}} {
+		for best, c := range servers {
+			var rows [][]any
+			for i := range 6000 {
+				arm := []string{"old", "new"}[i%2]
+				rows = append(rows, []any{arm, map[bool]float64{true: 1001.5, false: 1000.5}[arm == best], visitor(best)})
+			}
+			call[int](t, c, "train", clusterName, rows)
+		}
+		mix(t, masterFirst...)
+	}
+
+	for release, c := range servers {
+		arms := call[map[string][]float64](t, c, "get_arms", clusterName)
+		if len(arms) != 2 || arms["old"][0] != 12_000 || arms["new"][0] != 12_000 {
+			t.Errorf("the %s release has the arms %v, want two with 12,000 trials", release, arms)
+		}
+		for best := range servers {
+			choice := call[[]any](t, c, "choose", clusterName, visitor(best))
+			probability := choice[2].(float64)
+			if choice[1] != best {
+				probability = 1 - probability
+			}
+			if probability < 0.95 {
+				t.Errorf("the %s release chooses the best arm %q with the probability %.2f", release, best, probability)
+			}
+		}
+	}
+}
+
+// A server of the latest release has no clear_row, but gets the deletions of others by MIX.
+func TestRollingUpgradeDeletesNeighbors(t *testing.T) {
+	old, now := bothReleases(t, sample{"nearest_neighbor", "euclid", `{"edition": 3, "method": "euclid"}`})
+	for _, id := range []string{"kept", "deleted"} {
+		call[bool](t, dial(t, old.addr), "set_row", clusterName, id, []any{[]any{}, [][]any{{"x", 1.5}}, []any{}})
+	}
+	mix(t, old, now)
+	call[bool](t, dial(t, now.addr), "clear_row", clusterName, "deleted")
+	mix(t, old, now)
+
+	if rows := call[[]string](t, dial(t, old.addr), "get_all_rows", clusterName); len(rows) != 1 || rows[0] != "kept" {
+		t.Errorf("the release has the rows %v", rows)
+	}
+}
