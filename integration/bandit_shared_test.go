@@ -4,9 +4,12 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
+	"github.com/jubatus/jubatus-go/internal/testkit/visittest"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -49,4 +52,56 @@ func meanReward(t testing.TB, addr, name string, rows []tabletest.Row) float64 {
 		right += reward
 	}
 	return right / float64(len(rows))
+}
+
+// crashing is a policy whose visitors arrive at a fixed pace, so that MIX keeps up as on a real site.
+// It calls crash once, between two batches.
+type crashing struct {
+	visittest.Served
+	pace    <-chan time.Time
+	batches int // until the crash
+	crash   func()
+}
+
+func (c *crashing) Choose(trials []visittest.Trial) {
+	<-c.pace
+	c.batches--
+	if c.batches == 0 {
+		c.crash()
+	}
+	c.Served.Choose(trials)
+}
+
+// Click rates change while 2,000 visitors come each second. One of three servers is killed and restarted.
+func BenchmarkGoalBanditOverTime(b *testing.B) {
+	const visitors, runs = 30_000, 3
+	alone, g := startStarters(b, "bandit")
+	g.servers[2].stop(b) // a server with a state directory takes its place
+	addr := porttest.Addr(b)
+	options := []string{"-n", g.name, "-d", b.TempDir(), "--state", b.TempDir()}
+	victim := g.start(b, "jubabandit", addr, options...)
+	crash := func() {
+		kill(b, victim.process)
+		victim = g.start(b, "jubabandit", addr, options...)
+	}
+	served := func(addr, name string) visittest.Served {
+		c := goclient.Dial(addr)
+		b.Cleanup(func() { c.Close() })
+		if err := c.Bandit(name).Clear(b.Context()); err != nil {
+			b.Fatal(err)
+		}
+		return visittest.Served{T: b, Bandit: c.Bandit(name)}
+	}
+
+	for _, situation := range []visittest.Situation{visittest.BestFalls, visittest.BetterAdded, visittest.AllFall} {
+		var one, three float64
+		for seed := range uint64(runs) {
+			single := served(alone.addr, "")
+			one += situation.Run(&single, seed, visitors).Chosen
+			victim.active(b)
+			cluster := crashing{served(g.proxy.addr, g.name), time.Tick(50 * time.Millisecond), 20, crash}
+			three += situation.Run(&cluster, seed, visitors).Chosen
+		}
+		goal.Share(b, "clicks that three servers lose when "+situation.Name, 1-three/one, 0.05)
+	}
 }
