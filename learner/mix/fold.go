@@ -71,14 +71,15 @@ func fold(mixables []engine.Mixable, nodes []coord.Identity, get func([]coord.Id
 
 // accumulator folds complete payloads.
 type accumulator struct {
-	folds   []engine.Fold // one per mixable
-	largest int           // diff so far
+	mixables []engine.Mixable
+	folds    []engine.Fold // one per mixable
+	largest  int           // diff so far
 
 	positions positions.Map // the furthest in the trailers of the diffs
 }
 
 func newAccumulator(mixables []engine.Mixable) *accumulator {
-	a := &accumulator{folds: make([]engine.Fold, len(mixables)), positions: positions.Map{}}
+	a := &accumulator{mixables: mixables, folds: make([]engine.Fold, len(mixables)), positions: positions.Map{}}
 	for i, m := range mixables {
 		a.folds[i] = m.NewFold()
 	}
@@ -88,7 +89,7 @@ func newAccumulator(mixables []engine.Mixable) *accumulator {
 // add folds in a payload. If partial is true after an error, the accumulator
 // must not be used anymore.
 func (a *accumulator) add(diff []byte) (partial bool, err error) {
-	parts, err := split(diff, len(a.folds), errShape)
+	parts, err := splitDiffs(diff, a.mixables)
 	if err != nil {
 		return false, err
 	}
@@ -99,6 +100,9 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	defer catch(&err)
 	partial = true // if a fold panics
 	for i, f := range a.folds {
+		if parts[i] == nil {
+			continue
+		}
 		r := mpack.NewReader(parts[i])
 		if err := f.Add(&r); err != nil {
 			return true, err
@@ -109,10 +113,11 @@ func (a *accumulator) add(diff []byte) (partial bool, err error) {
 	return false, nil
 }
 
-// append appends the mixed diff.
+// append appends the mixed diff, without its trailing parts.
 func (a *accumulator) append(b []byte, compact bool) []byte {
-	b = mpack.AppendArrayHeader(b, len(a.folds))
-	for _, f := range a.folds {
+	folds := a.folds[:leading(a.mixables)]
+	b = mpack.AppendArrayHeader(b, len(folds))
+	for _, f := range folds {
 		if c, ok := f.(engine.Compact); ok && compact {
 			b = c.AppendCompact(b)
 		} else {
@@ -122,10 +127,26 @@ func (a *accumulator) append(b []byte, compact bool) []byte {
 	return b
 }
 
+// appendTrailing appends the trailing parts of the mixed diff, if it has any.
+func (a *accumulator) appendTrailing(b []byte) []byte {
+	folds := a.folds[leading(a.mixables):]
+	if len(folds) > 0 {
+		b = appendTrailingHeader(b, len(folds))
+	}
+	for _, f := range folds {
+		b = f.Append(b)
+	}
+	return b
+}
+
 // diff appends the payload of get_diff. The model must be locked for reading.
 func diff(mixables []engine.Mixable, b []byte, compact bool) []byte {
-	b = mpack.AppendArrayHeader(b, len(mixables))
-	for _, m := range mixables {
+	n := leading(mixables)
+	b = mpack.AppendArrayHeader(b, n)
+	for i, m := range mixables {
+		if i == n {
+			b = appendTrailingHeader(b, len(mixables)-n)
+		}
 		if c, ok := m.(engine.Compact); ok && compact {
 			b = c.AppendCompact(b)
 		} else {
@@ -142,6 +163,10 @@ func diff(mixables []engine.Mixable, b []byte, compact bool) []byte {
 func put(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err error) {
 	accepted = true
 	for i, m := range mixables {
+		if t, ok := m.(trailing); ok && parts[i] == nil {
+			t.Requeue()
+			continue
+		}
 		r := mpack.NewReader(parts[i])
 		ok, failed := m.Put(&r)
 		switch {
@@ -155,9 +180,10 @@ func put(mixables []engine.Mixable, parts [][]byte) (accepted, touched bool, err
 	return accepted, touched, err
 }
 
-// modelVersions returns the versions of the mixables. The model must be locked
+// modelVersions returns the versions of the mixables that are not trailing. The model must be locked
 // for reading.
 func modelVersions(mixables []engine.Mixable) []uint64 {
+	mixables = mixables[:leading(mixables)]
 	vs := make([]uint64, len(mixables))
 	for i, m := range mixables {
 		vs[i] = m.Version()

@@ -75,7 +75,7 @@ func (p *participant) serve() {
 			if err != nil {
 				return payload{}, err
 			}
-			return payload{}, p.receive(diff, result, readOrigin(&r, p.Self), working)
+			return payload{}, p.receive(diff, b, result, readOrigin(&r, p.Self), working)
 		}},
 		"get_model": {do: func(format []byte, working func()) (payload, error) {
 			return p.model(p.ctx, bytes.Equal(format, compactDiff), working)
@@ -169,21 +169,22 @@ func (p *participant) putDiff(_ context.Context, req *rpc.Request, out []byte) (
 	if err != nil {
 		return nil, err
 	}
-	if err := p.receive(diff, diff, readOrigin(&args, p.Self), func() {}); err != nil {
+	if err := p.receive(diff, diff, diff, readOrigin(&args, p.Self), func() {}); err != nil {
 		return nil, err
 	}
 	return mpack.AppendUint(out, 0), nil
 }
 
-// receive adds a mixed diff to the model. message is what expand has returned it from, or the same.
-func (p *participant) receive(diff, message []byte, from origin, working func()) error {
+// receive adds a mixed diff to the model. whole is the diff with all that follows it. message is what expand has returned that
+// from, or the same.
+func (p *participant) receive(diff, whole, message []byte, from origin, working func()) error {
 	if len(p.mixables) == 0 {
 		return errConfigNotSet
 	}
 	if err := p.ready(); err != nil {
 		return err
 	}
-	parts, err := split(diff, len(p.mixables), errShape)
+	parts, err := splitDiffs(whole, p.mixables)
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ func Repeating(e engine.Engine) durable.Mixing {
 			if err != nil {
 				return false, err
 			}
-			parts, err := split(b, len(mixables), errShape)
+			parts, err := splitDiffs(b, mixables)
 			if err != nil {
 				return false, err
 			}

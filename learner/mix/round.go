@@ -83,8 +83,9 @@ func (r *rounds) run(ctx context.Context, p plan) (o roundResult, err error) {
 		calls = p.seal(o)
 	}
 	origin := appendOrigin(nil, from, o.result)
-	if len(calls) > 0 || len(mixed.positions) > 0 && o.result != nil {
-		origin = mixed.positions.AppendTrailer(replica.AppendCalls(origin, calls))
+	hasTrailers := len(mixed.positions) > 0 || leading(r.mixables) < len(r.mixables)
+	if len(calls) > 0 || hasTrailers && o.result != nil {
+		origin = mixed.positions.AppendTrailer(mixed.appendTrailing(replica.AppendCalls(origin, calls)))
 	}
 	sent := newResult(r.encoder, mixed, origin, len(described) > 0, len(described) < len(p.nodes))
 	r.distribute(ctx, p.nodes, described, sent)

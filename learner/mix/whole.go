@@ -209,7 +209,7 @@ func settle(mixables []engine.Mixable) error {
 	if _, err := all.add(diff(mixables, nil, false)); err != nil {
 		return err
 	}
-	parts, err := split(all.append(nil, false), len(mixables), errShape)
+	parts, err := splitDiffs(all.appendTrailing(all.append(nil, false)), mixables)
 	if err == nil {
 		_, _, err = put(mixables, parts)
 	}
