@@ -24,6 +24,8 @@ const (
 	keptExamplesVersion = 2
 	// timelineVersion is for the recommender "items". Releases before 1.6.0 would lose the order of its events.
 	timelineVersion = 2
+	// relationsVersion is for the anomaly detectors whose models have parts that releases before 1.6.0 would skip.
+	relationsVersion = 2
 )
 
 // stateVersion returns the lowest version that describes the state of a model, so that earlier releases open all that
@@ -43,6 +45,9 @@ func stateVersion(system modelfile.System) byte {
 	}
 	if system.Type == "recommender" && hasMethod && method.Str == "items" {
 		return timelineVersion
+	}
+	if hasMethod && method.Str == "tails" && number >= edition.Third {
+		return relationsVersion
 	}
 	return firstVersion
 }

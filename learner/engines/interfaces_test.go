@@ -69,7 +69,7 @@ func TestOptionalInterfaces(t *testing.T) {
 		{"anomaly/lof_nearest.* cluster", "Home Returner Stateful [Requeuer] [Pusher Requeuer] [Requeuer]"},
 		{"anomaly/lof.* standalone", "Stateful [Requeuer] [Requeuer] [Requeuer]"},
 		{"anomaly/lof.* cluster", "Home Returner Stateful [Requeuer] [Requeuer] [Requeuer]"},
-		{"anomaly/tails", "Stateful [Requeuer] [Requeuer] [Requeuer] [] [Requeuer]"},
+		{"anomaly/tails", "Stateful [Requeuer] [Requeuer] [Requeuer] [] [Requeuer] [Requeuer] [Requeuer] [Requeuer]"},
 		{"bandit/adaptive", "Evaluated Stateful [Requeuer] [Requeuer] [Requeuer] [Requeuer]"},
 		{"bandit/", "Evaluated Stateful [Requeuer]"},
 		{"burst/", "[Requeuer]"},

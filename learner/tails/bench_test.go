@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"strconv"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 )
@@ -42,3 +43,34 @@ func BenchmarkLearnRequest(b *testing.B)   { benchmark(b, true, request) }
 func BenchmarkLearn5Numbers(b *testing.B)  { benchmark(b, true, numbers(5)) }
 func BenchmarkScore5Numbers(b *testing.B)  { benchmark(b, false, numbers(5)) }
 func BenchmarkLearn64Numbers(b *testing.B) { benchmark(b, true, numbers(64)) }
+
+// BenchmarkSensors learns correlated readings in edition 3, and reports the size of the model.
+func BenchmarkSensors(b *testing.B) {
+	for _, c := range []struct {
+		name    string
+		sensors int
+		timed   bool
+	}{{"1 with times", 1, true}, {"50", 50, false}, {"50 with times", 50, true}, {"1000", 1000, false}} {
+		b.Run(c.name, func(b *testing.B) {
+			m, r := third(b, "node"), seeded(1)
+			d := numbers(c.sensors)(r)
+			if c.timed {
+				d.AddString("at", "")
+			}
+
+			for i := 0; b.Loop(); i++ {
+				load := r.NormFloat64()
+				for k := range d.Nums {
+					d.Nums[k].Value = load + r.NormFloat64()/3
+				}
+				if c.timed {
+					d.Strings[0].Value = []byte(minutes(i).Format(time.RFC3339))
+				}
+				if _, err := m.Learn(d, start, &m.s); err != nil {
+					b.Fatal(err)
+				}
+			}
+			b.ReportMetric(float64(len(m.Pack(nil))), "B/model")
+		})
+	}
+}

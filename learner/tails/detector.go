@@ -26,6 +26,7 @@ type Detector struct {
 	values  *table[float64] // how many data had a string value
 	sample  sample
 	third   bool // whether it has at least edition 3
+	supplement
 
 	node    uint64  // makes the random numbers of nodes different
 	rescale float64 // the number of rows from which the scales in the sample are outdated
@@ -34,14 +35,18 @@ type Detector struct {
 // NewDetector returns an empty detector, which includes the columns in its model. The nodes of a
 // cluster must have different names.
 func NewDetector(node string, c *columns.Table) *Detector {
-	return &Detector{
-		columns: c,
-		third:   c.Edition >= edition.Third,
-		series:  newTable(maxSeries, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
-		keys:    newTable(maxKeys, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
-		values:  newValues(),
-		node:    uint64(hash(0, []byte(node), nil)),
+	m := &Detector{
+		supplement: newSupplement(),
+		columns:    c,
+		third:      c.Edition >= edition.Third,
+		series:     newTable(maxSeries, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
+		keys:       newTable(maxKeys, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
+		values:     newValues(),
+		node:       uint64(hash(0, []byte(node), nil)),
 	}
+	// The replay of an earlier release's journal adds patterns that its MIX results lack.
+	m.keys.AssumeIncluded, m.values.AssumeIncluded = m.third, m.third
+	return m
 }
 
 // Check returns the error with which Score and Learn would refuse a datum. It needs no lock.
@@ -49,6 +54,16 @@ func (m *Detector) Check(d *datum.Datum, s *Scratch) error { return readCells(m.
 
 // Score returns the score of a datum. now is its time unless it has its own.
 func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
+	return m.score(d, now, false, s)
+}
+
+// ScoreAlone is like Score for a datum that does not follow the learned ones. From edition 3 on, its numbers are then only compared
+// with the means of their series, and earlier alarms have no effect.
+func (m *Detector) ScoreAlone(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
+	return m.score(d, now, m.third, s)
+}
+
+func (m *Detector) score(d *datum.Datum, now time.Time, alone bool, s *Scratch) (float64, error) {
 	o, err := m.observe(d, s)
 	if err != nil {
 		return 0, err
@@ -57,14 +72,10 @@ func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 		return 0, errUnknown
 	}
 	score, _ := m.novelty(o, s)
+	o.alone = alone
 	if o.inSeries() {
-		p := o.reading(now, m.third)
-		for i := range o.numbers {
-			n := &o.numbers[i]
-			parts := m.series.parts(s.id(o.seriesOf(n)))
-			n.established, p.number = established(parts), n.value
-			score = max(score, scorePoint(parts, p, s))
-		}
+		o.completeReading(now, m.third)
+		score = max(score, m.scorePoints(o, s))
 	}
 	if !o.isRow() {
 		return score, nil
@@ -76,6 +87,12 @@ func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 // Learn learns a datum and returns the score that it had before. After an error, nothing has
 // changed.
 func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
+	return m.Resume(d, now, 0, s)
+}
+
+// Resume is like Learn for data that are only complete since a time, in Unix seconds. A series whose last point is older continues
+// without a gap or a jump.
+func (m *Detector) Resume(d *datum.Datum, now time.Time, since float64, s *Scratch) (float64, error) {
 	o, err := m.observe(d, s)
 	if err != nil {
 		return 0, err
@@ -89,18 +106,15 @@ func (m *Detector) Learn(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 	}
 	m.columns.Learn(&s.cells)
 	if o.inSeries() {
-		p := o.reading(now, m.third)
-		for i := range o.numbers {
-			n := &o.numbers[i]
-			parts := m.series.update(s.id(o.seriesOf(n)))
-			n.established, p.number = established(parts), n.value
-			score = max(score, learnPoint(parts, p, s))
-		}
+		o.completeReading(now, m.third)
+		o.since = since
+		score = max(score, m.learnPoints(o, s))
 	}
 	if o.isRow() {
 		score = max(score, m.learnRow(o, s))
 	}
 	m.learnStrings(o, s)
+	m.learnBranches(o, s)
 	if m.third && score < 1 {
 		m.columns.Example.Keep(&s.cells)
 	}
@@ -120,7 +134,14 @@ func (m *Detector) novelty(o *observation, s *Scratch) (score float64, novel boo
 	if s.cells.Data == 0 || len(o.numbers)+len(o.elements)+o.categories == 0 || m.knows(o, s) {
 		return 0, false
 	}
-	return max(math.Log10(rarity(s.cells.Data, novelties(m.keys.parts(allData)))), 0), true
+
+	score = max(math.Log10(rarity(s.cells.Data, novelties(m.keys.parts(allData)))), 0)
+	for i := range s.cells.Cells {
+		if c := &s.cells.Cells[i]; c.Kind != cell.Time {
+			o.note(finding{column: c.Key, kind: newKey, score: score, value: c.Number})
+		}
+	}
+	return score, true
 }
 
 // knows reports whether there is anything to compare a datum with: a series of it, or rows with one of its keys.
@@ -145,7 +166,7 @@ func (m *Detector) Route(d *datum.Datum, s *Scratch) ([]byte, error) {
 	}
 	var key id
 	for _, v := range o.strings {
-		if m.values.parts(s.id(v.value))[0] >= recurring {
+		if !v.pattern && m.values.parts(s.id(v.value))[0] >= recurring {
 			key = key.and(v.value)
 		}
 	}
@@ -159,6 +180,7 @@ func (m *Detector) Clear() {
 	m.series.clear()
 	m.keys.clear()
 	m.values.clear()
+	m.supplement.clear()
 	m.sample, m.rescale = sample{}, 0
 }
 
@@ -176,15 +198,19 @@ func (m *Detector) Status(set func(key, value string)) {
 	m.columns.Status(set)
 }
 
-// Mixables returns what nodes share: series, keys, values, the sample and the columns.
+// Mixables returns what nodes share: series, keys, values, the sample, the columns, and from edition 3 on the supplement.
 // Each diff has what a node has learned since the last MIX, in the layout of its part of the model
 // (docs/internals/formats.md). MIX adds them up. Of the levels of a series, it keeps those with more
 // points, and of the samples, the rows with the smallest priorities.
 func (m *Detector) Mixables() []engine.Mixable {
-	return []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable(), m.columns}
+	list := []engine.Mixable{m.series, m.keys, m.values, m.samplePart().mixable(), m.columns}
+	if m.third {
+		list = append(list, m.supplement.mixables()...)
+	}
+	return list
 }
 
-// Pack appends the model: [series, keys, values, sample, columns], and from edition 3 on the example.
+// Pack appends the model: [series, keys, values, sample, columns], and from edition 3 on the example with the supplement.
 func (m *Detector) Pack(b []byte) []byte { return m.parts().Pack(b) }
 
 // Unpack reads what Pack wrote.
@@ -195,7 +221,7 @@ func (m *Detector) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 func (m *Detector) parts() engine.Parts {
 	parts := engine.Parts{m.series, m.keys, m.values, m.samplePart(), m.columns}
 	if m.third {
-		parts = append(parts, &m.columns.Example)
+		parts = append(parts, examplePart{&m.columns.Example, &m.supplement})
 	}
 	return parts
 }
@@ -210,4 +236,7 @@ func (m *Detector) State(s *engine.State) {
 	s.Part(m.values.recent)
 	s.Float64(&m.rescale)
 	m.sample.state(s)
+	if m.third {
+		m.supplement.state(s)
+	}
 }

@@ -22,7 +22,7 @@ func appendStream(b []byte, s stream) []byte {
 	for _, x := range [...]float64{t.count, t.glitches, t.pause} {
 		b = appendCount(b, x)
 	}
-	b = appendFirst(mpack.AppendFloat64(b, t.peak), t.first)
+	b = appendNumbers(mpack.AppendFloat64(b, t.peak), t.first...)
 	b = mpack.AppendArrayHeader(b, len(t.firstHours))
 	for _, hour := range t.firstHours {
 		b = mpack.AppendUint(b, uint64(hour))
@@ -99,7 +99,7 @@ func readProfile(d *mpack.Decoder) profile {
 // appendSummary appends five fields: numbers, mean, squares, glitches, [first number…].
 func appendSummary(b []byte, s *summary) []byte {
 	b = mpack.AppendFloat64(mpack.AppendFloat64(appendCount(b, s.n), s.mean), s.squares)
-	return appendFirst(appendCount(b, s.glitches), s.first)
+	return appendNumbers(appendCount(b, s.glitches), s.first...)
 }
 
 func readSummary(d *mpack.Decoder) summary {
@@ -113,8 +113,7 @@ func readSummary(d *mpack.Decoder) summary {
 	return s
 }
 
-// appendFirst appends the numbers that wait for the end of the warm-up.
-func appendFirst(b []byte, list []float64) []byte {
+func appendNumbers(b []byte, list ...float64) []byte {
 	b = mpack.AppendArrayHeader(b, len(list))
 	for _, x := range list {
 		b = mpack.AppendFloat64(b, x)
@@ -122,6 +121,7 @@ func appendFirst(b []byte, list []float64) []byte {
 	return b
 }
 
+// readFirst reads the numbers that wait for the end of the warm-up.
 func readFirst(d *mpack.Decoder) []float64 {
 	list := mpack.List(d, (*mpack.Decoder).Float64)
 	check(d, 0, warmUp-1, float64(len(list)))

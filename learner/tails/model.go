@@ -15,6 +15,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/gaussian"
 	"github.com/jubatus/jubatus-go/learner/shared"
 )
 
@@ -66,6 +67,10 @@ type Scratch struct {
 	cells       columns.Row
 	observation observation
 	bins        []bin
+	words       []id
+	numeric     numeric
+	values      []float64 // of numeric, for the keys of a fit
+	gaussian    gaussian.Scratch
 }
 
 // Score returns the score of a datum.

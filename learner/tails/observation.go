@@ -21,23 +21,37 @@ type observation struct {
 	named      bool // whether there is such a string
 	categories int  // the number of strings that are no identifiers
 
-	time  float64 // the latest time in the datum, in seconds since 1970
-	hour  int     // of that time, as hourOf returns it
-	timed bool    // whether there is a time
+	branches  []branch // of its texts
+	wildcards []id     // the beginnings of their patterns that a variable word follows
+
+	timed      bool   // whether there is a time
+	timeColumn []byte // the key of the latest one
+	reading
+
+	// The rest is set while the datum is scored.
+	findings    []finding
+	comparisons []comparison
+	progress    []progress
+	scheduled   bool // whether a number belongs to an expected peak
+	faulty      bool // whether it prolongs an incident, and so stays out of samples
 }
 
 type number struct {
 	key         id
+	column      []byte // the key as text
 	value       float64
 	odd         oddness // among the numbers under its key; set when the datum is scored as a row
 	established bool    // whether it is a point of an established series
+	withheld    bool    // whether its key has an incident, and so does not learn it
 }
 
 // category is a string of a datum.
 type category struct {
-	key, value id
-	count, of  float64 // how many earlier strings under the key were equal, and how many there were
-	identifier bool    // whether most of these were new, as request ids are
+	key, value   id
+	column, text []byte  // what these stand for
+	pattern      bool    // whether they stand for the pattern of the text
+	count, of    float64 // how many earlier strings under the key were equal, and how many there were
+	identifier   bool    // whether it is not compared: most of these were new, as request ids are, or its text or pattern is compared instead
 }
 
 const (
@@ -69,19 +83,18 @@ func (o *observation) isRow() bool {
 	return o.categories > 0 || len(o.numbers) > 1 || len(o.elements) > 0
 }
 
-// reading returns what all points of the datum have in common.
-func (o *observation) reading(arrival time.Time, third bool) reading {
-	p := reading{hour: hourOf(arrival), restarts: third}
-	if third {
-		p.time = o.time
+// completeReading sets what the datum's time has not.
+func (o *observation) completeReading(now time.Time, third bool) {
+	o.third = third
+	if !third {
+		o.time, o.clock = 0, 0
 	}
-	if o.timed {
-		p.hour = o.hour
+	if !o.timed {
+		o.hour = hourOf(now)
 	}
 	if len(o.numbers) > 1 {
-		p.handicap = math.Log10(float64(len(o.numbers)))
+		o.handicap = math.Log10(float64(len(o.numbers)))
 	}
-	return p
 }
 
 // readCells reads a datum, and fails if a number that is not ignored is beyond finite.Limit.
@@ -103,41 +116,47 @@ func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
 		return nil, err
 	}
 	o := &s.observation
-	*o = observation{numbers: o.numbers[:0], elements: o.elements[:0], strings: o.strings[:0]}
+	*o = observation{
+		numbers: o.numbers[:0], elements: o.elements[:0], strings: o.strings[:0], branches: o.branches[:0], wildcards: o.wildcards[:0],
+		findings: o.findings[:0], comparisons: o.comparisons[:0], progress: o.progress[:0],
+	}
 	for i := range s.cells.Cells {
 		switch c := &s.cells.Cells[i]; {
 		case c.IsString():
 			m.observeString(c.Key, c.Text, s)
+			if m.third && hasPattern(c) {
+				m.observePattern(c.Key, c.Text, s)
+			}
 		case c.Kind == cell.Number && (c.Mostly == cell.Category || c.Mostly == cell.Text):
 			// Such as a hexadecimal id that happens to have only digits.
-			var digits [32]byte
-			m.observeString(c.Key, cell.AppendNumber(digits[:0], c.Number), s)
+			m.observeString(c.Key, cell.AppendNumber(nil, c.Number), s)
 		case c.Kind == cell.Number:
-			o.numbers = append(o.numbers, number{key: hash(numberKey, c.Key, nil), value: c.Number})
+			o.numbers = append(o.numbers, number{key: hash(numberKey, c.Key, nil), column: c.Key, value: c.Number})
 		case c.Kind == cell.Vector:
 			for _, e := range c.Elements {
-				o.elements = append(o.elements, number{key: hash(numberKey, e.Key, nil), value: e.Value})
+				o.elements = append(o.elements, number{key: hash(numberKey, e.Key, nil), column: e.Key, value: e.Value})
 			}
 		case c.Kind == cell.Time && (!o.timed || c.Number > o.time):
-			o.time, o.timed = c.Number, true
-			o.hour = hourOfCell(c)
+			o.observeTime(c)
 		}
 	}
 	return o, nil
 }
 
-// hourOfCell returns the hour of a time in its column's zone, or in UTC if the column declares none.
-func hourOfCell(c *columns.Cell) int {
+// observeTime sets the datum's time. Its hour is that in its column's zone, or in UTC if the column declares none.
+func (o *observation) observeTime(c *columns.Cell) {
+	clock := time.Unix(int64(math.Floor(c.Number)), 0)
 	if c.Zoned {
-		return hourOf(c.Clock())
+		clock = c.Clock()
 	}
-	return hourOf(time.Unix(int64(math.Floor(c.Number)), 0))
+	o.timed, o.timeColumn = true, c.Key
+	o.reading = reading{hour: hourOf(clock), time: c.Number, clock: float64(clock.Unix())}
 }
 
 // observeString adds a string to the scratch's observation, unless it repeats the last one.
 func (m *Detector) observeString(key, text []byte, s *Scratch) {
 	o := &s.observation
-	c := category{key: hash(stringKey, key, nil), value: hash(stringValue, key, text)}
+	c := category{key: hash(stringKey, key, nil), value: hash(stringValue, key, text), column: key, text: text}
 	if n := len(o.strings); n > 0 && o.strings[n-1].value == c.value {
 		return
 	}

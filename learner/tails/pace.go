@@ -14,15 +14,20 @@ type pace struct {
 const (
 	// gap is how many periods an interval must have to be an anomaly.
 	gap = 5
+	// skipped is the number of periods from which a point is not compared with the last one.
+	skipped = 2.5
 	// Gaps are usual if there were this many of at least half their length, such as nights, or if they
 	// are a hundredth of all intervals.
 	usualGaps = 3
 )
 
+// isRegular reports whether most recent points have come at the usual interval.
+func (p *pace) isRegular() bool { return p.regular >= 0.75 }
+
 // score returns that of the interval before a point: from Alarm on for a gap, and otherwise 0.
 func (p *pace) score(time float64) float64 {
 	interval := time - p.latest
-	if p.regular < 0.75 || interval < gap*p.period {
+	if !p.isRegular() || interval < gap*p.period {
 		return 0
 	}
 	similar, all := p.intervals.above(math.Log2(interval/2)), p.intervals.above(math.Log2(gap*p.period))

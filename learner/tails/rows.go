@@ -8,7 +8,7 @@ import (
 func (m *Detector) rows() float64 { return occurrences(m.keys.parts(allData)) }
 
 // scoreRow returns the score of a datum as a whole or of its oddest value, whichever is higher, and
-// its distance from the sample, or -1 if that was not measured. It sets the scratch's features.
+// its distance from the sample, or -1 if that is not to be learned. It sets the scratch's features.
 func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64) {
 	all := m.keys.parts(allData)
 	n := occurrences(all)
@@ -17,16 +17,32 @@ func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64
 	if n < warmUp || o.isSingle() && o.numbers[0].established {
 		return score, -1
 	}
-	var joint verdict
+	score = max(score, m.scoreRelations(o, s))
+
+	var v verdict
 	distance = m.sample.distance(s.features, n)
-	joint.weigh(newOddness(distance, 1), tailsOf(all), s)
-	return max(score, joint.score()), distance
+	odd := newOddness(distance, 1)
+	v.weigh(odd, tailsOf(all), s)
+	joint, age := m.assess(wholeRows, v.score(), distance, n, mostAlarms(o.inSeries()), s)
+	if joint >= suspicious {
+		m.blameCombination(o, joint, n, s)
+	}
+	if age < 1 {
+		distance = -1
+	}
+	return max(score, joint), distance
 }
+
+// wholeRows is the view of the distances from the sample.
+const wholeRows id = 0
 
 // scoreValues compares each value with the earlier ones under its key, unless its series does that
 // better, and returns the highest score. It sets the scratch's features, given the number of rows.
-func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) float64 {
-	var oddest verdict
+func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score float64) {
+	chance := math.Log10(float64(len(o.numbers) + len(o.elements) + o.categories))
+	discounted := func(v verdict) float64 { return max(v.score()-chance-handicap, 0) }
+
+	var usual verdict // of the numbers that are neither extreme nor part of an incident
 	s.features = s.features[:0]
 	for _, list := range [][]number{o.numbers, o.elements} {
 		for i := range list {
@@ -35,21 +51,36 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) float64
 			numbers := numbersOf(p)
 			b := numbers.bounds()
 			n.odd = newOddness(math.Abs(n.value-b.center), unitOf(b.center, b.deviation))
-			if !n.established {
-				oddest.weigh(n.odd, tailsOf(p), s)
-			}
 			s.features = append(s.features, feature{n.key, n.value, numberScale(occurrences(p)/rows, b.center, b.deviation)})
+			if n.established {
+				continue
+			}
+
+			var v verdict
+			v.weigh(n.odd, tailsOf(p), s)
+			if v.extreme == 0 && m.incidents[n.key].began == 0 {
+				usual.include(v)
+				continue
+			}
+			own, age := m.assess(n.key, discounted(v), n.odd.size, occurrences(p), mostAlarms(o.inSeries()), s)
+			n.withheld = age < 1
+			o.blame(n, outlier, own, b.center)
+			score = max(score, own)
 		}
 	}
+
 	for i := range o.strings {
 		if c := &o.strings[i]; !c.identifier {
-			oddest.weigh(c.oddness(), tailsOf(m.keys.parts(s.id(c.key))), s)
+			var v verdict
+			v.weigh(c.oddness(), tailsOf(m.keys.parts(s.id(c.key))), s)
+			own := discounted(v)
+			o.note(m.stringFinding(c, rareString, own, s))
+			score = max(score, own)
 			s.features = append(s.features, feature{c.value, 1, valueScale(c.count / rows)})
 		}
 	}
-	score := max(oddest.score()-math.Log10(float64(len(s.features)))-handicap, 0)
 	s.features = ordered(s.features)
-	return score
+	return max(score, discounted(usual))
 }
 
 func (c *category) oddness() oddness { return newOddness(rarity(c.of, c.count), 0) }
@@ -63,14 +94,19 @@ func (m *Detector) learnRow(o *observation, s *Scratch) float64 {
 	if distance >= 0 {
 		own.odd.record(newOddness(distance, 0))
 	}
-	m.sample.add(s.features, n, random(m.node, n))
+	if !o.faulty {
+		m.sample.add(s.features, n, random(m.node, n))
+	}
+	m.learnRelations(o, n, s)
+	m.learnIncidents(o)
+
 	for _, list := range [][]number{o.numbers, o.elements} {
 		for i := range list {
 			p := m.keys.update(s.id(list[i].key))
 			numbers, own := numbersOf(p), &p[2]
 			own.catchUp(restartsOf(p))
 			own.count++
-			if own.numbers.add(list[i].value, numbers) {
+			if !list[i].withheld && own.numbers.add(list[i].value, numbers) {
 				own.odd.record(list[i].odd)
 			}
 			// A series follows its own unit, and its key may have several series of different sizes.
@@ -94,7 +130,7 @@ func (m *Detector) learnStrings(o *observation, s *Scratch) {
 		if c.count == 0 {
 			own.novel++
 		}
-		if !c.identifier {
+		if !c.identifier || c.pattern {
 			own.odd.record(c.oddness())
 		}
 		*m.values.own(s.id(c.value))++

@@ -33,11 +33,14 @@ const (
 // add adds a datum if it is selected by a random number between 0 and 1. at is the
 // number of data before.
 func (s *sample) add(features []feature, at, random float64) {
-	priority := math.Log(-math.Log(random)) - at/memory
+	priority := priority(at, random)
 	if n := len(s.rows); n < sampled || priority < s.rows[n-1].priority {
 		s.insert(&row{priority, at, slices.Clone(features), true})
 	}
 }
+
+// priority returns that of a datum after some others, given a random number between 0 and 1.
+func priority(at, random float64) float64 { return math.Log(-math.Log(random)) - at/memory }
 
 // insert adds a row and removes the last one if there are too many. Of rows with
 // the same priority, which are equal, it keeps one that other nodes have, too.
@@ -62,10 +65,24 @@ func (s *sample) scale(all float64, of func(id) float64) float64 {
 	return min(all*1.05, all+memory/20)
 }
 
+// lastComparable returns the position of the latest datum with which the next one is compared.
+func lastComparable(all float64) float64 { return all - min(delay, all/3) }
+
+// nearest returns the features of the nearest datum that is old enough.
+func (s *sample) nearest(features []feature, all float64) (nearest []feature) {
+	shortest := math.Inf(1)
+	for _, r := range s.rows {
+		if d := distance(features, r.features, shortest); d < shortest && r.at <= lastComparable(all) {
+			nearest, shortest = r.features, d
+		}
+	}
+	return nearest
+}
+
 // distance returns the mean distance to the nearest data in the sample. all is the
 // number of all data.
 func (s *sample) distance(features []feature, all float64) float64 {
-	oldest, comparable := all-min(delay, all/3), 0
+	oldest, comparable := lastComparable(all), 0
 	for _, r := range s.rows {
 		if r.at <= oldest {
 			comparable++

@@ -78,69 +78,6 @@ func established(p *shared.Parts[stream]) bool {
 	return t != nil && (t.count >= few || t.restarts > 0)
 }
 
-// reading is the next number of a series.
-type reading struct {
-	number float64
-	hour   int
-	// handicap is subtracted from its score, because the highest score of a datum with several
-	// points is high by chance.
-	handicap float64
-
-	restarts bool    // whether the series can begin again
-	time     float64 // in seconds since 1970; 0 if gaps do not count
-}
-
-// gapScore returns the score of the time since the last point of a series. A pause has no effect on it.
-func (t *track) gapScore(at reading) float64 {
-	if at.time == 0 {
-		return 0
-	}
-	return t.pace.score(at.time)
-}
-
-// scorePoint returns the score of the next number of a series.
-func scorePoint(p *shared.Parts[stream], at reading, s *Scratch) float64 {
-	t := trackOf(p)
-	if t == nil {
-		return 0
-	} else if t.count < warmUp {
-		return t.gapScore(at)
-	}
-	next := *t
-	odd := next.advance(at.number, at.hour)
-	return max(next.report(max(t.weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size), t.gapScore(at))
-}
-
-// learnPoint learns the next number of a series, and returns the score that it had before. It
-// changes the last of the parts.
-func learnPoint(p *shared.Parts[stream], at reading, s *Scratch) float64 {
-	own := &p[2]
-	if t := trackOf(p); t == nil {
-		own.track = &track{}
-	} else if t != own.track {
-		*own = mergeStreams(*own, stream{track: t.clone()})
-	}
-	t := own.track
-	score := t.gapScore(at)
-	if at.time != 0 {
-		t.pace.learn(at.time)
-	}
-	if t.count < warmUp {
-		own.collect(at.number, at.hour)
-		return score
-	}
-	odd := t.advance(at.number, at.hour)
-	score = max(score, t.report(max(t.weighViews(&odd, p, s)-at.handicap, 0), odd[outlier].size))
-	if score >= Alarm && t.pause == 0 { // after a gap, other numbers belong to the same anomaly
-		t.pause, t.peak = rest, odd[outlier].size
-	}
-	own.record(&odd)
-	if at.restarts && t.hasCalmed(odd[jump], s.sum(t.tails(jump, p))) {
-		*own = stream{track: &track{restarts: t.restarts + 1, pace: t.pace}}
-	}
-	return score
-}
-
 // hasCalmed counts a jump, and reports whether the remembered ones would hide anomalies, as after a change of the
 // unit: because their extreme ones have been four times as large as nearly all of the last 2,000.
 func (t *track) hasCalmed(odd oddness, jumps tail) bool {
@@ -213,15 +150,6 @@ func (l *levels) view(x float64, hour int) (odd [views]oddness) {
 	}
 	odd[jump].unit, odd[outlier].unit = unit, unit
 	return odd
-}
-
-// weighViews returns the highest score of a point in any view.
-func (t *track) weighViews(odd *[views]oddness, p *shared.Parts[stream], s *Scratch) float64 {
-	var highest verdict
-	for v := range odd {
-		highest.weigh(odd[v], t.tails(v, p), s)
-	}
-	return highest.score()
 }
 
 // report returns the score to report for a point at a distance from the long mean, so that an

@@ -56,6 +56,16 @@ func (v verdict) score() float64 {
 	return max(v.extreme, math.Log10(v.rarity))
 }
 
+// include makes a verdict the highest of both.
+func (v *verdict) include(other verdict) {
+	if other.extreme > v.extreme {
+		v.extreme = other.extreme
+	}
+	if other.rarity > v.rarity {
+		v.rarity = other.rarity
+	}
+}
+
 // weigh includes the score of a datum, given the data in three tails together.
 func (v *verdict) weigh(odd oddness, of [3]*tail, s *Scratch) {
 	if odd.size == 0 {

@@ -11,7 +11,7 @@ func TestHoursAreThoseOfTheDeclaredZone(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := o.reading(start, true).hour; got != want {
+			if got := o.hour; got != want {
 				t.Errorf("%s: %v has the hour %d, want %d", key, value, got, want)
 			}
 		}

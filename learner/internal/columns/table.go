@@ -9,6 +9,7 @@ package columns
 
 import (
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -122,6 +123,13 @@ func (t *Table) setView(row int, v view) {
 		t.views, t.runs = append(t.views, view{}), append(t.runs, extent{})
 	}
 	t.views[row] = v
+}
+
+// Keys returns those of the recorded columns.
+func (t *Table) Keys() []string {
+	t.mu.RLock()
+	defer t.mu.RUnlock()
+	return slices.DeleteFunc(slices.Clone(t.summaries.IDs()), func(key string) bool { return key == string(allData) })
 }
 
 // Scale returns the scale of a column's numbers.

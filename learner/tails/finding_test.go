@@ -1,0 +1,83 @@
+package tails
+
+import (
+	"fmt"
+	"math"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/learner/datum"
+)
+
+func TestReasons(t *testing.T) {
+	const n = 1500
+	m, r := third(t, "node"), seeded(1)
+	m.alarmsIn(0, n, func(i int) *datum.Datum {
+		d := motor(r, 0)
+		d.AddString("at", stamp(i))
+		d.AddString("state", "on")
+		return d
+	})
+	reading := func(i int, state string, current, room float64) *datum.Datum {
+		return of("at", stamp(i), "state", state, "load", 40, "current", current, "room", room)
+	}
+
+	for _, c := range []struct {
+		d        *datum.Datum
+		kind     kind
+		expected float64
+		sentence string
+	}{
+		{reading(n, "on", 10, 90), outlier, 20, "room is 90, far from its mean of "},
+		{reading(n, "on", 90, 20), outlier, 10, "current is 90, far from its mean of "},
+		{reading(n, "on", 12, 20), brokenRelation, 10, "current is 12, but the other numbers imply "},
+		{reading(n+9, "on", 10, 20), longGap, 300, "at is 3000 seconds after the last point, instead of 300"},
+		{reading(n, "\x1b", 10, 20), rareString, n, `state is "\x1b", which has occurred 0 times, against 1500 for an average value`},
+		{of("other", 1), newKey, 0, "other is a new key, and the row has no known one"},
+	} {
+		trial := m.reloaded()
+		if trial.alarmsIn(0, 1, func(int) *datum.Datum { return c.d }) != 1 {
+			t.Fatalf("%s: no alarm", c.sentence)
+		}
+		got := trial.s.observation.reasons()[0]
+		if got.kind != c.kind || math.Abs(got.expected-c.expected) > 0.2 || !strings.HasPrefix(got.sentence(), c.sentence) {
+			t.Errorf("the reason is %q, want %q with %v", got.sentence(), c.sentence, c.expected)
+		}
+	}
+
+	m.score(reading(n, "on", 10, 20))
+	if got := m.s.observation.reasons(); len(got) > 0 {
+		t.Errorf("a usual row has the reasons %v", got)
+	}
+}
+
+func TestLinesAreComparedByTheirPatterns(t *testing.T) {
+	need.Sequential(t)
+	for name, more := range map[string]func(i int) []any{
+		"alone":   func(int) []any { return nil },
+		"records": func(i int) []any { return []any{"at", stamp(i), "level", "info", "ms", i * i % 17} },
+	} {
+		m, r := third(t, "node"), seeded(1)
+		line := func(i int, format string) *datum.Datum {
+			user := strings.Map(func(digit rune) rune { return digit - '0' + 'a' }, fmt.Sprint(r.IntN(1e5)))
+			text := strings.NewReplacer("N", fmt.Sprint(r.IntN(1e6)), "U", user).Replace(format)
+			return of(append(more(i), "line", text)...)
+		}
+		usual := func(i int) *datum.Datum {
+			formats := []string{"login of U from 10.0.0.N accepted", "read /home/U in N ms", "tick N", "cache is warm again", "op=put user=U size=N"}
+			return line(i, formats[r.IntN(len(formats))])
+		}
+
+		m.alarmsIn(0, 500, usual)
+		if wrong := m.alarmsIn(500, 2500, usual); wrong > 6 {
+			t.Errorf("%s: %d false alarms in 2,000 lines", name, wrong)
+		}
+		m = m.reloaded()
+		for _, format := range []string{"login of U from 10.0.0.N refused", "disk N has failed", "panic", "op=drop user=U size=N"} {
+			if got := m.score(line(2500, format)); got < Alarm || m.s.observation.reasons()[0].kind != rarePattern {
+				t.Errorf("%s: %q scores %.1f", name, format, got)
+			}
+		}
+	}
+}

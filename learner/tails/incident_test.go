@@ -1,0 +1,64 @@
+package tails
+
+import (
+	"fmt"
+	"math/rand/v2"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/learner/datum"
+)
+
+// faults return the i-th row, which is healthy if the size is 0.
+var faults = map[string]func(i int, size float64, r *rand.Rand) *datum.Datum{
+	"outlier": func(_ int, size float64, r *rand.Rand) *datum.Datum {
+		return shapes["noisy row"](10*size+r.NormFloat64(), r)
+	},
+	"constant": func(_ int, size float64, r *rand.Rand) *datum.Datum { return shapes["noisy row"](50*size, r) },
+	"relation": func(_ int, size float64, r *rand.Rand) *datum.Datum { return motor(r, size) },
+	"times": func(i int, size float64, r *rand.Rand) *datum.Datum {
+		return of("at", stamp(i), "a", r.Float64(), "v", 15*size+r.NormFloat64())
+	},
+	"category": func(_ int, size float64, r *rand.Rand) *datum.Datum {
+		return of("shift", fmt.Sprint("s", r.IntN(5)), "a", r.Float64(), "v", 15*size+r.NormFloat64())
+	},
+}
+
+func TestIncidentsDoNotHideLaterOnes(t *testing.T) {
+	need.Sequential(t)
+	for name, row := range faults {
+		m, r, next := third(t, "node"), seeded(1), 0
+		run := func(n int, size float64) int {
+			next += n
+			return m.alarmsIn(next-n, next, func(i int) *datum.Datum { return row(i, size, r) })
+		}
+
+		run(2500, 0)
+		for k, length := range []int{500, 30, 200} {
+			found := run(5, 1)
+			m = m.reloaded()
+			run(length, 1)
+			if wrong := run(700, 0); found == 0 || wrong > 4 {
+				t.Errorf("%s: incident %d begins with %d alarms, and %d false ones follow", name, k, found, wrong)
+			}
+		}
+	}
+}
+
+func TestLastingChangesBecomeUsual(t *testing.T) {
+	need.Sequential(t)
+	for name, row := range faults {
+		m, r := third(t, "node"), seeded(1)
+		changed := func(i int) *datum.Datum { return row(i, 1, r) }
+		m.alarmsIn(0, 1500, func(i int) *datum.Datum { return row(i, 0, r) })
+		early, late := m.alarmsIn(1500, 1700, changed), m.alarmsIn(1700, 4000, changed)
+
+		mean := 0.0
+		for i := range 100 {
+			mean += m.add(changed(4000+i)) / 100
+		}
+		if worse := m.score(row(4100, 20, r)); early == 0 || late > 7 || mean > 1.5 || worse < Alarm {
+			t.Errorf("%s: %d and then %d alarms; the mean score is %.1f, and that of a new fault %.1f", name, early, late, mean, worse)
+		}
+	}
+}

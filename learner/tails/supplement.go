@@ -1,0 +1,122 @@
+package tails
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/shared"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// supplement is what edition 3 learns from release 1.6.0 on. It is stored and sent where earlier releases skip it.
+type supplement struct {
+	habits    *table[habit]    // by series
+	relations *table[relation] // by the name of their series, or allRows
+	prefixes  *table[float64]  // how many different words have followed the beginning of a pattern
+	incidents incidents        // of the rows that this node has learned
+}
+
+func newSupplement() supplement {
+	return supplement{
+		habits:    newTable(maxSeries, shared.Kind[habit]{Merge: mergeHabits, Append: appendHabit, Read: readHabit}),
+		relations: newTable(maxRelations, shared.Kind[relation]{Merge: mergeRelations, Append: appendRelation, Read: readRelation}),
+		prefixes:  newTable(maxPrefixes, shared.Kind[float64]{Merge: addCounts, Append: appendCount, Read: readCount}),
+		incidents: incidents{},
+	}
+}
+
+func (u *supplement) clear() {
+	u.habits.clear()
+	u.relations.clear()
+	u.prefixes.clear()
+	clear(u.incidents)
+}
+
+// trailing is a table whose diff follows those that earlier releases know; see package mix.
+type trailing[V any] struct{ *table[V] }
+
+// Trailing marks the type.
+func (trailing[V]) Trailing() {}
+
+func (u *supplement) mixables() []engine.Mixable {
+	return []engine.Mixable{trailing[habit]{u.habits}, trailing[relation]{u.relations}, trailing[float64]{u.prefixes}}
+}
+
+// state passes what was updated last. The states of earlier releases end before it.
+func (u *supplement) state(s *engine.State) {
+	if s.Reading() && !s.More() {
+		return
+	}
+	s.Part(u.habits.recent)
+	s.Part(u.relations.recent)
+	s.Part(u.prefixes.recent)
+}
+
+// examplePart is the part of a model with the example. The supplement is a fourth element of that datum.
+type examplePart struct {
+	example *columns.Example
+	*supplement
+}
+
+// datumLists is the number of elements that readers of a datum use.
+const datumLists = 3
+
+func (p examplePart) parts() engine.Parts {
+	return engine.Parts{p.habits, p.relations, p.prefixes, p.incidents}
+}
+
+// Pack implements engine.Part.
+func (p examplePart) Pack(b []byte) []byte {
+	lists := p.example.Pack(nil)[1:] // without the header
+	b = append(mpack.AppendArrayHeader(b, datumLists+1), lists...)
+	return p.parts().Pack(b)
+}
+
+// Unpack implements engine.Part.
+func (p examplePart) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
+	again := mpack.Decode(new(*r))
+	setExample, err := p.example.Unpack(r, from)
+	if err != nil {
+		return nil, err
+	}
+
+	setSupplement := p.clear
+	again.Fields(nil, nil, nil, func(d *mpack.Decoder) {
+		setSupplement = mpack.Read(d, func(r *mpack.Reader) (func(), error) { return p.parts().Unpack(r, from) })
+	})
+	return func() {
+		setExample()
+		setSupplement()
+	}, again.Err()
+}
+
+// incidents has those that have not ended, by their views.
+type incidents map[id]incident
+
+// Pack implements engine.Part: {view: [rows before, calm rows, alarms, largest oddness]}.
+func (all incidents) Pack(b []byte) []byte {
+	b = mpack.AppendMapHeader(b, len(all))
+	for _, view := range slices.Sorted(maps.Keys(all)) {
+		c := all[view]
+		b = appendNumbers(mpack.AppendUint(b, uint64(view)), c.began, c.calm, c.alarms, c.peak)
+	}
+	return b
+}
+
+// Unpack implements engine.Part.
+func (all incidents) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err error) {
+	fresh, d := incidents{}, mpack.Decode(r)
+	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
+		var c incident
+		view := id(d.Uint64())
+		readNumbers(d, &c.began, &c.calm, &c.alarms, &c.peak)
+		check(d, 0, 8*mostCounted, c.began, c.calm, c.alarms)
+		fresh[view] = c
+	}
+	return func() {
+		clear(all)
+		maps.Copy(all, fresh)
+	}, d.Err()
+}
