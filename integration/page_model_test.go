@@ -82,7 +82,7 @@ func TestPageShowsTheModel(t *testing.T) {
 			[]string{"3 clusters", "at: 2024-01-01 00:00 to 2024-09-01 00:00", "at: 2024-05-01 00:00, plan: p1"}},
 		"no-clusters": {taughtServer(t, "clustering"), []string{"No clusters yet"}},
 		"anomalies": {taughtServer(t, "anomaly", []any{"add_bulk", readings}, []any{"add", map[string]any{"cpu": 95, "host": "<i>web1</i>"}}),
-			[]string{"Latest anomalies", "Scores from 3 are anomalies", "host: <i>web1</i>, cpu: 95", "id 300"}},
+			[]string{"Latest anomalies", "Scores from 3 are anomalies", "host: <i>web1</i>, cpu: 95", "id 300", "cpu is 95, far from its mean"}},
 		"arms": {taughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"register_arm", "<i>blue</i>"}, []any{"register_arm", "green"},
 			[]any{"train", [][]any{{"red", 0, map[string]any{}}, {"<i>blue</i>", 1, map[string]any{}}, {"<i>blue</i>", 0, map[string]any{}}}}),
 			[]string{"3 arms, led by <i>blue</i>", "0.500", "2 trials"}},

@@ -54,6 +54,14 @@ class ServicesTest(unittest.TestCase):
             self.assertEqual(old.calc_score(Datum({"x": 100})), new.calc_score({"x": 100}))
             self.assertEqual(len(old.get_all_rows()), 22)
 
+    def test_anomaly_reasons(self):
+        new, _ = self.serve(example("anomaly", "tails"), "anomaly")
+        new.add_bulk([{"x": i % 7, "y": i % 5} for i in range(300)])
+        score, reasons = new.explain({"x": 3, "y": 900})
+        added = new.add({"x": 3, "y": 900})
+        self.assertEqual((score, reasons[0].key, reasons[0].kind), (added.score, "y", "outlier"))
+        self.assertEqual([r.text for r in new.get_anomalies()[added.id].reasons], ["y is 900, far from its mean of 2"])
+
     def test_bandit(self):
         new, server = self.serve(example("bandit", "ucb1"), "bandit")
         with old_connect(Bandit, *server) as old:

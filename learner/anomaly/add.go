@@ -90,7 +90,7 @@ func (a *Anomaly) addHere(c *engine.Call, s *call) (float64, error) {
 	a.begin(c, s.id)
 	score, err := a.Model.add(s.id, &s.sample)
 	if err == nil {
-		a.latest.Add(c, s.id, score, &s.datum)
+		a.latest.Add(c, s.id, score, &s.datum, nil)
 	}
 	c.Unlock()
 	return score, err

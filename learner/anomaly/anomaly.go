@@ -135,10 +135,11 @@ func (a *Anomaly) Handlers() map[string]engine.Handler {
 		"overwrite":     engine.Handle(a.store(method.overwrite), readID, a.readUpdate),
 		"clear_row":     engine.Handle(a.clearRow, readID),
 		"clear":         a.clear,
-		"get_anomalies": engine.Append0(a.latest.Append),
+		"get_anomalies": a.latest.Handle,
 		"get_columns":   engine.Append0(a.Converter.AppendColumns),
 		"get_example":   engine.Append0(appendNoExample),
 		"calc_score":    engine.Handle(a.score, a.readDatum),
+		"explain":       engine.Handle(a.explain, a.readDatum),
 		"get_all_rows":  engine.Append0(a.ids),
 	})
 }
@@ -192,7 +193,7 @@ func (a *Anomaly) store(how func(m method, id []byte, x *sample) (float64, error
 		}
 		score, err := how(a.Model, c.id, &c.sample)
 		if err == nil {
-			a.latest.Add(c.Call, c.id, score, &c.datum)
+			a.latest.Add(c.Call, c.id, score, &c.datum, nil)
 		}
 		return mpack.AppendFloat64(out, score), err
 	}
@@ -202,6 +203,12 @@ func (a *Anomaly) store(how func(m method, id []byte, x *sample) (float64, error
 func (a *Anomaly) score(out []byte, c *call) ([]byte, error) {
 	score, err := a.Model.score(&c.sample)
 	return mpack.AppendFloat64(out, score), err
+}
+
+// explain appends the score without reasons, which only tails gives.
+func (a *Anomaly) explain(out []byte, c *call) ([]byte, error) {
+	out, err := a.score(mpack.AppendArrayHeader(out, 2), c)
+	return mpack.AppendArrayHeader(out, 0), err
 }
 
 func (a *Anomaly) clearRow(out []byte, c *call) ([]byte, error) {

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/scoring"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
@@ -30,7 +31,7 @@ type tailsEngine struct {
 	log      *slog.Logger
 	ids      idRange
 	latest   *outliers.List
-	calls    sync.Pool // of *tailsCall, for add
+	calls    sync.Pool // of *tailsCall, for add and queries
 	silent   sync.Map  // by ID of a peer that has not answered: the time.Time until which it is not called
 }
 
@@ -63,7 +64,7 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 	learn := engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
 		score, err := t.Learn(&c.datum, c.Call.Time(t.now), &c.scratch)
 		if err == nil {
-			t.latest.Add(c.Call, c.given, score, &c.datum)
+			t.latest.Add(c.Call, c.given, score, &c.datum, c.scratch.AppendReasons)
 		}
 		return mpack.AppendFloat64(out, score), unlessReplayed(c.Call, err)
 	}, readID, t.readDatum)
@@ -82,11 +83,9 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 			t.latest.Clear()
 			return true, nil
 		}),
-		"calc_score": engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
-			score, err := t.Score(&c.datum, t.now(), &c.scratch)
-			return mpack.AppendFloat64(out, score), err
-		}, t.readDatum),
-		"get_anomalies": engine.Append0(t.latest.Append),
+		"calc_score":    t.query("calc_score", appendScore),
+		"explain":       t.query("explain", appendExplanation),
+		"get_anomalies": t.latest.Handle,
 		"get_columns":   engine.Append0(t.appendColumns),
 		"get_example":   engine.Append0(t.appendExample),
 		"get_all_rows":  engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
@@ -109,13 +108,18 @@ func (t *tailsEngine) readDatum(r *mpack.Reader, c *tailsCall) error {
 	return t.admit(&c.datum)
 }
 
+// newCall returns memory for a call, which is to be put back into the pool.
+func (t *tailsEngine) newCall() *tailsCall {
+	if s, ok := t.calls.Get().(*tailsCall); ok {
+		return s
+	}
+	return &tailsCall{}
+}
+
 // add learns a datum and returns [id, score]. In a cluster, one server learns all
 // points of a series, because their order matters.
 func (t *tailsEngine) add(c *engine.Call) error {
-	s, ok := t.calls.Get().(*tailsCall)
-	if !ok {
-		s = &tailsCall{}
-	}
+	s := t.newCall()
 	defer t.calls.Put(s)
 	encoded := c.Args
 	if err := t.readDatum(&c.Args, s); err != nil {
@@ -130,7 +134,7 @@ func (t *tailsEngine) add(c *engine.Call) error {
 	}
 	if !learned {
 		c.Lock()
-		if score, err = t.Learn(&s.datum, c.Time(t.now), &s.scratch); err != nil {
+		if score, err = t.Resume(&s.datum, c.Time(t.now), scoring.Read(c.Args).Since, &s.scratch); err != nil {
 			return unlessReplayed(c, err)
 		}
 	}
@@ -150,7 +154,7 @@ func (t *tailsEngine) add(c *engine.Call) error {
 // record keeps a datum that was learned under a new id, if it is an anomaly.
 func (t *tailsEngine) record(c *engine.Call, s *tailsCall, score float64) {
 	if score >= tailsThreshold {
-		t.latest.Add(c, strconv.AppendUint(nil, s.id, 10), score, &s.datum)
+		t.latest.Add(c, strconv.AppendUint(nil, s.id, 10), score, &s.datum, s.scratch.AppendReasons)
 	}
 }
 
@@ -179,9 +183,15 @@ func (t *tailsEngine) newID(c *engine.Call) (uint64, error) {
 	return t.ids.next(c.Context, t.peers)
 }
 
-// patience is how long to wait for another server to learn a point. One that does
+// patience is how long to wait for another server to learn or score a point. One that does
 // not answer is not called again for some seconds.
 const patience, avoidance = time.Second, 5 * time.Second
+
+// isSilent reports whether a server has recently failed to answer.
+func (t *tailsEngine) isSilent(p engine.Peer) bool {
+	until, ok := t.silent.Load(p.ID)
+	return ok && t.now().Before(until.(time.Time))
+}
 
 // addAtOwner has the server to which the ring assigns a key learn a datum,
 // unless that is this one. encoded is at the start of the encoded datum.
@@ -192,7 +202,7 @@ func (t *tailsEngine) addAtOwner(ctx context.Context, key []byte, id uint64, enc
 	if err != nil || owners[0].Self {
 		return 0, false, err
 	}
-	if until, ok := t.silent.Load(owners[0].ID); ok && t.now().Before(until.(time.Time)) {
+	if t.isSilent(owners[0]) {
 		return 0, false, nil
 	}
 	object, err := encoded.Object()

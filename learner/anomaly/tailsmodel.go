@@ -31,6 +31,9 @@ type tailsModel interface {
 	Check(d *datum.Datum, s *tails.Scratch) error
 	Score(d *datum.Datum, now time.Time, s *tails.Scratch) (float64, error)
 	Learn(d *datum.Datum, now time.Time, s *tails.Scratch) (float64, error)
+	// ScoreAlone and Resume are for data that do not follow the learned ones. They differ from Score and Learn from edition 3 on.
+	ScoreAlone(d *datum.Datum, now time.Time, s *tails.Scratch) (float64, error)
+	Resume(d *datum.Datum, now time.Time, since float64, s *tails.Scratch) (float64, error)
 	// route returns the key by which the ring assigns a datum to the server that learns it, or
 	// nil if any server can. The model is not locked before or after.
 	route(c *engine.Call, s *tailsCall) ([]byte, error)
@@ -73,6 +76,14 @@ func (m firstTails) Score(d *datum.Datum, now time.Time, s *tails.Scratch) (floa
 
 func (m firstTails) Learn(d *datum.Datum, now time.Time, s *tails.Scratch) (float64, error) {
 	return m.Model.Learn(d, now, s), nil
+}
+
+func (m firstTails) ScoreAlone(d *datum.Datum, now time.Time, s *tails.Scratch) (float64, error) {
+	return m.Score(d, now, s)
+}
+
+func (m firstTails) Resume(d *datum.Datum, now time.Time, _ float64, s *tails.Scratch) (float64, error) {
+	return m.Learn(d, now, s)
 }
 
 func (firstTails) route(_ *engine.Call, s *tailsCall) ([]byte, error) {

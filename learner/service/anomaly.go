@@ -22,6 +22,8 @@ var anomalyService = &Service{
 		clearMethod("Deletes all rows."),
 		open(query("calc_score", "Returns the outlier score of a datum without adding it.",
 			args{{"row", "datum", "The datum."}}, outlier)),
+		open(query("explain", "Returns the outlier score of a datum and the reasons for it, without adding it.",
+			args{{"row", "datum", "The datum."}}, result{"explanation", "outlier_explanation", "The score and its reasons."})),
 		collected("get_anomalies", "Returns the latest rows that had the score of an anomaly when they were learned.",
 			nil, result{"anomalies", "{string: outlier}", "Up to 50 rows of each server, by their ids."}),
 		query("get_example", "Returns the latest learned datum with a score below 1, to show what usual data look like.",
@@ -33,8 +35,17 @@ var anomalyService = &Service{
 }
 
 var anomalyStructs = []StructType{
+	structOf("outlier_reason", "A value that makes a row unusual.",
+		entry{"key", "string", "The value's key."},
+		entry{"kind", "string", "How it deviates, such as outlier, jump, gap, relation or pattern."},
+		entry{"value", "double", "The number, the seconds of a gap, or how often a string has occurred; 0 for the role query."},
+		entry{"expected", "double", "What would have been usual instead; 0 for the role query."},
+		entry{"text", "string", "The same as a sentence; empty for the role query."}),
 	structOf("outlier", "A row that was unlike the others.",
 		entry{"at", "double", "When it was learned, in Unix seconds."},
 		entry{"score", "double", "Its outlier score at that time."},
 		entry{"data", "datum", "The datum, without the end of long texts."}),
+	structOf("outlier_explanation", "Why a row has its outlier score.",
+		entry{"score", "double", "The score, as from calc_score."},
+		entry{"reasons", "[outlier_reason]", "Up to five, the most important first; only with tails from edition 2 on, for scores from 2."}),
 }

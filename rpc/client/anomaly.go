@@ -79,6 +79,16 @@ func (s Anomaly) CalcScore(ctx context.Context, row Datum) (score float64, err e
 	return call(ctx, s.Common, "calc_score", always, e, (*decoder).Float64)
 }
 
+// Explain returns the outlier score of a datum and the reasons for it, without adding it.
+//
+//   - row: the datum
+//   - explanation: the score and its reasons
+func (s Anomaly) Explain(ctx context.Context, row Datum) (explanation OutlierExplanation, err error) {
+	e := s.encoder(1)
+	e.datum(row)
+	return call(ctx, s.Common, "explain", always, e, (*decoder).outlierExplanation)
+}
+
 // GetAnomalies returns the latest rows that had the score of an anomaly when they were learned.
 //
 //   - anomalies: up to 50 rows of each server, by their ids

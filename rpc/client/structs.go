@@ -477,6 +477,25 @@ func (d *decoder) armTotal() (v ArmTotal) {
 	return v
 }
 
+// OutlierReason is a value that makes a row unusual.
+type OutlierReason struct {
+	Key      string  // the value's key
+	Kind     string  // how it deviates, such as outlier, jump, gap, relation or pattern
+	Value    float64 // the number, the seconds of a gap, or how often a string has occurred; 0 for the role query
+	Expected float64 // what would have been usual instead; 0 for the role query
+	Text     string  // the same as a sentence; empty for the role query
+}
+
+func (d *decoder) outlierReason() (v OutlierReason) {
+	d.ArrayOf(5)
+	v.Key = d.String()
+	v.Kind = d.String()
+	v.Value = d.Float64()
+	v.Expected = d.Float64()
+	v.Text = d.String()
+	return v
+}
+
 // Outlier is a row that was unlike the others.
 type Outlier struct {
 	At    float64 // when it was learned, in Unix seconds
@@ -489,6 +508,19 @@ func (d *decoder) outlier() (v Outlier) {
 	v.At = d.Float64()
 	v.Score = d.Float64()
 	v.Data = d.datum()
+	return v
+}
+
+// OutlierExplanation is why a row has its outlier score.
+type OutlierExplanation struct {
+	Score   float64         // the score, as from CalcScore
+	Reasons []OutlierReason // up to five, the most important first; only with tails from edition 2 on, for scores from 2
+}
+
+func (d *decoder) outlierExplanation() (v OutlierExplanation) {
+	d.ArrayOf(2)
+	v.Score = d.Float64()
+	v.Reasons = decodeList(d, (*decoder).outlierReason)
 	return v
 }
 

@@ -23,6 +23,10 @@ var fields = map[string][]service.Field{
 		Name: "dropped", Type: &service.Type{Kind: service.Uint64, Name: "uint64"},
 		Doc: "How many values the declaration or the memory limit has dropped; only in classifiers and regressions of edition 3.",
 	}},
+	"outlier": {{
+		Name: "reasons", Type: &service.Type{Kind: service.List, Elem: &service.Type{Kind: service.Struct, Name: "outlier_reason"}},
+		Doc: "Why it had this score, as from explain; only with tails, from release 1.6.0 on.",
+	}},
 	"classifier_evaluation": classifierBaselines,
 	"classifier_window":     classifierBaselines,
 	"regression_evaluation": regressionBaselines,

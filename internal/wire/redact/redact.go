@@ -15,7 +15,9 @@ import (
 )
 
 // Needed reports whether the results of a method that is open to the role query must be redacted.
-func Needed(method string) bool { return method == "get_evaluation" || method == "get_columns" }
+func Needed(method string) bool {
+	return method == "get_evaluation" || method == "get_columns" || method == "explain"
+}
 
 var errUnknownType = errors.New("the result cannot be redacted, because its type is unknown")
 
@@ -48,6 +50,11 @@ var replacements = map[member]func([]byte, *mpack.Decoder) []byte{
 	{"column", "values"}:                  appendEmptyList,
 	{"column", "skew"}:                    appendSkew,
 
+	// An expected number can be that of a single row, and the length of a gap shows the time of one.
+	{"outlier_reason", "value"}:    appendZero,
+	{"outlier_reason", "expected"}: appendZero,
+	{"outlier_reason", "text"}:     appendEmptyText,
+
 	// To read a sparse file correctly, "jubatus predict" must know whether a column's range includes 0.
 	{"column", "min"}: appendSign,
 	{"column", "max"}: appendSign,
@@ -56,6 +63,16 @@ var replacements = map[member]func([]byte, *mpack.Decoder) []byte{
 func appendEmptyList(b []byte, d *mpack.Decoder) []byte {
 	d.Skip()
 	return mpack.AppendArrayHeader(b, 0)
+}
+
+func appendZero(b []byte, d *mpack.Decoder) []byte {
+	d.Skip()
+	return mpack.AppendFloat64(b, 0)
+}
+
+func appendEmptyText(b []byte, d *mpack.Decoder) []byte {
+	d.Skip()
+	return mpack.AppendRaw(b, "")
 }
 
 func appendSkew(b []byte, d *mpack.Decoder) []byte {

@@ -66,6 +66,15 @@ func TestColumns(t *testing.T) {
 	}
 }
 
+func TestReasons(t *testing.T) {
+	anomaly, _ := service.Lookup("anomaly")
+	result, _ := rpc.AppendArgs(nil, 4.5, []any{[]any{"pay", "jump", 5.0, 81000.0, "pay has jumped to 5 from 81000"}})
+	want, _ := rpc.AppendArgs(nil, 4.5, []any{[]any{"pay", "jump", 0.0, 0.0, ""}})
+	if got, err := Result(anomaly, "explain", result); err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %q, %v; want %q", got, err, want)
+	}
+}
+
 // Redacting a result a second time changes nothing.
 func FuzzResult(f *testing.F) {
 	classifier, _ := service.Lookup("classifier")

@@ -8,10 +8,17 @@ export const threshold = method => (method === 'tails' ? 3 : 2);
 
 export const load = async () => Object.entries(await ask('get_anomalies')).sort(([, a], [, b]) => b.at - a.at).slice(0, 50);
 
+// outlierReasons returns those for the score of a datum. Servers before 1.6.0, behind a proxy, have none.
+export const outlierReasons = (datum, signal) => ask('explain', datum, signal).then(found => found.reasons, () => []);
+
+// reasonLines shows the reasons for a score. For the role query, they have no text.
+export const reasonLines = reasons => (reasons ?? []).map(r => h('p', {class: 'reason'}, first(r.text || `${r.key}: ${r.kind}`, 300)));
+
 export function view(rows, {method}) {
   const scale = `Scores from ${threshold(method)} are anomalies${method === 'tails' ? ': one in a thousand is as odd' : ''}.`;
   return [h('h1', null, rows.length ? 'Latest anomalies' : 'No anomalies'), h('p', {class: 'sub'}, `Since the server started. ${scale}`),
     h('ul', {class: 'rows next'}, rows.map(([id, row]) => h('li', null,
       h('b', null, Number.isFinite(Number(row.score)) ? short(row.score) : 'infinite'),
-      h('span', null, first(textOf(row.data), 400)), h('span', {class: 'dim r'}, `id ${first(id, 24)}, ${clock(row.at)}`))))];
+      h('div', null, reasonLines(row.reasons), h('span', {class: row.reasons?.length > 0 && 'dim'}, first(textOf(row.data), 400))),
+      h('span', {class: 'dim r'}, `id ${first(id, 24)}, ${clock(row.at)}`))))];
 }

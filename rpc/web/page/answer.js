@@ -1,6 +1,6 @@
 // Shows the answer to what is in the box. The type of the result decides how.
 import {h, changed} from './draw.js';
-import {threshold} from './anomalies.js';
+import {reasonLines, threshold} from './anomalies.js';
 import {plural, score, short} from './words.js';
 
 let all = false; // whether all rows are shown
@@ -57,9 +57,10 @@ function labels([list], {unknown, prediction, before, taught, pick, proxy}) {
 const number = x => Number.isFinite(Number(x)) ? short(Number(x)) : 'infinite';
 
 // outlier shows a score on the scale of its method.
-function outlier(value, {method}) {
+function outlier(value, {method, reasons}) {
   const odd = Number(value) >= threshold(method), [mark, key] = method === 'tails' ? [3, '3: one in a thousand is as odd'] : [1, '1: like the others'];
   return [title('Outlier score', number(value), odd ? 'This is unlike the others.' : 'This is like the others.'),
+    odd && reasonLines(reasons),
     Number.isFinite(Number(value)) && [bars([{name: 'this', value: Number(value), first: true}], {mark}),
       h('p', {class: 'dim key'}, h('i', {class: 'waskey'}), key)]];
 }

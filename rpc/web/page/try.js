@@ -1,5 +1,6 @@
 // The view Try: a box for data, the server's answer while the user types, and a
 // button that teaches the server what the answer should have been.
+import {outlierReasons} from './anomalies.js';
 import {h, changed} from './draw.js';
 import {server, method, call, ask, evaluation} from './server.js';
 import {engine, values, body} from './engines.js';
@@ -82,7 +83,8 @@ async function query() {
   try {
     const result = after && !await ask(after) ? null : await ask(name, body(name, values(name, data, '')), signal);
     const prediction = labels && model.method === 'adaptive' ? await ask('predict', data, signal) : null;
-    answered = {datum: data, result, prediction, unknown: method('explain') ? await unknown(data, signal) : unlearned(data)};
+    const detects = name === 'calc_score', reasons = detects ? await outlierReasons(data, signal) : [];
+    answered = {datum: data, result, prediction, reasons, unknown: method('explain') && !detects ? await unknown(data, signal) : unlearned(data)};
     box.problem = '';
     changed();
     if (labels) await explain(data, result[0], signal);
@@ -215,7 +217,7 @@ const pick = label => { box.said = label; document.getElementById('said').focus(
 function reply() {
   const {ask: name} = engine();
   if (answered && (!labels || answered.result[0].length)) {
-    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, prediction: answered.prediction, before: before?.result, taught: before?.said, pick, method: model.method, proxy: server.about.kind === 'proxy'});
+    return answer(method(name).result.type, answered.result, {unknown: answered.unknown, prediction: answered.prediction, reasons: answered.reasons, before: before?.result, taught: before?.said, pick, method: model.method, proxy: server.about.kind === 'proxy'});
   }
   const known = Object.entries(labels || {}).sort((a, b) => b[1] - a[1]);
   if (labels && !known.length) return firstRun();

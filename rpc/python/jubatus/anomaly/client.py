@@ -99,6 +99,18 @@ class Anomaly(jubatus.common.ClientBase):
         return self.jubatus_client.call(
             "calc_score", [row], TFloat(), [TDatum()])
 
+    def explain(self, row: _hints.Row) -> OutlierExplanation:
+        """Returns the outlier score of a datum and the reasons for it, without adding it.
+
+        Args:
+            row: The datum.
+
+        Returns:
+            The score and its reasons.
+        """
+        return self.jubatus_client.call(
+            "explain", [row], TUserDef(OutlierExplanation), [TDatum()])
+
     def get_anomalies(self) -> Dict[str, Outlier]:
         """Returns the latest rows that had the score of an anomaly when they were learned.
 
@@ -106,7 +118,7 @@ class Anomaly(jubatus.common.ClientBase):
             Up to 50 rows of each server, by their ids.
         """
         return self.jubatus_client.call(
-            "get_anomalies", [], TMap(TString(), TUserDef(Outlier)), [])
+            "get_anomalies", [True], TMap(TString(), TUserDef(Outlier)), [TBool()])
 
     def get_example(self) -> Datum:
         """Returns the latest learned datum with a score below 1, to show what usual data look like.

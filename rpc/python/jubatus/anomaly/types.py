@@ -87,6 +87,32 @@ class Column(Struct):
 ColumnLike = Union[Column, Tuple[_hints.Name, _hints.Name, bool, _hints.Integer, _hints.Number, _hints.Number, _hints.Integer, Many[ValueCountLike]], Mapping[str, Any]]
 
 
+class OutlierReason(Struct):
+    """A value that makes a row unusual.
+
+    Attributes:
+        key: The value's key.
+        kind: How it deviates, such as outlier, jump, gap, relation or pattern.
+        value: The number, the seconds of a gap, or how often a string has occurred; 0 for the role query.
+        expected: What would have been usual instead; 0 for the role query.
+        text: The same as a sentence; empty for the role query.
+    """
+
+    NAME = "outlier_reason"
+    FIELDS = ("key", "kind", "value", "expected", "text")
+    TYPE = TTuple(TString(), TString(), TFloat(), TFloat(), TString())
+
+    def __init__(self, key: str, kind: str, value: float, expected: float, text: str) -> None:
+        self.key = key
+        self.kind = kind
+        self.value = value
+        self.expected = expected
+        self.text = text
+
+
+OutlierReasonLike = Union[OutlierReason, Tuple[_hints.Name, _hints.Name, _hints.Number, _hints.Number, _hints.Name], Mapping[str, Any]]
+
+
 class Outlier(Struct):
     """A row that was unlike the others.
 
@@ -94,11 +120,15 @@ class Outlier(Struct):
         at: When it was learned, in Unix seconds.
         score: Its outlier score at that time.
         data: The datum, without the end of long texts.
+        reasons: Why it had this score, as from explain; only with tails, from release 1.6.0 on. Otherwise None.
     """
 
     NAME = "outlier"
     FIELDS = ("at", "score", "data")
     TYPE = TTuple(TFloat(), TFloat(), TDatum())
+    _OPTIONAL = [("reasons", TList(TUserDef(OutlierReason)))]
+
+    reasons: Union[List[OutlierReason], None] = None
 
     def __init__(self, at: float, score: float, data: Datum) -> None:
         self.at = at
@@ -107,3 +137,23 @@ class Outlier(Struct):
 
 
 OutlierLike = Union[Outlier, Tuple[_hints.Number, _hints.Number, _hints.Row], Mapping[str, Any]]
+
+
+class OutlierExplanation(Struct):
+    """Why a row has its outlier score.
+
+    Attributes:
+        score: The score, as from calc_score.
+        reasons: Up to five, the most important first; only with tails from edition 2 on, for scores from 2.
+    """
+
+    NAME = "outlier_explanation"
+    FIELDS = ("score", "reasons")
+    TYPE = TTuple(TFloat(), TList(TUserDef(OutlierReason)))
+
+    def __init__(self, score: float, reasons: List[OutlierReason]) -> None:
+        self.score = score
+        self.reasons = reasons
+
+
+OutlierExplanationLike = Union[OutlierExplanation, Tuple[_hints.Number, Many[OutlierReasonLike]], Mapping[str, Any]]

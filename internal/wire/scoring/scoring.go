@@ -1,0 +1,37 @@
+// Package scoring encodes how an anomaly detector is to relate a datum to the earlier ones. That is a surplus argument of add,
+// calc_score and explain, which releases before 1.6.0 ignore.
+package scoring
+
+import "github.com/jubatus/jubatus-go/rpc/mpack"
+
+// Options are the content of the argument.
+type Options struct {
+	Alone     bool    // for a query: the datum does not follow the learned ones
+	Forwarded bool    // for a query: another server has sent it, so it is not forwarded again
+	Since     float64 // for add on a standalone server: data before this time, in Unix seconds, may have been left out
+}
+
+const marker = "jubatus:scoring"
+
+// Append appends the argument.
+func (o Options) Append(b []byte) []byte {
+	b = mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), marker)
+	b = mpack.AppendBool(mpack.AppendBool(b, o.Alone), o.Forwarded)
+	return mpack.AppendFloat64(b, o.Since)
+}
+
+// Read returns the options in the arguments after a datum. Other surplus arguments have no effect.
+func Read(rest mpack.Reader) Options {
+	if rest.Len() == 0 {
+		return Options{}
+	}
+
+	var o Options
+	var name string
+	d := mpack.Decode(new(rest))
+	d.Fields(&name, &o.Alone, &o.Forwarded, &o.Since)
+	if d.Err() != nil || name != marker {
+		return Options{}
+	}
+	return o
+}
