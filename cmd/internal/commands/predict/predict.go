@@ -55,6 +55,8 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`, for a model of edition 1; can be repeated"},
 			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users, if it is not the learned or the only one"},
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend"},
+			&cli.BoolFlag{Name: "explain", Usage: "add a column with the reason for each alarm of an anomaly detector"},
+			&cli.BoolFlag{Name: "learn", Usage: "let an anomaly detector learn each row after scoring it; this changes a server, but no file"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
 			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
@@ -99,6 +101,9 @@ func predict(c *cli.Context, args []string) error {
 		return err
 	}
 	defer m.Close()
+	if err := checkScoring(c, m); err != nil {
+		return err
+	}
 	if choices.Type = m.Type; m.Type == "recommender" {
 		return recommend(c, m.Recommender(c.String("name")), open, input)
 	}
@@ -126,6 +131,7 @@ func predict(c *cli.Context, args []string) error {
 	if m.Type == "classifier" {
 		p.score.CompareWith(examples.Truth{Label: known.Labels[0]})
 	}
+	warnings = append(warnings, p.chooseScoring(c.Context, c)...)
 	p.out = newOutput(c.App.Writer, c.String("format"), rows, p.answerNames())
 	p.warn(warnings...)
 	status := p.diag
@@ -188,7 +194,7 @@ func (p *prediction) warn(warnings ...string) { display.Warn(p.diag, p.rows.Name
 
 func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	done, bar := 0, progress.New(status, "predicting", p.rows.Estimate())
-	flow := p.model.Flow(false)
+	flow := p.model.Flow(p.model.Scoring.Learn)
 	flow.Values = true
 	err := p.rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
 		warnings, err := p.calibrate(ctx)
@@ -236,8 +242,8 @@ func (p *prediction) calibrate(ctx context.Context) (warnings []string, err erro
 // answer returns the answers to some examples. If the model refuses one, it returns those before it.
 func (p *prediction) answer(ctx context.Context, batch []examples.Example) ([]estimator.Answer, error) {
 	answers, err := p.model.Answers(ctx, batch)
-	if err == nil {
-		return answers, nil
+	if err == nil || p.model.Type == "anomaly" { // which is asked row by row
+		return answers, err
 	}
 	if len(batch) == 1 || errors.Is(err, context.DeadlineExceeded) {
 		return nil, err
@@ -282,12 +288,19 @@ func (p *prediction) answerNames() []string {
 	if p.model.Type == "classifier" && (p.known.Probabilities || p.known.LogOdds) {
 		return []string{"prediction", "probability"}
 	}
+	if p.model.Scoring.Explain {
+		return []string{"score", "reason"}
+	}
 	return strings.Fields(map[string]string{"classifier": "prediction score", "regression": "prediction", "anomaly": "score", "clustering": "cluster"}[p.model.Type])
 }
 
 // answerValues returns the values of these columns.
 func (p *prediction) answerValues(a estimator.Answer) []any {
 	switch typ := p.model.Type; {
+	case p.model.Scoring.Explain && math.IsNaN(a.Value):
+		return []any{"", ""}
+	case p.model.Scoring.Explain:
+		return []any{a.Value, a.Label}
 	case !examples.Supervised(typ) && math.IsNaN(a.Value):
 		return []any{""}
 	case typ != "classifier":

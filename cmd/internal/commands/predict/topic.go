@@ -56,6 +56,7 @@ type answerer struct {
 	envelope envelope
 	names    []string  // of the answers
 	warnings []string  // about the model
+	scoring  []string  // the warnings about how it is asked
 	compared time.Time // when records were last compared with the examples
 
 	user   string // the column with a recommender's users
@@ -72,10 +73,14 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 			return p, err
 		}
 	}
+	if err := checkScoring(a.cli, a.model); err != nil {
+		return p, err
+	}
 	if p.Input = a.input; a.model.Type == "recommender" {
 		a.user, a.names, err = prepareItems(ctx, a.cli, a.model.Recommender(a.cli.String("name")))
 		p.Required = []string{a.user}
 	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
+		a.scoring = a.chooseScoring(ctx, a.cli)
 		a.names, p.Optional = a.answerNames(), slices.Concat(a.choices.Text, a.choices.Ignore, []string{a.choices.Label})
 		if p.Follows = a.known.Kinds && a.model.Remote; p.Input.Missing == nil {
 			p.Input.Missing = a.known.Missing()
@@ -137,6 +142,9 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 	if a.warnings = append(a.warnings, warnings...); err != nil {
 		return nil, err
 	}
+	if err := a.model.Admit(ctx, batch); err != nil {
+		return nil, err
+	}
 	answers, err := a.model.Answers(ctx, batch)
 	if err != nil {
 		return nil, err
@@ -159,5 +167,5 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 
 // Warnings implements kafka.Job.
 func (a *answerer) Warnings() []string {
-	return slices.Concat(a.warnings, a.rows.Warnings(), a.blankWarnings())
+	return slices.Concat(a.warnings, a.scoring, a.rows.Warnings(), a.blankWarnings())
 }

@@ -94,14 +94,14 @@ func (m *Model) LearnAndAnswer(ctx context.Context, batch []examples.Example) ([
 
 // Answer is what a model says about an example: a label or a number.
 type Answer struct {
-	Label string
+	Label string  // of an anomaly detector: the reason for an alarm
 	Value float64 // of a classifier: the label's score
 	Share float64 // the softmax of that score, with the model's factor
 }
 
 var errWrongNumber = errors.New("the server returned another number of answers than it was asked for")
 
-// Answers returns the answers to some examples. It may be called concurrently.
+// Answers returns the answers to some examples. It may be called concurrently, unless Scoring.Learn is set.
 func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer, error) {
 	method := "classify"
 	switch m.Type {

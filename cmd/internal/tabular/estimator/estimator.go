@@ -53,6 +53,8 @@ type Model struct {
 	sent   tally
 	times  map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
 
+	Scoring Scoring
+
 	servers  int  // that share the calls
 	anyOrder bool // whether the model ignores the order of a datum's keys
 
@@ -157,16 +159,6 @@ func (m *Model) Totals(ctx context.Context) (Totals, error) {
 	return Totals{float64(e.Examples), float64(e.Right), 0}, err
 }
 
-// Add trains an anomaly detector with an example, and returns the score that it had before, or NaN if it has no value to learn.
-func (m *Model) Add(ctx context.Context, x *examples.Example) (float64, error) {
-	added, err := m.Anomaly(m.name).Add(ctx, x.Data())
-	if isUnknown(err) {
-		return math.NaN(), nil
-	}
-	m.sent.add(1, err)
-	return added.Score, err
-}
-
 // Labels returns those that a classifier has learned, the most frequent one first.
 func (m *Model) Labels(ctx context.Context) ([]string, error) {
 	if m.Type != "classifier" {
@@ -203,28 +195,6 @@ func (m *Model) Knowledge(ctx context.Context) (k *examples.Knowledge, err error
 // isUnknown reports whether a model has refused a datum because it knows none of its keys.
 func isUnknown(err error) bool {
 	return outcome.Has(err, outcome.UnknownKeys)
-}
-
-// scores returns the answers of an anomaly detector. It is NaN for a row without a value that the model knows.
-func (m *Model) scores(ctx context.Context, batch []examples.Example) (all []Answer, err error) {
-	all = make([]Answer, len(batch))
-	for i := 0; i < len(batch) && err == nil; i++ {
-		if all[i].Value, err = m.Anomaly(m.name).CalcScore(ctx, m.backdated(batch[i].Data())); isUnknown(err) {
-			all[i].Value, err = math.NaN(), nil
-		}
-	}
-	return all, err
-}
-
-// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. The rows of a
-// file are not learned, so each would otherwise follow a gap that begins with the model's last point.
-func (m *Model) backdated(d client.Datum) client.Datum {
-	for key, zone := range m.times {
-		if t, ok := timeIn(zone, d[key]); ok && t.Year() > 1400 {
-			d[key] = t.AddDate(-400, 0, 0).Format(time.DateTime) // without an offset, because the zone had another one then
-		}
-	}
-	return d
 }
 
 // Time returns the time that a value of a datum stands for in a column of times.

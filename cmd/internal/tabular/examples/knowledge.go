@@ -24,6 +24,7 @@ type Knowledge struct {
 	Kinds    bool // whether it knows its columns, as in edition 2
 	Guessing bool // whether it takes guessed kinds and weights
 	Gaps     bool // whether a gap in a series is an anomaly to it
+	Reasons  bool // whether it gives reasons for anomalies
 	Labels   []string
 
 	Declarable  bool // whether its configuration can get the kinds of the columns: not with edition 1 or columns of its own
@@ -46,7 +47,8 @@ func Configured(typ string, text []byte) (*Knowledge, error) {
 	_, listed := cfg.Member("columns")
 	k.Kinds, k.Declarable = k.Edition >= 2, k.Edition >= 2 && !listed
 	method, named := cfg.Member("method")
-	k.Gaps = named && method.Str == "tails" && k.Edition >= 3
+	k.Reasons = named && method.Str == "tails" && k.Edition >= 2
+	k.Gaps = k.Reasons && k.Edition >= 3
 	if named && method.Str == "adaptive" {
 		parameter, tuned := cfg.Member("parameter")
 		probabilities, ok := parameter.Member("probabilities")

@@ -22,4 +22,15 @@ func (a *anomalies) write(w io.Writer) {
 		lines = append(lines, []string{strings.TrimSpace(fmt.Sprint(row.File, " ", row.Line)), fmt.Sprintf("%.3g", row.Score)})
 	}
 	display.IndentedTable(w, lines)
+
+	heading := "\nThe reasons:\n\n"
+	for i, row := range a.Highest {
+		if row.Reason != "" {
+			fmt.Fprintf(w, "%s  %s: %s\n", heading, display.Cut(lines[1+i][0], maxReason), display.Cut(row.Reason, maxReason))
+			heading = ""
+		}
+	}
 }
+
+// maxReason limits the characters of a reason in the text.
+const maxReason = 300

@@ -99,9 +99,10 @@ func (p *pass) oneByOne(ctx context.Context, batch []examples.Example) (all []es
 
 // OddRow is a row, and the score that it had before it was learned.
 type OddRow struct {
-	File  string  `json:"file,omitempty"` // if there are several
-	Line  int     `json:"line"`
-	Score float64 `json:"score"`
+	File   string  `json:"file,omitempty"` // if there are several
+	Line   int     `json:"line"`
+	Score  float64 `json:"score"`
+	Reason string  `json:"reason,omitempty"` // of an alarm
 }
 
 // maxOddRows is how many rows with the highest scores are kept.
@@ -112,13 +113,13 @@ func (t *Trial) observe(ctx context.Context, rows *examples.Converter, step func
 	flow := t.Model.Flow(true)
 	flow.Tasks = 2 // a signal waits for them, and an anomaly detector may be slow
 	err := rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
-		var scores []float64
+		var scores []estimator.Answer
 		call := func() error {
 			if t.Model.Type != "anomaly" {
 				return t.Model.Learn(ctx, batch)
 			}
 			for i := range batch {
-				oddity, err := t.Model.Add(ctx, &batch[i])
+				oddity, err := t.Model.Add(ctx, &batch[i], true)
 				if err != nil {
 					return err
 				}
@@ -142,11 +143,11 @@ func (t *Trial) observe(ctx context.Context, rows *examples.Converter, step func
 }
 
 // keepOddest updates the rows with the highest scores.
-func (t *Trial) keepOddest(rows *examples.Converter, batch []examples.Example, scores []float64) {
+func (t *Trial) keepOddest(rows *examples.Converter, batch []examples.Example, scores []estimator.Answer) {
 	for i, oddity := range scores {
-		if !math.IsNaN(oddity) {
+		if !math.IsNaN(oddity.Value) {
 			file, line := rows.Locate(batch[i].Row.Line)
-			t.Oddest = append(t.Oddest, OddRow{file, line, min(oddity, math.MaxFloat64)})
+			t.Oddest = append(t.Oddest, OddRow{file, line, min(oddity.Value, math.MaxFloat64), oddity.Label})
 		}
 	}
 	slices.SortStableFunc(t.Oddest, func(x, y OddRow) int { return cmp.Compare(y.Score, x.Score) })

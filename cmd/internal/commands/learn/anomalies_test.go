@@ -1,0 +1,41 @@
+package learn
+
+import (
+	"fmt"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"testing"
+	"time"
+)
+
+// predict gives the rows of a later file the scores that learning gives them, and both name the reason for an alarm.
+func TestPredictFollowsSeries(t *testing.T) {
+	const learned, all, spike = 900, 1500, 1450
+	var rows []string
+	r, start := rand.New(rand.NewPCG(1, 1)), time.Date(2024, 5, 1, 0, 0, 0, 0, time.UTC)
+	for i := range all {
+		x := 50 + 30*math.Sin(float64(i)/40) + r.NormFloat64()
+		if i == spike {
+			x = 900
+		}
+		rows = append(rows, fmt.Sprintf("%s,%.2f", start.Add(time.Duration(i)*time.Minute).Format(time.DateTime), x))
+	}
+	folder(t, map[string]string{"a.csv": csvOf("at,=cpu", rows[:learned]), "b.csv": csvOf("at,=cpu", rows[learned:])})
+	outcomes(t, "", "a.csv", "--type", "anomaly")
+	saved := content(t, "a.jubatus")
+
+	records, _ := predicted(t, "", "a.jubatus", "b.csv", "--explain")
+	alarms := slices.DeleteFunc(records[1:], func(record []string) bool { return record[3] == "" })
+	if len(alarms) == 0 || len(alarms) > 3 || content(t, "a.jubatus") != saved {
+		t.Fatalf("the alarms are %q, or the model file has changed", alarms)
+	}
+	last := alarms[len(alarms)-1]
+	expect(t, last[3], "'=cpu is 900, far from its mean of ")
+
+	score, _ := strconv.ParseFloat(last[2], 64)
+	_, stdout, _ := execute("", "b.csv", "--from", "a.jubatus")
+	line := spike - learned + 2
+	expect(t, stdout, fmt.Sprintf("%d   %.3g\n", line, score), fmt.Sprintf("%d: %s\n", line, last[3][1:]))
+}

@@ -1,0 +1,194 @@
+package estimator
+
+import (
+	"context"
+	"fmt"
+	"math"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
+	"github.com/jubatus/jubatus-go/internal/wire/scoring"
+	"github.com/jubatus/jubatus-go/learner/tails"
+	"github.com/jubatus/jubatus-go/rpc/client"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// Scoring is how Answers asks an anomaly detector.
+type Scoring struct {
+	Learn   bool // whether the model learns each row after scoring it; Answers must then not be called concurrently
+	Explain bool // whether alarms get their reasons
+
+	since float64 // the first time in the rows, in Unix seconds
+}
+
+// HasSeries reports whether the scores of an anomaly detector depend on the preceding rows.
+func (m *Model) HasSeries(ctx context.Context) (bool, error) {
+	status, err := m.Anomaly(m.name).GetStatus(ctx)
+	for _, values := range status {
+		if n, ok := values["num_series"]; ok && n != "0" {
+			return true, nil
+		}
+	}
+	return false, err
+}
+
+// Add trains an anomaly detector with an example. It returns the score that it had before, or NaN if it has no value to learn, and on
+// request the reason for an alarm.
+func (m *Model) Add(ctx context.Context, x *examples.Example, explain bool) (Answer, error) {
+	result, err := m.detector(scoring.Options{Since: m.Scoring.since}).Add(ctx, x.Data())
+	if isUnknown(err) {
+		return Answer{Value: math.NaN()}, nil
+	}
+	m.sent.add(1, err)
+
+	answer := Answer{Value: result.Score}
+	if explain && result.Score >= tails.Alarm {
+		answer.Label = m.reasonOf(ctx, result.ID)
+	}
+	return answer, err
+}
+
+// reasonOf returns the reason for a recent alarm, or "" if the server does not give it. That is no error: the row has been learned.
+func (m *Model) reasonOf(ctx context.Context, id string) string {
+	params := mpack.AppendBool(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), m.name), true) // see optional.Wanted
+	result, err := m.Transport().Call(ctx, "get_anomalies", params, true)
+	if err != nil {
+		return ""
+	}
+
+	var reasons []client.OutlierReason
+	d := mpack.Decode(new(mpack.NewReader(result)))
+	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
+		if d.String() != id {
+			d.Skip()
+			continue
+		}
+		d.Fields(nil, nil, nil, func(d *mpack.Decoder) { reasons = mpack.List(d, readReason) })
+	}
+	return joinReasons(reasons)
+}
+
+func readReason(d *mpack.Decoder) (r client.OutlierReason) {
+	d.Fields(&r.Key, &r.Kind, &r.Value, &r.Expected, &r.Text)
+	return r
+}
+
+func joinReasons(reasons []client.OutlierReason) string {
+	texts := make([]string, len(reasons))
+	for i, r := range reasons {
+		texts[i] = r.Text
+		if r.Text == "" { // for the role query
+			texts[i] = r.Key + ": " + r.Kind
+		}
+	}
+	return strings.Join(texts, ". ")
+}
+
+// Admit fails if Answers would learn some rows of a batch and then refuse one. A caller that sends the others again needs this.
+func (m *Model) Admit(ctx context.Context, batch []examples.Example) error {
+	if !m.Scoring.Learn {
+		return nil
+	}
+	for i := range batch {
+		if _, err := m.Anomaly(m.name).CalcScore(ctx, batch[i].Data()); err != nil && !isUnknown(err) {
+			return err
+		}
+	}
+	return nil
+}
+
+// scores returns the answers of an anomaly detector, or those before an error. A row without a value that the model knows has NaN.
+func (m *Model) scores(ctx context.Context, batch []examples.Example) ([]Answer, error) {
+	score := m.scoreAlone
+	if m.Scoring.Learn {
+		score = m.scoreAndLearn
+	}
+
+	all := make([]Answer, 0, len(batch))
+	for i := range batch {
+		answer, err := score(ctx, &batch[i])
+		if isUnknown(err) {
+			answer.Value = math.NaN()
+		} else if err != nil {
+			return all, err
+		}
+		all = append(all, answer)
+	}
+	return all, nil
+}
+
+// scoreAlone scores a row without comparing it with the last one that the model has learned.
+func (m *Model) scoreAlone(ctx context.Context, x *examples.Example) (Answer, error) {
+	detector, row := m.detector(scoring.Options{Alone: true}), m.backdated(x.Data())
+	score, err := detector.CalcScore(ctx, row)
+	if err != nil || !m.Scoring.Explain || score < tails.Alarm {
+		return Answer{Value: score}, err
+	}
+
+	explanation, err := detector.Explain(ctx, row)
+	if err != nil {
+		return Answer{}, fmt.Errorf("explain the score, which needs release 1.6.0: %w", err)
+	}
+	return Answer{Value: explanation.Score, Label: joinReasons(explanation.Reasons)}, nil
+}
+
+// scoreAndLearn scores a row as add does.
+func (m *Model) scoreAndLearn(ctx context.Context, x *examples.Example) (Answer, error) {
+	if !m.Remote {
+		// The copy of a file must not take on other columns, and its series have no gap before the first row.
+		row := x.Data()
+		if _, err := m.Anomaly(m.name).CalcScore(ctx, row); err != nil {
+			return Answer{}, err
+		}
+		if m.Scoring.since == 0 {
+			m.Scoring.since = m.latestTime(row)
+		}
+	}
+	return m.Add(ctx, x, m.Scoring.Explain)
+}
+
+// latestTime returns that of a datum in Unix seconds, or 0 if it has none.
+func (m *Model) latestTime(d client.Datum) (latest float64) {
+	for key, zone := range m.times {
+		if t, ok := timeIn(zone, d[key]); ok {
+			latest = max(latest, float64(t.Unix()))
+		}
+	}
+	return latest
+}
+
+// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. Servers before
+// 1.6.0 would otherwise find a gap between their last point and each row.
+func (m *Model) backdated(d client.Datum) client.Datum {
+	for key, zone := range m.times {
+		if t, ok := timeIn(zone, d[key]); ok && t.Year() > 1400 {
+			d[key] = t.AddDate(-400, 0, 0).Format(time.DateTime) // without an offset, because the zone had another one then
+		}
+	}
+	return d
+}
+
+// detector returns a client whose calls have some options.
+func (m *Model) detector(options scoring.Options) client.Anomaly {
+	if options == (scoring.Options{}) {
+		return m.Anomaly(m.name)
+	}
+	return client.New(withOptions{m.Transport(), options}).Anomaly(m.name)
+}
+
+// withOptions is a transport that adds an argument to each call.
+type withOptions struct {
+	client.Transport
+	options scoring.Options
+}
+
+func (t withOptions) Call(ctx context.Context, method string, params []byte, repeatable bool) ([]byte, error) {
+	r := mpack.NewReader(params)
+	n, err := r.ArrayHeader()
+	if err != nil {
+		return nil, err
+	}
+	longer := append(mpack.AppendArrayHeader(nil, n+1), r.Rest()...)
+	return t.Transport.Call(ctx, method, t.options.Append(longer), repeatable)
+}
