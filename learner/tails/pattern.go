@@ -27,7 +27,10 @@ type branch struct{ parent, child id }
 
 // hasPattern reports whether a string may be a line of a log. Short lines look like categories.
 func hasPattern(c *columns.Cell) bool {
-	return c.Kind == cell.Text || c.Kind == cell.Category && (c.Mostly == cell.Text || bytes.IndexByte(c.Text, ' ') >= 0)
+	if c.Kind != cell.Category {
+		return c.Kind == cell.Text
+	}
+	return c.Mostly == cell.Text || bytes.IndexByte(c.Text, ' ') >= 0
 }
 
 // patternOf returns the id of a text's pattern. It adds the first new word to the branches of the scratch's observation.
