@@ -3,8 +3,10 @@ package timeline
 import (
 	"math"
 	"slices"
+	"unsafe"
 
 	"github.com/jubatus/jubatus-go/learner/internal/timeline/selection"
+	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 )
 
 // These bounds make the time of a search independent of the number of users.
@@ -17,7 +19,7 @@ const (
 
 	voters      = 256  // the neighbors that vote for a signal
 	minEvidence = 4096 // further ones vote for the taste until there are this many votes
-	shortlist   = 768  // the neighbors whose exact cosines are computed
+	shortlist   = 512  // the neighbors whose exact cosines are computed
 )
 
 // neighbor is a user who shares items with the one in a search.
@@ -57,6 +59,8 @@ func (s *Search) meet(own []entry, self uint32) (sampled bool) {
 			}
 		}
 	}
+
+	preload(s.neighbors.numbers, func(number uint32) *user { return &s.users.list[number] })
 	return sampled
 }
 
@@ -86,6 +90,7 @@ func (s *Search) closest(n int, similarity func(*neighbor, *user) float64) []mat
 		}
 	}
 	s.matches = best.Sorted()
+	preload(s.matches, func(m match) *entry { return &s.userOf(m).entries[0] })
 	return s.matches
 }
 
@@ -161,6 +166,17 @@ func (s *Search) voteByInterest() {
 				c.votes[sequel] += vote * n.recency * n.recency / distance
 			}
 		}
+	}
+}
+
+// preload brings scattered values into the cache together. Among many users, waiting for each would take most of a search.
+func preload[K, V any](keys []K, address func(K) *V) {
+	var lines prefetch.Lines
+	for some := range slices.Chunk(keys, prefetch.Most) {
+		for _, key := range some {
+			lines.Add(unsafe.Pointer(address(key)))
+		}
+		lines.Load()
 	}
 }
 
