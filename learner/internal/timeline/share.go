@@ -74,18 +74,31 @@ func (h *History) stampOf(hash uint64) stamp {
 // new items count as one new event.
 func (t *Timeline) Adopt(id string, row Row, histories []History) {
 	p := t.find(id).progress
+
+	// If the others know all events, their times replace this server's, which no later MIX would share.
+	superseded := slices.ContainsFunc(histories, func(h History) bool { return h.events >= p.events })
+	if superseded {
+		p.latest = 0
+	}
 	for _, h := range histories {
 		p.merge(h.progress)
 	}
 
 	unstamped := stamp{t.now + 1, 1}
-	t.store(id, row, p, func(hash uint64, s stamp) stamp {
+	t.store(id, row, p, func(hash uint64, own stamp) stamp {
+		var shared stamp
 		for i := range histories {
-			other := histories[i].stampOf(hash)
-			s = stamp{max(s.time, other.time), max(s.count, other.count)}
+			shared = shared.merge(histories[i].stampOf(hash))
 		}
-		return cmp.Or(s, unstamped)
+		if superseded && shared.time > 0 {
+			own.time = 0
+		}
+		return cmp.Or(own.merge(shared), unstamped)
 	})
+}
+
+func (s stamp) merge(other stamp) stamp {
+	return stamp{max(s.time, other.time), max(s.count, other.count)}
 }
 
 // Stored is a timeline as a model file has it, without the rows.

@@ -167,3 +167,14 @@ func FuzzStored(f *testing.F) {
 		}
 	})
 }
+
+// Both owners have the event, at different times of their clocks, but MIX has taken the row of only one.
+func TestOwnersAgreeOnTheTimeOfAnEvent(t *testing.T) {
+	first, second := siteOf([]click{{1, 1}}), siteOf([]click{{2, 2}, {1, 1}})
+	want := first.AppendHistory(nil, "1")
+	r := mpack.NewReader(want)
+	second.Adopt("1", maps.All(first.rows["1"]), []History{ReadHistory(mpack.Decode(&r))})
+	if got := second.AppendHistory(nil, "1"); !bytes.Equal(got, want) {
+		t.Errorf("got the history %x, want %x", got, want)
+	}
+}
