@@ -43,11 +43,12 @@ func (u *users) eventOf(c *call) timeline.Event {
 	return e
 }
 
-func (r Recommender) getEvaluation(out []byte) ([]byte, error) {
+// getEvaluation appends the evaluation, which is empty for the methods that recommend no items.
+func (r Recommender) getEvaluation(out []byte) []byte {
 	if !r.hasItems() {
-		return nil, prequential.ErrOff
+		return new(prequential.Rankings).Append(out)
 	}
-	return r.Model.users.quality.Append(out), nil
+	return r.Model.users.quality.Append(out)
 }
 
 // Quality implements engine.Evaluated.

@@ -142,7 +142,7 @@ export function view() {
 function quality() {
   const kind = kinds[server.about.service], count = data ? kind.count(data) : 0, {file} = facts;
   if (count < enough && file) return [h('h1', null, file.title), h('p', {class: 'sub'}, file.text)];
-  if (!data && kind === kinds.recommender) return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'Only the method items is evaluated.')];
+  if (kind === kinds.recommender && facts.method && facts.method !== 'items') return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'Only the method items is evaluated.')];
   if (!data) return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'The configuration turns evaluation off.')];
   const unit = data.rewards === undefined ? 'example' : 'reward';
   if (count < enough) {
