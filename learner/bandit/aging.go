@@ -46,17 +46,13 @@ func (a aging) horizon(all sums, arms int) float64 {
 	return share * float64(arms) / math.Sqrt(a.drift*float64(a.stepsOf(all)))
 }
 
-// decay is the effect of later evidence on earlier sums.
-type decay struct {
-	later    *evidence
-	retained float64
-	drifted  float64
-}
+// decay is the effect of some steps on earlier sums.
+type decay struct{ retained, drifted float64 }
 
-func (a aging) decayBy(later *evidence) decay {
-	d := decay{later: later, retained: 1, drifted: a.drift * float64(later.steps)}
+func (a aging) decayBy(steps uint64) decay {
+	d := decay{retained: 1, drifted: a.drift * float64(steps)}
 	if a.retention < 1 {
-		d.retained = math.Pow(a.retention, float64(later.steps))
+		d.retained = math.Pow(a.retention, float64(steps))
 	}
 	return d
 }
@@ -64,13 +60,10 @@ func (a aging) decayBy(later *evidence) decay {
 // none reports whether sums stay as they are.
 func (d decay) none() bool { return d.retained == 1 && d.drifted == 0 }
 
-// of returns the aged sums of an arm.
-func (d decay) of(earlier armSums) sums {
-	factor := d.retained / (1 + d.drifted*earlier.n)
-	// Had both parts been one, the later trials of the arm would have sped up its aging.
+// of returns the aged sums of an arm, given the n of its later ones.
+func (d decay) of(earlier sums, later float64) sums {
+	// Had both parts been one, the later trials would have sped up the aging.
 	// The exact effect depends on their order, which is not stored.
-	if i, ok := d.later.find(earlier.arm); ok {
-		factor /= 1 + d.drifted*d.later.arms[i].n
-	}
-	return sums{}.plus(factor, earlier.sums)
+	factor := d.retained / ((1 + d.drifted*earlier.n) * (1 + d.drifted*later))
+	return sums{factor * earlier.n, factor * earlier.sum, factor * earlier.squares}
 }

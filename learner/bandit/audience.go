@@ -64,10 +64,10 @@ func (p audience) forget(player []byte, w *workspace) {
 
 	byArm := p.remembered(player, w)
 	drifting := agingOfEstimates(1)
-	decay := drifting.decayBy(&evidence{steps: forgetEvery * drifting.stepsOf(total(byArm))})
+	decay := drifting.decayBy(forgetEvery * drifting.stepsOf(total(byArm)))
 	for arm, s := range byArm {
 		if s.n > 0 {
-			lost := s.plus(-1, decay.of(armSums{uint32(arm), s}))
+			lost := s.plus(-1, decay.of(s, 0))
 			lost.squares = max(lost.squares, 0) // despite rounding, since a model with less is not valid
 			p.forgotten.record(id, uint32(arm), lost, 0)
 		}

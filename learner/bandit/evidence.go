@@ -57,14 +57,29 @@ func (e *evidence) add(arm uint32, s sums) {
 	e.arms[i].sums = e.arms[i].plus(1, s)
 }
 
-// age applies a decay to the sums of all arms.
-func (e *evidence) age(d decay) {
-	e.steps += d.later.steps
+// trials returns the n of an arm.
+func (e *evidence) trials(arm uint32) float64 {
+	if i, ok := e.find(arm); ok {
+		return e.arms[i].n
+	}
+	return 0
+}
+
+// age ages the sums of all arms by the steps of later evidence.
+func (e *evidence) age(later *evidence, aging aging) {
+	e.steps += later.steps
+	d := aging.decayBy(later.steps)
 	if d.none() {
 		return
 	}
-	for i, a := range e.arms {
-		e.arms[i].sums = d.of(a)
+
+	for i := range e.arms {
+		a := &e.arms[i]
+		laterTrials := 0.0
+		if len(later.arms) > 0 { // which spares each trial a search for each arm
+			laterTrials = later.trials(a.arm)
+		}
+		a.sums = d.of(a.sums, laterTrials)
 	}
 }
 
@@ -82,7 +97,7 @@ func newLedger(a *arms, aging aging) ledger {
 // record ages the evidence with an id by some steps, and adds to the sums of an arm.
 func (l ledger) record(id []byte, arm uint32, s sums, steps uint64) {
 	e := l.Own(l.Row(id))
-	e.age(l.decayBy(&evidence{steps: steps}))
+	e.age(&evidence{steps: steps}, l.aging)
 	e.add(arm, s)
 }
 
@@ -98,10 +113,9 @@ func (l ledger) load(memory []sums, id []byte) []sums {
 	parts := l.Parts(row)
 	empty := true
 	for i := range parts {
-		if !empty && parts[i].steps > 0 {
-			d := l.decayBy(&parts[i])
+		if d := l.decayBy(parts[i].steps); !empty && !d.none() {
 			for arm, s := range byArm {
-				byArm[arm] = d.of(armSums{uint32(arm), s})
+				byArm[arm] = d.of(s, parts[i].trials(uint32(arm)))
 			}
 		}
 		for _, a := range parts[i].arms {
@@ -151,7 +165,7 @@ func evidenceKind(a *arms, aging aging) shared.Kind[evidence] {
 	return shared.Kind[evidence]{
 		Merge: func(earlier, later evidence) evidence {
 			earlier.arms = slices.Clone(earlier.arms)
-			earlier.age(aging.decayBy(&later))
+			earlier.age(&later, aging)
 			for _, x := range later.arms {
 				earlier.add(x.arm, x.sums)
 			}
