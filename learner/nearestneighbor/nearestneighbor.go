@@ -169,7 +169,11 @@ type score = func(s topk.Scale, score float64) float64
 // query, the nearest first.
 func (n NearestNeighbor) nearest(score score) func(out []byte, c *call) ([]byte, error) {
 	return func(out []byte, c *call) ([]byte, error) {
-		c.matches = n.Model.Nearest(&c.query, int(c.limit), c.matches)
+		c.matches = c.matches[:0]
+		if !c.vector.Unknown() {
+			c.matches = n.Model.Nearest(&c.query, int(c.limit), c.matches)
+		}
+
 		expectsRows := c.limit > 0 && n.Model.Len() > 0
 		if expectsRows && len(c.matches) == 0 {
 			if err := n.Model.unknown.report(); err != nil {

@@ -61,6 +61,7 @@ func newRows(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error)
 	options.Numbers = fv.Raw
 	if method, ok := cfg.Member("method"); ok && exact.IsMethod(method.Str) {
 		options.Numbers = fv.Rescaled
+		options.Searches = true
 	}
 	return vectors.Build(cfg, options, env, func(method string, parameter *config.Value, env engine.Env) (*model, error) {
 		rows, err := similar.NewEdition(options.Edition, method, parameter, ".parameter", env)
@@ -208,6 +209,10 @@ func (r Recommender) completeRow(out []byte, c *call) ([]byte, error) {
 }
 
 func (r Recommender) similar(out []byte, c *call) ([]byte, error) {
+	// An empty query is no mistake here: it stands for a new user, and finds typical rows.
+	if c.vector.Unknown() && c.vector.Len() > 0 {
+		return r.ranking(out, c, nil), nil
+	}
 	return r.ranking(out, c, r.Model.Similar(&c.vector, c.cut.limit(r.Model.Rows.Len()), &c.search)), nil
 }
 

@@ -10,12 +10,8 @@ import (
 
 // Nearest returns up to limit rows nearest to a vector, the nearest first, in dst if it has enough
 // capacity. The scores are distances or cosines. With cells, it can miss a few rows.
-// An unknown vector has no neighbors, and a partial one is compared only in its own columns.
+// A partial vector is compared only in its own columns.
 func (c *Column) Nearest(v *fv.Vector, limit int, dst []topk.Match) []topk.Match {
-	if v.Unknown() {
-		return dst[:0]
-	}
-
 	s := c.newSearch()
 	defer c.searches.Put(s)
 	if v.Partial() && v.Len() > 0 { // a vector of zeros has no features that would name its column
