@@ -14,7 +14,7 @@ import (
 
 const (
 	repeatsConfig = `{"edition": 3, "method": "items", "parameter": {"repeats": true}}`
-	boundedConfig = `{"edition": 3, "method": "items", "parameter": {"unlearner": "lru", "unlearner_parameter": {"max_size": 2147483647}}}`
+	boundedConfig = `{"edition": 3, "method": "items", "parameter": {"unlearner": "lru", "unlearner_parameter": {"max_size": 2123456789}}}`
 )
 
 func shopOf(t *testing.T, config string) (shop, Recommender) {
@@ -182,7 +182,7 @@ func TestOneUserCannotDisplaceAllOthers(t *testing.T) {
 }
 
 func TestOtherConfigurationsDropNoUsers(t *testing.T) {
-	for _, config := range []string{itemsConfig, repeatsConfig, strings.Replace(boundedConfig, "2147483647", "1000000000", 1)} {
+	for _, config := range []string{itemsConfig, repeatsConfig, strings.Replace(boundedConfig, "2123456789", "2147483647", 1)} {
 		if _, e := shopOf(t, config); e.Bound(1<<20) != nil {
 			t.Errorf("%s bounds itself", config)
 		}

@@ -14,7 +14,7 @@ const unlimited = math.MaxInt
 // Bound makes the model stay within some bytes, and returns a function that reports why it cannot. The result is nil if
 // the configuration does not allow dropping users. Bound must be called before the engine is used.
 func (r Recommender) Bound(bytes uint64) (overflow func() error) {
-	if !r.hasItems() || !r.Model.users.dropsUsers {
+	if !r.hasItems() || !r.Model.users.DropsUsers {
 		return nil
 	}
 	r.Model.users.limit = bytes
@@ -24,7 +24,7 @@ func (r Recommender) Bound(bytes uint64) (overflow func() error) {
 // budget returns the bytes that the users may have after a call. The journal records the limit, so a replay drops the same
 // users whatever the limit is then.
 func (u *users) budget(c *engine.Call) int {
-	if !u.dropsUsers {
+	if !u.DropsUsers {
 		return unlimited
 	}
 	limit, err := c.Number(func() (uint64, error) { return u.limit, nil })
@@ -50,7 +50,7 @@ func (u *users) checkRoom(e timeline.Event, budget int) error {
 
 // shrink drops the least recently active users beyond a budget, and those that other servers have dropped.
 func (u *users) shrink(budget int) {
-	if !u.dropsUsers {
+	if !u.DropsUsers {
 		return
 	}
 

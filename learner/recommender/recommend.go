@@ -3,6 +3,7 @@ package recommender
 import (
 	"errors"
 
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -36,7 +37,7 @@ func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error
 	if err := o.Err(); err != nil {
 		return nil, err
 	}
-	options, parameter, err := readItemsOptions(parameter)
+	options, parameter, err := itemsconfig.Read(parameter)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +110,7 @@ const leastEvents = 100
 // recommendations returns the best items for the vector of a call. self is the user's row, or -1.
 func (r Recommender) recommendations(c *call, self int) (list []timeline.Recommendation) {
 	u := r.Model.users
-	if u.repeats || u.timeline.Now() >= leastEvents {
+	if u.Repeats || u.timeline.Now() >= leastEvents {
 		return u.timeline.Recommend(timeline.Query{
 			User: string(c.id), Stored: self >= 0, Row: itemsIn(&c.vector),
 			Size: c.cut.size, Listed: c.filter.items, Among: c.filter.allows,

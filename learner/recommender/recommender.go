@@ -247,7 +247,7 @@ func (m *model) Status(set func(key, value string)) {
 	set("update_row_cnt", strconv.FormatUint(m.updates, 10))
 	set("clear_row_cnt", strconv.FormatUint(m.removals, 10))
 	set("num_rows", strconv.Itoa(m.Rows.Len()))
-	if m.users != nil && m.users.dropsUsers {
+	if m.users != nil && m.users.DropsUsers {
 		set("dropped_users", strconv.FormatUint(m.users.dropped, 10))
 	}
 	m.Index.Status(set)

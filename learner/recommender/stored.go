@@ -1,9 +1,9 @@
 package recommender
 
 import (
-	"math"
 	"slices"
 
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/timeline"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
@@ -32,7 +32,7 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	}
 	return func() {
 		replace()
-		u.timeline = timeline.Load(u.repeats, timed.read, u.rows, from == engine.FromPeer)
+		u.timeline = timeline.Load(u.Repeats, timed.read, u.rows, from == engine.FromPeer)
 		if from == engine.FromFile {
 			u.quality.Restart()
 		}
@@ -43,9 +43,9 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 func (m *model) itemsParts(timed *timedOriginals) engine.Parts {
 	parts := slices.Clone(m.Parts)
 	parts[len(parts)-2] = timed
-	if m.users.dropsUsers {
+	if m.users.DropsUsers {
 		// Earlier releases expect the unlearner that the configuration names. It can be empty, because it never evicts.
-		return unlearner.Parts(unlearner.NewLRU(math.MaxInt32, nil), parts...)
+		return unlearner.Parts(unlearner.NewLRU(itemsconfig.MemorySize, nil), parts...)
 	}
 	return parts
 }

@@ -1,6 +1,7 @@
 package recommender
 
 import (
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
@@ -12,7 +13,7 @@ import (
 // users are the similar.Rows of the method "items": the index of "cosine", and a timeline that follows its rows.
 type users struct {
 	*exact.Index
-	itemsOptions
+	itemsconfig.Options
 	env       engine.Env
 	originals originals
 	timeline  *timeline.Timeline
@@ -32,11 +33,11 @@ type originals interface {
 }
 
 // newUsers puts users in the place of the rows of an index.
-func newUsers(x *similar.Index, options itemsOptions, env engine.Env) *users {
+func newUsers(x *similar.Index, options itemsconfig.Options, env engine.Env) *users {
 	u := &users{
-		Index: x.Rows.(*exact.Index), itemsOptions: options, env: env,
+		Index: x.Rows.(*exact.Index), Options: options, env: env,
 		originals: x.Parts[len(x.Parts)-2].(originals),
-		timeline:  timeline.New(options.repeats),
+		timeline:  timeline.New(options.Repeats),
 		quality:   prequential.NewRankings(env),
 	}
 	x.Rows = u
@@ -52,7 +53,7 @@ func (u *users) Remove(id []byte) bool {
 // Clear implements similar.Rows.
 func (u *users) Clear() {
 	u.Index.Clear()
-	u.timeline = timeline.New(u.repeats)
+	u.timeline = timeline.New(u.Repeats)
 	u.quality.Clear()
 	u.dropped = 0
 }
