@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/mecabopt"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
 	"github.com/jubatus/jubatus-go/internal/version"
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -213,10 +214,13 @@ func (n *Node) configureFromCluster(ctx context.Context, test bool) error {
 	if err := n.build(text, "<zookeeper>", ownValue == nil); err != nil {
 		return err
 	}
-	if ownValue != nil && !config.Equal(ownValue, n.config) {
+	if ownValue != nil && !itemsconfig.Agree(ownValue, n.config) {
 		err := config.RuntimeError("config file differs from the cluster's config")
 		err.Messages = []string{o.ConfigPath + ": " + own, path + ": " + text}
 		return n.configError("exception when loading config file: "+err.Diagnostic(), err)
+	}
+	if ownValue != nil && !config.Equal(ownValue, n.config) {
+		n.log.Warn("the parameters in " + o.ConfigPath + " differ from those of the cluster, which decide whether users are dropped")
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
 )
@@ -292,7 +293,7 @@ func (r *run) startOffline(ctx context.Context, text string) (prepared bool, err
 		}
 		own = r.config
 	}
-	if cached, err := config.Parse([]byte(text)); err != nil || own != nil && !config.Equal(own, cached) {
+	if cached, err := config.Parse([]byte(text)); err != nil || own != nil && !itemsconfig.Agree(own, cached) {
 		return false, nil //nolint:nilerr // the cluster's configuration decides
 	}
 	r.configPath = coord.ConfigPath(r.opts.Type, r.opts.Name)

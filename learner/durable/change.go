@@ -8,6 +8,7 @@ import (
 	"sync"
 
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 )
@@ -23,7 +24,7 @@ var adjustable = map[string][]string{
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
 // the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
-// time zones of columns, which "jubatus learn" infers from each run's data.
+// time zones of columns, which "jubatus learn" infers from each run's data, and the options of the recommender "items".
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -35,8 +36,8 @@ func keeps(typ string, before, after *config.Value) bool {
 		}
 		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 	}
-	p, before := fixed(withoutZones(before))
-	q, after := fixed(withoutZones(after))
+	p, before := fixed(withoutZones(itemsconfig.Without(before)))
+	q, after := fixed(withoutZones(itemsconfig.Without(after)))
 	return config.Equal(p, q) && config.Equal(before, after)
 }
 

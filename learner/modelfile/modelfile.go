@@ -23,6 +23,7 @@ import (
 	"hash/crc32"
 
 	"github.com/jubatus/jubatus-go/internal/errno"
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/internal/wire/plain"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
@@ -140,9 +141,10 @@ func (f *File) Check(typ, text string, cfg *config.Value) error {
 	if err != nil {
 		return &Error{Text: err.Error(), Cause: err}
 	}
-	// Whether answers are evaluated, and how they wait for labels, makes no difference to the model.
+	// Whether answers are evaluated, and how they wait for labels, makes no difference to the model. Nor do the options
+	// of the recommender "items".
 	essential := func(c *config.Value) *config.Value {
-		return edition.Implicit(c).Without("evaluate").Without("label_timeout").Without("default_label")
+		return edition.Implicit(itemsconfig.Without(c)).Without("evaluate").Without("label_timeout").Without("default_label")
 	}
 	if !config.Equal(essential(saved), essential(cfg)) {
 		return failure("server config mismatched: %s, expected %s", f.System.Config, text)

@@ -188,3 +188,18 @@ func TestOtherConfigurationsDropNoUsers(t *testing.T) {
 		}
 	}
 }
+
+func TestAModelFitsAllOptions(t *testing.T) {
+	configs := []string{itemsConfig, repeatsConfig, boundedConfig}
+	for _, before := range configs {
+		s, saved := shopOf(t, before)
+		s.rate("ann", "tea 1")
+		s.rate("ann", "tea 2")
+		for _, after := range configs {
+			s, e := shopOf(t, after)
+			goldentest.Load(t, e, saved.Pack(nil), engine.FromFile)
+			s.want("decode_row", `"ann"`, "tea 2")
+			wantCounts(t, e, "ann", "[2]")
+		}
+	}
+}

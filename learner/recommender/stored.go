@@ -15,7 +15,7 @@ func (m *model) Pack(b []byte) []byte {
 	if m.users == nil {
 		return m.Index.Pack(b)
 	}
-	return m.itemsParts(&timedOriginals{users: m.users}).Pack(b)
+	return m.itemsParts(&timedOriginals{users: m.users}, m.users.DropsUsers).Pack(b)
 }
 
 // Unpack implements vectors.Model.
@@ -25,8 +25,12 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 		return m.Index.Unpack(r, from)
 	}
 
+	// The model may have been stored before or after its configuration began to drop users.
+	header := *r
+	droppedUsers := mpack.Decode(&header).Array() > len(m.Parts)
+
 	timed := &timedOriginals{users: u}
-	replace, err := m.itemsParts(timed).Unpack(r, from)
+	replace, err := m.itemsParts(timed, droppedUsers).Unpack(r, from)
 	if err != nil {
 		return nil, err
 	}
@@ -40,10 +44,10 @@ func (m *model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 }
 
 // itemsParts returns the parts of a stored model of the method "items".
-func (m *model) itemsParts(timed *timedOriginals) engine.Parts {
+func (m *model) itemsParts(timed *timedOriginals, dropsUsers bool) engine.Parts {
 	parts := slices.Clone(m.Parts)
 	parts[len(parts)-2] = timed
-	if m.users.DropsUsers {
+	if dropsUsers {
 		// Earlier releases expect the unlearner that the configuration names. It can be empty, because it never evicts.
 		return unlearner.Parts(unlearner.NewLRU(itemsconfig.MemorySize, nil), parts...)
 	}

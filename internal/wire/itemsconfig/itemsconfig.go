@@ -45,3 +45,37 @@ func hasMemorySize(settings *config.Value) bool {
 	o := config.Read(settings, "")
 	return o.Int64("max_size") == MemorySize && o.Err() == nil
 }
+
+// split returns the options of a configuration, and the configuration without them. It leaves those of other methods and
+// invalid ones as they are.
+func split(cfg *config.Value) (Options, *config.Value) {
+	method, _ := cfg.Member("method")
+	parameter, _ := cfg.Member("parameter")
+	if method == nil || method.Str != "items" || parameter == nil {
+		return Options{}, cfg
+	}
+	options, others, err := Read(parameter)
+	if err != nil {
+		return Options{}, cfg
+	}
+
+	rest := cfg.Without("parameter")
+	if others != nil && len(others.Members) > 0 {
+		rest.Members = append(rest.Members, config.Member{Name: "parameter", Value: others})
+	}
+	return options, rest
+}
+
+// Without returns any configuration without the options. It does not change cfg.
+func Without(cfg *config.Value) *config.Value {
+	_, rest := split(cfg)
+	return rest
+}
+
+// Agree reports whether any two configurations differ at most in dropping users, as do those that "jubatus config
+// recommender" prints before and since release 1.6.0. A server with one in its file can join a cluster with the other.
+func Agree(a, b *config.Value) bool {
+	first, a := split(a)
+	second, b := split(b)
+	return first.Repeats == second.Repeats && config.Equal(a, b)
+}

@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
 )
 
@@ -42,12 +43,16 @@ func (r *server) replace(ctx context.Context, c coord.Coordinator) error {
 		} else if err != nil {
 			return err
 		}
-		if v, err := config.Parse(stored); err == nil && config.Equal(v, own) {
+		present, invalid := config.Parse(stored)
+		if invalid == nil && config.Equal(present, own) {
 			return nil
 		}
 		if err = coord.WriteConfig(ctx, c, r.typ, r.name, text); err == nil {
 			r.logger.Warn("replaced the cluster's configuration with " + r.configPath)
 			return nil
+		}
+		if invalid == nil && itemsconfig.Agree(present, own) {
+			return nil // waiting would block a rolling upgrade
 		}
 		if !logged {
 			reason := "the cluster has another configuration, which is replaced when all its servers have stopped: " + err.Error()
