@@ -35,6 +35,9 @@ func (t *Timeline) rehearse(e Event) *Outcome {
 		return nil
 	}
 	t.trials++
+	if len(t.gains(wanted)) == 0 {
+		return &Outcome{} // no ranking has items that are new
+	}
 
 	self, known := t.users.numbers[e.User]
 	if !known {
@@ -75,6 +78,10 @@ func (t *Timeline) rehearseBasket(basket []Rating) {
 	lot := func(r Rating) uint64 { return scramble(hashOf(r.Item) + t.now) }
 	slices.SortFunc(basket, func(a, b Rating) int { return cmp.Compare(lot(a), lot(b)) })
 	hidden := (len(basket) + 3) / 4
+	if len(t.gains(basket[:hidden])) == 0 {
+		return
+	}
+
 	shown := func(yield func(string, float64) bool) {
 		for _, r := range basket[hidden:] {
 			if !yield(r.Item, r.Value) {
@@ -100,10 +107,24 @@ func (t *Timeline) gains(wanted []Rating) map[uint32]float64 {
 	return gains
 }
 
+// hasAny reports whether an item with a gain is among the candidates.
+func (s *Search) hasAny(gains map[uint32]float64) bool {
+	for item := range gains {
+		if s.candidates.find(item) != nil {
+			return true
+		}
+	}
+	return false
+}
+
 // teach makes the wanted items among the choices more likely. Only the best choices take part: a blend that fits the
 // long tail orders the first ten worse.
 func (s *Search) teach(wanted []Rating) {
 	const contenders = 100
+	gains := s.gains(wanted)
+	if !s.hasAny(gains) {
+		return
+	}
 	if !s.timely {
 		s.weigh(s.blended)
 	}
@@ -111,7 +132,6 @@ func (s *Search) teach(wanted []Rating) {
 	var expected vector
 	var lessons []lesson
 	total, mass := 0.0, 0.0
-	gains := s.gains(wanted)
 	for _, c := range s.best(contenders, utilityOf, everyChoice) {
 		mass += c.probability
 		expected.add(c.probability, &c.signals)
@@ -136,8 +156,12 @@ func (s *Search) ndcg(value func(*choice) float64, wanted []Rating) float64 {
 	const top = 10
 	discount := func(place int) float64 { return 1 / math.Log2(float64(place+2)) }
 
-	got := 0.0
 	gains := s.gains(wanted)
+	if !s.hasAny(gains) {
+		return 0
+	}
+
+	got := 0.0
 	for place, c := range s.best(top, value, everyChoice) {
 		got += gains[c.item] * discount(place)
 	}

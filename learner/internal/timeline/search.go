@@ -11,6 +11,7 @@ type Search struct {
 	perTick    float64 // see Timeline.eventsPerTick
 	audience   int
 	timely     bool // see Timeline.followsTime
+	allSignals bool // whether a blend is used or taught; otherwise taste and popularity suffice
 	neighbors  scratch[neighbor]
 	matches    []match
 	candidates scratch[candidate]
@@ -46,6 +47,7 @@ func (s *Search) gather(t *Timeline, own []entry, self uint32, trial bool) {
 	s.audience = strangers
 	s.perTick = t.eventsPerTick()
 	s.timely = t.followsTime(own)
+	s.allSignals = s.timely || trial
 	s.neighbors.reset(len(t.users.list))
 	s.candidates.reset(len(t.items.list))
 	for _, e := range own {
@@ -55,14 +57,14 @@ func (s *Search) gather(t *Timeline, own []entry, self uint32, trial bool) {
 	if len(own) > 0 {
 		sampled := s.meet(own, self)
 		s.voteByTaste(sampled)
-		if s.timely || trial {
+		if s.allSignals {
 			s.voteByInterest()
 		}
 	}
 	if len(s.candidates.list) > len(own) || t.repeats && len(own) > 0 {
 		s.audience = regulars
 	}
-	if s.timely || trial || len(own) > 0 { // otherwise, only the most popular items are needed
+	if s.allSignals {
 		s.voteByTrend()
 	}
 }
@@ -188,6 +190,12 @@ const resolution = 2000
 
 // signalsOf returns those of a candidate, given the votes for all.
 func (s *Search) signalsOf(item uint32, totals *[trend + 1]float64) (v vector) {
+	it := &s.items.list[item]
+	v[popularity] = math.Log(float64(1 + it.likes))
+	if !s.allSignals {
+		return v
+	}
+
 	c := s.candidates.find(item)
 	for signal, votes := range c.votes {
 		if votes > 0 {
@@ -195,10 +203,8 @@ func (s *Search) signalsOf(item uint32, totals *[trend + 1]float64) (v vector) {
 		}
 	}
 
-	it := &s.items.list[item]
 	v[pace] = math.Log(s.paceOf(it))
 	v[novelty] = -math.Log(young + s.age(it.takers[0].time)*s.perTick)
-	v[popularity] = math.Log(float64(1 + it.likes))
 	if c.count > 0 {
 		v[owned] = 1
 		v[habit] = math.Log(float64(c.count))
