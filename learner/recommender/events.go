@@ -44,16 +44,19 @@ func (u *users) eventOf(c *call) timeline.Event {
 }
 
 // getEvaluation appends the evaluation, which is empty for the methods that recommend no items.
-func (r Recommender) getEvaluation(out []byte) []byte {
+func (r Recommender) getEvaluation(out []byte, _ *call) ([]byte, error) {
 	if !r.hasItems() {
-		return new(prequential.Rankings).Append(out)
+		return new(prequential.Rankings).Append(out), nil
 	}
-	return r.Model.users.quality.Append(out)
+	if !r.Model.users.evaluates {
+		return nil, prequential.ErrOff
+	}
+	return r.Model.users.quality.Append(out), nil
 }
 
 // Quality implements engine.Evaluated.
 func (r Recommender) Quality() []engine.Figure {
-	if !r.hasItems() {
+	if !r.hasItems() || !r.Model.users.evaluates {
 		return nil
 	}
 	return r.Model.users.quality.Quality()

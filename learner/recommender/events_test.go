@@ -203,3 +203,12 @@ func TestAModelFitsAllOptions(t *testing.T) {
 		}
 	}
 }
+
+func TestEvaluationCanBeTurnedOff(t *testing.T) {
+	s, e := shopOf(t, `{"edition": 3, "method": "items", "evaluate": false}`)
+	s.rate("ann", "tea 1")
+	s.want("get_evaluation", "", fmt.Sprintf("call failed: %q", evaluation.ErrOff))
+	if got := e.Quality(); got != nil {
+		t.Errorf("got the figures %v", got)
+	}
+}

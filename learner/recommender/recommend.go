@@ -7,6 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/edition"
 	"github.com/jubatus/jubatus-go/learner/internal/points"
@@ -28,6 +29,11 @@ func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error
 	if e < edition.Second {
 		return nil, config.Invalid(`the method "items" needs "edition": 3`)
 	}
+	evaluates, cfg, err := evaluation.Read(cfg)
+	if err != nil {
+		return nil, err
+	}
+
 	o := config.Read(cfg, "")
 	o.String("method")
 	parameter := o.OptAny("parameter")
@@ -47,7 +53,7 @@ func newItems(cfg *config.Value, env engine.Env) (*vectors.Engine[*model], error
 		if err != nil {
 			return nil, err
 		}
-		return &model{Index: rows, users: newUsers(rows, options, env)}, nil
+		return &model{Index: rows, users: newUsers(rows, options, evaluates, env)}, nil
 	})
 }
 

@@ -118,7 +118,7 @@ func (r Recommender) Handlers() map[string]engine.Handler {
 		"similar_row_from_datum_and_score": engine.Handle(r.similar, r.readDatum, readScore),
 		"similar_row_from_datum_and_rate":  engine.Handle(r.similar, r.readDatum, readRate),
 		"get_columns":                      engine.Append0(r.getColumns),
-		"get_evaluation":                   engine.Append0(r.getEvaluation),
+		"get_evaluation":                   engine.Handle(r.getEvaluation),
 		"get_all_rows":                     engine.Append0(r.ids),
 		"calc_similarity":                  engine.Handle(r.calcSimilarity, r.readDatum, r.readOther),
 		"calc_l2norm":                      engine.Handle(r.calcNorm, r.readDatum),

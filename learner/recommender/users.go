@@ -18,6 +18,7 @@ type users struct {
 	originals originals
 	timeline  *timeline.Timeline
 	quality   *prequential.Rankings
+	evaluates bool // whether quality is reported; the timeline learns from its trials in any case
 
 	limit   uint64 // the bytes at which users are dropped, or 0
 	dropped uint64 // since the start or the last clear
@@ -33,12 +34,13 @@ type originals interface {
 }
 
 // newUsers puts users in the place of the rows of an index.
-func newUsers(x *similar.Index, options itemsconfig.Options, env engine.Env) *users {
+func newUsers(x *similar.Index, options itemsconfig.Options, evaluates bool, env engine.Env) *users {
 	u := &users{
 		Index: x.Rows.(*exact.Index), Options: options, env: env,
 		originals: x.Parts[len(x.Parts)-2].(originals),
 		timeline:  timeline.New(options.Repeats),
 		quality:   prequential.NewRankings(env),
+		evaluates: evaluates,
 	}
 	x.Rows = u
 	return u
