@@ -37,6 +37,9 @@ func (t *Timeline) retireIfUnused(number uint32) {
 	bytes := itemBytes(t.items.names[number])
 	t.bytes -= bytes
 	t.retired += bytes
+	if t.sorting.item == t.items.list[number].hash {
+		t.sorting.item = 0
+	}
 	t.items.remove(number)
 }
 

@@ -108,6 +108,9 @@ func (t *Timeline) Remove(id string) {
 	t.activity.Delete(t.activityOf(number))
 	t.bytes -= u.bytes(id)
 	t.events -= u.events
+	if t.sorting.user == u.hash {
+		t.sorting.user, t.sorting.item = 0, 0
+	}
 	t.users.remove(number)
 }
 

@@ -178,3 +178,17 @@ func TestOwnersAgreeOnTheTimeOfAnEvent(t *testing.T) {
 		t.Errorf("got the history %x, want %x", got, want)
 	}
 }
+
+func TestRemovalsLeaveNoHashes(t *testing.T) {
+	s := siteOf([]click{{1, 2}})
+	stored := func(name string) bool { return bytes.Contains(s.Pack(nil), mpack.AppendUint(nil, hashOf(name))) }
+
+	s.Follow("1", maps.All(map[string]float64{}))
+	if stored("2") {
+		t.Error("the hash of the item remains")
+	}
+	s.Remove("1")
+	if stored("1") {
+		t.Error("the hash of the user remains")
+	}
+}
