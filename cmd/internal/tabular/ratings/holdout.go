@@ -44,17 +44,17 @@ func (l *Log) HoldOut(share float64, repeats bool) Holdout {
 		cut--
 	}
 
-	learned := SetOf(all[:cut])
+	learned, held := SetOf(all[:cut]), SetOf(all[cut:])
 	testable := func(r Rating) bool {
 		own := learned[r.User]
-		return own != nil && r.Value > 0 && (repeats || own[r.Item] == 0)
+		return own != nil && held[r.User][r.Item] > 0 && (repeats || own[r.Item] == 0)
 	}
 	if !slices.ContainsFunc(all[cut:], testable) {
 		return Holdout{l.holdOutRandom(share), "the last rows have no further item of an earlier user"}
 	}
 
 	l.Ratings = all[:cut]
-	return Holdout{Set: SetOf(all[cut:])}
+	return Holdout{Set: held}
 }
 
 // holdOutRandom removes a random share of each user's items, always the same, and returns them. Each user keeps at least one.

@@ -48,3 +48,10 @@ func TestEventsOfATable(t *testing.T) {
 		}
 	}
 }
+
+func TestAWithdrawnRatingMakesNoTest(t *testing.T) {
+	l := Log{Ratings: []Rating{{"ann", "tea", 1, 1}, {"ann", "pot", 1, 2}, {"ann", "jam", 1, 3}, {"ann", "jam", 0, 4}}}
+	if held := l.HoldOut(0.5, false); held.Random == "" {
+		t.Errorf("got the last rows, %v, want a random sample", held.Set)
+	}
+}
