@@ -70,11 +70,16 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	if err != nil {
 		return nil, err
 	}
+
+	before := statusOf(ctx, model)
 	held, err := r.teachRatings(ctx, p, trial.Model, rows, repeats)
 	if err != nil {
 		return nil, err
 	}
-	if p.ShowRatings(rows); r.test != "" && !p.Interrupted {
+	p.Warn(r.file, droppedUsers(before, statusOf(ctx, model))...)
+	p.ShowRatings(rows)
+
+	if r.test != "" && !p.Interrupted {
 		bar := progress.New(r.diag, "testing users", 0)
 		score, err := held.Test(ctx, model, repeats, bar.Step)
 		if bar.Clear(); err != nil {

@@ -125,3 +125,12 @@ func TestLearningALogInTheOrderOfTime(t *testing.T) {
 		t.Errorf("without --time:\n%s%s", stdout, stderr)
 	}
 }
+
+func TestWarningAboutDroppedUsers(t *testing.T) {
+	before := serverStatus{"a": {"dropped_users": "10"}, "b": {"dropped_users": "0"}}
+	after := serverStatus{"a": {"dropped_users": "17"}, "b": {"dropped_users": "5"}, "was away": {"dropped_users": "99"}}
+	expect(t, fmt.Sprint(droppedUsers(before, after)), "dropped 7 of")
+	if got := droppedUsers(after, after); got != nil {
+		t.Errorf("without a change, got %q", got)
+	}
+}
