@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/fv"
 )
 
 // baskets are some users with the same items, in which # stands for the user's number.
@@ -23,6 +24,24 @@ func (s shop) fill(all ...baskets) {
 			s.rate(fmt.Sprint(i, "-", user), strings.ReplaceAll(strings.ReplaceAll(b.items, " ", " 1 ")+" 1", "#", fmt.Sprint(user)))
 		}
 	}
+}
+
+// shopWithoutEvents returns a shop whose rows have no order, like those of a model from before release 1.6.0.
+func shopWithoutEvents(t *testing.T, all ...baskets) shop {
+	s, e := shopOf(t, itemsConfig)
+	var v fv.Vector
+	for i, b := range all {
+		for user := range b.users {
+			v.Reset()
+			for item := range strings.FieldsSeq(strings.ReplaceAll(b.items, "#", fmt.Sprint(user))) {
+				v.AppendString(item+itemSuffix, 1)
+			}
+			if err := e.Model.Index.Update(fmt.Append(nil, i, "-", user), &v); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	return s
 }
 
 // ranked returns the recommended items without their scores.
@@ -48,11 +67,19 @@ func TestBestsellers(t *testing.T) {
 		"most buy a rare item":   {[]baskets{{5000, "phone rare#"}, {100, "phone case charger"}}, "case charger"},
 		"equally similar buyers": {[]baskets{{5000, "phone bag"}, {6000, "phone case"}}, "case"},
 	} {
-		for _, others := range []baskets{{300, "bread milk"}, {20_000, "bread# milk#"}} { // for both kinds of index
-			s := newShop(t)
-			s.fill(append([]baskets{others}, c.baskets...)...)
+		few := append([]baskets{{300, "bread milk"}}, c.baskets...)
+		many := append([]baskets{{20_000, "bread# milk#"}}, c.baskets...)
+		timed := newShop(t)
+		timed.fill(few...)
+
+		// Only a model without events searches the index, whose kind depends on the number of items.
+		for search, s := range map[string]shop{
+			"the timeline":           timed,
+			"an index of few items":  shopWithoutEvents(t, few...),
+			"an index of many items": shopWithoutEvents(t, many...),
+		} {
 			if got := s.ranked("recommend_from_datum", fmt.Sprint(rated("phone 1"), ",", len(strings.Fields(c.want)))); got != c.want {
-				t.Errorf("%s, beside %v: got %s, want %s", name, others, got, c.want)
+				t.Errorf("%s, in %s: got %s, want %s", name, search, got, c.want)
 			}
 		}
 	}
@@ -94,7 +121,7 @@ func TestDeletingAnItem(t *testing.T) {
 		t.Error("the model still has the item's name")
 	}
 	s.rate("0-1", "recalled 1")
-	s.want("recommend_from_datum", rated("recalled 1")+", 2", "case 0.5 phone 0.5")
+	s.want("recommend_from_datum", rated("recalled 1")+", 2", "case 0.5 phone 0.5") // the only two choices are equally likely
 	if got := (shop{t, goldentest.InProcess(build(t, "inverted_index", "{}"))}).ask("delete_item", `"x"`); !strings.Contains(got, "only the method") {
 		t.Errorf("with another method: %s", got)
 	}
