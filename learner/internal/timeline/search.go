@@ -61,7 +61,10 @@ func (s *Search) gather(t *Timeline, own []entry, self uint32, trial bool) {
 			s.voteByInterest()
 		}
 	}
-	if len(s.candidates.list) > len(own) || t.repeats && len(own) > 0 {
+
+	hasVotes := len(s.candidates.list) > len(own)
+	hasHabits := t.repeats && len(own) > 0
+	if hasVotes || hasHabits {
 		s.audience = regulars
 	}
 	if s.allSignals {

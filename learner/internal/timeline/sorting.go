@@ -35,10 +35,15 @@ func (t *Timeline) observeSorting(e Event) {
 	_, knownItem := t.items.numbers[name]
 	own := t.find(e.User).entries
 
+	knownUser := len(own) > 0
+	sortedByUser := sameUser && t.ascends(own, name)
+	sortedByItem := !sameUser && sameItem && knownUser
+	bothReturn := !sameItem && knownItem && knownUser
+
 	switch {
-	case sameUser && t.ascends(own, name), !sameUser && sameItem && len(own) > 0:
+	case sortedByUser, sortedByItem:
 		s.evidence = min(s.evidence+1, maxEvidence)
-	case sameUser, !sameItem && knownItem && len(own) > 0:
+	case sameUser, bothReturn:
 		s.evidence /= 2
 	case !sameItem && s.evidence > 0: // this can begin a table's next user or item, but not every time
 		s.evidence--
