@@ -19,6 +19,12 @@ func (t *Timeline) samples() bool {
 	trialsPerLevel := uint64(8)
 	if t.repeats || t.order.itemsChange() || t.order.usersChange() {
 		trialsPerLevel = 48 // the blends are in use
+
+		// A server of a cluster lacks the others' latest events, and makes up for that with blends that settle sooner.
+		const earlyTrials = 1024
+		if t.mixed > 0 && t.trials < earlyTrials {
+			trialsPerLevel *= 4
+		}
 	}
 
 	// A server of a cluster gets only some of the events, but must learn as fast as a single one.
