@@ -32,7 +32,7 @@ type observation struct {
 	findings    []finding
 	comparisons []comparison
 	progress    []progress
-	scheduled   bool // whether a number belongs to an expected peak
+	scheduled   []id // the keys of the numbers that belong to expected peaks
 	faulty      bool // whether it prolongs an incident, and so stays out of samples
 }
 
@@ -118,7 +118,7 @@ func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
 	o := &s.observation
 	*o = observation{
 		numbers: o.numbers[:0], elements: o.elements[:0], strings: o.strings[:0], branches: o.branches[:0], wildcards: o.wildcards[:0],
-		findings: o.findings[:0], comparisons: o.comparisons[:0], progress: o.progress[:0],
+		findings: o.findings[:0], comparisons: o.comparisons[:0], progress: o.progress[:0], scheduled: o.scheduled[:0],
 	}
 	for i := range s.cells.Cells {
 		switch c := &s.cells.Cells[i]; {

@@ -98,7 +98,7 @@ func (o *observation) accept(n *number, result *step) float64 {
 
 	if result.scheduled { // the row is compared as if there were no peak
 		n.value = result.schedule.base
-		o.scheduled = true
+		o.scheduled = append(o.scheduled, n.key)
 	}
 	return result.score
 }

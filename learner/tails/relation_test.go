@@ -117,6 +117,28 @@ func TestBrokenRelations(t *testing.T) {
 	}
 }
 
+// A nightly job in one column does not hide a fault in the others.
+func TestRelationsDuringExpectedPeaks(t *testing.T) {
+	const perDay, job = 288, 70
+	m, r := third(t, "node"), seeded(1)
+	reading := func(i int, off float64) *datum.Datum {
+		disk := r.NormFloat64()
+		if i%perDay == job {
+			disk += 80
+		}
+		d := motor(r, off)
+		d.AddString("at", stamp(i))
+		d.AddNum("disk", disk)
+		return d
+	}
+
+	const last = 5*perDay + job
+	m.alarmsIn(0, last, func(i int) *datum.Datum { return reading(i, 0) })
+	if healthy, faulty := m.score(reading(last, 0)), m.score(reading(last, 1.5)); healthy >= subdued || faulty < Alarm {
+		t.Errorf("during the job, a healthy row scores %.1f, and a faulty one %.1f", healthy, faulty)
+	}
+}
+
 // Nodes learn a relation together, also one that has seen no row, and agree after a MIX.
 func TestRelationsInMix(t *testing.T) {
 	nodes, r := []*tested{third(t, "a"), third(t, "b"), third(t, "idle")}, seeded(1)

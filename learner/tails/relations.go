@@ -34,11 +34,12 @@ type comparison struct {
 func (m *Detector) scoreRelations(o *observation, s *Scratch) float64 {
 	s.numeric.keys, s.numeric.values = s.numeric.keys[:0], s.numeric.values[:0]
 	for _, f := range s.features {
-		if f.id%kinds == numberKey && len(s.numeric.keys) < gaussian.MaxColumns {
+		compared := f.id%kinds == numberKey && !slices.Contains(o.scheduled, f.id) // an expected peak counts as missing
+		if compared && len(s.numeric.keys) < gaussian.MaxColumns {
 			s.numeric.keys, s.numeric.values = append(s.numeric.keys, f.id), append(s.numeric.values, f.value)
 		}
 	}
-	if !m.third || len(s.numeric.keys) < 2 || o.scheduled {
+	if !m.third || len(s.numeric.keys) < 2 {
 		return 0
 	}
 
