@@ -81,3 +81,21 @@ func TestLinesAreComparedByTheirPatterns(t *testing.T) {
 		}
 	}
 }
+
+// A few words do not make their position variable because several nodes have found them.
+func TestWordsCountOnceInMix(t *testing.T) {
+	nodes := []*tested{third(t, "a"), third(t, "b"), third(t, "c")}
+	states := []string{"queued", "started", "paused", "resumed", "done"}
+	for round := range 2 {
+		for k, m := range nodes {
+			m.alarmsIn(0, 400, func(i int) *datum.Datum {
+				return of("line", fmt.Sprintf("job %d-%d-%d is now %s", round, k, i, states[i%len(states)]))
+			})
+		}
+		mix(t, nodes...)
+	}
+
+	if got := nodes[0].score(of("line", "job 7 is now corrupt")); got < Alarm {
+		t.Errorf("a new state scores %.1f", got)
+	}
+}

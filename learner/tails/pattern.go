@@ -56,8 +56,7 @@ func (m *Detector) patternOf(key id, text []byte, s *Scratch) id {
 	known, afterWildcard := true, false
 	wildcards := 0
 	for _, word := range s.words {
-		p := m.prefixes.parts(s.id(prefix))
-		afterWildcard = p[0]+p[1]+p[2] >= branches && !afterWildcard && wildcards < maxWildcards
+		afterWildcard = m.wordsAfter(prefix, s) >= branches && !afterWildcard && wildcards < maxWildcards
 		if afterWildcard {
 			word = variable
 			wildcards++
@@ -72,6 +71,13 @@ func (m *Detector) patternOf(key id, text []byte, s *Scratch) id {
 		prefix = next
 	}
 	return prefix&^(kinds-1) | stringValue
+}
+
+// wordsAfter returns how many different words have at least followed the beginning of a pattern. Nodes mostly find the same
+// words, so the highest of their counts is used instead of the sum.
+func (m *Detector) wordsAfter(prefix id, s *Scratch) float64 {
+	p := m.prefixes.parts(s.id(prefix))
+	return max(p[0], p[1], p[2])
 }
 
 // separatesWords reports whether a character does. JSON and lists of assignments need no blanks.
@@ -106,7 +112,8 @@ func (m *Detector) learnBranches(o *observation, s *Scratch) {
 		m.prefixes.recent.Touch(s.id(prefix))
 	}
 	for _, b := range o.branches {
-		*m.prefixes.own(s.id(b.parent))++
+		words := addCounts(m.wordsAfter(b.parent, s), 1)
+		*m.prefixes.own(s.id(b.parent)) = words
 		m.prefixes.own(s.id(b.child))
 	}
 }

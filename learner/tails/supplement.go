@@ -2,6 +2,7 @@ package tails
 
 import (
 	"maps"
+	"math"
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -22,7 +23,7 @@ func newSupplement() supplement {
 	return supplement{
 		habits:    newTable(maxSeries, shared.Kind[habit]{Merge: mergeHabits, Append: appendHabit, Read: readHabit}),
 		relations: newTable(maxRelations, shared.Kind[relation]{Merge: mergeRelations, Append: appendRelation, Read: readRelation}),
-		prefixes:  newTable(maxPrefixes, shared.Kind[float64]{Merge: addCounts, Append: appendCount, Read: readCount}),
+		prefixes:  newTable(maxPrefixes, shared.Kind[float64]{Merge: math.Max, Append: appendCount, Read: readCount}),
 		incidents: incidents{},
 	}
 }
