@@ -221,7 +221,7 @@ func (m *Detector) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 func (m *Detector) parts() engine.Parts {
 	parts := engine.Parts{m.series, m.keys, m.values, m.samplePart(), m.columns}
 	if m.third {
-		parts = append(parts, examplePart{&m.columns.Example, &m.supplement})
+		parts = append(parts, examplePart{&m.columns.Example, scalesPart{&m.sample, &m.rescale}, &m.supplement})
 	}
 	return parts
 }

@@ -58,6 +58,7 @@ func (u *supplement) state(s *engine.State) {
 // examplePart is the part of a model with the example. The supplement is a fourth element of that datum.
 type examplePart struct {
 	example *columns.Example
+	scales  scalesPart
 	*supplement
 }
 
@@ -65,7 +66,7 @@ type examplePart struct {
 const datumLists = 3
 
 func (p examplePart) parts() engine.Parts {
-	return engine.Parts{p.habits, p.relations, p.prefixes, p.incidents}
+	return engine.Parts{p.habits, p.relations, p.prefixes, p.incidents, p.scales}
 }
 
 // Pack implements engine.Part.

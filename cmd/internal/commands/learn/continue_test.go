@@ -68,12 +68,7 @@ func TestFromWithoutLabels(t *testing.T) {
 	outcomes(t, "", "a.csv", "b.csv", "--type", "anomaly", "--out", "both")
 	got, _ := predicted(t, "", "b.jubatus", "a.csv")
 	want, _ := predicted(t, "", "both.jubatus", "a.csv")
-	near := func(a, b string) bool { // loading a model updates the scales of its sample early
-		x, errA := strconv.ParseFloat(a, 64)
-		y, errB := strconv.ParseFloat(b, 64)
-		return errA == nil && errB == nil && math.Abs(x-y) < 0.01
-	}
-	if got, want := lastColumn(got, 1), lastColumn(want, 1); !slices.EqualFunc(got, want, near) {
+	if got, want := lastColumn(got, 1), lastColumn(want, 1); !slices.Equal(got, want) {
 		t.Errorf("the scores are %v, want %v", got[:5], want[:5])
 	}
 }
