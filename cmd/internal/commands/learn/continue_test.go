@@ -204,9 +204,11 @@ func TestPredictWithSeries(t *testing.T) {
 	var got []string
 	for _, text := range lastColumn(records, 1) {
 		x, err := strconv.ParseFloat(text, 64)
-		got = append(got, fmt.Sprint(err == nil, x >= 3))
+		got = append(got, fmt.Sprint(err == nil, x >= 2.9, x >= 3))
 	}
-	if want := "true false,true false,true true,false false,true false"; strings.Join(got, ",") != want || !strings.Contains(stderr, "line 5: the model can use no value") {
+	// As with add, the jump back from the spike belongs to its anomaly, and scores just below an alarm.
+	const want = "true false false,true false false,true true true,false false false,true true false"
+	if strings.Join(got, ",") != want || !strings.Contains(stderr, "line 5: the model can use no value") {
 		t.Errorf("the scores are %q\n%s", lastColumn(records, 1), stderr)
 	}
 }
