@@ -62,3 +62,21 @@ func TestLastingChangesBecomeUsual(t *testing.T) {
 		}
 	}
 }
+
+// Rows of a rare kind stop raising alarms once they have proved too frequent for that, but a gross fault does not.
+func TestCountsTemperAlarms(t *testing.T) {
+	m, odd := third(t, "node"), newOddness(50, 0)
+	for _, c := range []struct {
+		earlier int
+		score   float64
+		alarm   bool
+	}{{2, 3.1, true}, {9, 3.5, false}, {9, 5, true}} {
+		recorded := tail{n: 2000}
+		for range c.earlier {
+			recorded.record(newOddness(70, 0))
+		}
+		if got := m.temper(c.score, odd, [3]*tail{&noTail, &noTail, &recorded}, &m.s); got >= Alarm != c.alarm {
+			t.Errorf("after %d odder rows, the score %v becomes %.2f", c.earlier, c.score, got)
+		}
+	}
+}

@@ -23,7 +23,8 @@ func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64
 	distance = m.sample.distance(s.features, n)
 	odd := newOddness(distance, 1)
 	v.weigh(odd, tailsOf(all), s)
-	joint, age := m.assess(wholeRows, v.score(), distance, n, mostAlarms(o.inSeries()), s)
+	joint := m.temper(v.score(), odd, tailsOf(all), s)
+	joint, age := m.assess(wholeRows, joint, distance, n, mostAlarms(o.inSeries()), s)
 	if joint >= suspicious {
 		m.blameCombination(o, joint, n, s)
 	}
@@ -62,7 +63,8 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score 
 				usual.include(v)
 				continue
 			}
-			own, age := m.assess(n.key, discounted(v), n.odd.size, occurrences(p), mostAlarms(o.inSeries()), s)
+			own := m.temper(discounted(v), n.odd, tailsOf(p), s)
+			own, age := m.assess(n.key, own, n.odd.size, occurrences(p), mostAlarms(o.inSeries()), s)
 			n.withheld = age < 1
 			o.blame(n, outlier, own, b.center)
 			score = max(score, own)

@@ -89,6 +89,23 @@ func (v *verdict) weigh(odd oddness, of [3]*tail, s *Scratch) {
 	v.extreme = max(v.extreme, score)
 }
 
+// temper lowers the score of a row's alarm if earlier rows were as odd too often for that. Extrapolation overrates a small group
+// far from all others, such as a rare kind of customer. Extrapolation and count have equal weights, so gross faults stay alarms.
+func (m *Detector) temper(score float64, odd oddness, of [3]*tail, s *Scratch) float64 {
+	if !m.third || score < Alarm {
+		return score
+	}
+
+	const group = 3 // the fewest rows that are no coincidence
+	t := s.sum(of)
+	above := t.above(odd.log)
+	counted := math.Log10(rarity(float64(t.n), above))
+	if above < group || counted >= Alarm {
+		return score
+	}
+	return (score + counted) / 2
+}
+
 // decades returns by how many powers of ten x exceeds a unit, or 0 if the unit is 0.
 func decades(x, unit float64) float64 {
 	if unit == 0 {
