@@ -16,6 +16,8 @@ const (
 	suspicious = 2
 	// recovery is how many rows with lower scores end an incident.
 	recovery = 20
+	// grave is the score beyond which an incident may raise further alarms.
+	grave = Alarm + 1
 	// insistence is how many times more alarms an incident may raise if its score is higher by 1.
 	insistence = 2
 )
@@ -42,8 +44,10 @@ func (c incident) next(score, oddness, seen, most float64) (incident, float64) {
 	}
 
 	// Healthy data also drift past the threshold, so only a high score is repeated often.
-	repeats := min(math.Pow(insistence, score-Alarm), most)
-	if c.alarms+1 > repeats && !escalates {
+	repeats := min(math.Pow(insistence, score-grave), most)
+	exhausted := c.alarms+1 > repeats && !escalates
+	subsides := escalation*oddness < c.peak
+	if exhausted || subsides {
 		return c, subdue(score)
 	}
 	c.alarms++

@@ -80,3 +80,37 @@ func TestCountsTemperAlarms(t *testing.T) {
 		}
 	}
 }
+
+func TestRepeatedAlarms(t *testing.T) {
+	running := incident{began: 1000, alarms: 1, peak: 10}
+	for name, c := range map[string]struct {
+		score, oddness float64
+		alarm          bool
+	}{
+		"slight":     {4.5, 10, false},
+		"gross":      {7, 10, true},
+		"escalating": {4.5, 25, true},
+		"subsiding":  {7, 4, false},
+	} {
+		if _, got := running.next(c.score, c.oddness, 1001, mostAlarms(false)); got < subdued || got >= Alarm != c.alarm {
+			t.Errorf("%s: the second row scores %v", name, got)
+		}
+	}
+}
+
+// With a category, the relation and the whole row add no alarms to the few of a series.
+func TestAlarmsOfNamedRows(t *testing.T) {
+	m, r := third(t, "node"), seeded(1)
+	rows := func(off float64) func(int) *datum.Datum {
+		return func(int) *datum.Datum {
+			d := motor(r, off)
+			d.AddString("machine", "press")
+			return d
+		}
+	}
+
+	m.alarmsIn(0, 1500, rows(0))
+	if n := m.alarmsIn(0, 60, rows(1.5)); n != 3 {
+		t.Errorf("an incident raises %d alarms, want 3", n)
+	}
+}

@@ -82,7 +82,7 @@ func (m *Detector) compare(name id, s *Scratch) comparison {
 	// One more view raises more alarms by chance, so it has a handicap. Below an alarm, that shrinks with the score.
 	score := v.score() - handicap*min(v.score()/(Alarm+handicap), 1)
 	score = m.temper(score, c.odd, tails, s)
-	c.score, c.age = m.assess(name, score, math.Sqrt(distance), rowsSeen(p), mostAlarms(s.observation.timed), s)
+	c.score, c.age = m.assess(name, score, math.Sqrt(distance), rowsSeen(p), mostAlarms(s.observation.inSeries()), s)
 	c.faulty = s.observation.faulty
 	return c
 }

@@ -24,7 +24,11 @@ func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64
 	odd := newOddness(distance, 1)
 	v.weigh(odd, tailsOf(all), s)
 	joint := m.temper(v.score(), odd, tailsOf(all), s)
+	reported := o.faulty // by a key or a relation, whose incident also makes the whole row odd
 	joint, age := m.assess(wholeRows, joint, distance, n, mostAlarms(o.inSeries()), s)
+	if reported && joint >= Alarm {
+		joint = subdue(joint)
+	}
 	if joint >= suspicious {
 		m.blameCombination(o, joint, n, s)
 	}
