@@ -85,7 +85,7 @@ func Data(t testing.TB, name string) string {
 	t.Helper()
 	path := filepath.Join(cmp.Or(os.Getenv("JUBATUS_TEST_DATA"), filepath.Join(root(t), "..", "shared", "data")), name)
 	if _, err := os.Stat(path); err != nil {
-		Missing(t, "the data set "+path+" is missing; JUBATUS_TEST_DATA names the folder of the data sets")
+		Missing(t, "the data set "+path+" is missing; JUBATUS_TEST_DATA names the folder of the data sets, and docs/quality.md says how to get them")
 	}
 	return path
 }
