@@ -75,6 +75,10 @@ type progress struct {
 // So the first row of an incident is learned, and outliers that keep recurring become usual.
 func (m *Detector) assess(view id, score, oddness, seen, most float64, s *Scratch) (reported, age float64) {
 	o, c := &s.observation, m.incidents[view]
+	slight := score >= Alarm && score < grave
+	if slight && len(o.scheduled) > 0 { // a job also moves other numbers, by too little for peaks of their own
+		score = subdue(score)
+	}
 	if !m.third || o.alone {
 		return score, math.Inf(1)
 	}

@@ -114,3 +114,13 @@ func TestAlarmsOfNamedRows(t *testing.T) {
 		t.Errorf("an incident raises %d alarms, want 3", n)
 	}
 }
+
+func TestExpectedPeaksExcuseSlightAlarms(t *testing.T) {
+	m := third(t, "node")
+	m.s.observation.scheduled = []id{hash(numberKey, []byte("disk"), nil)}
+	for score, alarm := range map[float64]bool{3.5: false, 4.5: true} {
+		if got, _ := m.assess(allRows, score, 10, 1000, mostAlarms(true), &m.s); got >= Alarm != alarm {
+			t.Errorf("the score %v is reported as %v", score, got)
+		}
+	}
+}
