@@ -99,3 +99,14 @@ func TestWordsCountOnceInMix(t *testing.T) {
 		t.Errorf("a new state scores %.1f", got)
 	}
 }
+
+// The lines of a log do not all become new at midnight.
+func TestDatesAreNoPartOfPatterns(t *testing.T) {
+	m := third(t, "node")
+	m.alarmsIn(0, 1000, func(i int) *datum.Datum { return of("line", fmt.Sprint("[Sun Dec 31 23:59:59] started child ", i)) })
+	usual := m.score(of("line", "[Mon Jan  1 00:00:00] started child 7"))
+	odd := m.score(of("line", "[Mon Jan  1 00:00:00] lost child 7"))
+	if usual >= suspicious || odd < Alarm {
+		t.Errorf("on the next day, a usual line scores %.1f, and a new one %.1f", usual, odd)
+	}
+}

@@ -8,8 +8,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/columns"
 )
 
-// The pattern of a text is its words without the variable ones. A word is variable if it has a digit, a slash or an at sign, or if
-// many different words have followed the same beginning, as in Drain (He, Zhu, Zheng, Lyu 2017).
+// The pattern of a text is its words without the variable ones. A word is variable if it looks so, or if many different
+// words have followed the same beginning, as in Drain (He, Zhu, Zheng, Lyu 2017).
 
 const (
 	// branches is how many different words make a position variable.
@@ -40,7 +40,7 @@ func (m *Detector) patternOf(key id, text []byte, s *Scratch) id {
 	s.words = s.words[:0]
 	for word := range bytes.FieldsFuncSeq(text, separatesWords) {
 		next := variable
-		if !bytes.ContainsAny(word, `0123456789/\@`) {
+		if !looksVariable(word) {
 			next = hash(stringValue, word, nil)
 		}
 		// A list of numbers has the same pattern whatever its length.
@@ -71,6 +71,16 @@ func (m *Detector) patternOf(key id, text []byte, s *Scratch) id {
 		prefix = next
 	}
 	return prefix&^(kinds-1) | stringValue
+}
+
+// looksVariable reports whether a word has a digit, a slash or an at sign, or is the weekday or month of a timestamp.
+func looksVariable(word []byte) bool {
+	switch string(bytes.TrimLeft(word, "[(")) {
+	case "Mon", "Tue", "Wed", "Thu", "Fri", "Sat", "Sun",
+		"Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec":
+		return true
+	}
+	return bytes.ContainsAny(word, `0123456789/\@`)
 }
 
 // wordsAfter returns how many different words have at least followed the beginning of a pattern. Nodes mostly find the same
