@@ -28,8 +28,9 @@ type Detector struct {
 	third   bool // whether it has at least edition 3
 	supplement
 
-	node    uint64  // makes the random numbers of nodes different
-	rescale float64 // the number of rows from which the scales in the sample are outdated
+	node    uint64   // makes the random numbers of nodes different
+	rescale float64  // the number of rows from which the scales in the sample are outdated
+	saved   *scaling // that of a loaded model, until the sample changes
 }
 
 // NewDetector returns an empty detector, which includes the columns in its model. The nodes of a
@@ -182,6 +183,7 @@ func (m *Detector) Clear() {
 	m.values.clear()
 	m.supplement.clear()
 	m.sample, m.rescale = sample{}, 0
+	m.saved = nil
 }
 
 // Status reports the keys of get_status.
@@ -221,7 +223,7 @@ func (m *Detector) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 func (m *Detector) parts() engine.Parts {
 	parts := engine.Parts{m.series, m.keys, m.values, m.samplePart(), m.columns}
 	if m.third {
-		parts = append(parts, examplePart{&m.columns.Example, scalesPart{&m.sample, &m.rescale}, &m.supplement})
+		parts = append(parts, examplePart{&m.columns.Example, scalesPart{m}, &m.supplement})
 	}
 	return parts
 }

@@ -93,6 +93,7 @@ func (c *category) oddness() oddness { return newOddness(rarity(c.of, c.count), 
 
 // learnRow learns a datum as a whole and its numbers, and returns the score that it had before.
 func (m *Detector) learnRow(o *observation, s *Scratch) float64 {
+	m.resumeScaling()
 	score, distance := m.scoreRow(o, s)
 	all := m.keys.update(allData)
 	n, own := occurrences(all), &all[2]
@@ -145,6 +146,7 @@ func (m *Detector) learnStrings(o *observation, s *Scratch) {
 
 // scaleSample updates the scales of the features in the sample.
 func (m *Detector) scaleSample(s *Scratch) {
+	m.saved = nil
 	rows := max(m.rows(), 1)
 	m.rescale = m.sample.scale(rows, func(x id) float64 {
 		if x%kinds == stringValue {
