@@ -27,7 +27,7 @@ type Recommender struct {
 }
 
 // model consists of the rows and the number of changes by clients since the
-// start or the last clear.
+// start or the last clear. Pack, Unpack and Update have value receivers, because releases have them in that method set.
 type model struct {
 	*similar.Index
 	users             *users // the rows of the method "items"; nil for the others
@@ -228,7 +228,7 @@ func (r Recommender) ranking(out []byte, c *call, list []topk.Match) []byte {
 }
 
 // Update is that of the index. For the method "items", it is no event of the user.
-func (m *model) Update(id []byte, v *fv.Vector) error {
+func (m model) Update(id []byte, v *fv.Vector) error {
 	err := m.Index.Update(id, v)
 	if err == nil && m.users != nil {
 		m.users.follow(id)
