@@ -106,6 +106,13 @@ func TestTwoOwnersCountAnEventOnce(t *testing.T) {
 	buy(1)
 	mixAndWant("[3]")
 
+	// The second owner takes the next call for an overtaken one, too. Its row then replaces that of the first.
+	buy(0)
+	c.Mix()
+	buy(1, 1)
+	c.MixAround(func() { buy(0) })
+	mixAndWant("[5]")
+
 	for i := range 2 {
 		shop{t, c.Caller(i)}.want("clear_row", `"ann"`, "true")
 	}

@@ -1,6 +1,9 @@
 package recommender
 
 import (
+	"maps"
+	"slices"
+
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/timeline"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -11,7 +14,7 @@ import (
 
 // message is a decoded diff.
 type message struct {
-	set, removed [][]byte // the ids of rows
+	set, removed []string // the ids of rows
 	trailers     []byte   // encoded
 
 	summaries []*timeline.Summary
@@ -42,7 +45,7 @@ func readMessage(diff mpack.Reader) (m message, err error) {
 // readRow reads [id, version, [value…]]. A removed row has no values.
 func (m *message) readRow(d *mpack.Decoder) {
 	d.ArrayOf(3)
-	id := d.Raw()
+	id := d.String()
 	d.Skip()
 	values := d.Array()
 	for range values {
@@ -65,6 +68,13 @@ func (m *message) readTrailer(d *mpack.Decoder) {
 	}
 }
 
+// sortedSet returns the ids in some lists, each once.
+func sortedSet(lists ...[]string) []string {
+	ids := slices.Concat(lists...)
+	slices.Sort(ids)
+	return slices.Compact(ids)
+}
+
 // appendWithTrailers appends a valid diff of an index, extended by trailers.
 func appendWithTrailers(b, diff, trailers []byte) []byte {
 	r := mpack.NewReader(diff)
@@ -78,10 +88,11 @@ func (u *users) Diff(b []byte) []byte {
 	diff := u.Index.Diff(nil)
 	m, _ := readMessage(mpack.NewReader(diff)) //nolint:errcheck // the index has just written it
 
+	ids := sortedSet(m.set, slices.Collect(maps.Keys(u.ahead)))
 	trailer := u.timeline.Summary.Append(mpack.AppendArrayHeader(nil, 2))
-	trailer = mpack.AppendMapHeader(trailer, len(m.set))
-	for _, id := range m.set {
-		trailer = u.timeline.AppendHistory(mpack.AppendRaw(trailer, id), string(id))
+	trailer = mpack.AppendMapHeader(trailer, len(ids))
+	for _, id := range ids {
+		trailer = u.timeline.AppendHistory(mpack.AppendRaw(trailer, id), id)
 	}
 	return appendWithTrailers(b, diff, trailer)
 }
@@ -96,17 +107,28 @@ func (u *users) Put(r *mpack.Reader) (ok bool, err error) {
 
 	u.timeline.Merge(m.summaries)
 	for _, id := range m.removed {
-		u.timeline.Remove(string(id)) // a user who was cleared and has come back must not keep old counts
+		u.timeline.Remove(id) // a user who was cleared and has come back must not keep old counts
 	}
-	for _, ids := range [][][]byte{m.set, m.removed} {
-		for _, id := range ids {
-			if _, stored := u.Find(id); stored {
-				u.timeline.Adopt(string(id), u.itemsOf(id), m.histories[string(id)])
-			}
-		}
+	for _, id := range sortedSet(m.set, m.removed, slices.Collect(maps.Keys(m.histories))) {
+		u.adopt(id, m.histories[id])
 	}
 	u.shrink(unlimited)
 	return ok, err
+}
+
+// adopt passes what a MIX has brought about a user to the timeline.
+func (u *users) adopt(id string, histories []timeline.History) {
+	if len(histories) > 0 {
+		delete(u.ahead, id)
+	}
+	if _, stored := u.Find([]byte(id)); !stored {
+		return
+	}
+
+	superseded := u.timeline.Adopt(id, u.itemsOf([]byte(id)), histories)
+	if len(histories) > 0 && !superseded {
+		u.ahead[id] = true
+	}
 }
 
 // NewFold implements engine.Mixable.

@@ -20,6 +20,10 @@ type users struct {
 	quality   *prequential.Rankings
 	evaluates bool // whether quality is reported; the timeline learns from its trials in any case
 
+	// ahead has the users of whom this server knows more events than a MIX has brought. The next diff has their histories
+	// even without their rows, which the other owner's may have replaced.
+	ahead map[string]bool
+
 	limit   uint64 // the bytes at which users are dropped, or 0
 	dropped uint64 // since the start or the last clear
 }
@@ -41,6 +45,7 @@ func newUsers(x *similar.Index, options itemsconfig.Options, evaluates bool, env
 		timeline:  timeline.New(options.Repeats),
 		quality:   prequential.NewRankings(env),
 		evaluates: evaluates,
+		ahead:     map[string]bool{},
 	}
 	x.Rows = u
 	return u
@@ -57,6 +62,7 @@ func (u *users) Clear() {
 	u.Index.Clear()
 	u.timeline = timeline.New(u.Repeats)
 	u.quality.Clear()
+	clear(u.ahead)
 	u.dropped = 0
 }
 

@@ -98,6 +98,12 @@ const (
 // Mix makes one round of linear MIX.
 func (c *Cluster) Mix() {
 	c.t.Helper()
+	c.MixAround(func() {})
+}
+
+// MixAround is like Mix, and calls a function between the collection of the diffs and their distribution.
+func (c *Cluster) MixAround(meanwhile func()) {
+	c.t.Helper()
 	folds := make([]engine.Fold, len(c.Engines[0].Mixables()))
 	for i, e := range c.Engines {
 		for j, m := range e.Mixables() {
@@ -111,6 +117,8 @@ func (c *Cluster) Mix() {
 		}
 		c.members[i].changes.Changed(engine.Change{Method: mixSent})
 	}
+	meanwhile()
+
 	mixed := mpack.AppendArrayHeader(nil, len(folds))
 	for _, f := range folds {
 		mixed = f.Append(mixed)

@@ -71,12 +71,12 @@ func (h *History) stampOf(hash uint64) stamp {
 
 // Adopt gives a user the items in a row that a MIX has brought, with the histories that servers have sent along. Both
 // owners of a user count each event, so the highest count is right. Servers before release 1.6.0 send no histories; their
-// new items count as one new event.
-func (t *Timeline) Adopt(id string, row Row, histories []History) {
+// new items count as one new event. Adopt reports whether a history had all events that this server has counted.
+func (t *Timeline) Adopt(id string, row Row, histories []History) (superseded bool) {
 	p := t.find(id).progress
 
 	// If the others know all events, their times replace this server's, which no later MIX would share.
-	superseded := slices.ContainsFunc(histories, func(h History) bool { return h.events >= p.events })
+	superseded = slices.ContainsFunc(histories, func(h History) bool { return h.events >= p.events })
 	if superseded {
 		p.latest = 0
 	}
@@ -95,6 +95,7 @@ func (t *Timeline) Adopt(id string, row Row, histories []History) {
 		}
 		return cmp.Or(own.merge(shared), unstamped)
 	})
+	return superseded
 }
 
 func (s stamp) merge(other stamp) stamp {
