@@ -145,7 +145,8 @@ func (p arrival) learn(result *step, s *Scratch) {
 // beginsHour reports whether a point is among the first of its hour, whose mean then still comes from earlier days.
 func (t *track) beginsHour(p arrival) bool {
 	const hour, first = day / 24, 3
-	return p.time != 0 && t.seen[p.hour] > 0 && math.Mod(p.clock, hour) < first*(p.time-t.pace.latest)
+	elapsed := float64(int64(p.clock) % hour) // math.Mod would take a tenth of a point's time
+	return p.time != 0 && t.seen[p.hour] > 0 && elapsed < first*(p.time-t.pace.latest)
 }
 
 // gapBefore scores the time since the last point of a series. A pause has no effect on that.
