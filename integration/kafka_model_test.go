@@ -19,10 +19,12 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
+	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
 // writeLabeled writes n records with a label and a timestamp to all of a topic's three partitions.
@@ -180,6 +182,39 @@ func TestKafkaPassesUnratedRecords(t *testing.T) {
 	topic.Write(t, slices.Repeat([]string{`{"u": "a", "i": "y"}`}, 700)...)
 	topic.Delete(t, 1)
 	consumeUntil(701)
+}
+
+// A consumer names the record of each rating, so the server recognizes one that is delivered again after a failure.
+func TestKafkaNamesTheRecordsOfRatings(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	const records = 5
+	c := kafkatest.Start(t)
+	topic := c.Topic(t, 1)
+	topic.Write(t, slices.Repeat([]string{`{"u": "ann", "i": "tea"}`}, records)...)
+
+	s := serve(t, "jubarecommender", read(t, "docs/examples/recommender/items_repeats.json"))
+	consumer := consume(t, topic, "learn", "--server", s.addr, "--user", "u", "--item", "i")
+	poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == records })
+	consumer.stop(t)
+
+	// Deliver all records again, and one more.
+	model := s.client(t, "")
+	state, err := positions.ReadState(goldentest.Append(nil, model.do(positions.Get.Name)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	tea := goldentest.List{goldentest.List{}, goldentest.List{goldentest.List{"tea", 1.0}}}
+	for source := range state.Positions {
+		for offset := int64(1); offset <= records+1 && !positions.IsNote(source); offset++ {
+			model.do("update_row", "ann", tea, goldentest.List{"jubatus:record", source, offset})
+		}
+	}
+
+	// A new model tests each event that it counts.
+	if got, want := s.get(t, "/v1/get_evaluation"), fmt.Sprintf(`{"examples":%d,`, records+1); !strings.HasPrefix(got, want) {
+		t.Errorf("the evaluation begins with %.40s, want %s", got, want)
+	}
 }
 
 // The session on the Kafka page works as shown, except for addresses and the names of the topics.
