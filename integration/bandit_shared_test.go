@@ -74,7 +74,7 @@ func (c *crashing) Choose(trials []visittest.Trial) {
 
 // Click rates change while 2,000 visitors come each second. One of three servers is killed and restarted.
 func BenchmarkGoalBanditOverTime(b *testing.B) {
-	const visitors, runs = 30_000, 3
+	const visitors, runs = 30_000, 10 // the clicks of one run vary by several percent
 	alone, g := startStarters(b, "bandit")
 	g.servers[2].stop(b) // a server with a state directory takes its place
 	addr := porttest.Addr(b)
