@@ -12,31 +12,50 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// This file decides from which version a model descends.
+// This file decides from which versions a model descends.
+//
+// Versions alone cannot show that, because a rollback makes their history a tree:
+//
+//	1 ── 2 ── 3 ── 4        a rollback to 2 has discarded 3 and 4
+//	      ╲
+//	       5 ── 6 ── now    the ancestors are 6, 5, 2 and 1
+//
+// So a lineage records each replacement of the model. Between two replacements, each version descends from the one before it.
 
 // Replacement is a moment at which another model took the place of the one that answered.
 type Replacement struct {
-	Time  time.Time `json:"time"`
-	Cause string    `json:"cause,omitempty"` // as in Version; empty if the model is the first
-	From  uint64    `json:"from,omitempty"`  // the target of a rollback; 0 if that was a file for which the disk had no room
-	// Model and Epoch identify the new model. The first is the id of a wanted one.
+	Time time.Time `json:"time"`
+	// Cause is the command that has replaced the model, such as Rollback. It is empty for the first model of a history.
+	Cause string `json:"cause,omitempty"`
+	// From is the number of the version to which a rollback has returned. It is 0 for other causes, and for a file that
+	// could not become a version because the disk had no room.
+	From uint64 `json:"from,omitempty"`
+	// Model and Epoch together identify the new model. Model is the id of the wanted model, which a promotion changes.
+	// A standalone server has none.
 	Model string `json:"model,omitempty"`
 	Epoch uint64 `json:"epoch"`
 }
 
-// Lineage has the latest replacements in a history, the oldest first.
+// Lineage has the latest replacements in a history, the oldest first. Successive ones differ in Model or Epoch.
+// A lineage is never changed in place, because copies of a record share it.
 type Lineage []Replacement
 
 // maxReplacements bounds a lineage, which is a part of the record of wanted models.
 const maxReplacements = 50
 
-// With returns the lineage after a replacement, unless it ends with that model already.
+// With returns the lineage after a replacement. It ignores one that the lineage already ends with, so callers can report
+// the present model repeatedly.
 func (l Lineage) With(r Replacement) Lineage {
-	if len(l) > 0 && l.Latest().Model == r.Model && l.Latest().Epoch == r.Epoch {
+	if len(l) > 0 && sameModel(l.Latest(), r) {
 		return l
 	}
-	return append(slices.Clone(l[max(len(l)+1-maxReplacements, 0):]), r)
+
+	dropped := max(len(l)+1-maxReplacements, 0)
+	return append(slices.Clone(l[dropped:]), r)
 }
+
+// sameModel reports whether two replacements have brought the same model.
+func sameModel(a, b Replacement) bool { return a.Model == b.Model && a.Epoch == b.Epoch }
 
 // Latest returns the replacement with which the present model has begun. It is zero if there is none.
 func (l Lineage) Latest() Replacement {
@@ -51,25 +70,33 @@ func (r Replacement) precedes(e Entry) bool {
 	if e.Imported() {
 		return false
 	}
-	first := r.Cause == ""
+
+	// Nothing came before the first model. The zero Replacement stands for it if the lineage is empty.
+	firstModel := r.Cause == ""
+	// The epoch alone is not enough: a model and its challenger can have the same one.
 	keptSince := e.State.Epoch == r.Epoch && e.Time.After(r.Time)
-	return first || keptSince
+	return firstModel || keptSince
 }
 
-// lacksVersion reports whether a replacement has brought a trained model from outside, and none of some versions has that.
+// lacksVersion reports whether a replacement has brought a trained model that none of the entries has. The keeper then
+// stores it ahead of its schedule, because no rollback could return to it.
 func (r Replacement) lacksVersion(entries []Entry) bool {
 	trained := slices.Contains([]string{Load, Restore, Promote, Rollback}, r.Cause)
-	return trained && r.From == 0 && !slices.ContainsFunc(entries, r.precedes)
+	wasVersion := r.From != 0
+	return trained && !wasVersion && !slices.ContainsFunc(entries, r.precedes)
 }
 
-// At returns the latest of some ascending entries from which the model at a time has descended.
+// At returns the latest version from which the model at a time has descended. The entries must be in ascending order.
 func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
+	// Find the replacement with which the model of that time began.
 	var origin Replacement
 	for _, r := range l {
 		if !r.Time.After(t) {
 			origin = r
 		}
 	}
+
+	// Its latest version is the answer. Until it has one, the target of its rollback stands for it.
 	until := slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Time.After(t) })
 	for _, e := range slices.Backward(until) {
 		if origin.precedes(e) {
@@ -80,6 +107,7 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 		return e, nil
 	}
 
+	// An earlier version would be of another model, so the user has to ask for that by its number.
 	when := t.Local().Format(time.DateTime)
 	if t.Equal(maxTime) {
 		when = "now"
@@ -97,11 +125,14 @@ func (l Lineage) At(entries []Entry, t time.Time) (Entry, error) {
 // ErrNone is the error for choosing among no versions.
 var ErrNone = errors.New("there is no version yet")
 
-// Last returns the version that "last" means among some ascending entries. That is the newest one with updates of clients,
-// which after a clear or a load undoes it. If there is none since the latest rollback, it is the target of that, so that
-// nothing discarded returns.
+// Last returns the version that "--to last" selects. The entries must be in ascending order.
+//
+//   - Usually, that is the newest version.
+//   - Right after a clear, a load or a promotion, it is the version from just before, so "last" undoes the command. The version
+//     that only records what such a command has brought does not count.
+//   - After a rollback, it is the rollback's target until there is a newer version. So "last" never returns to a discarded model.
 func (l Lineage) Last(entries []Entry) (Entry, error) {
-	rollback := -1
+	rollback := -1 // the index of the latest one
 	for i, r := range l {
 		if r.Cause == Rollback {
 			rollback = i
@@ -112,25 +143,32 @@ func (l Lineage) Last(entries []Entry) (Entry, error) {
 		if rollback < 0 || l[rollback].precedes(e) {
 			return true
 		}
+
+		// Versions of later models count, too. The one that the rollback itself has kept has the discarded model,
+		// even if its time is after that of the rollback.
 		replacedAgain := rollback < len(l)-1
-		return replacedAgain && e.Cause != Rollback && e.Time.After(l[rollback].Time)
+		keptByRollback := e.Cause == Rollback
+		return replacedAgain && !keptByRollback && e.Time.After(l[rollback].Time)
 	}
 	for _, e := range slices.Backward(entries) {
-		if e.After == "" && sinceRollback(e) {
+		recordsReplacement := e.After != ""
+		if !recordsReplacement && sinceRollback(e) {
 			return e, nil
 		}
 	}
 
+	// No version counts. Without the replacements after the latest rollback, At returns its target.
 	if rollback >= 0 {
 		l = l[:rollback+1]
 	}
 	return l.At(entries, maxTime)
 }
 
+// maxTime is later than all versions and replacements, so the model at that time is the present one.
 var maxTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 
-// prioritized returns some ascending entries with the latest ancestor of the present model at the end, so that it is
-// deleted last.
+// prioritized returns ascending entries in the order in which they are deleted when the disk is short of space: the oldest
+// first, and the latest ancestor of the present model last.
 func (l Lineage) prioritized(entries []Entry) []Entry {
 	ancestor, err := l.At(entries, maxTime)
 	if err != nil {
@@ -139,20 +177,27 @@ func (l Lineage) prioritized(entries []Entry) []Entry {
 	return append(slices.DeleteFunc(slices.Clone(entries), func(e Entry) bool { return e.Number == ancestor.Number }), ancestor)
 }
 
-// Public returns what users see of some ascending entries.
-func (l Lineage) Public(entries []Entry) []Version {
-	ancestors := map[uint64]bool{}
+// ancestors returns the numbers of the versions from which the present model descends. The parent of a version is the
+// latest one from which the model just before it descended.
+func (l Lineage) ancestors(entries []Entry) map[uint64]bool {
+	found := map[uint64]bool{}
 	for t := maxTime; ; {
 		e, err := l.At(entries, t)
-		if err != nil || ancestors[e.Number] {
-			break
+		if err != nil || found[e.Number] { // times that are out of order must not cause an endless loop
+			return found
 		}
-		ancestors[e.Number] = true
+
+		found[e.Number] = true
 		if e.Imported() {
-			break
+			return found
 		}
 		t = e.Time.Add(-time.Nanosecond)
 	}
+}
+
+// Public returns what users see of ascending entries. It marks those as discarded that are no ancestors of the present model.
+func (l Lineage) Public(entries []Entry) []Version {
+	ancestors := l.ancestors(entries)
 	all := make([]Version, len(entries))
 	for i, e := range entries {
 		all[i] = e.Version
@@ -161,7 +206,8 @@ func (l Lineage) Public(entries []Entry) []Version {
 	return all
 }
 
-// Base returns the examples with which an epoch has begun, as far as some versions show that.
+// Base returns the number of examples with which an epoch has begun. That is known only after a rollback whose target is
+// still among the entries, and 0 otherwise.
 func (l Lineage) Base(entries []Entry, epoch uint64) uint64 {
 	for _, r := range slices.Backward(l) {
 		if r.Epoch == epoch {
@@ -174,7 +220,7 @@ func (l Lineage) Base(entries []Entry, epoch uint64) uint64 {
 
 const lineageFile = "lineage.json"
 
-// Lineage returns that of a history, as far as this machine knows it.
+// Lineage returns this machine's copy of a history's lineage. It is empty if the file is missing or damaged.
 func (s Store) Lineage(id string) (l Lineage) {
 	text, _ := files.Read(filepath.Join(s.folder(id), lineageFile), maxEntry) // most models have never been replaced
 	if json.Unmarshal(text, &l) != nil {
@@ -183,12 +229,12 @@ func (s Store) Lineage(id string) (l Lineage) {
 	return l
 }
 
-// SetLineage stores that of a history.
+// SetLineage stores the lineage of a history, unless it has not changed.
 func (s Store) SetLineage(id string, l Lineage) error {
-	same := func(a, b Replacement) bool { return a.Model == b.Model && a.Epoch == b.Epoch }
-	if slices.EqualFunc(s.Lineage(id), l, same) {
+	if slices.EqualFunc(s.Lineage(id), l, sameModel) {
 		return nil
 	}
+
 	if err := cmp.Or(checkID(id), files.MkdirAll(s.folder(id))); err != nil {
 		return err
 	}
