@@ -13,15 +13,22 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
+// promote lets the challenger answer, and makes the current model its challenger. Both keep running and keep their data, so
+// a second promotion undoes the first.
+//
+// The promotion is a single write of the record of wanted models. A command that ends before it has at most added a version.
+// One that ends after it has promoted the challenger, because the proxies follow the record by themselves.
 func (r *run) promote() error {
 	name := r.args[0]
 	t, err := r.findTrial()
-	if err == nil {
-		err = r.checkChallenger(t)
-	}
 	if err != nil {
 		return err
 	}
+	if err := r.checkChallenger(t); err != nil {
+		return err
+	}
+
+	// The epochs are read first, so that the promotion fails if a model is replaced after the user has reviewed it.
 	epochs, err := r.epochs(t)
 	if err != nil {
 		return err
@@ -32,6 +39,7 @@ func (r *run) promote() error {
 	if err := r.confirm("Let the challenger answer the calls for " + name + "?"); err != nil {
 		return err
 	}
+
 	kept, failed := r.keepBefore(versions.Promote)
 	if failed != nil { // the earlier model stays, so nothing is lost
 		r.warn(failed.Error())
@@ -39,11 +47,19 @@ func (r *run) promote() error {
 	if err := r.checkChallenger(t); err != nil { // the user may have taken long to answer
 		return err
 	}
-	empty := failed == nil && kept.Number == 0 && t.current.Versions.Keeps()
-	next := wanted.Trial{Noted: true, Epochs: [2]uint64{epochs[0].Number, epochs[1].Number}, Empty: empty, Answered: true, Version: kept.Number}
+
+	// The earlier model begins a trial of its own. If it keeps versions but has got none, it has learned nothing.
+	next := wanted.Trial{
+		Noted:    true,
+		Epochs:   [2]uint64{epochs[0].Number, epochs[1].Number},
+		Empty:    failed == nil && kept.Number == 0 && t.current.Versions.Keeps(),
+		Answered: true,
+		Version:  kept.Number,
+	}
 	if err := r.recordPromotion(t, next); err != nil {
 		return err
 	}
+
 	if err := r.awaitProxies(); err != nil {
 		return err
 	}
@@ -52,7 +68,7 @@ func (r *run) promote() error {
 	return nil
 }
 
-// epochs returns those of both models, by wanted.Side.
+// epochs returns the present epochs of both models, indexed by wanted.Side.
 func (r *run) epochs(t trial) (epochs [2]manifest.Epoch, err error) {
 	for side, cluster := range wanted.Clusters(t.Name) {
 		now, err := manifest.Store{Coordinator: r.c, Type: t.Type, Name: cluster}.Read(r.ctx)
@@ -66,21 +82,29 @@ func (r *run) epochs(t trial) (epochs [2]manifest.Epoch, err error) {
 
 // diverged reports whether the current model has been replaced or cleared during the trial, and the challenger has not
 // followed. A promotion would undo that.
+//
+// Each replacement begins an epoch whose number is its time, so the higher of two numbers is the later replacement.
 func (t trial) diverged(epochs [2]manifest.Epoch) bool {
 	before, side := t.challenger.Trial, wanted.Side(t.Current)
 	current, challenger := epochs[side], epochs[1-side]
-	own, other := t.current.Loaded, t.challenger.Loaded
-	switch {
-	case !before.Noted || current.Number == before.Epochs[side]:
-		return false
-	case challenger.Number == before.Epochs[1-side]:
-		return true
-	case current.Cause == manifest.Clear:
-		return challenger.Cause != manifest.Clear && challenger.Number < current.Number
-	case own != nil && other != nil && own.File == other.File && own.Epoch == current.Number: // one backup has replaced both
+	currentReplaced := current.Number != before.Epochs[side]
+	challengerReplaced := challenger.Number != before.Epochs[1-side]
+	if !before.Noted || !currentReplaced { // without the epochs at the start of the trial, nothing is known
 		return false
 	}
-	return challenger.Number < current.Number
+	if !challengerReplaced {
+		return true
+	}
+
+	// Both were replaced. One command can have done that in either order: a clear, or the load of one backup.
+	replacedLast := challenger.Number < current.Number
+	if current.Cause == manifest.Clear {
+		return replacedLast && challenger.Cause != manifest.Clear
+	}
+	own, other := t.current.Loaded, t.challenger.Loaded
+	sameFile := own != nil && other != nil && own.File == other.File
+	loadedTogether := sameFile && own.Epoch == current.Number
+	return replacedLast && !loadedTogether
 }
 
 // reviewChallenger prints the verdict and what the challenger lacks. It returns an error if a promotion would undo
@@ -94,19 +118,19 @@ func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch) error {
 		r.printf("%s", c.verdict())
 	}
 	r.printf("%s", c.failures())
+
 	gap, err := r.gap(t)
 	if err != nil { // the current model may be why the user promotes the other one
 		r.warn("it is not known what the challenger lacks: " + err.Error())
 	}
 	r.printf("%s", gap.text(t))
-
 	if len(gap.rows) > 0 {
 		r.warn(fmt.Sprintf("a promotion loses %d of the %d rows of %s", len(gap.rows), gap.allRows, t.Name))
 	}
+
 	if !t.diverged(epochs) {
 		return nil
 	}
-
 	harm := fmt.Sprintf("%s was rolled back, loaded or emptied during the trial and its challenger was not, so a promotion undoes that", t.Name)
 	if r.cli.Bool("force") {
 		r.warn(harm)
@@ -117,17 +141,26 @@ func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch) error {
 
 // recordPromotion exchanges the roles, unless a model has changed since the user has seen it.
 func (r *run) recordPromotion(t trial, next wanted.Trial) error {
+	// Change calls the function again after a conflict, in which the earlier write may have succeeded.
 	sent := false
 	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
 		current, challenger := record.Models[t.Current], record.Models[t.Challenger]
-		switch {
-		case current.ID != t.current.ID || challenger.ID != t.challenger.ID || current.Deleted || challenger.Deleted:
-			return replace.ErrOvertaken
-		case !challenger.Challenger && sent:
-			return nil
-		case !challenger.Challenger || !challenger.Receives || replace.Settled(t.Name, challenger) != nil || current.Source != nil:
+		sameModels := current.ID == t.current.ID && challenger.ID == t.challenger.ID
+		if !sameModels || current.Deleted || challenger.Deleted {
 			return replace.ErrOvertaken
 		}
+
+		// Exchanging the roles twice would undo the promotion.
+		promoted := !challenger.Challenger
+		if promoted && sent {
+			return nil
+		}
+		beingReplaced := replace.Settled(t.Name, challenger) != nil || current.Source != nil
+		if promoted || !challenger.Receives || beingReplaced {
+			return replace.ErrOvertaken
+		}
+
+		// A replacement that has already ended shows only in the manifests.
 		epochs, err := r.epochs(t)
 		if err != nil {
 			return err
@@ -135,6 +168,7 @@ func (r *run) recordPromotion(t trial, next wanted.Trial) error {
 		if epochs[0].Number != next.Epochs[0] || epochs[1].Number != next.Epochs[1] {
 			return replace.ErrOvertaken
 		}
+
 		sent = true
 		record.Promote(t.Challenger)
 		record.NotePromotion(t.Challenger, next, time.Now())
@@ -146,10 +180,15 @@ func (r *run) recordPromotion(t trial, next wanted.Trial) error {
 func (r *run) checkChallenger(t trial) error {
 	all, err := diagnosis.Observe(r.ctx, r.c, r.network, t.Name)
 	for _, o := range all {
-		if state := o.State(); o.Model.ID == t.challenger.ID && (state != diagnosis.Ready || !o.Model.Receives) {
-			if state == diagnosis.Ready {
-				state = "it is starting"
-			}
+		if o.Model.ID != t.challenger.ID {
+			continue
+		}
+
+		state := o.State()
+		if state == diagnosis.Ready && !o.Model.Receives { // it gets no copies of the updates yet
+			state = "it is starting"
+		}
+		if state != diagnosis.Ready {
 			return errors.New("nothing was changed, because the challenger of " + t.Name + " is not ready: " + activity.Visible(state, 1000))
 		}
 	}
