@@ -9,20 +9,25 @@ import (
 // The predictors that are compared.
 const (
 	byModel    = iota
-	byUsual    // the most frequent label, or the mean
-	byPrevious // label or target
+	byUsual    // always answers the most frequent label, or the mean target
+	byPrevious // repeats the previous example's label or target
 	predictors
 )
 
 // baselines compares a model with the trivial predictors, and says on how many answers its figures rest.
 type baselines struct {
-	compared      float64             // examples that all predictors have answered
-	first, second [predictors]float64 // over these, as in sums
-	unanswered    float64             // examples for which the model had no answer
-	// answered is the number of the other examples, and weights the sum of the sizes of their strata.
-	answered, weights float64
+	// compared counts the examples that all predictors have answered. For each predictor, first and second have
+	// the same terms as in the type sums, but only for these examples, so that their means are comparable.
+	compared      float64
+	first, second [predictors]float64
 
-	trials trialSums // of a bandit, which has nothing else
+	// Each example is either answered or unanswered by the model. weights adds up the size of each answered example's
+	// stratum, so it equals answered unless some were sampled.
+	answered, unanswered float64
+	weights              float64
+
+	// A bandit sets only this field.
+	trials trialSums
 }
 
 // count counts an example from a stratum of some size.
@@ -35,7 +40,8 @@ func (b *baselines) count(answered bool, weight int32) {
 	b.weights += float64(weight)
 }
 
-// sampleSize returns the effective number of answers, by Kish's formula.
+// sampleSize returns the effective number of answers, by Kish's formula: (Σw)² / Σw² for the sizes w of the strata.
+// A stratum adds 1 to answered and w to weights for each of its w examples.
 func (b *baselines) sampleSize() float64 { return b.answered * b.answered / max(b.weights, 1) }
 
 func (b *baselines) add(o *baselines) {
@@ -50,7 +56,7 @@ func (b *baselines) add(o *baselines) {
 	}
 }
 
-// keys returns those of the means of the first and second sums in the field baselines.
+// keys returns the keys in the field baselines for the means of the first and the second sums, indexed by predictor.
 func (k kind) keys() (first, second []string) {
 	if k == answers {
 		return []string{"model_accuracy", "most_frequent_accuracy", "previous_accuracy"}, nil
@@ -68,6 +74,7 @@ func (k kind) appendBaselines(out []byte, b *baselines) []byte {
 	if b.compared > 0 {
 		first, second = k.keys()
 	}
+
 	out = mpack.AppendMapHeader(out, 3+len(first)+len(second))
 	put := func(key string, x float64) { out = mpack.AppendFloat64(mpack.AppendRaw(out, key), x) }
 	put("compared", b.compared)
@@ -82,7 +89,7 @@ func (k kind) appendBaselines(out []byte, b *baselines) []byte {
 	return out
 }
 
-// readBaselines reads the field baselines of a part with some examples.
+// readBaselines reverses appendBaselines, so that a proxy can add up sums instead of means. examples is the size of the part.
 func (k kind) readBaselines(d *mpack.Decoder, examples uint64) baselines {
 	field := map[string]float64{}
 	for n := d.Map(); n > 0 && d.Err() == nil; n-- {
@@ -98,6 +105,7 @@ func (k kind) readBaselines(d *mpack.Decoder, examples uint64) baselines {
 	if size := field["sample_size"]; size > 0 {
 		b.weights = b.answered * b.answered / size
 	}
+
 	first, second := k.keys()
 	for i, key := range first {
 		b.first[i] = field[key] * b.compared

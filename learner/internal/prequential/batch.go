@@ -20,24 +20,37 @@ type Evaluation[H any] interface {
 }
 
 // Batch holds the answers to the examples of a call, which the model gives before it learns any of them.
-// The examples are divided into strata of successive ones. One random example of each is answered, and its
-// outcome counts for the whole stratum.
+//
+// Answering all examples of a large call would take too long. So they are divided into strata of successive ones. One random
+// example of each is answered, and that answer counts for the whole stratum. A batch has three phases:
+//
+//  1. Evaluation.Plan chooses the strata.
+//  2. Ask lets the model answer one example of each. Nothing is recorded yet, so a shared lock suffices.
+//  3. Evaluation.Learned is called for each learned example, and records the answer of its stratum.
 type Batch struct {
-	sampler  *sampler
-	guess    Guess
-	strata   []stratum
-	asked    *stratum // the one that is being answered
-	next     int      // the stratum that is being recorded
-	recorded int      // examples of that stratum
+	sampler *sampler
+	guess   Guess // what the baselines answered at the start of the call; they must not see its examples either
+	strata  []stratum
+
+	// asked is the stratum that the model is answering in the second phase.
+	asked *stratum
+
+	// In the third phase, all strata before the index next are recorded. recorded counts the examples that have been
+	// recorded for strata[next], and is less than its size.
+	next     int
+	recorded int
 }
 
+// stratum is a run of successive examples, with the answer to one of them.
 type stratum struct {
-	example, size int
-	held          bool // whether there is an outcome
+	example int  // the index in the call of the example that is answered
+	size    int  // how many examples the answer counts for
+	held    bool // whether the model has answered; otherwise the fields below are not set
 
-	label    []byte // of a classifier, like the next
+	// A classifier sets the right label and its answer. A regression sets the residual.
+	label    []byte
 	answer   Answer
-	residual residual // of a regression
+	residual residual
 }
 
 // Examples yields the indexes of the examples to answer, in ascending order.
@@ -56,6 +69,7 @@ func (b *Batch) Ask(answer func(example int) error) error {
 	if b.sampler.slow && len(b.strata) > 0 {
 		defer b.sampler.charge(b.sampler.now())
 	}
+
 	for i := range b.strata {
 		b.asked = &b.strata[i]
 		if err := answer(b.asked.example); err != nil {
@@ -65,24 +79,28 @@ func (b *Batch) Ask(answer func(example int) error) error {
 	return nil
 }
 
-// advance returns the stratum of the next example to record, or nil if that has no outcome. Once for each
-// stratum, it also returns one for the drift detector. These are spread over the whole batch, so that a
-// sorted call does not look like a change.
+// advance returns the stratum of the next example to record, or nil if that has no answer. At the end of each
+// stratum, it also returns one for the drift detector, which must see each answer only about once.
 func (b *Batch) advance() (recorded, watched *stratum) {
 	if b == nil || b.next == len(b.strata) {
 		return nil, nil
 	}
+
 	recorded = &b.strata[b.next]
 	b.recorded++
 	if b.recorded == recorded.size {
+		// Multiples of the golden ratio are spread evenly over the batch. In their own order, the answers to a sorted
+		// call would look like a drift.
 		const goldenRatio = 0x9e3779b97f4a7c15
 		i, _ := bits.Mul64(uint64(b.next)*goldenRatio, uint64(len(b.strata)))
 		if b.strata[i].held {
 			watched = &b.strata[i]
 		}
+
 		b.next++
 		b.recorded = 0
 	}
+
 	if !recorded.held {
 		return nil, nil
 	}
@@ -96,6 +114,8 @@ func Batched(call *engine.Call, b *Batch) bool {
 	if b == nil && !call.Repeated() {
 		return false
 	}
-	_, err := call.Number(func() (uint64, error) { return 1, nil }) // other records lack the number
+
+	// A live call with a batch journals a number. A replay reads it, and fails to if the call had no batch.
+	_, err := call.Number(func() (uint64, error) { return 1, nil })
 	return err == nil
 }

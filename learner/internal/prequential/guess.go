@@ -8,7 +8,7 @@ import (
 
 // Guess is what the trivial baselines answer at some time. The zero value is no answer.
 type Guess struct {
-	known bool
+	known bool // whether the baselines have seen an example; otherwise the other fields mean nothing
 	// usual is the most frequent label or the mean target. Labels are represented by their codes.
 	usual, previous float64
 }

@@ -8,11 +8,11 @@ import (
 
 // This file follows the labels that a classifier learns, for the baselines and for label shifts.
 
-// history is what the labels so far have been.
+// history summarizes the labels that the model has learned.
 type history struct {
-	guess    Guess
-	examples []uint64 // by the label's number
-	most     uint64   // of these
+	guess    Guess    // what the baselines answer next
+	examples []uint64 // how many each label has, indexed by its number
+	most     uint64   // the maximum of examples; guess.usual is the label that has reached it first
 	shares   shares
 }
 
@@ -37,15 +37,17 @@ func (a *Answers) follow(label []byte) {
 	first := !h.guess.known
 	h.guess.known = true
 	a.SetPrevious(label)
-	if first && a.appendCounts != nil {
+	if first && a.appendCounts != nil { // the model's counts already include this label
 		a.recall()
 		return
 	}
+
 	number := numberOf(a, label)
 	if number == noLabel {
 		return
 	}
-	h.count(number, h.guess.previous, 1)
+	h.count(number, h.guess.previous, 1) // which is the code of this label by now
+
 	if s := h.shares.add(number, a.now); s != nil {
 		a.shifts++
 		a.curve.markShift(s.began)

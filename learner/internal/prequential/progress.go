@@ -1,6 +1,13 @@
 // Package prequential evaluates a model by the answers that it gives before it learns the examples.
 // Package evaluation exports the released part of it.
 //
+// There is one type for each kind of answer: Answers for labels, Values for estimates, Rewards for a bandit's choices and
+// Rankings for recommendations. Each has totals, windows of the latest examples, and a curve. A proxy adds up the evaluations
+// of its servers with Merge.
+//
+// An evaluation must show what a client would have seen. A client gets no answers in the middle of a call, so the examples of
+// one call are all answered before any is learned; see Batch.
+//
 // Methods need the model's lock: exclusive to record something, shared to read. A nil pointer is an
 // evaluation that is off.
 package prequential
@@ -18,24 +25,27 @@ import (
 // ErrOff is the error of get_evaluation if evaluation is off.
 var ErrOff error = outcome.NotEvaluated
 
-// The latest examples for which there are figures of their own.
+// The sizes of the two windows of the latest examples.
 const (
 	few  = 500
 	many = 5000
 )
 
-// largest is the largest number that is added to a sum, so that all sums are
-// finite.
+// largest limits the terms of a sum, so that all sums stay finite.
 const largest = 1e280
 
-// sums are what several examples add up to. Their meaning depends on the kind
-// of the evaluation: right answers and losses, errors and their squares, or only
-// rewards.
+// sums are what several examples add up to. The terms depend on the kind of the evaluation:
+//
+//	          first               second
+//	Answers   1 if it was right   the log loss
+//	Values    the absolute error  its square
+//	Rewards   the reward          unused
+//	Rankings  the model's nDCG    that of recent popularity
 type sums struct {
 	examples      uint64
 	first, second float64
-	// blanks are the examples for which a regression had no answer. Their errors are in the sums only as long
-	// as there are no others, because a mean error of 0 would look perfect.
+	// blanks counts the examples for which a regression had no answer, so it never exceeds examples. first and second
+	// include their errors only while all examples are blank, because a mean error of 0 would look perfect.
 	blanks uint64
 }
 
@@ -44,9 +54,10 @@ func (s *sums) add(o sums) {
 	case s.blank() == o.blank():
 		s.first += o.first
 		s.second += o.second
-	case s.blank():
+	case s.blank(): // the first real errors replace those of the blanks
 		s.first, s.second = o.first, o.second
 	}
+
 	s.examples += o.examples
 	s.blanks += o.blanks
 }
@@ -71,19 +82,23 @@ func (s sums) mean(sum float64) float64 {
 
 // progress is what all kinds of evaluations have in common.
 type progress struct {
+	// These stay when the evaluation is cleared.
 	now       func() time.Time
-	log       *slog.Logger
-	predicted func(label string, value float64) // may be nil
-	version   func(time.Time) uint64            // as engine.Env.VersionBefore; may be nil
+	log       *slog.Logger                      // may be nil
+	predicted func(label string, value float64) // engine.Env.Predicted; may be nil
+	version   func(time.Time) uint64            // engine.Env.VersionBefore; may be nil
+	sampler   *sampler
+
+	// total and curve cover the same examples: all since the last clear.
 	total     sums
 	curve     curve
-	detector  detector
-	drifts    uint64
-	warned    time.Time
+	baselines baselines
 	mistakes  *mistakes
-	baselines baselines // of all examples
-	sampler   *sampler
 	weight    int // the size of the latest example's stratum
+
+	detector detector
+	drifts   uint64    // how often the detector has found that the answers have become worse
+	warned   time.Time // when a drift was last logged
 }
 
 func newProgress(env engine.Env) progress {
@@ -97,17 +112,18 @@ func (p *progress) add(one sums) {
 	p.curve.add(one, p.now)
 }
 
-// detect records how bad the answer to the latest example was, from 0 to 1, or
-// less if that is not known. It returns how that changed if the answers have become
-// worse.
+// detect records how bad the answer to the latest example was, from 0 to 1. A negative badness is unknown, and is ignored.
+// It returns a change only if the answers have become worse, which is called a drift.
 func (p *progress) detect(badness float64) *change {
 	if badness < 0 {
 		return nil
 	}
+
 	change := p.detector.add(badness)
 	if change == nil || change.after <= change.before {
 		return nil
 	}
+
 	p.drifts++
 	p.curve.mark()
 	return change
@@ -120,6 +136,7 @@ func (p *progress) warn(latest int, format string, figures ...any) {
 		return
 	}
 	p.warned = at
+
 	// The detector knows only roughly where the change has begun.
 	p.warnSince(p.curve.when(uint64(latest/2), at), fmt.Sprintf(format, figures...))
 }
@@ -156,7 +173,8 @@ func (k kind) handler(on bool, report func() *result) engine.Handler {
 	}
 }
 
-// recentWindow returns the number of examples that metrics cover. A sample of few would be too noisy for alerts.
+// recentWindow returns the number of examples that metrics cover. It grows with the size of the strata, because the short window
+// would otherwise rest on a handful of answers, which is too noisy for alerts.
 func (p *progress) recentWindow() int { return min(few*p.weight, many) }
 
 // quality returns the figures that all engines have.

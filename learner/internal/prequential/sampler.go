@@ -9,12 +9,12 @@ import (
 // Answering an example costs a fifth to two thirds as much as learning it. A token bucket limits these answers, so
 // that all examples are answered unless they arrive in bulk.
 const (
-	burst      = 5000 // answers
-	perSecond  = 500
-	perExample = 1.0 / 50
+	burst      = 5000     // the size of the bucket; an answer takes one token
+	perSecond  = 500      // the tokens that time adds
+	perExample = 1.0 / 50 // the tokens that each example adds, so the sample grows with the load
 )
 
-// slowSample is the largest sample of a slow method.
+// slowSample is the most examples of one call that a slow method answers.
 const slowSample = 8
 
 // sampler chooses the examples of batches that are answered. It is safe for concurrent use.
@@ -24,15 +24,16 @@ type sampler struct {
 
 	mu     sync.Mutex
 	random rand.PCG
-	spent  float64   // tokens
+	spent  float64   // the tokens that the bucket lacks, from 0 to burst; so it begins full
 	filled time.Time // when tokens were added last
 	budget Budget    // replaces the tokens if the method is slow
 }
 
-// plan begins a batch of n examples.
+// plan begins a batch of n examples. It divides them into one stratum for each allowed answer, of nearly equal sizes.
 func (s *sampler) plan(b *Batch, n int, guess Guess) {
 	clear(b.strata) // labels refer to the memory of a call
 	*b = Batch{sampler: s, guess: guess, strata: b.strata[:0]}
+
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	from := 0
@@ -40,7 +41,10 @@ func (s *sampler) plan(b *Batch, n int, guess Guess) {
 		size := (n - from) / left
 		example := from + int(s.random.Uint64()%uint64(size))
 		from += size
-		if s.slow { // most calls have no sample, so only answers count
+
+		// Most calls of a slow method have no sample at all. An answer that counted for a whole stratum would give the
+		// few others too much weight.
+		if s.slow {
 			size = 1
 		}
 		b.strata = append(b.strata, stratum{example: example, size: size})
@@ -56,9 +60,12 @@ func (s *sampler) take(n int) int {
 		}
 		return min(n, slowSample)
 	}
+
 	earned := perExample*float64(n) + perSecond*max(now.Sub(s.filled).Seconds(), 0)
 	s.filled = now
 	s.spent = max(s.spent-earned, 0)
+
+	// Even an empty bucket allows one answer, so that each example belongs to a stratum.
 	answers := min(n, max(int(burst-s.spent), 1))
 	s.spent = min(s.spent+float64(answers), burst)
 	return answers

@@ -8,40 +8,48 @@ import (
 // shares detects a label shift: the share of a label among the latest examples is far above its usual one.
 // Where labels often come in bursts, only a burst that is much larger than the recent ones counts.
 type shares struct {
-	usual []float64 // faded counts by the label's number, including the latest examples
-	total float64   // their sum
-	tally []int     // memory for counting labels; all 0
+	// usual has the faded count of each label, indexed by its number, and total is their sum. The examples of the
+	// present windows are included with their full weight, so that a test can subtract them.
+	usual []float64
+	total float64
+	tally []int // memory of largestJump, as long as usual, and all 0 between calls
 
+	// latest is a ring with the labels of the latest examples. The next one goes to seen % remembered. Reading the clock is
+	// slow, so times has only the time of every timeEvery-th example.
 	seen   int
-	latest [remembered]uint32                // a ring of labels
-	times  [remembered / timeEvery]time.Time // of some of them
-	peak   float64                           // the largest rise of a share so far, faded
-	label  uint32                            // of the last shift that was reported
-	until  int                               // the value of seen before which a jump of that label continues it
+	latest [remembered]uint32
+	times  [remembered / timeEvery]time.Time
+
+	// peak is the largest rise of a share so far. It fades, so that an old burst does not hide shifts forever.
+	peak float64
+
+	// label is that of the last reported shift. While seen is below until, another jump of it continues that shift.
+	label uint32
+	until int
 }
 
 const (
 	// The short window finds runs, and the long one smaller jumps. Each is tested when it has only new examples.
 	shortWindow = 48
 	longWindow  = 5 * shortWindow
-	remembered  = 3 * longWindow // examples, among which a shift has begun
-	timeEvery   = 16             // examples
+	remembered  = 3 * longWindow // the examples in which the beginning of a shift is sought; no window wraps around them
+	timeEvery   = 16             // the examples between two readings of the clock
 
-	leastUsual    = 200    // examples before a window, for any test
-	usualExamples = 10_000 // to which the counts fade
-	leastJump     = 0.2    // of a share
+	leastUsual    = 200    // a window is tested only if this many examples came before it
+	usualExamples = 10_000 // the total to which the counts fade
+	leastJump     = 0.2    // the smallest rise of a share that counts
 	// leastEvidence is a log likelihood ratio. A stationary stream exceeds it in about one window of 10^10.
 	leastEvidence = 20
-	peakHalfLife  = 4000 // examples
+	peakHalfLife  = 4000 // the examples after which the peak has halved
 	abovePeak     = 1.5  // the factor by which a shift exceeds the recent bursts
 )
 
 // shift is a jump of a label's share.
 type shift struct {
 	label         uint32
-	before, after float64 // shares
-	examples      int     // of the window
-	evidence      float64
+	before, after float64 // the label's shares before and in the window
+	examples      int     // the size of the window
+	evidence      float64 // a log likelihood ratio
 	began         time.Time
 }
 
@@ -55,7 +63,7 @@ func (s *shares) count(label uint32, examples float64) {
 	s.total += examples
 }
 
-// fade scales the counts down if they are large. No window may be open.
+// fade scales the counts down if they are large. It may only be called between long windows, whose examples need their full weight.
 func (s *shares) fade() {
 	if s.total < 2*usualExamples {
 		return
@@ -78,6 +86,8 @@ func (s *shares) add(label uint32, now func() time.Time) *shift {
 	if s.seen%shortWindow != 0 {
 		return nil
 	}
+
+	// Test the windows that end here.
 	s.peak *= 1 - math.Ln2*shortWindow/peakHalfLife
 	jump := s.largestJump(s.latest[at+1-shortWindow : at+1])
 	if s.seen%longWindow == 0 {
@@ -86,6 +96,7 @@ func (s *shares) add(label uint32, now func() time.Time) *shift {
 		}
 		s.fade()
 	}
+
 	if jump.evidence < leastEvidence || !s.isNews(jump) {
 		return nil
 	}
@@ -98,6 +109,7 @@ func (s *shares) isNews(jump shift) bool {
 	rise := jump.after - jump.before
 	unusual := rise > abovePeak*s.peak
 	s.peak = max(s.peak, rise)
+
 	continues := s.seen < s.until && jump.label == s.label
 	if continues || unusual {
 		s.label = jump.label
@@ -113,19 +125,23 @@ func (s *shares) largestJump(window []uint32) (largest shift) {
 	if earlier < leastUsual {
 		return largest
 	}
+
 	for _, label := range window {
 		s.tally[label]++
 	}
 	for _, label := range window {
 		count := float64(s.tally[label])
-		s.tally[label] = 0
+		s.tally[label] = 0 // which also skips the label's later examples
 		if count < leastJump*size {
 			continue
 		}
+
 		jump := shift{label: label, before: max(s.usual[label]-count, 0) / earlier, after: count / size, examples: len(window)}
 		if jump.after-jump.before < leastJump {
 			continue
 		}
+
+		// The evidence is how much better two separate shares explain the counts than a common one.
 		jump.evidence = s.total*entropy(s.usual[label]/s.total) - earlier*entropy(jump.before) - size*entropy(jump.after)
 		if jump.evidence > largest.evidence {
 			largest = jump

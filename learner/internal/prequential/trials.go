@@ -16,7 +16,7 @@ const (
 	Replayed               // unknown, because a journal records both alike
 )
 
-// Trial is the outcome of a choice.
+// Trial is a choice of an arm with its reward.
 type Trial struct {
 	Reward float64
 	Origin Origin
