@@ -47,7 +47,10 @@ func (l *Log) HoldOut(share float64, repeats bool) Holdout {
 	learned, held := SetOf(all[:cut]), SetOf(all[cut:])
 	testable := func(r Rating) bool {
 		own := learned[r.User]
-		return own != nil && held[r.User][r.Item] > 0 && (repeats || own[r.Item] == 0)
+		knownUser := own != nil
+		liked := held[r.User][r.Item] > 0
+		recommendable := repeats || own[r.Item] == 0
+		return knownUser && liked && recommendable
 	}
 	if !slices.ContainsFunc(all[cut:], testable) {
 		return Holdout{l.holdOutRandom(share), "the last rows have no further item of an earlier user"}

@@ -82,6 +82,7 @@ func valueOf(row dataset.Row, column int) *dataset.Value {
 // log, and so does a column of times, by which that is sorted.
 func (r *Reader) Logs(limit int, f func(Log) error) error {
 	sorts := r.Columns.Time != ""
+	inParts := limit > 0 && !sorts
 	var all []Rating
 	for row, err := range r.All {
 		if err != nil {
@@ -90,7 +91,7 @@ func (r *Reader) Logs(limit int, f func(Log) error) error {
 		if err := r.Add(row, &all); err != nil {
 			return fmt.Errorf("%s: %s: %w", r.Table.Name, r.Where(row.Line), err)
 		}
-		if !sorts && limit > 0 && (len(all) == limit || r.Waits()) {
+		if inParts && (len(all) == limit || r.Waits()) {
 			if err := f(logOf(all)); err != nil {
 				return err
 			}
