@@ -16,7 +16,7 @@ const (
 
 	burstPace      = 0.2  // of the network, and of a classifier's linear model
 	burstStackPace = 0.03 // unless the stack learns from earlier opinions, which the burst has not influenced
-	rehearsals     = 3    // for each row of a burst or a trial
+	rehearsals     = 3    // for each row of a burst or a probation
 	newLabelRows   = 100  // the first examples of a label, which are learned at full pace
 	shortRun       = 8    // rows of one label
 
@@ -43,7 +43,7 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		x.opinions = &s.opinions // earlier ones cannot show which expert has learned the wave
 	}
 
-	selected := x.order == burst.Burst // by the outcome
+	selected := x.order == burst.Burst // by the label or target
 	if m.inUpload(x) && (row.Bulk || x.order != burst.Series && m.upload.rows >= bulkRows) {
 		x.order = burst.Burst
 	}
@@ -52,12 +52,12 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		return
 	}
 	// Shapes stay as they are while the weights could not be refitted to others.
-	x.outcome.Atypical = m.warmUp > 0 || m.refitted > refitBudget
+	x.feedback.Atypical = m.warmUp > 0 || m.refitted > refitBudget
 	if opinions == &s.opinions {
 		x.stackPace = burstStackPace
 	}
 	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
-	if m.surprise.trial > 0 && !x.inRun { // it must show what the experts can learn
+	if m.surprise.probation > 0 && !x.inRun { // it must show what the experts can learn
 		return
 	}
 	if m.regression && row.Bulk && m.warmUp == 0 {

@@ -10,50 +10,50 @@ import (
 )
 
 // A model forgets earlier rows only if new ones contradict them. A sudden rise of the loss does not prove that,
-// because a new group of rows causes one, too. It begins a trial, in which the experts learn new and earlier rows
+// because a new group of rows causes one, too. It begins a probation, in which the experts learn new and earlier rows
 // together. The rows contradict each other if the loss stays high, and both have the same kinds of inputs,
 // possibly in other units.
 
-// watchLoss forgets the earlier rows if a row ends a trial that shows a contradiction.
+// watchLoss forgets the earlier rows if a row ends a probation that shows a contradiction.
 func (m *Model) watchLoss(x *example) {
 	if m.surprise.add(x.truth.Label, x.surprise, m.regression) && m.contradicted() {
 		m.forget()
 	}
-	if m.surprise.trial > 0 {
-		m.tried.offer(x.Encoded, x.truth, x.random)
+	if m.surprise.probation > 0 {
+		m.probed.offer(x.Encoded, x.truth, x.random)
 	} else {
-		m.tried = reservoir{}
+		m.probed = reservoir{}
 	}
 }
 
-// contradicted reports whether the rows of a trial, whose loss has stayed high, are like the earlier ones but for
-// their outcomes or their units.
+// contradicted reports whether the rows of a probation, whose loss has stayed high, are like the earlier ones but for
+// their labels, targets or units.
 func (m *Model) contradicted() bool {
-	tried, earlier := m.summarize(m.tried.rows, nil), m.summarize(m.beforeTrial(), nil)
-	if min(tried.loss.count, earlier.loss.count) < trialRows/4 {
+	probed, earlier := m.summarize(m.probed.rows, nil), m.summarize(m.beforeProbation(), nil)
+	if min(probed.loss.count, earlier.loss.count) < probationRows/4 {
 		return false
 	}
-	if !m.separable(tried, earlier) {
+	if !m.separable(probed, earlier) {
 		return true
 	}
-	converted := m.summarize(m.tried.rows, func(n *rows.Number) {
-		if from, to := tried.numbers[n.Key.Hash], earlier.numbers[n.Key.Hash]; from.variance() > 0 && from.differs(to) {
+	converted := m.summarize(m.probed.rows, func(n *rows.Number) {
+		if from, to := probed.numbers[n.Key.Hash], earlier.numbers[n.Key.Hash]; from.variance() > 0 && from.differs(to) {
 			n.X = to.mean + (n.X-from.mean)/math.Sqrt(from.variance())*math.Sqrt(to.variance())
 		}
 	})
-	return converted.loss.mean < tried.loss.mean/2 && !m.separable(converted, earlier)
+	return converted.loss.mean < probed.loss.mean/2 && !m.separable(converted, earlier)
 }
 
-// beforeTrial returns a sample of the reservoir without the rows of the trial.
-func (m *Model) beforeTrial() []keptRow {
-	return slices.DeleteFunc(slices.Collect(m.reservoir.sample(4*trialRows, 0)), func(x keptRow) bool {
-		return slices.ContainsFunc(m.tried.rows, func(y keptRow) bool { return x.Truth == y.Truth && bytes.Equal(x.datum, y.datum) })
+// beforeProbation returns a sample of the reservoir without the rows of the probation.
+func (m *Model) beforeProbation() []keptRow {
+	return slices.DeleteFunc(slices.Collect(m.reservoir.sample(4*probationRows, 0)), func(x keptRow) bool {
+		return slices.ContainsFunc(m.probed.rows, func(y keptRow) bool { return x.Truth == y.Truth && bytes.Equal(x.datum, y.datum) })
 	})
 }
 
 // summary describes some rows.
 type summary struct {
-	loss     moments            // of averaged weights, which a trial hardly changes
+	loss     moments            // of averaged weights, which a probation hardly changes
 	numbers  map[uint64]moments // by the hash of their key, without times
 	features map[uint32]moments // over the rows that have them
 	// familiarity is the mean logarithm of how many rows had each of a row's categories and words. It distinguishes
@@ -90,28 +90,28 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 	return all
 }
 
-// separable reports whether the inputs distinguish the rows of a trial from earlier ones. Times always do, so they do not count.
-func (m *Model) separable(tried, earlier *summary) bool {
-	if tried.familiarity.mean < earlier.familiarity.mean && tried.familiarity.differs(earlier.familiarity) {
+// separable reports whether the inputs distinguish the rows of a probation from earlier ones. Times always do, so they do not count.
+func (m *Model) separable(probed, earlier *summary) bool {
+	if probed.familiarity.mean < earlier.familiarity.mean && probed.familiarity.differs(earlier.familiarity) {
 		return true
 	}
-	for _, features := range []map[uint32]moments{tried.features, earlier.features} {
+	for _, features := range []map[uint32]moments{probed.features, earlier.features} {
 		for id := range features {
-			a, b := tried.features[id].padded(tried.loss.count), earlier.features[id].padded(earlier.loss.count)
+			a, b := probed.features[id].padded(probed.loss.count), earlier.features[id].padded(earlier.loss.count)
 			if a.differs(b) && !m.ofTime(id) {
 				return true
 			}
 		}
 	}
-	return m.narrower(tried, earlier)
+	return m.narrower(probed, earlier)
 }
 
-// narrower reports whether the rows of a trial are from only some of the groups: they have more categories and words
+// narrower reports whether the rows of a probation are from only some of the groups: they have more categories and words
 // in common with each other than with earlier rows.
-func (m *Model) narrower(tried, earlier *summary) bool {
+func (m *Model) narrower(probed, earlier *summary) bool {
 	const margin, chance = 0.4, 1.02 // features of a row, and a factor
 	var own, others float64
-	for id, x := range tried.features {
+	for id, x := range probed.features {
 		if m.linear.Count(id) == 0 || m.ofTime(id) {
 			continue
 		}
@@ -120,7 +120,7 @@ func (m *Model) narrower(tried, earlier *summary) bool {
 			own += x.count
 		}
 	}
-	return own/tried.loss.count > chance*others/earlier.loss.count+margin
+	return own/probed.loss.count > chance*others/earlier.loss.count+margin
 }
 
 // ofTime reports whether a feature is derived from a time.
@@ -133,15 +133,15 @@ func (m *Model) ofTime(id uint32) bool {
 	return false
 }
 
-// forget drops the rows before the trial, and most of what the stack has seen.
+// forget drops the rows before the probation, and most of what the stack has seen.
 func (m *Model) forget() {
 	m.stack.fade(0.05)
 	m.trend = trendExpert{}
-	m.reservoir = m.tried
+	m.reservoir = m.probed
 	m.surprise = surprise{aftermath: aftermathRows}
 	m.bursts.Start(nil)
 	m.warmUp = 0
 	if m.network != nil {
-		m.network.Forget(trialRows)
+		m.network.Forget(probationRows)
 	}
 }

@@ -15,7 +15,7 @@ import (
 type example struct {
 	*rows.Row
 	truth     deep.Truth // with the weight as a multiple of the usual one
-	outcome   shape.Outcome
+	feedback  shape.Feedback
 	surprise  float64 // the loss of the ablest expert, or -1 if it had no answer
 	random    uint64
 	priority  float32 // of its numbers in samples
@@ -38,7 +38,7 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 	x.random = layers.Scramble(print + uint64(m.rows()))
 	x.priority = shape.Priority(m.rows(), x.random)
 	x.sampled = x.random%crowdedSample == 0
-	x.outcome.Contradicted = m.surprise.aftermath > 0
+	x.feedback.Contradicted = m.surprise.aftermath > 0
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
 	if sum := &m.totals.all[weightsAt]; row.Weight != 1 || *sum != 0 {
 		*sum += math.Log(row.Weight)
@@ -59,7 +59,7 @@ func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 	if current && m.Labels() > 1 {
 		x.surprise = m.lossOf(s.ablest(), s, x.truth)
 		p := s.Probabilities()
-		x.outcome.Loss = brier(p, right)
+		x.feedback.Loss = brier(p, right)
 		if x.opinions != &s.opinions {
 			m.stack.blend(&x.opinions.answers, p)
 			deep.Softmax(p)
@@ -132,7 +132,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 	if t.Cuts() > 0 {
 		rank, bin = t.Place(y)
 		off := t.Score(y) - t.Raw.Score(s.Scores[0])
-		x.outcome.Loss = min(off*off, 2)
+		x.feedback.Loss = min(off*off, 2)
 		x.surprise = m.lossOf(s.ablest(), s, x.truth)
 	}
 	m.arrive(&x, s, classOf(rank))
@@ -140,7 +140,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 		m.fitValue(&x)
 		m.solveStack(&x)
 	}
-	if t.Follow(y, x.priority, bin, x.outcome) == shape.Moved {
+	if t.Follow(y, x.priority, bin, x.feedback) == shape.Moved {
 		m.misfit = true
 	}
 	if m.observe(&x, s) {
@@ -193,7 +193,7 @@ func (m *Model) finish(x *example, s *Scratch) {
 	}
 	if m.warmUp > 0 {
 		m.warmUp--
-	} else if x.order == burst.Burst || m.surprise.trial > 0 {
+	} else if x.order == burst.Burst || m.surprise.probation > 0 {
 		m.rehearse(rehearsals, x.random)
 	}
 	m.refit(x.order, x.random)

@@ -17,7 +17,7 @@ type local struct {
 	upload    upload
 	surprise  surprise
 	reservoir reservoir
-	tried     reservoir   // the rows of the current trial
+	probed    reservoir   // the rows of the current probation
 	warmUp    float64     // the rows that are left of warmUpRows
 	misfit    bool        // whether the weights have yet to be refitted to a shape that has moved
 	fitted    shape.Scale // that of the targets before the current burst, or at its last refit
@@ -32,7 +32,7 @@ func (l *local) numbers() []*float64 {
 func (l *local) deleteLabel(label int) {
 	l.bursts.Delete(label)
 	l.reservoir.erase(label)
-	l.tried.erase(label)
+	l.probed.erase(label)
 	if label < len(l.surprise.usual) {
 		l.surprise.usual[label] = usualLoss{}
 	}
@@ -46,7 +46,7 @@ type localPart struct{ *Model }
 // The members of the local part in checkpoints of release 1.4.0, and in later ones.
 const firstMembers, localMembers = 4, 10
 
-// Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the trial,
+// Pack appends [surprise, fingerprints, their counts, network, bursts, reservoir, rows of the probation,
 // category of the upload, misfit, numbers].
 func (m localPart) Pack(b []byte) []byte {
 	r := &m.repeats
@@ -57,7 +57,7 @@ func (m localPart) Pack(b []byte) []byte {
 	} else {
 		b = m.network.AppendState(b)
 	}
-	b = m.tried.append(m.reservoir.append(m.bursts.Append(b)))
+	b = m.probed.append(m.reservoir.append(m.bursts.Append(b)))
 	b = mpack.AppendUint(b, m.upload.category)
 	return flat.AppendFields(mpack.AppendBool(b, m.misfit), m.local.numbers())
 }
@@ -85,7 +85,7 @@ func (m localPart) Unpack(r *mpack.Reader, _ engine.Source) (commit func(), err 
 		known := func(label int) bool { return slices.Contains(m.context().Labels, label) }
 		l.bursts = burst.Read(d)
 		l.reservoir = readReservoir(d, known)
-		l.tried = readReservoir(d, known)
+		l.probed = readReservoir(d, known)
 		l.upload.category = d.Uint64()
 		l.misfit = d.Bool()
 		flat.ReadFields(d, l.numbers(), 1e200)

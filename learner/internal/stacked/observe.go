@@ -39,7 +39,7 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 			bin, placed = placed[0].bin, placed[1:]
 		}
 		if bin >= 0 && !n.Time {
-			change = max(change, m.effect(c, tracker.Follow(n.X, x.priority, bin, x.outcome)))
+			change = max(change, m.effect(c, tracker.Follow(n.X, x.priority, bin, x.feedback)))
 		} else {
 			change = max(change, m.effect(c, tracker.Add(n.X, x.priority)))
 		}
@@ -78,7 +78,7 @@ func (m *Model) observeCell(v *rows.Cell, x *example) shape.Change {
 		c.shortest, c.longest = min(c.shortest, float64(v.To-v.From)), max(c.longest, float64(v.To-v.From))
 		tracker := t.shape(c, v.Key.Name)
 		_, bin := tracker.Place(v.Length)
-		return tracker.Follow(v.Length, x.priority, min(bin, tracker.Cuts()), x.outcome)
+		return tracker.Follow(v.Length, x.priority, min(bin, tracker.Cuts()), x.feedback)
 	}
 	return shape.Unchanged
 }

@@ -6,7 +6,7 @@ import (
 )
 
 const (
-	trialRows = 128
+	probationRows = 128
 	// aftermathRows is for how many rows after a contradiction shapes may drop their earlier numbers.
 	aftermathRows = 1024
 )
@@ -17,8 +17,8 @@ type surprise struct {
 	usual  []usualLoss
 	lately float64 // the recent excess over the usual loss, as a multiple of the tolerance
 
-	trial     float64 // the rows that are left of it
-	excess    float64 // like lately, for the second half of the trial
+	probation float64 // the rows that are left of it
+	excess    float64 // like lately, for the second half of the probation
 	aftermath float64 // the rows that are left of it
 }
 
@@ -33,36 +33,36 @@ func (u usualLoss) excess(loss float64, regression bool) float64 {
 	return (loss - u.mean) / min(u.mean+0.15, most)
 }
 
-// add records the loss of a row, from 0 to 2. It reports whether a trial has ended with a high loss.
+// add records the loss of a row, from 0 to 2. It reports whether a probation has ended with a high loss.
 func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) {
 	const recentRows, usualRows = 50, 1000
 	for len(w.usual) <= label {
 		w.usual = append(w.usual, usualLoss{})
 	}
 	u := &w.usual[label]
-	if w.trial == 0 || u.rows < recentRows {
+	if w.probation == 0 || u.rows < recentRows {
 		u.rows = min(u.rows+1, usualRows)
 		u.mean += (loss - u.mean) / u.rows
 	}
 	excess := u.excess(loss, regression)
 	w.aftermath = max(w.aftermath-1, 0)
-	if w.trial == 0 {
+	if w.probation == 0 {
 		w.lately += (excess - w.lately) / recentRows
 		if w.lately > 1 {
-			w.trial = trialRows
+			w.probation = probationRows
 			w.lately, w.excess = 0, 0
 		}
 		return false
 	}
-	w.trial = max(w.trial-1, 0)
-	if w.trial < trialRows/2 {
-		w.excess += excess / (trialRows / 2)
+	w.probation = max(w.probation-1, 0)
+	if w.probation < probationRows/2 {
+		w.excess += excess / (probationRows / 2)
 	}
-	return w.trial == 0 && w.excess > 0.25
+	return w.probation == 0 && w.excess > 0.25
 }
 
 func (w *surprise) numbers() []*float64 {
-	return []*float64{&w.lately, &w.trial, &w.excess, &w.aftermath}
+	return []*float64{&w.lately, &w.probation, &w.excess, &w.aftermath}
 }
 
 // append appends [numbers, the rows and the mean loss of each label].

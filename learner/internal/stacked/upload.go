@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/rows"
 )
 
-// upload is a run of rows with the same category, such as one customer's. It is a burst even if its outcomes
+// upload is a run of rows with the same category, such as one customer's. It is a burst even if its labels or targets
 // are distributed as usual. Only one category is watched at a time, until a row lacks it.
 type upload struct {
 	category uint64 // its hash

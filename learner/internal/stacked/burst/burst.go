@@ -1,4 +1,4 @@
-// Package burst detects rows that were selected by their outcome, such as a backfill of frauds or an import of
+// Package burst detects rows that were selected by their label or target, such as a backfill of frauds or an import of
 // large flats. It is a CUSUM test (Page 1954) of the classes' recent shares against those that are expected.
 // A class is a label, or a range of targets. Classes are numbers from 0.
 package burst

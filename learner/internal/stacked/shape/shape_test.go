@@ -9,8 +9,8 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// feed gives n numbers to a tracker, with an outcome, and returns how often it has replaced its sample.
-func feed(t *Tracker, r *rand.Rand, rows *float64, n int, o Outcome, number func() float64) (restarts int) {
+// feed gives n numbers to a tracker, with some feedback, and returns how often it has replaced its sample.
+func feed(t *Tracker, r *rand.Rand, rows *float64, n int, o Feedback, number func() float64) (restarts int) {
 	before := t.generation
 	for range n {
 		x, bin := number(), 0
@@ -25,7 +25,7 @@ func feed(t *Tracker, r *rand.Rand, rows *float64, n int, o Outcome, number func
 func TestRanksAndFences(t *testing.T) {
 	var s Tracker
 	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
-	feed(&s, r, &rows, 5000, Outcome{}, func() float64 { return []float64{r.NormFloat64() + 37, r.NormFloat64() + 37, -999}[r.IntN(3)] })
+	feed(&s, r, &rows, 5000, Feedback{}, func() float64 { return []float64{r.NormFloat64() + 37, r.NormFloat64() + 37, -999}[r.IntN(3)] })
 	if math.Abs(s.Raw.Mean-37) > 0.2 || math.Abs(s.Raw.Deviation-1) > 0.2 || s.Low < 0 || s.Least < 30 {
 		t.Errorf("a frequent code has an influence: %+v from %v", s.Raw, s.Low)
 	}
@@ -42,8 +42,8 @@ func TestRanksAndFences(t *testing.T) {
 func TestRareTargetsAreNoOutliers(t *testing.T) {
 	s := Tracker{Targets: true}
 	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
-	feed(&s, r, &rows, 5000, Outcome{}, func() float64 { return map[bool]float64{true: 1e4, false: 10 + r.Float64()}[r.IntN(30) == 0] })
-	if feed(&s, r, &rows, 1, Outcome{}, func() float64 { return 1e30 }); s.Most != 1e4 || s.High > 1e10 {
+	feed(&s, r, &rows, 5000, Feedback{}, func() float64 { return map[bool]float64{true: 1e4, false: 10 + r.Float64()}[r.IntN(30) == 0] })
+	if feed(&s, r, &rows, 1, Feedback{}, func() float64 { return 1e30 }); s.Most != 1e4 || s.High > 1e10 {
 		t.Errorf("the largest target is %v, and the fence %v", s.Most, s.High)
 	}
 }
@@ -51,8 +51,8 @@ func TestRareTargetsAreNoOutliers(t *testing.T) {
 func TestConstantColumnVaries(t *testing.T) {
 	var s Tracker
 	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
-	feed(&s, r, &rows, 50000, Outcome{}, func() float64 { return 0 })
-	if feed(&s, r, &rows, 1, Outcome{}, func() float64 { return 1 }); s.Raw.Score(1) < 5 {
+	feed(&s, r, &rows, 50000, Feedback{}, func() float64 { return 0 })
+	if feed(&s, r, &rows, 1, Feedback{}, func() float64 { return 1 }); s.Raw.Score(1) < 5 {
 		t.Errorf("the first 1 has the score %v", s.Raw.Score(1))
 	}
 }
@@ -74,8 +74,8 @@ func TestRestarts(t *testing.T) {
 		var s Tracker
 		r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
 		usual := func() float64 { return 20 + 5*r.NormFloat64() }
-		restarts := feed(&s, r, &rows, 10000, Outcome{Loss: 0.1}, usual)
-		restarts += feed(&s, r, &rows, 5000, Outcome{Loss: test.loss, Contradicted: true}, func() float64 { return test.after(usual(), rows) })
+		restarts := feed(&s, r, &rows, 10000, Feedback{Loss: 0.1}, usual)
+		restarts += feed(&s, r, &rows, 5000, Feedback{Loss: test.loss, Contradicted: true}, func() float64 { return test.after(usual(), rows) })
 		if z := s.Raw.Score(test.after(25, rows)); restarts != test.restarts || restarts > 0 && math.Abs(z-1) > 0.15 {
 			t.Errorf("%s: %d restarts, and the score %v for one deviation", name, restarts, z)
 		}
@@ -87,8 +87,8 @@ func TestGroupsShareAShape(t *testing.T) {
 	for loss, want := range map[float64]float64{0.1: 0.05, 1: 0.5} {
 		var s Tracker
 		r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
-		feed(&s, r, &rows, 20000, Outcome{Loss: 0.1}, func() float64 { return 100 * r.Float64() })
-		feed(&s, r, &rows, 800, Outcome{Loss: loss}, func() float64 { return 99 + r.Float64() })
+		feed(&s, r, &rows, 20000, Feedback{Loss: 0.1}, func() float64 { return 100 * r.Float64() })
+		feed(&s, r, &rows, 800, Feedback{Loss: loss}, func() float64 { return 99 + r.Float64() })
 		if rank, _ := s.Place(99); math.Abs(1-rank-want) > 0.06 || s.Least > 1 {
 			t.Errorf("with the loss %v, the group has %.2f of the ranks, and the range begins at %v", loss, 1-rank, s.Least)
 		}
@@ -99,8 +99,8 @@ func TestFencesMoveForARareGroup(t *testing.T) {
 	for _, s := range []Tracker{{Targets: true}, {}} {
 		r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
 		usual := func() float64 { return 100 + 10*r.NormFloat64() }
-		feed(&s, r, &rows, 10000, Outcome{}, usual)
-		feed(&s, r, &rows, 20000, Outcome{}, func() float64 { return usual() * map[bool]float64{true: 100, false: 1}[r.IntN(25) == 0] })
+		feed(&s, r, &rows, 10000, Feedback{}, usual)
+		feed(&s, r, &rows, 20000, Feedback{}, func() float64 { return usual() * map[bool]float64{true: 100, false: 1}[r.IntN(25) == 0] })
 		if s.Most < 10000 {
 			t.Errorf("targets: %v; the range ends at %v, and the fence is at %v", s.Targets, s.Most, s.High)
 		}
@@ -125,11 +125,11 @@ func TestMix(t *testing.T) {
 		}
 	}
 	for i := range nodes {
-		feed(&nodes[i], r, &rows, 2000, Outcome{}, func() float64 { return float64(10*i) + r.Float64() })
+		feed(&nodes[i], r, &rows, 2000, Feedback{}, func() float64 { return float64(10*i) + r.Float64() })
 	}
 	mix(10.5)
-	feed(&nodes[1], r, &rows, 30000, Outcome{}, func() float64 { return float64(10*r.IntN(3)) + r.Float64() })
-	feed(&nodes[1], r, &rows, 1000, Outcome{Loss: 1, Contradicted: true}, func() float64 { return 1000 + r.Float64() })
+	feed(&nodes[1], r, &rows, 30000, Feedback{}, func() float64 { return float64(10*r.IntN(3)) + r.Float64() })
+	feed(&nodes[1], r, &rows, 1000, Feedback{Loss: 1, Contradicted: true}, func() float64 { return 1000 + r.Float64() })
 	mix(1000)
 
 	var loaded Tracker

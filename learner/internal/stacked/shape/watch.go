@@ -34,15 +34,15 @@ func (w *watch) restart() {
 	}
 }
 
-// Outcome is how a model has done on a row.
-type Outcome struct {
+// Feedback is how a model has done on a row.
+type Feedback struct {
 	Loss         float64 // of its answer, from 0 to 2
 	Contradicted bool    // whether recent rows have contradicted the earlier ones
 	Atypical     bool    // whether the row must not change a shape that has room for its number
 }
 
 // Follow is like Add for numbers that have a unit. bin is from Place.
-func (t *Tracker) Follow(x float64, priority float32, bin int, o Outcome) Change {
+func (t *Tracker) Follow(x float64, priority float32, bin int, o Feedback) Change {
 	if o.Atypical && t.built >= window && t.used > 1 && !t.outside(x) {
 		t.record(x, priority)
 		return Unchanged
