@@ -19,6 +19,7 @@ func (m *Model) watchLoss(x *example) {
 	if m.surprise.add(x.truth.Label, x.surprise, m.regression) && m.contradicted() {
 		m.forget()
 	}
+
 	if m.surprise.probation > 0 {
 		m.probed.offer(x.Encoded, x.truth, x.random)
 	} else {
@@ -29,13 +30,18 @@ func (m *Model) watchLoss(x *example) {
 // contradicted reports whether the rows of a probation, whose loss has stayed high, are like the earlier ones but for
 // their labels, targets or units.
 func (m *Model) contradicted() bool {
-	probed, earlier := m.summarize(m.probed.rows, nil), m.summarize(m.beforeProbation(), nil)
-	if min(probed.loss.count, earlier.loss.count) < probationRows/4 {
+	probed := m.summarize(m.probed.rows, nil)
+	earlier := m.summarize(m.beforeProbation(), nil)
+	if min(probed.loss.count, earlier.loss.count) < probationRows/4 { // too few rows prove nothing
 		return false
 	}
+
+	// If the inputs cannot distinguish the two, no model can fit both.
 	if !m.separable(probed, earlier) {
 		return true
 	}
+
+	// Otherwise, they are a new group, unless the earlier units make them look and behave like the earlier rows.
 	converted := m.summarize(m.probed.rows, func(n *rows.Number) {
 		if from, to := probed.numbers[n.Key.Hash], earlier.numbers[n.Key.Hash]; from.variance() > 0 && from.differs(to) {
 			n.X = to.mean + (n.X-from.mean)/math.Sqrt(from.variance())*math.Sqrt(to.variance())
@@ -53,9 +59,12 @@ func (m *Model) beforeProbation() []keptRow {
 
 // summary describes some rows.
 type summary struct {
-	loss     moments            // of averaged weights, which a probation hardly changes
-	numbers  map[uint64]moments // by the hash of their key, without times
-	features map[uint32]moments // over the rows that have them
+	// loss is that of the averaged weights, which a probation hardly changes. Its count is the number of rows.
+	loss moments
+	// numbers describes each column of numbers except times, by the hash of its key.
+	numbers map[uint64]moments
+	// features describes the values of each feature, in the rows that have it.
+	features map[uint32]moments
 	// familiarity is the mean logarithm of how many rows had each of a row's categories and words. It distinguishes
 	// many new groups, of which none is frequent.
 	familiarity moments
@@ -73,6 +82,7 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 				numbers[n.Key.Hash] = append(numbers[n.Key.Hash], n.X)
 			}
 		}
+
 		v := &s.features.vectors[0]
 		var counts moments
 		for i, id := range v.IDs {
@@ -83,6 +93,7 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 		}
 		all.familiarity = all.familiarity.with(counts.mean)
 	}
+
 	for key, values := range numbers {
 		all.numbers[key] = trimmed(values)
 	}
@@ -92,9 +103,12 @@ func (m *Model) summarize(list []keptRow, convert func(*rows.Number)) *summary {
 
 // separable reports whether the inputs distinguish the rows of a probation from earlier ones. Times always do, so they do not count.
 func (m *Model) separable(probed, earlier *summary) bool {
+	// Their categories and words can be rarer.
 	if probed.familiarity.mean < earlier.familiarity.mean && probed.familiarity.differs(earlier.familiarity) {
 		return true
 	}
+
+	// A single feature can have other values. A row without it counts as 0.
 	for _, features := range []map[uint32]moments{probed.features, earlier.features} {
 		for id := range features {
 			a, b := probed.features[id].padded(probed.loss.count), earlier.features[id].padded(earlier.loss.count)
@@ -103,6 +117,7 @@ func (m *Model) separable(probed, earlier *summary) bool {
 			}
 		}
 	}
+
 	return m.narrower(probed, earlier)
 }
 

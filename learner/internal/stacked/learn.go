@@ -18,16 +18,19 @@ type example struct {
 	feedback  shape.Feedback
 	surprise  float64 // the loss of the ablest expert, or -1 if it had no answer
 	random    uint64
-	priority  float32 // of its numbers in samples
+	priority  float32 // decides whether its numbers enter the samples of their columns
 	sampled   bool    // whether its values count as frequent ones in crowded columns
 	duplicate bool    // whether the experts have learned the same values before
 	repeated  bool    // whether it belongs to a further pass over the same rows
 
 	// These follow from how it has arrived.
-	order           burst.Order
-	inRun           bool      // of one label, which cannot show a contradiction: its rows may be selected mistakes
-	pace, stackPace float64   // the parts of their usual steps that the experts and the stack make
-	opinions        *opinions // from when a client could have asked
+	order burst.Order
+	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
+	inRun bool
+	// pace and stackPace are the shares of a full step that the experts and the stack make. Both are 1 outside of bursts.
+	pace, stackPace float64
+	// opinions are the experts' answers at the time when a client could have asked.
+	opinions *opinions
 }
 
 // example counts a row, whose label or target has a hash.
@@ -39,8 +42,10 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 	x.priority = shape.Priority(m.rows(), x.random)
 	x.sampled = x.random%crowdedSample == 0
 	x.feedback.Contradicted = m.surprise.aftermath > 0
+
 	// The usual weight is the geometric mean, which a few extreme ones hardly change.
-	if sum := &m.totals.all[weightsAt]; row.Weight != 1 || *sum != 0 {
+	sum := &m.totals.all[weightsAt]
+	if row.Weight != 1 || *sum != 0 {
 		*sum += math.Log(row.Weight)
 		x.truth.Weight = min(row.Weight*math.Exp(-*sum/(m.rows()+1)), deep.MaxWeight)
 	}
@@ -49,13 +54,16 @@ func (m *Model) example(row *rows.Row, truth uint64) example {
 
 // LearnLabel learns the label of the row that Begin has answered last with the scratch.
 func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
-	x, right := m.example(row, rows.Hash(0, label)), m.Find(label)
+	x := m.example(row, rows.Hash(0, label))
+	right := m.Find(label)
 	current := right >= 0 && len(s.Scores) == m.Labels() // whether the answer has the model's labels
 	if right < 0 {
 		right = m.AddLabel(label)
 	}
 	x.truth.Label = m.labels.order[right]
 	m.arrive(&x, s, x.truth.Label)
+
+	// The stack learns first, from answers that the experts gave before they knew the row.
 	if current && m.Labels() > 1 {
 		x.surprise = m.lossOf(s.ablest(), s, x.truth)
 		p := s.Probabilities()
@@ -69,7 +77,10 @@ func (m *Model) LearnLabel(row *rows.Row, s *Scratch, label []byte) {
 			m.solveStack(&x)
 		}
 	}
-	if reshaped := m.observe(&x, s); reshaped || !current {
+
+	// Then the columns and the experts learn. The linear model needs a new answer if the features or labels have changed.
+	reshaped := m.observe(&x, s)
+	if reshaped || !current {
 		s.features.set(m, row, true)
 		m.scoreLinear(s)
 	}
@@ -104,7 +115,7 @@ func (s *Scratch) ablest() int {
 	return 0
 }
 
-// lossOf returns that of one expert's answer, from 0 to 2.
+// lossOf returns the loss of one expert's answer, from 0 to 2.
 func (m *Model) lossOf(expert int, s *Scratch, truth deep.Truth) float64 {
 	if m.regression {
 		off := m.target.Score(truth.Target) - s.outputs[expert]
@@ -126,7 +137,8 @@ func brier(p []float64, right int) float64 {
 
 // LearnValue is like LearnLabel for a regression.
 func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
-	x, t := m.example(row, math.Float64bits(y)), &m.target
+	x := m.example(row, math.Float64bits(y))
+	t := &m.target
 	x.truth.Target = y
 	rank, bin := 0.0, 0
 	if t.Cuts() > 0 {
@@ -136,10 +148,12 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 		x.surprise = m.lossOf(s.ablest(), s, x.truth)
 	}
 	m.arrive(&x, s, classOf(rank))
+
 	if !x.duplicate && t.Raw.Deviation > 0 {
 		m.fitValue(&x)
 		m.solveStack(&x)
 	}
+
 	if t.Follow(y, x.priority, bin, x.feedback) == shape.Moved {
 		m.misfit = true
 	}
@@ -147,6 +161,7 @@ func (m *Model) LearnValue(row *rows.Row, s *Scratch, y float64) {
 		s.features.set(m, row, true)
 		m.scoreLinear(s)
 	}
+
 	m.learnTrend(&x, s)
 	m.stepValue(s, y, x.truth.Weight)
 	m.finish(&x, s)
@@ -185,19 +200,22 @@ func (m *Model) stepValue(s *Scratch, y, weight float64) {
 // finish keeps a row that the linear models have learned, learns earlier ones where necessary, and makes room
 // for further ones.
 func (m *Model) finish(x *example, s *Scratch) {
+	// The rows of a further pass have been kept, and their losses are too low to mean anything.
 	if !x.repeated {
 		if x.surprise >= 0 && !x.inRun {
 			m.watchLoss(x)
 		}
 		m.keep(x, s)
 	}
+
 	if m.warmUp > 0 {
 		m.warmUp--
 	} else if x.order == burst.Burst || m.surprise.probation > 0 {
 		m.rehearse(rehearsals, x.random)
 	}
 	m.refit(x.order, x.random)
-	if !m.options.Shared {
+
+	if !m.options.Shared { // the nodes of a cluster evict together, in a MIX
 		m.evict(m.cutoff(x.Limit))
 	}
 	m.settled = uint32(m.linear.Index().Len())
@@ -211,6 +229,7 @@ func (m *Model) keep(x *example, s *Scratch) {
 	if truth.Deferred && m.warmUp > 0 { // replays would draw little else
 		return
 	}
+
 	m.reservoir.offer(x.Encoded, x.truth, layers.Scramble(x.random))
 	if m.handles(s) {
 		s.context = m.context()

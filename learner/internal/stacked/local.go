@@ -17,11 +17,20 @@ type local struct {
 	upload    upload
 	surprise  surprise
 	reservoir reservoir
-	probed    reservoir   // the rows of the current probation
-	warmUp    float64     // the rows that are left of warmUpRows
-	misfit    bool        // whether the weights have yet to be refitted to a shape that has moved
-	fitted    shape.Scale // that of the targets before the current burst, or at its last refit
-	refitted  float64     // the used part of refitBudget
+
+	// probed has the rows of the present probation, and is empty outside of one. They are in the reservoir, too, by chance.
+	probed reservoir
+
+	// warmUp is the number of rows until the reservoir of a loaded model can stand for its earlier rows. Nothing is rehearsed
+	// until it is 0.
+	warmUp float64
+
+	// misfit is set while the weights have yet to be refitted to a shape that has moved.
+	misfit bool
+	// fitted is the scale of the targets for which the weights are right: that before the present burst, or at its last refit.
+	fitted shape.Scale
+	// refitted is the used part of refitBudget. Each refit adds its rows, and each new row takes one away.
+	refitted float64
 }
 
 func (l *local) numbers() []*float64 {

@@ -12,12 +12,15 @@ import (
 // opinions are the answers of all experts to a row. A prediction keeps them while it waits for its label, so
 // that the stack is fitted to what the experts knew when the client asked.
 type opinions struct {
-	answers [experts][]float64 // logits, or the standardized estimate
-	trend   float64            // its estimate
-	beyond  float64            // the part of that from beyond the ranges of the numbers
+	// answers has a classifier's logit for each label, or a regression's standardized estimate.
+	answers [experts][]float64
+
+	// trend is the estimate of a regression's linear trend. beyond is the part of that estimate which comes from numbers
+	// outside of their known ranges. Both are in the unit of the targets.
+	trend, beyond float64
 }
 
-// overshoot returns the trend's part from beyond the ranges in a scale, which must have a deviation.
+// overshoot returns beyond in deviations of a scale, whose deviation must not be 0.
 func (o *opinions) overshoot(scale *shape.Scale) float64 {
 	return clip(o.beyond/scale.Deviation, shape.LargestError)
 }
@@ -32,6 +35,7 @@ func (m *Model) Predict(row *rows.Row, s *Scratch) (memo []byte, err error) {
 		return nil, err
 	}
 	m.consult(s, true)
+
 	memo = mpack.AppendFloat64(mpack.AppendArrayHeader(nil, 4), m.rows())
 	var answers []float32
 	var values []float64
@@ -63,6 +67,7 @@ func (m *Model) remember(memo []byte, s *Scratch) (o *opinions, delay float64) {
 	if len(memo) == 0 {
 		return &s.opinions, 0
 	}
+
 	d := mpack.Decode(new(mpack.NewReader(memo)))
 	d.ArrayOf(4)
 	learned := d.Float64()
@@ -72,12 +77,17 @@ func (m *Model) remember(memo []byte, s *Scratch) (o *opinions, delay float64) {
 	if m.regression {
 		flat.Fill(d, values[:], math.MaxFloat64)
 	}
+
+	// A negative delay means that the model was replaced. And one that has since learned much of what it knows has other
+	// strengths by now.
 	n := len(s.Scores)
 	delay = m.rows() - learned
-	// A model that has since learned most of what it knows has other strengths by now.
-	if d.Err() != nil || delay < 0 || learned < 2*delay+2 || len(answers) != n*len(m.stack.members) || labels != m.labelsHash() {
+	outdated := delay < 0 || learned < 2*delay+2
+	complete := d.Err() == nil && len(answers) == n*len(m.stack.members)
+	if outdated || !complete || labels != m.labelsHash() {
 		return &s.opinions, delay
 	}
+
 	o = &s.earlier
 	o.trend, o.beyond = values[2], values[3]
 	for i, k := range m.stack.members {
@@ -85,7 +95,7 @@ func (m *Model) remember(memo []byte, s *Scratch) (o *opinions, delay float64) {
 		for _, x := range answers[i*n:][:n] {
 			o.answers[k] = append(o.answers[k], float64(x))
 		}
-		if m.regression {
+		if m.regression { // the scale of the targets has changed since
 			o.answers[k][0] = m.target.Raw.Score(m.target.Plausible(values[0] + o.answers[k][0]*values[1]))
 		}
 	}

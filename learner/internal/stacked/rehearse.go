@@ -63,22 +63,27 @@ const refitBudget = 8192
 func (m *Model) refit(order burst.Order, seed uint64) {
 	const fewest, most = 128, 1024 // rows
 	m.refitted = max(m.refitted-1, 0)
+
 	// Mixed rows soon make up for a small change of the targets' scale, but those of a burst do not.
 	if order != burst.Burst {
 		m.fitted = m.target.Raw
-	} else if shift := m.target.Raw.Distance(&m.fitted) * (1 - m.trend.share()); shift > 0.03 && 4*shift*shift > m.stack.noise {
+	} else if m.scaleHasShifted() {
 		m.misfit = true
 	}
 	if !m.misfit || m.refitted > refitBudget {
 		return
 	}
+
 	m.misfit = false
 	m.fitted = m.target.Raw
 	n := min(len(m.reservoir.rows), most)
 	// Among mixed rows, it is usually one extreme target that moves the scale. A refit would overfit it.
-	if n < fewest || m.regression && order == burst.Mixed {
+	likelyOutlier := m.regression && order == burst.Mixed
+	if n < fewest || likelyOutlier {
 		return
 	}
+
+	// Refit the experts.
 	m.refitted += float64(n)
 	if m.network != nil {
 		m.network.Refit(new(m.context()), 4*n)
@@ -87,7 +92,9 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 		return
 	}
 	m.rehearse(2*n, seed)
-	if m.target.Raw.Deviation == 0 { // a classifier's stack would become overconfident with rows that the experts know
+
+	// Refit the stack. That of a classifier only fades, because rows that the experts know would make it overconfident.
+	if m.target.Raw.Deviation == 0 {
 		m.stack.fade(0.05)
 		return
 	}
@@ -99,4 +106,12 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 		m.stack.solve()
 		age += noiseShare
 	}
+}
+
+// scaleHasShifted reports whether the scale of the targets has moved so far since the last fit that the estimates suffer: by
+// at least half of their usual error. The trend does not depend on that scale, so its share of the estimates does not count.
+func (m *Model) scaleHasShifted() bool {
+	const negligible = 0.03 // deviations
+	shift := m.target.Raw.Distance(&m.fitted) * (1 - m.trend.share())
+	return shift > negligible && 4*shift*shift > m.stack.noise
 }

@@ -3,35 +3,55 @@ package stacked
 // repeats detects rows that were learned before. The experts know their answers, so the stack would take
 // them for infallible.
 type repeats struct {
-	prints      []uint32 // of recent rows, by their lowest bits
-	streak      uint64   // how many of the latest rows were among them
-	rows, fresh uint64   // all others, and those that were not among them
+	// prints is a hash table of recent rows, in which a new row replaces the one in its slot. An entry has the high bits
+	// of the row's fingerprint, and in its lowest byte a hash of the label or target.
+	prints []uint32
+
+	// streak counts the latest rows without a break that were in the table with the same label or target.
+	streak uint64
+
+	// rows counts all rows, but only some of those in a further pass. fresh counts the rows that were not in the table.
+	rows, fresh uint64
 }
 
 const (
 	recentPrints = 1 << 14
-	chance       = 8 // rows that may repeat by chance
+	chance       = 8 // the shortest streak that is no coincidence
 )
 
-// add reports whether a row is a duplicate: it is known, like a fifth to four fifths of all rows. Fewer do
-// little harm, and with more, queries will be known, too. It also reports whether the row belongs to a
-// further pass: many in a row were known, although rows are mostly different.
-// A pass has the same labels or targets, of which truth is a hash. After many passes, rows count again.
+// add records a row, given its fingerprint and a hash of its label or target.
+//
+// It reports whether the row is a duplicate: it is known, like a fifth to four fifths of all rows. Fewer do little harm, and
+// with more, queries will be known, too.
+//
+// It also reports whether the row belongs to a further pass over the same data: many in a row were known with their labels or
+// targets, although rows are mostly different. Such a row is always a duplicate.
 func (r *repeats) add(print, truth uint64) (duplicate, pass bool) {
-	const truthBits, passes = 0xff, 16
+	const truthBits = 0xff
 	if len(r.prints) == 0 {
 		r.prints = make([]uint32, recentPrints)
 	}
-	slot, tag := &r.prints[print%recentPrints], uint32(print>>32)&^truthBits|uint32(truth)&truthBits
+
+	slot := &r.prints[print%recentPrints]
+	tag := uint32(print>>32)&^truthBits | uint32(truth)&truthBits
 	known := *slot&^truthBits == tag&^truthBits
-	if r.streak++; *slot != tag {
-		*slot, r.streak = tag, 0
+	r.streak++
+	if *slot != tag {
+		*slot = tag
+		r.streak = 0
 	}
 	if !known {
 		r.fresh++
 	}
-	if pass = r.streak >= chance && 2*r.fresh >= r.rows; !pass || r.streak%passes == 0 {
+
+	// The rows of a pass count a little. So after many passes, rows are no longer mostly different, and are learned as usual.
+	const passes = 16
+	mostlyDifferent := 2*r.fresh >= r.rows
+	pass = r.streak >= chance && mostlyDifferent
+	if !pass || r.streak%passes == 0 {
 		r.rows++
 	}
-	return pass || known && 5*r.fresh >= r.rows && 5*r.fresh <= 4*r.rows, pass
+
+	misleading := 5*r.fresh >= r.rows && 5*r.fresh <= 4*r.rows
+	return pass || known && misleading, pass
 }

@@ -6,6 +6,7 @@ import (
 )
 
 const (
+	// probationRows is the length of a probation.
 	probationRows = 128
 	// aftermathRows is for how many rows after a contradiction shapes may drop their earlier numbers.
 	aftermathRows = 1024
@@ -13,15 +14,25 @@ const (
 
 // surprise detects a lasting rise of the loss. Each label has its own usual loss, so frequent rows of a
 // difficult label are no surprise. A regression has one.
+//
+// It has two states. Normally, it follows the usual losses, and begins a probation if the recent ones are too high. During a
+// probation, it keeps the usual losses as they were. If the second half is still too high, the rise is lasting.
 type surprise struct {
-	usual  []usualLoss
-	lately float64 // the recent excess over the usual loss, as a multiple of the tolerance
+	usual []usualLoss // indexed by the label's number
 
-	probation float64 // the rows that are left of it
-	excess    float64 // like lately, for the second half of the probation
-	aftermath float64 // the rows that are left of it
+	// lately is the moving average of the excess over the usual loss, as a multiple of the tolerance. It is 0 during a probation.
+	lately float64
+
+	// probation is the number of rows until the present one ends, or 0 if there is none. excess is the mean excess in
+	// its second half, which is complete at its end.
+	probation float64
+	excess    float64
+
+	// aftermath is the number of rows for which the last contradiction still counts as recent.
+	aftermath float64
 }
 
+// usualLoss is the moving average of a label's losses, with the number of rows that it covers.
 type usualLoss struct{ rows, mean float64 }
 
 // excess returns how much a loss exceeds the usual one, as a multiple of the tolerance.
@@ -39,6 +50,8 @@ func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) 
 	for len(w.usual) <= label {
 		w.usual = append(w.usual, usualLoss{})
 	}
+
+	// A label with few rows has no usual loss yet, so it gets one even during a probation.
 	u := &w.usual[label]
 	if w.probation == 0 || u.rows < recentRows {
 		u.rows = min(u.rows+1, usualRows)
@@ -46,6 +59,7 @@ func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) 
 	}
 	excess := u.excess(loss, regression)
 	w.aftermath = max(w.aftermath-1, 0)
+
 	if w.probation == 0 {
 		w.lately += (excess - w.lately) / recentRows
 		if w.lately > 1 {
@@ -54,6 +68,8 @@ func (w *surprise) add(label int, loss float64, regression bool) (lasting bool) 
 		}
 		return false
 	}
+
+	// The first half of a probation is for the experts to learn the new rows.
 	w.probation = max(w.probation-1, 0)
 	if w.probation < probationRows/2 {
 		w.excess += excess / (probationRows / 2)
