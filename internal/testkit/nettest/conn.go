@@ -19,6 +19,7 @@ type conn struct {
 	changed  *sync.Cond // shared by both ends; its lock guards the other fields
 	received bytes.Buffer
 	closed   bool
+	finished bool        // whether this end writes no more
 	deadline time.Time   // for reading
 	timer    *time.Timer // wakes readers at the deadline
 }
@@ -44,7 +45,7 @@ func (c *conn) Read(b []byte) (int, error) {
 			return 0, os.ErrDeadlineExceeded
 		case c.received.Len() > 0:
 			return c.received.Read(b)
-		case c.peer.closed:
+		case c.peer.closed, c.peer.finished:
 			return 0, io.EOF
 		}
 		c.changed.Wait()
@@ -57,11 +58,24 @@ func (c *conn) Write(b []byte) (int, error) {
 	switch {
 	case c.closed:
 		return 0, net.ErrClosed
-	case c.peer.closed:
+	case c.peer.closed, c.finished:
 		return 0, syscall.EPIPE
 	}
 	c.changed.Broadcast()
 	return c.peer.received.Write(b)
+}
+
+// CloseWrite closes only the sending side, as with TCP. A server needs that to refuse a client that is still writing,
+// whose writes would otherwise fail before it has read the reason.
+func (c *conn) CloseWrite() error {
+	c.changed.L.Lock()
+	defer c.changed.L.Unlock()
+	if c.closed {
+		return net.ErrClosed
+	}
+	c.finished = true
+	c.changed.Broadcast()
+	return nil
 }
 
 func (c *conn) Close() error {
