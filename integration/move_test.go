@@ -23,7 +23,8 @@ func randomEngine(t *testing.T, typ, example string, ring bool) savedEngine {
 		learn: func(c engineClient, round int) {
 			calls := calltest.New(typ, uint64(round))
 			for range 40 {
-				if call := calls.Update(); call.Method.Name != "clear" {
+				// The original's nearest neighbors have no clear_row.
+				if call := calls.Update(); call.Method.Name != "clear" && call.Method.Name != "clear_row" {
 					c.do(call.Method.Name, argumentsOf(call)...)
 				}
 			}
