@@ -110,7 +110,7 @@ func (r Recommender) appendRecommendations(out []byte, c *call, self int) []byte
 }
 
 // leastEvents is the number of updates before which their order counts for nothing. So few show no trend, and a model from
-// before release 1.6.0 answers as it did until it has learned that many.
+// before release 1.6.0 answers as it did until it has learned this number of updates.
 const leastEvents = 100
 
 // recommendations returns the best items for the vector of a call. self is the user's row, or -1.

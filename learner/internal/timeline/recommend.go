@@ -36,7 +36,7 @@ func (t *Timeline) Recommend(q Query, s *Search) []Recommendation {
 	}
 	defer func() { s.Timeline = nil }() // an idle search must not keep a replaced model alive
 
-	self := uint32(nobody)
+	self := uint32(noUser)
 	if number, ok := t.users.numbers[q.User]; ok && q.Stored {
 		self = number
 	}
@@ -76,7 +76,7 @@ func (t *Timeline) entriesOf(row Row, user uint32) (entries []entry) {
 		}
 	}
 
-	if user != nobody {
+	if user != noUser {
 		for _, e := range t.users.list[user].entries {
 			if rating, ok := ratings[e.item]; ok {
 				e.rating = rating

@@ -47,7 +47,7 @@ func (t *Timeline) rehearse(e Event) *Outcome {
 
 	self, known := t.users.numbers[e.User]
 	if !known {
-		self = nobody
+		self = noUser
 	}
 	s := &t.search
 	s.gather(t, own, self, true)
@@ -97,7 +97,7 @@ func (t *Timeline) rehearseBasket(basket []Rating) {
 	}
 
 	s := &t.search
-	s.gather(t, t.entriesOf(shown, nobody), nobody, true)
+	s.gather(t, t.entriesOf(shown, noUser), noUser, true)
 	s.score()
 	s.teach(basket[:hidden])
 }

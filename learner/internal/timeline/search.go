@@ -38,8 +38,8 @@ type choice struct {
 	probability float64
 }
 
-// nobody is the number of a user who is not stored.
-const nobody = math.MaxUint32
+// noUser is the number of a user who is not stored.
+const noUser = math.MaxUint32
 
 // gather finds the candidates for a user with some entries. A trial needs all signals, even if the ranking ignores time.
 func (s *Search) gather(t *Timeline, own []entry, self uint32, trial bool) {
