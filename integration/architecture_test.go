@@ -1,6 +1,7 @@
 package integration
 
 import (
+	"maps"
 	"os/exec"
 	"path"
 	"regexp"
@@ -124,7 +125,7 @@ func TestGroupsOfLearner(t *testing.T) {
 	for _, row := range groupRows.FindAllStringSubmatch(read(t, "docs/architecture.md"), -1) {
 		allowed[row[1]] = append(strings.Split(strings.TrimSpace(row[3]), ", "), row[1])
 		for _, span := range codeSpans.FindAllStringSubmatch(row[2], -1) {
-			groups[path.Join("learner", strings.TrimPrefix(span[1], "learner/"))] = row[1]
+			groups[path.Join("learner", span[1])] = row[1]
 		}
 	}
 	group := func(name string) string {
@@ -134,7 +135,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	exceptions := map[string][]string{"learner/fv": {"learner/internal/network"}, "learner": {"learner/internal/unusable", "learner/internal/skew"}}
+	exceptions := map[string][]string{"learner/fv": {"learner/internal/methods/network"}, "learner": {"learner/internal/methods/unusable", "learner/internal/methods/skew"}}
 	imports := ownPackages(t, "Imports")
 	for name, others := range imports {
 		if !within(name, "learner") {
@@ -155,9 +156,10 @@ func TestGroupsOfLearner(t *testing.T) {
 	}
 	_, comment, _ := strings.Cut(read(t, "learner/options.go"), "# Packages")
 	comment, _, _ = strings.Cut(comment, "# Locks")
+	names := slices.Collect(maps.Keys(imports))
 	for folder := range groups {
-		if _, ok := imports[folder]; !ok {
-			t.Errorf("there is no package %s", folder)
+		if !slices.ContainsFunc(names, func(name string) bool { return within(name, folder) }) {
+			t.Errorf("there is no package in %s", folder)
 		}
 		if path.Dir(folder) == "learner" && !strings.Contains(comment, " "+path.Base(folder)) {
 			t.Errorf("the package comment of learner does not name %s", folder)

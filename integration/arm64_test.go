@@ -38,7 +38,7 @@ func forArm64(t *testing.T, command string, args ...string) {
 // The NEON kernels give the bits of the Go versions.
 func TestArm64Kernels(t *testing.T) {
 	t.Parallel()
-	forArm64(t, "test", "-exec", "qemu-aarch64", "./learner/internal/layers", "./learner/internal/stacked/linear")
+	forArm64(t, "test", "-exec", "qemu-aarch64", "./learner/internal/methods/layers", "./learner/internal/methods/stacked/linear")
 }
 
 // A server on arm64 opens a model file and replays a journal from this machine, and then gives its answers.

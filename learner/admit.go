@@ -7,7 +7,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 )

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 

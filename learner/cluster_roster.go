@@ -5,7 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 )
 
 var _ owning.Roster = (*cluster)(nil)

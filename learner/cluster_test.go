@@ -20,7 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"

@@ -17,7 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/positioned"
+	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/learner/internal/handover"
-	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

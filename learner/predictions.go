@@ -14,8 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -17,9 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
-	"github.com/jubatus/jubatus-go/learner/internal/positioned"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 

@@ -15,7 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	records "github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/modelfile"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/files"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
 )

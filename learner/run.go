@@ -15,7 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 )
 
 // run is one execution of Run.

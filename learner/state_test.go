@@ -9,7 +9,7 @@ import (
 	"testing/synctest"
 
 	"github.com/jubatus/jubatus-go/internal/metrics"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

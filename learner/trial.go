@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/unusable"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/unusable"
 )
 
 // maxDroppedNames is how many of the values that were left out of a model the log names.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/fastexp"
+	"github.com/jubatus/jubatus-go/learner/internal/base/fastexp"
 )
 
 const (

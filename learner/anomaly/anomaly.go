@@ -15,7 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/ids"
-	"github.com/jubatus/jubatus-go/learner/internal/outliers"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/outliers"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/inverted"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"

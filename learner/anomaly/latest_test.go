@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/outliers"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/outliers"
 )
 
 // anomalies returns the scores in the result of get_anomalies.

@@ -13,7 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 )
 
 const secondTailsConfig = `{"edition":2,"method":"tails"}`

@@ -1,6 +1,6 @@
 package anomaly
 
-import "github.com/jubatus/jubatus-go/learner/internal/unusable"
+import "github.com/jubatus/jubatus-go/learner/internal/methods/unusable"
 
 // DropUnusable removes the values that update would refuse from a loaded model, and
 // describes them. light_lof stores no values, so it removes their rows.

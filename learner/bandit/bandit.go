@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/learner/mt19937"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 )
 
 // choices are the choices of this server that can still get a reward. They are not part of the model,

@@ -1,6 +1,6 @@
 package bandit
 
-import "github.com/jubatus/jubatus-go/learner/internal/prequential"
+import "github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 
 // offer is the available arms for a context, by their places.
 type offer struct {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/network"
-	"github.com/jubatus/jubatus-go/learner/internal/reasons"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/reasons"
 )
 
 // This file combines the linear model of the method adaptive with its network.

@@ -2,8 +2,8 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

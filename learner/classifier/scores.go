@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/evaluation"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -2,8 +2,8 @@ package classifier
 
 import (
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
-	"github.com/jubatus/jubatus-go/learner/internal/excerpt"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/excerpt"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

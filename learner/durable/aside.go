@@ -13,7 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/journal"
 )
 

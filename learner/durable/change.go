@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 )
 
 // adjustable lists, by type of server, the parameters that only affect what follows: what the

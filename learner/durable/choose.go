@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 )
 
 // The default directories of a cluster's servers on one machine share a folder. Each is named after

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/replay"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replay"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/service"
 )

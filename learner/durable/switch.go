@@ -6,7 +6,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/learner/saves"
 )
 

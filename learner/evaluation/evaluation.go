@@ -14,7 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 )
 
 // ErrOff is the error of get_evaluation if evaluation is off.

@@ -6,8 +6,8 @@ package exact
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
-	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/rowtable"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"

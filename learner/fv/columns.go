@@ -7,8 +7,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/words"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/words"
 )
 
 // fillColumns adds the features of the converter "auto" in edition 2. No feature of a column

@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

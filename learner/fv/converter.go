@@ -21,8 +21,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv/pattern"
 	"github.com/jubatus/jubatus-go/learner/fv/plugin"
 	"github.com/jubatus/jubatus-go/learner/fv/plugin/standard"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/words"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/words"
 )
 
 // Converter turns data into feature vectors. It is safe for concurrent use.

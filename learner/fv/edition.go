@@ -6,8 +6,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 )
 
 // Numbers is how an engine of edition 2 wants the numbers of the converter "auto" and of the

@@ -4,9 +4,9 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/network"
-	"github.com/jubatus/jubatus-go/learner/internal/words"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/words"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
 )
 
 // addInputs sets the inputs of a network from the numbers, times and categories among the cells. The

@@ -3,7 +3,7 @@ package fv
 import (
 	"unicode/utf8"
 
-	"github.com/jubatus/jubatus-go/learner/internal/words"
+	"github.com/jubatus/jubatus-go/learner/internal/features/words"
 )
 
 // addWords counts the words of a text. In scripts that put no spaces between

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
 )
 
 // Vector is a sparse feature vector: a list of keys and values in the order in

@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/spread"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -18,7 +18,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 )
 
 // Graph is the engine of the graph service in edition 1.

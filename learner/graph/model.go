@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

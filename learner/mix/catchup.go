@@ -9,7 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
-	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
 func TestVerdict(t *testing.T) {

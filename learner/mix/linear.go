@@ -11,8 +11,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
-	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
 // protocol is the version of the results of get_model.

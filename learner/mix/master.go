@@ -10,7 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
-	"github.com/jubatus/jubatus-go/learner/internal/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
 )
 
 // master owns a node's use of the cluster's master lock. It implements member.Master.

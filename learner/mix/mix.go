@@ -41,9 +41,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/lifecycle"
-	"github.com/jubatus/jubatus-go/learner/internal/member"
-	"github.com/jubatus/jubatus-go/learner/internal/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -4,7 +4,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/durable"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/positioned"
+	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 )
 
 // Repeating returns functions that repeat what the linear mixer has done to an engine's model.

@@ -26,7 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/internal/wire/plain"
 	"github.com/jubatus/jubatus-go/learner/config"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/learner/knn"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"

@@ -1,6 +1,6 @@
 package nearestneighbor
 
-import "github.com/jubatus/jubatus-go/learner/internal/unusable"
+import "github.com/jubatus/jubatus-go/learner/internal/methods/unusable"
 
 // DropUnusable removes the rows whose norm is not finite from a loaded model, and describes them.
 func (n NearestNeighbor) DropUnusable() []string {

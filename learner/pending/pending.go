@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 )
 
 // Time is how long the entries of a store from New wait.

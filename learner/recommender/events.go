@@ -3,8 +3,8 @@ package recommender
 import (
 	"github.com/jubatus/jubatus-go/internal/wire/delivery"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
-	"github.com/jubatus/jubatus-go/learner/internal/timeline"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 )
 
 // learn is update_row for the method "items".

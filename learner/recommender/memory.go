@@ -5,7 +5,7 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/timeline"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 )
 
 // unlimited is the budget of a model that drops no users of its own accord.

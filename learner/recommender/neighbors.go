@@ -2,7 +2,7 @@ package recommender
 
 import (
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/timeline"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 	"github.com/jubatus/jubatus-go/learner/similar"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 	"github.com/jubatus/jubatus-go/learner/vectors"

@@ -5,7 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/timeline"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/points"
-	"github.com/jubatus/jubatus-go/learner/internal/timeline/selection"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline/selection"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 

@@ -1,6 +1,6 @@
 package recommender
 
-import "github.com/jubatus/jubatus-go/learner/internal/unusable"
+import "github.com/jubatus/jubatus-go/learner/internal/methods/unusable"
 
 // DropUnusable removes the values that update_row would refuse from a loaded model, and
 // describes them.

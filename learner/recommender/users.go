@@ -5,8 +5,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
-	"github.com/jubatus/jubatus-go/learner/internal/timeline"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 	"github.com/jubatus/jubatus-go/learner/similar"
 )
 

@@ -3,8 +3,8 @@ package regression
 import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

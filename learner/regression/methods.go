@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/instances"
-	"github.com/jubatus/jubatus-go/learner/internal/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 )

@@ -7,12 +7,12 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
-	"github.com/jubatus/jubatus-go/learner/internal/rows"
-	"github.com/jubatus/jubatus-go/learner/internal/skew"
-	"github.com/jubatus/jubatus-go/learner/internal/stacked"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/skew"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

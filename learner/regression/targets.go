@@ -2,7 +2,7 @@ package regression
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/moments"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"

@@ -4,7 +4,7 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
-	"github.com/jubatus/jubatus-go/learner/internal/prequential"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

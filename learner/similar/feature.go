@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/owning"
-	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/base/owning"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"
 	"github.com/jubatus/jubatus-go/learner/storage/sparse"
 )

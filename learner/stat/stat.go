@@ -11,7 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

@@ -10,8 +10,8 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

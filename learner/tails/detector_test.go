@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 )
 
 // of returns a datum from keys, each followed by its string or number.

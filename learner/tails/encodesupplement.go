@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/gaussian"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/gaussian"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

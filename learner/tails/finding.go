@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/jubatus/jubatus-go/learner/internal/excerpt"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/excerpt"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

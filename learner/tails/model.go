@@ -14,8 +14,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/gaussian"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/gaussian"
 	"github.com/jubatus/jubatus-go/learner/shared"
 )
 

@@ -8,7 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 )
 
 // observation is a datum as a Detector sees it. Nothing in it depends on the order of keys.

@@ -5,7 +5,7 @@ import (
 	"unicode"
 
 	"github.com/jubatus/jubatus-go/internal/cell"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 )
 
 // The pattern of a text is its words without the variable ones. A word is variable if it looks so, or if many different

@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/learner/internal/gaussian"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/gaussian"
 	"github.com/jubatus/jubatus-go/learner/shared"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/internal/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

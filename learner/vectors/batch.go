@@ -4,7 +4,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/lists"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/lists"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 

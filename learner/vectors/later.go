@@ -4,7 +4,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/waiting"
+	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/pending"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

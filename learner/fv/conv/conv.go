@@ -15,7 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 )
 
 // Options are the options of the command.

@@ -13,7 +13,7 @@ package neighbors
 import (
 	"sync"
 
-	"github.com/jubatus/jubatus-go/learner/internal/cells"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/cells"
 	"github.com/jubatus/jubatus-go/learner/storage/compact"
 )
 

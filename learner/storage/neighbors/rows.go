@@ -3,7 +3,7 @@ package neighbors
 import (
 	"math"
 
-	"github.com/jubatus/jubatus-go/learner/internal/cells"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/cells"
 	"github.com/jubatus/jubatus-go/learner/storage/compact"
 )
 

@@ -8,7 +8,7 @@ package rowtable
 
 import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
-	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/learner/storage/rowids"
 	"github.com/jubatus/jubatus-go/learner/storage/signature"

@@ -1,7 +1,7 @@
 package rowtable
 
 import (
-	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/neighbors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )

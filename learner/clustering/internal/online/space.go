@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/finite"
-	"github.com/jubatus/jubatus-go/learner/internal/points"
+	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/numbering"
 )
 

@@ -1,0 +1,142 @@
+package stacked
+
+import (
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/internal/methods/layers"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/trend"
+)
+
+// Scratch has the answer to a row, and reusable memory. The zero value is ready to use.
+type Scratch struct {
+	// Scores are the log odds of a classifier's labels by their places, or the estimate of a regression.
+	Scores []float64
+	// Unknown reports whether the model has learned rows, but none of this one's columns.
+	Unknown bool
+
+	features features
+	opinions
+	earlier   opinions // of a waiting prediction
+	values    []trend.Value
+	outputs   [experts]float64 // of a regression, each in the scale of its own target
+	stacked   float64          // a regression's estimate without the trend
+	consulted bool             // whether the network has answered
+	context   deep.Context
+	pass      deep.Pass
+	p         []float64
+}
+
+// Check returns the error that Ask or Begin would.
+func (m *Model) Check(row *rows.Row) error { return m.catalog.resolve(row) }
+
+// Ask answers a row. It fails if a vector does not fit its column.
+func (m *Model) Ask(row *rows.Row, s *Scratch) error { return m.answer(row, s, false) }
+
+// Begin is like Ask for a row that is learned next, and needs exclusive access.
+func (m *Model) Begin(row *rows.Row, s *Scratch) error { return m.answer(row, s, true) }
+
+func (m *Model) answer(row *rows.Row, s *Scratch, learns bool) error {
+	err := m.prepare(row, s, learns)
+	if err == nil {
+		m.consult(s, learns)
+	}
+	return err
+}
+
+// prepare sets the features of a row, and the answers of the linear models.
+func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
+	if err := m.catalog.resolve(row); err != nil {
+		return err
+	}
+	if learns {
+		s.features.admission = m.admission(row)
+	}
+	s.features.set(m, row, learns)
+	s.Unknown = !s.features.known && m.rows() > 0
+	m.scoreLinear(s)
+	return nil
+}
+
+// consult adds the answers of the other experts, and sets the scores. all is as for blend.
+func (m *Model) consult(s *Scratch, all bool) {
+	if m.regression {
+		m.scoreTrend(s)
+	}
+	s.context = m.context()
+	s.consulted = m.handles(s) && m.network.Ready(&s.context)
+	if s.consulted {
+		s.pass.Set(&s.context, &s.features.inputs)
+	}
+	m.blend(s, all)
+}
+
+// handles reports whether the network learns the row of a scratch.
+func (m *Model) handles(s *Scratch) bool {
+	return m.network != nil && s.features.inputs.Suits()
+}
+
+// scoreLinear sets the answers of the linear models.
+func (m *Model) scoreLinear(s *Scratch) {
+	n := max(m.Labels(), m.models()-1)
+	if len(s.Scores) != n || len(s.answers[0]) != n {
+		s.Scores = slices.Grow(s.Scores[:0], n)[:n]
+		for _, k := range m.stack.members {
+			s.answers[k] = slices.Grow(s.answers[k][:0], n)[:n]
+		}
+	}
+	if !m.regression {
+		m.linear.Scores(&s.features.vectors[0], m.clock(), m.labels.order, s.answers[0], s.answers[averaged])
+		return
+	}
+	for model := range m.models() {
+		k := model * logarithm
+		s.outputs[k], s.outputs[k+averaged] = m.linear.Value(model, &s.features.vectors[model], m.clock())
+	}
+}
+
+// blend sets the scores. It leaves out weights of the network without a share, unless all are wanted. If
+// the network is not consulted, the linear model stands in for it.
+func (m *Model) blend(s *Scratch, all bool) {
+	for which := layers.Current; which <= layers.Averaged && m.network != nil; which++ {
+		k := networked + which
+		if !s.consulted || !all && m.stack.shares[k] == 0 && m.stack.shares[k+logarithm] == 0 {
+			copy(s.answers[k], s.answers[which])
+			s.outputs[k], s.outputs[k+logarithm] = s.outputs[which], s.outputs[which+logarithm]
+		} else if answer := m.network.Answer(&s.pass, &s.context, which); m.regression {
+			s.outputs[k], s.outputs[k+logarithm] = answer[0], answer[1]
+		} else {
+			copy(s.answers[k], answer)
+		}
+	}
+	if !m.regression {
+		m.stack.blend(&s.answers, s.Scores)
+		return
+	}
+	t := &m.target
+	for _, k := range m.stack.members {
+		s.answers[k][0] = t.Raw.Score(m.value(k, s.outputs[k]))
+	}
+	m.stack.blend(&s.answers, s.Scores)
+	s.stacked = m.value(0, s.Scores[0])
+	s.Scores[0] = m.estimate(s)
+}
+
+// value converts the output of an expert to a target.
+func (m *Model) value(expert int, output float64) float64 {
+	t := &m.target
+	y := t.Raw.Value(output)
+	if expert&logarithm != 0 {
+		y = t.Unsquash(t.Log.Value(output))
+	}
+	low, high := t.Range()
+	return min(max(y, low), high)
+}
+
+// Probabilities returns the softmax of the scores, which is valid until the scratch is used again.
+func (s *Scratch) Probabilities() []float64 {
+	s.p = append(s.p[:0], s.Scores...)
+	deep.Softmax(s.p)
+	return s.p
+}

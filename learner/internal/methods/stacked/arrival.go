@@ -1,0 +1,166 @@
+package stacked
+
+import "github.com/jubatus/jubatus-go/learner/internal/methods/stacked/burst"
+
+// This file decides how fast a row is learned. Ordinary rows get full steps.
+//
+// A burst is a run of rows that is not typical of the stream, such as a backfill of frauds or one customer's upload. With full
+// steps, the model would forget all other rows. So a burst is learned about as if it had been mixed with the earlier rows:
+//
+//   - The experts make shorter steps, in the cases that expertPace lists.
+//   - The linear models rehearse earlier rows between those of the burst; see finish.
+//   - The stack hardly changes. It would otherwise favor the expert that forgets fastest.
+
+const (
+	// promptDelay is the delay, in rows, from which on the order of the latest rows is of no use to a client.
+	promptDelay = 8
+	// bulkRows is the size from which on a call is taken for an import rather than a part of a stream.
+	bulkRows = 64
+	// targetClasses is the number of ranges of a regression's targets whose shares are watched. With five, the
+	// ranks of a few equally frequent values are not on the borders.
+	targetClasses = 5
+
+	// burstPace is the share of a full step that the network and a classifier's linear model make in a burst.
+	burstPace = 0.2
+	// burstStackPace is the same for the stack.
+	burstStackPace = 0.03
+	// rehearsals is how many earlier rows are learned again for each row of a burst or a probation.
+	rehearsals = 3
+	// newLabelRows is the number of examples below which a label is new.
+	newLabelRows = 100
+	// shortRun is the longest run of one label that a classifier takes for live traffic.
+	shortRun = 8
+
+	// warmUpRows is how many rows a loaded model needs until those that it keeps can stand for the earlier ones.
+	warmUpRows = 2048
+)
+
+// arrive decides how a row of a class is learned. It sets the fields of the example that follow from its arrival.
+func (m *Model) arrive(x *example, s *Scratch, class int) {
+	opinions, delay := m.remember(x.Memo, s)
+	x.opinions = opinions
+	row := burstRow(x, s, class, delay)
+
+	// A trained model whose detector has seen no rows was loaded, unless it has just forgotten the earlier rows.
+	loaded := !m.bursts.Started() && m.rows() > 0 && m.surprise.aftermath == 0
+	if loaded {
+		m.inherit()
+	}
+
+	// A row is in a burst if it was selected by its label or target.
+	x.order = m.bursts.Add(row)
+	if x.order == burst.Burst && m.isWave(row) {
+		x.order = burst.Mixed
+		x.opinions = &s.opinions // earlier ones cannot show which expert has learned the wave
+	}
+	selected := x.order == burst.Burst
+
+	// The upload of one category is a burst, too. In small calls, that needs a long run which is not a time series.
+	if m.inUpload(x) {
+		longRun := x.order != burst.Series && m.upload.rows >= bulkRows
+		if row.Bulk || longRun {
+			x.order = burst.Burst
+		}
+	}
+
+	x.pace, x.stackPace = 1, 1
+	if x.order != burst.Burst {
+		return
+	}
+
+	// Shapes stay as they are while the weights could not be refitted to others.
+	x.feedback.Atypical = m.warmUp > 0 || m.refitted > refitBudget
+
+	// The opinions of an earlier prediction are safe for the stack, because the burst has not influenced them.
+	influenced := opinions == &s.opinions
+	if influenced {
+		x.stackPace = burstStackPace
+	}
+
+	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
+	x.pace = m.expertPace(row, selected, x.inRun)
+}
+
+// burstRow returns what the detector of bursts needs to know of a row. delay is the number of rows that the model has learned
+// since it predicted this one.
+func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
+	row := burst.Row{
+		Class:  class,
+		Prompt: max(delay, float64(x.Batch)) < promptDelay,
+		Bulk:   x.Batch >= bulkRows,
+	}
+	if !row.Prompt {
+		return row
+	}
+
+	// Times advance smoothly in any stream, so they would make each one a series.
+	for i := range s.features.numbers {
+		if n := &s.features.numbers[i]; !n.Time {
+			row.Position += n.rank
+		}
+	}
+	return row
+}
+
+// expertPace returns the share of a full step that the experts make for a row of a burst. selected is whether the burst is one
+// of labels or targets, and not only an upload. inRun is as in the type example.
+func (m *Model) expertPace(row burst.Row, selected, inRun bool) float64 {
+	// A probation must show what the experts can learn. With short steps, the loss would stay high for any new group.
+	if m.surprise.probation > 0 && !inRun {
+		return 1
+	}
+
+	// A regression slows down only for imports. During the warm-up, it would drop the deferred rows; see keep.
+	if m.regression && row.Bulk && m.warmUp == 0 {
+		return burstPace
+	}
+
+	// A classifier slows down only for bursts of labels. An upload does not distort their shares.
+	if !m.regression && selected {
+		return m.labelPace(row.Class)
+	}
+	return 1
+}
+
+// isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports and runs of one
+// label, because nothing distinguishes another backfill from a real surge, which it must follow at once.
+func (m *Model) isWave(row burst.Row) bool {
+	return !m.regression && !row.Bulk && m.bursts.Run() <= shortRun
+}
+
+// labelPace returns the pace for the label with a number, in a burst of labels. A new label may have no other examples than
+// those of its burst, so it is slowed down only in a long run that no rehearsals can balance.
+func (m *Model) labelPace(label int) float64 {
+	isNew := m.options.Count([]byte(m.labels.names[label])) < newLabelRows
+	switch {
+	case isNew && m.warmUp > 0:
+		return min(2*shortRun/m.bursts.Run(), 1)
+	case isNew:
+		return 1
+	case m.warmUp > 0: // there are no earlier rows to balance this one
+		return m.bursts.Balance(label)
+	}
+	return burstPace
+}
+
+// inherit prepares for the first row of a model that was loaded or copied, and so has kept none of its rows. It begins the
+// warm-up, and takes the usual shares of the classes from the model, so that even the first rows can be a burst.
+func (m *Model) inherit() {
+	m.warmUp = min(m.rows()/2, warmUpRows)
+
+	var counts []float64
+	for _, name := range m.labels.names {
+		counts = append(counts, float64(m.options.Count([]byte(name))))
+	}
+	if m.regression {
+		counts = make([]float64, targetClasses)
+		for y := range m.target.Sample {
+			rank, _ := m.target.Place(y)
+			counts[classOf(rank)]++
+		}
+	}
+	m.bursts.Start(counts)
+}
+
+// classOf returns the class of a target, given its rank from 0 to 1.
+func classOf(rank float64) int { return min(int(rank*targetClasses), targetClasses-1) }

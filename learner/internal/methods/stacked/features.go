@@ -1,0 +1,269 @@
+package stacked
+
+import (
+	"math"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/internal/features/words"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/linear"
+)
+
+// The larger the value of a feature is, the faster models learn from it.
+const (
+	constantValue = 2
+	numberValue   = 0.5
+	categoryValue = 0.7
+	productValue  = 0.2
+	textLength    = 1.5  // the largest length of the words of a cell
+	vectorLength  = 3    // of a typical vector
+	furthest      = 5    // standard deviations
+	usualNumbers  = 16   // beyond which all numbers of a row are scaled down
+	frequentShare = 0.25 // of all rows, from which on a column has products
+)
+
+// constantHash is that of the feature that every row has.
+const constantHash = 0
+
+// features are those of a row, with reusable memory.
+type features struct {
+	model *Model
+	row   *rows.Row
+	adds  bool // whether unknown features are added to the model
+
+	admission admission
+	skipped   []*rows.Key // of the unknown features that were not admitted
+
+	vectors [2]linear.Vector // the second is for a regression's logarithm
+	inputs  deep.Inputs
+	origins []*rows.Key // of the categories
+	numbers []number
+	special []int // the indexes of the numbers that may have other features
+	known   bool  // whether the model has learned any of the row's columns
+	pairs   pairs
+	hashes  []uint64 // to prefetch
+}
+
+// set sets the features of a resolved row. The slots of its categories are loaded while the numbers are computed.
+func (f *features) set(m *Model, row *rows.Row, adds bool) {
+	f.model, f.row, f.adds, f.known = m, row, adds, false
+	f.numbers, f.origins, f.skipped = f.numbers[:0], f.origins[:0], f.skipped[:0]
+	f.inputs.Reset()
+	first, second := &f.vectors[0], &f.vectors[1]
+	first.Reset()
+	second.Reset()
+	f.hashes = slices.Grow(f.hashes[:0], len(row.Categories))[:len(row.Categories)]
+	for i := range f.hashes {
+		f.hashes[i] = row.Categories[i].Hash
+	}
+	m.linear.Index().Prefetch(f.hashes)
+	f.placeNumbers()
+	f.addNumbers()
+	f.addProducts()
+	shared := len(first.IDs) // from here on, both models have the same values
+	first.Counted = shared
+	f.addCategories()
+	for _, i := range f.special {
+		f.addSpecial(&row.Numbers[i])
+	}
+	for i := range row.Cells {
+		x := &row.Cells[i]
+		if x.Kind == cell.Vector {
+			f.addVector(x)
+		}
+		f.known = f.known || x.Kind != cell.Ignored && m.knows(x.Key)
+	}
+	// The constant grows with the first rows. Otherwise the order of a few examples would count more than their values.
+	constant := constantValue * min(m.rows()/50, 1)
+	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
+		constant /= 4
+	}
+	first.Append(f.essential(constantHash, "constant", ""), float32(constant))
+	first.Words = first.Pad()
+	for i := range row.Cells {
+		if x := &row.Cells[i]; x.Kind != cell.Vector && x.From < x.To {
+			f.addWords(x)
+		}
+	}
+	if first.Pad(); m.regression {
+		second.IDs, second.Values, second.Words = append(second.IDs, first.IDs[shared:]...), append(second.Values, first.Values[shared:]...), first.Words
+	}
+}
+
+// addCategories adds those of the row.
+func (f *features) addCategories() {
+	m, list := f.model, f.row.Categories
+	index := m.linear.Index()
+	v := &f.vectors[0]
+	ids, values := v.Extend(len(list))
+	complete := m.network == nil
+	for i := range ids {
+		ids[i], values[i] = index.Find(list[i].Hash), categoryValue
+		complete = complete && ids[i] != 0
+	}
+	known := 0 // unknown ones must not keep their places, which would change how sums are rounded
+	for i := 0; i < len(ids) && !complete; i++ {
+		x, id := &list[i], ids[i]
+		if id == 0 && f.adds {
+			id = f.feature(x.Hash, x.Key, "$", x.Text)
+		} else if m.network != nil {
+			f.addInput(id, x.Key, x.Hash)
+		}
+		if ids[known] = id; id != 0 {
+			known++
+		}
+	}
+	if end := len(v.IDs) - len(ids) + known; !complete {
+		v.IDs, v.Values = v.IDs[:end], v.Values[:end]
+	}
+	for i := 0; i < len(list) && !f.known; i++ {
+		f.known = m.knows(list[i].Key)
+	}
+}
+
+// addInput gives a category to the network, if an earlier row had it.
+func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
+	if id != 0 && id <= f.model.settled {
+		f.inputs.Categories, f.origins = append(f.inputs.Categories, deep.Slot(hash)), append(f.origins, key)
+	}
+}
+
+// addSpecial adds what a number has besides the features of its shape.
+func (f *features) addSpecial(n *rows.Number) {
+	t := &f.model.catalog
+	c := t.find(n.Key)
+	f.known = f.known || f.model.knows(n.Key)
+	if n.Time {
+		f.addClock(n)
+		return
+	}
+	if c == nil && !(f.adds && t.hasRoom(n.Key.Name, f.row.Limit)) { // without a shape, it can only be compressed
+		size := math.Copysign(min(math.Log1p(math.Abs(n.X)), furthest), n.X)
+		f.vectors[0].Append(f.feature(derived(n.Key, scoreFeature), n.Key, suffixes[scoreFeature], nil), float32(size*numberValue))
+	}
+	if n.Coded || c != nil && c.coded() && !n.Key.Declared() && n.X == math.Trunc(n.X) {
+		digits := f.row.Digits(n)
+		f.addCategory(n.Key, rows.Hash(n.Key.Hash, digits), "$", digits, true)
+	}
+}
+
+// maxName is the number of bytes of a key, and of a value, in the name of a feature.
+const maxName = maxKey
+
+// feature returns the number of a feature that needs admission, or 0.
+func (f *features) feature(hash uint64, key *rows.Key, infix string, value []byte) uint32 {
+	if id := f.model.linear.Index().Find(hash); id != 0 || !f.adds {
+		return id
+	}
+	if !f.admission.admits(hash) {
+		f.skipped = append(f.skipped, key)
+		return 0
+	}
+	return f.add(hash, key.Name, infix, value)
+}
+
+// essential is like feature for one that is always admitted.
+func (f *features) essential(hash uint64, key, infix string) uint32 {
+	if id := f.model.linear.Index().Find(hash); id != 0 || !f.adds {
+		return id
+	}
+	return f.add(hash, key, infix, nil)
+}
+
+func (f *features) add(hash uint64, key, infix string, value []byte) uint32 {
+	return f.model.linear.Add(hash, key[:min(len(key), maxName)], infix, value[:min(len(value), maxName)])
+}
+
+// addCategory adds a category that is derived from a number. The network gets it if input is set.
+func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value []byte, input bool) {
+	id := f.feature(hash, key, infix, value)
+	if f.vectors[0].Append(id, categoryValue); input && f.model.network != nil {
+		f.addInput(id, key, hash)
+	}
+}
+
+// derived returns the hash of a feature that is derived from a column's values. No word has it.
+func derived(key *rows.Key, n int) uint64 { return rows.Fold(uint64(n), key.Hash) }
+
+// addClock adds the place of a time in the day, the week and the year.
+func (f *features) addClock(x *rows.Number) {
+	const hour, dayHour, weekday, month, waves = 100, 200, 300, 400, 500 // the first numbers of derived features
+	t := time.UnixMilli(int64(x.X*1e3) + 1e3*int64(x.Offset)).UTC()
+	var memory [16]byte
+	digits, day, offset := strconv.AppendInt(memory[:0], int64(t.Hour()), 10), "@workday_hour$", 0
+	if t.Weekday()%6 == 0 {
+		day, offset = "@weekend_hour$", 24
+	}
+	f.addCategory(x.Key, derived(x.Key, hour+t.Hour()), "@hour$", digits, true)
+	f.addCategory(x.Key, derived(x.Key, dayHour+offset+t.Hour()), day, digits, false)
+	f.addCategory(x.Key, derived(x.Key, weekday+int(t.Weekday())), "@weekday$", append(memory[:0], t.Weekday().String()...), true)
+	f.addCategory(x.Key, derived(x.Key, month+int(t.Month())), "@month$", append(memory[:0], t.Month().String()...), true)
+	// Neighboring hours learn from each other through these.
+	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
+	f.vectors[0].Append(f.feature(derived(x.Key, waves), x.Key, "@hour_sin", nil), float32(sin*categoryValue))
+	f.vectors[0].Append(f.feature(derived(x.Key, waves+1), x.Key, "@hour_cos", nil), float32(cos*categoryValue))
+}
+
+// addVector adds the elements of a vector. All vectors of a column are scaled by the same factor.
+func (f *features) addVector(x *rows.Cell) {
+	typical := x.Length
+	if c := f.model.catalog.find(x.Key); c != nil && c.numeric >= 0 {
+		typical = max(f.model.catalog.numeric[c.numeric].Raw.Mean, x.Length/furthest)
+	}
+	for _, e := range f.row.Elements[x.From:x.To] {
+		if e.Value != 0 && typical > 0 {
+			f.vectors[0].Append(f.feature(derived(e.Key, numericFeatures), e.Key, suffixes[scoreFeature], nil), float32(e.Value/typical*vectorLength))
+		}
+	}
+}
+
+// addWords weights the words of a cell by tf-idf, and scales them together. A compound that is unknown
+// does not weaken its words.
+func (f *features) addWords(x *rows.Cell) {
+	m, v := f.model, &f.vectors[0]
+	start, squares, n := len(v.IDs), 0.0, 0.0
+	all := math.Log(m.rows() + 2)
+	for i := x.From; i < x.To; i++ {
+		const ahead = 32
+		if (i-x.From)%ahead == 0 {
+			f.hashes = f.hashes[:0]
+			for j := i; j < min(i+ahead, x.To); j++ {
+				f.hashes = append(f.hashes, f.row.Words[j].Hash)
+			}
+			m.linear.Index().Prefetch(f.hashes)
+		}
+		w := &f.row.Words[i]
+		id := f.feature(w.Hash, x.Key, "$", w.Text)
+		count := m.linear.Count(id)
+		value := max(all-logOf(count+1), 0)
+		if w.Count > 1 {
+			value *= 1 + logOf(float32(w.Count))
+		}
+		if v.Append(id, float32(value)); count > 0 || !words.IsCompound(w.Text) {
+			squares, n = squares+value*value, n+1
+		}
+	}
+	scale := float32(min(categoryValue*math.Sqrt(math.Sqrt(n)), textLength) / math.Sqrt(squares+1e-9))
+	for i := start; i < len(v.Values); i++ {
+		v.Values[i] *= scale
+	}
+}
+
+// logs are the logarithms of the counts of most words.
+var logs = func() (logs [1024]float64) {
+	for n := range logs {
+		logs[n] = math.Log(float64(n))
+	}
+	return logs
+}()
+
+func logOf(count float32) float64 {
+	if count < float32(len(logs)) {
+		return logs[int(count)]
+	}
+	return math.Log(float64(count))
+}

@@ -1,0 +1,271 @@
+package stacked
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/flat"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/linear"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/shape"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// diff is what one node, or all, have learned since the last MIX.
+type diff struct {
+	version uint64
+	nodes   uint32
+	cutoff  linear.Rank // of the eviction that a node has proposed, or 0
+	totals  [totalsSize]float64
+	labels  labels
+	columns []columnDiff
+	target  shape.Diff
+	stack   stackState
+	trend   trendExpert
+	linear  *linear.Diff
+	network *deep.Diff // nil for none
+}
+
+type columnDiff struct {
+	key string
+	tally
+	extent
+	shape shape.Diff
+}
+
+// append appends [version, nodes, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network].
+func (x *diff) append(b []byte) []byte {
+	const others = 1 << 18 // bytes, usually
+	b = slices.Grow(b, x.linear.Size()+x.network.Size()+others*min(x.linear.Size()/others, 1))
+	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendArrayHeader(b, 10), x.version), uint64(x.nodes))
+	b = x.labels.append(flat.Append(mpack.AppendUint(b, uint64(x.cutoff)), x.totals[:]))
+	b = mpack.AppendArrayHeader(b, len(x.columns))
+	for i := range x.columns {
+		c := &x.columns[i]
+		b = c.shape.Append(c.extent.append(flat.Append(mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), c.key), c.tally[:])))
+	}
+	x.linear.Attach(constantHash, x.trend.encode())
+	b = x.linear.Append(flat.Append(x.target.Append(b), x.stack.numbers()))
+	if x.network == nil {
+		return mpack.AppendNil(b)
+	}
+	return x.network.Append(b)
+}
+
+func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
+	d := mpack.Decode(r)
+	d.ArrayOf(10)
+	x := &diff{version: d.Uint64(), nodes: d.Uint32(), cutoff: linear.Rank(d.Uint32()), totals: readTotals(d), labels: o.readLabels(d)}
+	x.columns = mpack.List(d, func(d *mpack.Decoder) columnDiff {
+		d.ArrayOf(4)
+		return columnDiff{d.String(), readTally(d), readExtent(d), shape.ReadDiff(d)}
+	})
+	x.target, x.stack, x.linear = shape.ReadDiff(d), readStack(d), linear.ReadDiff(d, o.models(), len(x.labels.names))
+	if o.Regression && d.Err() == nil {
+		x.trend = decodeTrend(d, x.linear.Attachment(constantHash))
+	}
+	if o.Linear {
+		d.Skip()
+	} else {
+		x.network = deep.ReadDiff(d, max(len(x.labels.names), o.models()))
+	}
+	if err := d.Err(); err != nil {
+		return nil, fmt.Errorf("adaptive diff: %w", err)
+	}
+	return x, nil
+}
+
+// Mixables returns what MIX exchanges: the model, and the frequent values of its columns.
+func (m *Model) Mixables() []engine.Mixable { return []engine.Mixable{m, m.frequent} }
+
+// Dense reports that diffs are not worth compressing.
+func (m *Model) Dense() {}
+
+// Version implements engine.Mixable.
+func (m *Model) Version() uint64 { return m.version }
+
+// ResetVersion sets the version to 0, as for a new epoch.
+func (m *Model) ResetVersion() { m.version = 0 }
+
+// Requeue implements engine.Requeuer.
+func (m *Model) Requeue() { m.waiting = false }
+
+// Unsettled reports whether the model wants another MIX, even without new rows.
+func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettled() }
+
+// Diff implements engine.Mixable.
+func (m *Model) Diff(b []byte) []byte {
+	m.waiting, m.deleted, m.totals.sent = true, nil, m.totals.all
+	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
+	if add(x.totals[:], m.totals.common[:], -1); x.totals[rowsAt] > 0 {
+		x.target = m.target.Diff()
+		x.trend = m.trend
+	}
+	for i := range m.catalog.columns {
+		c := &m.catalog.columns[i]
+		if c.sent = c.tally; c.tally == c.common {
+			continue
+		}
+		own := columnDiff{key: m.catalog.keys[i], tally: c.tally, extent: c.extent}
+		if add(own.tally[:], c.common[:], -1); c.numeric >= 0 {
+			own.shape = m.catalog.numeric[c.numeric].Diff()
+		}
+		x.columns = append(x.columns, own)
+	}
+	if m.network != nil {
+		x.network = m.network.Diff(new(m.context()))
+	}
+	return x.append(b)
+}
+
+// add adds other counts, times a sign.
+func add(counts, other []float64, sign float64) {
+	for i := range counts {
+		counts[i] += sign * other[i]
+	}
+}
+
+// advance adds the result of a MIX to the common counts, and then what the result lacks of all of them. It
+// reports whether that is nothing.
+func advance(all, common, sent, result []float64, included bool) (settled bool) {
+	if !included {
+		sent = common
+	}
+	add(all, sent, -1)
+	settled = !slices.ContainsFunc(all, func(n float64) bool { return n != 0 })
+	add(common, result, 1)
+	add(all, common, 1)
+	return settled
+}
+
+// Put implements engine.Mixable.
+func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
+	result, err := m.options.readDiff(r)
+	if err != nil || !m.options.Shared || result.version != m.version {
+		return false, err
+	}
+	included, t := m.waiting, &m.totals
+	moved := m.target.Put(result.target, advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included))
+	for i := range result.columns {
+		x := &result.columns[i]
+		c := &m.catalog.columns[m.catalog.enter(x.key)]
+		settled := advance(c.tally[:], c.common[:], c.sent[:], x.tally[:], included)
+		if c.merge(x.extent); x.shape.Known() && m.catalog.shape(c, x.key).Put(x.shape, settled) {
+			moved = true
+		}
+	}
+	m.misfit = m.misfit || moved
+	if result.trend.Ready() { // a master of 1.4.0 sends none
+		m.trend = result.trend
+	}
+	if result.totals[rowsAt] > 0 {
+		m.stack.stackState = result.stack
+	}
+	numbers := m.admit(&result.labels)
+	// The weights of a single label are its odds against the next one, which nodes must agree on first.
+	if m.regression || result.linear.Wide() || len(result.labels.order) > 1 {
+		m.linear.Put(result.linear, numbers, included, func() {
+			m.evict(result.cutoff)
+			m.growth = growth{max(float64(result.nodes)-1, 0), float64(m.linear.Bytes())}
+		})
+	}
+	if m.network != nil {
+		m.network.Put(result.network, numbers, included)
+	}
+	m.settled, m.waiting, m.deleted = uint32(m.linear.Index().Len()), false, nil
+	m.version++
+	return true, nil
+}
+
+// admit adds the labels of a result, and returns the own number for each, or nil for a regression.
+func (m *Model) admit(other *labels) []int {
+	if m.regression {
+		return nil
+	}
+	admitted := func([]byte) bool { return true }
+	if m.options.Admit != nil {
+		var names []string
+		for _, number := range other.order {
+			names = append(names, other.names[number])
+		}
+		admitted = m.options.Admit(names)
+	}
+	return other.translate(func(name []byte) int {
+		if !admitted(name) || slices.Contains(m.deleted, string(name)) && m.Find(name) < 0 {
+			return -1
+		}
+		place := m.AddLabel(name)
+		return m.labels.order[place]
+	})
+}
+
+// NewFold implements engine.Mixable.
+func (m *Model) NewFold() engine.Fold { return newFold(&m.options, 0) }
+
+// fold merges the diffs of the latest version.
+type fold struct {
+	options *Options
+	sum     diff
+	columns map[string]int // their indexes in the sum
+	linear  *linear.Fold
+	network deep.Fold
+
+	trendRows float64 // of the diffs that have a trend
+}
+
+func newFold(o *Options, version uint64) *fold {
+	return &fold{options: o, sum: diff{version: version}, columns: map[string]int{}, linear: linear.NewFold(o.models())}
+}
+
+// Add implements engine.Fold.
+func (f *fold) Add(r *mpack.Reader) error {
+	x, err := f.options.readDiff(r)
+	if err != nil || x.version < f.sum.version {
+		return err
+	}
+	if x.version > f.sum.version {
+		*f = *newFold(f.options, x.version)
+	}
+	sum := &f.sum
+	sum.nodes, sum.cutoff = sum.nodes+x.nodes, max(sum.cutoff, x.cutoff)
+	clock := max(sum.totals[clockAt], x.totals[clockAt])
+	add(sum.totals[:], x.totals[:], 1)
+	if sum.totals[clockAt] = clock; x.totals[rowsAt] > 0 {
+		sum.stack.approach(&x.stack, x.totals[rowsAt]/sum.totals[rowsAt])
+	}
+	if x.trend.Ready() && x.totals[rowsAt] > 0 {
+		f.trendRows += x.totals[rowsAt]
+		sum.trend.merge(&x.trend, x.totals[rowsAt]/f.trendRows)
+	}
+	sum.target.Add(x.target, true)
+	for _, c := range x.columns {
+		i, ok := f.columns[c.key]
+		if !ok {
+			f.columns[c.key], sum.columns = len(sum.columns), append(sum.columns, c)
+			continue
+		}
+		add(sum.columns[i].tally[:], c.tally[:], 1)
+		sum.columns[i].merge(c.extent)
+		sum.columns[i].shape.Add(c.shape, false)
+	}
+	var numbers []int
+	if !f.options.Regression {
+		numbers = x.labels.translate(func(name []byte) int {
+			place := sum.labels.add(name)
+			return sum.labels.order[place]
+		})
+	}
+	if f.linear.Add(x.linear, numbers, len(sum.labels.names)); x.network != nil {
+		f.network.Add(x.network, numbers)
+	}
+	return nil
+}
+
+// Append implements engine.Fold.
+func (f *fold) Append(b []byte) []byte {
+	if f.sum.linear = f.linear.Result(); !f.options.Linear {
+		f.sum.network = f.network.Result()
+	}
+	return f.sum.append(b)
+}

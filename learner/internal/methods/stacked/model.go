@@ -1,0 +1,230 @@
+// Package stacked is edition 3 of the method adaptive, for classifiers and regressions. Linear models
+// and a network learn the same typed rows, and a stack blends and calibrates their answers.
+package stacked
+
+import (
+	"log/slog"
+	"strconv"
+
+	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/deep"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/linear"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/shape"
+	"github.com/jubatus/jubatus-go/learner/shared"
+)
+
+// Wanted reports whether the configuration of a classifier or regression is for this package: it has the
+// method adaptive in edition 3 or later, and the converter "auto".
+func Wanted(cfg *config.Value) bool {
+	e, _, _ := edition.Read(cfg) // the other methods report what is wrong
+	method, ok := cfg.Member("method")
+	converter, own := cfg.Member("converter")
+	return e >= edition.Third && ok && method.Str == "adaptive" && (!own || converter.Kind == config.Null || converter.Str == "auto")
+}
+
+// Options are what a model is built from.
+type Options struct {
+	Declarations rows.Declarations
+	Regression   bool
+	Linear       bool // whether there is no network
+	Shared       bool // whether the model takes part in MIX
+	Log          *slog.Logger
+
+	// Count returns the number of learned examples with a label. A classifier needs it.
+	Count func(label []byte) uint64
+
+	// Admit, if set, receives the labels in the result of a MIX, and returns a function that reports
+	// whether the model may have one of them.
+	Admit func(labels []string) func(label []byte) bool
+}
+
+// Configure returns the options in a configuration that is wanted. more reads other members of its
+// parameter. Errors are those of package config.
+func Configure(cfg *config.Value, env engine.Env, more func(parameter *config.Reader)) (o Options, err error) {
+	o.Shared, o.Log = env.Cluster, env.Log
+	if o.Declarations, err = rows.Declare(cfg); err != nil {
+		return o, err
+	}
+	top := config.Read(cfg.Without("edition").Without("columns").Without("converter").Without("method"), "")
+	given := top.OptAny("parameter")
+	if err := top.Err(); err != nil || given == nil {
+		return o, err
+	}
+	parameter := config.Read(given, ".parameter")
+	o.Linear, _ = parameter.OptBool("linear")
+	more(parameter)
+	return o, parameter.Err()
+}
+
+// Model is a classifier or a regression. Methods that change it need exclusive access; the others may be
+// called concurrently, each with its own scratch and rows.
+type Model struct {
+	options    Options
+	regression bool
+	frequent   *shared.Table[columns.Frequent]
+	state
+	rehearsal rehearsal
+
+	limit    uint64 // in bytes, or 0. Rows are learned with their own, which a journal records
+	evicting bool   // whether the log says so
+
+	version uint64
+	waiting bool     // whether the next result of a MIX has the last diff
+	deleted []string // the labels that the last diff had, but the model has no longer
+}
+
+// state is all that a model has learned, except for the frequent values.
+type state struct {
+	totals  totals
+	labels  labels
+	catalog catalog
+	target  shape.Tracker
+	linear  *linear.Models
+	network *deep.Network // nil for none
+	stack   stack
+	trend   trendExpert // only of a regression
+	settled uint32      // the highest feature that an earlier row had
+	growth  growth
+	local
+}
+
+// totals are sums over all rows.
+type totals struct{ all, common, sent [totalsSize]float64 }
+
+const (
+	rowsAt    = iota
+	numbersAt // in columns with shapes
+	weightsAt // their logarithms
+	clockAt   // rows, of which a MIX adds only those of the busiest node
+	strayAt   // values for whose columns there was no room
+	skippedAt // values that were not admitted as features
+	evictedAt // features
+	totalsSize
+)
+
+// New returns a model that has learned nothing.
+func New(o Options) *Model {
+	m := &Model{options: o, regression: o.Regression, frequent: shared.New(columns.Frequents)}
+	m.frequent.AssumeIncluded = true // the replay of an earlier release's journal adds rows that its MIX results lack
+	m.state = m.empty()
+	m.rehearsal.reader = rows.NewReader(o.Declarations)
+	return m
+}
+
+func (m *Model) empty() state {
+	s := state{catalog: newCatalog(m.frequent), linear: linear.New(m.models(), m.options.Shared), stack: newStack(m.regression, !m.options.Linear)}
+	if s.target.Targets = true; !m.options.Linear {
+		s.network = deep.New(m.options.Shared)
+	}
+	return s
+}
+
+// Clear forgets everything but the version and the number of peers.
+func (m *Model) Clear() {
+	m.frequent.Clear()
+	peers := m.growth.peers
+	m.state, m.waiting = m.empty(), false
+	m.growth.peers = peers
+}
+
+// models returns the number of linear models. A regression also predicts the logarithm of its target.
+func (o *Options) models() int {
+	if o.Regression {
+		return 2
+	}
+	return 1
+}
+
+func (m *Model) models() int { return m.options.models() }
+
+func (s *state) rows() float64  { return s.totals.all[rowsAt] }
+func (s *state) clock() float64 { return s.totals.all[clockAt] + 1 }
+
+var bothTargets = []int{0, 1}
+
+func (m *Model) context() deep.Context {
+	if m.regression {
+		return deep.Context{Columns: m.catalog.numeric, Labels: bothTargets, Target: &m.target.Shape}
+	}
+	return deep.Context{Columns: m.catalog.numeric, Labels: m.labels.order}
+}
+
+// Labels returns the number of labels. They have places from 0, in the order of their names.
+func (m *Model) Labels() int { return len(m.labels.order) }
+
+// Label returns the label at a place.
+func (m *Model) Label(place int) string { return m.labels.names[m.labels.order[place]] }
+
+// Find returns the place of a label, or -1.
+func (m *Model) Find(label []byte) int {
+	if place, ok := m.labels.find(label); ok {
+		return place
+	}
+	return -1
+}
+
+// AddLabel returns the place of a label, and adds it if necessary.
+func (m *Model) AddLabel(label []byte) int {
+	place := m.labels.add(label)
+	m.linear.AddLabel(m.labels.order[place])
+	return place
+}
+
+// DeleteLabel removes a label with its weights, and reports whether it existed.
+func (m *Model) DeleteLabel(label []byte) bool {
+	place, ok := m.labels.find(label)
+	if !ok {
+		return false
+	}
+	m.local.deleteLabel(m.labels.order[place])
+	if m.linear.DeleteLabel(m.labels.order[place]); m.network != nil {
+		m.network.DeleteLabel(m.labels.order[place])
+	}
+	if m.labels.remove(place); m.waiting {
+		m.deleted = append(m.deleted, string(label))
+	}
+	return true
+}
+
+// Settle lets the network learn its latest rows some more times, because no others will come. One that has
+// not proved better than the linear model would only learn their noise.
+func (m *Model) Settle() {
+	if m.network != nil && m.stack.networkShare() > 0.5 {
+		m.network.Settle(new(m.context()))
+	}
+}
+
+// AppendColumns appends the answer of get_columns.
+func (m *Model) AppendColumns(b []byte) []byte {
+	return m.catalog.appendList(b, m.options.Declarations)
+}
+
+// Examples returns the number of learned rows.
+func (m *Model) Examples() uint64 { return uint64(m.rows()) }
+
+// Status reports the keys of get_status.
+func (m *Model) Status(set func(key, value string)) {
+	set("storage", "adaptive")
+	set("num_features", strconv.Itoa(m.linear.Index().Len()))
+	set("num_weights", strconv.Itoa(m.linear.Size()))
+	classes := m.Labels()
+	if m.regression && m.rows() > 0 {
+		classes = 1 // as with the other linear methods
+	}
+	set("num_classes", strconv.Itoa(classes))
+	set("num_columns", strconv.Itoa(len(m.catalog.columns)))
+	set("max_columns", strconv.Itoa(cell.MaxColumns))
+	if m.memoryStatus(set); m.options.Shared {
+		set("num_features_diff", strconv.Itoa(m.linear.Unshared()))
+		set("model_version", strconv.FormatUint(m.version, 10))
+	}
+	if m.network != nil {
+		m.network.Status(set)
+		set("network_share", strconv.FormatFloat(m.stack.networkShare(), 'f', 3, 64))
+	}
+}

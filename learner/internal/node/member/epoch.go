@@ -1,0 +1,345 @@
+package member
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// replacer begins epochs. Proxies send clear and load to all servers, so a call also succeeds if
+// another one has begun the same epoch since it arrived.
+type replacer struct {
+	*node
+	follower  *follower
+	committer *committer
+}
+
+// Methods implements Protocol.
+func (r replacer) Methods() map[string]Handler {
+	return map[string]Handler{"follow_manifest": r.followManifest, "stage_model": r.stageModel, "stage_backup": r.stageBackup}
+}
+
+// presentEpoch returns the number of the epoch in the coordination service.
+func (r replacer) presentEpoch(ctx context.Context) (uint64, error) {
+	if err := r.Status.State().Barred; err != nil {
+		return 0, err
+	}
+	if !r.coordinator.Session().Valid {
+		return 0, errors.New("the model can only be replaced while the coordination service can be reached")
+	}
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	now, err := r.Member.Read(ctx)
+	return now.Epoch.Number, err
+}
+
+// begin begins an epoch, unless the present one has begun after that with the number before and
+// is as good.
+func (r replacer) begin(ctx context.Context, before uint64, e manifest.Epoch) error {
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	e.Config = r.Config
+	change := membership.Replacement{Epoch: e, Before: before, Disk: r.Disk != nil, Fits: r.Fits, At: time.Now()}
+	_, err := r.Member.Update(ctx, change.Begin)
+	if err != nil && !errors.Is(err, membership.ErrOtherConfig) { // only the answer may be lost
+		return fmt.Errorf("%w%s", err, outcome.Partial)
+	}
+	return err
+}
+
+// keep calls Server.Keep, unless that is nil.
+func (r replacer) keep(ctx context.Context, cause string, epoch uint64) {
+	if r.Keep != nil {
+		r.Keep(ctx, cause, epoch)
+	}
+}
+
+func exists(path string) bool { _, err := os.Stat(path); return err == nil }
+
+// Clear implements Protocol.
+func (r replacer) Clear(ctx context.Context, alone func() error) error {
+	if done, err := r.follower.ifLegacy(alone); done {
+		return err
+	}
+	before, err := r.presentEpoch(ctx)
+	if err == nil {
+		r.keep(ctx, "clear", before)
+		err = r.begin(ctx, before, manifest.Epoch{Cause: manifest.Clear})
+	}
+	if err != nil {
+		return err
+	}
+	return r.announce(ctx, false)
+}
+
+// LoadSaved implements Protocol.
+func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) error {
+	if done, err := r.follower.ifLegacy(alone); done {
+		return err
+	}
+	before, err := r.presentEpoch(ctx)
+	if err != nil {
+		return err
+	}
+	cause := "load " + id
+	// The lock keeps servers from mixing or adopting before all have loaded their files.
+	err = r.Master.Lead(ctx, func(ctx context.Context) error {
+		now, err := r.Member.Read(ctx)
+		if err != nil {
+			return err
+		}
+		if now.Epoch.Number != before && now.Epoch.Cause == cause {
+			return r.announce(ctx, false)
+		}
+		marker := NewName()
+		files, err := r.stageAll(ctx, marker, id)
+		if err == nil {
+			_, _ = r.Mix(ctx, nil) // so that any server sets the whole model aside; each keeps its own updates anyway
+			err = r.begin(ctx, before, manifest.Epoch{Cause: cause, Marker: marker, Parts: files > 1})
+		}
+		if err == nil {
+			err = r.announce(ctx, false)
+		}
+		if err == nil && files > 1 {
+			r.committer.Commit(ctx)
+		}
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	if err := r.announce(ctx, true); err != nil {
+		return err
+	}
+	r.keep(ctx, "load", before)
+	return nil
+}
+
+// sameSave is the time within which servers write the files of one save.
+const sameSave = 10 // seconds
+
+// stageAll makes all servers stage their files of a save, and returns how many have one. The
+// others will adopt a model. If the servers have different data, every member needs a file.
+func (r replacer) stageAll(ctx context.Context, marker uint64, id string) (files int, err error) {
+	path, err := r.Find(id)
+	if err != nil {
+		return 0, err
+	}
+	others, err := r.others(ctx)
+	if err != nil {
+		return 0, err
+	}
+	refuse := func(addr string, cause error) error {
+		return fmt.Errorf("nothing was loaded, because the data of the server %s would be missing: %w. "+
+			"To divide a backup or the files of all servers among the running ones, use jubatus cluster load", addr, cause)
+	}
+	now := r.Member.Cached() // which the caller has just read
+	for _, key := range slices.Sorted(maps.Keys(now.Roster)) {
+		switch addr := now.Roster[key].Address; {
+		case r.Divided && key != r.Member.Server().ID && !others.Has(key):
+			return 0, refuse(addr, errors.New("it is away"))
+		case now.Ring.Copies == 1 && !now.Owner(key):
+			return 0, refuse(addr, errors.New("it would own keys that are in the files of others"))
+		}
+	}
+	r.log.Info("starting load from " + path)
+	file, err := modelfile.Read(path)
+	if err == nil {
+		err = r.follower.stage(ctx, marker, file, path, len(others) == 0)
+	}
+	if err != nil {
+		return 0, err
+	}
+	call, hangUp := r.Dial()
+	defer hangUp()
+	names := []string{filepath.Base(path)}
+	for _, s := range others {
+		argument := mpack.AppendUint(mpack.AppendArrayHeader(nil, 4), marker)
+		argument = mpack.AppendInt(mpack.AppendRaw(argument, id), file.System.Time)
+		argument = mpack.AppendRaw(argument, strings.Join(names, "/"))
+		name, err := call(ctx, s.Identity.Addr(), "stage_model", argument)
+		switch {
+		case err == nil:
+			names = append(names, string(name))
+		case r.Divided:
+			return 0, refuse(s.Identity.Addr(), err)
+		default:
+			r.log.Info(fmt.Sprintf("the server %s will copy the loaded model: %v", s.Identity.Addr(), err))
+		}
+	}
+	return len(names), nil
+}
+
+// stageModel handles the method stage_model. It returns the name of the staged file.
+func (r replacer) stageModel(argument []byte, working func()) ([]byte, error) {
+	var marker uint64
+	var savedAt int64
+	var id, taken string
+	args := mpack.NewReader(argument)
+	d := mpack.Decode(&args)
+	if d.Tuple(&marker, &id, &savedAt, &taken); d.Err() != nil {
+		return nil, d.Err()
+	}
+	if !r.Life.State().Admits(lifecycle.Control) {
+		return nil, errors.New("it is starting")
+	}
+	working()
+	path, err := r.Find(id)
+	if err != nil {
+		return nil, err
+	}
+	name := filepath.Base(path)
+	if slices.Contains(strings.Split(taken, "/"), name) {
+		return nil, errors.New("it has no file of its own")
+	}
+	file, err := modelfile.Read(path)
+	if err != nil {
+		return nil, err
+	}
+	if apart := file.System.Time - savedAt; !r.Divided && max(apart, -apart) > sameSave {
+		return nil, errors.New("its file is from another save")
+	}
+	return []byte(name), r.follower.stage(r.Context, marker, file, path, false)
+}
+
+// stageBackup handles the method stage_backup, whose argument is a marker that a model file follows.
+func (r replacer) stageBackup(argument []byte, working func()) ([]byte, error) {
+	args := mpack.NewReader(argument)
+	marker, err := args.Uint64()
+	if err != nil {
+		return nil, err
+	}
+	working()
+	return nil, r.stageContent(marker, args.Rest())
+}
+
+// stageContent stages a model file. Without content, it only checks that it has been staged before.
+func (r replacer) stageContent(marker uint64, content []byte) error {
+	switch {
+	case !r.Life.State().Admits(lifecycle.Control):
+		return errors.New("the server is starting")
+	case len(content) == 0 && r.follower.has(marker):
+		return nil
+	case len(content) == 0:
+		return errors.New("the server no longer has the staged model")
+	}
+	file, err := modelfile.Parse(content)
+	if err != nil {
+		return err
+	}
+	return r.follower.stage(r.Context, marker, file, "a backup", true)
+}
+
+// LoadBackup implements Protocol.
+func (r replacer) LoadBackup(marker uint64, content []byte, alone func() error) error {
+	if done, err := r.follower.ifLegacy(alone); done {
+		return err
+	}
+	err := r.stageContent(marker, content)
+	if err == nil {
+		err = r.begin(r.Context, 0, manifest.Epoch{Cause: manifest.Backup, Marker: marker})
+	}
+	if err == nil {
+		err = r.follower.pass(r.Context, membership.Follow)
+	}
+	return err
+}
+
+// announce returns when every server has entered the present epoch, or has lost its session. With
+// serving, it also gives them a moment to get the model.
+func (r replacer) announce(ctx context.Context, serving bool) error {
+	ctx, cancel := context.WithTimeout(ctx, r.Limit+2*r.coordinator.Session().Timeout)
+	call, hangUp := r.Dial()
+	var calls sync.WaitGroup
+	defer func() {
+		cancel()
+		hangUp()
+		calls.Wait()
+	}()
+	argument := mpack.AppendBool(nil, serving)
+	nodes := r.watchNodes(ctx)
+	waiting, err := r.others(ctx)
+	if err != nil {
+		return fmt.Errorf("%w other servers may not know that yet: %w", outcome.PartlyReplaced, err)
+	}
+	entered := make(chan manifest.Server, len(waiting))
+	for _, s := range waiting {
+		calls.Go(func() {
+			if notify(ctx, call, s.Identity.Addr(), argument) {
+				entered <- s
+			}
+		})
+	}
+	if _, err := r.followManifest(argument, func() {}); err != nil {
+		return fmt.Errorf("%w not on this server yet: %w", outcome.PartlyReplaced, err)
+	}
+	for len(waiting) > 0 {
+		select {
+		case done := <-entered:
+			waiting = membership.Awaited(waiting, manifest.Servers{done}, waiting)
+		case <-nodes:
+			if left, err := r.others(ctx); err == nil {
+				waiting = membership.Awaited(waiting, nil, left)
+			}
+		case <-ctx.Done():
+			return fmt.Errorf("%w the server %s has not confirmed that: %w", outcome.PartlyReplaced, waiting[0].Identity.Addr(), ctx.Err())
+		}
+	}
+	return nil
+}
+
+// notify makes a server follow the manifest, and tries until ctx ends. A process that has ended or
+// is just starting reads it before it serves.
+func notify(ctx context.Context, call Caller, addr string, argument []byte) bool {
+	for {
+		_, err := call(ctx, addr, "follow_manifest", argument)
+		if err == nil || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound) {
+			return true
+		}
+		if !wait.Sleep(ctx, failurePause) {
+			return false
+		}
+	}
+}
+
+// followManifest handles the method follow_manifest. Its result is the id of the server, if that is running.
+func (r replacer) followManifest(argument []byte, working func()) ([]byte, error) {
+	args := mpack.NewReader(argument)
+	serving, err := args.Bool()
+	if err != nil {
+		return nil, err
+	}
+	life := r.Life
+	switch s := life.State(); {
+	case s.Cached:
+		return nil, coord.ErrNoSession
+	case !s.Admits(lifecycle.Control) || s.Phase == lifecycle.Stopping || r.Context.Err() != nil:
+		return nil, nil
+	}
+	err = r.follower.pass(r.Context, membership.Enter)
+	if working(); err == nil && serving {
+		life.Until(r.Context, func(s *lifecycle.State) bool { return s.Phase >= lifecycle.Serving })
+	}
+	if r.Status.State().Barred != nil { // it answers no calls
+		err = nil
+	}
+	return []byte(r.Member.Server().ID), err
+}
