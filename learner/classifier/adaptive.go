@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
@@ -23,7 +23,7 @@ type adaptiveMethod struct {
 	engine.Parts  // the model: [table, counts] and the network, preceded by the unlearner if there is one
 	table         *adaptive.Table
 	counts        *shared.Counts
-	network       *network.Network    // nil for none
+	network       *neural.Network     // nil for none
 	unlearner     unlearner.Unlearner // nil for none
 	probabilities bool                // whether scores are probabilities
 	quality       *quality            // nil if evaluation is off
@@ -59,7 +59,7 @@ func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, en
 	}
 	a.Parts = unlearner.Parts(a.unlearner, a.table, a.counts)
 	if nonlinear {
-		a.network = network.New(true, env.Cluster)
+		a.network = neural.New(true, env.Cluster)
 		a.Parts = append(a.Parts, a.network)
 	}
 	return a, nil

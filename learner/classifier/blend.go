@@ -5,7 +5,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/reasons"
 )
 
@@ -13,7 +13,7 @@ import (
 
 // handles reports whether there is a network, and whether it handles a vector.
 func (a *adaptiveMethod) handles(v *fv.Vector) bool {
-	return a.network != nil && network.Handles(v.Inputs, len(a.table.Listing()))
+	return a.network != nil && neural.Handles(v.Inputs, len(a.table.Listing()))
 }
 
 // score returns the scores of a vector in the order of the listing. Their softmax, with the table's
@@ -50,7 +50,7 @@ func (a *adaptiveMethod) score(v *fv.Vector, m *scratch, learns bool) []float64 
 }
 
 // effects returns those of the columns on the network, for the vector that was scored last.
-func (a *adaptiveMethod) effects(v *fv.Vector, m *scratch) []network.Effect {
+func (a *adaptiveMethod) effects(v *fv.Vector, m *scratch) []neural.Effect {
 	if m.blend.Share == 0 {
 		return nil
 	}
@@ -65,7 +65,7 @@ func (a *adaptiveMethod) explain(v *fv.Vector, m *scratch) (list []explanation) 
 		list = append(list, explanation{label: a.table.Name(l), score: scores[place], features: reasons.Blend{
 			Total: scores[place], Share: m.blend.Share, Effects: effects,
 			Linear:  func(i int) float64 { return v.Value(i) * a.table.Weight(&m.adaptive, i, l) },
-			Network: func(e network.Effect) float64 { return e.Values[place] / a.table.Factor() },
+			Network: func(e neural.Effect) float64 { return e.Values[place] / a.table.Factor() },
 		}.List(v)})
 	}
 	return list
@@ -91,6 +91,6 @@ func (a *adaptiveMethod) blame(label, answer string, v *fv.Vector, m *scratch) [
 		Linear: func(i int) float64 {
 			return v.Value(i) * (a.table.Weight(&m.adaptive, i, r) - a.table.Weight(&m.adaptive, i, y))
 		},
-		Network: func(e network.Effect) float64 { return difference(e.Values) / a.table.Factor() },
+		Network: func(e neural.Effect) float64 { return difference(e.Values) / a.table.Factor() },
 	}.List(v)
 }

@@ -10,7 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/instances"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 )
@@ -20,7 +20,7 @@ type scratch struct {
 	scores   storage.Scores  // of linear methods
 	sums     []float64       // scores in the order of the labels
 	adaptive adaptive.Scores // of the method adaptive, like the next
-	blend    network.Answer
+	blend    neural.Answer
 	search   instances.Search // of neighbors, like the next
 	prefix   []byte
 

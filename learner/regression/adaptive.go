@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/reasons"
 	"github.com/jubatus/jubatus-go/learner/moments"
@@ -23,7 +23,7 @@ import (
 type adaptiveMethod struct {
 	table   *adaptive.Table // its only label is "+"
 	targets targets
-	network *network.Network    // nil for none
+	network *neural.Network     // nil for none
 	quality *prequential.Values // nil if evaluation is off
 }
 
@@ -42,7 +42,7 @@ func readAdaptive(parameter *config.Value, e edition.Edition, nonlinear bool, en
 		a.targets = &columnTargets{Table: columns.New(nil)}
 	}
 	if nonlinear {
-		a.network = network.New(false, env.Cluster)
+		a.network = neural.New(false, env.Cluster)
 	}
 	return a, nil
 }
@@ -68,7 +68,7 @@ func (a *adaptiveMethod) value(score float64) float64 {
 
 // handles reports whether there is a network, and whether it handles a vector.
 func (a *adaptiveMethod) handles(v *fv.Vector) bool {
-	return a.network != nil && network.Handles(v.Inputs, 1)
+	return a.network != nil && neural.Handles(v.Inputs, 1)
 }
 
 // score returns the standardized estimate for a vector. Unless it learns, the network is only asked if it matters.
@@ -96,7 +96,7 @@ func (a *adaptiveMethod) train(target float64, d *datum.Datum, v *fv.Vector, s *
 	off := (target-t.Center)/t.Unit - s.adaptive.Of(y)
 	a.table.Approach(v, &s.adaptive, y, min(max(off, -furthest), furthest))
 	if a.handles(v) {
-		a.network.LearnValue(v.Inputs, &s.blend, target, network.Scale{Center: before.Center, Unit: before.Unit}, network.Scale{Center: t.Center, Unit: t.Unit})
+		a.network.LearnValue(v.Inputs, &s.blend, target, neural.Scale{Center: before.Center, Unit: before.Unit}, neural.Scale{Center: t.Center, Unit: t.Unit})
 	}
 	return nil
 }
@@ -107,7 +107,7 @@ func (a *adaptiveMethod) explain(v *fv.Vector, s *scratch) (features, _ []evalua
 	blend := reasons.Blend{
 		Total: score * deviation, Share: s.blend.Share,
 		Linear:  func(i int) float64 { return v.Value(i) * a.table.Weight(&s.adaptive, i, y) * deviation },
-		Network: func(e network.Effect) float64 { return e.Values[0] * deviation },
+		Network: func(e neural.Effect) float64 { return e.Values[0] * deviation },
 	}
 	if blend.Share > 0 {
 		blend.Effects = a.network.Effects(v.Inputs, &s.blend)

@@ -12,7 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/instances"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/storage"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 )
@@ -21,7 +21,7 @@ import (
 type scratch struct {
 	scores   storage.Scores  // of linear methods
 	adaptive adaptive.Scores // of the method adaptive, like the next
-	blend    network.Answer
+	blend    neural.Answer
 	search   instances.Search // the rest is of neighbors
 	near     []near
 

@@ -15,7 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/lists"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked"
 	"github.com/jubatus/jubatus-go/learner/pending"
@@ -71,7 +71,7 @@ func New(cfg *config.Value, env engine.Env) (engine.Engine, error) {
 	if err != nil {
 		return nil, err
 	}
-	options.Inputs = network.Wanted(options.Edition, cfg)
+	options.Inputs = neural.Wanted(options.Edition, cfg)
 	if options.Predicts = true; storesRows(cfg) {
 		options.Numbers = fv.Raw
 	}

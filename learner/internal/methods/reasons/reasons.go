@@ -8,7 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/evaluation"
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/methods/network"
+	"github.com/jubatus/jubatus-go/learner/internal/methods/neural"
 )
 
 // Blend describes a number that is derived from a blended answer, such as the score of a label.
@@ -16,9 +16,9 @@ type Blend struct {
 	Total float64
 	Share float64 // of the network
 
-	Linear  func(i int) float64            // what feature i adds to the linear model's number
-	Effects []network.Effect               // empty if the network has no share
-	Network func(e network.Effect) float64 // what a column adds to the network's
+	Linear  func(i int) float64           // what feature i adds to the linear model's number
+	Effects []neural.Effect               // empty if the network has no share
+	Network func(e neural.Effect) float64 // what a column adds to the network's
 }
 
 // List returns the largest parts of the number: those of a vector's features, whose keys do not repeat,

@@ -1,10 +1,10 @@
-// Package network is the nonlinear part of the method adaptive: a small neural network for columns
+// Package neural is the nonlinear part of the method adaptive: a small neural network for columns
 // that are numbers or categories. It learns in one pass by replaying recent rows, and its answer is
 // blended with that of the linear model by how well each has predicted lately.
 //
 // The network has two hidden layers of 64 rectified linear units. Its constants were chosen on eleven
 // public tables.
-package network
+package neural
 
 import (
 	"math"

@@ -1,4 +1,4 @@
-package network
+package neural
 
 import (
 	"github.com/jubatus/jubatus-go/learner/engine"
