@@ -18,6 +18,7 @@
 //	GET  /history                       the versions of the model, and the evaluation of its challenger
 //	GET  /openapi.json                  the methods in OpenAPI 3.1
 //	GET  /client/python                 the Python client as a zip file
+//	GET  /debug/pprof/NAME              a profile of the process, if the settings enable that
 //
 // A new route is a line in site.routes. It is closed to the role query unless queryRoutes lists it.
 package web
@@ -44,6 +45,9 @@ type Settings struct {
 	Off     bool     // the port answers RPC only
 	Hosts   []string // further names of this machine
 	Origins []string // of web pages that may make calls, such as https://example.com
+
+	// Profiles lets administrators take profiles of the process with "go tool pprof".
+	Profiles bool
 }
 
 // Check returns an error if an origin is not valid.
@@ -147,6 +151,7 @@ func (s *site) routes() http.Handler {
 		mux.HandleFunc("GET /history", s.history)
 	}
 	mux.Handle("GET /metrics", s.metrics())
+	mux.HandleFunc("GET /debug/pprof/{name}", s.profile)
 	if s.Processes != nil {
 		mux.HandleFunc("GET /targets", s.targets)
 	}

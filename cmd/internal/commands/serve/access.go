@@ -79,6 +79,9 @@ func (p *process) accessOptions() []string {
 	if p.Audit != "" {
 		args = append(args, "--audit", p.Audit)
 	}
+	if p.Profiles {
+		args = append(args, "--pprof")
+	}
 	return args
 }
 

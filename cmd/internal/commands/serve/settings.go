@@ -31,7 +31,7 @@ type Settings struct {
 	Version              bool
 	Coordination         coordination.Flags
 
-	NoHTTP                 bool
+	NoHTTP, Profiles       bool
 	HTTPHosts, HTTPOrigins string
 	Plain, Audit           string
 
@@ -75,6 +75,7 @@ func (s *Settings) declareLast(o *option.Set) {
 	o.StringVar(&s.FileMode, "file_mode", 0, "permissions of new models and logs, in octal", "0600")
 	s.declareMemory(o)
 	o.StringVar(&s.Advertise, "advertise", 0, "name or address at which others reach this process, if it does not listen there, as behind published ports", "")
+	o.BoolVar(&s.Profiles, "pprof", 0, "let administrators take profiles at /debug/pprof/")
 }
 
 // Validate returns an error for the settings that a process would refuse wherever it runs. It has no
@@ -104,7 +105,7 @@ func (s *Settings) mode() (os.FileMode, error) {
 }
 
 func (s *Settings) http() web.Settings {
-	return web.Settings{Off: s.NoHTTP, Hosts: split(s.HTTPHosts), Origins: split(s.HTTPOrigins)}
+	return web.Settings{Off: s.NoHTTP, Hosts: split(s.HTTPHosts), Origins: split(s.HTTPOrigins), Profiles: s.Profiles}
 }
 
 // split returns the elements of a comma-separated list, or none if it is empty.

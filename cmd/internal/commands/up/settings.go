@@ -80,6 +80,7 @@ func newSettings() *settings {
 		{lapsing, &cli.StringFlag{Name: "server_memory", Usage: "the `SIZE` of the memory for each server, such as 2GB or 30%; its model may have about a third; default: the machine's", Destination: &s.serverMemory}},
 		{ofProcess, &cli.StringFlag{Name: "log_file", Usage: "`FILE` to log to, or - for standard output; default: log in DIR", Destination: &s.log}},
 		{ofProcess, &cli.StringFlag{Name: "log_format", Usage: "text or json", Value: "text", Destination: &s.agent.LogFormat}},
+		{ofProcess, &cli.BoolFlag{Name: "pprof", Usage: "let administrators take profiles of the gateway and the servers at /debug/pprof/", Destination: &s.agent.Profiles}},
 		{once, &cli.BoolFlag{Name: "daemon", Aliases: []string{"d"}, Usage: "continue in the background", Destination: &s.daemon}},
 		{ofProcess, &cli.DurationFlag{Name: "certificate_lifetime", Value: cert.Lifetime, Hidden: true, Destination: &s.lifetime}},
 		{ofProcess, &cli.DurationFlag{Name: "replace_after", Hidden: true, Destination: &s.replaceAfter}},

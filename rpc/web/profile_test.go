@@ -1,0 +1,67 @@
+package web
+
+import (
+	"compress/gzip"
+	"io"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/access"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// profiled serves HTTP for callers with a role.
+func profiled(t *testing.T, role string, enabled bool) (addr string) {
+	t.Helper()
+	plain, err := access.ParseNetworks("127.0.0.0/8=" + role)
+	if err != nil {
+		t.Fatal(err)
+	}
+	classifier, _ := service.Lookup("classifier")
+	policy := &access.Policy{Settings: access.Settings{Plain: plain}, Role: classifier.RoleOf}
+	addr, _ = runWith(t, rpc.Options{Access: policy}, "classifier", Options{Settings: Settings{Profiles: enabled}}, nil)
+	return addr
+}
+
+func TestProfiles(t *testing.T) {
+	t.Parallel()
+	addr := profiled(t, "admin", true)
+
+	// A profile is compressed, and names the kind of its samples.
+	for path, kind := range map[string]string{"profile?seconds=1": "cpu", "heap": "inuse_space", "allocs": "alloc_space", "goroutine": "goroutine"} {
+		status, _, body := ask(t, addr, "GET /debug/pprof/"+path)
+		unzipped, err := gzip.NewReader(strings.NewReader(body))
+		if status != 200 || err != nil {
+			t.Fatalf("%s: %d %q: %v", path, status, body, err)
+		}
+		if profile, err := io.ReadAll(unzipped); err != nil || !strings.Contains(string(profile), kind) {
+			t.Errorf("%s has no samples of %s: %v", path, kind, err)
+		}
+	}
+}
+
+func TestRefusedProfiles(t *testing.T) {
+	t.Parallel()
+	for _, test := range []struct {
+		role    string
+		enabled bool
+		path    string
+		status  int
+		reason  string
+	}{
+		{"admin", false, "heap", 404, "--pprof"},
+		{"write", true, "heap", 403, "needs the role admin"},
+		{"read", true, "profile", 403, "needs the role admin"},
+		{"query", true, "goroutine", 403, "needs the role"},
+		{"admin", true, "cmdline", 404, "there are profile, heap"},
+		{"admin", true, "profile?seconds=0", 400, "from 1 to 600"},
+		{"admin", true, "profile?seconds=601", 400, "from 1 to 600"},
+		{"admin", true, "profile?seconds=soon", 400, "from 1 to 600"},
+	} {
+		status, _, body := ask(t, profiled(t, test.role, test.enabled), "GET /debug/pprof/"+test.path)
+		if status != test.status || !strings.Contains(body, test.reason) {
+			t.Errorf("%+v: %d %s", test, status, body)
+		}
+	}
+}
