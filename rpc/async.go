@@ -4,8 +4,6 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 const (
@@ -200,7 +198,7 @@ func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 		}
 	}
 	a.count()
-	more := len(a.out) > 0
+	more := len(a.out) > 0 && !c.direct
 	a.changed()
 	a.mu.Unlock()
 	if more {
@@ -305,7 +303,10 @@ func (a *replies) changed() {
 
 // waitUntil makes the connection's goroutine wait until ok, which is called
 // with the lock. It returns false if the connection ends first.
-func (a *replies) waitUntil(ok func() bool) bool {
+func (a *replies) waitUntil(ok func() bool) bool { return a.waitUnless(nil, ok) }
+
+// waitUnless is like waitUntil, but also returns false when canceled, which may be nil, is closed.
+func (a *replies) waitUnless(canceled <-chan struct{}, ok func() bool) bool {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	for !ok() {
@@ -320,9 +321,13 @@ func (a *replies) waitUntil(ok func() bool) bool {
 		}
 		a.waiting = true
 		a.mu.Unlock()
-		wait.For(a.c.ctx, a.wake)
+		select {
+		case <-a.wake:
+		case <-a.c.ctx.Done():
+		case <-canceled:
+		}
 		a.mu.Lock()
-		if a.waiting { // the connection ended
+		if a.waiting { // no change has woken it
 			a.waiting = false
 			return false
 		}
@@ -340,6 +345,20 @@ func (a *replies) waitUntilIdle() {
 	if a != nil {
 		a.waitUntil(func() bool { return a.head == nil && len(a.out) == 0 && !a.writing })
 	}
+}
+
+// take waits until no call is in flight, and returns the replies instead of writing them. ok is false
+// if the connection ends first, or canceled is closed.
+func (a *replies) take(canceled <-chan struct{}) (out []byte, ok bool) {
+	if !a.waitUnless(canceled, func() bool { return a.head == nil }) {
+		return nil, false
+	}
+
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	out, a.out = a.out, nil
+	a.count()
+	return out, true
 }
 
 // close ends asynchronous calls, after those in flight have been answered

@@ -78,8 +78,9 @@ type conn struct {
 	batch      Batch
 	turn       turn
 
-	local bool      // made by Server.Dial
-	http  *httpConn // nil unless it speaks HTTP; guarded by s.mu
+	local  bool      // made by Server.Dial or Server.Execute
+	direct bool      // made by Server.Execute, which takes asynchronous replies itself
+	http   *httpConn // nil unless it speaks HTTP; guarded by s.mu
 	identity
 }
 

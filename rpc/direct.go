@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"cmp"
 	"context"
 	"io"
 	"net"
@@ -19,12 +20,12 @@ const maxDirect = largeBuffer
 // Executes reports whether Execute can make a call with params of a size. Otherwise it needs Dial.
 func (s *Server) Executes(method string, size int) bool {
 	m := (*s.methods.Load())[method]
-	return m != nil && m.sync != nil && uint64(size) <= min(maxDirect, s.maxFrame()/2)
+	return m != nil && uint64(size) <= min(maxDirect, s.maxFrame()/2)
 }
 
 // Execute makes a call for an HTTP handler in its goroutine, and returns what a Client on a connection
 // from Dial would. The same roles, threads, limits, logs and counts apply. When ctx ends, the client
-// counts as disconnected.
+// counts as disconnected. An asynchronous call then continues, but Execute returns.
 func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, method string, params []byte) ([]byte, error) {
 	s.mu.Lock()
 	if s.ctx.Err() != nil {
@@ -39,7 +40,6 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 
 	web := httpConnOf(ctx)
 	nc := s.direct(web)
-	defer nc.release(web)
 	c := nc.begin(ctx, from)
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identify(&as)
@@ -47,7 +47,17 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	c.batch.Flush()
 	c.flush()
 
-	r := mpack.NewReader(nc.reply)
+	if c.async != nil && !nc.collect() {
+		s.wg.Go(nc.abandon)
+		return nil, &CallError{Kind: cmp.Or(contextError(ctx), ErrClosed)}
+	}
+	defer nc.release(web)
+	return parseReply(nc.reply)
+}
+
+// parseReply returns the result or the error in a response.
+func parseReply(reply []byte) ([]byte, error) {
+	r := mpack.NewReader(reply)
 	d := mpack.Decode(&r)
 	d.ArrayOf(4)
 	d.Uint32() // the type of the message
@@ -91,9 +101,26 @@ func (c *directConn) begin(ctx context.Context, from net.Addr) *conn {
 	old := &c.conn
 	c.conn = conn{
 		s: old.s, nc: c, w: old.w, in: old.in, ctx: old.ctx, cancel: old.cancel, memory: old.memory, out: old.out[:0],
-		local: true, outSize: minBuffer, flushAt: busyBuffer, clock: old.s.now(),
+		async: old.async, local: true, direct: true, outSize: minBuffer, flushAt: busyBuffer, clock: old.s.now(),
 	}
 	return &c.conn
+}
+
+// collect waits for the reply to an asynchronous call, if one is in flight. It returns false if the
+// client disconnects or the server is closed first.
+func (c *directConn) collect() bool {
+	reply, ok := c.conn.async.take(c.ctx.Done())
+	if len(reply) > 0 {
+		c.reply = reply
+	}
+	return ok
+}
+
+// abandon ends c when the call in flight, whose client has disconnected, has been answered.
+func (c *directConn) abandon() {
+	c.conn.async.take(nil)
+	c.conn.async.close()
+	c.release(nil)
 }
 
 // release keeps c for the next call of an HTTP connection, which may be nil, or else ends it.

@@ -53,8 +53,8 @@
 // begin with a TLS handshake.
 //
 // HandleHTTP passes connections whose first byte is a letter to an HTTP server.
-// Its handlers make calls through Server.Dial, a connection in memory. Package
-// web contains these handlers for Jubatus.
+// Its handlers make calls with Server.Execute, or large ones and streams through
+// Server.Dial, a connection in memory. Package web contains these handlers for Jubatus.
 //
 // # Client
 //

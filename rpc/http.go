@@ -17,7 +17,7 @@ import (
 // and no RPC message does. HandleHTTP must be called before Serve. The server
 // starts and stops h and sets its ConnState, BaseContext and ConnContext.
 //
-// Handlers make calls through Dial. Shutdown lets requests finish.
+// Handlers make calls with Execute or through Dial. Shutdown lets requests finish.
 func (s *Server) HandleHTTP(h *http.Server) {
 	h.BaseContext = func(net.Listener) context.Context { return s.ctx }
 	h.ConnState = func(nc net.Conn, state http.ConnState) { nc.(*httpConn).setState(state) }
