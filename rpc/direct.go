@@ -6,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -37,6 +38,8 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	s.wg.Add(1)
 	s.mu.Unlock()
 	defer s.wg.Done()
+	s.executing.Add(1)
+	defer s.executing.Add(-1)
 
 	web := httpConnOf(ctx)
 	nc := s.direct(web)
@@ -44,6 +47,7 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	c.req = Request{Method: []byte(method), Params: params, Conn: serial, Remote: from, Batch: &c.batch, conn: c}
 	c.identify(&as)
 	c.dispatch()
+	s.shareWrites(&c.batch)
 	c.batch.Flush()
 	c.flush()
 
@@ -53,6 +57,15 @@ func (s *Server) Execute(ctx context.Context, from net.Addr, as cert.Caller, met
 	}
 	defer nc.release(web)
 	return parseReply(nc.reply)
+}
+
+// shareWrites lets other goroutines that can run now go first, before a call's forwarded requests are written.
+// Handlers among them add their requests to the same connections, and the first to continue writes all of them.
+// It waits for no timer and no network, and a lone call does not yield at all.
+func (s *Server) shareWrites(b *Batch) {
+	if len(b.ready) > 0 && s.executing.Load() > 1 {
+		runtime.Gosched()
+	}
 }
 
 // parseReply returns the result or the error in a response.

@@ -117,10 +117,11 @@ type Server struct {
 	threads *threads  // nil: unlimited
 	base    time.Time // zero of the server's clock
 
-	methods  atomic.Pointer[map[string]*method]
-	draining atomic.Bool
-	stats    counters
-	waker    sock.Waker
+	methods   atomic.Pointer[map[string]*method]
+	draining  atomic.Bool
+	executing atomic.Int32 // calls of Execute in progress
+	stats     counters
+	waker     sock.Waker
 
 	ctx    context.Context // ends when the server is closed by force
 	cancel context.CancelFunc
