@@ -1,0 +1,36 @@
+package mix
+
+import "time"
+
+// Getting and releasing the master lock are two writes to the coordination service, which cost far more than a
+// small round. So a master keeps the lock while rounds follow each other closely. That period is its tenure.
+const (
+	// tenureIdle is the longest time between two rounds of a tenure. Rounds that are further apart begin none.
+	tenureIdle = 5 * time.Second
+	// maxTenure ends a tenure in any case, for programs that only try the lock and so leave no trace in it.
+	maxTenure = time.Minute
+)
+
+// tenureFacts is what a master knows after a round. The zero value ends a tenure.
+type tenureFacts struct {
+	// plain is set if the server needs the lock only for rounds. Commits and copies of a model take a new
+	// node, because other servers may delete that of a tenure.
+	plain bool
+	// complete is set if every registered server has sent a described diff of the current model. Servers of
+	// the original and of the first release send no descriptions. They do not queue for the lock, so they
+	// get it only while it is free.
+	complete bool
+	// contested is set if another process or another task of this one waits for the lock.
+	contested bool
+
+	idle time.Duration // since the latest round began
+	age  time.Duration // since the tenure began
+}
+
+// continues reports whether the master may keep the lock for another round.
+func (f tenureFacts) continues() bool {
+	return f.plain && f.complete && !f.contested && f.left() > 0
+}
+
+// left returns the time after which the tenure ends, unless there is another round.
+func (f tenureFacts) left() time.Duration { return min(tenureIdle-f.idle, maxTenure-f.age) }
