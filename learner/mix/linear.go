@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -28,6 +29,10 @@ type linear struct {
 	master      *master
 	rounds      *rounds
 	participant *participant
+
+	sessions <-chan struct{}        // changes of the session, for the mixer's goroutine
+	tenure   atomic.Pointer[tenure] // the latest one, or nil
+	complete bool                   // see tenureFacts; of the latest round that this node has led; guarded by roundLock
 }
 
 func newLinear(s Settings, n Node) *linear {
@@ -55,6 +60,7 @@ func newLinear(s Settings, n Node) *linear {
 	}
 	m.server.Attach(parts, floor)
 	m.handleDoMix(m.mixOnce)
+	m.Server.HandleUnbounded(methodTenure, m.answerRequest)
 	p.serve()
 	return m
 }
@@ -126,7 +132,7 @@ func (m *linear) Status(set func(key, value string)) {
 // run mixes when a MIX is due, and copies the model of another node if this
 // node's is not current.
 func (m *linear) run() {
-	sessions := m.Coordinator.SessionChanges(m.ctx)
+	m.sessions = m.Coordinator.SessionChanges(m.ctx)
 	// A timer that is due at once would do, but under testing/synctest, Go 1.26 runs all of these in one
 	// context of the race detector, which crashes if two nodes select at the same time.
 	now := make(chan time.Time)
@@ -135,7 +141,7 @@ func (m *linear) run() {
 		select {
 		case <-m.ctx.Done():
 			return
-		case <-sessions:
+		case <-m.sessions:
 			m.server.Status.Report(membership.SessionChanged)
 		case <-due:
 		case <-m.counter.full:
@@ -163,21 +169,12 @@ func (m *linear) step() time.Duration {
 	if !m.Coordinator.Session().Valid {
 		return period
 	}
-	err := m.master.Try(m.ctx, m.ctx, m.needed, func(ctx context.Context) error {
-		if m.server.Protocol.CommitDue() {
-			m.server.Protocol.Commit(ctx)
-		}
-		if m.due() {
-			// A node that must catch up anyway has no use for a MIX without an admissible model.
-			if err := m.mix(ctx); err != nil && (m.current() || !errors.Is(err, membership.ErrFloor)) {
-				return err
-			}
-		}
-		if !m.current() {
-			return m.catchUp(ctx)
-		}
-		return nil
-	})
+	if m.roundLock.LockContext(m.ctx) != nil {
+		return 0
+	}
+	err := m.master.try(m.ctx, m.ctx, task{needed: m.needed, do: m.doWhatIsDue, delegable: m.needsOnlyRounds()})
+	m.roundLock.Unlock()
+
 	switch {
 	case err == nil || m.ctx.Err() != nil:
 		return 0
@@ -192,6 +189,31 @@ func (m *linear) step() time.Duration {
 		m.Log.Warn("error in mix thread: " + err.Error())
 		return period
 	}
+}
+
+// doWhatIsDue commits, mixes and catches up, as far as necessary. This node is the master.
+func (m *linear) doWhatIsDue(ctx context.Context) error {
+	if m.server.Protocol.CommitDue() {
+		m.server.Protocol.Commit(ctx)
+	}
+
+	began := time.Now()
+	followsClosely := began.Sub(m.counter.lastRound()) < tenureIdle
+	if m.due() {
+		err := m.mix(ctx)
+		if err == nil && followsClosely && m.current() {
+			return m.keepLock(ctx, began)
+		}
+		// A node that must catch up anyway has no use for a MIX without an admissible model.
+		if err != nil && (m.current() || !errors.Is(err, membership.ErrFloor)) {
+			return err
+		}
+	}
+
+	if !m.current() {
+		return m.catchUp(ctx)
+	}
+	return nil
 }
 
 func (m *linear) current() bool { return m.server.Status.State().Current }
@@ -246,12 +268,13 @@ func (m *linear) lead(ctx context.Context, r *member.Round, seal func(member.Rou
 		}
 	}
 	o, err := m.rounds.run(ctx, p)
+	m.complete = err == nil && len(o.diffs) == len(r.Nodes)
 	switch {
 	case errors.Is(err, membership.ErrEpoch): // which passes, unlike the other reasons
 		return membership.ErrEpoch
 	case err != nil:
 		return err
-	case seal == nil && len(o.diffs) == len(r.Nodes):
+	case seal == nil && m.complete:
 		m.server.Floor.Raise(ctx, r.Reading, o.diffs)
 	}
 	return m.master.certain(ctx)

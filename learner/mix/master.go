@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
@@ -18,19 +19,44 @@ type master struct {
 	*mixer
 	lock *coord.Lock
 
+	contenders atomic.Int32 // tasks of this process that wait for roundLock
+
 	mu      sync.Mutex
 	waiting bool   // for other nodes to register again, which was logged
 	recheck func() // while this node waits for the lock: gives up if that is no longer needed
 }
 
-// Try implements member.Master. The lock is released even if do panics.
-func (m *master) Try(waiting, working context.Context, needed func() bool, do func(ctx context.Context) error) (err error) {
-	defer catch(&err)
-	if err := m.roundLock.LockContext(waiting); err != nil {
+// Try implements member.Master.
+func (m *master) Try(waiting, working context.Context, needed func() bool, do func(ctx context.Context) error) error {
+	// The mixer's goroutine may be keeping the lock, and ends its tenure when it finds a contender.
+	m.contenders.Add(1)
+	m.counter.wake()
+	err := m.roundLock.LockContext(waiting)
+	m.contenders.Add(-1)
+	if err != nil {
 		return err
 	}
 	defer m.roundLock.Unlock()
-	if !needed() {
+
+	return m.try(waiting, working, task{needed: needed, do: do})
+}
+
+// task is something for which a node needs the lock.
+type task struct {
+	needed func() bool
+	do     func(ctx context.Context) error
+	// delegable is set if a round of another master is as good.
+	delegable bool
+}
+
+// try does a task with the lock, as long as it is needed. The lock is released even if the task panics. The caller
+// holds roundLock.
+func (m *master) try(waiting, working context.Context, t task) (err error) {
+	defer catch(&err)
+	if m.Prompt && t.needed() {
+		m.askKeeper(waiting, t.delegable)
+	}
+	if !t.needed() {
 		return m.lock.Clean(waiting)
 	}
 	if !m.Coordinator.Session().Valid {
@@ -41,14 +67,14 @@ func (m *master) Try(waiting, working context.Context, needed func() bool, do fu
 	if _, err := m.nodes(waiting); err != nil {
 		return err
 	}
-	if got, err := m.queue(waiting, needed); !got {
+	if got, err := m.queue(waiting, t.needed); !got {
 		return err
 	}
 	return m.hold(working, func(ctx context.Context) error {
-		if !needed() {
+		if !t.needed() {
 			return nil
 		}
-		return do(ctx)
+		return t.do(ctx)
 	})
 }
 

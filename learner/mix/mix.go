@@ -14,10 +14,10 @@
 //
 // The linear mixer consists of a master, which holds the cluster's lock, rounds, which collect and
 // distribute diffs, and a participant, which answers other nodes. Package member says which models may
-// take part, and follows the cluster's manifest.
+// take part, and follows the cluster's manifest. A master can keep the lock from one round to the next; see tenure.go.
 //
 // Decisions are made by pure functions (schedule.go, origin.go, fold.go,
-// choose_peers.go). The other files carry them out with package rpc and package
+// tenure_rules.go, choose_peers.go). The other files carry them out with package rpc and package
 // coord. The messages have the original's format, so nodes of both
 // implementations can mix with each other. So do log lines that scripts look
 // for; in these, "ZooKeeper" means any coordination service.

@@ -93,6 +93,13 @@ func (c *counter) led(began time.Time) {
 	c.pace = pace{began: began, took: time.Since(began), led: true}
 }
 
+// lastRound returns when the latest round began in which this node took part, or the zero time.
+func (c *counter) lastRound() time.Time {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.pace.began
+}
+
 // reset marks all updates so far as covered.
 func (c *counter) reset() {
 	c.mu.Lock()

@@ -1,0 +1,143 @@
+package mix
+
+import (
+	"context"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
+)
+
+// tenure is a period in which this server, the keeper, holds the master lock from one round to the next.
+//
+// The mixer's goroutine leads all of its rounds, within one call of master.try. The data of the lock's node is the
+// keeper's address, at which other servers request rounds instead of queuing; see tenure_request.go.
+type tenure struct {
+	node  string // the name of the lock's node
+	began time.Time
+
+	requests chan chan<- struct{} // each is closed after the next round
+	ended    chan struct{}        // closed when the keeper leads no further round with this node
+
+	contested atomic.Bool // another process has queued, or the lock cannot be read
+}
+
+// keepLock continues to lead rounds after one that began at the given time, until the rules of a tenure end that.
+// This server has the lock, and must release it afterwards without using it for anything else.
+func (m *linear) keepLock(ctx context.Context, lastRound time.Time) error {
+	t := &tenure{began: time.Now(), requests: make(chan chan<- struct{}), ended: make(chan struct{})}
+	if !m.tenureFacts(t, lastRound).continues() {
+		return nil
+	}
+	if t.node = m.master.onlyNode(ctx); t.node == "" {
+		return nil
+	}
+
+	// Other servers delete a marked node whose keeper does not know it, so the mark comes last.
+	m.tenure.Store(t)
+	defer close(t.ended)
+	defer m.counter.wake() // the reason for the end may be something else that is due
+	if _, err := m.Coordinator.Set(ctx, m.master.lockPath()+"/"+t.node, []byte(m.Self.Addr())); err != nil {
+		return err
+	}
+
+	ctx, lost := context.WithCancelCause(ctx)
+	defer lost(nil)
+	defer wait.Go(ctx, func(ctx context.Context) { m.watchLock(ctx, t, lost) })()
+	return m.leadTenure(ctx, t, lastRound)
+}
+
+// leadTenure leads a round whenever one is due or requested.
+func (m *linear) leadTenure(ctx context.Context, t *tenure, lastRound time.Time) error {
+	for {
+		facts := m.tenureFacts(t, lastRound)
+		if !facts.continues() {
+			return nil
+		}
+
+		var requested []chan<- struct{}
+		if pause := m.counter.wait(); pause > 0 {
+			select {
+			case served := <-t.requests:
+				requested = append(requested, served)
+			case <-time.After(min(pause, facts.left())):
+				continue
+			case <-m.counter.full:
+				continue
+			case <-m.sessions:
+				m.server.Status.Report(membership.SessionChanged)
+				return nil
+			case <-ctx.Done():
+				return nil
+			}
+		}
+
+		lastRound = time.Now()
+		if err := m.mix(ctx); err != nil {
+			return err
+		}
+		// Servers that have asked during the round were part of it. They ask again if they have later updates.
+		for _, served := range append(requested, t.pendingRequests()...) {
+			close(served)
+		}
+	}
+}
+
+// pendingRequests returns the requests that wait now.
+func (t *tenure) pendingRequests() (pending []chan<- struct{}) {
+	for {
+		select {
+		case served := <-t.requests:
+			pending = append(pending, served)
+		default:
+			return pending
+		}
+	}
+}
+
+func (m *linear) tenureFacts(t *tenure, lastRound time.Time) tenureFacts {
+	return tenureFacts{
+		plain:     m.needsOnlyRounds(),
+		complete:  m.complete,
+		contested: t.contested.Load() || m.master.contenders.Load() > 0,
+		idle:      time.Since(lastRound),
+		age:       time.Since(t.began),
+	}
+}
+
+// needsOnlyRounds reports whether this server is in the ordinary state, in which any master's round is as good as its own.
+func (m *linear) needsOnlyRounds() bool {
+	s := m.server.Status.State()
+	ordinary := s.Current && !s.Missed && !s.Draining && s.Barred == nil
+	return m.Prompt && ordinary && !m.server.Protocol.CommitDue()
+}
+
+// watchLock ends a tenure when the lock has another node, until ctx is done. It calls lost, which also abandons a
+// round in progress, if the tenure's own node was deleted.
+func (m *linear) watchLock(ctx context.Context, t *tenure, lost context.CancelCauseFunc) {
+	dir := m.master.lockPath()
+	wait.Each(ctx, m.Coordinator.Watch(ctx, dir), func() {
+		names, err := m.Coordinator.Children(ctx, dir)
+		if err == nil && !slices.Contains(names, t.node) {
+			lost(errLockLost)
+		}
+		if err != nil || len(names) > 1 {
+			t.contested.Store(true)
+			m.counter.wake()
+		}
+	})
+}
+
+// onlyNode returns the name of the node by which this server has the lock, or nothing if there are others, too.
+func (m *master) onlyNode(ctx context.Context) string {
+	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
+	if err != nil || len(nodes) != 1 || nodes[0].Owner != m.Coordinator.Session().ID {
+		return ""
+	}
+	return nodes[0].Name
+}
+
+func (m *master) lockPath() string { return coord.MasterLockPath(m.Type, m.Name) }

@@ -1,0 +1,101 @@
+package mix
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"syscall"
+	"time"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// methodTenure is how a server calls the keeper of the master lock:
+//
+//	ask_keeper(node, round)
+//
+// It returns whether the server is in a tenure with the lock's node of that name. If round is true, it first leads
+// a round. After false, the server never uses that node again.
+const methodTenure = "ask_keeper"
+
+// requestLimit is how long a server waits for the keeper's answer before it queues for the lock.
+const requestLimit = time.Second
+
+// answerRequest handles methodTenure.
+func (m *linear) answerRequest(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+	var node string
+	var round bool
+	params := mpack.NewReader(req.Params)
+	args := mpack.Decode(&params)
+	args.Tuple(&node, &round)
+	if err := args.Err(); err != nil {
+		return nil, err
+	}
+
+	t := m.tenure.Load()
+	if t == nil || t.node != node {
+		return mpack.AppendBool(out, false), nil
+	}
+	keeps, err := t.answer(ctx, round)
+	return mpack.AppendBool(out, keeps), err
+}
+
+// answer reports whether the tenure continues, after a round if that is wanted.
+func (t *tenure) answer(ctx context.Context, round bool) (keeps bool, err error) {
+	if !round {
+		return !wait.Closed(t.ended), nil
+	}
+
+	served := make(chan struct{})
+	for requests := t.requests; ; {
+		select {
+		case requests <- served:
+			requests = nil // it has been delivered
+		case <-served:
+			return true, nil
+		case <-t.ended:
+			return false, nil
+		case <-ctx.Done():
+			return false, ctx.Err()
+		}
+	}
+}
+
+// askKeeper calls the server that keeps the lock, if there is one, and requests a round from it if that is wanted.
+// It deletes the node of a keeper that has ended, which would otherwise block the cluster until its session expires.
+// After any failure, the caller queues for the lock as if there were no keeper.
+func (m *master) askKeeper(ctx context.Context, round bool) {
+	ctx, cancel := context.WithTimeout(ctx, requestLimit)
+	defer cancel()
+	nodes, err := m.Coordinator.List(ctx, m.lockPath(), nil)
+	if err != nil {
+		return
+	}
+	marked := slices.IndexFunc(nodes, func(n coord.Child) bool { return len(n.Data) > 0 })
+	if marked < 0 {
+		return
+	}
+	node := nodes[marked]
+
+	pool := m.newPool()
+	defer pool.Close()
+	params := mpack.AppendBool(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), node.Name), round)
+	answer, err := pool.Call(ctx, string(node.Data), 0, methodTenure, params)
+	if keeperEnded(answer, err) {
+		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name) // otherwise, its session's end deletes it
+	}
+}
+
+// keeperEnded reports whether the outcome of methodTenure shows that the tenure has ended. No process may be listening
+// at the keeper's address, or one of an earlier release. A keeper that does not answer may still be leading a round.
+func keeperEnded(answer []byte, err error) bool {
+	if err != nil {
+		return errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound)
+	}
+	r := mpack.NewReader(answer)
+	keeps, err := r.Bool()
+	return err == nil && !keeps
+}
