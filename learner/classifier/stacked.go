@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"iter"
 
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
@@ -67,6 +68,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	e.Parts, e.mixables = unlearner.Parts(e.unlearner, e.model, e.counts), append(e.model.Mixables(), e.counts)
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, (*mpack.Reader).Raw, store
 	e.trainer.Learn = e.train
+	e.trainer.AnswerAndLearn = e.answerAndLearn
 	e.trainer.Preview = e.preview
 	e.trainer.Check = e.model.Check
 	e.trainer.OneByOne = env.Predicted != nil
@@ -122,6 +124,25 @@ func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, b
 	}
 	e.learn(label, row, s)
 	return nil
+}
+
+// NewBatch implements typed.Model.
+func (e *stackedEngine) NewBatch() typed.Batch {
+	return rows.NewBatch(e.handlers.Declarations, func(truth typed.Value, spare []byte) ([]byte, error) {
+		return append(spare[:0], truth.Label...), nil
+	})
+}
+
+// answerAndLearn learns an example, and returns the label that had the highest score, if any.
+func (e *stackedEngine) answerAndLearn(label []byte, row *rows.Row, s *stacked.Scratch) (answer typed.Value, err error) {
+	if err := e.begin(label, row, s); err != nil {
+		return answer, err
+	}
+	if best := prequential.Best(s.Scores); best >= 0 {
+		answer.Label = e.model.Label(best)
+	}
+	e.learn(label, row, s)
+	return answer, nil
 }
 
 // preview answers an example of a batch.

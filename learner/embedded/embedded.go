@@ -20,6 +20,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -88,6 +89,14 @@ func (m *model) Call(ctx context.Context, method string, params []byte, _ bool) 
 		return nil, rpc.ErrClosed
 	}
 	return m.server.Call(ctx, method, params)
+}
+
+// NewBatch implements typed.Model.
+func (m *model) NewBatch() typed.Batch {
+	if e, ok := m.engine.(typed.Model); ok {
+		return e.NewBatch()
+	}
+	return nil
 }
 
 // Settle tells an engine that can make use of it that no further examples will come. No call may be in progress.

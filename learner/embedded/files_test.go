@@ -74,13 +74,13 @@ func TestFiles(t *testing.T) {
 // everything.
 func feed(t *testing.T, c *client.Client, s *service.Service, x *goldentest.Transcript) {
 	t.Helper()
-	call, fed := caller(t, typed(c, s.Type)), 0
+	call, fed := caller(t, clientOf(c, s.Type)), 0
 	for _, r := range x.Calls {
 		m, ok := s.Method(r.Method)
 		if !ok || m.Role != service.Write || r.HasError {
 			continue
 		}
-		if _, ok := find(typed(c, s.Type), r.Method, r.Params); !ok {
+		if _, ok := find(clientOf(c, s.Type), r.Method, r.Params); !ok {
 			continue
 		}
 		if _, err := call(r.Method, goldentest.Append(nil, r.Params)); err == nil {
@@ -95,14 +95,14 @@ func feed(t *testing.T, c *client.Client, s *service.Service, x *goldentest.Tran
 // same compares the answers of two models to the recorded questions.
 func same(t *testing.T, s *service.Service, x *goldentest.Transcript, a, b *client.Client) {
 	t.Helper()
-	first, second := caller(t, typed(a, s.Type)), caller(t, typed(b, s.Type))
+	first, second := caller(t, clientOf(a, s.Type)), caller(t, clientOf(b, s.Type))
 	calls := 0
 	for _, r := range x.Calls {
 		m, ok := s.Method(r.Method)
 		if !ok || m.Role != service.Read || r.Method == "get_status" {
 			continue
 		}
-		if _, ok := find(typed(a, s.Type), r.Method, r.Params); !ok {
+		if _, ok := find(clientOf(a, s.Type), r.Method, r.Params); !ok {
 			continue
 		}
 		params := goldentest.Append(nil, r.Params)

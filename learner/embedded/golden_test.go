@@ -40,7 +40,7 @@ func TestGolden(t *testing.T) {
 		}
 		x.Calls = comparable(x)
 		replay := func(t *testing.T, c *client.Client) {
-			of, left := typed(c, x.Engine), 0
+			of, left := clientOf(c, x.Engine), 0
 			skip := func(call *goldentest.Call) bool {
 				_, ok := find(of, call.Method, call.Params)
 				if !ok {

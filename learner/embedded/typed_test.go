@@ -22,8 +22,8 @@ var datumType = reflect.TypeFor[client.Datum]()
 // spelled normalizes differences between names in Go and in the protocol.
 func spelled(name string) string { return strings.ToLower(strings.ReplaceAll(name, "_", "")) }
 
-// typed returns the value whose method of that name calls a service.
-func typed(c *client.Client, typ string) reflect.Value {
+// clientOf returns the value whose method of that name calls a service.
+func clientOf(c *client.Client, typ string) reflect.Value {
 	v := reflect.ValueOf(c)
 	for i := range v.NumMethod() {
 		if spelled(v.Type().Method(i).Name) == spelled(typ) {
@@ -252,7 +252,7 @@ func TestMethods(t *testing.T) {
 	c := client.Dial("127.0.0.1:1")
 	defer c.Close()
 	for _, s := range service.Services() {
-		of := typed(c, s.Type)
+		of := clientOf(c, s.Type)
 		if !of.IsValid() {
 			t.Errorf("the client has no method for %s", s.Type)
 			continue

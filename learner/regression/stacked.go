@@ -4,9 +4,11 @@ import (
 	"cmp"
 	"math"
 
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/internal/base/waiting"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
@@ -39,6 +41,7 @@ func newStacked(cfg *config.Value, evaluate bool, store *waiting.Store, env engi
 	}
 	e.handlers.Declarations, e.handlers.Head, e.handlers.Pending = options.Declarations, readTarget, store
 	e.trainer.Learn = e.train
+	e.trainer.AnswerAndLearn = e.answerAndLearn
 	e.trainer.Preview = e.preview
 	e.trainer.Check = e.model.Check
 	e.trainer.OneByOne = env.Predicted != nil
@@ -74,6 +77,23 @@ func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch,
 	}
 	e.model.LearnValue(row, s, target)
 	return nil
+}
+
+// NewBatch implements typed.Model.
+func (e *stackedEngine) NewBatch() typed.Batch {
+	return rows.NewBatch(e.handlers.Declarations, func(truth typed.Value, _ float64) (float64, error) {
+		return truth.Number, finite.Check("the target", truth.Number)
+	})
+}
+
+// answerAndLearn learns an example, and returns the estimate from before that.
+func (e *stackedEngine) answerAndLearn(target float64, row *rows.Row, s *stacked.Scratch) (typed.Value, error) {
+	if err := e.model.Begin(row, s); err != nil {
+		return typed.Value{}, err
+	}
+	answer := typed.Value{Number: s.Scores[0]}
+	e.model.LearnValue(row, s, target)
+	return answer, nil
 }
 
 // preview answers an example of a batch. If the model refuses it, train will, too.

@@ -9,7 +9,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
-	"github.com/jubatus/jubatus-go/learner/vectors"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -72,24 +71,6 @@ func (m *Model) learning(spare []byte, batch []examples.Example) (method string,
 		b = mpack.AppendBool(b, true) // see optional.OneByOne
 	}
 	return method, b
-}
-
-// LearnAndAnswer is like Learn, and returns what the model has answered to each example before it learned it. It must not
-// be called concurrently.
-func (m *Model) LearnAndAnswer(ctx context.Context, batch []examples.Example) ([]Answer, error) {
-	m.predicted = make([]Answer, 0, len(batch))
-	defer func() { m.predicted = nil }()
-	for chunk := range slices.Chunk(batch, vectors.Chunk) { // an engine would decode a longer call twice, to check it first
-		method, params := m.learning(m.spare, chunk)
-		m.spare = params
-		if _, err := m.Transport().Call(ctx, method, params, false); err != nil {
-			return nil, err
-		}
-	}
-	if len(m.predicted) != len(batch) {
-		return nil, errWrongNumber
-	}
-	return m.predicted, nil
 }
 
 // Answer is what a model says about an example: a label or a number.

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/embedded"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -58,11 +59,12 @@ type Model struct {
 	servers  int  // that share the calls
 	anyOrder bool // whether the model ignores the order of a datum's keys
 
-	// Predicts is whether LearnAndAnswer works. It does if the model is in this process and has the recommended method from
+	// Predicts is whether Prepare works. It does if the model is in this process and has the recommended method from
 	// edition 2 on, which evaluates all examples.
 	Predicts  bool
-	predicted []Answer // during LearnAndAnswer
-	spare     []byte   // memory for its calls
+	predicted []Answer      // the answers so far, during learnEncoded
+	spare     []byte        // memory for the calls of learnEncoded
+	released  []typed.Batch // memory for Prepare
 }
 
 // Open creates a model in this process, with a configuration of which k is the knowledge. Its files are saved in a folder.

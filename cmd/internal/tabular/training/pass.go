@@ -38,7 +38,7 @@ func (p *pass) run(ctx context.Context) error {
 	case p.model.Remote:
 		return p.teach(ctx)
 	case p.model.Predicts:
-		answer = p.model.LearnAndAnswer
+		return p.learnPrepared(ctx, flow)
 	default:
 		flow.Batch = slowBatch
 	}
@@ -51,15 +51,39 @@ func (p *pass) run(ctx context.Context) error {
 			}
 			return err
 		}
-		finish := func(err error) error {
-			for i := 0; i < len(batch) && err == nil; i++ {
-				p.score.Add(batch[i].Truth, answers[i])
+		finish := func(err error) error { return p.count(batch, answers, err) }
+		return examples.Task{Call: call, Finish: finish}, nil
+	})
+}
+
+// learnPrepared trains a model that answers each example while it learns it. The model can use only one
+// processor, so the goroutine that reads the rows also prepares them.
+func (p *pass) learnPrepared(ctx context.Context, flow examples.Flow) error {
+	return p.rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
+		batch = p.usable(batch)
+		prepared := p.model.Prepare(batch)
+		var answers []estimator.Answer
+		call := func() (err error) {
+			if err = p.mayContinue(ctx); err == nil && len(batch) > 0 {
+				answers, err = prepared.LearnAndAnswer(ctx)
 			}
-			p.step(p.score.Rows + p.skipped + p.weightless)
 			return err
+		}
+		finish := func(err error) error {
+			prepared.Release()
+			return p.count(batch, answers, err)
 		}
 		return examples.Task{Call: call, Finish: finish}, nil
 	})
+}
+
+// count scores the answers to a batch unless its call has failed, reports the progress, and returns the call's error.
+func (p *pass) count(batch []examples.Example, answers []estimator.Answer, err error) error {
+	for i := 0; i < len(batch) && err == nil; i++ {
+		p.score.Add(batch[i].Truth, answers[i])
+	}
+	p.step(p.score.Rows + p.skipped + p.weightless)
+	return err
 }
 
 // slowBatch is the size of a batch for methods that may take milliseconds for a row, so that a signal ends them soon.

@@ -15,18 +15,27 @@ const maxLoss = 700
 // first label with the highest score, or -1 if there is none, and its loss.
 func Judge(scores []float64, right int) (answer int, loss float64) {
 	top, own := 0.0, 0.0
-	if answer = -1; len(scores) > 0 {
-		answer, top = 0, scores[0]
-	}
-	for i, s := range scores {
-		if s > top {
-			answer, top = i, s
-		}
+	if answer = Best(scores); answer >= 0 {
+		top = scores[answer]
 	}
 	if right >= 0 {
 		own = scores[right]
 	}
 	return answer, Loss(scores, top, own, right >= 0)
+}
+
+// Best returns the index of the first label with the highest score, or -1 if there is none.
+func Best(scores []float64) int {
+	if len(scores) == 0 {
+		return -1
+	}
+	best, top := 0, scores[0]
+	for i, s := range scores {
+		if s > top {
+			best, top = i, s
+		}
+	}
+	return best
 }
 
 // Loss returns the log loss of an answer: -ln p, where p is the softmax of the

@@ -64,7 +64,7 @@ func (c *training[H, S]) readBlock(n int) error {
 		head, err := c.handlers.readExample(c.call, c.batch, args, row)
 		if x.cached >= 0 {
 			c.cache[i].head = head
-			c.account(c.cache[i])
+			c.capacity += c.cache[i].grow()
 		}
 		if err != nil {
 			*args = before
@@ -82,11 +82,11 @@ func (c *training[H, S]) readBlock(n int) error {
 	return nil
 }
 
-// account counts the memory of a cached row, which stays allocated for later calls.
-func (b *block[H]) account(x *cached[H]) {
+// grow adjusts the capacity to a row that has been read, and returns the increase. That memory stays allocated for later rows.
+func (x *cached[H]) grow() int {
 	growth := max(x.row.Size()-x.capacity, 0)
 	x.capacity += growth
-	b.capacity += growth
+	return growth
 }
 
 // trim releases memory that is too large to keep for later calls.

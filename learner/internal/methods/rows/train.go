@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
+	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -13,6 +14,8 @@ import (
 type Trainer[H, S any] struct {
 	// Learn learns an example (exclusive lock). It first evaluates it, unless it is batched.
 	Learn func(head H, row *Row, s *S, batched bool) error
+	// AnswerAndLearn learns an example of a typed batch, and returns the answer from before that (exclusive lock).
+	AnswerAndLearn func(head H, row *Row, s *S) (typed.Value, error)
 	// Preview answers an example for the evaluation of its batch (shared lock).
 	Preview func(b *prequential.Batch, head H, row *Row, s *S)
 	// Check returns the error with which Learn would refuse a row now (shared lock). It may change the row.
@@ -32,6 +35,10 @@ type Trainer[H, S any] struct {
 // The journal gets the examples in the order in which they are learned, so a replay does not shuffle them.
 func (h *Handlers[H, S]) Train(t Trainer[H, S]) engine.Handler {
 	return h.handle(func(call *engine.Call, b *batch[H, S]) (err error) {
+		if rows, ok := typed.From(call.Context).(*typedBatch[H]); ok {
+			return h.learnTyped(call, &t, rows, &b.scratch)
+		}
+
 		c := training[H, S]{handlers: h, model: &t, call: call, batch: b}
 		oneByOne := t.OneByOne || call.Repeated() || optional.OneByOne(call.Args, call.N)
 		if c.length, err = call.Args.ArrayHeader(); err != nil {
