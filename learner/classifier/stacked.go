@@ -128,7 +128,7 @@ func (e *stackedEngine) train(label []byte, row *rows.Row, s *stacked.Scratch, b
 
 // NewBatch implements typed.Model.
 func (e *stackedEngine) NewBatch() typed.Batch {
-	return rows.NewBatch(e.handlers.Declarations, func(truth typed.Value, spare []byte) ([]byte, error) {
+	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth typed.Value, spare []byte) ([]byte, error) {
 		return append(spare[:0], truth.Label...), nil
 	})
 }

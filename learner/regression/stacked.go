@@ -81,7 +81,7 @@ func (e *stackedEngine) train(target float64, row *rows.Row, s *stacked.Scratch,
 
 // NewBatch implements typed.Model.
 func (e *stackedEngine) NewBatch() typed.Batch {
-	return rows.NewBatch(e.handlers.Declarations, func(truth typed.Value, _ float64) (float64, error) {
+	return rows.NewBatch(e.handlers.Declarations, e.model.NewLookahead(), func(truth typed.Value, _ float64) (float64, error) {
 		return truth.Number, finite.Check("the target", truth.Number)
 	})
 }

@@ -16,8 +16,8 @@ type Model interface {
 	NewBatch() Batch
 }
 
-// Batch is a list of examples for the model that has made it. It is not safe for concurrent use, but
-// different batches are independent of each other.
+// Batch is a list of examples for the model that has made it. One goroutine must reset and fill all batches
+// of a model. It may do so while the model learns another batch.
 type Batch interface {
 	// Reset removes all examples.
 	Reset()

@@ -29,6 +29,11 @@ type Row struct {
 	Batch   uint64  // how many examples have arrived together with it; 0 if it is learned like a call of its own
 	Memo    []byte  // what the model has noted when it predicted the row, if it has
 
+	// Features are the numbers that a Lookahead has found for the categories, with 0 for the others. They
+	// are valid only while the model has that Numbering, which is 0 if there are none.
+	Features  []uint32
+	Numbering uint64
+
 	badWeight error    // matters only if the row is learned
 	strings   [][]byte // the members of sets, and the digits of long integers
 	text      []byte   // the memory of words and digits that are not in the datum
@@ -87,7 +92,7 @@ func (r *Row) values() int { return len(r.Numbers) + len(r.Categories) + len(r.C
 
 func (r *Row) reset() {
 	*r = Row{Numbers: r.Numbers[:0], Categories: r.Categories[:0], Cells: r.Cells[:0], Words: r.Words[:0], Elements: r.Elements[:0],
-		strings: r.strings[:0], text: r.text[:0], Weight: 1}
+		Features: r.Features[:0], strings: r.strings[:0], text: r.text[:0], Weight: 1}
 }
 
 func (r *Row) add(key *Key, kind cell.Kind) *Cell {

@@ -6,10 +6,24 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
+// Lookahead does the part of a model's work for a typed batch that does not depend on the weights.
+// Begin and Resolve run in the goroutine that fills the batches. The others have the model locked.
+type Lookahead interface {
+	// Begin precedes the first row, each time that the batch is filled.
+	Begin()
+	// Resolve sets the Features of a row, and starts to load the memory for doing so with the next one.
+	Resolve(row, next *Row)
+	// Prefetch starts to load the weights of a row that is learned soon.
+	Prefetch(next *Row)
+	// End follows the last row that is learned.
+	End()
+}
+
 // typedBatch implements typed.Batch. It has a reader of its own, so its keys are never shared between
 // the goroutine that fills batches and the one that learns them.
 type typedBatch[H any] struct {
 	reader *Reader
+	ahead  Lookahead
 	head   func(truth typed.Value, spare H) (H, error)
 
 	examples []cached[H] // those beyond the length keep their memory for later ones
@@ -21,8 +35,8 @@ type typedBatch[H any] struct {
 
 // NewBatch returns an empty batch that the handler of Train can learn. head converts a truth, and may
 // reuse the memory of an earlier head.
-func NewBatch[H any](d Declarations, head func(truth typed.Value, spare H) (H, error)) typed.Batch {
-	return &typedBatch[H]{reader: NewReader(d), head: head}
+func NewBatch[H any](d Declarations, ahead Lookahead, head func(truth typed.Value, spare H) (H, error)) typed.Batch {
+	return &typedBatch[H]{reader: NewReader(d), ahead: ahead, head: head}
 }
 
 // Reset implements typed.Batch.
@@ -35,6 +49,7 @@ func (b *typedBatch[H]) Reset() {
 	b.examples = b.examples[:0]
 	b.answers = b.answers[:0]
 	b.size = 0
+	b.ahead.Begin()
 }
 
 // Add implements typed.Batch.
@@ -53,6 +68,10 @@ func (b *typedBatch[H]) Add(truth typed.Value, datum []byte) (err error) {
 	if err := b.reader.Read(nil, &from, &x.row); err != nil {
 		return err
 	}
+	if n > 0 { // the last row stays unresolved, which only makes it a little slower
+		b.ahead.Resolve(&b.examples[n-1].row, &x.row)
+	}
+
 	b.size += x.row.Size()
 	b.capacity += x.grow()
 	return x.row.badWeight
@@ -65,6 +84,9 @@ func (b *typedBatch[H]) Answers() []typed.Value { return b.answers }
 func (h *Handlers[H, S]) learnTyped(call *engine.Call, model *Trainer[H, S], b *typedBatch[H], s *S) error {
 	call.Acquire()
 	for i := range b.examples {
+		if i+1 < len(b.examples) {
+			b.ahead.Prefetch(&b.examples[i+1].row)
+		}
 		x := &b.examples[i]
 		x.row.Limit = h.Limit
 
@@ -78,6 +100,8 @@ func (h *Handlers[H, S]) learnTyped(call *engine.Call, model *Trainer[H, S], b *
 		b.answers = append(b.answers, answer)
 		call.Learned++
 	}
+	b.ahead.End()
+
 	call.Out = mpack.AppendUint(call.Out, uint64(len(b.examples)))
 	return nil
 }

@@ -2,7 +2,6 @@ package stacked
 
 import (
 	"math"
-	"slices"
 	"strconv"
 	"time"
 
@@ -56,11 +55,10 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 	first, second := &f.vectors[0], &f.vectors[1]
 	first.Reset()
 	second.Reset()
-	f.hashes = slices.Grow(f.hashes[:0], len(row.Categories))[:len(row.Categories)]
-	for i := range f.hashes {
-		f.hashes[i] = row.Categories[i].Hash
+	if !m.resolved(row) {
+		f.hashes = categoryHashes(f.hashes, row)
+		m.linear.Index().Prefetch(f.hashes)
 	}
-	m.linear.Index().Prefetch(f.hashes)
 	f.placeNumbers()
 	f.addNumbers()
 	f.addProducts()
@@ -101,9 +99,17 @@ func (f *features) addCategories() {
 	v := &f.vectors[0]
 	ids, values := v.Extend(len(list))
 	complete := m.network == nil
+	if m.resolved(f.row) {
+		copy(ids, f.row.Features)
+	} else {
+		clear(ids)
+	}
 	for i := range ids {
-		ids[i], values[i] = index.Find(list[i].Hash), categoryValue
-		complete = complete && ids[i] != 0
+		values[i] = categoryValue
+		if ids[i] == 0 {
+			ids[i] = index.Find(list[i].Hash)
+			complete = complete && ids[i] != 0
+		}
 	}
 	known := 0 // unknown ones must not keep their places, which would change how sums are rounded
 	for i := 0; i < len(ids) && !complete; i++ {

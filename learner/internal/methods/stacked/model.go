@@ -69,6 +69,7 @@ type Model struct {
 	frequent   *shared.Table[columns.Frequent]
 	state
 	rehearsal rehearsal
+	replica   linear.Replica // belongs to the goroutine that fills typed batches, which does not lock the model
 
 	limit    uint64 // in bytes, or 0. Rows are learned with their own, which a journal records
 	evicting bool   // whether the log says so

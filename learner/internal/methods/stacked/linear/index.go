@@ -15,6 +15,8 @@ type Index struct {
 	hashes []uint64 // by number - 1, like ends
 	ends   []uint64 // of the names
 	names  []byte
+
+	numbering uint64 // see Numbering
 }
 
 type slot struct{ low, high, id uint32 }
@@ -52,7 +54,13 @@ func (x *Index) slot(hash uint64) *slot {
 // Add adds a feature that is unknown, with the name key+infix+value, and returns its number.
 func (x *Index) Add(hash uint64, key, infix string, value []byte) uint32 {
 	x.names = append(append(append(roomy(x.names, len(key)+len(infix)+len(value)), key...), infix...), value...)
-	x.hashes, x.ends = append(roomy(x.hashes, 1), hash), append(roomy(x.ends, 1), uint64(len(x.names)))
+	x.ends = append(roomy(x.ends, 1), uint64(len(x.names)))
+	return x.enter(hash)
+}
+
+// enter gives the next number to a hash.
+func (x *Index) enter(hash uint64) uint32 {
+	x.hashes = append(roomy(x.hashes, 1), hash)
 	id := uint32(len(x.hashes))
 	if 2*len(x.hashes) > len(x.slots) {
 		x.rehash(0)
@@ -124,6 +132,7 @@ func (x *Index) retain(ids []uint32) {
 		ends[i] = uint64(len(x.names))
 	}
 	x.ends = ends
+	x.numbering = 0
 	x.rehash(0)
 }
 

@@ -18,3 +18,6 @@ func productsAVX2(products []float32, factors *Factors, n int, scale float32)
 
 //go:noescape
 func prefetchSlots(slots []slot, hashes []uint64, spread uint64)
+
+//go:noescape
+func prefetchRows(rows []row, ids []uint32)

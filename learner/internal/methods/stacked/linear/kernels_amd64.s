@@ -221,3 +221,19 @@ test:
 	DECQ CX
 	JGE  next
 	RET
+
+// func prefetchRows(rows []row, ids []uint32)
+TEXT ·prefetchRows(SB), NOSPLIT, $0-48
+	MOVQ rows_base+0(FP), DI
+	MOVQ ids_base+24(FP), SI
+	MOVQ ids_len+32(FP), BX
+	JMP  test
+
+next:
+	ROW(0)
+	PREFETCHT0 (DI)(AX*1)
+
+test:
+	DECQ BX
+	JGE  next
+	RET

@@ -10,3 +10,4 @@ func scatterNEON(steps, cells []float32, runs []run)
 func productsNEON(products []float32, factors *Factors, n int, scale float32)
 
 func prefetchSlots([]slot, []uint64, uint64) {}
+func prefetchRows([]row, []uint32)           {}

@@ -5,3 +5,4 @@ package linear
 var fastest = portable
 
 func prefetchSlots([]slot, []uint64, uint64) {}
+func prefetchRows([]row, []uint32)           {}

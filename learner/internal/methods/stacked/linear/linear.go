@@ -56,6 +56,13 @@ func (m *Models) Add(hash uint64, key, infix string, value []byte) uint32 {
 	return m.reserve(m.index.Add(hash, key, infix, value))
 }
 
+// PrefetchWeights starts to load the rows of some features.
+func (m *Models) PrefetchWeights(ids []uint32) {
+	for i := range m.tables {
+		prefetchRows(m.tables[i].rows, ids)
+	}
+}
+
 // Count returns how many examples had a feature that is not permanent.
 func (m *Models) Count(id uint32) float32 { return m.tables[0].rows[id][countAt] }
 
