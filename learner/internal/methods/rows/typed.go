@@ -3,6 +3,7 @@ package rows
 import (
 	"github.com/jubatus/jubatus-go/internal/wire/typed"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/preload"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -13,7 +14,7 @@ type Lookahead interface {
 	Begin()
 	// Resolve sets the Features of a row, and starts to load the memory for doing so with the next one.
 	Resolve(row, next *Row)
-	// Prefetch starts to load the weights of a row that is learned soon.
+	// Prefetch starts to load what the model needs to learn a row.
 	Prefetch(next *Row)
 	// End follows the last row that is learned.
 	End()
@@ -80,13 +81,28 @@ func (b *typedBatch[H]) Add(truth typed.Value, datum []byte) (err error) {
 // Answers implements typed.Batch.
 func (b *typedBatch[H]) Answers() []typed.Value { return b.answers }
 
+// prefetch starts to load the memory for the examples after an index, which another processor has written. An
+// example leads to its values, and these lead to the weights, so each step is further ahead than the next one.
+func (b *typedBatch[H]) prefetch(i int) {
+	const weightsAhead, valuesAhead, exampleAhead = 1, 2, 3
+	if i+exampleAhead >= len(b.examples) {
+		return
+	}
+	b.ahead.Prefetch(&b.examples[i+weightsAhead].row)
+
+	row := &b.examples[i+valuesAhead].row
+	preload.List(row.Features)
+	preload.List(row.Numbers)
+	preload.List(row.Categories)
+
+	preload.List(b.examples[i+exampleAhead:][:1])
+}
+
 // learnTyped learns the examples of a batch in their order. Those with the weight 0 get an empty answer.
 func (h *Handlers[H, S]) learnTyped(call *engine.Call, model *Trainer[H, S], b *typedBatch[H], s *S) error {
 	call.Acquire()
 	for i := range b.examples {
-		if i+1 < len(b.examples) {
-			b.ahead.Prefetch(&b.examples[i+1].row)
-		}
+		b.prefetch(i)
 		x := &b.examples[i]
 		x.row.Limit = h.Limit
 

@@ -3,6 +3,7 @@ package stacked
 import (
 	"slices"
 
+	"github.com/jubatus/jubatus-go/learner/internal/methods/layers"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/stacked/linear"
 )
@@ -39,6 +40,7 @@ func (l *lookahead) Resolve(row, next *rows.Row) {
 
 // Prefetch implements rows.Lookahead.
 func (l *lookahead) Prefetch(next *rows.Row) {
+	l.model.repeats.prefetch(layers.Scramble(next.Print))
 	if l.model.resolved(next) {
 		l.model.linear.PrefetchWeights(next.Features)
 	}

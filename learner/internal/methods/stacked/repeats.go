@@ -1,5 +1,7 @@
 package stacked
 
+import "github.com/jubatus/jubatus-go/learner/internal/base/preload"
+
 // repeats detects rows that were learned before. The experts know their answers, so the stack would take
 // them for infallible.
 type repeats struct {
@@ -54,4 +56,11 @@ func (r *repeats) add(print, truth uint64) (duplicate, pass bool) {
 
 	misleading := 5*r.fresh >= r.rows && 5*r.fresh <= 4*r.rows
 	return pass || known && misleading, pass
+}
+
+// prefetch starts to load the memory that add needs for a fingerprint.
+func (r *repeats) prefetch(print uint64) {
+	if len(r.prints) > 0 {
+		preload.List(r.prints[print%recentPrints:][:1])
+	}
 }
