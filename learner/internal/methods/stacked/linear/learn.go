@@ -3,8 +3,6 @@ package linear
 import (
 	"math"
 	"slices"
-
-	"github.com/jubatus/jubatus-go/learner/internal/methods/rows"
 )
 
 const (
@@ -29,8 +27,10 @@ func (m *Models) begin(model int, v *Vector, clock float64) {
 	if v.Rehearsed {
 		return
 	}
-	const sampleBits = 10
-	all, sampled := m.tables[0].rows, uint64(clock)*rows.Spread>>(64-sampleBits) == 0
+	// Multiples of the golden ratio have no period in common with the data, and are the same in every process.
+	const sampleBits, golden = 10, 0x9e3779b97f4a7c15
+	sampled := uint64(clock)*golden>>(64-sampleBits) == 0
+	all := m.tables[0].rows
 	for _, id := range v.IDs[v.Counted:] {
 		if count := &all[id][countAt]; *count < exactCount {
 			*count++
