@@ -162,8 +162,8 @@ func (t *Table) load(first Ahead, step func(rows int)) error {
 			break
 		}
 		packed := p.pack(row)
-		if len(t.First) == cap(t.First) { // append would copy a long list many times
-			t.First = slices.Grow(t.First, len(t.First))
+		if len(t.First) == cap(t.First) {
+			t.First = slices.Grow(t.First, t.furtherRows(used, first.Bytes))
 		}
 		if t.First = append(t.First, packed); len(t.First) == 1 {
 			end = time.Now().Add(first.Pause)
@@ -186,6 +186,18 @@ func (t *Table) load(first Ahead, step func(rows int)) error {
 		t.First[i] = p.pack(row)
 	}
 	return nil
+}
+
+// furtherRows returns for how many more rows First gets room, given the bytes that are used and their limit. Touching and
+// copying a long list takes a quarter of the time of loading, so a large file gets all room at once, with a tenth to spare.
+func (t *Table) furtherRows(used, limit int) int {
+	const typical = 1 << 14 // the rows from which on the others can be estimated
+	rows := len(t.First)
+	if rows < typical || t.size == 0 || t.Offset() == 0 {
+		return rows
+	}
+	expected := min(t.Estimate(), int(float64(rows)*float64(limit)/float64(used)))
+	return max(expected+expected/10-rows, rows/4)
 }
 
 // cost returns how many of the bytes a row takes.
