@@ -32,10 +32,10 @@ import (
 
 const clickRows, clickColumns = 300_000, len(click{}.numbers) + len(click{}.categories)
 
-// learn --linear takes no longer than Vowpal Wabbit for the same rows, and no more CPU time.
+// learn --linear takes at most 1.5 times as long as Vowpal Wabbit for a million rows, and no more CPU time.
 func BenchmarkGoalClicksLearn(b *testing.B) {
 	python := need.VowpalWabbit(b)
-	table, examples := clickFiles(b, clickRows, clickColumns)
+	table, examples := clickFiles(b, 1_000_000, clickColumns)
 	const load = "import sys, vowpalwabbit"
 	const train = load + "; vowpalwabbit.Workspace(arg_list=sys.argv[1:]).finish()"
 	var used, elapsed []float64
@@ -46,7 +46,7 @@ func BenchmarkGoalClicksLearn(b *testing.B) {
 		used = append(used, float64(own.cpu)/float64(peer.cpu-start.cpu))
 		elapsed = append(elapsed, float64(own.elapsed)/float64(peer.elapsed-start.elapsed))
 	}
-	goal.Median(b, "elapsed time of learn --linear / Vowpal Wabbit", elapsed, 1)
+	goal.Median(b, "elapsed time of learn --linear / Vowpal Wabbit", elapsed, 1.5)
 	goal.Median(b, "the same in CPU time", used, 1)
 }
 
