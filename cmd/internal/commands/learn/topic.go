@@ -8,7 +8,6 @@ import (
 	"os"
 	"runtime/debug"
 	"slices"
-	"strconv"
 
 	"github.com/urfave/cli/v2"
 
@@ -62,9 +61,9 @@ type trainer struct {
 	raters *ratings.Reader  // for a recommender, instead of Rows
 	rated  []ratings.Rating // for the next call
 
-	encoded      []byte // the examples for the next call
-	count        int    // of these
-	list, params []byte // memory for its arguments
+	encoded []byte // the examples for the next call
+	count   int    // of these
+	params  []byte // memory for its arguments
 }
 
 // Connect implements kafka.Job.
@@ -150,14 +149,7 @@ func (t *trainer) Add(row dataset.Row, _ []byte) (example bool, err error) {
 		return false, nil
 	}
 	t.count++
-	switch t.Server {
-	case "classifier":
-		t.encoded = mpack.AppendRaw(mpack.AppendArrayHeader(t.encoded, 2), x.Label)
-	case "regression":
-		t.encoded = mpack.AppendFloat64(mpack.AppendArrayHeader(t.encoded, 2), x.Value)
-	case "clustering":
-		t.encoded = mpack.AppendRaw(mpack.AppendArrayHeader(t.encoded, 2), strconv.Itoa(row.Line))
-	}
+	t.encoded = t.model.AppendExample(t.encoded, &x) // which has no datum yet
 	t.encoded = t.Rows.AppendDatum(t.encoded)
 	return true, nil
 }
@@ -172,28 +164,20 @@ func (t *trainer) Call(ctx context.Context, r *positions.Request) ([][]byte, err
 			r.Steps = nil // the call with the positions has no examples
 		}
 	}
-	method := cmp.Or(map[string]string{"anomaly": "add", "clustering": "push"}[t.Server], "train")
-	arguments := [][]byte{mpack.AppendRaw(nil, t.name)}
-	switch {
-	case t.count == 0 && r == nil:
+	if t.count == 0 && r == nil {
 		return nil, nil
-	case t.count == 0:
-		method = positions.Set.Name
-	case method == "add":
-		arguments = append(arguments, t.encoded)
-	default:
-		t.list = append(mpack.AppendArrayHeader(t.list[:0], t.count), t.encoded...)
-		arguments = append(arguments, t.list)
 	}
-	if t.keepOrder && method == "train" {
-		arguments = append(arguments, mpack.AppendBool(nil, true)) // see optional.OneByOne
-	}
+
+	all := func(b []byte) []byte { return append(b, t.encoded...) }
+	u := estimator.Update{Examples: all, Count: t.count, OneByOne: t.keepOrder}
 	if r != nil {
-		arguments = append(arguments, r.Append(nil))
+		u.Extra = r.Append(nil)
 	}
-	t.params = mpack.AppendArrayHeader(t.params[:0], len(arguments))
-	for _, a := range arguments {
-		t.params = append(t.params, a...)
+	method := positions.Set.Name
+	if t.count > 0 {
+		method, t.params = t.model.Encode(t.params, u)
+	} else {
+		t.params = append(mpack.AppendRaw(mpack.AppendArrayHeader(t.params[:0], 2), t.name), u.Extra...)
 	}
 	_, err := t.model.Transport().Call(ctx, method, t.params, false)
 	return nil, err

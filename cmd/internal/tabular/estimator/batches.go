@@ -5,7 +5,6 @@ import (
 	"errors"
 	"math"
 	"slices"
-	"strconv"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
@@ -29,14 +28,13 @@ func (m *Model) Flow(ordered bool) examples.Flow {
 // Servers returns how many servers had the model when it was connected, or 0 for a model in this process.
 func (m *Model) Servers() int { return m.servers }
 
-// params returns the start of a call's parameters, up to the first element of its list, in the memory of spare.
-func (m *Model) params(spare []byte, arguments int, batch []examples.Example) []byte {
-	size := 16 + len(m.name)
+// room returns at least the number of bytes that some examples take in a call.
+func room(batch []examples.Example) int {
+	size := 1 // for an argument after them
 	for i := range batch {
 		size += len(batch[i].Datum) + len(batch[i].Label) + 16
 	}
-	b := mpack.AppendArrayHeader(slices.Grow(spare[:0], size), 1+arguments)
-	return mpack.AppendArrayHeader(mpack.AppendRaw(b, m.name), len(batch))
+	return size
 }
 
 // Learn trains a classifier, a regression or a clustering with some examples, in their order.
@@ -49,28 +47,14 @@ func (m *Model) Learn(ctx context.Context, batch []examples.Example) error {
 
 // learning returns the call for Learn, in the memory of spare.
 func (m *Model) learning(spare []byte, batch []examples.Example) (method string, params []byte) {
-	method, arguments := "train", 2
-	if m.Type == "clustering" {
-		method, arguments = "push", 1
-	}
-	b := m.params(spare, arguments, batch)
-	for i := range batch {
-		x := &batch[i]
-		b = mpack.AppendArrayHeader(b, 2)
-		switch m.Type {
-		case "regression":
-			b = mpack.AppendFloat64(b, x.Value)
-		case "clustering":
-			b = mpack.AppendRaw(b, strconv.Itoa(x.Row.Line))
-		default:
-			b = mpack.AppendRaw(b, x.Label)
+	all := func(b []byte) []byte {
+		b = slices.Grow(b, room(batch))
+		for i := range batch {
+			b = m.AppendExample(b, &batch[i])
 		}
-		b = append(b, x.Datum...)
+		return b
 	}
-	if method == "train" {
-		b = mpack.AppendBool(b, true) // see optional.OneByOne
-	}
-	return method, b
+	return m.Encode(spare, Update{Examples: all, Count: len(batch), OneByOne: true})
 }
 
 // Answer is what a model says about an example: a label or a number.
@@ -93,7 +77,8 @@ func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer
 	case "regression":
 		method = "estimate"
 	}
-	params := m.params(nil, 1, batch)
+	params := mpack.AppendArrayHeader(make([]byte, 0, 16+len(m.name)+room(batch)), 2)
+	params = mpack.AppendArrayHeader(mpack.AppendRaw(params, m.name), len(batch))
 	for i := range batch {
 		params = append(params, batch[i].Datum...)
 	}
