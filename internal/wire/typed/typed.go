@@ -23,7 +23,7 @@ type Batch interface {
 	Reset()
 
 	// Add types an example. The row refers to the encoded datum, which must not change before Reset.
-	// After an error, the batch must be reset.
+	// Further bytes may follow the datum, and make reading its end faster. After an error, the batch must be reset.
 	Add(truth Value, datum []byte) error
 
 	// Answers returns what the model has answered to each example before it learned it.

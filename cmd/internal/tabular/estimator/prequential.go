@@ -28,7 +28,7 @@ func (m *Model) Prepare(batch []examples.Example) Prepared {
 
 	for i := range batch {
 		x := &batch[i]
-		if p.rows.Add(typed.Value{Label: x.Label, Number: x.Value}, x.Datum) != nil {
+		if p.rows.Add(typed.Value{Label: x.Label, Number: x.Value}, x.Datum[:cap(x.Datum)]) != nil {
 			// The model refuses the encoded example, too. That gives the error in its turn, and as a server words it.
 			return Prepared{model: m, examples: batch}
 		}
