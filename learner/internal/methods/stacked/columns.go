@@ -40,15 +40,15 @@ func (e *extent) merge(b extent) {
 
 // column is what a model knows about a key.
 type column struct {
-	last     uint64 // the row that was counted last
+	last     uint64 // the catalog's number of the last row that had a value, so that a row counts once
 	numeric  int32  // its index among the columns with numbers, or -1
 	frequent int32  // its row among the frequent values, or -1
-	tally           // with what the node has learned since the last MIX
+	tally           // includes what the node has learned since the last MIX
 	extent
-	features [numericFeatures]uint32 // those that have been looked up
+	features [numericFeatures]uint32 // caches the features of its numbers; 0 if one has not been looked up
 	reported bool                    // whether the log says that values are dropped
 
-	common, sent tally // as of the last MIX and the last diff
+	common, sent tally // the tally as of the last MIX, and as of the last diff
 }
 
 // coded reports whether the column's integers are categories, too: some were strings, or it has other
@@ -60,7 +60,7 @@ func (c *column) coded() bool {
 // numbers returns how many numbers and times the column has had.
 func (c *column) numbers() float64 { return c.tally[cell.Number] + c.tally[cell.Time] }
 
-// kind returns that of most values.
+// kind returns the most frequent kind of its values.
 func (c *column) kind() cell.Kind {
 	best, most := cell.Unknown, 0.0
 	for kind := cell.Number; kind <= cell.Binary; kind++ {
@@ -71,17 +71,22 @@ func (c *column) kind() cell.Kind {
 	return best
 }
 
-// catalog is the columns of a model.
+// catalog is the columns of a model. Columns are only added, so their indexes stay valid, but pointers to them do not.
 type catalog struct {
 	columns  []column
-	keys     []string // like columns
-	numbers  map[string]int32
-	numeric  []deep.Column
+	keys     []string         // the key of each column
+	numbers  map[string]int32 // the index of each key
+	numeric  []deep.Column    // the shapes of the columns with numbers
 	frequent *shared.Table[columns.Frequent]
-	stamp    uint64 // differs for each catalog, so that keys can cache their columns
-	counted  uint64 // rows
-	limit    uint64 // of the current row
-	strays   int    // its values whose keys are not too long, but found no room
+
+	// stamp is unique among all catalogs, and changes with each eviction. Cached indexes of columns and features are valid
+	// only with the stamp that they were found with.
+	stamp uint64
+
+	// These describe the row that is being observed.
+	counted uint64 // its number
+	limit   uint64 // its memory limit
+	strays  int    // how many of its values found no room for a column, although their keys are not too long
 }
 
 var stamps atomic.Uint64
@@ -123,7 +128,9 @@ func (t *catalog) enter(key string) int32 {
 	i, ok := t.numbers[key]
 	if !ok {
 		i = int32(len(t.columns))
-		t.columns, t.keys, t.numbers[key] = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1}), append(t.keys, key), i
+		t.columns = append(t.columns, column{extent: noExtent, numeric: -1, frequent: -1})
+		t.keys = append(t.keys, key)
+		t.numbers[key] = i
 	}
 	return i
 }
@@ -131,7 +138,8 @@ func (t *catalog) enter(key string) int32 {
 // shape returns the shape of a column's numbers, and adds it if necessary.
 func (t *catalog) shape(c *column, key string) *deep.Column {
 	if c.numeric < 0 {
-		c.numeric, t.numeric = int32(len(t.numeric)), append(t.numeric, deep.Column{Hash: hashOf(key)})
+		c.numeric = int32(len(t.numeric))
+		t.numeric = append(t.numeric, deep.Column{Hash: hashOf(key)})
 	}
 	return &t.numeric[c.numeric]
 }
@@ -142,7 +150,8 @@ func hashOf(key string) uint64 { return rows.Hash(0, []byte(key)) }
 func (t *catalog) check(x *rows.Cell) error {
 	const established = 20
 	c, size := t.find(x.Key), float64(x.To-x.From)
-	if c != nil && c.tally[cell.Vector] >= established && c.shortest == c.longest && size != c.longest {
+	fixedSize := c != nil && c.tally[cell.Vector] >= established && c.shortest == c.longest
+	if fixedSize && size != c.longest {
 		return fmt.Errorf("the vector %.100q has %v numbers, but all earlier ones had %v", x.Key.Name, size, c.longest)
 	}
 	return nil
@@ -159,20 +168,22 @@ func (t *catalog) count(key *rows.Key, kind cell.Kind) *column {
 		}
 		key.Column, key.Stamp = t.enter(key.Name), t.stamp
 	}
+
 	c := &t.columns[key.Column]
-	if c.tally[kind]++; c.last != t.counted && kind != cell.Ignored {
+	c.tally[kind]++
+	if c.last != t.counted && kind != cell.Ignored {
 		c.last = t.counted
 		c.tally[dataAt]++
 	}
 	return c
 }
 
-// countCategories counts those of the current row.
+// countCategories counts the categories of the current row. sampled is as for addFrequent.
 func (t *catalog) countCategories(list []rows.Category, sampled bool) {
 	for i := range list {
 		key := list[i].Key
 		var c *column
-		if key.Stamp == t.stamp && t.columns[key.Column].last != t.counted { // as count does, without its call
+		if key.Stamp == t.stamp && t.columns[key.Column].last != t.counted { // the usual case of count, inlined for speed
 			c = &t.columns[key.Column]
 			c.last = t.counted
 			c.tally[dataAt]++
@@ -207,10 +218,12 @@ const crowded, crowdedSample = 100, 16
 func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bool) {
 	weight := uint64(1)
 	if c.tally[crowdedAt] > crowded {
-		if weight = crowdedSample; !sampled {
+		if !sampled {
 			return
 		}
+		weight = crowdedSample
 	}
+
 	if c.frequent < 0 {
 		c.frequent = int32(t.frequent.Row([]byte(key.Name)))
 	}
@@ -222,7 +235,7 @@ func (t *catalog) addFrequent(c *column, key *rows.Key, value []byte, sampled bo
 // resolve gives the arrays of a row the readings that depend on what the model has learned. It fails if
 // a vector does not fit its column.
 func (t *catalog) resolve(row *rows.Row) error {
-	var open map[*rows.Key]*rows.Cell // the ambiguous sets
+	var open map[*rows.Key]*rows.Cell // the arrays that can be read as a set or as numbers
 	for i := range row.Cells {
 		if x := &row.Cells[i]; x.Kind == cell.Vector {
 			if err := t.check(x); err != nil {
@@ -238,6 +251,8 @@ func (t *catalog) resolve(row *rows.Row) error {
 	if open == nil {
 		return nil
 	}
+
+	// Such an array has both readings in the row. Keep one of them.
 	row.Numbers = slices.DeleteFunc(row.Numbers, func(n rows.Number) bool {
 		set := open[n.Key.Array]
 		if set == nil || n.Key == set.Key {
@@ -245,7 +260,10 @@ func (t *catalog) resolve(row *rows.Row) error {
 		}
 		if set.Ambiguous { // the first element decides
 			c := t.find(set.Key)
-			if set.Ambiguous = false; !(c != nil && c.tally[cell.Set] > 0 || set.Quoted && t.find(n.Key) == nil) {
+			wasSet := c != nil && c.tally[cell.Set] > 0
+			isSet := wasSet || (set.Quoted && t.find(n.Key) == nil)
+			set.Ambiguous = false
+			if !isSet {
 				set.Kind, set.To = cell.Unknown, set.From
 			}
 		}
@@ -266,26 +284,32 @@ func (t *catalog) appendList(b []byte, declarations rows.Declarations) []byte {
 	keys := slices.AppendSeq(slices.Clone(t.keys), maps.Keys(declarations))
 	slices.Sort(keys)
 	keys = slices.Compact(keys)
+
 	b = mpack.AppendArrayHeader(b, len(keys))
 	for _, key := range keys {
 		var c column
 		if i, ok := t.numbers[key]; ok {
 			c.tally, c.extent = t.columns[i].tally, t.columns[i].extent
 		}
+
 		kind, declared := c.kind(), false
 		if d := declarations[key]; d != nil {
-			if declared = !d.Guessed; declared || d.Kind == cell.Category && kind == cell.Number {
+			declared = !d.Guessed
+			digitsAreCodes := d.Kind == cell.Category && kind == cell.Number
+			if declared || digitsAreCodes {
 				kind = d.Kind
 			}
 			kind = cmp.Or(kind, d.Kind)
 		}
-		if kind != cell.Number && kind != cell.Time || c.low > c.high {
+		numeric := kind == cell.Number || kind == cell.Time
+		if !numeric || c.low > c.high {
 			c.low, c.high = 0, 0
 		}
 		var frequent columns.Frequent
 		if row := t.frequent.Find([]byte(key)); row >= 0 {
 			frequent, _ = t.frequent.Value(row)
 		}
+
 		b = mpack.AppendRaw(mpack.AppendRaw(mpack.AppendArrayHeader(b, 9), key), kind.String())
 		b = mpack.AppendUint(mpack.AppendBool(b, declared), uint64(c.tally[dataAt]))
 		b = mpack.AppendFloat64(mpack.AppendFloat64(b, c.low), c.high)

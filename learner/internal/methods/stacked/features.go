@@ -19,51 +19,58 @@ const (
 	categoryValue = 0.7
 	productValue  = 0.2
 	textLength    = 1.5  // the largest length of the words of a cell
-	vectorLength  = 3    // of a typical vector
-	furthest      = 5    // standard deviations
-	usualNumbers  = 16   // beyond which all numbers of a row are scaled down
-	frequentShare = 0.25 // of all rows, from which on a column has products
+	vectorLength  = 3    // the length of a typical vector
+	furthest      = 5    // the limit of a standard score
+	usualNumbers  = 16   // in rows with more numbers, all of them are scaled down
+	frequentShare = 0.25 // a column has products if this share of all rows has it
 )
 
-// constantHash is that of the feature that every row has.
+// constantHash is the hash of the feature that every row has.
 const constantHash = 0
 
-// features are those of a row, with reusable memory.
+// features are the features of a row, with reusable memory. They point into the row and the model, and are valid until either
+// changes.
 type features struct {
 	model *Model
 	row   *rows.Row
 	adds  bool // whether unknown features are added to the model
 
 	admission admission
-	skipped   []*rows.Key // of the unknown features that were not admitted
+	skipped   []*rows.Key // the column of each unknown feature that was not admitted
 
 	vectors [2]linear.Vector // the second is for a regression's logarithm
 	inputs  deep.Inputs
-	origins []*rows.Key // of the categories
+	origins []*rows.Key // the column of each category among the inputs
 	numbers []number
 	special []int // the indexes of the numbers that may have other features
 	known   bool  // whether the model has learned any of the row's columns
 	pairs   pairs
-	hashes  []uint64 // to prefetch
+	hashes  []uint64 // reusable memory for Prefetch
 }
 
 // set sets the features of a resolved row. The slots of its categories are loaded while the numbers are computed.
 func (f *features) set(m *Model, row *rows.Row, adds bool) {
-	f.model, f.row, f.adds, f.known = m, row, adds, false
+	f.model, f.row, f.adds = m, row, adds
+	f.known = false
 	f.numbers, f.origins, f.skipped = f.numbers[:0], f.origins[:0], f.skipped[:0]
 	f.inputs.Reset()
 	first, second := &f.vectors[0], &f.vectors[1]
 	first.Reset()
 	second.Reset()
+
 	if !m.resolved(row) {
 		f.hashes = categoryHashes(f.hashes, row)
 		m.linear.Index().Prefetch(f.hashes)
 	}
+
+	// Numbers and their products have other values in each linear model, so they go into both vectors.
 	f.placeNumbers()
 	f.addNumbers()
 	f.addProducts()
-	shared := len(first.IDs) // from here on, both models have the same values
+	shared := len(first.IDs)
 	first.Counted = shared
+
+	// All further features go into the first vector, and are copied at the end.
 	f.addCategories()
 	for _, i := range f.special {
 		f.addSpecial(&row.Numbers[i])
@@ -73,30 +80,40 @@ func (f *features) set(m *Model, row *rows.Row, adds bool) {
 		if x.Kind == cell.Vector {
 			f.addVector(x)
 		}
-		f.known = f.known || x.Kind != cell.Ignored && m.knows(x.Key)
+		if !f.known && x.Kind != cell.Ignored {
+			f.known = m.knows(x.Key)
+		}
 	}
+
 	// The constant grows with the first rows. Otherwise the order of a few examples would count more than their values.
 	constant := constantValue * min(m.rows()/50, 1)
 	if m.totals.all[numbersAt] == 0 { // only numbers need it to be large, and its noise would drown words
 		constant /= 4
 	}
 	first.Append(f.essential(constantHash, "constant", ""), float32(constant))
+
 	first.Words = first.Pad()
 	for i := range row.Cells {
 		if x := &row.Cells[i]; x.Kind != cell.Vector && x.From < x.To {
 			f.addWords(x)
 		}
 	}
-	if first.Pad(); m.regression {
-		second.IDs, second.Values, second.Words = append(second.IDs, first.IDs[shared:]...), append(second.Values, first.Values[shared:]...), first.Words
+	first.Pad()
+
+	if m.regression {
+		second.IDs = append(second.IDs, first.IDs[shared:]...)
+		second.Values = append(second.Values, first.Values[shared:]...)
+		second.Words = first.Words
 	}
 }
 
-// addCategories adds those of the row.
+// addCategories adds the categories of the row.
 func (f *features) addCategories() {
 	m, list := f.model, f.row.Categories
 	index := m.linear.Index()
 	v := &f.vectors[0]
+
+	// Without a network, one loop is enough if all categories are known.
 	ids, values := v.Extend(len(list))
 	complete := m.network == nil
 	if m.resolved(f.row) {
@@ -111,6 +128,7 @@ func (f *features) addCategories() {
 			complete = complete && ids[i] != 0
 		}
 	}
+
 	known := 0 // unknown ones must not keep their places, which would change how sums are rounded
 	for i := 0; i < len(ids) && !complete; i++ {
 		x, id := &list[i], ids[i]
@@ -119,13 +137,16 @@ func (f *features) addCategories() {
 		} else if m.network != nil {
 			f.addInput(id, x.Key, x.Hash)
 		}
-		if ids[known] = id; id != 0 {
+		ids[known] = id
+		if id != 0 {
 			known++
 		}
 	}
-	if end := len(v.IDs) - len(ids) + known; !complete {
+	if !complete {
+		end := len(v.IDs) - len(ids) + known
 		v.IDs, v.Values = v.IDs[:end], v.Values[:end]
 	}
+
 	for i := 0; i < len(list) && !f.known; i++ {
 		f.known = m.knows(list[i].Key)
 	}
@@ -134,7 +155,8 @@ func (f *features) addCategories() {
 // addInput gives a category to the network, if an earlier row had it.
 func (f *features) addInput(id uint32, key *rows.Key, hash uint64) {
 	if id != 0 && id <= f.model.settled {
-		f.inputs.Categories, f.origins = append(f.inputs.Categories, deep.Slot(hash)), append(f.origins, key)
+		f.inputs.Categories = append(f.inputs.Categories, deep.Slot(hash))
+		f.origins = append(f.origins, key)
 	}
 }
 
@@ -147,11 +169,17 @@ func (f *features) addSpecial(n *rows.Number) {
 		f.addClock(n)
 		return
 	}
-	if c == nil && !(f.adds && t.hasRoom(n.Key.Name, f.row.Limit)) { // without a shape, it can only be compressed
+
+	// A number without a column has no shape, so it can only be compressed.
+	hasColumn := c != nil || (f.adds && t.hasRoom(n.Key.Name, f.row.Limit))
+	if !hasColumn {
 		size := math.Copysign(min(math.Log1p(math.Abs(n.X)), furthest), n.X)
 		f.vectors[0].Append(f.feature(derived(n.Key, scoreFeature), n.Key, suffixes[scoreFeature], nil), float32(size*numberValue))
 	}
-	if n.Coded || c != nil && c.coded() && !n.Key.Declared() && n.X == math.Trunc(n.X) {
+
+	// A code, such as a postal one, is also a category.
+	amongCodes := c != nil && c.coded() && !n.Key.Declared() && n.X == math.Trunc(n.X)
+	if n.Coded || amongCodes {
 		digits := f.row.Digits(n)
 		f.addCategory(n.Key, rows.Hash(n.Key.Hash, digits), "$", digits, true)
 	}
@@ -187,7 +215,8 @@ func (f *features) add(hash uint64, key, infix string, value []byte) uint32 {
 // addCategory adds a category that is derived from a number. The network gets it if input is set.
 func (f *features) addCategory(key *rows.Key, hash uint64, infix string, value []byte, input bool) {
 	id := f.feature(hash, key, infix, value)
-	if f.vectors[0].Append(id, categoryValue); input && f.model.network != nil {
+	f.vectors[0].Append(id, categoryValue)
+	if input && f.model.network != nil {
 		f.addInput(id, key, hash)
 	}
 }
@@ -200,14 +229,17 @@ func (f *features) addClock(x *rows.Number) {
 	const hour, dayHour, weekday, month, waves = 100, 200, 300, 400, 500 // the first numbers of derived features
 	t := time.UnixMilli(int64(x.X*1e3) + 1e3*int64(x.Offset)).UTC()
 	var memory [16]byte
-	digits, day, offset := strconv.AppendInt(memory[:0], int64(t.Hour()), 10), "@workday_hour$", 0
-	if t.Weekday()%6 == 0 {
+	digits := strconv.AppendInt(memory[:0], int64(t.Hour()), 10)
+	day, offset := "@workday_hour$", 0
+	if t.Weekday()%6 == 0 { // Sunday or Saturday
 		day, offset = "@weekend_hour$", 24
 	}
+
 	f.addCategory(x.Key, derived(x.Key, hour+t.Hour()), "@hour$", digits, true)
 	f.addCategory(x.Key, derived(x.Key, dayHour+offset+t.Hour()), day, digits, false)
 	f.addCategory(x.Key, derived(x.Key, weekday+int(t.Weekday())), "@weekday$", append(memory[:0], t.Weekday().String()...), true)
 	f.addCategory(x.Key, derived(x.Key, month+int(t.Month())), "@month$", append(memory[:0], t.Month().String()...), true)
+
 	// Neighboring hours learn from each other through these.
 	sin, cos := math.Sincos((float64(t.Hour()) + float64(t.Minute())/60) * (2 * math.Pi / 24))
 	f.vectors[0].Append(f.feature(derived(x.Key, waves), x.Key, "@hour_sin", nil), float32(sin*categoryValue))
@@ -231,7 +263,8 @@ func (f *features) addVector(x *rows.Cell) {
 // does not weaken its words.
 func (f *features) addWords(x *rows.Cell) {
 	m, v := f.model, &f.vectors[0]
-	start, squares, n := len(v.IDs), 0.0, 0.0
+	start := len(v.IDs)
+	squares, n := 0.0, 0.0 // the squared length and the number of the words that count
 	all := math.Log(m.rows() + 2)
 	for i := x.From; i < x.To; i++ {
 		const ahead = 32
@@ -242,6 +275,7 @@ func (f *features) addWords(x *rows.Cell) {
 			}
 			m.linear.Index().Prefetch(f.hashes)
 		}
+
 		w := &f.row.Words[i]
 		id := f.feature(w.Hash, x.Key, "$", w.Text)
 		count := m.linear.Count(id)
@@ -249,10 +283,13 @@ func (f *features) addWords(x *rows.Cell) {
 		if w.Count > 1 {
 			value *= 1 + logOf(float32(w.Count))
 		}
-		if v.Append(id, float32(value)); count > 0 || !words.IsCompound(w.Text) {
-			squares, n = squares+value*value, n+1
+		v.Append(id, float32(value))
+		if count > 0 || !words.IsCompound(w.Text) {
+			squares += value * value
+			n++
 		}
 	}
+
 	scale := float32(min(categoryValue*math.Sqrt(math.Sqrt(n)), textLength) / math.Sqrt(squares+1e-9))
 	for i := start; i < len(v.Values); i++ {
 		v.Values[i] *= scale

@@ -13,10 +13,10 @@ import (
 // The features of a column with numbers.
 const (
 	scoreFeature   = iota // the standard score
-	presentFeature        // if some rows lack the column
-	belowFeature          // outliers
-	aboveFeature
-	knotFeature // the first of knots+1, of which a rank activates the two nearest
+	presentFeature        // constant; it exists only if some rows lack the column
+	belowFeature          // marks an outlier below the fences
+	aboveFeature          // marks an outlier above them
+	knotFeature           // the first of knots+1, of which a rank activates the two nearest
 
 	knots           = 12
 	numericFeatures = knotFeature + knots + 1
@@ -56,14 +56,15 @@ func (n *number) divide(robust bool) {
 
 // pairs has the factors of a row's products, and caches their features, because most rows have the same columns.
 type pairs struct {
-	n       int // may be more than fit
+	n       int // the number of factors; with more than MaxFactors, the row has no products
 	keys    [linear.MaxFactors]*rows.Key
-	factors [2]linear.Factors
+	factors [2]linear.Factors // their values for each linear model
 
+	// ids are the features of the products of the keys in cached. They were found with the catalog's stamp.
 	cached []*rows.Key
 	ids    []uint32
 	stamp  uint64
-	known  int // the model's features, if some of the ids were unknown; otherwise 0
+	known  int // the number of the model's features at that time, if some of the ids were unknown; otherwise 0
 }
 
 // placeNumbers finds the shapes and the ranks of the row's numbers. In a loop of their own, the searches overlap.
@@ -84,17 +85,20 @@ func (f *features) placeNumbers() {
 		if c == nil || c.numeric < 0 || t.numeric[c.numeric].Cuts() == 0 {
 			continue
 		}
+
 		n := &placed[count]
 		n.Number, n.column, n.shape = x, c, &t.numeric[c.numeric]
 		n.rank, n.bin = n.shape.Place(x.X)
 		n.input, n.known = x.X, x.X
 		n.beyond = 0
-		if trended && (x.X < n.shape.Least || x.X > n.shape.Most) && f.model.trend.Deviation(n.shape.Hash) > 0 {
+		outside := x.X < n.shape.Least || x.X > n.shape.Most
+		if trended && outside && f.model.trend.Deviation(n.shape.Hash) > 0 {
 			n.divide(f.model.trend.robust)
 		}
 		count++
 	}
-	f.numbers, f.known = placed[:count], count > 0
+	f.numbers = placed[:count]
+	f.known = count > 0
 }
 
 // id returns one of the features of a number, or 0.
@@ -132,10 +136,14 @@ func (f *features) addNumbers() {
 		mostFeatures   = 5   // of a number
 	)
 	m, p, v := f.model, &f.pairs, &f.vectors[0]
-	value, limit, rows := numberValue*min(1, math.Sqrt(usualNumbers*max(m.rows(), 1)/max(m.totals.all[numbersAt], 1))), float64(furthest), m.rows()
+	rows := m.rows()
+	value := numberValue * min(1, math.Sqrt(usualNumbers*max(rows, 1)/max(m.totals.all[numbersAt], 1)))
+	limit := float64(furthest)
 	if m.regression {
 		limit = furthestAmount
 	}
+
+	// The score of the i-th number has the index i. Its other features are appended at end.
 	ids, values := v.Extend(mostFeatures * len(f.numbers))
 	values = values[:len(ids)]
 	end, factors := len(f.numbers), 0
@@ -144,22 +152,30 @@ func (f *features) addNumbers() {
 		s, x, seen := n.shape, n.input, n.column.numbers()
 		z := s.Raw.Score(x)
 		if x < s.Low || x > s.High {
+			z = clip(z, furthest)
 			which := belowFeature
-			if z = clip(z, furthest); x > s.High {
+			if x > s.High {
 				which = aboveFeature
 			}
-			ids[end], values[end], end = f.id(n, which), float32(value), end+1
+			ids[end], values[end] = f.id(n, which), float32(value)
+			end++
 		}
 		ids[i], values[i] = f.id(n, scoreFeature), float32(clip(z, limit)*value)
+
 		if seen < rows {
-			ids[end], values[end], end = f.id(n, presentFeature), float32(value), end+1
+			ids[end], values[end] = f.id(n, presentFeature), float32(value)
+			end++
 		}
+
+		// The two knots around the rank share the value, so the model is piecewise linear in the rank.
 		if s.Cuts() > 2 {
 			knot := min(int(n.rank*knots), knots-1)
 			upper := (n.rank*knots - float64(knot)) * value
 			ids[end], values[end] = f.id(n, knotFeature+knot), float32(value-upper)
-			ids[end+1], values[end+1], end = f.id(n, knotFeature+knot+1), float32(upper), end+2
+			ids[end+1], values[end+1] = f.id(n, knotFeature+knot+1), float32(upper)
+			end += 2
 		}
+
 		if seen >= frequentShare*rows {
 			if factors < linear.MaxFactors {
 				p.keys[factors], p.factors[0][factors] = n.Key, float32(clip(z, furthestFactor))
@@ -167,30 +183,41 @@ func (f *features) addNumbers() {
 			factors++
 		}
 	}
-	v.IDs, v.Values, p.n = ids[:end], values[:end], factors
+	v.IDs, v.Values = ids[:end], values[:end]
+	p.n = factors
+
+	// The model of the target's logarithm gets the scores of the numbers' logarithms.
 	if m.regression {
 		second := &f.vectors[1]
-		second.IDs, second.Values, factors = append(second.IDs, v.IDs...), append(second.Values, v.Values...), 0
+		second.IDs, second.Values = append(second.IDs, v.IDs...), append(second.Values, v.Values...)
+		factors = 0
 		for i, n := range f.numbers {
 			z := n.shape.Log.Score(n.shape.Squash(n.input))
-			if second.Values[i] = float32(clip(z, furthest) * value); n.column.numbers() >= frequentShare*rows && factors < linear.MaxFactors {
-				p.factors[1][factors], factors = float32(clip(z, furthestFactor)), factors+1
+			second.Values[i] = float32(clip(z, furthest) * value)
+			if n.column.numbers() >= frequentShare*rows && factors < linear.MaxFactors {
+				p.factors[1][factors] = float32(clip(z, furthestFactor))
+				factors++
 			}
 		}
 	}
+
 	for i := 0; i < len(f.numbers) && m.network != nil; i++ {
 		n := &f.numbers[i]
-		f.inputs.Columns, f.inputs.Numbers = append(f.inputs.Columns, uint32(n.column.numeric)), append(f.inputs.Numbers, n.input)
+		f.inputs.Columns = append(f.inputs.Columns, uint32(n.column.numeric))
+		f.inputs.Numbers = append(f.inputs.Numbers, n.input)
 	}
 }
 
-// addProducts adds those of all pairs of numbers in frequent columns, if there are few.
+// addProducts adds the products of all pairs of numbers in frequent columns, if there are few.
 func (f *features) addProducts() {
 	m, p := f.model, &f.pairs
 	if p.n > linear.MaxFactors {
 		return
 	}
-	if p.stamp != m.catalog.stamp || p.known != 0 && (f.adds || p.known != m.linear.Index().Len()) || !slices.Equal(p.keys[:p.n], p.cached) {
+
+	// A product that was unknown may have been added since, or is to be added now.
+	mayBeKnown := p.known != 0 && (f.adds || p.known != m.linear.Index().Len())
+	if p.stamp != m.catalog.stamp || mayBeKnown || !slices.Equal(p.keys[:p.n], p.cached) {
 		f.findProducts()
 	}
 	for model := range m.models() {
@@ -201,7 +228,11 @@ func (f *features) addProducts() {
 // findProducts looks up the features of the products. Those that are unknown keep their places, with no weights.
 func (f *features) findProducts() {
 	p, index := &f.pairs, f.model.linear.Index()
-	p.cached, p.ids, p.stamp, p.known = append(p.cached[:0], p.keys[:p.n]...), p.ids[:0], f.model.catalog.stamp, 0
+	p.cached = append(p.cached[:0], p.keys[:p.n]...)
+	p.ids = p.ids[:0]
+	p.stamp = f.model.catalog.stamp
+	p.known = 0
+
 	for i, key := range p.cached {
 		for _, other := range p.cached[:i] {
 			hash := rows.Fold(derived(key, scoreFeature), other.Hash)

@@ -13,10 +13,16 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 	t, all := &m.catalog, &m.totals.all
 	all[rowsAt]++
 	all[clockAt]++
-	t.counted, t.limit, t.strays = t.counted+1, x.Limit, 0
-	before, change := len(t.columns), shape.Unchanged
+	t.counted++
+	t.limit = x.Limit
+	t.strays = 0
+	before := len(t.columns)
+
 	t.countCategories(x.Categories, x.sampled)
+
+	// placed has those of the row's numbers whose bins are known from its features, in the same order.
 	placed := s.features.numbers
+	change := shape.Unchanged
 	for i := range x.Numbers {
 		n, kind := &x.Numbers[i], cell.Number
 		if n.Time {
@@ -27,26 +33,31 @@ func (m *Model) observe(x *example, s *Scratch) (reshaped bool) {
 			continue
 		}
 		all[numbersAt]++
-		if c.addNumber(n); n.Coded {
+		c.addNumber(n)
+		if n.Coded {
 			t.addFrequent(c, n.Key, x.Digits(n), x.sampled)
 		}
 		if n.Time && n.Zoned {
 			t.addOffset(n.Key.Name, n.Offset)
 		}
+
 		tracker, bin := t.shape(c, n.Key.Name), -1
 		if len(placed) > 0 && placed[0].Number == n {
 			reshaped = reshaped || placed[0].beyond != 0 // the range now includes it
-			bin, placed = placed[0].bin, placed[1:]
+			bin = placed[0].bin
+			placed = placed[1:]
 		}
-		if bin >= 0 && !n.Time {
+		if bin >= 0 && !n.Time { // times have no unit that could change
 			change = max(change, m.effect(c, tracker.Follow(n.X, x.priority, bin, x.feedback)))
 		} else {
 			change = max(change, m.effect(c, tracker.Add(n.X, x.priority)))
 		}
 	}
+
 	for i := range x.Cells {
 		change = max(change, m.observeCell(&x.Cells[i], x))
 	}
+
 	all[strayAt] += float64(t.strays)
 	m.skip(s.features.skipped)
 	m.misfit = m.misfit || change == shape.Moved
@@ -61,11 +72,14 @@ func (m *Model) effect(c *column, change shape.Change) shape.Change {
 	return change
 }
 
+// observeCell adds a cell to its column, and returns what that has done to the shape of its vectors' lengths.
 func (m *Model) observeCell(v *rows.Cell, x *example) shape.Change {
 	t := &m.catalog
-	if v.Kind == cell.Unknown || v.Kind == cell.Category { // a reading that was not taken, or words that have been counted
+	// An unknown cell is a reading that resolve has rejected. A category has been counted with the others.
+	if v.Kind == cell.Unknown || v.Kind == cell.Category {
 		return shape.Unchanged
 	}
+
 	switch c := t.count(v.Key, v.Kind); {
 	case c == nil:
 	case v.Kind == cell.Set:
