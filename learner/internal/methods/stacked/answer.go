@@ -18,14 +18,16 @@ type Scratch struct {
 
 	features features
 	opinions
-	earlier   opinions // of a waiting prediction
-	values    []trend.Value
-	outputs   [experts]float64 // of a regression, each in the scale of its own target
+	earlier   opinions         // the opinions in the memo of a prediction whose label has come
+	outputs   [experts]float64 // a regression's answers, each in the scale of the expert's own target
 	stacked   float64          // a regression's estimate without the trend
 	consulted bool             // whether the network has answered
-	context   deep.Context
-	pass      deep.Pass
-	p         []float64
+
+	// The rest is only reusable memory.
+	values  []trend.Value
+	context deep.Context
+	pass    deep.Pass
+	p       []float64
 }
 
 // Check returns the error that Ask or Begin would.
@@ -50,6 +52,7 @@ func (m *Model) prepare(row *rows.Row, s *Scratch, learns bool) error {
 	if err := m.catalog.resolve(row); err != nil {
 		return err
 	}
+
 	if learns {
 		s.features.admission = m.admission(row)
 	}
@@ -64,6 +67,7 @@ func (m *Model) consult(s *Scratch, all bool) {
 	if m.regression {
 		m.scoreTrend(s)
 	}
+
 	s.context = m.context()
 	s.consulted = m.handles(s) && m.network.Ready(&s.context)
 	if s.consulted {
@@ -79,13 +83,14 @@ func (m *Model) handles(s *Scratch) bool {
 
 // scoreLinear sets the answers of the linear models.
 func (m *Model) scoreLinear(s *Scratch) {
-	n := max(m.Labels(), m.models()-1)
+	n := max(m.Labels(), m.models()-1) // a regression has no labels, and one score
 	if len(s.Scores) != n || len(s.answers[0]) != n {
 		s.Scores = slices.Grow(s.Scores[:0], n)[:n]
 		for _, k := range m.stack.members {
 			s.answers[k] = slices.Grow(s.answers[k][:0], n)[:n]
 		}
 	}
+
 	if !m.regression {
 		m.linear.Scores(&s.features.vectors[0], m.clock(), m.labels.order, s.answers[0], s.answers[averaged])
 		return
@@ -99,21 +104,15 @@ func (m *Model) scoreLinear(s *Scratch) {
 // blend sets the scores. It leaves out weights of the network without a share, unless all are wanted. If
 // the network is not consulted, the linear model stands in for it.
 func (m *Model) blend(s *Scratch, all bool) {
-	for which := layers.Current; which <= layers.Averaged && m.network != nil; which++ {
-		k := networked + which
-		if !s.consulted || !all && m.stack.shares[k] == 0 && m.stack.shares[k+logarithm] == 0 {
-			copy(s.answers[k], s.answers[which])
-			s.outputs[k], s.outputs[k+logarithm] = s.outputs[which], s.outputs[which+logarithm]
-		} else if answer := m.network.Answer(&s.pass, &s.context, which); m.regression {
-			s.outputs[k], s.outputs[k+logarithm] = answer[0], answer[1]
-		} else {
-			copy(s.answers[k], answer)
-		}
+	if m.network != nil {
+		m.scoreNetwork(s, all)
 	}
 	if !m.regression {
 		m.stack.blend(&s.answers, s.Scores)
 		return
 	}
+
+	// The stack blends a regression's answers in one scale, that of the raw target.
 	t := &m.target
 	for _, k := range m.stack.members {
 		s.answers[k][0] = t.Raw.Score(m.value(k, s.outputs[k]))
@@ -123,7 +122,27 @@ func (m *Model) blend(s *Scratch, all bool) {
 	s.Scores[0] = m.estimate(s)
 }
 
-// value converts the output of an expert to a target.
+// scoreNetwork sets the answers of the network's current and averaged weights. all is as for blend.
+func (m *Model) scoreNetwork(s *Scratch, all bool) {
+	for which := layers.Current; which <= layers.Averaged; which++ {
+		k := networked + which
+		wanted := all || m.stack.shares[k] != 0 || m.stack.shares[k+logarithm] != 0
+		if !s.consulted || !wanted {
+			copy(s.answers[k], s.answers[which])
+			s.outputs[k], s.outputs[k+logarithm] = s.outputs[which], s.outputs[which+logarithm]
+			continue
+		}
+
+		answer := m.network.Answer(&s.pass, &s.context, which)
+		if m.regression {
+			s.outputs[k], s.outputs[k+logarithm] = answer[0], answer[1]
+		} else {
+			copy(s.answers[k], answer)
+		}
+	}
+}
+
+// value converts the output of an expert to a target within the known range.
 func (m *Model) value(expert int, output float64) float64 {
 	t := &m.target
 	y := t.Raw.Value(output)

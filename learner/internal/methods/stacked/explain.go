@@ -24,17 +24,23 @@ func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 	if m.trend.Ready() {
 		all[0] = m.explainTrend(s, all[0])
 	}
-	if !s.consulted || m.stack.networkShare() == 0 {
-		return all, nil
+	if s.consulted && m.stack.networkShare() != 0 {
+		m.explainNetwork(s, all)
 	}
+	return all, nil
+}
+
+// explainNetwork adds the parts of the network. That of a column is by how much the scores change without its inputs.
+func (m *Model) explainNetwork(s *Scratch, all Reasons) {
 	whole, f := slices.Clone(s.Scores), &s.features
-	var sources []*rows.Key // of the inputs
+	var sources []*rows.Key // the column of each input
 	for _, n := range f.numbers {
 		sources = append(sources, n.Key)
 	}
 	sources = append(sources, f.origins...)
+
 	for i, key := range sources {
-		if slices.Index(sources, key) < i {
+		if slices.Index(sources, key) < i { // the column has been explained
 			continue
 		}
 		for j := i; j < len(sources); j++ {
@@ -43,6 +49,7 @@ func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 			}
 		}
 		m.blend(s, false)
+
 		mean := 0.0 // only differences between labels matter
 		for place := 0; place < len(whole) && !m.regression; place++ {
 			mean += (whole[place] - s.Scores[place]) / float64(len(whole))
@@ -53,35 +60,40 @@ func (m *Model) Explain(row *rows.Row, s *Scratch) (Reasons, error) {
 		s.pass.Set(&s.context, &f.inputs)
 	}
 	copy(s.Scores, whole)
+
+	// The last part makes all of them add up to the score.
 	for place, rest := range whole {
 		for _, part := range all[place] {
 			rest -= part.Value
 		}
 		all[place] = append(all[place], evaluation.Feature{Key: "network", Value: rest - m.target.Raw.Mean})
 	}
-	return all, nil
 }
 
 // explainLinear adds the parts of the features.
 func (m *Model) explainLinear(s *Scratch, all Reasons) {
-	places := make([]int, max(len(m.labels.names), 2)) // by label, plus 1
+	// places has the place plus 1 for the number of each label, and otherwise 0. A regression's weights have the number 1.
+	places := make([]int, max(len(m.labels.names), 2))
 	for place, label := range m.labels.order {
 		places[label] = place + 1
 	}
 	if m.regression {
 		places[1] = 1
 	}
+
 	for model := range m.models() {
-		var shares [2]float64 // of the current and the averaged weights
+		var shares [2]float64 // the factors of the current and the averaged weights in the answer
 		for which := range shares {
 			k := model*logarithm + which
-			if shares[which] = m.stack.shares[k]; !s.consulted {
+			shares[which] = m.stack.shares[k]
+			if !s.consulted { // the linear model has stood in for the network
 				shares[which] += m.stack.shares[k+networked]
 			}
 			if m.regression && s.outputs[k] != 0 { // the features divide what the expert adds to its answer without any
 				shares[which] *= 2 * (m.value(k, s.outputs[k]) - m.value(k, 0)) / s.outputs[k]
 			}
 		}
+
 		v := &s.features.vectors[model]
 		for i, id := range v.IDs {
 			if id == 0 {
@@ -105,6 +117,7 @@ func (m *Model) explainTrend(s *Scratch, parts []evaluation.Feature) []evaluatio
 	for i := range parts {
 		parts[i].Value *= 1 - share
 	}
+
 	rest := s.Scores[0] - (1-share)*s.stacked - share*m.target.Raw.Mean
 	for i := range s.features.numbers {
 		n := &s.features.numbers[i]
@@ -125,6 +138,7 @@ func (r Reasons) Of(place, less int) []evaluation.Feature {
 			sums[r[at][i].Key] += float64(1-2*n) * r[at][i].Value
 		}
 	}
+
 	var list []evaluation.Feature
 	for key, value := range sums {
 		if value != 0 {

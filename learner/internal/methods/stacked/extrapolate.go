@@ -14,7 +14,7 @@ import (
 // trendExpert is the trend with its two coefficients.
 type trendExpert struct {
 	trend.Fit
-	blending coefficient // of the trend's distance from the stack's answer
+	blending coefficient // how far an estimate should move from the stack's answer to that of the trend
 	damping  coefficient // the part of the slopes that has not held beyond the range
 
 	// robust turns on the guards against long tails. A model of 1.5.0 lacks it, and so keeps its answers until it learns again.
@@ -106,6 +106,7 @@ func (m *Model) scoreTrend(s *Scratch) {
 		s.trend, s.beyond = m.target.Raw.Mean, 0
 		return
 	}
+
 	sum, outer := m.trend.Mean(), 0.0
 	for i := range s.features.numbers {
 		n := &s.features.numbers[i]
@@ -128,12 +129,16 @@ func (m *Model) estimate(s *Scratch) float64 {
 // learnTrend gives a row to the trend, without its wild numbers.
 func (m *Model) learnTrend(x *example, s *Scratch) {
 	y, stride := x.truth.Target, m.trend.Stride()
-	if x.random>>40%stride != 0 || m.target.Wild(y) || len(s.features.numbers) == 0 || x.truth.Weight == 0 {
+	drawn := x.random>>40%stride == 0 // a trend learns one row in stride, with that many times its weight
+	empty := len(s.features.numbers) == 0 || x.truth.Weight == 0
+	if !drawn || empty || m.target.Wild(y) {
 		return
 	}
+
 	if m.trend.Ready() && m.trendHasOutliers(s) {
 		m.trend = trendExpert{}
 	}
+
 	s.values = s.values[:0]
 	for i := range s.features.numbers {
 		if n := &s.features.numbers[i]; !n.shape.Wild(n.X) {

@@ -8,22 +8,27 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// The experts are the current and the averaged weights of each model. Their number is the sum of these.
+// The experts are the current and the averaged weights of each model. An expert's number is the sum of the following flags,
+// so 0 is the current weights of the first linear model.
 const (
 	averaged  = 1
 	networked = 2
-	logarithm = 4 // of a regression's target
+	logarithm = 4 // set if it predicts the logarithm of a regression's target
 	experts   = 8
 )
 
 // stack is a weighted sum of the experts' answers. It is fitted to what they answered before they learned
 // each row, so it blends and calibrates at once (Wolpert 1992).
+//
+// Experts that are no members have no share. Shares are not negative, and need not add up to 1: a classifier's larger
+// shares make its answers more confident.
 type stack struct {
 	members []int   // the experts that the model has
-	limit   float64 // of a share
+	limit   float64 // the largest share that solve gives
 	stackState
 }
 
+// stackState is the part of a stack that is learned, stored and mixed.
 type stackState struct {
 	shares [experts]float64
 	// The recent loss is about shares·curvature·shares/2 - pull·shares.
@@ -33,11 +38,14 @@ type stackState struct {
 }
 
 func newStack(regression, network bool) (s stack) {
-	if s.limit = 4; regression {
+	s.limit = 4
+	if regression {
 		s.limit = 1
 	}
+
 	for k := range experts {
-		if (regression || k&logarithm == 0) && (network || k&networked == 0) {
+		needsRegression, needsNetwork := k&logarithm != 0, k&networked != 0
+		if (regression || !needsRegression) && (network || !needsNetwork) {
 			s.members = append(s.members, k)
 		}
 	}
@@ -63,7 +71,8 @@ func (s *stack) blend(answers *[experts][]float64, out []float64) {
 func (s *stack) networkShare() float64 {
 	network, all := 0.0, 1e-300
 	for k, share := range s.shares {
-		if all += share; k&networked != 0 {
+		all += share
+		if k&networked != 0 {
 			network += share
 		}
 	}
@@ -88,7 +97,8 @@ func (s *stack) learn(gradient *[experts]float64, curvature *[experts][experts]f
 
 // solve moves the shares towards those with the least recent loss.
 func (s *stack) solve() {
-	for _, k := range s.members { // one sweep of coordinate descent, with a ridge towards equal shares
+	// Make one sweep of coordinate descent, with a ridge towards equal shares.
+	for _, k := range s.members {
 		rest := s.pull[k] + 1/float64(len(s.members))
 		for _, j := range s.members {
 			if j != k {
@@ -98,6 +108,7 @@ func (s *stack) solve() {
 		s.shares[k] = min(max(rest/(max(s.curvature[k][k], 0)+1), 0), s.limit)
 	}
 	s.exchange()
+
 	// Rows that cannot be predicted, as while a column is missing, must not erase the ranking of answers.
 	lacking := 0.1
 	for _, k := range s.members {
@@ -128,6 +139,8 @@ func (s *stack) exchange() {
 	if from < 0 || to < 0 || gains[to] <= gains[from] {
 		return
 	}
+
+	// The step minimizes the loss along the exchange, as far as both shares stay in their range.
 	curvature := max(s.curvature[from][from]+s.curvature[to][to]-2*s.curvature[from][to], 0) + 2
 	step := min((gains[to]-gains[from])/curvature, s.shares[from], s.limit-s.shares[to])
 	s.shares[from] -= step
@@ -149,6 +162,8 @@ func (s *stack) fade(keep float64) {
 func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, weight, pace, rows float64) {
 	const outer = 0.1 // the part of the curvature that is from the gradient, which bounds the effect of a surprise
 	weight *= pace
+
+	// These are the derivatives of the log loss with respect to the shares.
 	var gradient, mean [experts]float64
 	var curvature [experts][experts]float64
 	for i, k := range s.members {
@@ -169,6 +184,8 @@ func (s *stack) learnLabel(answers *[experts][]float64, p []float64, right int, 
 	for k := range gradient {
 		gradient[k] *= weight
 	}
+
+	// A confident answer says little about the shares, so it replaces less of the past.
 	doubt := 1.0
 	for _, x := range p {
 		doubt -= x * x
@@ -186,12 +203,17 @@ func (s *stack) learnValue(answers *[experts][]float64, off, weight, pace, rows 
 	limit := max(furthest*math.Sqrt(s.noise), shape.LargestError)
 	s.noise += (min(off*off, limit*limit+1e-3) - s.noise) / min(1+(rows-1)/noiseShare, 1000)
 	weight *= pace * min(1, limit/(math.Abs(off)+1e-9)) / (s.noise + 1e-6)
-	keep, target := 1-pace*fading(rows, 1), off
+
+	// The target is the blend plus its error.
+	target := off
 	var values [experts]float64
 	for _, k := range s.members {
 		values[k] = answers[k][0]
 		target += s.shares[k] * values[k]
 	}
+
+	// The loss is quadratic, so these are the sums of a weighted least squares fit.
+	keep := 1 - pace*fading(rows, 1)
 	for _, k := range s.members {
 		weighted, row := weight*values[k], &s.curvature[k]
 		s.pull[k] = keep*s.pull[k] + weighted*target
@@ -228,7 +250,8 @@ func (s *stackState) numbers() (all []float64) {
 func (s *stackState) approach(other *stackState, share float64) {
 	to := other.numbers()
 	for x := range s.each {
-		*x, to = (1-share)**x+share*to[0], to[1:]
+		*x = (1-share)**x + share*to[0]
+		to = to[1:]
 	}
 }
 
@@ -236,7 +259,8 @@ func readStack(d *mpack.Decoder) (s stackState) {
 	numbers := s.numbers()
 	flat.Fill(d, numbers, 1e100)
 	for x := range s.each {
-		*x, numbers = numbers[0], numbers[1:]
+		*x = numbers[0]
+		numbers = numbers[1:]
 	}
 	for _, share := range s.shares {
 		flat.Require(d, 0 <= share && share <= 5 && s.noise >= 0)

@@ -15,6 +15,7 @@ func (m *Model) LinearWeights(yield func(feature, label string, weight float64))
 		labels = map[int]string{1: "+"}
 		factor = 2 // see linear.Models.Weights
 	}
+
 	for id := uint32(1); int(id) <= index.Len(); id++ {
 		feature := string(index.Name(id))
 		seen[feature]++
