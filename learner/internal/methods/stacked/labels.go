@@ -8,11 +8,14 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// labels numbers those of a classifier. The numbers differ between nodes, and those of deleted labels are used again.
+// labels gives each label of a classifier a number and a place. Weights are stored by number, which stays the same until the
+// label is deleted. Numbers differ between nodes, and are used again. Answers are listed by place, which is the index in order.
+//
+// Each index of names is either in order or in free.
 type labels struct {
-	names []string // by number
-	order []int    // the numbers in use, by name
-	free  []int    // the others, in ascending order
+	names []string // indexed by number; empty for a free one
+	order []int    // the numbers in use, sorted by their names
+	free  []int    // the unused numbers, in ascending order
 }
 
 // find returns the place of a label in the order, or where it would be.
@@ -34,21 +37,26 @@ func (l *labels) add(name []byte) int {
 	if found {
 		return place
 	}
+
 	number := len(l.names)
 	if len(l.free) > 0 {
 		number, l.free = l.free[0], l.free[1:]
 	} else {
 		l.names = append(l.names, "")
 	}
-	l.names[number], l.order = string(name), slices.Insert(l.order, place, number)
+	l.names[number] = string(name)
+	l.order = slices.Insert(l.order, place, number)
 	return place
 }
 
 // remove removes the label at a place.
 func (l *labels) remove(place int) {
 	number := l.order[place]
+	l.names[number] = ""
+	l.order = slices.Delete(l.order, place, place+1)
+
 	at, _ := slices.BinarySearch(l.free, number)
-	l.names[number], l.order, l.free = "", slices.Delete(l.order, place, place+1), slices.Insert(l.free, at, number)
+	l.free = slices.Insert(l.free, at, number)
 }
 
 // append appends the names by number, with nil for those that are free.
@@ -67,11 +75,14 @@ func (l *labels) append(b []byte) []byte {
 func readLabels(d *mpack.Decoder) (l labels) {
 	for number, n := 0, d.Array(); number < n && d.Err() == nil; number++ {
 		if mpack.Read(d, func(r *mpack.Reader) (bool, error) { return r.SkipNil(), nil }) {
-			l.names, l.free = append(l.names, ""), append(l.free, number)
+			l.names = append(l.names, "")
+			l.free = append(l.free, number)
 		} else {
-			l.names, l.order = append(l.names, d.String()), append(l.order, number)
+			l.names = append(l.names, d.String())
+			l.order = append(l.order, number)
 		}
 	}
+
 	slices.SortFunc(l.order, func(a, b int) int { return strings.Compare(l.names[a], l.names[b]) })
 	for i := 1; i < len(l.order); i++ {
 		flat.Require(d, l.names[l.order[i-1]] != l.names[l.order[i]])
@@ -79,7 +90,8 @@ func readLabels(d *mpack.Decoder) (l labels) {
 	return l
 }
 
-// translate returns a number for each of the labels, or -1. It calls number in the order of the names.
+// translate maps the numbers of the labels to those of another model, which number returns. Free numbers map to -1. It calls
+// number in the order of the names, so that all nodes add new labels in the same order.
 func (l *labels) translate(number func(name []byte) int) []int {
 	numbers := slices.Repeat([]int{-1}, len(l.names))
 	for _, own := range l.order {

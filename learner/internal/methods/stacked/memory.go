@@ -18,9 +18,9 @@ import (
 
 // The marks are shares of the memory for features.
 const (
-	largeMark = 1.0 / 2 // from which on new features are only admitted by chance
-	lowMark   = 5.0 / 8 // after an eviction
-	highMark  = 7.0 / 8 // before it
+	largeMark = 1.0 / 2 // above it, new features are only admitted by chance
+	lowMark   = 5.0 / 8 // an eviction leaves this much
+	highMark  = 7.0 / 8 // above it, features are evicted
 
 	// A model also counts as large until the next MIX if the other nodes together would have to add this many
 	// bytes for one node's new features. A flood of rare words or ids would otherwise take most of their time.
@@ -32,16 +32,16 @@ const (
 // What other parts may need, in bytes.
 const (
 	reserveBytes = 20 << 20 // the network with its ring, the reservoir, and the rest of the process
-	columnBytes  = 4 << 10  // mostly for frequent values
+	columnBytes  = 4 << 10  // a column, mostly for its frequent values
 	shapeBytes   = 12 << 10
 	labelBytes   = 512
-	outputBytes  = 1024 // of a label in the network, and in its copy for MIX
+	outputBytes  = 1024 // a label's weights in the network, and in its copy for MIX
 )
 
 // growth is what a node needs to predict the size of its features after the next MIX.
 type growth struct {
-	peers float64 // the other nodes in the last MIX
-	mixed float64 // the bytes after it
+	peers float64 // the number of other nodes in the last MIX
+	mixed float64 // the bytes of the features after the last MIX
 }
 
 // usable returns the part of a limit that is for columns and features.
@@ -62,7 +62,8 @@ func (m *Model) fill(limit uint64) (room, share float64) {
 	if limit == 0 {
 		return 0, 0
 	}
-	room, size := max(usable(limit)-m.catalog.bytes(), usable(limit)/2)/2, float64(m.linear.Bytes())
+	room = max(usable(limit)-m.catalog.bytes(), usable(limit)/2) / 2
+	size := float64(m.linear.Bytes())
 	return room, (size + m.spread()) / room
 }
 
@@ -73,11 +74,11 @@ func (m *Model) spread() float64 {
 
 // admission decides which unknown features of a row are added. The zero value admits none.
 type admission struct {
-	odds uint64 // against each
+	odds uint64 // one in this many is admitted; 0 means none
 	seed uint64
 }
 
-// admission returns that for the next row.
+// admission returns the admission for the next row.
 func (m *Model) admission(row *rows.Row) admission {
 	switch _, share := m.fill(row.Limit); {
 	case share < largeMark && m.spread() < floodBytes:
@@ -85,11 +86,14 @@ func (m *Model) admission(row *rows.Row) admission {
 	case share < 1:
 		return admission{admissionOdds, layers.Scramble(row.Print + uint64(m.rows()))}
 	}
-	return admission{} // until the next MIX
+	return admission{} // the model is full until the next MIX evicts features
 }
 
 func (a admission) admits(hash uint64) bool {
-	return a.odds == 1 || a.odds > 1 && layers.Scramble(hash^a.seed)%a.odds == 0
+	if a.odds <= 1 {
+		return a.odds == 1
+	}
+	return layers.Scramble(hash^a.seed)%a.odds == 0
 }
 
 // cutoff returns the rank below which features must be evicted, or 0.
@@ -107,6 +111,7 @@ func (m *Model) evict(cutoff linear.Rank) {
 	if cutoff == 0 {
 		return
 	}
+
 	t := &m.catalog
 	m.linear.Evict(cutoff, func(name []byte) {
 		m.totals.all[evictedAt]++
@@ -116,17 +121,22 @@ func (m *Model) evict(cutoff linear.Rank) {
 			c.common[lostAt]++
 		}
 	})
+
 	if !m.evicting && m.options.Log != nil {
 		m.options.Log.Warn(fmt.Sprintf("the model has reached its memory limit (--max_model), and drops the features of least use from now on, "+
 			"mostly of the column %.100q; get_columns counts them", t.mostLost()))
 	}
-	m.evicting, t.stamp = true, stamps.Add(1) // the features have new numbers
+	m.evicting = true
+
+	// The remaining features have new numbers, so those that are cached are wrong.
+	t.stamp = stamps.Add(1)
 	for i := range t.columns {
 		clear(t.columns[i].features[:])
 	}
 }
 
-// owner returns the column of a feature's name, or nil.
+// owner returns the column of a feature's name, or nil. A key may itself contain the characters that end it, so the longest
+// known one counts.
 func (t *catalog) owner(name []byte) *column {
 	for end := bytes.LastIndexAny(name, "$@["); end >= 0; end = bytes.LastIndexAny(name[:end], "$@[") {
 		if i, ok := t.numbers[string(name[:end])]; ok {
@@ -161,6 +171,7 @@ func (m *Model) Overflow() error {
 	for _, number := range m.labels.order {
 		size += labelBytes + 3*len(m.labels.names[number])
 	}
+
 	if m.limit == 0 || float64(size) < usable(m.limit)/2 {
 		return nil
 	}
@@ -183,7 +194,9 @@ func (m *Model) memoryStatus(set func(key, value string)) {
 func (t *catalog) mostLost() (worst string) {
 	most := 0.0
 	for i, key := range t.keys {
-		if n := t.columns[i].tally[lostAt]; n > most || n == most && key < worst {
+		n := t.columns[i].tally[lostAt]
+		winsTie := n == most && key < worst // nodes have their columns in different orders
+		if n > most || winsTie {
 			worst, most = key, n
 		}
 	}

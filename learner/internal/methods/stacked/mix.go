@@ -12,11 +12,12 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// diff is what one node, or all, have learned since the last MIX.
+// diff is what one node, or all, have learned since the last MIX. Its totals and tallies are increments, while its stack and
+// trend are whole ones, which a fold averages by the nodes' rows.
 type diff struct {
 	version uint64
 	nodes   uint32
-	cutoff  linear.Rank // of the eviction that a node has proposed, or 0
+	cutoff  linear.Rank // the rank below which a node proposes to evict features, or 0
 	totals  [totalsSize]float64
 	labels  labels
 	columns []columnDiff
@@ -24,7 +25,7 @@ type diff struct {
 	stack   stackState
 	trend   trendExpert
 	linear  *linear.Diff
-	network *deep.Diff // nil for none
+	network *deep.Diff // nil if the model is only linear
 }
 
 type columnDiff struct {
@@ -36,7 +37,7 @@ type columnDiff struct {
 
 // append appends [version, nodes, cutoff, totals, labels, [[key, tally, extent, shape]…], target, stack, linear models, network].
 func (x *diff) append(b []byte) []byte {
-	const others = 1 << 18 // bytes, usually
+	const others = 1 << 18 // the bytes that the other members usually need
 	b = slices.Grow(b, x.linear.Size()+x.network.Size()+others*min(x.linear.Size()/others, 1))
 	b = mpack.AppendUint(mpack.AppendUint(mpack.AppendArrayHeader(b, 10), x.version), uint64(x.nodes))
 	b = x.labels.append(flat.Append(mpack.AppendUint(b, uint64(x.cutoff)), x.totals[:]))
@@ -45,6 +46,7 @@ func (x *diff) append(b []byte) []byte {
 		c := &x.columns[i]
 		b = c.shape.Append(c.extent.append(flat.Append(mpack.AppendRaw(mpack.AppendArrayHeader(b, 4), c.key), c.tally[:])))
 	}
+	// The trend is attached to a feature, where release 1.4.0 ignores it.
 	x.linear.Attach(constantHash, x.trend.encode())
 	b = x.linear.Append(flat.Append(x.target.Append(b), x.stack.numbers()))
 	if x.network == nil {
@@ -61,7 +63,9 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 		d.ArrayOf(4)
 		return columnDiff{d.String(), readTally(d), readExtent(d), shape.ReadDiff(d)}
 	})
-	x.target, x.stack, x.linear = shape.ReadDiff(d), readStack(d), linear.ReadDiff(d, o.models(), len(x.labels.names))
+	x.target = shape.ReadDiff(d)
+	x.stack = readStack(d)
+	x.linear = linear.ReadDiff(d, o.models(), len(x.labels.names))
 	if o.Regression && d.Err() == nil {
 		x.trend = decodeTrend(d, x.linear.Attachment(constantHash))
 	}
@@ -96,23 +100,31 @@ func (m *Model) Unsettled() bool { return m.network != nil && m.network.Unsettle
 
 // Diff implements engine.Mixable.
 func (m *Model) Diff(b []byte) []byte {
-	m.waiting, m.deleted, m.totals.sent = true, nil, m.totals.all
+	m.waiting = true
+	m.deleted = nil
+	m.totals.sent = m.totals.all
+
 	x := diff{version: m.version, nodes: 1, cutoff: m.cutoff(m.limit), totals: m.totals.all, labels: m.labels, stack: m.stack.stackState, linear: m.linear.Diff()}
-	if add(x.totals[:], m.totals.common[:], -1); x.totals[rowsAt] > 0 {
+	add(x.totals[:], m.totals.common[:], -1)
+	if x.totals[rowsAt] > 0 {
 		x.target = m.target.Diff()
 		x.trend = m.trend
 	}
+
 	for i := range m.catalog.columns {
 		c := &m.catalog.columns[i]
-		if c.sent = c.tally; c.tally == c.common {
+		c.sent = c.tally
+		if c.tally == c.common {
 			continue
 		}
 		own := columnDiff{key: m.catalog.keys[i], tally: c.tally, extent: c.extent}
-		if add(own.tally[:], c.common[:], -1); c.numeric >= 0 {
+		add(own.tally[:], c.common[:], -1)
+		if c.numeric >= 0 {
 			own.shape = m.catalog.numeric[c.numeric].Diff()
 		}
 		x.columns = append(x.columns, own)
 	}
+
 	if m.network != nil {
 		x.network = m.network.Diff(new(m.context()))
 	}
@@ -126,8 +138,8 @@ func add(counts, other []float64, sign float64) {
 	}
 }
 
-// advance adds the result of a MIX to the common counts, and then what the result lacks of all of them. It
-// reports whether that is nothing.
+// advance adds the result of a MIX to the common counts. It sets all to these plus the node's own counts that the result lacks,
+// and reports whether there are none. included is whether the result has the node's last diff.
 func advance(all, common, sent, result []float64, included bool) (settled bool) {
 	if !included {
 		sent = common
@@ -145,17 +157,23 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 	if err != nil || !m.options.Shared || result.version != m.version {
 		return false, err
 	}
+
+	// Take the counts and the shapes.
 	included, t := m.waiting, &m.totals
-	moved := m.target.Put(result.target, advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included))
+	noNewRows := advance(t.all[:], t.common[:], t.sent[:], result.totals[:], included)
+	moved := m.target.Put(result.target, noNewRows)
 	for i := range result.columns {
 		x := &result.columns[i]
 		c := &m.catalog.columns[m.catalog.enter(x.key)]
 		settled := advance(c.tally[:], c.common[:], c.sent[:], x.tally[:], included)
-		if c.merge(x.extent); x.shape.Known() && m.catalog.shape(c, x.key).Put(x.shape, settled) {
+		c.merge(x.extent)
+		if x.shape.Known() && m.catalog.shape(c, x.key).Put(x.shape, settled) {
 			moved = true
 		}
 	}
 	m.misfit = m.misfit || moved
+
+	// Take the trend, the stack and the experts.
 	if result.trend.Ready() { // a master of 1.4.0 sends none
 		m.trend = result.trend
 	}
@@ -173,7 +191,10 @@ func (m *Model) Put(r *mpack.Reader) (ok bool, err error) {
 	if m.network != nil {
 		m.network.Put(result.network, numbers, included)
 	}
-	m.settled, m.waiting, m.deleted = uint32(m.linear.Index().Len()), false, nil
+
+	m.settled = uint32(m.linear.Index().Len())
+	m.waiting = false
+	m.deleted = nil
 	m.version++
 	return true, nil
 }
@@ -191,8 +212,12 @@ func (m *Model) admit(other *labels) []int {
 		}
 		admitted = m.options.Admit(names)
 	}
+
 	return other.translate(func(name []byte) int {
-		if !admitted(name) || slices.Contains(m.deleted, string(name)) && m.Find(name) < 0 {
+		if !admitted(name) {
+			return -1
+		}
+		if slices.Contains(m.deleted, string(name)) && m.Find(name) < 0 { // it was deleted after the diff, and not added again
 			return -1
 		}
 		place := m.AddLabel(name)
@@ -207,11 +232,11 @@ func (m *Model) NewFold() engine.Fold { return newFold(&m.options, 0) }
 type fold struct {
 	options *Options
 	sum     diff
-	columns map[string]int // their indexes in the sum
+	columns map[string]int // the index of each key among the columns of the sum
 	linear  *linear.Fold
 	network deep.Fold
 
-	trendRows float64 // of the diffs that have a trend
+	trendRows float64 // the rows of the diffs that have a trend
 }
 
 func newFold(o *Options, version uint64) *fold {
@@ -227,28 +252,36 @@ func (f *fold) Add(r *mpack.Reader) error {
 	if x.version > f.sum.version {
 		*f = *newFold(f.options, x.version)
 	}
+
 	sum := &f.sum
-	sum.nodes, sum.cutoff = sum.nodes+x.nodes, max(sum.cutoff, x.cutoff)
+	sum.nodes += x.nodes
+	sum.cutoff = max(sum.cutoff, x.cutoff)
 	clock := max(sum.totals[clockAt], x.totals[clockAt])
 	add(sum.totals[:], x.totals[:], 1)
-	if sum.totals[clockAt] = clock; x.totals[rowsAt] > 0 {
+	sum.totals[clockAt] = clock
+
+	// The stack and the trend are running averages, weighted by rows.
+	if x.totals[rowsAt] > 0 {
 		sum.stack.approach(&x.stack, x.totals[rowsAt]/sum.totals[rowsAt])
 	}
 	if x.trend.Ready() && x.totals[rowsAt] > 0 {
 		f.trendRows += x.totals[rowsAt]
 		sum.trend.merge(&x.trend, x.totals[rowsAt]/f.trendRows)
 	}
+
 	sum.target.Add(x.target, true)
 	for _, c := range x.columns {
 		i, ok := f.columns[c.key]
 		if !ok {
-			f.columns[c.key], sum.columns = len(sum.columns), append(sum.columns, c)
+			f.columns[c.key] = len(sum.columns)
+			sum.columns = append(sum.columns, c)
 			continue
 		}
 		add(sum.columns[i].tally[:], c.tally[:], 1)
 		sum.columns[i].merge(c.extent)
 		sum.columns[i].shape.Add(c.shape, false)
 	}
+
 	var numbers []int
 	if !f.options.Regression {
 		numbers = x.labels.translate(func(name []byte) int {
@@ -256,7 +289,8 @@ func (f *fold) Add(r *mpack.Reader) error {
 			return sum.labels.order[place]
 		})
 	}
-	if f.linear.Add(x.linear, numbers, len(sum.labels.names)); x.network != nil {
+	f.linear.Add(x.linear, numbers, len(sum.labels.names))
+	if x.network != nil {
 		f.network.Add(x.network, numbers)
 	}
 	return nil
@@ -264,7 +298,8 @@ func (f *fold) Add(r *mpack.Reader) error {
 
 // Append implements engine.Fold.
 func (f *fold) Append(b []byte) []byte {
-	if f.sum.linear = f.linear.Result(); !f.options.Linear {
+	f.sum.linear = f.linear.Result()
+	if !f.options.Linear {
 		f.sum.network = f.network.Result()
 	}
 	return f.sum.append(b)

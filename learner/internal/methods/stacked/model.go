@@ -50,11 +50,13 @@ func Configure(cfg *config.Value, env engine.Env, more func(parameter *config.Re
 	if o.Declarations, err = rows.Declare(cfg); err != nil {
 		return o, err
 	}
+
 	top := config.Read(cfg.Without("edition").Without("columns").Without("converter").Without("method"), "")
 	given := top.OptAny("parameter")
 	if err := top.Err(); err != nil || given == nil {
 		return o, err
 	}
+
 	parameter := config.Read(given, ".parameter")
 	o.Linear, _ = parameter.OptBool("linear")
 	more(parameter)
@@ -71,40 +73,45 @@ type Model struct {
 	rehearsal rehearsal
 	replica   linear.Replica // belongs to the goroutine that fills typed batches, which does not lock the model
 
-	limit    uint64 // in bytes, or 0. Rows are learned with their own, which a journal records
-	evicting bool   // whether the log says so
+	// limit is the most bytes that the model may have, or 0 for any. A row is learned with its own limit instead, which a
+	// journal records.
+	limit uint64
+	// evicting is set by the first eviction, so that only that one is logged.
+	evicting bool
 
-	version uint64
+	version uint64   // the number of results of MIX that the model has received
 	waiting bool     // whether the next result of a MIX has the last diff
 	deleted []string // the labels that the last diff had, but the model has no longer
 }
 
-// state is all that a model has learned, except for the frequent values.
+// state is all that a model has learned, except for the frequent values. Clear and Unpack replace it as a whole.
 type state struct {
 	totals  totals
 	labels  labels
 	catalog catalog
 	target  shape.Tracker
 	linear  *linear.Models
-	network *deep.Network // nil for none
+	network *deep.Network // nil if the model is only linear
 	stack   stack
-	trend   trendExpert // only of a regression
+	trend   trendExpert // a classifier leaves it empty
 	settled uint32      // the highest feature that an earlier row had
 	growth  growth
 	local
 }
 
-// totals are sums over all rows.
+// totals are sums over all rows. common has them as of the last MIX, and is equal on all nodes. all also includes the rows
+// that this node has learned since. sent is what all was at the last diff.
 type totals struct{ all, common, sent [totalsSize]float64 }
 
+// The indexes of the totals.
 const (
 	rowsAt    = iota
-	numbersAt // in columns with shapes
-	weightsAt // their logarithms
-	clockAt   // rows, of which a MIX adds only those of the busiest node
-	strayAt   // values for whose columns there was no room
-	skippedAt // values that were not admitted as features
-	evictedAt // features
+	numbersAt // the numbers in columns with shapes
+	weightsAt // the logarithms of the rows' weights
+	clockAt   // the rows again, but a MIX adds only those of the busiest node
+	strayAt   // the values for whose columns there was no room
+	skippedAt // the values that were not admitted as features
+	evictedAt // the features that were evicted
 	totalsSize
 )
 
@@ -118,8 +125,13 @@ func New(o Options) *Model {
 }
 
 func (m *Model) empty() state {
-	s := state{catalog: newCatalog(m.frequent), linear: linear.New(m.models(), m.options.Shared), stack: newStack(m.regression, !m.options.Linear)}
-	if s.target.Targets = true; !m.options.Linear {
+	s := state{
+		catalog: newCatalog(m.frequent),
+		target:  shape.Tracker{Targets: true},
+		linear:  linear.New(m.models(), m.options.Shared),
+		stack:   newStack(m.regression, !m.options.Linear),
+	}
+	if !m.options.Linear {
 		s.network = deep.New(m.options.Shared)
 	}
 	return s
@@ -129,7 +141,8 @@ func (m *Model) empty() state {
 func (m *Model) Clear() {
 	m.frequent.Clear()
 	peers := m.growth.peers
-	m.state, m.waiting = m.empty(), false
+	m.state = m.empty()
+	m.waiting = false
 	m.growth.peers = peers
 }
 
@@ -146,8 +159,10 @@ func (m *Model) models() int { return m.options.models() }
 func (s *state) rows() float64  { return s.totals.all[rowsAt] }
 func (s *state) clock() float64 { return s.totals.all[clockAt] + 1 }
 
+// bothTargets are the outputs of a regression's network: the target and its logarithm.
 var bothTargets = []int{0, 1}
 
+// context returns what the network needs to know of the columns and the labels or targets.
 func (m *Model) context() deep.Context {
 	if m.regression {
 		return deep.Context{Columns: m.catalog.numeric, Labels: bothTargets, Target: &m.target.Shape}
@@ -182,11 +197,17 @@ func (m *Model) DeleteLabel(label []byte) bool {
 	if !ok {
 		return false
 	}
-	m.local.deleteLabel(m.labels.order[place])
-	if m.linear.DeleteLabel(m.labels.order[place]); m.network != nil {
-		m.network.DeleteLabel(m.labels.order[place])
+
+	number := m.labels.order[place]
+	m.local.deleteLabel(number)
+	m.linear.DeleteLabel(number)
+	if m.network != nil {
+		m.network.DeleteLabel(number)
 	}
-	if m.labels.remove(place); m.waiting {
+	m.labels.remove(place)
+
+	// The result of a running MIX still has the label, and must not bring it back.
+	if m.waiting {
 		m.deleted = append(m.deleted, string(label))
 	}
 	return true
@@ -220,7 +241,9 @@ func (m *Model) Status(set func(key, value string)) {
 	set("num_classes", strconv.Itoa(classes))
 	set("num_columns", strconv.Itoa(len(m.catalog.columns)))
 	set("max_columns", strconv.Itoa(cell.MaxColumns))
-	if m.memoryStatus(set); m.options.Shared {
+	m.memoryStatus(set)
+
+	if m.options.Shared {
 		set("num_features_diff", strconv.Itoa(m.linear.Unshared()))
 		set("model_version", strconv.FormatUint(m.version, 10))
 	}

@@ -2,7 +2,8 @@ package stacked
 
 import "slices"
 
-// moments are the mean and the variance of some numbers (Welford 1962). The zero value has none.
+// moments are the mean and the variance of some numbers (Welford 1962). The zero value has none. squares is the
+// sum of the squared distances from the mean.
 type moments struct{ count, mean, squares float64 }
 
 // trimmed sorts some numbers, and returns their moments without the lowest and the highest tenth.

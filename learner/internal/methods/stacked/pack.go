@@ -16,13 +16,14 @@ import (
 
 // Pack implements engine.Part. docs/internals/formats.md has the layout.
 func (m *Model) Pack(b []byte) []byte {
-	version, common := m.version, m.totals.common
-	if !m.options.Shared {
+	common := m.totals.common
+	if !m.options.Shared { // a node without MIX does not keep the common counts up to date
 		common = m.totals.all
 	}
-	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 13), version)
+	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 13), m.version)
 	b = flat.Append(b, []float64{m.growth.peers, m.growth.mixed})
 	b = m.labels.append(flat.Append(flat.Append(b, m.totals.all[:]), common[:]))
+
 	t := &m.catalog
 	b = mpack.AppendArrayHeader(b, len(t.columns))
 	for i := range t.columns {
@@ -38,6 +39,7 @@ func (m *Model) Pack(b []byte) []byte {
 	for i := range t.numeric {
 		b = t.numeric[i].Append(b, nil)
 	}
+
 	b = m.target.Append(b, m.trend.encode())
 	b = m.linear.Pack(flat.Append(b, m.stack.numbers()))
 	if m.network == nil {
@@ -51,7 +53,10 @@ func (m *Model) Pack(b []byte) []byte {
 // Unpack implements engine.Part. Samples and the weights of the network keep what a peer has learned
 // since the last MIX. The next one has that, too, and does not count it again.
 func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err error) {
-	o, s, d, common := &m.options, m.empty(), mpack.Decode(r), from == engine.FromPeer
+	o, s := &m.options, m.empty()
+	common := from == engine.FromPeer // whether to leave out the counts since the last MIX
+
+	d := mpack.Decode(r)
 	d.ArrayOf(13)
 	version := d.Uint64()
 	var grown [2]float64
@@ -59,13 +64,16 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	if flat.Require(d, grown[0] >= 0 && grown[0] <= math.MaxUint32) && o.Shared {
 		s.growth = growth{grown[0], grown[1]}
 	}
-	if s.totals.all, s.totals.common = readTotals(d), readTotals(d); common {
+	s.totals.all, s.totals.common = readTotals(d), readTotals(d)
+	if common {
 		s.totals.all = s.totals.common
 	}
+
 	s.labels = o.readLabels(d)
 	s.catalog.read(d, common)
 	s.trend = decodeTrend(d, s.target.Read(d))
-	s.stack.stackState, s.linear = readStack(d), linear.Unpack(d, o.models(), len(s.labels.names), o.Shared, common)
+	s.stack.stackState = readStack(d)
+	s.linear = linear.Unpack(d, o.models(), len(s.labels.names), o.Shared, common)
 	if o.Linear {
 		d.Skip()
 	} else {
@@ -77,12 +85,16 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 	if err := d.Err(); err != nil {
 		return nil, fmt.Errorf("adaptive model: %w", err)
 	}
-	if s.settled = uint32(s.linear.Index().Len()); !o.Shared {
+
+	s.settled = uint32(s.linear.Index().Len())
+	if !o.Shared {
 		version = 0
 	}
 	return func() {
 		m.frequent.Replace(frequent)
-		m.state, m.version, m.waiting = s, version, false
+		m.state = s
+		m.version = version
+		m.waiting = false
 	}, nil
 }
 
@@ -90,12 +102,16 @@ func (m *Model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err 
 func (t *catalog) read(d *mpack.Decoder, common bool) {
 	for i, n := 0, d.Array(); i < n && d.Err() == nil; i++ {
 		d.ArrayOf(5)
-		flat.Require(d, int(t.enter(d.String())) == i)
+		flat.Require(d, int(t.enter(d.String())) == i) // a key must not occur twice
 		c := &t.columns[len(t.columns)-1]
-		if c.tally, c.common, c.extent, c.numeric = readTally(d), readTally(d), readExtent(d), d.Int32(); common {
+		c.tally, c.common = readTally(d), readTally(d)
+		c.extent = readExtent(d)
+		c.numeric = d.Int32()
+		if common {
 			c.tally = c.common
 		}
 	}
+
 	n := d.Array()
 	if !flat.Require(d, n <= len(t.columns)) {
 		return
@@ -111,6 +127,7 @@ func (t *catalog) read(d *mpack.Decoder, common bool) {
 	}
 }
 
+// largestCount limits the counts in stored data, so that their sums stay finite.
 const largestCount = 1e18
 
 func readTally(d *mpack.Decoder) (t tally) {

@@ -20,14 +20,16 @@ const (
 )
 
 // reservoir is a random sample of about the latest reservoirSpan rows (Vitter 1985). The zero value is empty.
+// It never has more than reservoirRows rows or reservoirBytes bytes.
 type reservoir struct {
 	rows    []keptRow
-	bytes   int    // of their data
-	offered uint64 // rows, up to reservoirSpan
+	bytes   int    // the total length of their data
+	offered uint64 // how many rows it was offered, but at most reservoirSpan
 }
 
+// keptRow is an encoded datum with its label or target.
 type keptRow struct {
-	datum []byte // encoded
+	datum []byte
 	deep.Truth
 }
 
@@ -36,11 +38,15 @@ func (r *reservoir) offer(datum []byte, truth deep.Truth, random uint64) {
 	if len(datum) == 0 || len(datum) > reservoirBytes/64 {
 		return
 	}
+
+	// A full reservoir takes a row with the probability len(r.rows)/r.offered.
 	r.offered = min(r.offered+1, reservoirSpan)
 	full := func() bool { return len(r.rows) >= reservoirRows || r.bytes+len(datum) > reservoirBytes }
 	if full() && random%r.offered >= uint64(len(r.rows)) {
 		return
 	}
+
+	// The new row reuses the memory of a dropped one, unless that would waste more than half of it.
 	var memory []byte
 	for full() {
 		last, dropped := len(r.rows)-1, r.draw(random>>32)
