@@ -8,7 +8,7 @@ import (
 )
 
 // FormatFlag returns the option --format, which is text or json. An empty usage says just that.
-func FormatFlag(usage string) cli.Flag {
+func FormatFlag(usage string) *cli.StringFlag {
 	return &cli.StringFlag{
 		Name: "format", Value: "text", Usage: cmp.Or(usage, "text or json"),
 		Action: func(_ *cli.Context, format string) error {
@@ -19,6 +19,19 @@ func FormatFlag(usage string) cli.Flag {
 		},
 	}
 }
+
+// Format is the value of --format in a struct of options.
+type Format string
+
+// Flag returns a FormatFlag that sets the format.
+func (f *Format) Flag() cli.Flag {
+	flag := FormatFlag("")
+	flag.Destination = (*string)(f)
+	return flag
+}
+
+// JSON reports whether the format is json.
+func (f *Format) JSON() bool { return *f == "json" }
 
 // WantsJSON reports whether the option of FormatFlag is json.
 func WantsJSON(c *cli.Context) bool { return c.String("format") == "json" }

@@ -23,6 +23,17 @@ func ClusterFlags() []cli.Flag {
 	}
 }
 
+// DryRun is the name of the option with which a command changes nothing, and so is not audited.
+const DryRun = "dry_run"
+
+// ClusterOptions are the values of ClusterFlags, without their defaults.
+type ClusterOptions struct{ Cluster, TLS string }
+
+// ClusterOptionsOf returns the values of a command's ClusterFlags.
+func ClusterOptionsOf(c *cli.Context) ClusterOptions {
+	return ClusterOptions{Cluster: c.String("cluster"), TLS: c.String("tls")}
+}
+
 // Cluster is a coordination service, with the certificates for it and its servers.
 type Cluster struct {
 	coordination.Location
@@ -42,7 +53,8 @@ var errNoCluster = errors.New(`this machine is in no cluster: start "jubatus up"
 // It opens the certificates, but no connection.
 func FindCluster(c *cli.Context) (Cluster, error) {
 	found := Cluster{tool: coordination.Tool{Stderr: c.App.ErrWriter}}
-	list := cmp.Or(c.String("cluster"), os.Getenv(coordination.ClusterVariable))
+	given := ClusterOptionsOf(c)
+	list := cmp.Or(given.Cluster, os.Getenv(coordination.ClusterVariable))
 	if list == "" {
 		found.Own = coordination.ThisMachine()
 		if found.Own == nil {
@@ -54,11 +66,11 @@ func FindCluster(c *cli.Context) (Cluster, error) {
 	if err != nil {
 		return found, err
 	}
-	found.Location, err = coordination.Location{Cluster: list}.WithTLS(c.String("tls"))
+	found.Location, err = coordination.Location{Cluster: list}.WithTLS(given.TLS)
 	if err != nil {
 		return found, err
 	}
-	if a := auditingOf(c); a != nil && !c.Bool("dry_run") {
+	if a := auditingOf(c); a != nil && !c.Bool(DryRun) {
 		a.location = found.Location
 		found.auditing = a
 	}

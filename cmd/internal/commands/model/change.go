@@ -8,7 +8,10 @@ import (
 	"strconv"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/coord"
@@ -76,21 +79,29 @@ func (r *run) withServers(f func(*backup.Servers) error) error {
 	return f(s)
 }
 
-func (r *run) validateScale() error {
-	if _, err := strconv.Atoi(r.args[1]); err != nil {
-		return fmt.Errorf("%q is not a number of servers", r.args[1])
+// scaleOptions are the options of "model scale".
+type scaleOptions struct {
+	commonOptions
+	servers int // the argument N
+}
+
+func (o *scaleOptions) flags() []cli.Flag { return []cli.Flag{o.waitFlag()} }
+
+func (o *scaleOptions) parse(args []string) (err error) {
+	if o.servers, err = strconv.Atoi(args[1]); err != nil {
+		return fmt.Errorf("%q is not a number of servers", args[1])
 	}
 	return nil
 }
 
 // scale also applies to the challenger, so that it can take over.
-func (r *run) scale() error {
+func (r *run) scale(o *scaleOptions) error {
 	m, err := r.findCurrent()
 	if err != nil {
 		return err
 	}
 	name := r.args[0]
-	n, _ := strconv.Atoi(r.args[1]) // it has been validated
+	n := o.servers
 	if m.Fixed() && n != m.Servers {
 		return fmt.Errorf("the values of stat do not move between servers: export %s, delete it, and create it --from the file with --servers %d", name, n)
 	}
@@ -128,29 +139,44 @@ func (r *run) awaitServers(m wanted.Model) error {
 	return err
 }
 
-func (r *run) validateUpdate() error {
-	if r.cli.String("config") == "" && !r.changesPolicy() {
+// updateOptions are the options of "model update".
+type updateOptions struct {
+	commonOptions
+	config string
+	dryRun bool
+	keep   keepOptions
+}
+
+func (o *updateOptions) flags() []cli.Flag {
+	return append([]cli.Flag{
+		o.waitFlag(), o.yesFlag(),
+		&cli.StringFlag{Name: "config", Usage: "`FILE` with the new configuration", Destination: &o.config},
+		&cli.BoolFlag{Name: connect.DryRun, Usage: "only say whether the model would be kept", Destination: &o.dryRun},
+	}, o.keep.flags()...)
+}
+
+func (o *updateOptions) parse([]string) error {
+	if o.config == "" && !o.keep.given() {
 		return errors.New("--config FILE is needed, or --keep_every or --keep_for; the method get_config returns the present configuration")
 	}
-	_, err := r.policy(versions.Default)
+	_, err := o.keep.apply(versions.Default)
 	return err
 }
 
-func (r *run) update() error {
-	file := r.cli.String("config")
-	if file == "" {
-		return r.setPolicy()
+func (r *run) update(o *updateOptions) error {
+	if o.config == "" {
+		return r.setPolicy(o)
 	}
 	m, err := r.find()
 	if err != nil {
 		return err
 	}
-	text, err := os.ReadFile(file)
+	text, err := os.ReadFile(o.config)
 	if err != nil {
 		return err
 	}
 	r.warnOfIgnored(text)
-	next, err := check(m.Type, text, file)
+	next, err := check(m.Type, text, o.config)
 	if err == nil {
 		err = replace.Settled(r.args[0], m)
 	}
@@ -162,24 +188,24 @@ func (r *run) update() error {
 			err = fmt.Errorf("%w. End the trial first: jubatus model try %s --stop", errDefaultLabel, r.args[0])
 		}
 	}
-	if err == nil && r.changesPolicy() {
-		m.Versions.Policy, err = r.policy(m.Versions.Policy)
+	if err == nil && o.keep.given() {
+		m.Versions.Policy, err = o.keep.apply(m.Versions.Policy)
 	}
 	if err != nil {
 		return err
 	}
-	return r.updateConfig(m, text, next)
+	return r.updateConfig(m, text, next, o)
 }
 
 // updateConfig gives a model a valid configuration. Its policy changes only once the user has agreed.
-func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) error {
+func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value, o *updateOptions) error {
 	name := r.args[0]
 	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
 	if err != nil {
 		return err
 	}
 	if v, err := config.Parse(before); err == nil && config.Equal(v, next) {
-		if err := r.setPolicy(); err != nil {
+		if err := r.setPolicy(o); err != nil {
 			return err
 		}
 		if m.Fallback != nil { // and its servers may still reject it
@@ -203,14 +229,14 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value) erro
 			r.printf("%s", advice(name))
 		}
 	}
-	if r.cli.Bool("dry_run") {
-		return r.setPolicy() // which only prints it
+	if o.dryRun {
+		return r.setPolicy(o) // which only prints it
 	}
 	if !kept {
 		err = r.confirm("Change the configuration?")
 	}
 	if err == nil {
-		err = r.setPolicy() // first, so that it applies to the version before the change
+		err = r.setPolicy(o) // first, so that it applies to the version before the change
 	}
 	if err == nil && m.Versions.Keeps() {
 		// An update is also the repair of a model whose servers do not start.
@@ -292,7 +318,12 @@ func (r *run) awaitConfig(m wanted.Model, text string) error {
 
 func advice(name string) string { return "To keep a copy first: jubatus model export " + name + "\n" }
 
-func (r *run) delete() error {
+// deleteOptions are the options of "model delete".
+type deleteOptions struct{ commonOptions }
+
+func (o *deleteOptions) flags() []cli.Flag { return []cli.Flag{o.waitFlag(), o.yesFlag()} }
+
+func (r *run) delete(*deleteOptions) error {
 	name := r.args[0]
 	m, err := r.find()
 	if err == nil {

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/coord"
@@ -112,7 +114,17 @@ func (r *run) tallyOf(ctx context.Context, proxy string, pair wanted.Pair) (tall
 	return tally, json.Unmarshal(mpack.Decode(&text).Raw(), &tally)
 }
 
-func (r *run) compare() error {
+// compareOptions are the options of "model compare".
+type compareOptions struct {
+	commonOptions
+	format command.Format
+}
+
+func (o *compareOptions) flags() []cli.Flag { return []cli.Flag{o.format.Flag()} }
+
+func (*compareOptions) parse(args []string) error { return refuseServer(args[0]) }
+
+func (r *run) compare(o *compareOptions) error {
 	t, err := r.findTrial()
 	if err != nil {
 		return err
@@ -125,7 +137,7 @@ func (r *run) compare() error {
 	if err != nil {
 		return err
 	}
-	if command.WantsJSON(r.cli) {
+	if o.format.JSON() {
 		return json.NewEncoder(r.cli.App.Writer).Encode(c)
 	}
 	lines := [][]string{{"", "EXAMPLES", "MAE", "RMSE"}, figures("current", c.Current), figures("challenger", c.Challenger)}

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
@@ -22,12 +23,8 @@ import (
 const positionsLimit = 2 * time.Second
 
 // readPositions returns those of a server, and closes the client. A server of another type or release has none.
-func (r *run) readPositions(c *rpc.Client) (positions.Map, error) {
+func (r *run) readPositions(c *rpc.Client, limit time.Duration) (positions.Map, error) {
 	defer c.Close()
-	limit := positionsLimit
-	if r.cli.Bool("skip_records") {
-		limit = listLimit
-	}
 	ctx, cancel := context.WithTimeout(r.ctx, limit)
 	defer cancel()
 
@@ -44,9 +41,13 @@ func (r *run) readPositions(c *rpc.Client) (positions.Map, error) {
 
 // confirmRollback asks whether to go back, and returns the target with the positions at which consumers are to continue.
 // consequence is a further line for the question, or empty.
-func (r *run) confirmRollback(m versioned, to target, consequence string) (target, error) {
-	present, _ := m.positions() // The model may need the rollback to start at all.
-	skip, err := r.skipsRecords(present)
+func (r *run) confirmRollback(m versioned, to target, o *rollbackOptions, consequence string) (target, error) {
+	limit := positionsLimit
+	if o.skipRecords.Value { // which cannot be done without the positions
+		limit = listLimit
+	}
+	present, _ := m.positions(limit) // The model may need the rollback to start at all.
+	skip, err := r.skipsRecords(present, o.skipRecords)
 	if err != nil {
 		return to, err
 	}
@@ -63,7 +64,7 @@ func (r *run) confirmRollback(m versioned, to target, consequence string) (targe
 	}
 	if skip {
 		// The consumers have continued during the question and the download.
-		if present, err = m.positions(); err != nil {
+		if present, err = m.positions(limit); err != nil {
 			return to, fmt.Errorf("nothing was changed, because it is not known which records the model has learned: %w. "+
 				"Try again, or give the consumers --exclude FROM..TO instead", err)
 		}
@@ -77,9 +78,9 @@ func (r *run) confirmRollback(m versioned, to target, consequence string) (targe
 }
 
 // skipsRecords reports whether the user wants to discard the records since a rollback's target, instead of learning them again.
-func (r *run) skipsRecords(present positions.Map) (bool, error) {
-	if r.cli.IsSet("skip_records") || len(present) == 0 {
-		return r.cli.Bool("skip_records"), nil
+func (r *run) skipsRecords(present positions.Map, option command.Option[bool]) (bool, error) {
+	if option.Given || len(present) == 0 {
+		return option.Value, nil
 	}
 
 	var topics []string

@@ -7,10 +7,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/configs"
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/docs"
@@ -22,39 +25,75 @@ import (
 // usualServers is the largest number of servers that a model gets by default.
 const usualServers = 3
 
-func (r *run) validateCreate() error {
-	name := r.args[0]
-	if len(r.args) > 1 && strings.HasSuffix(name, ".jubatus") {
+// createOptions are the options of "model create".
+type createOptions struct {
+	commonOptions
+	typ     string
+	servers command.Option[int]
+	source  sourceOptions
+	keep    keepOptions
+}
+
+func (o *createOptions) flags() []cli.Flag {
+	return append([]cli.Flag{
+		o.waitFlag(),
+		&cli.StringFlag{Name: "type", Usage: "one of " + configs.Types(), Destination: &o.typ},
+		&cli.IntFlag{Name: "servers", Usage: "how many servers it has", DefaultText: "one for each machine, at most 3", Action: o.servers.Set},
+		&cli.StringFlag{Name: "config", Usage: "`FILE` with its configuration; default: that of jubatus config TYPE", Destination: &o.source.config},
+		o.source.fromFlag(),
+	}, o.keep.flags()...)
+}
+
+func (o *createOptions) parse(args []string) error {
+	name := args[0]
+	if len(args) > 1 && strings.HasSuffix(name, ".jubatus") {
 		return errors.New("the model's name must come before the files: jubatus model create NAME --from FILE FILE")
 	}
 	if !wanted.ValidName(name) {
 		return fmt.Errorf("%q cannot be a name: %s", name, wanted.NameRule)
 	}
-	if r.cli.String("type") == "" && r.cli.String("from") == "" {
+	if o.typ == "" && len(o.source.from) == 0 {
 		return errors.New("--type is needed: one of " + configs.Types())
 	}
-	_, err := r.policy(versions.Default)
-	return cmp.Or(r.validateSource(), err)
+	_, err := o.keep.apply(versions.Default)
+	return cmp.Or(o.source.parse(args), err)
 }
 
-// validateSource checks the options and arguments that say with what a new model begins.
-func (r *run) validateSource() error {
-	switch from := r.cli.String("from"); {
-	case from == "" && len(r.args) > 1:
-		return fmt.Errorf("unexpected argument %q; model files follow --from", r.args[1])
-	case from != "" && r.cli.String("config") != "":
+// sourceOptions say with what a new model begins.
+type sourceOptions struct {
+	config string
+	from   fileList
+}
+
+func (o *sourceOptions) fromFlag() cli.Flag {
+	return &cli.GenericFlag{
+		Name: "from", Value: &o.from,
+		Usage: "a model `FILE` to begin with, as from jubatus learn, a backup, or - for standard input. After a cluster's save, list the files of all its servers",
+	}
+}
+
+// given reports whether the command line has one of the options.
+func (o *sourceOptions) given() bool { return o.config != "" || len(o.from) > 0 }
+
+// parse adds the arguments after the model's name to the files of --from. A shell pattern has put them there.
+func (o *sourceOptions) parse(args []string) error {
+	switch {
+	case len(o.from) == 0 && len(args) > 1:
+		return fmt.Errorf("unexpected argument %q; model files follow --from", args[1])
+	case len(o.from) > 0 && o.config != "":
 		return errors.New("--from cannot be combined with --config: a model file has its own configuration")
 	}
+	o.from = append(o.from, args[1:]...)
 	return nil
 }
 
-func (r *run) create() error {
+func (r *run) create(o *createOptions) error {
 	name := r.args[0]
-	m, first, err := r.newModel(r.cli.String("type"))
+	m, first, err := r.newModel(o.typ, o.source)
 	if err != nil {
 		return err
 	}
-	policy, err := r.policy(versions.Default)
+	policy, err := o.keep.apply(versions.Default)
 	if err != nil {
 		return err
 	}
@@ -65,14 +104,15 @@ func (r *run) create() error {
 	if err != nil {
 		return err
 	}
-	if m.Servers = r.cli.Int("servers"); !r.cli.IsSet("servers") {
+	m.Servers = o.servers.Value
+	if !o.servers.Given {
 		m.Servers = min(len(before.Staying(machines)), usualServers)
 	}
 	switch outdated := wanted.CheckReleases(machines); {
 	case !policy.Keeps():
 	case outdated == nil:
 		m.Versions = wanted.Versions{ID: versions.NewID(name), Policy: policy}
-	case r.changesPolicy():
+	case o.keep.given():
 		return outdated
 	default:
 		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
@@ -84,7 +124,7 @@ func (r *run) create() error {
 	if err == nil {
 		err = r.awaitServers(m)
 	}
-	if own := coordination.MachineWith(r.cli.String("tls")); err == nil && own != nil && own.Gateway() > 0 {
+	if own := coordination.MachineWith(connect.ClusterOptionsOf(r.cli).TLS); err == nil && own != nil && own.Gateway() > 0 {
 		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
 	}
 	return err
@@ -141,25 +181,24 @@ func (r *run) add(m *wanted.Model, first *backup.Merged, check func(wanted.Recor
 }
 
 // newModel returns the model that the options describe, without servers, and the one in --from, or nil. With --from, typ may be empty.
-func (r *run) newModel(typ string) (m wanted.Model, first *backup.Merged, err error) {
+func (r *run) newModel(typ string, source sourceOptions) (m wanted.Model, first *backup.Merged, err error) {
 	m = wanted.Model{ID: rand.Text(), Type: typ}
-	file, from := r.cli.String("config"), r.cli.String("from")
 	text, _ := docs.Starter(m.Type)
 	switch {
-	case from != "":
-		merged, err := r.readModel(r.fromFiles(), m.Type)
+	case len(source.from) > 0:
+		merged, err := r.readModel(source.from, m.Type)
 		if err != nil {
 			return m, nil, err
 		}
 		m.Type, m.NextConfig = merged.Type, merged.Config
 		return m, &merged, nil
-	case file != "":
-		if text, err = os.ReadFile(file); err != nil {
+	case source.config != "":
+		if text, err = os.ReadFile(source.config); err != nil {
 			return m, nil, err
 		}
 	}
 	m.NextConfig = string(text)
-	_, err = check(m.Type, text, file)
+	_, err = check(m.Type, text, source.config)
 	return m, nil, err
 }
 
@@ -173,9 +212,4 @@ func (l *fileList) Set(name string) error {
 		*l = append(*l, name)
 	}
 	return nil
-}
-
-// fromFiles returns the files of --from. A shell pattern has added those after the model's name.
-func (r *run) fromFiles() []string {
-	return slices.Concat(*r.cli.Generic("from").(*fileList), r.args[1:])
 }

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
@@ -30,9 +32,10 @@ type versioned interface {
 	// download writes the backup or model file of a version to a path.
 	download(v versions.Version, path string) error
 	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
-	rollBack(to target) (outcome string, err error)
-	// positions returns how far the model has learned its topics. After an error, they may be incomplete.
-	positions() (positions.Map, error)
+	rollBack(to target, o *rollbackOptions) (outcome string, err error)
+	// positions returns how far the model has learned its topics. Each server has a time limit for that. After an error,
+	// they may be incomplete.
+	positions(limit time.Duration) (positions.Map, error)
 	// modelType returns the model's type, or "" if only its server checks that.
 	modelType() string
 }
@@ -61,7 +64,15 @@ func (r *run) open() (versioned, error) {
 	return r.openWanted()
 }
 
-func (r *run) history() error {
+// historyOptions are the options of "model history".
+type historyOptions struct {
+	commonOptions
+	format command.Format
+}
+
+func (o *historyOptions) flags() []cli.Flag { return []cli.Flag{o.format.Flag(), tokenFlag()} }
+
+func (r *run) history(o *historyOptions) error {
 	m, err := r.open()
 	if err != nil {
 		return err
@@ -72,7 +83,7 @@ func (r *run) history() error {
 	}
 	all, policy := l.lineage.Public(l.entries), l.policy
 	switch {
-	case command.WantsJSON(r.cli):
+	case o.format.JSON():
 		return json.NewEncoder(r.cli.App.Writer).Encode(all)
 	case !policy.Keeps():
 		r.printf("%s keeps no versions. %s\n", r.args[0], m.howToKeep())
@@ -163,8 +174,8 @@ func isFile(text string) bool {
 	return notNumber != nil && !isMoment && text != "last" && (missing == nil || strings.ContainsAny(text, "./"))
 }
 
-// chosen returns the model, and its version that an option selects.
-func (r *run) chosen(flag string) (versioned, versions.Entry, error) {
+// chosen returns the model, and its version that the value of an option selects. flag is only for errors.
+func (r *run) chosen(flag, value string) (versioned, versions.Entry, error) {
 	m, err := r.open()
 	if err != nil {
 		return nil, versions.Entry{}, err
@@ -173,7 +184,7 @@ func (r *run) chosen(flag string) (versioned, versions.Entry, error) {
 	if !l.policy.Keeps() {
 		return nil, versions.Entry{}, fmt.Errorf("%s keeps no versions. %s", r.args[0], m.howToKeep())
 	}
-	e, err := l.choose(flag, r.cli.String(flag), time.Now())
+	e, err := l.choose(flag, value, time.Now())
 	return m, e, err
 }
 
@@ -181,19 +192,40 @@ func describe(v versions.Version) string {
 	return fmt.Sprintf("version %d of %s, with %d examples", v.Number, v.When(), v.Examples)
 }
 
-func (r *run) validateRollback() error {
-	if r.cli.String("to") == "" {
+// rollbackOptions are the options of "model rollback".
+type rollbackOptions struct {
+	commonOptions
+	skipRecords command.Option[bool]
+	to          string
+}
+
+func (o *rollbackOptions) flags() []cli.Flag {
+	return []cli.Flag{
+		o.waitFlag(), o.yesFlag(), tokenFlag(),
+		&cli.BoolFlag{
+			Name: "skip_records", Action: o.skipRecords.Set,
+			Usage: "discard the records that the model has learned from topics since then, instead of learning them again",
+		},
+		&cli.StringFlag{
+			Name: "to", Destination: &o.to,
+			Usage: "the `VERSION`, last, a time such as 14:00 or 2h (ago) for the last version until then, or a model file or backup",
+		},
+	}
+}
+
+func (o *rollbackOptions) parse([]string) error {
+	if o.to == "" {
 		return errors.New("--to VERSION or --to TIME is needed; jubatus model history lists the versions")
 	}
 	return nil
 }
 
-func (r *run) rollback() error {
-	m, to, err := r.findTarget(r.cli.String("to"))
+func (r *run) rollback(o *rollbackOptions) error {
+	m, to, err := r.findTarget(o.to)
 	if err != nil {
 		return err
 	}
-	outcome, err := m.rollBack(to)
+	outcome, err := m.rollBack(to, o)
 	if err != nil {
 		return err
 	}
@@ -204,7 +236,7 @@ func (r *run) rollback() error {
 // findTarget returns the model, and what the value of --to selects.
 func (r *run) findTarget(value string) (versioned, target, error) {
 	if !isFile(value) {
-		m, e, err := r.chosen("to")
+		m, e, err := r.chosen("to", value)
 		return m, target{what: describe(e.Version), config: e.State.Config, version: e.Version}, err
 	}
 
@@ -216,9 +248,24 @@ func (r *run) findTarget(value string) (versioned, target, error) {
 	return m, target{what: "the model in " + value, config: file.Config, file: &file}, err
 }
 
+// exportOptions are the options of "model export".
+type exportOptions struct {
+	commonOptions
+	at           command.Option[string]
+	withoutZones bool
+}
+
+func (o *exportOptions) flags() []cli.Flag {
+	return []cli.Flag{
+		tokenFlag(),
+		&cli.StringFlag{Name: "at", Usage: "a `VERSION` or a time as for rollback, instead of the present model", Action: o.at.Set},
+		&cli.BoolFlag{Name: "without_zones", Usage: "leave out the time zones of the columns, for releases before 1.6.0", Destination: &o.withoutZones},
+	}
+}
+
 // export writes the present model, or a version, to a file.
-func (r *run) export() error {
-	name, write, err := r.exporter()
+func (r *run) export(o *exportOptions) error {
+	name, write, err := r.exporter(o)
 	if err != nil {
 		return err
 	}
@@ -228,7 +275,7 @@ func (r *run) export() error {
 	}
 	var report strings.Builder
 	produce := func(path string) error {
-		if err := write(path, &report); err != nil || !r.cli.Bool("without_zones") {
+		if err := write(path, &report); err != nil || !o.withoutZones {
 			return err
 		}
 		return removeZones(path)
@@ -245,9 +292,9 @@ func (r *run) export() error {
 }
 
 // exporter returns the function that writes the model of export to a path, and the default name of the file.
-func (r *run) exporter() (name string, write func(path string, report *strings.Builder) error, err error) {
-	if r.cli.IsSet("at") {
-		m, e, err := r.chosen("at")
+func (r *run) exporter(o *exportOptions) (name string, write func(path string, report *strings.Builder) error, err error) {
+	if o.at.Given {
+		m, e, err := r.chosen("at", o.at.Value)
 		return r.versionExporter(m, e.Version, err)
 	}
 	if r.server != nil {

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
@@ -21,24 +23,32 @@ type status struct {
 	State   string   `json:"state"`   // ready, or what it waits for
 }
 
-func (r *run) list() error {
+// listOptions are the options of "model list" and "machine list".
+type listOptions struct {
+	commonOptions
+	format command.Format
+}
+
+func (o *listOptions) flags() []cli.Flag { return []cli.Flag{o.format.Flag()} }
+
+func (r *run) list(o *listOptions) error {
 	observed, err := diagnosis.Observe(r.ctx, r.c, r.network, "")
 	if err != nil {
 		return err
 	}
 	all := []status{}
-	for _, o := range observed {
-		s := status{Name: o.Name, Type: o.Cluster.Type, Wanted: o.Model.Servers, Servers: []string{}, State: o.State()}
-		if o.Model.ID == "" {
+	for _, m := range observed {
+		s := status{Name: m.Name, Type: m.Cluster.Type, Wanted: m.Model.Servers, Servers: []string{}, State: m.State()}
+		if m.Model.ID == "" {
 			s.State = "not created with jubatus model"
 		}
-		for _, id := range o.Active() {
+		for _, id := range m.Active() {
 			s.Servers = append(s.Servers, id.Addr())
 		}
 		all = append(all, s)
 	}
 	slices.SortStableFunc(all, func(a, b status) int { return strings.Compare(a.Name, b.Name) })
-	if command.WantsJSON(r.cli) {
+	if o.format.JSON() {
 		return json.NewEncoder(r.cli.App.Writer).Encode(all)
 	}
 	if len(all) == 0 {

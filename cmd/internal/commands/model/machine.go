@@ -10,7 +10,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord/member"
@@ -160,12 +159,12 @@ func host(addr string) string {
 	return h
 }
 
-func (r *run) listMachines() error {
+func (r *run) listMachines(o *listOptions) error {
 	s, err := r.site(r.ctx)
 	if err != nil {
 		return err
 	}
-	if command.WantsJSON(r.cli) {
+	if o.format.JSON() {
 		return json.NewEncoder(r.cli.App.Writer).Encode(s.machines())
 	}
 	rows := [][]string{{"NAME", "ADDRESS", "RELEASE", "MEMBER", "SERVERS", "STATE"}}

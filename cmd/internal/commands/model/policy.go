@@ -7,37 +7,41 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 // This file changes which versions a model keeps.
 
-func keepFlags() []cli.Flag {
+// keepOptions change the policy for a model's versions.
+type keepOptions struct{ every, duration command.Option[string] }
+
+func (o *keepOptions) flags() []cli.Flag {
 	return []cli.Flag{
-		&cli.StringFlag{Name: "keep_every", Usage: "`TIME` between versions of a model that changes, such as 10m; new models: 1h"},
-		&cli.StringFlag{Name: "keep_for", Usage: "`TIME` for which versions are kept, such as 30d, or 0 for none; new models: 7d"},
+		&cli.StringFlag{Name: "keep_every", Usage: "`TIME` between versions of a model that changes, such as 10m; new models: 1h", Action: o.every.Set},
+		&cli.StringFlag{Name: "keep_for", Usage: "`TIME` for which versions are kept, such as 30d, or 0 for none; new models: 7d", Action: o.duration.Set},
 	}
 }
 
-// policy returns another one as the options of keepFlags change it.
-func (r *run) policy(before versions.Policy) (versions.Policy, error) {
-	return before.With(r.cli.String("keep_every"), r.cli.String("keep_for"))
+// apply returns a policy as the options change it.
+func (o *keepOptions) apply(before versions.Policy) (versions.Policy, error) {
+	return before.With(o.every.Value, o.duration.Value)
 }
 
-// changesPolicy reports whether an option of keepFlags is given.
-func (r *run) changesPolicy() bool { return r.cli.IsSet("keep_every") || r.cli.IsSet("keep_for") }
+// given reports whether the command line has one of the options.
+func (o *keepOptions) given() bool { return o.every.Given || o.duration.Given }
 
-// setPolicy applies the options of keepFlags, if there are any, to the model in the first argument.
-func (r *run) setPolicy() error {
-	if !r.changesPolicy() {
+// setPolicy applies the keepOptions of an update, if there are any, to the model in the first argument.
+func (r *run) setPolicy(o *updateOptions) error {
+	if !o.keep.given() {
 		return nil
 	}
 	m, err := r.findCurrent()
 	if err != nil {
 		return err
 	}
-	policy, err := r.policy(m.Versions.Policy)
+	policy, err := o.keep.apply(m.Versions.Policy)
 	if err != nil {
 		return err
 	}
@@ -46,9 +50,9 @@ func (r *run) setPolicy() error {
 		err = wanted.CheckReleases(machines)
 	}
 	if err == nil {
-		err = r.confirmPolicy(m.Versions.Policy, policy)
+		err = r.confirmPolicy(m.Versions.Policy, policy, o.dryRun)
 	}
-	if id := versions.NewID(r.args[0]); err == nil && !r.cli.Bool("dry_run") {
+	if id := versions.NewID(r.args[0]); err == nil && !o.dryRun {
 		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
 			if now.Versions.ID != "" || policy.Keeps() {
 				now.Versions.ID, now.Versions.Policy = cmp.Or(now.Versions.ID, id), policy
@@ -63,7 +67,7 @@ func (r *run) setPolicy() error {
 }
 
 // confirmPolicy warns, and asks on a terminal, before another policy deletes versions.
-func (r *run) confirmPolicy(before, after versions.Policy) error {
+func (r *run) confirmPolicy(before, after versions.Policy, dryRun bool) error {
 	if after.For >= before.For && after.Every <= before.Every {
 		return nil
 	}
@@ -80,7 +84,7 @@ func (r *run) confirmPolicy(before, after versions.Policy) error {
 	switch {
 	case deleted <= 0:
 		return nil
-	case r.cli.Bool("dry_run") || r.cli.Bool("yes"):
+	case dryRun || r.yes:
 		r.printf("This %s.\n", loss)
 		return nil
 	}

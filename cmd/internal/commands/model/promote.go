@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
 	"github.com/jubatus/jubatus-go/internal/activity"
@@ -13,12 +15,24 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
+// promoteOptions are the options of "model promote".
+type promoteOptions struct {
+	commonOptions
+	force bool
+}
+
+func (o *promoteOptions) flags() []cli.Flag {
+	return []cli.Flag{o.waitFlag(), o.yesFlag(), &cli.BoolFlag{Name: "force", Usage: "even if that undoes a rollback or load", Destination: &o.force}}
+}
+
+func (*promoteOptions) parse(args []string) error { return refuseServer(args[0]) }
+
 // promote lets the challenger answer, and makes the current model its challenger. Both keep running and keep their data, so
 // a second promotion undoes the first.
 //
 // The promotion is a single write of the record of wanted models. A command that ends before it has at most added a version.
 // One that ends after it has promoted the challenger, because the proxies follow the record by themselves.
-func (r *run) promote() error {
+func (r *run) promote(o *promoteOptions) error {
 	name := r.args[0]
 	t, err := r.findTrial()
 	if err != nil {
@@ -33,7 +47,7 @@ func (r *run) promote() error {
 	if err != nil {
 		return err
 	}
-	if err := r.reviewChallenger(t, epochs); err != nil {
+	if err := r.reviewChallenger(t, epochs, o.force); err != nil {
 		return err
 	}
 	if err := r.confirm("Let the challenger answer the calls for " + name + "?"); err != nil {
@@ -108,8 +122,8 @@ func (t trial) diverged(epochs [2]manifest.Epoch) bool {
 }
 
 // reviewChallenger prints the verdict and what the challenger lacks. It returns an error if a promotion would undo
-// a replacement, unless the user has accepted that.
-func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch) error {
+// a replacement, unless force is set.
+func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch, force bool) error {
 	c, err := r.comparison(t)
 	if err != nil {
 		return err
@@ -132,7 +146,7 @@ func (r *run) reviewChallenger(t trial, epochs [2]manifest.Epoch) error {
 		return nil
 	}
 	harm := fmt.Sprintf("%s was rolled back, loaded or emptied during the trial and its challenger was not, so a promotion undoes that", t.Name)
-	if r.cli.Bool("force") {
+	if force {
 		r.warn(harm)
 		return nil
 	}

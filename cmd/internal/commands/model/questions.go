@@ -12,7 +12,7 @@ import (
 // confirm returns an error unless the user agrees to a loss. Without --yes, a script fails here, so a command that a release
 // has executed without this question must use confirmOnTerminal instead.
 func (r *run) confirm(question string) error {
-	if r.cli.Bool("yes") {
+	if r.yes {
 		return nil
 	}
 	if answer := r.ask(question + " [y/N]"); answer != "y" && answer != "yes" {
@@ -31,7 +31,7 @@ func (r *run) confirmOnTerminal(loss, question string) error {
 }
 
 // interactive reports whether a user is there to answer questions, and has not waived them.
-func (r *run) interactive() bool { return !r.cli.Bool("yes") && progress.IsTerminal(r.cli.App.Reader) }
+func (r *run) interactive() bool { return !r.yes && progress.IsTerminal(r.cli.App.Reader) }
 
 // ask returns the answer to a question in lower case. It is empty at the end of the input, or after a signal.
 func (r *run) ask(question string) (answer string) {

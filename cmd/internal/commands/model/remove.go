@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/internal/cert"
@@ -28,17 +30,32 @@ const sessionLimit = 20 * time.Second
 
 var errRemoved = errors.New("has been removed already")
 
-func (r *run) removeMachine() error {
-	gone := r.cli.Bool("gone")
+// removeOptions are the options of "machine remove".
+type removeOptions struct {
+	commonOptions
+	gone, cancel bool
+}
+
+func (o *removeOptions) flags() []cli.Flag {
+	return []cli.Flag{
+		o.waitFlag(),
+		&cli.BoolFlag{Name: "yes", Aliases: []string{"y"}, Usage: "do not ask", Destination: &o.yes},
+		&cli.BoolFlag{Name: "gone", Usage: "the machine will never return: give up what only it has", Destination: &o.gone},
+		&cli.BoolFlag{Name: "cancel", Usage: "keep a machine whose servers have not all moved yet", Destination: &o.cancel},
+	}
+}
+
+func (r *run) removeMachine(o *removeOptions) error {
+	gone := o.gone
 	s, m, err := r.findMachine(gone)
-	if errors.Is(err, errRemoved) && !r.cli.Bool("cancel") {
+	if errors.Is(err, errRemoved) && !o.cancel {
 		r.printf("%v\n", err)
 		return nil
 	}
 	if err != nil {
 		return err
 	}
-	if r.cli.Bool("cancel") {
+	if o.cancel {
 		return r.keepMachine(m)
 	}
 	d := wanted.Departure{Host: m.Address, Slot: m.slot, Gone: gone}

@@ -2,6 +2,7 @@ package model
 
 import (
 	"fmt"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/replace"
@@ -45,11 +46,11 @@ func (c current) download(v versions.Version, path string) error {
 func (c current) modelType() string { return c.model.Type }
 
 // positions asks all servers, because the others know the latest records only after a MIX.
-func (c current) positions() (positions.Map, error) {
+func (c current) positions(limit time.Duration) (positions.Map, error) {
 	all := positions.Map{}
 	servers, err := c.actives(c.model.Type, c.cluster)
 	for _, addr := range servers {
-		own, failed := c.readPositions(c.network.Client(addr, listLimit))
+		own, failed := c.readPositions(c.network.Client(addr, listLimit), limit)
 		if failed != nil {
 			err = fmt.Errorf("%s: %w", addr, failed)
 		}
@@ -74,7 +75,7 @@ func (c current) stage(client replace.Client, to target) (*wanted.Source, error)
 	}, nil
 }
 
-func (c current) rollBack(to target) (outcome string, err error) {
+func (c current) rollBack(to target, o *rollbackOptions) (outcome string, err error) {
 	client := replace.Client{Waiter: c.waiter()}
 	present, err := client.Prepare(c.ctx, c.args[0], to.config, true)
 	if err == nil && present.Model.ID != c.model.ID {
@@ -91,7 +92,7 @@ func (c current) rollBack(to target) (outcome string, err error) {
 	case present.Broken:
 		consequence = "Its servers cannot use the present model, so they start again.\n"
 	}
-	if to, err = c.confirmRollback(c, to, consequence); err != nil {
+	if to, err = c.confirmRollback(c, to, o, consequence); err != nil {
 		return "", err
 	}
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
@@ -25,9 +26,11 @@ import (
 
 // run is one execution of a command.
 type run struct {
-	ctx     context.Context
-	cli     *cli.Context
-	args    []string
+	ctx  context.Context
+	cli  *cli.Context
+	args []string
+	commonOptions
+
 	network fleet.Network
 	c       coord.Coordinator
 	survey  func(context.Context) *member.Survey
@@ -35,20 +38,20 @@ type run struct {
 	server  func() *rpc.Client // replaces the cluster if the first argument is an address
 }
 
-// step is what a command does before or after it connects.
+// step is what a command does once it has connected.
 type step func(*run) error
 
-// steps returns the function that executes a command. validate may be nil.
-func steps(validate step, open func(*run, step) error, act step) func(*cli.Context, []string) error {
-	return func(c *cli.Context, args []string) error {
-		r := &run{ctx: c.Context, cli: c, args: args}
-		if validate != nil {
-			if err := validate(r); err != nil {
-				return err
-			}
+// subcommand returns a command that parses its options, connects with open, and acts.
+func subcommand[O options](s command.Spec, o O, open func(*run, step) error, act func(*run, O) error) *cli.Command {
+	s.Flags = append(o.flags(), connect.ClusterFlags()...)
+	s.Run = func(c *cli.Context, args []string) error {
+		if err := o.parse(args); err != nil {
+			return err
 		}
-		return open(r, act)
+		r := &run{ctx: c.Context, cli: c, args: args, commonOptions: o.common()}
+		return open(r, func(r *run) error { return act(r, o) })
 	}
+	return command.New(s)
 }
 
 // inCluster connects a run to its cluster while it acts. Simulations replace it.
@@ -135,7 +138,7 @@ func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) e
 
 // waiting returns a context that ends after the time of --wait, but leaves enough for one look.
 func (r *run) waiting() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.ctx, max(r.cli.Duration("wait"), time.Second))
+	return context.WithTimeout(r.ctx, max(r.wait, time.Second))
 }
 
 func (r *run) waiter() diagnosis.Waiter {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
@@ -99,10 +100,12 @@ func (s standalone) download(v versions.Version, path string) error {
 
 func (standalone) modelType() string { return "" }
 
-func (s standalone) positions() (positions.Map, error) { return s.readPositions(s.server()) }
+func (s standalone) positions(limit time.Duration) (positions.Map, error) {
+	return s.readPositions(s.server(), limit)
+}
 
-func (s standalone) rollBack(to target) (outcome string, err error) {
-	if to, err = s.confirmRollback(s, to, ""); err != nil {
+func (s standalone) rollBack(to target, o *rollbackOptions) (outcome string, err error) {
+	if to, err = s.confirmRollback(s, to, o, ""); err != nil {
 		return "", err
 	}
 

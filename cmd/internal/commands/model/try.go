@@ -8,6 +8,8 @@ import (
 	"fmt"
 	"sync"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/coord"
@@ -55,37 +57,51 @@ func (r *run) cannotBeChallenged(m wanted.Model) error {
 	return err
 }
 
-// refuseServer returns an error if the first argument is the address of a server, which cannot have a challenger.
-func (r *run) refuseServer() error {
-	if !connect.IsAddress(r.args[0]) {
+// refuseServer returns an error if a name is the address of a server, which cannot have a challenger.
+func refuseServer(name string) error {
+	if !connect.IsAddress(name) {
 		return nil
 	}
 	return errors.New("a challenger needs the gateway of \"jubatus up\", which also runs on one machine. " +
-		"To move a server's model there: jubatus model export " + r.args[0] + " FILE, and jubatus model create NAME --from FILE")
+		"To move a server's model there: jubatus model export " + name + " FILE, and jubatus model create NAME --from FILE")
 }
 
-func (r *run) validateTry() error {
-	if r.cli.Bool("stop") && r.cli.String("config")+r.cli.String("from") != "" {
+// tryOptions are the options of "model try".
+type tryOptions struct {
+	commonOptions
+	source sourceOptions
+	stop   bool
+}
+
+func (o *tryOptions) flags() []cli.Flag {
+	return []cli.Flag{
+		o.waitFlag(), o.yesFlag(), o.source.fromFlag(),
+		&cli.StringFlag{Name: "config", Usage: "`FILE` with the challenger's configuration", Destination: &o.source.config},
+		&cli.BoolFlag{Name: "stop", Usage: "delete the challenger", Destination: &o.stop},
+	}
+}
+
+func (o *tryOptions) parse(args []string) error {
+	if o.stop && o.source.given() {
 		return errors.New("--stop cannot be combined with --config or --from")
 	}
-	return cmp.Or(r.refuseServer(), r.validateSource())
+	return cmp.Or(refuseServer(args[0]), o.source.parse(args))
 }
 
-func (r *run) try() error {
+func (r *run) try(o *tryOptions) error {
 	name := r.args[0]
 	m, err := r.findCurrent()
-	file, from := r.cli.String("config"), r.cli.String("from")
 	switch {
 	case err != nil:
 		return err
-	case r.cli.Bool("stop"):
+	case o.stop:
 		return r.stopTrial()
 	case m.Type == "bandit":
 		return cannotChallenge(m.Type, "{}")
-	case file+from == "":
+	case !o.source.given():
 		return errors.New("one of --config FILE, --from MODEL_FILE and --stop is needed; jubatus config " + m.Type + " prints the recommended configuration")
 	}
-	next, first, err := r.newModel(m.Type)
+	next, first, err := r.newModel(m.Type, o.source)
 	if err == nil {
 		err = cannotChallenge(m.Type, next.NextConfig)
 	}
@@ -102,7 +118,7 @@ func (r *run) try() error {
 	r.cluster = wanted.Rival(current)
 	next.Challenger = true
 	next.Servers, next.Family = m.Servers, m.FamilyID()
-	if from == "" {
+	if len(o.source.from) == 0 {
 		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, current)}
 	}
 	err = r.add(&next, first, func(record wanted.Record, machines []wanted.Machine) error {

@@ -1,0 +1,15 @@
+package command
+
+import "github.com/urfave/cli/v2"
+
+// Option is the value of an option whose absence means something else than its zero value.
+type Option[T any] struct {
+	Value T
+	Given bool
+}
+
+// Set is the Action of the option's flag.
+func (o *Option[T]) Set(_ *cli.Context, value T) error {
+	*o = Option[T]{Value: value, Given: true}
+	return nil
+}
