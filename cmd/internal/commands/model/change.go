@@ -96,7 +96,7 @@ func (o *scaleOptions) parse(args []string) (err error) {
 
 // scale also applies to the challenger, so that it can take over.
 func (r *run) scale(o *scaleOptions) error {
-	m, err := r.findCurrent()
+	m, err := r.findCurrent(r.args[0])
 	if err != nil {
 		return err
 	}
@@ -108,12 +108,12 @@ func (r *run) scale(o *scaleOptions) error {
 	_, machines, err := r.machines()
 	if err == nil {
 		err = r.change(m, func(record wanted.Record, now *wanted.Model) (err error) {
-			if other, ok := record.Models[wanted.Rival(r.cluster)]; ok {
+			if other, ok := record.Models[wanted.Rival(m.cluster)]; ok {
 				other.Servers = n
-				record.Models[wanted.Rival(r.cluster)] = other
+				record.Models[wanted.Rival(m.cluster)] = other
 			}
 			if n > now.Servers || n < 1 {
-				err = checkRoom(record, r.cluster, n, machines)
+				err = checkRoom(record, m.cluster, n, machines)
 			}
 			now.Servers = n
 			return err
@@ -126,15 +126,15 @@ func (r *run) scale(o *scaleOptions) error {
 }
 
 // awaitServers waits until a model has its number of servers, and reports that.
-func (r *run) awaitServers(m wanted.Model) error {
+func (r *run) awaitServers(m recorded) error {
 	err := r.await(m, func(o diagnosis.Observation) error {
 		if o.Model.Servers != m.Servers {
-			return fmt.Errorf("another command has scaled %s to %s meanwhile", r.args[0], backup.Count(o.Model.Servers))
+			return fmt.Errorf("another command has scaled %s to %s meanwhile", m.name, backup.Count(o.Model.Servers))
 		}
 		return nil
 	})
 	if err == nil {
-		r.printf("%s answers, with %s\n", r.args[0], backup.Count(m.Servers))
+		r.printf("%s answers, with %s\n", m.name, backup.Count(m.Servers))
 	}
 	return err
 }
@@ -167,7 +167,7 @@ func (r *run) update(o *updateOptions) error {
 	if o.config == "" {
 		return r.setPolicy(o)
 	}
-	m, err := r.find()
+	m, err := r.find(r.args[0])
 	if err != nil {
 		return err
 	}
@@ -178,7 +178,7 @@ func (r *run) update(o *updateOptions) error {
 	r.warnOfIgnored(text)
 	next, err := check(m.Type, text, o.config)
 	if err == nil {
-		err = replace.Settled(r.args[0], m)
+		err = replace.Settled(m.name, m.Model)
 	}
 	if err == nil && m.Challenger {
 		err = cannotChallenge(m.Type, string(text))
@@ -198,9 +198,9 @@ func (r *run) update(o *updateOptions) error {
 }
 
 // updateConfig gives a model a valid configuration. Its policy changes only once the user has agreed.
-func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value, o *updateOptions) error {
-	name := r.args[0]
-	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
+func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updateOptions) error {
+	name := m.name
+	before, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster)
 	if err != nil {
 		return err
 	}
@@ -214,7 +214,7 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value, o *u
 		r.printf("%s has this configuration already\n", name)
 		return nil
 	}
-	if err := r.network.CheckConfig(r.ctx, r.c, m, string(text)); err != nil {
+	if err := r.network.CheckConfig(r.ctx, r.c, m.Model, string(text)); err != nil {
 		return err
 	}
 	kept := durable.Keeps(m.Type, r.learnedWith(m, string(before)), next)
@@ -241,7 +241,7 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value, o *u
 	if err == nil && m.Versions.Keeps() {
 		// An update is also the repair of a model whose servers do not start.
 		if _, failed := r.keepBefore(versions.Update); failed != nil {
-			if r.overtaken(string(before), string(text)) { // which is why its servers do not run
+			if r.overtaken(m.cluster, string(before), string(text)) { // which is why its servers do not run
 				return replace.ErrOvertaken
 			}
 			r.warn(failed.Error())
@@ -252,7 +252,7 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value, o *u
 	}
 	if err == nil {
 		err = r.change(m, func(_ wanted.Record, now *wanted.Model) error {
-			return r.replaceConfig(now, wanted.Fallback{Config: string(before), Keeps: kept}, string(text))
+			return r.replaceConfig(m.cluster, now, wanted.Fallback{Config: string(before), Keeps: kept}, string(text))
 		})
 	}
 	if err != nil {
@@ -262,24 +262,24 @@ func (r *run) updateConfig(m wanted.Model, text []byte, next *config.Value, o *u
 }
 
 // overtaken reports whether replaceConfig is known to fail, because another command has changed the model.
-func (r *run) overtaken(before, text string) bool {
+func (r *run) overtaken(cluster, before, text string) bool {
 	record, err := wanted.Read(r.ctx, r.c)
-	now, exists := record.Models[r.cluster]
-	return err == nil && exists && errors.Is(r.replaceConfig(&now, wanted.Fallback{Config: before}, text), replace.ErrOvertaken)
+	now, exists := record.Models[cluster]
+	return err == nil && exists && errors.Is(r.replaceConfig(cluster, &now, wanted.Fallback{Config: before}, text), replace.ErrOvertaken)
 }
 
 // learnedWith returns the configuration of a model's data. After the restore of an earlier snapshot, that is not the stored one.
-func (r *run) learnedWith(m wanted.Model, stored string) string {
-	record, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: r.cluster}.Read(r.ctx)
+func (r *run) learnedWith(m recorded, stored string) string {
+	record, err := manifest.Store{Coordinator: r.c, Type: m.Type, Name: m.cluster}.Read(r.ctx)
 	if err != nil || record.Legacy || m.Fallback != nil { // with a fallback, servers are about to record the stored one
 		return stored
 	}
 	return record.Epoch.Config
 }
 
-// replaceConfig gives a model its next configuration, if it still has the one that the user has agreed to replace.
-func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string) error {
-	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
+// replaceConfig gives the model of a cluster its next configuration, if it still has the one that the user has agreed to replace.
+func (r *run) replaceConfig(cluster string, m *wanted.Model, before wanted.Fallback, text string) error {
+	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, cluster)
 	switch present := cmp.Or(m.NextConfig, string(stored)); {
 	case err != nil, present == text:
 		return err
@@ -293,8 +293,8 @@ func (r *run) replaceConfig(m *wanted.Model, before wanted.Fallback, text string
 }
 
 // awaitConfig waits until a model answers with a configuration, and reports that.
-func (r *run) awaitConfig(m wanted.Model, text string) error {
-	name, rejected := r.args[0], ""
+func (r *run) awaitConfig(m recorded, text string) error {
+	name, rejected := m.name, ""
 	overtaken := fmt.Errorf("another command has given %s another configuration meanwhile", name)
 	err := r.await(m, func(o diagnosis.Observation) error {
 		if next := o.Model.NextConfig; o.Model.Rejected == "" && next != "" && next != text {
@@ -309,7 +309,7 @@ func (r *run) awaitConfig(m wanted.Model, text string) error {
 	if err != nil {
 		return err
 	}
-	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster); err != nil || string(stored) != text {
+	if stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster); err != nil || string(stored) != text {
 		return cmp.Or(err, overtaken)
 	}
 	r.printf("%s answers, with the new configuration\n", name)
@@ -325,7 +325,7 @@ func (o *deleteOptions) flags() []cli.Flag { return []cli.Flag{o.waitFlag(), o.y
 
 func (r *run) delete(*deleteOptions) error {
 	name := r.args[0]
-	m, err := r.find()
+	m, err := r.find(r.args[0])
 	if err == nil {
 		err = r.confirm(advice(name) + "Delete " + name + " and all that it has learned?")
 	}
@@ -338,13 +338,13 @@ func (r *run) delete(*deleteOptions) error {
 	return r.deleteModel(m)
 }
 
-// deleteModel deletes the challenger in the first argument, or the current model with its challenger.
-func (r *run) deleteModel(m wanted.Model) error {
-	name, ids := r.args[0], []string{m.ID}
+// deleteModel deletes a challenger, or a current model with its challenger.
+func (r *run) deleteModel(m recorded) error {
+	name, ids := m.name, []string{m.ID}
 	err := r.change(m, func(record wanted.Record, now *wanted.Model) error {
-		if other, ok := record.Models[wanted.Rival(r.cluster)]; ok && !m.Challenger {
+		if other, ok := record.Models[wanted.Rival(m.cluster)]; ok && !m.Challenger {
 			other.Deleted, ids = true, append(ids, other.ID)
-			record.Models[wanted.Rival(r.cluster)] = other
+			record.Models[wanted.Rival(m.cluster)] = other
 		}
 		now.Deleted = true
 		return nil

@@ -117,12 +117,13 @@ func (r *run) create(o *createOptions) error {
 	default:
 		fmt.Fprintf(r.cli.App.ErrWriter, "warning: %s keeps no versions, because a machine runs release 1.3.0\n", name)
 	}
-	r.cluster = name
-	err = r.add(&m, first, func(record wanted.Record, _ []wanted.Machine) error {
+
+	created := recorded{Model: m, name: name, cluster: name}
+	err = r.add(created, first, func(record wanted.Record, _ []wanted.Machine) error {
 		return available(record, name, wanted.Rival(name))
 	})
 	if err == nil {
-		err = r.awaitServers(m)
+		err = r.awaitServers(created)
 	}
 	if own := coordination.MachineWith(connect.ClusterOptionsOf(r.cli).TLS); err == nil && own != nil && own.Gateway() > 0 {
 		r.printf("   curl %s/v1/%s/get_status\n", own.LocalGateway(), name)
@@ -141,29 +142,29 @@ func available(record wanted.Record, name, cluster string) error {
 	return nil
 }
 
-// add records a new model for the run's cluster, unless check fails. first is the model with which it begins, or nil.
-func (r *run) add(m *wanted.Model, first *backup.Merged, check func(wanted.Record, []wanted.Machine) error) error {
+// add records a new model, unless check fails. first is the model with which it begins, or nil.
+func (r *run) add(m recorded, first *backup.Merged, check func(wanted.Record, []wanted.Machine) error) error {
 	r.warnOfIgnored([]byte(m.NextConfig))
 	before, machines, err := r.machines()
 	if err != nil {
 		return err
 	}
-	taken, err := r.configuredAs(r.cluster)
+	taken, err := r.configuredAs(m.cluster)
 	if err != nil {
 		return err
 	}
 	add := func(record *wanted.Record) error {
-		if record.Models[r.cluster].ID == m.ID {
+		if record.Models[m.cluster].ID == m.ID {
 			return nil
 		}
-		if err := cmp.Or(check(*record, machines), available(*record, r.args[0], r.cluster)); err != nil {
+		if err := cmp.Or(check(*record, machines), available(*record, m.name, m.cluster)); err != nil {
 			return err
 		}
 		if taken != "" {
-			return fmt.Errorf("there is a %s model with the name %s already", taken, r.cluster)
+			return fmt.Errorf("there is a %s model with the name %s already", taken, m.cluster)
 		}
-		record.Models[r.cluster] = *m
-		return cmp.Or(checkRoom(*record, r.cluster, m.Servers, machines), record.CheckSource(m.Source))
+		record.Models[m.cluster] = m.Model
+		return cmp.Or(checkRoom(*record, m.cluster, m.Servers, machines), record.CheckSource(m.Source))
 	}
 	if first != nil {
 		if err = cmp.Or(add(&before), wanted.CheckReleases(machines)); err == nil { // before the file is sent in vain

@@ -303,7 +303,7 @@ func (r *run) exporter(o *exportOptions) (name string, write func(path string, r
 	c, err := backup.ParseCluster(r.args[0]) // which also names the clusters of jubactl
 	if err != nil {
 		c.Name = r.args[0]
-		if m, failed := r.find(); failed == nil {
+		if m, failed := r.find(r.args[0]); failed == nil {
 			c.Type = m.Type
 		} else if c.Type, err = r.configuredAs(c.Name); c.Type == "" {
 			return "", nil, cmp.Or(err, failed)

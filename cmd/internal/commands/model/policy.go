@@ -37,7 +37,7 @@ func (r *run) setPolicy(o *updateOptions) error {
 	if !o.keep.given() {
 		return nil
 	}
-	m, err := r.findCurrent()
+	m, err := r.findCurrent(r.args[0])
 	if err != nil {
 		return err
 	}

@@ -16,14 +16,14 @@ import (
 // current is the current model of a name. It implements versioned.
 type current struct {
 	*run
-	model wanted.Model
+	model recorded
 	found history.Found
 }
 
 func (r *run) agents() history.Client { return history.Client{Coordinator: r.c, Network: r.network} }
 
 func (r *run) openWanted() (current, error) {
-	m, err := r.findCurrent()
+	m, err := r.findCurrent(r.args[0])
 	if err != nil {
 		return current{}, err
 	}
@@ -48,7 +48,7 @@ func (c current) modelType() string { return c.model.Type }
 // positions asks all servers, because the others know the latest records only after a MIX.
 func (c current) positions(limit time.Duration) (positions.Map, error) {
 	all := positions.Map{}
-	servers, err := c.actives(c.model.Type, c.cluster)
+	servers, err := c.actives(c.model.Type, c.model.cluster)
 	for _, addr := range servers {
 		own, failed := c.readPositions(c.network.Client(addr, listLimit), limit)
 		if failed != nil {

@@ -24,7 +24,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
-// run is one execution of a command.
+// run is one execution of a command. It does not change once the command has connected.
 type run struct {
 	ctx  context.Context
 	cli  *cli.Context
@@ -34,7 +34,6 @@ type run struct {
 	network fleet.Network
 	c       coord.Coordinator
 	survey  func(context.Context) *member.Survey
-	cluster string             // of the model that find has returned; see wanted.Record.Name
 	server  func() *rpc.Client // replaces the cluster if the first argument is an address
 }
 
@@ -85,28 +84,38 @@ func (r *run) warn(text string) {
 	fmt.Fprintln(r.cli.App.ErrWriter, "warning: "+activity.Visible(text, 1000))
 }
 
-// find returns the wanted model with the name in the first argument.
-func (r *run) find() (wanted.Model, error) {
-	name := r.args[0]
+// recorded is a model in the record of wanted models.
+type recorded struct {
+	wanted.Model
+	name    string // the name that the user has given
+	cluster string // its key in the record. After a promotion, that is not the name; see wanted.Record.Name
+}
+
+// find returns the wanted model with a name.
+func (r *run) find(name string) (recorded, error) {
 	record, err := wanted.Read(r.ctx, r.c)
-	r.cluster, _ = record.Find(name)
-	if m, ok := record.Models[r.cluster]; err != nil || ok && !m.Deleted {
-		return m, err
+	if err != nil {
+		return recorded{}, err
 	}
+	cluster, _ := record.Find(name)
+	if m, ok := record.Models[cluster]; ok && !m.Deleted {
+		return recorded{Model: m, name: name, cluster: cluster}, nil
+	}
+
 	if base, is := strings.CutSuffix(name, wanted.ChallengerSuffix); is {
-		return wanted.Model{}, noChallenger(base)
+		return recorded{}, noChallenger(base)
 	}
 	if typ, err := r.configuredAs(name); err != nil || typ == "" || record.Has(typ, name) {
-		return wanted.Model{}, errors.Join(err, fmt.Errorf("there is no model %q; jubatus model list shows their names", name))
+		return recorded{}, errors.Join(err, fmt.Errorf("there is no model %q; jubatus model list shows their names", name))
 	}
-	return wanted.Model{}, fmt.Errorf("%s was not created with jubatus model: use jubaconfig and jubactl, or export it and create another one --from the file", name)
+	return recorded{}, fmt.Errorf("%s was not created with jubatus model: use jubaconfig and jubactl, or export it and create another one --from the file", name)
 }
 
 // findCurrent is like find, but refuses a challenger.
-func (r *run) findCurrent() (wanted.Model, error) {
-	m, err := r.find()
+func (r *run) findCurrent(name string) (recorded, error) {
+	m, err := r.find(name)
 	if err == nil && m.Challenger {
-		err = fmt.Errorf("this does not apply to a challenger: name the model, %s", wanted.Base(r.cluster))
+		err = fmt.Errorf("this does not apply to a challenger: name the model, %s", wanted.Base(m.cluster))
 	}
 	return m, err
 }
@@ -121,9 +130,9 @@ func (r *run) configuredAs(name string) (string, error) {
 }
 
 // change changes a model that find has returned, unless a promotion has changed its role.
-func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) error) error {
+func (r *run) change(m recorded, change func(wanted.Record, *wanted.Model) error) error {
 	return wanted.Change(r.ctx, r.c, func(record *wanted.Record) error {
-		now := record.Models[r.cluster]
+		now := record.Models[m.cluster]
 		if now.ID != m.ID || now.Deleted {
 			return diagnosis.ErrDeleted
 		}
@@ -131,7 +140,7 @@ func (r *run) change(m wanted.Model, change func(wanted.Record, *wanted.Model) e
 			return replace.ErrOvertaken
 		}
 		err := change(*record, &now)
-		record.Models[r.cluster] = now
+		record.Models[m.cluster] = now
 		return err
 	})
 }
@@ -145,12 +154,12 @@ func (r *run) waiter() diagnosis.Waiter {
 	return diagnosis.Waiter{Coordinator: r.c, Network: r.network, Progress: progress.Writer(r.cli.App.ErrWriter), Warnings: r.cli.App.ErrWriter}
 }
 
-// await waits until the model in the first argument is ready. overtaken returns an error if another command
+// await waits until a model is ready. overtaken returns an error if another command
 // has replaced this one's change.
-func (r *run) await(m wanted.Model, overtaken func(diagnosis.Observation) error) error {
+func (r *run) await(m recorded, overtaken func(diagnosis.Observation) error) error {
 	ctx, cancel := r.waiting()
 	defer cancel()
-	return r.waiter().Model(ctx, r.args[0], m.ID, func(o diagnosis.Observation) error {
+	return r.waiter().Model(ctx, m.name, m.ID, func(o diagnosis.Observation) error {
 		if o.Model.Deleted {
 			return diagnosis.ErrDeleted
 		}

@@ -21,8 +21,7 @@ import (
 // stopTrial deletes the challenger. If that has answered clients and no version has it, a file keeps it.
 func (r *run) stopTrial() error {
 	name := r.args[0]
-	r.args[0] += wanted.ChallengerSuffix
-	m, err := r.find()
+	m, err := r.find(name + wanted.ChallengerSuffix)
 	if err != nil {
 		return err
 	}
@@ -97,11 +96,11 @@ const handOverLimit = 10 * time.Minute
 
 // handOver moves the predictions that a challenger has made as the current model, and that still wait for labels, to the
 // present one. If that fails, they are lost, unless a user on a terminal declines.
-func (r *run) handOver(challenger wanted.Model) error {
+func (r *run) handOver(challenger recorded) error {
 	if !hasMethod(challenger.Type, "predict") {
 		return nil
 	}
-	all, err := diagnosis.Observe(r.ctx, r.c, r.network, r.cluster)
+	all, err := diagnosis.Observe(r.ctx, r.c, r.network, challenger.cluster)
 	for _, o := range all {
 		if o.Model.ID != challenger.ID {
 			continue
@@ -112,7 +111,7 @@ func (r *run) handOver(challenger wanted.Model) error {
 		}
 		for _, server := range o.Active() {
 			c := r.network.Client(server.Addr(), handOverLimit)
-			_, failed := c.CallArgs(r.ctx, issuer.MethodHandOver, r.cluster, wanted.Rival(r.cluster))
+			_, failed := c.CallArgs(r.ctx, issuer.MethodHandOver, challenger.cluster, wanted.Rival(challenger.cluster))
 			c.Close()
 			err = errors.Join(err, failed)
 		}

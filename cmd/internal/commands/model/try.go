@@ -49,8 +49,8 @@ func hasDefaultLabel(v *config.Value) bool {
 }
 
 // cannotBeChallenged returns why a cluster with its stored configuration cannot have a challenger, or nil.
-func (r *run) cannotBeChallenged(m wanted.Model) error {
-	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, r.cluster)
+func (r *run) cannotBeChallenged(m recorded) error {
+	stored, err := coord.ReadConfig(r.ctx, r.c, m.Type, m.cluster)
 	if v, _ := config.Parse([]byte(cmp.Or(m.NextConfig, string(stored)))); hasDefaultLabel(v) { // it has been checked
 		return errDefaultLabel
 	}
@@ -90,7 +90,7 @@ func (o *tryOptions) parse(args []string) error {
 
 func (r *run) try(o *tryOptions) error {
 	name := r.args[0]
-	m, err := r.findCurrent()
+	m, err := r.findCurrent(r.args[0])
 	switch {
 	case err != nil:
 		return err
@@ -109,20 +109,20 @@ func (r *run) try(o *tryOptions) error {
 		err = r.cannotBeChallenged(m)
 	}
 	if err == nil {
-		err = r.network.CheckConfig(r.ctx, r.c, m, next.NextConfig)
+		err = r.network.CheckConfig(r.ctx, r.c, m.Model, next.NextConfig)
 	}
 	if err != nil {
 		return err
 	}
-	current := r.cluster
-	r.cluster = wanted.Rival(current)
+
 	next.Challenger = true
 	next.Servers, next.Family = m.Servers, m.FamilyID()
 	if len(o.source.from) == 0 {
-		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, current)}
+		next.Trial = wanted.Trial{Empty: true, EarlierRows: r.warnOfRows(m.Type, m.cluster)}
 	}
-	err = r.add(&next, first, func(record wanted.Record, machines []wanted.Machine) error {
-		switch now, other := record.Models[current], record.Models[r.cluster]; {
+	challenger := recorded{Model: next, name: name, cluster: wanted.Rival(m.cluster)}
+	err = r.add(challenger, first, func(record wanted.Record, machines []wanted.Machine) error {
+		switch now, other := record.Models[m.cluster], record.Models[challenger.cluster]; {
 		case other.ID != "" && !other.Deleted:
 			return fmt.Errorf("%s has a challenger already: end it with jubatus model try %[1]s --stop", name)
 		case now.ID != m.ID || now.Deleted:
@@ -131,7 +131,7 @@ func (r *run) try(o *tryOptions) error {
 		return wanted.CheckReleases(machines)
 	})
 	if err == nil {
-		err = r.await(next, func(diagnosis.Observation) error { return nil })
+		err = r.await(challenger, func(diagnosis.Observation) error { return nil })
 	}
 	if err != nil {
 		return err
@@ -163,7 +163,7 @@ type trial struct {
 
 // findTrial returns the two models of the name in the first argument.
 func (r *run) findTrial() (t trial, err error) {
-	if _, err := r.findCurrent(); err != nil {
+	if _, err := r.findCurrent(r.args[0]); err != nil {
 		return t, err
 	}
 	record, err := wanted.Read(r.ctx, r.c)
