@@ -1,8 +1,12 @@
 package cluster
 
 import (
+	"context"
 	"errors"
 	"fmt"
+	"io"
+
+	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
@@ -13,57 +17,78 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
 
-// backup saves all configurations, and the models of all clusters or of those that were named.
-func (r *run) backup() error {
-	without := r.cli.Bool("no_models")
-	if without && len(r.args) > 1 {
-		return errors.New("usage: jubatus cluster backup FILE [TYPE/NAME...], or jubatus cluster backup --no_models FILE")
-	}
-	file := r.args[0]
-	named, err := parseClusters(r.args[1:])
-	if err != nil {
-		return err
-	}
-	write := r.backUpEtcd
-	switch zooKeeper := r.cli.String("zookeeper") != ""; {
-	case zooKeeper && without:
-		return errors.New("--no_models does not apply to ZooKeeper: jubaconfig -c read prints a configuration")
-	case zooKeeper:
-		write = r.backUpZooKeeper
-	case r.cli.Bool("accept_loss"):
-		return errors.New("--accept_loss needs --zookeeper; for other clusters, see jubatus cluster forget")
-	}
-	if err := r.findSource(); err != nil {
-		return err
-	}
-	r.divert(file)
-	if err := stream.Write(r.ctx, file, func(path string) error { return write(path, named) }); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintln(r.out, "saved "+stream.Name(file))
-	return err
+// backupOptions are the options of "cluster backup".
+type backupOptions struct {
+	location
+	noModels   bool
+	zooKeeper  command.Option[string]
+	acceptLoss bool
+
+	file  string           // the argument FILE
+	named []backup.Cluster // the other arguments
 }
 
-// findSource is like find, but also accepts ZooKeeper.
-func (r *run) findSource() error {
-	switch {
-	case !r.cli.IsSet("zookeeper"):
-		return r.find()
-	case r.cli.String("zookeeper") == "":
-		return errors.New("--zookeeper is empty")
-	case r.cli.String("cluster") != "":
-		return coordination.ErrBoth
+func (o *backupOptions) flags() []cli.Flag {
+	return append(o.location.flags(),
+		&cli.BoolFlag{Name: "no_models", Usage: "save only configurations and ids", Destination: &o.noModels},
+		&cli.StringFlag{
+			Name: "zookeeper", Aliases: []string{"z"}, Action: o.zooKeeper.Set,
+			Usage: "back up the clusters on the ZooKeeper at `HOST:PORT,...`, to leave it",
+		},
+		&cli.BoolFlag{Name: "accept_loss", Usage: "with --zookeeper: leave out the data of servers that are not running", Destination: &o.acceptLoss},
+	)
+}
+
+func (o *backupOptions) parse(args []string) (err error) {
+	if o.noModels && len(args) > 1 {
+		return errors.New("usage: jubatus cluster backup FILE [TYPE/NAME...], or jubatus cluster backup --no_models FILE")
 	}
-	r.cluster = connect.ZooKeeper(r.cli, r.cli.String("zookeeper"))
+	o.file = args[0]
+	if o.named, err = parseClusters(args[1:]); err != nil {
+		return err
+	}
+
+	switch zooKeeper := o.zooKeeper.Value != ""; {
+	case zooKeeper && o.noModels:
+		return errors.New("--no_models does not apply to ZooKeeper: jubaconfig -c read prints a configuration")
+	case !zooKeeper && o.acceptLoss:
+		return errors.New("--accept_loss needs --zookeeper; for other clusters, see jubatus cluster forget")
+	case !zooKeeper && o.zooKeeper.Given:
+		return errors.New("--zookeeper is empty")
+	}
 	return nil
 }
 
-// backUpEtcd writes a backup with the models of the named clusters, or of all, to a path.
-func (r *run) backUpEtcd(path string, named []backup.Cluster) error {
-	saveModels := func(to *backup.Writer) error {
-		return r.withServers(func(_ coord.Coordinator, s *backup.Servers) error { return r.saveModels(s, to, named) })
+// find also accepts ZooKeeper.
+func (o *backupOptions) find(c *cli.Context) (connect.Cluster, error) {
+	if !o.zooKeeper.Given {
+		return o.location.find(c)
 	}
-	if r.cli.Bool("no_models") {
+	if connect.ClusterOptionsOf(c).Cluster != "" {
+		return connect.Cluster{}, coordination.ErrBoth
+	}
+	return connect.ZooKeeper(c, o.zooKeeper.Value), nil
+}
+
+// backup saves all configurations, and the models of all clusters or of those that were named.
+func (r *run) backup(o *backupOptions) error {
+	write := r.backUpEtcd
+	if o.zooKeeper.Given {
+		write = r.backUpZooKeeper
+	}
+	if err := stream.Write(r.ctx, o.file, func(path string) error { return write(path, o) }); err != nil {
+		return err
+	}
+	_, err := fmt.Fprintln(reportWriter(r.cli, o.file), "saved "+stream.Name(o.file))
+	return err
+}
+
+// backUpEtcd writes a backup with the models of the named clusters, or of all, to a path.
+func (r *run) backUpEtcd(path string, o *backupOptions) error {
+	saveModels := func(to *backup.Writer) error {
+		return r.withServers(func(_ coord.Coordinator, s *backup.Servers) error { return r.saveModels(s, to, o) })
+	}
+	if o.noModels {
 		saveModels = nil
 	}
 	saveDatabase := func(path string) error { return r.serving().Backup(r.ctx, path) }
@@ -74,9 +99,9 @@ func (r *run) backUpEtcd(path string, named []backup.Cluster) error {
 }
 
 // saveModels adds the models of the named clusters, or of all, to a backup.
-func (r *run) saveModels(s *backup.Servers, to *backup.Writer, named []backup.Cluster) error {
-	s.Partial = !stream.Is(r.args[0]) // the reader of a stream would store a partial backup under the name of a complete one
-	return s.Save(r.ctx, to, named, r.out)
+func (r *run) saveModels(s *backup.Servers, to *backup.Writer, o *backupOptions) error {
+	s.Partial = !stream.Is(o.file) // the reader of a stream would store a partial backup under the name of a complete one
+	return s.Save(r.ctx, to, o.named, reportWriter(r.cli, o.file))
 }
 
 // warnOfMissing names the models that a partial backup lacks.
@@ -87,26 +112,17 @@ func (r *run) warnOfMissing(a *backup.Archive) {
 	}
 }
 
-// divert prints messages to standard error if an output is a stream.
-func (r *run) divert(output string) {
-	if stream.Is(output) {
-		r.out = r.cli.App.ErrWriter
+// reportWriter returns where a command reports that writes to a file. A stream may be standard output itself.
+func reportWriter(c *cli.Context, file string) io.Writer {
+	if stream.Is(file) {
+		return c.App.ErrWriter
 	}
+	return c.App.Writer
 }
 
-// interruptible makes signals cancel a command, which then removes its temporary files.
-func interruptible(do func(*run) error) func(*run) error {
-	return func(r *run) error {
-		ctx, stop := stream.Interruptible(r.ctx)
-		defer stop()
-		r.ctx = ctx
-		return do(r)
-	}
-}
-
-// withArchive calls f with the backup or model file that the first argument names.
-func (r *run) withArchive(f func(*backup.Archive) error) error {
-	return stream.Read(r.ctx, r.args[0], func(path string) error {
+// withArchive calls f with the backup or model in a file.
+func withArchive(ctx context.Context, file string, f func(*backup.Archive) error) error {
+	return stream.Read(ctx, file, func(path string) error {
 		a, err := backup.Open(path)
 		if err != nil {
 			return err
@@ -143,19 +159,29 @@ func parseClusters(names []string) (clusters []backup.Cluster, err error) {
 	return clusters, nil
 }
 
+// extractOptions are the arguments of "cluster extract", which has no options.
+type extractOptions struct {
+	file    string
+	cluster backup.Cluster
+	model   string
+}
+
+func (*extractOptions) flags() []cli.Flag { return nil }
+
+func (o *extractOptions) parse(args []string) (err error) {
+	o.file, o.model = args[0], args[2]
+	o.cluster, err = backup.ParseCluster(args[1])
+	return err
+}
+
 // extract writes a whole model to a file.
-func (r *run) extract() error {
-	c, err := backup.ParseCluster(r.args[1])
-	if err != nil {
-		return err
-	}
-	r.divert(r.args[2])
-	err = r.withArchive(func(a *backup.Archive) error {
-		return stream.Write(r.ctx, r.args[2], func(path string) error { return a.Extract(c, path) })
+func extract(c *cli.Context, o *extractOptions) error {
+	err := withArchive(c.Context, o.file, func(a *backup.Archive) error {
+		return stream.Write(c.Context, o.model, func(path string) error { return a.Extract(o.cluster, path) })
 	})
 	if err != nil {
 		return err
 	}
-	_, err = fmt.Fprintf(r.out, "saved %s, for juba%s --model_file\n", stream.Name(r.args[2]), c.Type)
+	_, err = fmt.Fprintf(reportWriter(c, o.model), "saved %s, for juba%s --model_file\n", stream.Name(o.model), o.cluster.Type)
 	return err
 }

@@ -14,10 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
-func (r *run) check() error {
-	if err := r.find(); err != nil {
-		return err
-	}
+func (r *run) check(*location) error {
 	s := r.look()
 	problems := r.certificates(s) // first, because they can be why slots do not answer
 	external := r.external(s)

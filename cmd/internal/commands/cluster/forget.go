@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
@@ -17,42 +19,55 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// forget removes lost servers from a cluster's roster, or accepts the loss of all that are away.
-func (r *run) forget() error {
-	all := r.cli.Bool("accept_loss")
-	if all != (len(r.args) == 1) {
+// forgetOptions are the options of "cluster forget".
+type forgetOptions struct {
+	location
+	acceptLoss bool
+
+	cluster backup.Cluster // the argument TYPE/NAME
+	servers []string       // the other arguments
+}
+
+func (o *forgetOptions) flags() []cli.Flag {
+	return append(o.location.flags(), &cli.BoolFlag{
+		Name: "accept_loss", Usage: "forget all servers that are away, and continue with the newest model that is left", Destination: &o.acceptLoss,
+	})
+}
+
+func (o *forgetOptions) parse(args []string) (err error) {
+	o.servers = args[1:]
+	if o.acceptLoss != (len(o.servers) == 0) {
 		return errors.New("usage: jubatus cluster forget TYPE/NAME SERVER..., or jubatus cluster forget --accept_loss TYPE/NAME")
 	}
-	cluster, err := backup.ParseCluster(r.args[0])
-	if err != nil {
-		return err
-	}
-	if err := r.find(); err != nil {
-		return err
-	}
+	o.cluster, err = backup.ParseCluster(args[0])
+	return err
+}
+
+// forget removes lost servers from a cluster's roster, or accepts the loss of all that are away.
+func (r *run) forget(o *forgetOptions) error {
 	if r.serving().Ensemble == nil {
 		return errors.New("no majority of the members answers; see jubatus cluster check")
 	}
 	return r.withCoordinator(func(c coord.Coordinator) error {
 		ctx, cancel := context.WithTimeout(r.ctx, recordLimit)
 		defer cancel()
-		name, err := wanted.Resolve(ctx, c, cluster.Type, cluster.Name)
+		name, err := wanted.Resolve(ctx, c, o.cluster.Type, o.cluster.Name)
 		if err != nil {
 			return err
 		}
-		store := manifest.Store{Coordinator: c, Type: cluster.Type, Name: name}
+		store := manifest.Store{Coordinator: c, Type: o.cluster.Type, Name: name}
 		_, err = coord.ReadConfig(ctx, c, store.Type, store.Name)
 		if errors.Is(err, coord.ErrNoNode) {
-			return fmt.Errorf("there is no cluster %q; jubactl -c list shows their names", cluster)
+			return fmt.Errorf("there is no cluster %q; jubactl -c list shows their names", o.cluster)
 		}
 		if err != nil {
 			return err
 		}
 		var report string
-		if all {
+		if o.acceptLoss {
 			report, err = acceptLoss(ctx, store, time.Now())
 		} else {
-			report, err = forgetServers(ctx, store, r.args[1:])
+			report, err = forgetServers(ctx, store, o.servers)
 		}
 		if err == nil {
 			_, err = fmt.Fprint(r.out, activity.VisibleLines(report, 1000))

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/urfave/cli/v2"
 	clientv3 "go.etcd.io/etcd/client/v3"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
@@ -39,22 +40,34 @@ func chosen(all []backup.Cluster, names []string) ([]backup.Cluster, error) {
 	return parseClusters(names)
 }
 
-// load loads the models of all clusters in a backup, or of those that were named.
-func (r *run) load() error {
-	if err := r.find(); err != nil {
-		return err
-	}
+// loadOptions are the options of "cluster load".
+type loadOptions struct {
+	location
+	wait int // seconds
+
+	files []string // the first argument, and the model files after it
+	names []string // the other arguments, which name clusters
+}
+
+func (o *loadOptions) flags() []cli.Flag { return append(o.location.flags(), awaitModelsFlag(&o.wait)) }
+
+func (o *loadOptions) parse(args []string) error {
 	count := 1
-	for count < len(r.args) && isModelFile(r.args[count]) {
+	for count < len(args) && isModelFile(args[count]) {
 		count++
 	}
-	files, names := r.args[:count], r.args[count:]
-	return parts.Open(r.ctx, files, r.cli.App.ErrWriter, func(a *backup.Archive) error {
-		clusters, err := chosen(a.Clusters(), names)
+	o.files, o.names = args[:count], args[count:]
+	return nil
+}
+
+// load loads the models of all clusters in a backup, or of those that were named.
+func (r *run) load(o *loadOptions) error {
+	return parts.Open(r.ctx, o.files, r.cli.App.ErrWriter, func(a *backup.Archive) error {
+		clusters, err := chosen(a.Clusters(), o.names)
 		if err != nil {
 			return err
 		}
-		if len(names) == 0 {
+		if len(o.names) == 0 {
 			r.warnOfMissing(a)
 		}
 
@@ -63,18 +76,19 @@ func (r *run) load() error {
 			models = append(models, c.Name)
 		}
 		connect.SetSubject(r.cli, backup.Arguments(clusters), models...)
-		return r.loadFrom(a, files, clusters, len(names) > 0)
+		return r.loadFrom(a, o.files, clusters, len(o.names) > 0, o.wait)
 	})
 }
 
 // loadFrom loads clusters from an archive that was made of some files. named is set if the user has chosen them.
-func (r *run) loadFrom(a *backup.Archive, files []string, clusters []backup.Cluster, named bool) error {
+// wait is the value of --wait.
+func (r *run) loadFrom(a *backup.Archive, files []string, clusters []backup.Cluster, named bool, wait int) error {
 	again := "jubatus cluster load"
 	for _, file := range files {
 		again += " " + shell.Quote(file)
 	}
 	return r.withServers(func(c coord.Coordinator, s *backup.Servers) error {
-		l := &loading{run: r, archive: a, servers: s, client: replace.Client{Waiter: r.waiter(c)}, again: again}
+		l := &loading{run: r, archive: a, servers: s, client: replace.Client{Waiter: r.waiter(c)}, again: again, wait: wait}
 		if err := l.prepare(clusters, named); err != nil {
 			return err
 		}
@@ -95,6 +109,7 @@ type loading struct {
 	servers *backup.Servers
 	client  replace.Client
 	again   string // the command without its clusters
+	wait    int    // the seconds for which to wait for agents
 
 	clusters []backup.Cluster
 	stopped  []backup.Cluster // those of them without servers
@@ -193,7 +208,7 @@ func (l *loading) execute() error {
 			return err
 		}
 	}
-	ctx, cancel := l.waiting()
+	ctx, cancel := l.waiting(l.wait)
 	defer cancel()
 	var failed []backup.Cluster
 	for _, c := range l.clusters {

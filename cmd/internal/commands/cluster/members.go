@@ -8,50 +8,79 @@ import (
 	"strings"
 	"time"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// withSlots returns a command whose arguments are the addresses of members.
-func withSlots(do func(*run, []member.Slot) error) func(*run) error {
-	return func(r *run) error {
-		slots, err := member.ParseSlots(strings.Join(r.args, ","))
-		if err != nil {
-			return err
-		}
-		if err := r.find(); err != nil {
-			return err
-		}
-		return do(r, slots)
-	}
+// membersOptions are the options of "cluster members".
+type membersOptions struct {
+	location
+	format command.Format
 }
 
-func (r *run) add(slots []member.Slot) error { return r.change(slots, nil) }
+func (o *membersOptions) flags() []cli.Flag { return append(o.location.flags(), o.format.Flag()) }
 
-func (r *run) replace(slots []member.Slot) error { return r.change(slots[1:], slots[:1]) }
+// print passes the options to a function that prints the members, like jubactl.
+func (o *membersOptions) print(c *cli.Context, jubactl func(args []string) int) error {
+	given := connect.ClusterOptionsOf(c)
+	return command.Exit(jubactl([]string{"--cmd", "members", "--cluster", given.Cluster, "--tls", given.TLS, "--format", string(o.format)}))
+}
+
+// changeOptions are the options of "cluster add", "remove" and "replace".
+type changeOptions struct {
+	location
+	wait  int           // seconds
+	slots []member.Slot // the arguments
+}
+
+func (o *changeOptions) flags() []cli.Flag {
+	return append(o.location.flags(),
+		&cli.IntFlag{Name: "wait", Value: 30, Usage: "`SECONDS` to wait for the change. It continues after that", Destination: &o.wait})
+}
+
+func (o *changeOptions) parse(args []string) (err error) {
+	o.slots, err = member.ParseSlots(strings.Join(args, ","))
+	return err
+}
+
+func (r *run) add(o *changeOptions) error { return r.change(o.slots, nil, o.wait) }
+
+func (r *run) replace(o *changeOptions) error { return r.change(o.slots[1:], o.slots[:1], o.wait) }
 
 // remove removes one member after the other, so that a majority remains.
-func (r *run) remove(slots []member.Slot) error {
-	for _, s := range slots {
-		if err := r.change(nil, []member.Slot{s}); err != nil {
+func (r *run) remove(o *changeOptions) error {
+	remaining := r
+	for slot := range slices.Chunk(o.slots, 1) {
+		if err := remaining.change(nil, slot, o.wait); err != nil {
 			return err
 		}
+		remaining = remaining.after(nil, slot)
 	}
 	return nil
 }
 
-// change adds and removes members and waits until the ensemble has followed.
-func (r *run) change(add, remove []member.Slot) error {
+// after returns a run for the cluster as it is once some members are added and removed.
+func (r *run) after(add, remove []member.Slot) *run {
+	next := *r
+	next.cluster.Slots = without(slices.Concat(r.cluster.Slots, add), remove)
+	return &next
+}
+
+// change adds and removes members, and waits for some seconds until the ensemble has followed.
+func (r *run) change(add, remove []member.Slot, seconds int) error {
 	if err := r.serving().Change(r.ctx, add, remove); err != nil {
 		return err
 	}
 	connect.RecordChange(r.cli)
 
-	r.cluster.Slots = without(slices.Concat(r.cluster.Slots, add), remove)
-	deadline := time.Now().Add(time.Duration(r.cli.Int("wait")) * time.Second)
+	changed := r.after(add, remove)
+	deadline := time.Now().Add(time.Duration(seconds) * time.Second)
 	for {
-		s := r.look()
+		s := changed.look()
 		settled, missing := s.Settled()
 		switch {
 		case settled:
@@ -75,39 +104,50 @@ func without(slots, remove []member.Slot) []member.Slot {
 	return left
 }
 
-func (r *run) voters() error {
-	n, err := strconv.Atoi(r.args[0])
-	if err != nil {
-		return fmt.Errorf("%q is not a number", r.args[0])
+// votersOptions are the options of "cluster voters".
+type votersOptions struct {
+	location
+	number int // the argument
+}
+
+func (o *votersOptions) parse(args []string) (err error) {
+	if o.number, err = strconv.Atoi(args[0]); err != nil {
+		return fmt.Errorf("%q is not a number", args[0])
 	}
-	if err := r.find(); err != nil {
+	return nil
+}
+
+func (r *run) voters(o *votersOptions) error {
+	if err := r.serving().SetVoters(r.ctx, o.number); err != nil {
 		return err
 	}
-	if err := r.serving().SetVoters(r.ctx, n); err != nil {
-		return err
-	}
-	_, err = fmt.Fprintf(r.out, "%d members vote as soon as %d machines are available\n", n, n)
+	_, err := fmt.Fprintf(r.out, "%d members vote as soon as %[1]d machines are available\n", o.number)
 	return err
 }
 
-func (r *run) recover() error {
-	var destroyed []member.Slot
-	if text := r.cli.String("destroyed"); text != "" {
-		var err error
-		if destroyed, err = member.ParseSlots(text); err != nil {
-			return err
-		}
-	}
-	if err := r.find(); err != nil {
-		return err
-	}
-	return r.rebuild(func() (string, error) { return member.Recover(r.ctx, r.config(), destroyed) })
+// recoverOptions are the options of "cluster recover".
+type recoverOptions struct {
+	location
+	addresses string        // the text of --destroyed
+	destroyed []member.Slot // the members that it names
 }
 
-func (r *run) close() error {
-	if err := r.find(); err != nil {
-		return err
+func (o *recoverOptions) flags() []cli.Flag {
+	return append(o.location.flags(), &cli.StringFlag{Name: "destroyed", Usage: "`ADDRESS,...` of members whose disks are lost", Destination: &o.addresses})
+}
+
+func (o *recoverOptions) parse([]string) (err error) {
+	if o.addresses != "" {
+		o.destroyed, err = member.ParseSlots(o.addresses)
 	}
+	return err
+}
+
+func (r *run) recover(o *recoverOptions) error {
+	return r.rebuild(func() (string, error) { return member.Recover(r.ctx, o.config(r.cluster), o.destroyed) })
+}
+
+func (r *run) close(*location) error {
 	if err := r.serving().Encrypt(r.ctx); err != nil {
 		return err
 	}

@@ -15,8 +15,8 @@ import (
 
 // migrate adds the clusters in a backup of ZooKeeper to the models of "jubatus up", whose other models, machines
 // and tokens stay. gateway is the port of this machine's gateway.
-func (r *run) migrate(a *backup.Archive, deployments map[backup.Cluster]backup.Deployment, gateway int) error {
-	if r.cli.Bool("no_models") {
+func (r *run) migrate(a *backup.Archive, deployments map[backup.Cluster]backup.Deployment, gateway int, o *restoreOptions) error {
+	if o.noModels {
 		return errors.New("--no_models does not apply to a backup of ZooKeeper: these machines have none of its models on their disks")
 	}
 	if r.serving().Ensemble == nil {
@@ -28,7 +28,7 @@ func (r *run) migrate(a *backup.Archive, deployments map[backup.Cluster]backup.D
 		if err != nil {
 			return err
 		}
-		if plan, err = planMigration(deployments, now, r.args[0], r.cli.Bool("force")); err == nil {
+		if plan, err = planMigration(deployments, now, o.file, o.force); err == nil {
 			err = r.checkMigration(plan, a, s, now.machines)
 		}
 		if err != nil {
@@ -46,9 +46,9 @@ func (r *run) migrate(a *backup.Archive, deployments map[backup.Cluster]backup.D
 		fmt.Fprintf(r.out, "%q was left out: the backup has only its configuration, and its name is in use\n", c)
 	}
 	if len(plan.replace) > 0 {
-		err = r.loadFrom(a, r.args, plan.replace, true)
+		err = r.loadFrom(a, []string{o.file}, plan.replace, true, o.wait)
 	}
-	if err = errors.Join(err, r.awaitRestored(plan.create)); err != nil {
+	if err = errors.Join(err, r.awaitRestored(plan.create, o.wait)); err != nil {
 		return err
 	}
 	_, err = fmt.Fprint(r.out, clientAdvice(deployments, gateway))

@@ -11,6 +11,9 @@ import (
 	"os"
 	"slices"
 
+	"github.com/urfave/cli/v2"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
@@ -24,26 +27,44 @@ import (
 	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
-func (r *run) restore() error {
-	if err := r.find(); err != nil {
-		return err
-	}
-	return r.withArchive(func(a *backup.Archive) error {
+// restoreOptions are the options of "cluster restore".
+type restoreOptions struct {
+	location
+	force, noModels bool
+	wait            int    // seconds
+	file            string // the argument
+}
+
+func (o *restoreOptions) flags() []cli.Flag {
+	return append(o.location.flags(),
+		&cli.BoolFlag{Name: "force", Usage: "replace a cluster that has configurations", Destination: &o.force},
+		&cli.BoolFlag{Name: "no_models", Usage: "let servers keep the models on their disks", Destination: &o.noModels},
+		awaitModelsFlag(&o.wait),
+	)
+}
+
+func (o *restoreOptions) parse(args []string) error {
+	o.file = args[0]
+	return nil
+}
+
+func (r *run) restore(o *restoreOptions) error {
+	return withArchive(r.ctx, o.file, func(a *backup.Archive) error {
 		r.warnOfMissing(a)
 		deployments, err := a.Deployments()
 		if err != nil {
 			return err
 		}
 		if own := r.ownMachine(); own != nil && len(deployments) > 0 {
-			return r.migrate(a, deployments, own.Gateway())
+			return r.migrate(a, deployments, own.Gateway(), o)
 		}
-		return r.restoreFrom(a)
+		return r.restoreFrom(a, o)
 	})
 }
 
 // ownMachine returns the machine of "jubatus up" whose cluster the command is for, or nil.
 func (r *run) ownMachine() *coordination.Machine {
-	if own := coordination.MachineWith(r.cli.String("tls")); own != nil && r.cluster.TLS != nil && own.Owns(r.cluster.TLS.Dir()) {
+	if own := coordination.MachineWith(connect.ClusterOptionsOf(r.cli).TLS); own != nil && r.cluster.TLS != nil && own.Owns(r.cluster.TLS.Dir()) {
 		return own
 	}
 	return nil
@@ -51,7 +72,7 @@ func (r *run) ownMachine() *coordination.Machine {
 
 // restoreFrom replaces the data of the coordination service. They already name the backup as the source of the
 // wanted models, so agents finish the restore whatever happens to this process.
-func (r *run) restoreFrom(a *backup.Archive) error {
+func (r *run) restoreFrom(a *backup.Archive, o *restoreOptions) error {
 	database, err := a.ExtractDatabase()
 	if err != nil {
 		return err
@@ -62,8 +83,8 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 	var source wanted.Source
 	if own != nil {
 		source = wanted.Source{File: rand.Text(), Machine: r.network().Self()}
-		present := r.keepPresent(before)
-		if restored, err = r.addSource(a, database, source, before, present); err != nil {
+		present := r.keepPresent(before, o)
+		if restored, err = r.addSource(a, database, source, before, present, o); err != nil {
 			return err
 		}
 	}
@@ -72,7 +93,7 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 			err = copyArchive(a, own.Sources(), source.File)
 		}
 		if err == nil {
-			slot, err = member.Restore(r.ctx, r.config(), database, r.cli.Bool("force"))
+			slot, err = member.Restore(r.ctx, o.config(r.cluster), database, o.force)
 		}
 		if err != nil && len(restored) > 0 {
 			_ = os.Remove(own.Sources().Path(source.File)) // the agent does it later
@@ -88,19 +109,19 @@ func (r *run) restoreFrom(a *backup.Archive) error {
 	}
 	if rest := slices.DeleteFunc(a.Clusters(), func(c backup.Cluster) bool { return restored[c.Name].Type == c.Type }); len(rest) > 0 {
 		fmt.Fprintf(r.out, "servers keep the models on their disks. To load those of the backup when the servers are running: jubatus cluster load %s %s\n",
-			shell.Quote(r.args[0]), backup.Arguments(rest))
+			shell.Quote(o.file), backup.Arguments(rest))
 	}
 	if len(restored) > 0 && before.Answers[own.Slot()] == nil {
 		fmt.Fprintln(r.out, "the models are loaded when jubatus up runs on this machine")
 		return nil
 	}
-	return r.awaitRestored(restored)
+	return r.awaitRestored(restored, o.wait)
 }
 
 // keepPresent keeps a version of each wanted model that a restore with --force is about to replace, and returns their
 // record. That is empty if the coordination service does not answer.
-func (r *run) keepPresent(now *member.Survey) (present wanted.Record) {
-	if now.Ensemble == nil || !r.cli.Bool("force") {
+func (r *run) keepPresent(now *member.Survey, o *restoreOptions) (present wanted.Record) {
+	if now.Ensemble == nil || !o.force {
 		return present
 	}
 	read := func(c coord.Coordinator) (err error) {
@@ -110,7 +131,7 @@ func (r *run) keepPresent(now *member.Survey) (present wanted.Record) {
 		return err
 	}
 	_ = r.withCoordinator(func(c coord.Coordinator) error { // a restore also repairs a service that has failed
-		if err := read(c); err != nil || r.cli.Bool("no_models") {
+		if err := read(c); err != nil || o.noModels {
 			return err
 		}
 		for _, cluster := range slices.Sorted(maps.Keys(present.Models)) {
@@ -141,6 +162,7 @@ func copyArchive(a *backup.Archive, to wanted.Files, file string) error {
 // addSource changes the wanted models in a backup's database so that they begin with the backup's models,
 // and returns those that do. It drops the certificates of another cluster, whose machines would be listed as absent.
 func (r *run) addSource(a *backup.Archive, database string, source wanted.Source, now *member.Survey, present wanted.Record,
+	o *restoreOptions,
 ) (restored map[string]wanted.Model, err error) {
 	foreign := false
 	err = backup.EditKey(r.ctx, database, wanted.Path, func(get func(string) []byte) ([]byte, error) {
@@ -152,9 +174,9 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 		record.KeepHistories(present)
 		configs := map[string]string{}
 		// If these machines have only lost their coordination service, their servers have later models.
-		repair := record.Authority == r.cluster.TLS.Cluster() && now.Ensemble == nil && !r.cli.Bool("force")
+		repair := record.Authority == r.cluster.TLS.Cluster() && now.Ensemble == nil && !o.force
 		for _, c := range a.Clusters() {
-			if key := record.Cluster(c.Type, c.Name); record.Has(c.Type, key) && !repair && !r.cli.Bool("no_models") {
+			if key := record.Cluster(c.Type, c.Name); record.Has(c.Type, key) && !repair && !o.noModels {
 				configs[key] = string(get(coord.ConfigPath(c.Type, key)))
 			}
 		}
@@ -181,12 +203,12 @@ func (r *run) addSource(a *backup.Archive, database string, source wanted.Source
 	})
 }
 
-// awaitRestored waits until some models answer.
-func (r *run) awaitRestored(models map[string]wanted.Model) error {
+// awaitRestored waits for some seconds until some models answer.
+func (r *run) awaitRestored(models map[string]wanted.Model, seconds int) error {
 	if len(models) == 0 {
 		return nil
 	}
-	ctx, cancel := r.waiting()
+	ctx, cancel := r.waiting(seconds)
 	defer cancel()
 	return r.withCoordinator(func(c coord.Coordinator) (err error) {
 		for _, name := range slices.Sorted(maps.Keys(models)) {

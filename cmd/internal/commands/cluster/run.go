@@ -1,19 +1,20 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"io"
 	"time"
 
 	"github.com/urfave/cli/v2"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/stream"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -27,36 +28,52 @@ const recordLimit = 10 * time.Second
 // leader, the other members elect a new one within a second or two.
 const electionLimit = 5 * time.Second
 
-// run is one execution of a command.
+// run is one execution of a command that has found its cluster. It never changes.
 type run struct {
 	ctx     context.Context
 	cli     *cli.Context
-	args    []string
 	out     io.Writer
-	cluster connect.Cluster // is set by find
+	cluster connect.Cluster
 }
 
-// action returns the function that executes a command. That validates its arguments, and then calls find.
-func action(do func(*run) error) func(*cli.Context, []string) error {
-	return func(c *cli.Context, args []string) error {
-		return do(&run{ctx: c.Context, cli: c, args: args, out: c.App.Writer})
+// action is what a command does with its parsed options.
+type action[O options] func(*cli.Context, O) error
+
+// subcommand returns a command that parses its options, and then acts.
+func subcommand[O options](s command.Spec, o O, act action[O]) *cli.Command {
+	s.Flags = o.flags()
+	s.DashedArgs = true // releases accepted files whose names begin with a dash
+	s.Run = func(c *cli.Context, args []string) error {
+		if err := o.parse(args); err != nil {
+			return err
+		}
+		return act(c, o)
+	}
+	return command.New(s)
+}
+
+// inCluster returns an action that finds its cluster first.
+func inCluster[O clusterOptions](act func(*run, O) error) action[O] {
+	return func(c *cli.Context, o O) error {
+		cluster, err := o.find(c)
+		if err != nil {
+			return err
+		}
+		return act(&run{ctx: c.Context, cli: c, out: c.App.Writer, cluster: cluster}, o)
 	}
 }
 
-// find determines the cluster that the command is for.
-func (r *run) find() (err error) {
-	r.cluster, err = connect.FindCluster(r.cli)
-	return err
-}
+// interruptible makes signals cancel an action, which then removes its temporary files.
+func interruptible[O options](act action[O]) action[O] {
+	return func(c *cli.Context, o O) error {
+		ctx, stop := stream.Interruptible(c.Context)
+		defer stop()
 
-// config describes the cluster and this machine's member of it.
-func (r *run) config() member.Config {
-	config := member.Config{Slots: r.cluster.Slots, TLS: r.cluster.TLS, Dir: r.cli.String("coord_dir"), SlotFlag: r.cli.String("coord_slot")}
-	if own := r.cluster.Own; own != nil {
-		config.Dir = cmp.Or(config.Dir, own.Data())
-		config.SlotFlag = cmp.Or(config.SlotFlag, own.Slot())
+		// The caller's context must outlive the action, because the audit still uses it.
+		inner := *c
+		inner.Context = ctx
+		return act(&inner, o)
 	}
-	return config
 }
 
 // withCoordinator connects to the coordination service, calls f and disconnects.
@@ -78,9 +95,9 @@ func (r *run) serving() *member.Survey {
 	}
 }
 
-// waiting returns a context that ends after the time of --wait, but leaves enough for one look.
-func (r *run) waiting() (context.Context, context.CancelFunc) {
-	return context.WithTimeout(r.ctx, time.Duration(max(r.cli.Int("wait"), 1))*time.Second)
+// waiting returns a context that ends after the seconds of --wait, but leaves enough for one look.
+func (r *run) waiting(seconds int) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(r.ctx, time.Duration(max(seconds, 1))*time.Second)
 }
 
 func (r *run) network() fleet.Network { return r.cluster.Network() }

@@ -11,15 +11,15 @@ import (
 )
 
 // backUpZooKeeper writes a backup of the named clusters on ZooKeeper, or of all, to a path.
-func (r *run) backUpZooKeeper(path string, named []backup.Cluster) error {
+func (r *run) backUpZooKeeper(path string, o *backupOptions) error {
 	return r.withCoordinator(func(c coord.Coordinator) error {
 		servers := r.network().Servers(c)
 		defer servers.Close()
 		servers.ZooKeeper = r.cluster.ZooKeeper
-		servers.AcceptLoss = r.cli.Bool("accept_loss")
+		servers.AcceptLoss = o.acceptLoss
 		err := backup.Save(path,
-			func(database string) error { return r.exportConfigs(c, named, database) },
-			func(to *backup.Writer) error { return r.saveModels(servers, to, named) })
+			func(database string) error { return r.exportConfigs(c, o.named, database) },
+			func(to *backup.Writer) error { return r.saveModels(servers, to, o) })
 		if denied(err) {
 			return fmt.Errorf("servers give their models only to machines of their cluster: run this beside one of its servers or proxies\n%w", err)
 		}
