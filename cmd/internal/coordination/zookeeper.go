@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"io"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/zookeeper"
+	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
 // The environment variables for a ZooKeeper with logins or TLS.
@@ -105,43 +105,22 @@ func zooKeeperTLS() (*tls.Config, error) {
 	case !enabled:
 		return nil, nil
 	}
-	config := &tls.Config{}
-	if hasCA {
-		text, err := readFileOf(zkCAVariable)
-		if err != nil {
-			return nil, err
-		}
-		config.RootCAs = x509.NewCertPool()
-		if !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("the file in %s has no certificate in PEM format", zkCAVariable)
-		}
-	}
-	if hasCert {
-		if _, err := zooKeeperCertificate(nil); err != nil {
-			return nil, err
-		}
-		config.GetClientCertificate = zooKeeperCertificate
-	}
-	return config, nil
+
+	return cert.PEMFiles{
+		CA: readerOf(zkCAVariable), Cert: readerOf(zkCertVariable), Key: readerOf(zkKeyVariable),
+		NoAuthority: fmt.Errorf("the file in %s has no certificate in PEM format", zkCAVariable),
+		BadPair: func(cause error) error {
+			return fmt.Errorf("%s and %s need a certificate and its unencrypted key in PEM format: %w", zkCertVariable, zkKeyVariable, cause)
+		},
+	}.Config()
 }
 
-// zooKeeperCertificate reads the client certificate. Each connection calls it, so a renewal needs no restart.
-func zooKeeperCertificate(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-	certificate, err := readFileOf(zkCertVariable)
-	if err != nil {
-		return nil, err
+// readerOf returns a function that reads the file that a variable names, or nil if the variable is empty.
+func readerOf(variable string) func() ([]byte, error) {
+	if os.Getenv(variable) == "" {
+		return nil
 	}
-	key := certificate
-	if os.Getenv(zkKeyVariable) != "" {
-		if key, err = readFileOf(zkKeyVariable); err != nil {
-			return nil, err
-		}
-	}
-	pair, err := tls.X509KeyPair(certificate, key)
-	if err != nil {
-		return nil, fmt.Errorf("%s and %s need a certificate and its unencrypted key in PEM format: %w", zkCertVariable, zkKeyVariable, err)
-	}
-	return &pair, nil
+	return func() ([]byte, error) { return readFileOf(variable) }
 }
 
 // readFileOf reads the file that a variable names. If there is none, the error omits the

@@ -1,10 +1,8 @@
 package kafka
 
 import (
-	"cmp"
 	"context"
 	"crypto/tls"
-	"crypto/x509"
 	"errors"
 	"fmt"
 	"os"
@@ -14,6 +12,8 @@ import (
 	"github.com/twmb/franz-go/pkg/sasl"
 	"github.com/twmb/franz-go/pkg/sasl/plain"
 	"github.com/twmb/franz-go/pkg/sasl/scram"
+
+	"github.com/jubatus/jubatus-go/internal/cert"
 )
 
 // PasswordVariable is the environment variable with the password for SASL. There is no option
@@ -48,33 +48,32 @@ func (s Security) clientOptions() (options []kgo.Opt, err error) {
 	return options, nil
 }
 
-// tlsConfig returns a configuration with some files, each of which may be empty. The client's
-// certificate is read for each connection, so that it can be renewed.
-func tlsConfig(ca, cert, key string) (*tls.Config, error) {
-	config := &tls.Config{MinVersion: tls.VersionTLS12}
-	if ca != "" {
-		text, err := os.ReadFile(ca)
-		if err != nil {
-			return nil, fmt.Errorf("--kafka_ca: %w", err)
-		}
-		if config.RootCAs = x509.NewCertPool(); !config.RootCAs.AppendCertsFromPEM(text) {
-			return nil, fmt.Errorf("--kafka_ca: %s has no certificate in PEM", ca)
-		}
-	}
-	if cert == "" && key != "" {
+// tlsConfig returns a configuration with some files, each of which may be empty.
+func tlsConfig(ca, certificate, key string) (*tls.Config, error) {
+	const pair = "--kafka_cert and --kafka_key"
+	config, err := cert.PEMFiles{
+		CA: fileReader("--kafka_ca", ca), Cert: fileReader(pair, certificate), Key: fileReader(pair, key),
+		NoAuthority: fmt.Errorf("--kafka_ca: %s has no certificate in PEM", ca),
+		BadPair:     func(cause error) error { return fmt.Errorf("%s: %w", pair, cause) },
+	}.Config()
+	if err == nil && certificate == "" && key != "" {
 		return nil, errors.New("--kafka_key needs --kafka_cert")
-	} else if cert == "" {
-		return config, nil
 	}
-	config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-		pair, err := tls.LoadX509KeyPair(cert, cmp.Or(key, cert))
-		if err != nil {
-			return nil, fmt.Errorf("--kafka_cert and --kafka_key: %w", err)
-		}
-		return &pair, nil
-	}
-	_, err := config.GetClientCertificate(nil)
 	return config, err
+}
+
+// fileReader returns a function that reads the file of an option, or nil if the path is empty.
+func fileReader(option, path string) func() ([]byte, error) {
+	if path == "" {
+		return nil
+	}
+	return func() ([]byte, error) {
+		text, err := os.ReadFile(path)
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", option, err)
+		}
+		return text, nil
+	}
 }
 
 // mechanism returns one of SASL. The password is read for each connection, so that it can be changed.
