@@ -78,7 +78,7 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 	}
 
 	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
-	x.pace = m.expertPace(row, selected, x.inRun)
+	x.pace = m.expertPace(row, x.inRun)
 }
 
 // burstRow returns what the detector of bursts needs to know of a row. delay is the number of rows that the model has learned
@@ -102,9 +102,8 @@ func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
 	return row
 }
 
-// expertPace returns the share of a full step that the experts make for a row of a burst. selected is whether the burst is one
-// of labels or targets, and not only an upload. inRun is as in the type example.
-func (m *Model) expertPace(row burst.Row, selected, inRun bool) float64 {
+// expertPace returns the share of a full step that the experts make for a row of a burst. inRun is as in the type example.
+func (m *Model) expertPace(row burst.Row, inRun bool) float64 {
 	// A probation must show what the experts can learn. With short steps, the loss would stay high for any new group.
 	if m.surprise.probation > 0 && !inRun {
 		return 1
@@ -115,11 +114,10 @@ func (m *Model) expertPace(row burst.Row, selected, inRun bool) float64 {
 		return burstPace
 	}
 
-	// A classifier slows down only for bursts of labels. An upload does not distort their shares.
-	if !m.regression && selected {
-		return m.labelPace(row.Class)
+	if m.regression {
+		return 1
 	}
-	return 1
+	return m.labelPace(row.Class)
 }
 
 // isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports and runs of one
@@ -128,7 +126,7 @@ func (m *Model) isWave(row burst.Row) bool {
 	return !m.regression && !row.Bulk && m.bursts.Run() <= shortRun
 }
 
-// labelPace returns the pace for the label with a number, in a burst of labels. A new label may have no other examples than
+// labelPace returns the pace for the label with a number, in a burst. A new label may have no other examples than
 // those of its burst, so it is slowed down only in a long run that no rehearsals can balance.
 func (m *Model) labelPace(label int) float64 {
 	isNew := m.options.Count([]byte(m.labels.names[label])) < newLabelRows
