@@ -78,7 +78,7 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 	}
 
 	x.inRun = !m.regression && selected && m.bursts.Run() > shortRun
-	x.pace = m.expertPace(row, x.inRun)
+	x.pace = m.expertPace(row)
 }
 
 // burstRow returns what the detector of bursts needs to know of a row. delay is the number of rows that the model has learned
@@ -102,10 +102,10 @@ func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
 	return row
 }
 
-// expertPace returns the share of a full step that the experts make for a row of a burst. inRun is as in the type example.
-func (m *Model) expertPace(row burst.Row, inRun bool) float64 {
+// expertPace returns the share of a full step that the experts make for a row of a burst.
+func (m *Model) expertPace(row burst.Row) float64 {
 	// A probation must show what the experts can learn. With short steps, the loss would stay high for any new group.
-	if m.surprise.probation > 0 && !inRun {
+	if m.surprise.probation > 0 {
 		return 1
 	}
 
