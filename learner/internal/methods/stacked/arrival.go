@@ -41,8 +41,8 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 	x.opinions = opinions
 	row := burstRow(x, s, class, delay)
 
-	// A trained model whose detector has seen no rows was loaded, unless it has just forgotten the earlier rows.
-	loaded := !m.bursts.Started() && m.rows() > 0 && m.surprise.aftermath == 0
+	// A trained model whose detector has seen no rows was loaded.
+	loaded := !m.bursts.Started() && m.rows() > 0
 	if loaded {
 		m.inherit()
 	}

@@ -154,7 +154,6 @@ func (m *Model) forget() {
 	m.trend = trendExpert{}
 	m.reservoir = m.probed
 	m.surprise = surprise{aftermath: aftermathRows}
-	m.bursts.Start(nil)
 	m.warmUp = 0
 	if m.network != nil {
 		m.network.Forget(probationRows)
