@@ -77,9 +77,7 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 	m.misfit = false
 	m.fitted = m.target.Raw
 	n := min(len(m.reservoir.rows), most)
-	// Among mixed rows, it is usually one extreme target that moves the scale. A refit would overfit it.
-	likelyOutlier := m.regression && order == burst.Mixed
-	if n < fewest || likelyOutlier {
+	if n < fewest {
 		return
 	}
 
