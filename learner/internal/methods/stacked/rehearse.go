@@ -91,9 +91,8 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 	}
 	m.rehearse(2*n, seed)
 
-	// Refit the stack. That of a classifier only fades, because rows that the experts know would make it overconfident.
+	// Refit the stack. That of a classifier stays, because rows that the experts know would make it overconfident.
 	if m.target.Raw.Deviation == 0 {
-		m.stack.fade(0.05)
 		return
 	}
 	m.stack.fade(0) // its sums are in the earlier scale
