@@ -7,9 +7,11 @@ import "github.com/jubatus/jubatus-go/learner/internal/methods/stacked/burst"
 // A burst is a run of rows that is not typical of the stream, such as a backfill of frauds or one customer's upload. With full
 // steps, the model would forget all other rows. So a burst is learned about as if it had been mixed with the earlier rows:
 //
-//   - The experts make shorter steps, in the cases that expertPace lists.
+//   - The experts make shorter steps, in the cases that expertPace and labelPace list.
 //   - The linear models rehearse earlier rows between those of the burst; see finish.
 //   - The stack hardly changes. It would otherwise favor the expert that forgets fastest.
+//
+// Each special case has a test that fails without it, most of them in integration/arrival.
 
 const (
 	// promptDelay is the delay, in rows, from which on the order of the latest rows is of no use to a client.
@@ -55,7 +57,8 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 	}
 	selected := x.order == burst.Burst
 
-	// The upload of one category is a burst, too. In small calls, that needs a long run which is not a time series.
+	// The upload of one category is a burst, too. In small calls, that needs a long run which is not a time series:
+	// there it is a season, and rehearsals would bring the levels of earlier ones back.
 	if m.inUpload(x) {
 		longRun := x.order != burst.Series && m.upload.rows >= bulkRows
 		if row.Bulk || longRun {
@@ -68,10 +71,12 @@ func (m *Model) arrive(x *example, s *Scratch, class int) {
 		return
 	}
 
-	// Shapes stay as they are while the weights could not be refitted to others.
+	// A shape that moves needs a refit, or the answers for all other rows are wrong. So shapes stay as they are while there
+	// are no earlier rows for a refit, or no budget.
 	x.feedback.Atypical = m.warmUp > 0 || m.refitted > refitBudget
 
-	// The opinions of an earlier prediction are safe for the stack, because the burst has not influenced them.
+	// The opinions of an earlier prediction are safe for the stack, because the burst has not influenced them. With late
+	// labels, it would otherwise keep outdated shares for as long as a burst lasts.
 	influenced := opinions == &s.opinions
 	if influenced {
 		x.stackPace = burstStackPace
@@ -93,7 +98,7 @@ func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
 		return row
 	}
 
-	// Times advance smoothly in any stream, so they would make each one a series.
+	// Times are left out. Those of a backfill advance smoothly, and would make it a series if it has no other numbers.
 	for i := range s.features.numbers {
 		if n := &s.features.numbers[i]; !n.Time {
 			row.Position += n.rank
@@ -104,20 +109,20 @@ func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
 
 // expertPace returns the share of a full step that the experts make for a row of a burst.
 func (m *Model) expertPace(row burst.Row) float64 {
-	// A probation must show what the experts can learn. With short steps, the loss would stay high for any new group.
+	// During a probation, the model is wrong about these rows, as about those of a new group. It must learn them soon.
 	if m.surprise.probation > 0 {
 		return 1
 	}
+	if !m.regression {
+		return m.labelPace(row.Class)
+	}
 
-	// A regression slows down only for imports. During the warm-up, it would drop the deferred rows; see keep.
-	if m.regression && row.Bulk && m.warmUp == 0 {
+	// A regression's network slows down only for imports, which now and then make it forget the other rows. In small calls,
+	// it would learn a new group later for no gain. During the warm-up, it would lose most rows of that group; see keep.
+	if row.Bulk && m.warmUp == 0 {
 		return burstPace
 	}
-
-	if m.regression {
-		return 1
-	}
-	return m.labelPace(row.Class)
+	return 1
 }
 
 // isWave reports whether the latest row of a burst counts as live traffic. A classifier resists only imports and runs of one

@@ -148,7 +148,8 @@ func (m *Model) ofTime(id uint32) bool {
 	return false
 }
 
-// forget drops the rows before the probation, and most of what the stack has seen.
+// forget drops the rows before the probation, the trend, and most of what the stack has seen. Each would otherwise hold on to
+// the earlier targets for hundreds of rows. The usual shares of the classes stay: if they have changed, that is a lasting burst.
 func (m *Model) forget() {
 	m.stack.fade(0.05)
 	m.trend = trendExpert{}

@@ -200,7 +200,8 @@ func (m *Model) stepValue(s *Scratch, y, weight float64) {
 // finish keeps a row that the linear models have learned, learns earlier ones where necessary, and makes room
 // for further ones.
 func (m *Model) finish(x *example, s *Scratch) {
-	// The rows of a further pass have been kept, and their losses are too low to mean anything.
+	// The rows of a further pass have been kept, and copies would take the place of other rows. Their losses are too low
+	// to mean anything.
 	if !x.repeated {
 		if x.surprise >= 0 && !x.inRun {
 			m.watchLoss(x)
@@ -208,6 +209,8 @@ func (m *Model) finish(x *example, s *Scratch) {
 		m.keep(x, s)
 	}
 
+	// Rehearsals keep the earlier rows right, and slow down the learning of the new ones. During the warm-up, the reservoir
+	// may have little else than the burst itself.
 	if m.warmUp > 0 {
 		m.warmUp--
 	} else if x.order == burst.Burst || m.surprise.probation > 0 {

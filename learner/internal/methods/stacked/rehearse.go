@@ -58,10 +58,12 @@ func (m *Model) rehearse(n int, seed uint64) {
 // refitBudget is by how many rows those of refits may outnumber the new ones.
 const refitBudget = 8192
 
+// A refit needs the fewest of these rows in the reservoir, and uses no more than the most.
+const fewestRefitRows, mostRefitRows = 128, 1024
+
 // refit adapts the weights to shapes that have moved, by learning earlier rows again. Without that, the answers
 // for all rows that are unlike the next ones would be wrong. A refit beyond the budget is postponed.
 func (m *Model) refit(order burst.Order, seed uint64) {
-	const fewest, most = 128, 1024 // rows
 	m.refitted = max(m.refitted-1, 0)
 
 	// Mixed rows soon make up for a small change of the targets' scale, but those of a burst do not.
@@ -76,8 +78,8 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 
 	m.misfit = false
 	m.fitted = m.target.Raw
-	n := min(len(m.reservoir.rows), most)
-	if n < fewest {
+	n := min(len(m.reservoir.rows), mostRefitRows)
+	if n < fewestRefitRows {
 		return
 	}
 
@@ -86,7 +88,7 @@ func (m *Model) refit(order burst.Order, seed uint64) {
 	if m.network != nil {
 		m.network.Refit(new(m.context()), 4*n)
 	}
-	if order == burst.Series { // the linear models are to follow its latest rows
+	if order == burst.Series { // the linear models follow its latest rows, and earlier ones would set them back
 		return
 	}
 	m.rehearse(2*n, seed)

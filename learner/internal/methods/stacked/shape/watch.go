@@ -127,7 +127,8 @@ func (s *Shape) distance(bins *[cuts + 2]uint16) float64 {
 	return distance
 }
 
-// varied reports whether numbers are measurements rather than a few levels, such as the current year.
+// varied reports whether numbers are measurements rather than a few levels, such as the current year. A new level
+// is no new unit, and a shape that moved for it would only disturb the weights.
 func varied(entries []entry) bool {
 	const levels = 3
 	var seen []float64
