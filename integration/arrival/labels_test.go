@@ -113,6 +113,36 @@ func TestNightlyLabelsInSingleCalls(t *testing.T) {
 	s.expect("after the frauds", generate(r, 2000, payment), 0.05)
 }
 
+// Only the times of these rows advance smoothly, which does not make them a time series.
+func TestBackfillWithOriginalTimes(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	withoutNumbers := func(source func(*rand.Rand) row) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			p := source(r)
+			return row{label: p.label, group: p.group}
+		}
+	}
+	s.train(1000, timed(generate(r, 3000, withoutNumbers(payment)), 0, 1))
+	s.train(1, timed(generate(r, 300, withoutNumbers(selected(1))), 0, 10))
+	s.expect("after the backfill", timed(generate(r, 500, withoutNumbers(payment)), 2000, 1), 0.3)
+}
+
+// A new shop has far more frauds than the others, and the opposite rule. Its rows are a burst, and cause a probation.
+func TestSurprisingBurstIsLearnedSoon(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	shop := func(name string, isFraud func(x float64) bool) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			x := r.NormFloat64()
+			return row{label: fmt.Sprint(isFraud(x)), group: name, x: x, y: r.NormFloat64()}
+		}
+	}
+	known := shop("known", func(x float64) bool { return x > 1.3 })
+	added := shop("new", func(x float64) bool { return x < 0.5 })
+	s.train(1000, generate(r, 4000, known))
+	s.train(callRows, generate(r, 200, added))
+	s.expect("the new shop", generate(r, 500, added), 0.15)
+}
+
 func TestLastingSharesAreFollowed(t *testing.T) {
 	r, s := begin(t), start(t, classifier, recommended, 1)
 	s.train(1000, generate(r, 5000, payment))
@@ -141,8 +171,15 @@ func TestNewLabelKeepsTheOthers(t *testing.T) {
 		}
 		s.train(200, generate(r, 200, texts(5)))
 		s.expect("the new topic", generate(r, 500, texts(5)), 0.05)
-		s.expect("the others", generate(r, 500, texts(0, 1, 2, 3, 4)), 0.02)
+		s.expect("the others", generate(r, 500, texts(0, 1, 2, 3, 4)), 0.01)
 	}
+}
+
+func TestNewLabelIsLearnedFromFewRows(t *testing.T) {
+	r, s := begin(t), start(t, classifier, linear, 1)
+	s.train(1000, generate(r, 4000, texts(0, 1, 2, 3, 4)))
+	s.train(callRows, generate(r, 64, texts(5)))
+	s.expect("the new topic", generate(r, 500, texts(5)), 0.03)
 }
 
 func TestContradictedRowsAreForgotten(t *testing.T) {
@@ -156,6 +193,23 @@ func TestContradictedRowsAreForgotten(t *testing.T) {
 	s.train(1000, generate(r, 5000, rule(false)))
 	s.train(callRows, generate(r, 500, rule(true)))
 	s.expect("500 rows after the change", generate(r, 1000, rule(true)), 0.06)
+}
+
+// The rows after a change always have later times, which does not make them a new group.
+func TestTimesHideNoContradiction(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	rule := func(swapped bool) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			x := r.NormFloat64()
+			return row{label: fmt.Sprint(x > 0 != swapped), x: x}
+		}
+	}
+	earlier := timed(generate(r, 1000, rule(false)), 0, 1)
+	s.train(1000, earlier)
+	s.train(callRows, timed(generate(r, 300, rule(true)), 1000, 1))
+	if n := s.kept(earlier); n > 0 {
+		t.Errorf("%d contradicted rows are kept", n)
+	}
 }
 
 func TestManyLabels(t *testing.T) {

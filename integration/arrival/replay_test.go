@@ -37,6 +37,27 @@ func TestReplayIsExact(t *testing.T) {
 	}
 }
 
+// kept returns how many copies of some rows are in the first server's checkpoint.
+func (s *servers) kept(rows []row) (copies int) {
+	state := engine.AppendState(nil, s.Engines[0])
+	for _, r := range rows {
+		copies += bytes.Count(state, r.datum())
+	}
+	return copies
+}
+
+// Copies would take the place of other rows, and the network would overfit them. Only those before a pass is recognized stay.
+func TestFurtherPassesAreNotKept(t *testing.T) {
+	r, s := begin(t), start(t, classifier, recommended, 1)
+	rows := generate(r, 200, payment)
+	for range 4 {
+		s.train(callRows, rows)
+	}
+	if n := s.kept(rows); n < len(rows) || n >= 2*len(rows) {
+		t.Errorf("%d copies of %d rows are kept", n, len(rows))
+	}
+}
+
 func TestDeletedRowsLeaveTheCheckpoint(t *testing.T) {
 	secret := row{label: "private", group: "a confidential note"}
 	for method, args := range map[string][][]byte{"delete_label": {mpack.AppendRaw(nil, secret.label)}, "clear": nil} {

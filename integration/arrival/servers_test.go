@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -35,6 +36,7 @@ type row struct {
 	target float64
 	group  string
 	x, y   float64
+	at     time.Time // is left out if it is zero
 }
 
 func (r row) head() []byte {
@@ -49,12 +51,23 @@ func (r row) datum() []byte {
 	d.AddString("group", r.group)
 	d.AddNum("x", r.x)
 	d.AddNum("y", r.y)
+	if !r.at.IsZero() {
+		d.AddString("at", r.at.Format(time.RFC3339))
+	}
 	return d.Append(nil)
 }
 
 func generate(r *rand.Rand, n int, next func(*rand.Rand) row) (rows []row) {
 	for range n {
 		rows = append(rows, next(r))
+	}
+	return rows
+}
+
+// timed gives rows their times, from a first minute on and with some minutes between them.
+func timed(rows []row, first, step int) []row {
+	for i := range rows {
+		rows[i].at = time.Date(2024, 1, 1, 0, first+i*step, 0, 0, time.UTC)
 	}
 	return rows
 }
@@ -192,7 +205,11 @@ func (s *servers) measure(rows []row) float64 {
 // expect reports an error if the measure of some rows exceeds a limit.
 func (s *servers) expect(situation string, rows []row, limit float64) {
 	s.t.Helper()
-	got := s.measure(rows)
+	s.expectError(situation, s.measure(rows), limit)
+}
+
+func (s *servers) expectError(situation string, got, limit float64) {
+	s.t.Helper()
 	s.t.Logf("%s: %.3g", situation, got)
 	if got > limit {
 		s.t.Errorf("%s: the error is %.3g, want at most %.3g", situation, got, limit)

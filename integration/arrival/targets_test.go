@@ -26,6 +26,21 @@ func TestImportedSegments(t *testing.T) {
 	}
 }
 
+// The import moves the scale of the targets little by little, and no mixed rows make up for that.
+func TestImportShiftsTheScale(t *testing.T) {
+	r, s := begin(t), start(t, regression, linear, 1)
+	s.train(1000, generate(r, 1000, flats(30, 150)))
+	test := generate(r, 200, flats(30, 150))
+
+	const calls = 10
+	mean := 0.0
+	for range calls {
+		s.train(callRows, generate(r, callRows, flats(142, 150)))
+		mean += s.measure(test) / calls
+	}
+	s.expectError("during the import", mean, 35)
+}
+
 func TestShopsUploadInTurn(t *testing.T) {
 	r := begin(t)
 	levels := []float64{100, 1000, 300, 5000}
@@ -40,7 +55,135 @@ func TestShopsUploadInTurn(t *testing.T) {
 				return row{target: level * (1 + 0.1*x + 0.03*r.NormFloat64()), group: shop, x: x}
 			}))
 		}
-		s.expect(fmt.Sprint(n, " servers"), usual, 100)
+		s.expect(fmt.Sprint(n, " servers"), usual, 35)
+	}
+}
+
+// Once a category has been the only one for 4,096 rows, the model follows its drift.
+func TestEndlessUploadIsFollowed(t *testing.T) {
+	r, s := begin(t), start(t, regression, linear, 1)
+	rents := func(rise float64) func(*rand.Rand) row {
+		return func(r *rand.Rand) row {
+			area := 30 + 120*r.Float64()
+			return row{target: 10*area + rise + 30*r.NormFloat64(), group: "only", x: area}
+		}
+	}
+	s.train(1000, generate(r, 4000, flats(30, 150)))
+	for call := range 70 {
+		s.train(callRows, generate(r, callRows, rents(5*float64(call))))
+	}
+	s.expect("the latest rents", generate(r, 500, rents(350)), 60)
+}
+
+// follow returns the RMSE of the estimates for a series whose targets arrive at once, without the first 500 rows.
+func (s *servers) follow(series []row) float64 {
+	const unscored = 500
+	squares := 0.0
+	for i, r := range series {
+		if i >= unscored {
+			squares += math.Pow(s.estimate(r)-r.target, 2)
+		}
+		s.train(1, series[i:i+1])
+	}
+	return math.Sqrt(squares / float64(len(series)-unscored))
+}
+
+// drifting returns a time series whose level is a random walk. step returns its next level, and group the category of a row.
+func drifting(n int, step func(level float64) float64, group func(i int) string) (series []row) {
+	level := 0.0
+	for i := range n {
+		level = step(level)
+		x := math.Sin(float64(i) / 100)
+		series = append(series, row{target: 10 + level + x, group: group(i), x: x})
+	}
+	return series
+}
+
+// A season is a long run of one category. Rehearsals would bring earlier levels back.
+func TestSeasonsAreNoUploads(t *testing.T) {
+	r, s := begin(t), start(t, regression, recommended, 1)
+	series := drifting(4000,
+		func(level float64) float64 { return level + r.NormFloat64()/10 - level/300 },
+		func(i int) string { return fmt.Sprint("season", i/500%4) })
+	s.expectError("the series", s.follow(series), 0.3)
+}
+
+// The rising level moves the scale of the targets. A refit of the linear models would bring earlier levels back.
+func TestRisingSeriesIsFollowed(t *testing.T) {
+	r, s := begin(t), start(t, regression, linear, 1)
+	series := drifting(3000,
+		func(level float64) float64 { return level + r.NormFloat64()/10 + 0.01 },
+		func(int) string { return "" })
+	s.expectError("the series", s.follow(series), 0.7)
+}
+
+// sloped returns a source of rows from 20 groups, whose targets have a slope. None of the groups is frequent.
+func sloped(firstGroup int, slope float64) func(*rand.Rand) row {
+	return func(r *rand.Rand) row {
+		x := r.NormFloat64()
+		return row{target: 100 + slope*x + r.NormFloat64(), x: x, group: fmt.Sprint("g", firstGroup+r.IntN(20))}
+	}
+}
+
+// The new groups have the usual targets, so they are no burst. Only their loss shows that the others need rehearsals.
+func TestSurprisingGroupsKeepTheOthers(t *testing.T) {
+	r, s := begin(t), start(t, regression, linear, 1)
+	s.train(1000, generate(r, 3000, sloped(0, 10)))
+	s.train(20, generate(r, 200, sloped(20, -10)))
+	s.expect("the earlier groups", generate(r, 500, sloped(0, 10)), 12)
+}
+
+func TestContradictedTrendIsForgotten(t *testing.T) {
+	r, s := begin(t), start(t, regression, linear, 1)
+	s.train(1000, generate(r, 3000, sloped(0, 10)))
+	s.train(20, generate(r, 600, sloped(0, -10)))
+	s.expect("beyond the range", []row{{target: 40, x: 6, group: "g1"}}, 10)
+}
+
+// The stack has relied on experts that fit a line, which the new targets no longer follow. Not every sample misleads it.
+func TestContradictedStackIsForgotten(t *testing.T) {
+	begin(t)
+	r, s := rand.New(rand.NewPCG(5, 1)), start(t, regression, recommended, 1)
+	bent := func(r *rand.Rand) row {
+		p := sloped(0, 10)(r)
+		p.target = 100 + 10*math.Abs(p.x) + r.NormFloat64()
+		return p
+	}
+	s.train(1000, generate(r, 3000, sloped(0, 10)))
+	test := generate(r, 300, bent)
+	s.train(20, generate(r, 400, bent))
+	s.expect("400 rows after the change", test, 2.15)
+}
+
+// With full steps, the network forgets the small flats in about one table of ten. This is such a table.
+func TestImportSortedByAnInput(t *testing.T) {
+	begin(t)
+	r, s := rand.New(rand.NewPCG(1, 2)), start(t, regression, recommended, 1)
+	s.train(callRows, sorted(generate(r, 4000, flats(30, 150)), byInput))
+	s.expect("all flats", generate(r, 500, flats(30, 150)), 35)
+}
+
+// Only the network can learn the rents of the new district, and it needs full steps for that.
+func TestNewGroupReachesTheNetwork(t *testing.T) {
+	r := begin(t)
+	district := func(r *rand.Rand) row {
+		flat := flats(30, 150)(r)
+		flat.group = "new"
+		flat.target = 900 + 300*math.Sin(flat.x/15)*math.Cos(flat.y/2) + 30*r.NormFloat64()
+		return flat
+	}
+	for _, c := range []struct {
+		size   int
+		loaded bool
+		limit  float64
+	}{{10, false, 72}, {callRows, true, 100}} {
+		s := start(t, regression, recommended, 1)
+		s.train(1000, generate(r, 4000, flats(30, 150)))
+		if c.loaded {
+			s.reload()
+		}
+		s.train(c.size, generate(r, 1000, district))
+		s.expect(fmt.Sprintf("%+v", c), generate(r, 1000, district), c.limit)
 	}
 }
 

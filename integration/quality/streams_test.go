@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -57,6 +58,33 @@ func TestQualityOfStreams(t *testing.T) {
 		}
 	}
 	page.expectStreams(tables)
+}
+
+// Each of these streams is clearly worse without one of the rules for the order of rows.
+func TestRulesOnStreams(t *testing.T) {
+	need.Sequential(t)
+	for _, c := range []struct {
+		stream
+		delay int
+		limit float64
+	}{
+		// In a burst, the stack learns from late labels at its full pace.
+		{stream{name: "corn", regression: true}, lateBy, 14},
+		// A common category does not hide the upload of another one.
+		{stream{name: "demand", regression: true}, lateBy, 340},
+		// The stack ignores what the experts answered when they knew far less.
+		{stream{name: "stocks", regression: true}, lateBy, 10.25},
+		// Rows that depend on each other are weaker evidence for a burst.
+		{stream{name: "tweets"}, 0, 0.462},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			t.Parallel()
+			c.load(t)
+			if got := c.errorOf(c.follow(t, c.delay)); got > c.limit {
+				t.Errorf("the error is %.4g, want at most %v", got, c.limit)
+			}
+		})
+	}
 }
 
 func (s *stream) file() string { return "online/" + s.name + ".csv.gz" }

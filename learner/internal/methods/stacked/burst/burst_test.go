@@ -30,6 +30,7 @@ func sensor(_ *rand.Rand, i int) Row {
 func sessions(r *rand.Rand, i int) Row {
 	return Row{i / 12 % 5, true, false, r.Float64()}
 }
+func longNights(r *rand.Rand, i int) Row  { return Row{i / 200 % 2, true, false, r.Float64()} }
 func manyClasses(r *rand.Rand, _ int) Row { return Row{Class: r.IntN(300), Bulk: true} }
 
 func TestBursts(t *testing.T) {
@@ -38,16 +39,18 @@ func TestBursts(t *testing.T) {
 		rows         int
 		least, most  int // of them in bursts. By chance, a short one begins at most every e⁸ rows
 	}{
-		"no change":           {independent(0.06, false), independent(0.06, false), 20000, 0, 100},
-		"many classes":        {manyClasses, manyClasses, 5000, 0, 10},
-		"a run in a batch":    {independent(0.06, false), independent(1, false), 100, 90, 100},
-		"a run, one by one":   {independent(0.06, false), independent(1, true), 100, 85, 100},
-		"a very long run":     {independent(0.06, false), independent(1, false), 5000, 4990, 5000},
-		"mostly one class":    {independent(0.06, false), independent(0.8, false), 1000, 980, 1000},
-		"a lasting change":    {independent(0.06, true), independent(0.8, true), 5000, 600, 1000},
-		"nights are no habit": {nightly, nightly, 1000, 850, 1000},
-		"short runs are one":  {sessions, sessions, 5000, 0, 0},
-		"measurements":        {sensor, sensor, 5000, 0, 0},
+		"no change":            {independent(0.06, false), independent(0.06, false), 20000, 0, 100},
+		"many classes":         {manyClasses, manyClasses, 5000, 0, 10},
+		"a run in a batch":     {independent(0.06, false), independent(1, false), 100, 90, 100},
+		"a run, one by one":    {independent(0.06, false), independent(1, true), 100, 85, 100},
+		"a very long run":      {independent(0.06, false), independent(1, false), 5000, 4990, 5000},
+		"mostly one class":     {independent(0.06, false), independent(0.8, false), 1000, 980, 1000},
+		"a lasting change":     {independent(0.06, true), independent(0.8, true), 5000, 600, 1000},
+		"nights are no habit":  {nightly, nightly, 1000, 850, 1000},
+		"short runs are one":   {sessions, sessions, 5000, 0, 0},
+		"long runs never are":  {longNights, longNights, 2000, 1800, 2000},
+		"a batch has no habit": {sessions, independent(1, false), 100, 80, 100},
+		"measurements":         {sensor, sensor, 5000, 0, 0},
 	} {
 		var d Detector
 		r, bursts := rand.New(rand.NewPCG(1, 1)), 0

@@ -147,3 +147,13 @@ func TestLogarithm(t *testing.T) {
 		}
 	}
 }
+
+// A new level, such as the next year, is no new unit, even if the model does worse from then on.
+func TestNewLevelKeepsTheSample(t *testing.T) {
+	var s Tracker
+	r, rows := rand.New(rand.NewPCG(1, 1)), 0.0
+	feed(&s, r, &rows, 3000, Feedback{Loss: 0.1}, func() float64 { return 2020 + float64(r.IntN(2)) })
+	if n := feed(&s, r, &rows, 1000, Feedback{Loss: 1}, func() float64 { return 2022 }); n > 0 {
+		t.Errorf("the sample was replaced %d times", n)
+	}
+}
