@@ -190,7 +190,7 @@ func (t *track) move(p arrival, result *step, s *Scratch) {
 	}
 	result.odd = t.advance(p.number, p.hour)
 
-	var scores [views]verdict
+	var scores [views]topScore
 	if follows {
 		for v := range scores {
 			scores[v].weigh(result.odd[v], t.tails(v, p.stream), s)
@@ -217,8 +217,8 @@ func stale(odd oddness) oddness {
 }
 
 // strongest returns the highest score of a point, and the view that explains it best.
-func strongest(scores *[views]verdict, handicap float64) (score float64, view int) {
-	var highest verdict
+func strongest(scores *[views]topScore, handicap float64) (score float64, view int) {
+	var highest topScore
 	for v := range scores {
 		if scores[v].extreme > highest.extreme {
 			view = v

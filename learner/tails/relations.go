@@ -76,7 +76,7 @@ func (m *Detector) compare(name id, s *Scratch) comparison {
 	tails := [3]*tail{p[0].tail(last), p[1].tail(last), p[2].tail(last)}
 	c.ready = tails[0].n+tails[1].n+tails[2].n >= few
 	c.odd = newOddness(distance, 0)
-	var v verdict
+	var v topScore
 	v.weigh(c.odd, tails, s)
 
 	// One more view raises more alarms by chance, so it has a handicap. Below an alarm, that shrinks with the score.

@@ -19,7 +19,7 @@ func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64
 	}
 	score = max(score, m.scoreRelations(o, s))
 
-	var v verdict
+	var v topScore
 	distance = m.sample.distance(s.features, n)
 	odd := newOddness(distance, 1)
 	v.weigh(odd, tailsOf(all), s)
@@ -45,9 +45,9 @@ const wholeRows id = 0
 // better, and returns the highest score. It sets the scratch's features, given the number of rows.
 func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score float64) {
 	chance := math.Log10(float64(len(o.numbers) + len(o.elements) + o.categories))
-	discounted := func(v verdict) float64 { return max(v.score()-chance-handicap, 0) }
+	discounted := func(v topScore) float64 { return max(v.score()-chance-handicap, 0) }
 
-	var usual verdict // of the numbers that are neither extreme nor part of an incident
+	var usual topScore // of the numbers that are neither extreme nor part of an incident
 	s.features = s.features[:0]
 	for _, list := range [][]number{o.numbers, o.elements} {
 		for i := range list {
@@ -61,7 +61,7 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score 
 				continue
 			}
 
-			var v verdict
+			var v topScore
 			v.weigh(n.odd, tailsOf(p), s)
 			if v.extreme == 0 && m.incidents[n.key].began == 0 {
 				usual.include(v)
@@ -77,7 +77,7 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score 
 
 	for i := range o.strings {
 		if c := &o.strings[i]; !c.identifier {
-			var v verdict
+			var v topScore
 			v.weigh(c.oddness(), tailsOf(m.keys.parts(s.id(c.key))), s)
 			own := discounted(v)
 			o.note(m.stringFinding(c, rareString, own, s))

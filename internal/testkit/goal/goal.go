@@ -82,11 +82,11 @@ func report(t testing.TB, what, got, limit string, met bool) {
 		t.Logf("%s: %s", what, got)
 		return
 	}
-	verdict := "met"
+	status := "met"
 	if !met {
-		verdict = "MISSED"
+		status = "MISSED"
 		t.Fail()
 	}
 	// The name of a benchmark may have been printed without a newline.
-	fmt.Printf("\ngoal %-6s %10s  %-14s %s\n", verdict, got, limit, what)
+	fmt.Printf("\ngoal %-6s %10s  %-14s %s\n", status, got, limit, what)
 }

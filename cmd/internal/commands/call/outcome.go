@@ -2,16 +2,16 @@ package call
 
 import "github.com/jubatus/jubatus-go/internal/wire/outcome"
 
-// verdict is what an error says about its call. Its text is the error's code in the output.
-type verdict string
+// errorCode is what the output says about the outcome of a call that has failed.
+type errorCode string
 
 const (
-	failed      verdict = "failed"      // repeating the call would not help
-	unavailable verdict = "unavailable" // it was not executed, and may succeed later
-	unknown     verdict = "no_response" // it may have been executed
+	failed      errorCode = "failed"      // repeating the call would not help
+	unavailable errorCode = "unavailable" // it was not executed, and may succeed later
+	unknown     errorCode = "no_response" // it may have been executed
 )
 
-func outcomeOf(err error) verdict {
+func codeOf(err error) errorCode {
 	switch kind := outcome.Of(err); {
 	case kind.Effect == outcome.UnknownEffect:
 		return unknown

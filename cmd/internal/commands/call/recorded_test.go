@@ -10,7 +10,7 @@ func TestRecordedOutcomes(t *testing.T) {
 	outcometest.Check(t, "call", func(err error) string {
 		update := stream{request: request{method: "train", named: true}}
 		query := stream{request: request{method: "classify", named: true}}
-		code := string(outcomeOf(err))
+		code := string(codeOf(err))
 		switch {
 		case update.repeatable(err):
 			return code + ",retry"

@@ -205,7 +205,7 @@ func (s *stream) result(ctx context.Context, l *line, out *bufio.Writer) string 
 				return text
 			}
 		}
-		code = string(outcomeOf(err))
+		code = string(codeOf(err))
 	}
 	s.failed++
 	if code == string(unknown) {

@@ -43,21 +43,21 @@ func (t *tail) record(odd oddness) {
 	t.fade()
 }
 
-// verdict is the highest of several scores. The zero verdict has the score 0.
-type verdict struct {
+// topScore is the highest of several scores. The zero value has the score 0.
+type topScore struct {
 	extreme float64 // the highest score of extreme data
 	rarity  float64 // 1 / the lowest tail probability of the others, which saves logarithms
 }
 
-func (v verdict) score() float64 {
+func (v topScore) score() float64 {
 	if v.rarity <= 1 {
 		return v.extreme
 	}
 	return max(v.extreme, math.Log10(v.rarity))
 }
 
-// include makes a verdict the highest of both.
-func (v *verdict) include(other verdict) {
+// include keeps the higher of two scores.
+func (v *topScore) include(other topScore) {
 	if other.extreme > v.extreme {
 		v.extreme = other.extreme
 	}
@@ -67,7 +67,7 @@ func (v *verdict) include(other verdict) {
 }
 
 // weigh includes the score of a datum, given the data in three tails together.
-func (v *verdict) weigh(odd oddness, of [3]*tail, s *Scratch) {
+func (v *topScore) weigh(odd oddness, of [3]*tail, s *Scratch) {
 	if odd.size == 0 {
 		return
 	}
