@@ -46,10 +46,10 @@ func isPart(forgotten, all []sums) bool {
 	return true
 }
 
-// learn adds an outcome, which is a trial unless it only brings the reward of an earlier one.
-func (p audience) learn(player []byte, arm uint32, outcome sums, w *workspace) {
-	p.record(player, arm, outcome, uint64(outcome.n))
-	drifts := outcome.n > 0 && p.retention == 1
+// learn adds the sums of a trial, or only the reward of an earlier one.
+func (p audience) learn(player []byte, arm uint32, added sums, w *workspace) {
+	p.record(player, arm, added, uint64(added.n))
+	drifts := added.n > 0 && p.retention == 1
 	if drifts && p.steps(player)%forgetEvery == 0 {
 		p.forget(player, w)
 	}

@@ -102,7 +102,7 @@ func (c *choices) resume() {
 	c.since = c.first
 }
 
-// settle returns the outcome of a choice with a reward, and its sequence number. If it was open,
+// settle returns the feedback on a choice with a reward, and its sequence number. If it was open,
 // it no longer is.
 func (c *choices) settle(e waiting.Entry, reward float64) (o feedback, number uint64) {
 	o, number = readChoice(e)

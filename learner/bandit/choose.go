@@ -171,7 +171,7 @@ func (a *adaptive) learnZeros(c *engine.Call, s *scratch) {
 	}
 }
 
-// conclude learns the outcome of a choice, even if the client has disconnected. It is journaled as
+// conclude learns the feedback on a choice, even if the client has disconnected. It is journaled as
 // a call of train, or if it corrects a presumed 0, as this call together with the choice.
 func (a *adaptive) conclude(c *engine.Call, o feedback, s *scratch) (learned bool, err error) {
 	v := s.vector
@@ -194,7 +194,7 @@ func (a *adaptive) conclude(c *engine.Call, o feedback, s *scratch) (learned boo
 	return a.learn(c, o, v, s), nil
 }
 
-// learn learns an outcome whose context has the features v. It reports whether the arm exists.
+// learn learns feedback whose context has the features v. It reports whether the arm exists.
 func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) bool {
 	c.Lock()
 	defer c.Unlock()
@@ -216,7 +216,7 @@ func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) b
 	return true
 }
 
-// train learns a list of outcomes, or nothing if one of them is not valid.
+// train learns a list of logged choices, or nothing if one of them is not valid.
 func (a *adaptive) train(c *engine.Call, s *scratch) error {
 	n, err := c.Args.ArrayHeader()
 	if err != nil {
@@ -244,7 +244,7 @@ func (a *adaptive) train(c *engine.Call, s *scratch) error {
 	return nil
 }
 
-// check reads an outcome, and returns why it cannot be learned.
+// check reads a logged choice, and returns why it cannot be learned.
 func (a *adaptive) check(c *engine.Call, r *mpack.Reader, s *scratch) error {
 	o, err := readFeedback(r)
 	if err != nil {

@@ -59,7 +59,7 @@ func (c *counterfactuals) add(choice uint64, o offer, chosen int) {
 	}
 }
 
-// observe records the outcome of a choice.
+// observe records the feedback on a choice.
 func (c *counterfactuals) observe(o feedback) {
 	const retention = 0.999
 	if !explores(o.random.Weight) {

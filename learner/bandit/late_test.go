@@ -9,9 +9,9 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
-// lateShare returns the share of the arm c in the choices 1,000 to 2,500. outcome returns the reward of
+// lateShare returns the share of the arm c in the choices 1,000 to 2,500. respond returns the reward of
 // the i-th choice, and after how many further ones it is reported: never if that is negative.
-func (n node) lateShare(r *rand.Rand, outcome func(i int, arm string) (reward float64, delay int)) (share float64) {
+func (n node) lateShare(r *rand.Rand, respond func(i int, arm string) (reward float64, delay int)) (share float64) {
 	type report struct {
 		id     string
 		reward float64
@@ -22,7 +22,7 @@ func (n node) lateShare(r *rand.Rand, outcome func(i int, arm string) (reward fl
 		if i >= 1000 && arm == "c" {
 			share += 1.0 / 1500
 		}
-		if reward, delay := outcome(i, arm); delay >= 0 {
+		if reward, delay := respond(i, arm); delay >= 0 {
 			due[i+delay] = append(due[i+delay], report{id, reward})
 		}
 		for _, j := range r.Perm(len(due[i])) {

@@ -20,9 +20,9 @@ func (m *model) learn(c *call) error {
 	}
 
 	event.Withdrawn = u.originals.Zeros(c.id)
-	outcome := u.timeline.Learn(event, u.itemsOf(c.id))
-	if outcome != nil && !c.Call.Repeated() {
-		u.quality.Add(outcome.Model, outcome.Popular)
+	quality := u.timeline.Learn(event, u.itemsOf(c.id))
+	if quality != nil && !c.Call.Repeated() {
+		u.quality.Add(quality.Model, quality.Popular)
 	}
 	u.shrink(budget)
 	return nil

@@ -23,7 +23,7 @@ func TestPredictFollowsSeries(t *testing.T) {
 		rows = append(rows, fmt.Sprintf("%s,%.2f", start.Add(time.Duration(i)*time.Minute).Format(time.DateTime), x))
 	}
 	folder(t, map[string]string{"a.csv": csvOf("at,=cpu", rows[:learned]), "b.csv": csvOf("at,=cpu", rows[learned:])})
-	outcomes(t, "", "a.csv", "--type", "anomaly")
+	resultOf(t, "", "a.csv", "--type", "anomaly")
 	saved := content(t, "a.jubatus")
 
 	records, _ := predicted(t, "", "a.jubatus", "b.csv", "--explain")

@@ -36,18 +36,18 @@ func TestFrom(t *testing.T) {
 		"b.csv": csvOf("Product,SIZE,queue", tickets(30, 3000)), "unnamed.csv": strings.Join(tickets(3000, 3010), "\n"),
 		"one.csv": csvOf(ticketNames, []string{"p1,7,q9", "p1,7,q9"}), "less.csv": "size,queue\n1,q0\n",
 	})
-	before := outcomes(t, "", "a.csv", "--label", "queue", "--test", "test.csv").Results[0].Test.Accuracy
+	before := resultOf(t, "", "a.csv", "--label", "queue", "--test", "test.csv").Results[0].Test.Accuracy
 	config, _ := os.ReadFile("a.json")
-	if p := outcomes(t, "", "b.csv", "--from", "a.jubatus", "--test", "test.csv"); before > 0.8 || p.Results[0].Test.Accuracy < 0.95 || p.Warnings != nil {
+	if p := resultOf(t, "", "b.csv", "--from", "a.jubatus", "--test", "test.csv"); before > 0.8 || p.Results[0].Test.Accuracy < 0.95 || p.Warnings != nil {
 		t.Errorf("the accuracy was %v, and is now %+v", before, p)
 	}
 	// Small files, whose columns are constant or have no names, continue the model in place.
 	for file, want := range map[string]string{"one.csv": "[]", "unnamed.csv": "[]", "less.csv": `lacks columns that the model has learned: "product"`} {
-		if p := outcomes(t, "", file, "--from", "b.jubatus", "--out", "b"); !strings.Contains(fmt.Sprint(p.Warnings), want) {
+		if p := resultOf(t, "", file, "--from", "b.jubatus", "--out", "b"); !strings.Contains(fmt.Sprint(p.Warnings), want) {
 			t.Errorf("%s: %+v", file, p)
 		}
 	}
-	if p := outcomes(t, "", "test.csv", "--from", "b.jubatus"); p.Results[0].Learned.Accuracy < 0.9 {
+	if p := resultOf(t, "", "test.csv", "--from", "b.jubatus"); p.Results[0].Learned.Accuracy < 0.9 {
 		t.Errorf("the model has forgotten: %+v", p)
 	}
 	if now, _ := os.ReadFile("test.json"); string(now) != string(config) {
@@ -63,9 +63,9 @@ func TestFrom(t *testing.T) {
 // An anomaly detector that continues with a second file is the one that has learned both at once.
 func TestFromWithoutLabels(t *testing.T) {
 	folder(t, map[string]string{"a.csv": csvOf(ticketNames, tickets(0, 300)), "b.csv": csvOf(ticketNames, tickets(300, 600))})
-	outcomes(t, "", "a.csv", "--type", "anomaly")
-	outcomes(t, "", "b.csv", "--from", "a.jubatus")
-	outcomes(t, "", "a.csv", "b.csv", "--type", "anomaly", "--out", "both")
+	resultOf(t, "", "a.csv", "--type", "anomaly")
+	resultOf(t, "", "b.csv", "--from", "a.jubatus")
+	resultOf(t, "", "a.csv", "b.csv", "--type", "anomaly", "--out", "both")
 	got, _ := predicted(t, "", "b.jubatus", "a.csv")
 	want, _ := predicted(t, "", "both.jubatus", "a.csv")
 	if got, want := lastColumn(got, 1), lastColumn(want, 1); !slices.Equal(got, want) {
@@ -104,7 +104,7 @@ func TestSeveralFiles(t *testing.T) {
 	}
 	var want []string
 	for _, files := range []string{"all.csv", "a.csv none.csv b.tsv c.csv", "parts"} {
-		p := outcomes(t, "", append(strings.Fields(files), "--label", "queue", "--number", "size", "--linear", "--keep_order", "--out", "m")...)
+		p := resultOf(t, "", append(strings.Fields(files), "--label", "queue", "--number", "size", "--linear", "--keep_order", "--out", "m")...)
 		records, _ := predicted(t, "", "m.jubatus", "parts")
 		if want == nil {
 			want = lastColumn(records, 1)
@@ -118,7 +118,7 @@ func TestSeveralFiles(t *testing.T) {
 func TestProblemsInSeveralFiles(t *testing.T) {
 	folder(t, map[string]string{"a.csv": csvOf(ticketNames, tickets(0, 100)), "b.csv": "# new\nproduct,size,queue,owner\np1,large,q1,x\n",
 		"bad.csv": csvOf(ticketNames, append(tickets(0, 9), "p1,2,q1,x")), "c.svm": "1 1:2\n"})
-	warnings := fmt.Sprint(outcomes(t, "", "a.csv", "b.csv", "--label", "queue").Warnings)
+	warnings := fmt.Sprint(resultOf(t, "", "a.csv", "b.csv", "--label", "queue").Warnings)
 	for _, want := range []string{`b.csv: line 3: "large"`, "b.csv: line 1", `count as missing in the other: "owner"`} {
 		if !strings.Contains(warnings, want) {
 			t.Errorf("the warnings lack %s: %s", want, warnings)
@@ -160,7 +160,7 @@ func TestColumnsThatGiveTheLabelAway(t *testing.T) {
 		"--label churned": {"team", "refund", "closed"}, "--label price": {"gross"}, "--label price --ignore gross": nil, "--label useful": nil,
 	} {
 		var got []string
-		for _, warning := range outcomes(t, "", append(strings.Fields(args), "a.csv", "--linear")...).Warnings {
+		for _, warning := range resultOf(t, "", append(strings.Fields(args), "a.csv", "--linear")...).Warnings {
 			_, column, _ := strings.Cut(warning, "before the label, add --ignore ")
 			got = append(got, column)
 		}
@@ -199,7 +199,7 @@ func TestPredictWithSeries(t *testing.T) {
 		}),
 		"b.csv": "at,cpu\n2024-06-01 10:00,20\n1717236060,20\n2024-06-01 10:02,90\n2024-06-01 10:03,\n2024-06-01 10:04,20\n",
 	})
-	outcomes(t, "", "a.csv", "--type", "anomaly")
+	resultOf(t, "", "a.csv", "--type", "anomaly")
 	records, stderr := predicted(t, "", "a.jubatus", "b.csv")
 	var got []string
 	for _, text := range lastColumn(records, 1) {

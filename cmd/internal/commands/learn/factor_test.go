@@ -20,8 +20,8 @@ func TestPredictAppliesFactor(t *testing.T) {
 	for _, start := range []string{`"edition": 2`, `"edition": 3, ` + converter} {
 		folder(t, map[string]string{"t.csv": table, "odds.conf": `{` + start + `, "method": "adaptive", "parameter": {"probabilities": false}}`,
 			"shares.conf": `{` + start + `, "method": "adaptive", "parameter": {"probabilities": true}}`})
-		outcomes(t, "", "t.csv", "--label", "y", "--config", "odds.conf", "--out", "odds")
-		outcomes(t, "", "t.csv", "--label", "y", "--config", "shares.conf", "--out", "shares")
+		resultOf(t, "", "t.csv", "--label", "y", "--config", "odds.conf", "--out", "odds")
+		resultOf(t, "", "t.csv", "--label", "y", "--config", "shares.conf", "--out", "shares")
 		got, stderr := predicted(t, "", "odds.jubatus", "t.csv")
 		want, _ := predicted(t, "", "shares.jubatus", "t.csv")
 		for i := 1; i < len(want); i++ {

@@ -45,7 +45,7 @@ func TestPartitionedFolders(t *testing.T) {
 		shops(t, extension, rows)
 		north, south := "t/shop=north/part-1"+extension, "t/shop=south/part-0"+extension
 		for _, names := range []string{"t", "t/_SUCCESS t/shop=north t/shop=south", north + " " + south, "t/*", "t/**/part-*"} {
-			p := outcomes(t, "", strings.Fields(names+" --label label --linear --out m")...)
+			p := resultOf(t, "", strings.Fields(names+" --label label --linear --out m")...)
 			if p.Results[0].Learned.Examples != 80 || strings.Contains(fmt.Sprint(p.Warnings), "skipped") {
 				t.Errorf("%s%s: %+v", names, extension, p)
 			}
@@ -72,7 +72,7 @@ func TestSkippedFilesAreNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	p := outcomes(t, "", "t", "--label", "label", "--linear")
+	p := resultOf(t, "", "t", "--label", "label", "--linear")
 	if n := p.Results[0].Learned.Examples; n != 80 {
 		t.Errorf("%d rows are learned", n)
 	}
@@ -86,7 +86,7 @@ func TestSkippedFilesAreNamed(t *testing.T) {
 func TestFolderAroundTheTableIsNoColumn(t *testing.T) {
 	shops(t, ".csv", func(string) string { return csvRows("0") + "3,1\n" })
 	const file = "t/shop=north/part-1.csv"
-	outcomes(t, "", file, "--label", "label", "--linear", "--out", "m")
+	resultOf(t, "", file, "--label", "label", "--linear", "--out", "m")
 	if records, _ := predicted(t, "", "m.jubatus", file); slices.Contains(records[0], "shop") {
 		t.Errorf("the output has the columns %q", records[0])
 	}
@@ -96,13 +96,13 @@ func TestListedFilesWithoutHeaderKeepTheirWidth(t *testing.T) {
 	shops(t, ".csv", func(label string) string { return strings.Repeat("1,"+label+"\n2,"+label+"\n", 20) })
 	const north, south = "t/shop=north/part-1.csv", "t/shop=south/part-0.csv"
 
-	p := outcomes(t, "", north, south, "--label", "2", "--linear", "--out", "listed")
+	p := resultOf(t, "", north, south, "--label", "2", "--linear", "--out", "listed")
 	if !strings.Contains(fmt.Sprint(p.Warnings), `"shop"`) {
 		t.Errorf("the warnings are %q", p.Warnings)
 	}
-	outcomes(t, "", north, south, "--from", "listed.jubatus", "--out", "listed")
-	outcomes(t, "shop,label\n1,a\n2,b\n1,a\n", "-", "--label", "label", "--linear", "--out", "header")
-	outcomes(t, "", "t", "--label", "2", "--linear", "--out", "folder")
+	resultOf(t, "", north, south, "--from", "listed.jubatus", "--out", "listed")
+	resultOf(t, "shop,label\n1,a\n2,b\n1,a\n", "-", "--label", "label", "--linear", "--out", "header")
+	resultOf(t, "", "t", "--label", "2", "--linear", "--out", "folder")
 
 	for model, want := range map[string]bool{"listed": false, "header": false, "folder": true} {
 		if records, _ := predicted(t, "", model+".jubatus", south); slices.Contains(records[1], "south") != want {
@@ -119,7 +119,7 @@ func TestPartsCanShareTheirContent(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if n := outcomes(t, "", "t", "--label", "label", "--linear").Results[0].Learned.Examples; n != 160 {
+	if n := resultOf(t, "", "t", "--label", "label", "--linear").Results[0].Learned.Examples; n != 160 {
 		t.Errorf("%d rows are learned, want 160", n)
 	}
 }
@@ -130,7 +130,7 @@ func TestReadmeIsNoPart(t *testing.T) {
 		if err := os.WriteFile(readme, []byte(strings.Repeat("Sales by shop.\n", 100)), 0o600); err != nil {
 			t.Fatal(err)
 		}
-		p := outcomes(t, "", "t", "--label", "label", "--linear")
+		p := resultOf(t, "", "t", "--label", "label", "--linear")
 		if p.Results[0].Learned.Examples != 80 || !strings.Contains(fmt.Sprint(p.Warnings), "folder: "+readme) {
 			t.Errorf("%s: %+v", readme, p)
 		}

@@ -51,7 +51,7 @@ func TestOnlyChoicesArePermanent(t *testing.T) {
 		"own.conf": `{"edition": 3, "method": "adaptive", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`,
 		"t.csv":    repeat("n,c,same,a,b,d,y", 40, func(i int) string { return fmt.Sprintf("%d,c%d,DE,%d,%d,1,%d", i%7, i%3, i%4, i%5, i%2) })})
 	for _, config := range []string{"3.conf", "2.conf", "own.conf"} {
-		outcomes(t, "", "t.csv", "--label", "y", "--text", "a", "--number", "b", "--ignore", "d", "--config", config)
+		resultOf(t, "", "t.csv", "--label", "y", "--text", "a", "--number", "b", "--ignore", "d", "--config", config)
 		text := content(t, "t.json")
 		expect(t, text, `"a": "category"`, `"b": "number"`, `"d": "ignored"`, `"y": {"kind": "ignored", "target": true}`)
 		if config == "3.conf" {
@@ -66,7 +66,7 @@ func TestOnlyChoicesArePermanent(t *testing.T) {
 func TestPredictFollowsModelBeyondGuesses(t *testing.T) {
 	folder(t, map[string]string{"3.conf": third,
 		"t.csv": repeat("tariff,country,y", 100, func(i int) string { return fmt.Sprintf("%d,DE,%c", i%4, 'a'+i%2) })})
-	outcomes(t, "", "t.csv", "--label", "y", "--config", "3.conf")
+	resultOf(t, "", "t.csv", "--label", "y", "--config", "3.conf")
 	m, err := embedded.Open(embedded.Config{Type: "classifier", Model: "t.jubatus"})
 	if err != nil {
 		t.Fatal(err)
@@ -148,17 +148,17 @@ func TestStatedTypes(t *testing.T) {
 		t.Fatal(err, err2)
 	}
 	for _, file := range []string{"strings.jsonl", "strings.parquet", "strings.xlsx", "long.jsonl", "long.csv"} {
-		p := outcomes(t, "", file, "--label", "y", "--config", "3.conf", "--test", "20%", "--out", "m")
+		p := resultOf(t, "", file, "--label", "y", "--config", "3.conf", "--test", "20%", "--out", "m")
 		expect(t, content(t, "m.json"), `"store": {"kind": "category", "guessed": true}`)
 		if _, stderr := predicted(t, "", "m.jubatus", file); p.Results[0].Test.Accuracy < 1 || len(p.Warnings) > 0 || !strings.HasPrefix(stderr, "Right: 100.0 %") {
 			t.Errorf("%s: %+v\n%s", file, p, stderr)
 		}
-		if p := outcomes(t, "", file, "--label", "store", "--config", "3.conf", "--out", "m"); p.Type != "classifier" || len(p.Results[0].Labels) != 60 {
+		if p := resultOf(t, "", file, "--label", "store", "--config", "3.conf", "--out", "m"); p.Type != "classifier" || len(p.Results[0].Labels) != 60 {
 			t.Errorf("%s, with the codes as labels: %+v", file, p)
 		}
 	}
 	for file, config := range map[string]string{"amounts.jsonl": "3.conf", "strings.parquet": "2.conf"} {
-		p := outcomes(t, "", file, "--label", "y", "--config", config, "--out", "m")
+		p := resultOf(t, "", file, "--label", "y", "--config", config, "--out", "m")
 		expect(t, strings.Join(p.Warnings, "\n"), "read as numbers. If these are codes, add --text store")
 	}
 }

@@ -22,7 +22,7 @@ func TestLabelsThatLookLikeNumbers(t *testing.T) {
 	} {
 		labels := strings.Fields(test.labels)
 		folder(t, map[string]string{"t.csv": labeled(labels...)})
-		warnings := strings.Join(outcomes(t, "", strings.Fields("t.csv --label y "+test.args)...).Warnings, "\n")
+		warnings := strings.Join(resultOf(t, "", strings.Fields("t.csv --label y "+test.args)...).Warnings, "\n")
 		records, stderr := predicted(t, "", "t.jubatus", "t.csv")
 		if got := strings.Join(lastColumn(records, 2)[:len(labels)], " "); got != test.want || !strings.HasPrefix(stderr, "Right: 100") ||
 			!strings.Contains(warnings, test.warning) || (warnings == "") != (test.warning == "") {
@@ -40,7 +40,7 @@ func TestBooleanLabels(t *testing.T) {
 	folder(t, files)
 	for from := range files {
 		for to := range files {
-			p := outcomes(t, "", from, "--label", "y", "--linear", "--test", to, "--out", "m")
+			p := resultOf(t, "", from, "--label", "y", "--linear", "--test", to, "--out", "m")
 			if _, stderr := predicted(t, "", "m.jubatus", to); p.Results[0].Test.Accuracy != 1 || len(p.Warnings) > 0 || !strings.HasPrefix(stderr, "Right: 100") {
 				t.Errorf("%s, then %s: %+v\n%s", from, to, p, stderr)
 			}
@@ -58,7 +58,7 @@ func TestDecimalMarkOfAnotherFile(t *testing.T) {
 		{"point", "x;z\n1,125;a\n", "1.1250", "1,125 in the column \"x\" is read as 1.125"},
 		{"point", "x;z\n1.125;a\n", "1.1250", ""},
 	} {
-		outcomes(t, "", test.model+".csv", "--label", "y", "--linear")
+		resultOf(t, "", test.model+".csv", "--label", "y", "--linear")
 		got, stderr := predicted(t, test.file, test.model+".jubatus", "-")
 		want, _ := predicted(t, `{"x": `+test.same+"}\n", test.model+".jubatus", "-")
 		if !slices.Equal(lastColumn(got, 1), lastColumn(want, 1)) || !strings.Contains(stderr, test.warning) || strings.Contains(stderr, "--decimal") != (test.warning != "") {

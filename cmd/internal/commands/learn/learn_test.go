@@ -57,8 +57,8 @@ func folder(t *testing.T, files map[string]string) {
 	}
 }
 
-// outcomes runs the command and returns its result.
-func outcomes(t *testing.T, stdin string, args ...string) *published {
+// resultOf runs the command and returns its result.
+func resultOf(t *testing.T, stdin string, args ...string) *published {
 	t.Helper()
 	code, stdout, stderr := execute(stdin, append(args, "--format", "json")...)
 	if code != 0 {
@@ -126,7 +126,7 @@ func TestIris(t *testing.T) {
 		t.Errorf("%v, %v, iris.json is %s, and the model has %s", err, err2, text, config)
 	}
 
-	p := outcomes(t, "", "--label", "species", "iris.csv", "--test=30%") // replaces its own files
+	p := resultOf(t, "", "--label", "species", "iris.csv", "--test=30%") // replaces its own files
 	if r := p.Results[0]; !p.Shuffled || r.Test.Examples != 45 || r.Learned.Examples != 105 || r.Test.Accuracy < 0.9 || r.Learned.Accuracy < 0.8 {
 		t.Errorf("%+v", p)
 	}
@@ -140,23 +140,23 @@ func TestOverwrite(t *testing.T) {
 	if code != 1 || !strings.Contains(stderr, "iris.json exists and is not from an earlier run") {
 		t.Errorf("code %d, %s", code, stderr)
 	}
-	if p := outcomes(t, "", "iris.csv", "--label", "5", "--out", "x"); strings.Join(p.Files, " ") != "x.jubatus x.json x.svg" {
+	if p := resultOf(t, "", "iris.csv", "--label", "5", "--out", "x"); strings.Join(p.Files, " ") != "x.jubatus x.json x.svg" {
 		t.Errorf("files %q", p.Files)
 	}
-	if p := outcomes(t, "", "iris.csv", "--label", "5", "--force"); p.Files[1] != "iris.json" {
+	if p := resultOf(t, "", "iris.csv", "--label", "5", "--force"); p.Files[1] != "iris.json" {
 		t.Errorf("files %q", p.Files)
 	}
-	if p := outcomes(t, "", "data.json", "--label", "y"); p.Files[1] != "data-model.json" {
+	if p := resultOf(t, "", "data.json", "--label", "y"); p.Files[1] != "data-model.json" {
 		t.Errorf("files %q", p.Files)
 	}
-	if p := outcomes(t, text, "-", "--label", "5"); p.Files[1] != "model.json" {
+	if p := resultOf(t, text, "-", "--label", "5"); p.Files[1] != "model.json" {
 		t.Errorf("files %q", p.Files)
 	}
 	// A configuration can be used again after a change, but the input is not replaced.
 	if err := os.WriteFile("model.json", []byte(`{"method": "PA", "converter": "auto"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if p := outcomes(t, text, "-", "--label", "5", "--config", "./model.json"); p.Files[1] != "model.json" {
+	if p := resultOf(t, text, "-", "--label", "5", "--config", "./model.json"); p.Files[1] != "model.json" {
 		t.Errorf("files %q", p.Files)
 	}
 	code, _, stderr = execute("", "data.json", "--label", "y", "--out", "./data", "--force")
@@ -210,7 +210,7 @@ func TestMisuse(t *testing.T) {
 func TestCompare(t *testing.T) {
 	folder(t, map[string]string{"iris.csv": string(docs.Iris)})
 	for _, args := range [][]string{{"--label", "species"}, {"--label", "petal_width", "--test", "99.9%"}} {
-		p := outcomes(t, "", append(args, "--compare", "iris.csv")...)
+		p := resultOf(t, "", append(args, "--compare", "iris.csv")...)
 		if len(p.Results) < 12 {
 			t.Errorf("%q: %d methods", args, len(p.Results))
 		}
@@ -234,7 +234,7 @@ func TestServedAsLearned(t *testing.T) {
 		table += fmt.Sprintf("k%d;1.%03d,5;%s;%d;2024-05-01T%02d:00:00;%t\n", i, 16*i, []string{"True", "False"}[i%2], 10+i%3, i%24, i%4 == 0)
 	}
 	folder(t, map[string]string{"t.csv": table})
-	outcomes(t, "", "t.csv", "--label", "label", "--text", "shop")
+	resultOf(t, "", "t.csv", "--label", "label", "--text", "shop")
 	m, err := embedded.Open(embedded.Config{Type: "classifier", Model: "t.jubatus"})
 	if err != nil {
 		t.Fatal(err)

@@ -15,7 +15,7 @@ func TestCounterAsOnlyInput(t *testing.T) {
 		"beside.csv": repeat("id,x,unit,note,code,y", 300, func(i int) string { return fmt.Sprintf("%d,%d,kg,,c%d,%d", i, i, i, 2*i) }),
 	})
 	for _, name := range []string{"alone", "beside"} {
-		outcomes(t, "", name+".csv", "--label", "y")
+		resultOf(t, "", name+".csv", "--label", "y")
 		rows, _ := predicted(t, "", name+".jubatus", name+".csv")
 		for _, x := range []int{50, 250} {
 			row := rows[1+x]
@@ -45,7 +45,7 @@ func TestNoInput(t *testing.T) {
 			t.Errorf("%s: code %d, %s; want %s", args, code, stderr, want)
 		}
 	}
-	outcomes(t, "", "t.csv", "-l", "y", "--ignore", "n", "--number", "row")
+	resultOf(t, "", "t.csv", "-l", "y", "--ignore", "n", "--number", "row")
 }
 
 func TestCounterBesideOtherInputs(t *testing.T) {

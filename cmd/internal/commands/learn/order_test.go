@@ -23,7 +23,7 @@ func TestOrder(t *testing.T) {
 		"sorted.csv --config 3.conf":              "true  [a b]",
 		"sorted.csv --config 3.conf --keep_order": "false  [b]",
 	} {
-		p := outcomes(t, "", append(strings.Fields(options), "--label", "y", "--test", "20%")...)
+		p := resultOf(t, "", append(strings.Fields(options), "--label", "y", "--test", "20%")...)
 		var labels []string
 		for _, l := range p.Results[0].Labels {
 			labels = append(labels, l.Label)

@@ -143,12 +143,12 @@ func TestNameCoversNestedValues(t *testing.T) {
 		"changes.json --label after/y --config third.json":         "after/x",
 		"speeds.csv --label y --ignore km":                         "km/h",
 	} {
-		outcomes(t, "", append(strings.Fields(args), "--out", "m", "--force")...)
+		resultOf(t, "", append(strings.Fields(args), "--out", "m", "--force")...)
 		if got := kinds(t, "m.jubatus"); len(got) != 1 || got[want] == "" {
 			t.Errorf("%s: learned %v, want %s", args, got, want)
 		}
 	}
-	outcomes(t, "", "changes.json", "--label", "after/y", "--ignore", "before", "--out", "m", "--force")
+	resultOf(t, "", "changes.json", "--label", "after/y", "--ignore", "before", "--out", "m", "--force")
 	if text, _ := os.ReadFile("m.json"); !strings.Contains(string(text), `"before": "ignored"`) {
 		t.Errorf("later members of the object are not ignored:\n%s", text)
 	}

@@ -27,7 +27,7 @@ func TestPredictPassesRowsThrough(t *testing.T) {
 		"a.vw":      "1 'row7| x:1\n| x:2\n",
 		"a.parquet": columns.String(),
 	})
-	outcomes(t, "", "t.csv", "--label", "y")
+	resultOf(t, "", "t.csv", "--label", "y")
 	answer := regexp.MustCompile(`(?m)(,|,?"prediction":)[^,:\n]*$`)
 	for file, want := range map[string][2]string{
 		"a.jsonl": {

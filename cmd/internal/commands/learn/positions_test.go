@@ -13,7 +13,7 @@ func TestFromContinuesAtThePositions(t *testing.T) {
 	topic := kafkatest.Imitate(t).Topic(t, 2)
 	command := topic.URL + " --label y --ignore note --since 2h --out night"
 	topic.Write(t, `{"x": 1, "y": "a", "note": "first"}`, `{"x": 2, "y": "b"}`, `{"x": 1, "y": "a"}`)
-	outcomes(t, "", strings.Fields(command)...)
+	resultOf(t, "", strings.Fields(command)...)
 
 	for i, night := range []struct {
 		records []string

@@ -45,8 +45,8 @@ func TestStreamLearnsLikeSingleRows(t *testing.T) {
 	for _, test := range [][2]string{{second, "label"}, {second, "price"}, {third, "label"}, {third, "price"}} {
 		config, label := test[0], test[1]
 		folder(t, map[string]string{"a.csv": table, "stream.json": config, "rows.json": strings.Replace(config, "}", `, "evaluate": true}`, 1)})
-		streamed := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "a", "--config", "stream.json")
-		single := outcomes(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "b", "--config", "rows.json")
+		streamed := resultOf(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "a", "--config", "stream.json")
+		single := resultOf(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "b", "--config", "rows.json")
 		a, b := streamed.Results[0].Learned, single.Results[0].Learned
 		if streamed.Skipped != single.Skipped || a.Examples != b.Examples || math.Abs(a.Accuracy-b.Accuracy) > 0.01 || math.Abs(a.Rmse-b.Rmse) > b.Rmse/100 {
 			t.Errorf("%s: streamed %+v, single %+v", label, streamed, single)
@@ -61,7 +61,7 @@ func TestStreamLearnsLikeSingleRows(t *testing.T) {
 // predict has the accuracy of learn --test, and keeps its input as text.
 func TestPredictAsTested(t *testing.T) {
 	folder(t, map[string]string{"a.csv": orders(1, 600), "b.csv": orders(2, 300)})
-	p := outcomes(t, "", "a.csv", "--label", "label", "--missing", "-999", "--test", "b.csv")
+	p := resultOf(t, "", "a.csv", "--label", "label", "--missing", "-999", "--test", "b.csv")
 	if p.Skipped > 0 || len(p.Warnings) > 0 || p.Results[0].Test.Accuracy < 0.7 {
 		t.Fatalf("%+v", p)
 	}
@@ -85,7 +85,7 @@ func TestPredictAsTested(t *testing.T) {
 // The order and the case of names, a missing label and the format change no answer.
 func TestPredictForms(t *testing.T) {
 	folder(t, map[string]string{"iris.csv": string(docs.Iris)})
-	outcomes(t, "", "iris.csv", "--label", "species")
+	resultOf(t, "", "iris.csv", "--label", "species")
 	const names = "sepal_length,sepal_width,petal_length,petal_width"
 	want, _ := predicted(t, names+"\n6,2.9,4.9,1.6\n", "iris.jubatus", "-")
 	for text, warning := range map[string]string{
@@ -111,7 +111,7 @@ func TestPredictForms(t *testing.T) {
 
 func TestPredictMisuse(t *testing.T) {
 	folder(t, map[string]string{"iris.csv": string(docs.Iris), "a.csv": "a,b\n1,2\n", "short.csv": "1,2\n", "bad.csv": string(docs.Iris) + "1,2,3,4,5,6\n"})
-	outcomes(t, "", "iris.csv", "--label", "species")
+	resultOf(t, "", "iris.csv", "--label", "species")
 	for args, want := range map[string]string{
 		"iris.jubatus":                       "FILE is missing; for example",
 		"x.jubatus iris.csv":                 "there is no file x.jubatus",
@@ -137,7 +137,7 @@ func TestOmittedZeros(t *testing.T) {
 		return fmt.Sprintf("0 2:%.3f", r.NormFloat64())
 	})
 	folder(t, map[string]string{"a.svm": text})
-	if rmse := outcomes(t, "", "a.svm", "--test", "20%").Results[0].Test.Rmse; rmse > 1 {
+	if rmse := resultOf(t, "", "a.svm", "--test", "20%").Results[0].Test.Rmse; rmse > 1 {
 		t.Errorf("RMSE %v", rmse)
 	}
 	if records, _ := predicted(t, "0 2:0.5\n0 1:0 2:0.5\n", "a.jubatus", "-"); records[1][2] != records[2][2] || records[1][1] != "2:0.5" {
@@ -166,7 +166,7 @@ func TestWithoutLabels(t *testing.T) {
 	if code, stdout, stderr = execute("", "odd.csv", "--type", "anomaly"); code != 0 || !strings.Contains(stdout, "line  score\n  2002 ") {
 		t.Errorf("code %d\n%s%s", code, stdout, stderr)
 	}
-	outcomes(t, "", "t.csv", "--type", "anomaly")
+	resultOf(t, "", "t.csv", "--type", "anomaly")
 	records, _ = predicted(t, "a*,b/c,noise,alarm\n0,0,0,0\n0,0,0,5\n", "t.jubatus", "-")
 	var usual, odd float64
 	if fmt.Sscan(records[1][4]+" "+records[2][4], &usual, &odd); usual >= 3 || odd < 3 {
@@ -197,7 +197,7 @@ func TestWarnings(t *testing.T) {
 		"plain.csv --test labels.csv":  `labels.csv: 40 rows have labels that never occurred in training, so no answer can be right: "a.", "b."`,
 		"plain.csv --test columns.csv": `lacks columns that the model has learned: "x"|have no effect: "z"`,
 	} {
-		got, parts := outcomes(t, "", strings.Fields(args+" --label y")...).Warnings, strings.FieldsFunc(want, func(r rune) bool { return r == '|' })
+		got, parts := resultOf(t, "", strings.Fields(args+" --label y")...).Warnings, strings.FieldsFunc(want, func(r rune) bool { return r == '|' })
 		for i := range max(len(got), len(parts)) {
 			if len(got) != len(parts) || !strings.Contains(got[i], parts[i]) {
 				t.Errorf("%s: warnings %q, want %q", args, got, parts)
@@ -217,7 +217,7 @@ func TestPredictWarnsOfSkew(t *testing.T) {
 		})
 	}
 	folder(t, map[string]string{"a.csv": prices("%d")})
-	outcomes(t, "", "a.csv", "--label", "label")
+	resultOf(t, "", "a.csv", "--label", "label")
 
 	for _, c := range []struct {
 		rows, want string

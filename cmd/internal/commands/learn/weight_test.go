@@ -15,7 +15,7 @@ func TestWeight(t *testing.T) {
 	folder(t, map[string]string{"t.csv": table, "3.conf": third, "rows.conf": `{"edition": 3, "method": "adaptive", "converter": "auto"}`,
 		"own.conf": `{"edition": 3, "method": "adaptive", "columns": {"w": "weight"}}`})
 	for _, options := range []string{"--config 3.conf --weight w", "--config rows.conf --weight 2", "--config own.conf", "--config own.conf --weight W"} {
-		p := outcomes(t, "", append(strings.Fields(options), "t.csv", "--label", "y")...)
+		p := resultOf(t, "", append(strings.Fields(options), "t.csv", "--label", "y")...)
 		if p.Weightless != 200 || p.Skipped != 0 || p.Results[0].Learned.Examples != 800 {
 			t.Errorf("%s: %+v", options, p)
 		}

@@ -69,7 +69,7 @@ func TestZerosInEveryFormat(t *testing.T) {
 		for _, from := range []string{"a.svm", "a.csv"} {
 			var want []string
 			for _, file := range []string{"b.svm", "written.svm", "b.csv"} {
-				accuracy := outcomes(t, "", from, "--label", "label", "--linear", "--header", "yes", "--test", file).Results[0].Test.Accuracy
+				accuracy := resultOf(t, "", from, "--label", "label", "--linear", "--header", "yes", "--test", file).Results[0].Test.Accuracy
 				records, stderr := predicted(t, "", "a.jubatus", file)
 				if accuracy < 0.8 || !strings.Contains(stderr, "Right: "+score.Format("classifier", accuracy)) {
 					t.Errorf("%s, %s, %s: the test has %v, and predict\n%s", name, from, file, accuracy, stderr)
@@ -91,7 +91,7 @@ func TestZerosWithoutDeclarations(t *testing.T) {
 	omitted, written, table := sparseTable(2, 200, 21, rare)
 	folder(t, map[string]string{"a.svm": train, "b.svm": omitted, "written.svm": written, "b.csv": table, "other.svm": "1 100:1\n",
 		"own.json": `{"edition": 2, "method": "adaptive", "parameter": {"linear": true}, "columns": {}}`})
-	accuracy := outcomes(t, "", "a.svm", "--config", "own.json", "--test", "b.svm").Results[0].Test.Accuracy
+	accuracy := resultOf(t, "", "a.svm", "--config", "own.json", "--test", "b.svm").Results[0].Test.Accuracy
 	right := "Right: " + score.Format("classifier", accuracy)
 	for file, want := range map[string]string{"b.svm": right, "written.svm": right, "b.csv": right, "other.svm": "no feature"} {
 		if _, stderr := predicted(t, "", "a.jubatus", file, "--header", "yes", "--label", "label"); accuracy < 0.8 || !strings.Contains(stderr, want) {
@@ -109,7 +109,7 @@ func TestPredictWithFirstEdition(t *testing.T) {
 	folder(t, map[string]string{"a.svm": train, "b.svm": omitted, "a.csv": shops, "b.csv": shops,
 		"first.json": `{"method": "AROW", "parameter": {"regularization_weight": 1.0}, "converter": "auto"}`})
 	for ext, options := range map[string][]string{"svm": {"--ignore", "1"}, "csv": {"--label", "y", "--text", "shop"}} {
-		p := outcomes(t, "", append([]string{"a." + ext, "--config", "first.json", "--test", "b." + ext}, options...)...)
+		p := resultOf(t, "", append([]string{"a." + ext, "--config", "first.json", "--test", "b." + ext}, options...)...)
 		_, stderr := predicted(t, "", append([]string{"a.jubatus", "b." + ext}, options...)...)
 		warned := strings.Contains(fmt.Sprint(p.Warnings), "predict needs "+strings.Join(options[len(options)-2:], " "))
 		if accuracy := p.Results[0].Test.Accuracy; accuracy < 0.8 || !strings.Contains(stderr, "Right: "+score.Format("classifier", accuracy)) || !warned {
@@ -122,7 +122,7 @@ func TestSparseFeaturesHaveNoOrder(t *testing.T) {
 	train, _, table := sparseTable(1, 100, 6, func(int) float64 { return 0.5 })
 	_, rows, _ := strings.Cut(table, "\n")
 	folder(t, map[string]string{"a.svm": train, "b.csv": rows})
-	outcomes(t, "", "a.svm")
+	resultOf(t, "", "a.svm")
 	for _, args := range []string{"predict a.jubatus b.csv", "learn a.svm --test b.csv"} {
 		if code, _, stderr := executeAny("", strings.Fields(args)...); code != 1 || !strings.Contains(stderr, "the columns need names") {
 			t.Errorf("%s: code %d, %s", args, code, stderr)
@@ -137,7 +137,7 @@ func TestWrittenZerosOfColumnWithGaps(t *testing.T) {
 		return fmt.Sprintf("%s,%d,%d", values[i%5], 1+i*i%7, map[bool]int{true: 1}[i%5 == 1])
 	})
 	folder(t, map[string]string{"a.csv": table, "b.vw": "1 | a:0 b:2\n0 | a:5 b:2\n"})
-	p := outcomes(t, "", "a.csv", "--label", "label", "--test", "b.vw")
+	p := resultOf(t, "", "a.csv", "--label", "label", "--test", "b.vw")
 	if _, stderr := predicted(t, "", "a.jubatus", "b.vw"); p.Results[0].Test.Accuracy != 1 || !strings.Contains(stderr, "Right: 100") {
 		t.Errorf("%+v\n%s", p, stderr)
 	}
@@ -152,7 +152,7 @@ func TestZerosOfManyFeatures(t *testing.T) {
 	var accuracies []float64
 	var answers [][]string
 	for _, file := range []string{"b.svm", "b.csv"} {
-		accuracies = append(accuracies, outcomes(t, "", "a.svm", "--linear", "--header", "yes", "--test", file).Results[0].Test.Accuracy)
+		accuracies = append(accuracies, resultOf(t, "", "a.svm", "--linear", "--header", "yes", "--test", file).Results[0].Test.Accuracy)
 		records, stderr := predicted(t, "", "a.jubatus", file, "--header", "yes")
 		if answers = append(answers, lastColumn(records, 1)); strings.Contains(stderr, "never as 0") {
 			t.Errorf("%s: %s", file, stderr)
@@ -177,7 +177,7 @@ func TestFeatureWithoutValue(t *testing.T) {
 	answers := map[string][]string{}
 	for _, model := range []string{"bare", "valued", "late"} {
 		for _, file := range []string{"b.vw", "c.vw", "d.vw"} {
-			accuracy := outcomes(t, "", model+".vw", "--test", file).Results[0].Test.Accuracy
+			accuracy := resultOf(t, "", model+".vw", "--test", file).Results[0].Test.Accuracy
 			records, _ := predicted(t, "", model+".jubatus", file)
 			if answers[model] == nil {
 				answers[model] = lastColumn(records, 1)
@@ -197,13 +197,13 @@ func TestListsOfLabels(t *testing.T) {
 		return repeat("", 40, func(i int) string { return fmt.Sprintf(format, i%3, i%2) })
 	}
 	folder(t, map[string]string{"a.svm": rows("1,%d 1:%d"), "a.vw": rows("1,%d | x:%d"), "costs.vw": rows("%d:0.5 | x:%d"), "b.svm": rows("%d 1:%d")})
-	outcomes(t, "", "b.svm")
+	resultOf(t, "", "b.svm")
 	for _, args := range []string{"learn a.svm", "learn a.vw", "learn costs.vw", "learn a.svm --type classifier", "learn b.svm --test a.svm", "predict b.jubatus a.svm"} {
 		if code, _, stderr := executeAny("", strings.Fields(args)...); code != 1 || !strings.Contains(stderr, "is a list or has costs") {
 			t.Errorf("%s: code %d, %s", args, code, stderr)
 		}
 	}
-	outcomes(t, "", "a.svm", "--text", "label")
+	resultOf(t, "", "a.svm", "--text", "label")
 	if records, _ := predicted(t, "", "a.jubatus", "a.svm"); !strings.HasPrefix(lastColumn(records, 2)[0], "1,") {
 		t.Errorf("with --text, the answers are %v", records)
 	}

@@ -39,7 +39,7 @@ func TestZoneIsDeclared(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			folder(t, map[string]string{"a.csv": test.file})
-			p := outcomes(t, "", strings.Fields("a.csv --label open --linear "+test.options)...)
+			p := resultOf(t, "", strings.Fields("a.csv --label open --linear "+test.options)...)
 			config, err := os.ReadFile("a.json")
 			if err != nil {
 				t.Fatal(err)
@@ -64,7 +64,7 @@ func TestSameInstantsGetSameAnswers(t *testing.T) {
 		"second.json": `{"edition": 2, "method": "adaptive"}`,
 	})
 	for _, options := range []string{"--linear", "--config second.json", "--from local.jubatus"} {
-		outcomes(t, "", strings.Fields("local.csv --label open "+options)...)
+		resultOf(t, "", strings.Fields("local.csv --label open "+options)...)
 		want, _ := predicted(t, "", "local.jubatus", "local.csv")
 		for _, file := range []string{"others.csv", "naive.csv"} {
 			got, _ := predicted(t, "", "local.jubatus", file)

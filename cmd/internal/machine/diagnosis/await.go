@@ -63,7 +63,7 @@ func (w Waiter) Until(ctx context.Context, subject string, look func(thorough bo
 	return fmt.Errorf("%s: %s. %w", subject, state, ErrContinues)
 }
 
-// Load waits until the source that a model had is loaded, and returns the number of its servers and the outcome.
+// Load waits until the source that a model had is loaded, and returns the number of its servers and the source as it is recorded then.
 func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers int, loaded wanted.Source, err error) {
 	obstacle := "" // Only the agents know why a server does not start, and only a thorough look asks them.
 	warned := false

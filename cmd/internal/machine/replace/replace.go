@@ -153,7 +153,7 @@ func (c Client) setSource(ctx context.Context, r *wanted.Record, t Target) error
 	return nil
 }
 
-// Result is the outcome of a replacement.
+// Result is what a replacement has done.
 type Result struct {
 	Servers int
 	Undo    versions.Undo // of which only the number is known

@@ -23,10 +23,10 @@ type Report struct {
 	Columns []examples.Column `json:"columns"`
 	Sampled int               `json:"sampled,omitempty"` // the rows that Columns describe, if they are a sample
 	examples.Order
-	Skipped    int       `json:"skipped"`              // rows without a label
-	Weightless int       `json:"weightless,omitempty"` // rows with the weight 0
-	Results    []outcome `json:"results"`              // one, or one for each method, the best first
-	Files      []string  `json:"files"`
+	Skipped    int            `json:"skipped"`              // rows without a label
+	Weightless int            `json:"weightless,omitempty"` // rows with the weight 0
+	Results    []methodResult `json:"results"`              // one, or one for each method, the best first
+	Files      []string       `json:"files"`
 
 	Warnings    []string   `json:"warnings,omitempty"`
 	Interrupted bool       `json:"interrupted,omitempty"`
@@ -38,8 +38,8 @@ type Report struct {
 	out, diag io.Writer // for the result as text, and for warnings
 }
 
-// outcome is the result of a method.
-type outcome struct {
+// methodResult is the result of a method.
+type methodResult struct {
 	Method   string        `json:"method,omitempty"`
 	Seconds  float64       `json:"seconds"`
 	Learned  score.Result  `json:"learned"` // every row before it was learned
@@ -51,9 +51,9 @@ type outcome struct {
 	Labels []score.LabelResult `json:"labels,omitempty"` // in the test, if there is one
 }
 
-// outcomeOf returns the result of a trial with labels.
-func outcomeOf(t *training.Trial) outcome {
-	o := outcome{Method: t.Method, Seconds: t.Seconds, Labels: t.Score().ByLabel()}
+// resultOf returns the result of a trial with labels.
+func resultOf(t *training.Trial) methodResult {
+	o := methodResult{Method: t.Method, Seconds: t.Seconds, Labels: t.Score().ByLabel()}
 	o.Learned, o.Baseline = t.Learned.Results()
 	if t.Tested != nil {
 		test, base := t.Tested.Results()
@@ -176,7 +176,7 @@ func (p *Report) Conclude(trials []*training.Trial) {
 // evaluate shows how good a model with labels is, or those of all methods.
 func (p *Report) evaluate(w io.Writer, trials []*training.Trial) {
 	for _, t := range trials {
-		p.Results = append(p.Results, outcomeOf(t))
+		p.Results = append(p.Results, resultOf(t))
 		p.Skipped, p.Weightless = max(p.Skipped, t.Skipped), max(p.Weightless, t.Weightless)
 	}
 	best, r := trials[0], p.trainer

@@ -96,7 +96,7 @@ func (p *progress) merge(other progress) {
 
 // Learn records an event, after which the user has the items in a row. It first tries to predict a sample of the
 // events. For these it returns how well that went, and for the others nil.
-func (t *Timeline) Learn(e Event, row Row) (outcome *Outcome) {
+func (t *Timeline) Learn(e Event, row Row) (quality *Quality) {
 	p := t.find(e.User).progress
 	p.withdrawn = uint32(e.Withdrawn)
 	if p.contains(e) {
@@ -106,7 +106,7 @@ func (t *Timeline) Learn(e Event, row Row) (outcome *Outcome) {
 
 	t.observeSorting(e)
 	if !t.sorting.suspected() && t.samples() {
-		outcome = t.rehearse(e)
+		quality = t.rehearse(e)
 	}
 	if t.sorting.certain() {
 		t.sorting.rows++
@@ -129,7 +129,7 @@ func (t *Timeline) Learn(e Event, row Row) (outcome *Outcome) {
 		}
 		return stamp{t.now, min(old.count, math.MaxUint32-1) + 1}
 	})
-	return outcome
+	return quality
 }
 
 // Follow gives a user the items in a row that has changed without an event, such as a copy from another owner. New items

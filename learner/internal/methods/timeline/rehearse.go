@@ -6,8 +6,8 @@ import (
 	"slices"
 )
 
-// Outcome has the nDCG@10 of two rankings for the items of an event, which were made before it was learned.
-type Outcome struct {
+// Quality has the nDCG@10 of two rankings for the items of an event, which were made before it was learned.
+type Quality struct {
 	Model   float64
 	Popular float64 // of the items that most users took in the latest events
 }
@@ -34,7 +34,7 @@ func (t *Timeline) samples() bool {
 }
 
 // rehearse predicts an event, and teaches its items to the blends. It returns nil if none of them could be recommended.
-func (t *Timeline) rehearse(e Event) *Outcome {
+func (t *Timeline) rehearse(e Event) *Quality {
 	own := t.find(e.User).entries
 	wanted := t.wanted(e, own)
 	if len(wanted) == 0 {
@@ -42,7 +42,7 @@ func (t *Timeline) rehearse(e Event) *Outcome {
 	}
 	t.trials++
 	if len(t.gains(wanted)) == 0 {
-		return &Outcome{} // no ranking has items that are new
+		return &Quality{} // no ranking has items that are new
 	}
 
 	self, known := t.users.numbers[e.User]
@@ -54,13 +54,13 @@ func (t *Timeline) rehearse(e Event) *Outcome {
 	s.score()
 
 	recent := func(c *choice) float64 { return float64(s.candidates.find(c.item).recent) }
-	outcome := &Outcome{s.ndcg(utilityOf, wanted), s.ndcg(recent, wanted)}
+	quality := &Quality{s.ndcg(utilityOf, wanted), s.ndcg(recent, wanted)}
 	s.teach(wanted)
 	firstBasket := len(own) == 0 && len(wanted) > 1
 	if firstBasket && s.timely {
 		t.rehearseBasket(wanted)
 	}
-	return outcome
+	return quality
 }
 
 // wanted returns the items of an event that would have been good recommendations.
