@@ -63,13 +63,13 @@ type crashing struct {
 	crash   func()
 }
 
-func (c *crashing) Choose(trials []visittest.Trial) {
+func (c *crashing) Choose(pulls []visittest.Pull) {
 	<-c.pace
 	c.batches--
 	if c.batches == 0 {
 		c.crash()
 	}
-	c.Served.Choose(trials)
+	c.Served.Choose(pulls)
 }
 
 // Click rates change while 2,000 visitors come each second. One of three servers is killed and restarted.

@@ -64,16 +64,16 @@ func startWabbit(t *testing.T, python string) *wabbit {
 	return &wabbit{t: t, requests: json.NewEncoder(in), answers: json.NewDecoder(out)}
 }
 
-func (w *wabbit) request(do string, trials []visittest.Trial) {
-	if err := w.requests.Encode(map[string]any{"do": do, "arms": w.arms, "trials": trials}); err != nil {
+func (w *wabbit) request(do string, pulls []visittest.Pull) {
+	if err := w.requests.Encode(map[string]any{"do": do, "arms": w.arms, "trials": pulls}); err != nil {
 		w.t.Fatal(err)
 	}
-	if err := w.answers.Decode(&trials); err != nil {
+	if err := w.answers.Decode(&pulls); err != nil {
 		w.t.Fatal(err)
 	}
 }
 
-func (w *wabbit) SetArms(arms []int)              { w.arms = arms }
-func (w *wabbit) Train(trials []visittest.Trial)  { w.request("learn", trials) }
-func (w *wabbit) Choose(trials []visittest.Trial) { w.request("choose", trials) }
-func (w *wabbit) Reward(trials []visittest.Trial) { w.request("learn", trials) }
+func (w *wabbit) SetArms(arms []int)            { w.arms = arms }
+func (w *wabbit) Train(pulls []visittest.Pull)  { w.request("learn", pulls) }
+func (w *wabbit) Choose(pulls []visittest.Pull) { w.request("choose", pulls) }
+func (w *wabbit) Reward(pulls []visittest.Pull) { w.request("learn", pulls) }

@@ -120,10 +120,10 @@ func (a *adaptive) registerReward(c *engine.Call, s *scratch) error {
 		return errUnknownArm(name)
 	case a.assumeUnrewarded:
 		a.Model.players.learn(player, arm, sums{0, reward, reward * reward}, &s.workspace)
-		a.quality.Credit(prequential.Trial{Reward: reward})
+		a.quality.Credit(prequential.Pull{Reward: reward})
 	default:
 		a.Model.players.learn(player, arm, sums{1, reward, reward * reward}, &s.workspace)
-		a.quality.Add(prequential.Trial{Reward: reward})
+		a.quality.Add(prequential.Pull{Reward: reward})
 	}
 	c.Out = mpack.AppendBool(c.Out, true)
 	return nil

@@ -229,12 +229,12 @@ func TestMixIsDamped(t *testing.T) {
 		}
 	}
 	expected := func() float64 {
-		a, s := c.Engines[0].(*adaptive), &scratch{trial: fv.NewTrial()}
-		if err := a.convert(goldentest.Append(nil, context), s.trial, s); err != nil {
+		a, s := c.Engines[0].(*adaptive), &scratch{probe: fv.NewTrial()}
+		if err := a.convert(goldentest.Append(nil, context), s.probe, s); err != nil {
 			t.Fatal(err)
 		}
 		byArm := zeros[estimate](nil, a.Model.arms)
-		a.Model.contexts.estimate(s.trial, byArm, &s.workspace)
+		a.Model.contexts.estimate(s.probe, byArm, &s.workspace)
 		return byArm[a.Model.arms.order[0]].gain
 	}
 	before := expected()

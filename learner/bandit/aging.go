@@ -3,7 +3,7 @@ package bandit
 import "math"
 
 // aging says how evidence loses weight with each step. The option memory sets a retention, and makes each
-// trial one step. Without it, there is a drift, and stepsOf gives the steps of a trial.
+// pull one step. Without it, there is a drift, and stepsOf gives the steps of a pull.
 type aging struct {
 	retention float64 // the factor by which all sums shrink
 	// drift is added to the variance of each estimate, as a Kalman filter does for a random walk.
@@ -11,7 +11,7 @@ type aging struct {
 	drift float64
 }
 
-// With these constants, an arm that is always chosen has a memory of 3,000 to 10,000 trials.
+// With these constants, an arm that is always chosen has a memory of 3,000 to 10,000 pulls.
 const (
 	defaultDrift = 1e-8
 	maxSteps     = 10
@@ -25,8 +25,8 @@ func agingOfEstimates(retention float64) aging {
 	return aging{retention: 1, drift: defaultDrift}
 }
 
-// stepsOf returns by how many steps a trial ages earlier evidence, given the sums of all rewards.
-// Rare rewards need more trials to rank the arms, so their evidence lasts longer.
+// stepsOf returns by how many steps a pull ages earlier evidence, given the sums of all rewards.
+// Rare rewards need more pulls to rank the arms, so their evidence lasts longer.
 func (a aging) stepsOf(all sums) uint64 {
 	const frequent = 0.05
 	if a.drift == 0 || all.n == 0 || all.squares == 0 {
@@ -36,7 +36,7 @@ func (a aging) stepsOf(all sums) uint64 {
 	return uint64(max(math.Round(maxSteps*min(rate/frequent, 1)), 1))
 }
 
-// horizon returns the number of trials after which exploration must stop decreasing. Otherwise, an
+// horizon returns the number of pulls after which exploration must stop decreasing. Otherwise, an
 // old model would not notice that an arm has improved. It is a share of each arm's longest memory.
 func (a aging) horizon(all sums, arms int) float64 {
 	const share = 0.4
@@ -62,7 +62,7 @@ func (d decay) none() bool { return d.retained == 1 && d.drifted == 0 }
 
 // of returns the aged sums of an arm, given the n of its later ones.
 func (d decay) of(earlier sums, later float64) sums {
-	// Had both parts been one, the later trials would have sped up the aging.
+	// Had both parts been one, the later pulls would have sped up the aging.
 	// The exact effect depends on their order, which is not stored.
 	factor := d.retained / ((1 + d.drifted*earlier.n) * (1 + d.drifted*later))
 	return sums{factor * earlier.n, factor * earlier.sum, factor * earlier.squares}

@@ -3,14 +3,14 @@ package bandit
 // audience has the evidence of each player.
 //
 // Clients read a player's exact counts, so these cannot drift. Instead, a second row has the part of the
-// sums that choices no longer rely on. Only players with many trials have one.
+// sums that choices no longer rely on. Only players with many pulls have one.
 type audience struct {
 	ledger
 	// forgotten shares its table with the rewards of contexts, whose other rows releases before 1.6.0 mix and save but do not read.
 	forgotten ledger
 }
 
-// forgetEvery is the number of a player's trials after which its evidence ages.
+// forgetEvery is the number of a player's pulls after which its evidence ages.
 const forgetEvery = 500
 
 func forgottenID(player []byte, w *workspace) []byte {
@@ -35,7 +35,7 @@ func (p audience) remembered(player []byte, w *workspace) []sums {
 	return w.byArm
 }
 
-// isPart reports whether no arm has forgotten more trials than it has. It is false if
+// isPart reports whether no arm has forgotten more pulls than it has. It is false if
 // an earlier release has reset the player, or if the option memory was set for a while.
 func isPart(forgotten, all []sums) bool {
 	for arm, s := range forgotten {
@@ -46,7 +46,7 @@ func isPart(forgotten, all []sums) bool {
 	return true
 }
 
-// learn adds the sums of a trial, or only the reward of an earlier one.
+// learn adds the sums of a pull, or only the reward of an earlier one.
 func (p audience) learn(player []byte, arm uint32, added sums, w *workspace) {
 	p.record(player, arm, added, uint64(added.n))
 	drifts := added.n > 0 && p.retention == 1
@@ -55,7 +55,7 @@ func (p audience) learn(player []byte, arm uint32, added sums, w *workspace) {
 	}
 }
 
-// forget ages the evidence of a player by forgetEvery trials.
+// forget ages the evidence of a player by forgetEvery pulls.
 func (p audience) forget(player []byte, w *workspace) {
 	id := forgottenID(player, w)
 	if !isPart(p.forgotten.load(nil, id), p.load(nil, player)) {

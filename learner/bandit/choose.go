@@ -18,7 +18,7 @@ import (
 // scratch is the memory of a call, which later calls reuse.
 type scratch struct {
 	datum         datum.Datum
-	vector, trial *fv.Vector
+	vector, probe *fv.Vector
 	encoded       []byte
 	workspace     workspace
 
@@ -30,7 +30,7 @@ type scratch struct {
 
 func withScratch(handle func(c *engine.Call, s *scratch) error) engine.Handler {
 	const large = 1 << 18 // bytes of arguments, after which the memory is not kept
-	pool := sync.Pool{New: func() any { return &scratch{vector: &fv.Vector{}, trial: fv.NewTrial()} }}
+	pool := sync.Pool{New: func() any { return &scratch{vector: &fv.Vector{}, probe: fv.NewTrial()} }}
 	return func(c *engine.Call) error {
 		s, size := pool.Get().(*scratch), c.Args.Len()
 		err := handle(c, s)
@@ -66,7 +66,7 @@ func (o feedback) append(b []byte) []byte {
 	return append(mpack.AppendFloat64(mpack.AppendRaw(mpack.AppendArrayHeader(b, 3), o.arm), o.reward), o.context...)
 }
 
-// convert sets v to the features of an encoded context. The converter learns from it unless v is s.trial.
+// convert sets v to the features of an encoded context. The converter learns from it unless v is s.probe.
 func (a *adaptive) convert(context []byte, v *fv.Vector, s *scratch) error {
 	r := mpack.NewReader(context)
 	if err := s.datum.Decode(&r); err != nil {
@@ -83,9 +83,9 @@ func (a *adaptive) choose(available func(dst []uint32, args *mpack.Reader, a *ar
 			return err
 		}
 		a.learnZeros(c, s)
-		// A trial refuses the contexts that could not be learned later.
-		s.trial.Call = c
-		if err := a.convert(context, s.trial, s); err != nil {
+		// A probe refuses the contexts that could not be learned later.
+		s.probe.Call = c
+		if err := a.convert(context, s.probe, s); err != nil {
 			return err
 		}
 		c.RLock()
@@ -127,7 +127,7 @@ func readAvailable(dst []uint32, args *mpack.Reader, a *arms) ([]uint32, error) 
 	return dst, d.Err()
 }
 
-// appendChoice chooses one of s.available for a context with the features s.trial.
+// appendChoice chooses one of s.available for a context with the features s.probe.
 func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 	m := a.Model
 	s.byArm = m.contexts.rewards.load(s.byArm, rewardsID)
@@ -135,10 +135,10 @@ func (a *adaptive) appendChoice(out, context []byte, s *scratch) []byte {
 	s.sums = valuesOf(s.sums[:0], s.available, s.byArm)
 
 	s.expected = zeros(s.expected, m.arms)
-	m.contexts.estimate(s.trial, s.expected, &s.workspace)
+	m.contexts.estimate(s.probe, s.expected, &s.workspace)
 	s.estimates, s.zeros = valuesOf(s.estimates[:0], s.available, s.expected), a.choices.unlearnedZeros(s.zeros[:0], m.arms, s.available)
-	trials := min(all.n, m.contexts.features.horizon(all, len(s.available)))
-	s.probabilities = probabilities(s.probabilities[:0], all, trials, s.estimates, s.sums, s.zeros)
+	pulls := min(all.n, m.contexts.features.horizon(all, len(s.available)))
+	s.probabilities = probabilities(s.probabilities[:0], all, pulls, s.estimates, s.sums, s.zeros)
 
 	id, place := a.choices.draw(offer{s.estimates, s.probabilities, all}, m.arms, s.available, context)
 	out = mpack.AppendRaw(mpack.AppendArrayHeader(out, 3), id)
@@ -176,7 +176,7 @@ func (a *adaptive) learnZeros(c *engine.Call, s *scratch) {
 func (a *adaptive) conclude(c *engine.Call, o feedback, s *scratch) (learned bool, err error) {
 	v := s.vector
 	if o.presumed {
-		v = s.trial // the converter has learned the context
+		v = s.probe // the converter has learned the context
 		if o.arm, err = c.Bytes(func() ([]byte, error) { return o.arm, nil }); err == nil {
 			o.context, err = c.Bytes(func() ([]byte, error) { return o.context, nil })
 		}
@@ -199,7 +199,7 @@ func (a *adaptive) learn(c *engine.Call, o feedback, v *fv.Vector, s *scratch) b
 	c.Lock()
 	defer c.Unlock()
 	arm, place := a.Model.arms.find(o.arm)
-	evaluated := prequential.Trial{Reward: o.reward, Origin: o.origin, Random: o.random}
+	evaluated := prequential.Pull{Reward: o.reward, Origin: o.origin, Random: o.random}
 	if c.Repeated() {
 		evaluated.Origin = prequential.Replayed
 	}
@@ -256,6 +256,6 @@ func (a *adaptive) check(c *engine.Call, r *mpack.Reader, s *scratch) error {
 	if place < 0 {
 		return errUnknownArm(o.arm)
 	}
-	s.trial.Call = c
-	return a.convert(o.context, s.trial, s)
+	s.probe.Call = c
+	return a.convert(o.context, s.probe, s)
 }

@@ -22,8 +22,8 @@ type contexts struct {
 var (
 	rewardsID = []byte("all")
 	biasID    = []byte("bias") // the feature that is 1 in every context; the converter makes none with this name
-	// centersID is no feature. Its sums weight each trial as those of the bias do, but add up the mean rewards
-	// on which the trials were centered.
+	// centersID is no feature. Its sums weight each pull as those of the bias do, but add up the mean rewards
+	// on which the pulls were centered.
 	centersID = []byte("centers")
 )
 
@@ -70,7 +70,7 @@ func featuresOf(v *fv.Vector) func(yield func(id []byte, x float64) bool) {
 func (c contexts) sumsOf(id []byte, mean float64, w *workspace) []sums {
 	w.byArm = c.features.load(w.byArm, id)
 	if bytes.Equal(id, biasID) {
-		// Each trial was centered on the mean of its time. Without a correction, arms that
+		// Each pull was centered on the mean of its time. Without a correction, arms that
 		// ran in different periods would be measured against different means.
 		w.second = c.features.load(w.second, centersID)
 		for arm, centers := range w.second {
@@ -101,16 +101,16 @@ func (c contexts) total(w *workspace) sums {
 }
 
 // learn learns the reward of an arm in a context. If it corrects a reward of 0 that was learned for the
-// same choice, it is no further trial.
+// same choice, it is no further pull.
 func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool, w *workspace) {
 	earlier := c.total(w)
 	reward = truncate(reward, earlier)
-	trials := uint64(1)
+	pulls := uint64(1)
 	if corrects {
-		trials = 0
+		pulls = 0
 	}
-	steps := trials * c.features.stepsOf(earlier)
-	c.rewards.record(rewardsID, arm, sums{float64(trials), reward, reward * reward}, trials)
+	steps := pulls * c.features.stepsOf(earlier)
+	c.rewards.record(rewardsID, arm, sums{float64(pulls), reward, reward * reward}, pulls)
 	mean, _ := c.total(w).spread()
 
 	share := sharing(c.rewards.steps(rewardsID))
@@ -122,21 +122,21 @@ func (c contexts) learn(v *fv.Vector, arm uint32, reward float64, corrects bool,
 		w.own = append(w.own, posterior(all[arm], share*common.mean, armPrecision))
 	}
 
-	t := trial{context: v, reward: reward, mean: mean, corrects: corrects}
+	t := pull{context: v, reward: reward, mean: mean, corrects: corrects}
 	c.regress(t, arm, w.own, steps)
 	c.regress(t, sharedArm, w.shared, 0) // the rows have just aged
 }
 
-// trial is what a regression learns.
-type trial struct {
+// pull is what a regression learns.
+type pull struct {
 	context  *fv.Vector
 	reward   float64
 	mean     float64 // of all rewards
 	corrects bool    // as in learn
 }
 
-// regress adds a trial to the regression of an arm, given its present weights for the context's features.
-func (c contexts) regress(t trial, arm uint32, weights []weight, steps uint64) {
+// regress adds a pull to the regression of an arm, given its present weights for the context's features.
+func (c contexts) regress(t pull, arm uint32, weights []weight, steps uint64) {
 	var e estimate
 	i := 0
 	for _, x := range featuresOf(t.context) {
@@ -165,7 +165,7 @@ func (c contexts) regress(t trial, arm uint32, weights []weight, steps uint64) {
 // wrong one then does little harm. Rewards of 0 or 1 stay as they are, however rare the ones are.
 // So does any 0, because the correction of a presumed one adds the whole reward.
 func truncate(reward float64, all sums) float64 {
-	const enough = 100 // trials
+	const enough = 100 // pulls
 	mean, deviation := all.spread()
 	if reward == 0 || all.n < enough || deviation <= 1e-6*math.Abs(mean) || all.sum == 0 && all.squares == 0 {
 		return reward

@@ -11,7 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// sums are what the method adaptive knows about an arm. For a player, they are the number of trials
+// sums are what the method adaptive knows about an arm. For a player, they are the number of pulls
 // and the sums of the rewards and of their squares. For a feature, they are the precision of its
 // weight, without that of the prior, and the weight times the whole precision. In both cases,
 // the sums of several nodes add up.
@@ -57,8 +57,8 @@ func (e *evidence) add(arm uint32, s sums) {
 	e.arms[i].sums = e.arms[i].plus(1, s)
 }
 
-// trials returns the n of an arm.
-func (e *evidence) trials(arm uint32) float64 {
+// pulls returns the n of an arm.
+func (e *evidence) pulls(arm uint32) float64 {
 	if i, ok := e.find(arm); ok {
 		return e.arms[i].n
 	}
@@ -75,11 +75,11 @@ func (e *evidence) age(later *evidence, aging aging) {
 
 	for i := range e.arms {
 		a := &e.arms[i]
-		laterTrials := 0.0
-		if len(later.arms) > 0 { // which spares each trial a search for each arm
-			laterTrials = later.trials(a.arm)
+		laterPulls := 0.0
+		if len(later.arms) > 0 { // which spares each pull a search for each arm
+			laterPulls = later.pulls(a.arm)
 		}
-		a.sums = d.of(a.sums, laterTrials)
+		a.sums = d.of(a.sums, laterPulls)
 	}
 }
 
@@ -115,7 +115,7 @@ func (l ledger) load(memory []sums, id []byte) []sums {
 	for i := range parts {
 		if d := l.decayBy(parts[i].steps); !empty && !d.none() {
 			for arm, s := range byArm {
-				byArm[arm] = d.of(s, parts[i].trials(uint32(arm)))
+				byArm[arm] = d.of(s, parts[i].pulls(uint32(arm)))
 			}
 		}
 		for _, a := range parts[i].arms {

@@ -17,9 +17,9 @@ func total(arms []sums) (all sums) {
 }
 
 // sampleBest is Thompson sampling for any rewards: it draws each arm's mean from a normal distribution,
-// whose prior is one trial with the mean and the variance of all arms, and returns the best.
+// whose prior is one pull with the mean and the variance of all arms, and returns the best.
 func sampleBest(arms []sums, r *mt19937.Source) int {
-	const enough = 8 // trials to estimate the variance
+	const enough = 8 // pulls to estimate the variance
 	all := total(arms)
 	mean, deviation := all.spread()
 	if all.n < enough || deviation == 0 {
@@ -45,12 +45,12 @@ const (
 )
 
 // probabilities appends the probability of choosing each arm, by SquareCB (Foster and Rakhlin, "Beyond
-// UCB", ICML 2020): it falls with the gap to the best arm and with the number of trials.
+// UCB", ICML 2020): it falls with the gap to the best arm and with the number of pulls.
 //
 // all has the sums of all arms, and the lists describe the available ones. If only rewards other than 0 are
 // reported, these arrive before the zeros, and the arms that were chosen lately would seem better than they
 // are. The zeros that are not learned yet therefore lower a positive estimate.
-func probabilities(dst []float64, all sums, trials float64, estimates []estimate, learned []sums, zeros []float64) []float64 {
+func probabilities(dst []float64, all sums, pulls float64, estimates []estimate, learned []sums, zeros []float64) []float64 {
 	mean, deviation := all.spread()
 	arms := float64(len(estimates))
 	for i, e := range estimates {
@@ -62,7 +62,7 @@ func probabilities(dst []float64, all sums, trials float64, estimates []estimate
 	}
 	top, sharpness := slices.Max(dst), 0.0
 	if deviation > 0 {
-		sharpness = greed * math.Sqrt(arms*trials) / deviation
+		sharpness = greed * math.Sqrt(arms*pulls) / deviation
 	}
 	// The arms that tie for the best share what the others leave.
 	rest, best := 1.0, 0.0

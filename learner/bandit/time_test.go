@@ -23,12 +23,12 @@ func (n node) log(arm, likes string, clicks int, base float64) {
 // expected returns the reward that the model expects of an arm.
 func (n node) expected(arm, likes string) float64 {
 	a := n.Engine.(*adaptive)
-	s := &scratch{trial: fv.NewTrial()}
-	if err := a.convert(goldentest.Append(nil, visitor(likes)), s.trial, s); err != nil {
+	s := &scratch{probe: fv.NewTrial()}
+	if err := a.convert(goldentest.Append(nil, visitor(likes)), s.probe, s); err != nil {
 		n.t.Fatal(err)
 	}
 	byArm := zeros[estimate](nil, a.Model.arms)
-	a.Model.contexts.estimate(s.trial, byArm, &s.workspace)
+	a.Model.contexts.estimate(s.probe, byArm, &s.workspace)
 	number, _ := a.Model.arms.find([]byte(arm))
 	mean, _ := a.Model.contexts.total(&s.workspace).spread()
 	return mean + byArm[number].gain

@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 )
 
-// DropUnusable removes a player's trials of an arm from a loaded model if the sum of their
+// DropUnusable removes a player's pulls of an arm from a loaded model if the sum of their
 // rewards is not finite or too large, and describes them.
 func (b *Bandit) DropUnusable() (dropped []string) {
 	for _, player := range b.players.IDs() {

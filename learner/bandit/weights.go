@@ -1,6 +1,6 @@
 package bandit
 
-// sharedArm is the number of an arm that is never registered. Its regression learns the trials of all arms, and its
+// sharedArm is the number of an arm that is never registered. Its regression learns the pulls of all arms, and its
 // weights are the prior means of theirs. So an untried arm is expected to earn what a context usually brings.
 const sharedArm = 0
 
@@ -17,11 +17,11 @@ const (
 	armPrecision    = 1 / 0.03 // of an arm's weight around the shared one
 )
 
-// sharing returns how much the shared weights count after some trials. In a young model, they would
+// sharing returns how much the shared weights count after some pulls. In a young model, they would
 // credit all arms with the first successes of one, and so delay the decision between them.
-func sharing(trials uint64) float64 {
+func sharing(pulls uint64) float64 {
 	const mature = 10_000
-	return min(float64(trials)/mature, 1)
+	return min(float64(pulls)/mature, 1)
 }
 
 // weight is the distribution of a feature's weight for an arm. The variance is in units of that of the rewards.

@@ -107,7 +107,7 @@ func (r *Rewards) Clear() { (*prequential.Rewards)(r).Clear() }
 // Add records the reward of a choice. Rewards that are not finite, or so large
 // that their sum might not be, do not count.
 func (r *Rewards) Add(reward float64) {
-	(*prequential.Rewards)(r).Add(prequential.Trial{Reward: reward})
+	(*prequential.Rewards)(r).Add(prequential.Pull{Reward: reward})
 }
 
 // Choose records a choice whose reward is 0, unless Credit follows.
@@ -115,7 +115,7 @@ func (r *Rewards) Choose() { (*prequential.Rewards)(r).Choose() }
 
 // Credit adds a reward to the latest choice, even if it is for an earlier one.
 func (r *Rewards) Credit(reward float64) {
-	(*prequential.Rewards)(r).Credit(prequential.Trial{Reward: reward})
+	(*prequential.Rewards)(r).Credit(prequential.Pull{Reward: reward})
 }
 
 // Append appends the result of get_evaluation.

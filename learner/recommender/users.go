@@ -18,7 +18,7 @@ type users struct {
 	originals originals
 	timeline  *timeline.Timeline
 	quality   *prequential.Rankings
-	evaluates bool // whether quality is reported; the timeline learns from its trials in any case
+	evaluates bool // whether quality is reported; the timeline learns from its rehearsals in any case
 
 	// ahead has the users of whom this server knows more events than a MIX has brought. The next diff has their histories
 	// even without their rows, which the other owner's may have replaced.

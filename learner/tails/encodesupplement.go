@@ -18,9 +18,9 @@ func readNumbers(d *mpack.Decoder, list ...*float64) {
 	}
 }
 
-// appendHabit appends [trials, lead, tail, changes, base, [present peak, earlier peak…]]. A peak is [from, to, height].
+// appendHabit appends [duels, lead, tail, changes, base, [present peak, earlier peak…]]. A peak is [from, to, height].
 func appendHabit(b []byte, h habit) []byte {
-	b = mpack.AppendFloat64(appendCount(mpack.AppendArrayHeader(b, 6), h.trials), h.lead)
+	b = mpack.AppendFloat64(appendCount(mpack.AppendArrayHeader(b, 6), h.duels), h.lead)
 	b = appendTail(b, &h.hourly)
 
 	c := h.schedule
@@ -35,7 +35,7 @@ func appendHabit(b []byte, h habit) []byte {
 func readHabit(d *mpack.Decoder) habit {
 	d.ArrayOf(6)
 	h := habit{readCount(d), d.Float64(), readTail(d), schedule{changes: readCount(d), base: d.Float64()}}
-	check(d, -h.trials, h.trials, h.lead)
+	check(d, -h.duels, h.duels, h.lead)
 	check(d, -finite.Limit, finite.Limit, h.schedule.base)
 
 	peaks := mpack.List(d, func(d *mpack.Decoder) (p peak) {

@@ -36,11 +36,11 @@ func TestReasons(t *testing.T) {
 		{reading(n, "\x1b", 10, 20), rareString, n, `state is "\x1b", which has occurred 0 times, against 1500 for an average value`},
 		{of("other", 1), newKey, 0, "other is a new key, and the row has no known one"},
 	} {
-		trial := m.reloaded()
-		if trial.alarmsIn(0, 1, func(int) *datum.Datum { return c.d }) != 1 {
+		reloaded := m.reloaded()
+		if reloaded.alarmsIn(0, 1, func(int) *datum.Datum { return c.d }) != 1 {
 			t.Fatalf("%s: no alarm", c.sentence)
 		}
-		got := trial.s.observation.reasons()[0]
+		got := reloaded.s.observation.reasons()[0]
 		if got.kind != c.kind || math.Abs(got.expected-c.expected) > 0.2 || !strings.HasPrefix(got.sentence(), c.sentence) {
 			t.Errorf("the reason is %q, want %q with %v", got.sentence(), c.sentence, c.expected)
 		}

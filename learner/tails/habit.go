@@ -10,23 +10,23 @@ import (
 
 // habit is what edition 3 knows about a series besides its stream, whose format is that of earlier releases.
 type habit struct {
-	// In a trial, the previous point and a random number under the same key compete for being closer to a point.
+	// In a duel, the previous point and a random number under the same key compete for being closer to a point.
 	// lead is how many more of them the previous point has won than lost.
-	trials, lead float64
+	duels, lead float64
 
 	hourly   tail // of the distances between the first points of an hour and its mean on earlier days
 	schedule schedule
 }
 
 func mergeHabits(a, b habit) habit {
-	h := habit{a.trials + b.trials, a.lead + b.lead, mergeTails(a.hourly, b.hourly), *laterSchedule(&a.schedule, &b.schedule)}
+	h := habit{a.duels + b.duels, a.lead + b.lead, mergeTails(a.hourly, b.hourly), *laterSchedule(&a.schedule, &b.schedule)}
 	h.fade()
 	return h
 }
 
 func (h *habit) fade() {
-	for h.trials >= 2*memory {
-		h.trials, h.lead = h.trials/2, h.lead/2
+	for h.duels >= 2*memory {
+		h.duels, h.lead = h.duels/2, h.lead/2
 	}
 }
 
@@ -41,18 +41,18 @@ func scheduleOf(p *shared.Parts[habit]) *schedule {
 	return laterSchedule(laterSchedule(&p[0].schedule, &p[1].schedule), &p[2].schedule)
 }
 
-// needsTrials reports whether a series may only be numbers of unrelated events that happen to have a time or a category.
-func (m *Detector) needsTrials(o *observation, t *track) bool {
+// needsDuels reports whether a series may only be numbers of unrelated events that happen to have a time or a category.
+func (m *Detector) needsDuels(o *observation, t *track) bool {
 	return m.third && !o.isSingle() && t != nil && !t.pace.isRegular()
 }
 
 // isInformative reports whether a series says more about its next number than all numbers under its key do.
 func (m *Detector) isInformative(n *number, p arrival, s *Scratch) bool {
-	const slight, significant = 0.1, 3 // a share of the trials, and standard deviations
+	const slight, significant = 0.1, 3 // a share of the duels, and standard deviations
 	t, h := trackOf(p.stream), p.habit
-	trials, lead := h[0].trials+h[1].trials+h[2].trials, h[0].lead+h[1].lead+h[2].lead
-	untried := trials < min(few, t.count-warmUp) // as in a model of an earlier release
-	if untried || lead > slight*trials+significant*math.Sqrt(trials) {
+	duels, lead := h[0].duels+h[1].duels+h[2].duels, h[0].lead+h[1].lead+h[2].lead
+	untested := duels < min(few, t.count-warmUp) // as in a model of an earlier release
+	if untested || lead > slight*duels+significant*math.Sqrt(duels) {
 		return true
 	}
 
@@ -67,9 +67,9 @@ func (m *Detector) isInformative(n *number, p arrival, s *Scratch) bool {
 	return jumps.above(math.Inf(-1)) > float64(jumps.n)/2
 }
 
-// try counts a trial for the next number of a series.
-func (m *Detector) try(n *number, t *track, own *habit) {
-	own.trials++
+// duel counts a duel for the next number of a series.
+func (m *Detector) duel(n *number, t *track, own *habit) {
+	own.duels++
 	if rows := m.sample.rows; len(rows) > 0 {
 		features := rows[int(t.count)%len(rows)].features
 		if i, ok := slices.BinarySearchFunc(features, n.key, compareID); ok {

@@ -44,15 +44,15 @@ func (m *Detector) scorePoints(o *observation, s *Scratch) (score float64) {
 		name := s.id(o.seriesOf(n))
 		p := arrival{&o.reading, n.value, m.series.parts(name), m.habits.parts(name)}
 		t := trackOf(p.stream)
-		if t == nil || m.needsTrials(o, t) && !m.isInformative(n, p, s) {
+		if t == nil || m.needsDuels(o, t) && !m.isInformative(n, p, s) {
 			continue
 		}
 
 		n.established = established(p.stream)
 		result := step{finding: t.gapBefore(p)}
 		if t.count >= warmUp {
-			trial := *t
-			trial.move(p, &result, s)
+			tentative := *t
+			tentative.move(p, &result, s)
 		}
 		score = max(score, o.accept(n, &result))
 	}
@@ -70,10 +70,10 @@ func (m *Detector) learnPoints(o *observation, s *Scratch) (score float64) {
 		}
 
 		counts := true
-		if t := trackOf(p.stream); m.needsTrials(o, t) {
+		if t := trackOf(p.stream); m.needsDuels(o, t) {
 			counts = m.isInformative(n, p, s)
 			if t.count >= warmUp {
-				m.try(n, t, &p.habit[2])
+				m.duel(n, t, &p.habit[2])
 			}
 		}
 

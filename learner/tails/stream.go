@@ -132,9 +132,9 @@ func (t *track) advance(x float64, hour int) [views]oddness {
 		return t.view(x, hour)
 	}
 	t.glitches++
-	trial := t.levels
-	odd := trial.view(x, hour)
-	t.last, t.repeated = trial.last, trial.repeated
+	tentative := t.levels
+	odd := tentative.view(x, hour)
+	t.last, t.repeated = tentative.last, tentative.repeated
 	return odd
 }
 

@@ -48,31 +48,31 @@ func (s *Served) SetArms(arms []int) {
 }
 
 // Train implements Policy.
-func (s *Served) Train(trials []Trial) {
-	rows := make([]client.RewardedDatum, len(trials))
-	for i, trial := range trials {
-		rows[i] = client.RewardedDatum{ArmID: strconv.Itoa(trial.Arm), Reward: trial.Reward, Context: trial.Datum()}
+func (s *Served) Train(pulls []Pull) {
+	rows := make([]client.RewardedDatum, len(pulls))
+	for i, pull := range pulls {
+		rows[i] = client.RewardedDatum{ArmID: strconv.Itoa(pull.Arm), Reward: pull.Reward, Context: pull.Datum()}
 	}
 	s.check(s.Bandit.Train(s.T.Context(), rows...))
 }
 
 // Choose implements Policy.
-func (s *Served) Choose(trials []Trial) {
+func (s *Served) Choose(pulls []Pull) {
 	s.open = s.open[:0]
-	for i, trial := range trials {
-		choice, err := s.Bandit.Choose(s.T.Context(), trial.Datum())
+	for i, pull := range pulls {
+		choice, err := s.Bandit.Choose(s.T.Context(), pull.Datum())
 		s.check(nil, err)
-		trials[i].Arm, err = strconv.Atoi(choice.ArmID)
+		pulls[i].Arm, err = strconv.Atoi(choice.ArmID)
 		s.check(nil, err)
 		s.open = append(s.open, choice.ID)
 	}
 }
 
 // Reward implements Policy.
-func (s *Served) Reward(trials []Trial) {
-	for i, trial := range trials {
-		if trial.Reward != 0 {
-			s.check(s.Bandit.Reward(s.T.Context(), s.open[i], trial.Reward))
+func (s *Served) Reward(pulls []Pull) {
+	for i, pull := range pulls {
+		if pull.Reward != 0 {
+			s.check(s.Bandit.Reward(s.T.Context(), s.open[i], pull.Reward))
 		}
 	}
 }

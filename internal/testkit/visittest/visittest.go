@@ -13,8 +13,8 @@ type Visitor struct {
 	Device int // 0 to 2
 }
 
-// Trial is an arm that a visitor has seen.
-type Trial struct {
+// Pull is an arm that a visitor has seen.
+type Pull struct {
 	Visitor
 	Arm    int
 	Reward float64
@@ -24,12 +24,12 @@ type Trial struct {
 type Policy interface {
 	// SetArms replaces the list of available arms.
 	SetArms(arms []int)
-	// Train learns logged trials.
-	Train(trials []Trial)
-	// Choose sets the arms of trials.
-	Choose(trials []Trial)
-	// Reward learns the trials of the last call of Choose.
-	Reward(trials []Trial)
+	// Train learns logged pulls.
+	Train(pulls []Pull)
+	// Choose sets the arms of pulls.
+	Choose(pulls []Pull)
+	// Reward learns the pulls of the last call of Choose.
+	Reward(pulls []Pull)
 }
 
 // Situation describes how visitors click.
@@ -56,20 +56,20 @@ func (s Situation) Run(p Policy, seed uint64, visitors int) (mean Clicks) {
 	for time := -s.Logged; time < visitors; time += batch {
 		arms := s.arms(time)
 		p.SetArms(arms)
-		trials := s.arrivals(time, arms, random)
+		pulls := s.arrivals(time, arms, random)
 		if time < 0 {
-			s.click(time, trials, random)
-			p.Train(trials)
+			s.click(time, pulls, random)
+			p.Train(pulls)
 			continue
 		}
 
-		p.Choose(trials)
-		s.click(time, trials, random)
-		p.Reward(trials)
+		p.Choose(pulls)
+		s.click(time, pulls, random)
+		p.Reward(pulls)
 
-		for _, trial := range trials {
-			rates := s.Rates(time, trial.Visitor)
-			mean.Chosen += rates[trial.Arm] / float64(visitors)
+		for _, pull := range pulls {
+			rates := s.Rates(time, pull.Visitor)
+			mean.Chosen += rates[pull.Arm] / float64(visitors)
 			mean.Best += slices.Max(rates) / float64(visitors)
 			for _, rate := range rates {
 				mean.Random += rate / float64(len(arms)*visitors)
@@ -89,31 +89,31 @@ func (s Situation) arms(time int) (arms []int) {
 }
 
 // arrivals returns the next visitors. Those of the log have an arm.
-func (s Situation) arrivals(time int, arms []int, random *rand.Rand) []Trial {
-	trials := make([]Trial, batch)
-	for i := range trials {
-		trials[i].Visitor = Visitor{Member: random.IntN(4) == 0, Device: random.IntN(3)}
+func (s Situation) arrivals(time int, arms []int, random *rand.Rand) []Pull {
+	pulls := make([]Pull, batch)
+	for i := range pulls {
+		pulls[i].Visitor = Visitor{Member: random.IntN(4) == 0, Device: random.IntN(3)}
 		if time >= 0 {
 			continue
 		}
-		rates := s.Rates(time, trials[i].Visitor)
-		trials[i].Arm = slices.Index(rates, slices.Max(rates))
+		rates := s.Rates(time, pulls[i].Visitor)
+		pulls[i].Arm = slices.Index(rates, slices.Max(rates))
 		if random.IntN(5) == 0 {
-			trials[i].Arm = arms[random.IntN(len(arms))]
+			pulls[i].Arm = arms[random.IntN(len(arms))]
 		}
 	}
-	return trials
+	return pulls
 }
 
-// click draws the rewards of trials.
-func (s Situation) click(time int, trials []Trial, random *rand.Rand) {
-	for i, trial := range trials {
+// click draws the rewards of pulls.
+func (s Situation) click(time int, pulls []Pull, random *rand.Rand) {
+	for i, pull := range pulls {
 		amount := 1.0
 		if s.Money {
 			amount = math.Exp(3 + 0.7*random.NormFloat64())
 		}
-		if random.Float64() < s.Rates(time, trial.Visitor)[trial.Arm] {
-			trials[i].Reward = amount
+		if random.Float64() < s.Rates(time, pull.Visitor)[pull.Arm] {
+			pulls[i].Reward = amount
 		}
 	}
 }

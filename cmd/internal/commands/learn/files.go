@@ -88,7 +88,7 @@ func (r *run) ours(kind string) (bool, error) {
 func isOwnID(id string) bool { return strings.HasPrefix(id+" ", modelID+" ") }
 
 // idOf returns the id of a model's file, which says how good the model is. The page of a server shows that.
-func idOf(t *training.Trial) string {
+func idOf(t *training.Candidate) string {
 	if t.Learned == nil {
 		return modelID
 	}
@@ -104,7 +104,7 @@ func idOf(t *training.Trial) string {
 }
 
 // save writes the model and its configuration.
-func (r *run) save(ctx context.Context, p *report.Report, t *training.Trial) error {
+func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate) error {
 	if err := r.recordPositions(ctx, t.Model); err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func (r *run) save(ctx context.Context, p *report.Report, t *training.Trial) err
 }
 
 // next shows the files and the commands to go on with.
-func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
+func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 	what := map[string]string{modelFile: "the model", configFile: "its configuration", curveFile: "the learning curve"}
 	if best.Method != "" {
 		what[modelFile] += ", " + best.Method
@@ -153,7 +153,7 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Trial) {
 }
 
 // draw writes the learning curve.
-func (r *run) draw(p *report.Report, t *training.Trial) error {
+func (r *run) draw(p *report.Report, t *training.Candidate) error {
 	path := r.prefix + curveFile
 	title := filepath.Base(r.file) + ": " + p.Label
 	if t.Method != "" {

@@ -375,12 +375,12 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		defer r.Tests.Close()
 	}
 	p := report.Begin(&r.Trainer, order, r.out, r.diag)
-	trials, err := r.trials(ctx, existing)
+	candidates, err := r.candidates(ctx, existing)
 	if err != nil {
 		return nil, err
 	}
-	best := trials[0]
-	if p.Conclude(trials); r.addr == "" {
+	best := candidates[0]
+	if p.Conclude(candidates); r.addr == "" {
 		defer best.Model.Close()
 		err = r.keep(ctx, p, best)
 	}
@@ -434,9 +434,9 @@ func (r *run) openTests() error {
 	return nil
 }
 
-// trials trains the existing model, a new one, or one with each method. The best one comes first.
-func (r *run) trials(ctx context.Context, existing *estimator.Model) (_ []*training.Trial, err error) {
-	var one *training.Trial
+// candidates trains the existing model, a new one, or one with each method. The best one comes first.
+func (r *run) candidates(ctx context.Context, existing *estimator.Model) (_ []*training.Candidate, err error) {
+	var one *training.Candidate
 	switch {
 	case r.compare:
 		return r.Compare(ctx)
@@ -447,11 +447,11 @@ func (r *run) trials(ctx context.Context, existing *estimator.Model) (_ []*train
 	default:
 		one, err = r.Train(ctx, r.configuration(r.Rows.Type))
 	}
-	return []*training.Trial{one}, err
+	return []*training.Candidate{one}, err
 }
 
 // keep saves a model of this process.
-func (r *run) keep(ctx context.Context, p *report.Report, t *training.Trial) error {
+func (r *run) keep(ctx context.Context, p *report.Report, t *training.Candidate) error {
 	if options := r.Rows.PredictOptions(); examples.Supervised(p.Type) && !t.Kinds && options != "" {
 		p.Warn(r.file, "the model has edition 1, which does not record how columns are used. For the same answers, predict needs"+options)
 	}

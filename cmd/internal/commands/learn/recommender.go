@@ -51,11 +51,11 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	if r.ratings.User == "" || r.ratings.Item == "" {
 		return nil, errNoRatings
 	}
-	trial, err := r.recommenderTrial(ctx, existing)
+	candidate, err := r.recommenderCandidate(ctx, existing)
 	if err != nil {
 		return nil, err
 	} else if existing == nil {
-		defer trial.Model.Close()
+		defer candidate.Model.Close()
 	}
 	rows, err := r.openRatings(r.ratings, r.open)
 	if err != nil {
@@ -65,14 +65,14 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 	r.Rows, r.ratings = examples.Unused(rows.Table), rows.Columns
 	r.Rows.FirstRequest = "[" + display.JSON(rows.FirstUser()) + ", 10]"
 	p := report.Of(r.file, recommender, r.out, r.diag)
-	model := trial.Model.Recommender(r.name)
+	model := candidate.Model.Recommender(r.name)
 	repeats, err := recommendsRepeats(ctx, model)
 	if err != nil {
 		return nil, err
 	}
 
 	before := statusOf(ctx, model)
-	held, err := r.teachRatings(ctx, p, trial.Model, rows, repeats)
+	held, err := r.teachRatings(ctx, p, candidate.Model, rows, repeats)
 	if err != nil {
 		return nil, err
 	}
@@ -88,17 +88,17 @@ func (r *run) learnRatings(ctx context.Context, existing *estimator.Model) (_ *r
 		p.ShowRanking(score)
 	}
 	if r.addr == "" {
-		err = r.save(ctx, p, trial)
+		err = r.save(ctx, p, candidate)
 	}
 	if err == nil {
-		r.next(r.out, p, trial)
+		r.next(r.out, p, candidate)
 	}
 	return p, err
 }
 
-// recommenderTrial returns the existing model or a new one. It fails unless that recommends items.
-func (r *run) recommenderTrial(ctx context.Context, existing *estimator.Model) (t *training.Trial, err error) {
-	t = &training.Trial{Model: existing, Config: r.known.Config}
+// recommenderCandidate returns the existing model or a new one. It fails unless that recommends items.
+func (r *run) recommenderCandidate(ctx context.Context, existing *estimator.Model) (t *training.Candidate, err error) {
+	t = &training.Candidate{Model: existing, Config: r.known.Config}
 	if existing == nil {
 		t.Config = r.configuration(recommender)
 		if t.Model, err = estimator.Open(recommender, t.Config, r.known, filepath.Dir(r.prefix)); err != nil {

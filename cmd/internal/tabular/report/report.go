@@ -51,16 +51,16 @@ type methodResult struct {
 	Labels []score.LabelResult `json:"labels,omitempty"` // in the test, if there is one
 }
 
-// resultOf returns the result of a trial with labels.
-func resultOf(t *training.Trial) methodResult {
-	o := methodResult{Method: t.Method, Seconds: t.Seconds, Labels: t.Score().ByLabel()}
-	o.Learned, o.Baseline = t.Learned.Results()
-	if t.Tested != nil {
-		test, base := t.Tested.Results()
+// resultOf returns the result of a candidate with labels.
+func resultOf(c *training.Candidate) methodResult {
+	o := methodResult{Method: c.Method, Seconds: c.Seconds, Labels: c.Score().ByLabel()}
+	o.Learned, o.Baseline = c.Learned.Results()
+	if c.Tested != nil {
+		test, base := c.Tested.Results()
 		o.Test, o.TestBase = &test, &base
 	}
-	if t.Err != nil {
-		o.Error = t.Err.Error()
+	if c.Err != nil {
+		o.Error = c.Err.Error()
 	}
 	return o
 }
@@ -153,15 +153,15 @@ func (p *Report) Warn(file string, warnings ...string) {
 	display.Warn(p.diag, file, warnings...)
 }
 
-// Conclude shows the warnings about the rows, and the results of some trials, of which the first is the best.
-func (p *Report) Conclude(trials []*training.Trial) {
-	best := trials[0]
+// Conclude shows the warnings about the rows, and the results of some candidates, of which the first is the best.
+func (p *Report) Conclude(candidates []*training.Candidate) {
+	best := candidates[0]
 	p.Warn(p.File, best.Warnings...)
 	if p.Interrupted = errors.Is(p.trainer.Stopped(), table.ErrInterrupted); p.Interrupted {
 		fmt.Fprintln(p.out, "Interrupted. The model keeps what it has learned.")
 	}
 	if examples.Supervised(p.Type) {
-		p.evaluate(p.out, trials)
+		p.evaluate(p.out, candidates)
 		return
 	}
 	if p.Type == "anomaly" {
@@ -174,12 +174,12 @@ func (p *Report) Conclude(trials []*training.Trial) {
 }
 
 // evaluate shows how good a model with labels is, or those of all methods.
-func (p *Report) evaluate(w io.Writer, trials []*training.Trial) {
-	for _, t := range trials {
-		p.Results = append(p.Results, resultOf(t))
-		p.Skipped, p.Weightless = max(p.Skipped, t.Skipped), max(p.Weightless, t.Weightless)
+func (p *Report) evaluate(w io.Writer, candidates []*training.Candidate) {
+	for _, c := range candidates {
+		p.Results = append(p.Results, resultOf(c))
+		p.Skipped, p.Weightless = max(p.Skipped, c.Skipped), max(p.Weightless, c.Weightless)
 	}
-	best, r := trials[0], p.trainer
+	best, r := candidates[0], p.trainer
 	p.Warn(p.File, r.Rows.LabelWarnings(best.Learned.Labels)...)
 	var mismatches []string
 	if best.Tested != nil {
@@ -193,8 +193,8 @@ func (p *Report) evaluate(w io.Writer, trials []*training.Trial) {
 		fmt.Fprintf(w, "%s rows have the weight 0 and were left out.\n", display.Count(p.Weightless))
 	}
 	fmt.Fprintln(w)
-	if len(trials) > 1 {
-		p.compare(w, trials)
+	if len(candidates) > 1 {
+		p.compare(w, candidates)
 		return
 	}
 	counted := best.Score()
@@ -214,19 +214,19 @@ func (p *Report) evaluate(w io.Writer, trials []*training.Trial) {
 }
 
 // compare shows a line for each method, and one for the baseline.
-func (p *Report) compare(w io.Writer, trials []*training.Trial) {
+func (p *Report) compare(w io.Writer, candidates []*training.Candidate) {
 	figure, constant := "right", "the most frequent label"
 	if p.Type != "classifier" {
 		figure, constant = "RMSE", "the mean"
 	}
-	_, baseline := trials[0].Score().Results()
+	_, baseline := candidates[0].Score().Results()
 	lines := [][]string{{"method", figure, "time", ""}}
 	place := 1 // of the baseline
-	for _, t := range trials {
-		model, _ := t.Score().Results()
-		line := []string{t.Method, score.Format(p.Type, model.Main), fmt.Sprintf("%.2f s", t.Seconds), ""}
-		if t.Err != nil {
-			line[1], line[3] = "", display.Cut(t.Err.Error(), 100)
+	for _, c := range candidates {
+		model, _ := c.Score().Results()
+		line := []string{c.Method, score.Format(p.Type, model.Main), fmt.Sprintf("%.2f s", c.Seconds), ""}
+		if c.Err != nil {
+			line[1], line[3] = "", display.Cut(c.Err.Error(), 100)
 		} else if model.Better(baseline) {
 			place++
 		}

@@ -133,17 +133,17 @@ type OddRow struct {
 const maxOddRows = 5
 
 // observe trains a model that needs no labels, in the order of the rows. step is as in a pass.
-func (t *Trial) observe(ctx context.Context, rows *examples.Converter, step func(int)) error {
-	flow := t.Model.Flow(true)
+func (c *Candidate) observe(ctx context.Context, rows *examples.Converter, step func(int)) error {
+	flow := c.Model.Flow(true)
 	flow.Tasks = 2 // a signal waits for them, and an anomaly detector may be slow
 	err := rows.Process(flow, func(batch []examples.Example) (examples.Task, error) {
 		var scores []estimator.Answer
 		call := func() error {
-			if t.Model.Type != "anomaly" {
-				return t.Model.Learn(ctx, batch)
+			if c.Model.Type != "anomaly" {
+				return c.Model.Learn(ctx, batch)
 			}
 			for i := range batch {
-				oddity, err := t.Model.Add(ctx, &batch[i], true)
+				oddity, err := c.Model.Add(ctx, &batch[i], true)
 				if err != nil {
 					return err
 				}
@@ -152,28 +152,28 @@ func (t *Trial) observe(ctx context.Context, rows *examples.Converter, step func
 			return nil
 		}
 		finish := func(err error) error {
-			if err != nil && t.Model.Type == "anomaly" {
+			if err != nil && c.Model.Type == "anomaly" {
 				return fmt.Errorf("%s: %w", rows.Where(batch[len(scores)].Row.Line), err)
 			}
-			t.Rows += len(batch)
-			step(t.Rows)
-			t.keepOddest(rows, batch, scores)
+			c.Rows += len(batch)
+			step(c.Rows)
+			c.keepOddest(rows, batch, scores)
 			return err
 		}
 		return examples.Task{Call: call, Finish: finish}, nil
 	})
-	t.Warnings = rows.Warnings()
+	c.Warnings = rows.Warnings()
 	return err
 }
 
 // keepOddest updates the rows with the highest scores.
-func (t *Trial) keepOddest(rows *examples.Converter, batch []examples.Example, scores []estimator.Answer) {
+func (c *Candidate) keepOddest(rows *examples.Converter, batch []examples.Example, scores []estimator.Answer) {
 	for i, oddity := range scores {
 		if !math.IsNaN(oddity.Value) {
 			file, line := rows.Locate(batch[i].Row.Line)
-			t.Oddest = append(t.Oddest, OddRow{file, line, min(oddity.Value, math.MaxFloat64), oddity.Label})
+			c.Oddest = append(c.Oddest, OddRow{file, line, min(oddity.Value, math.MaxFloat64), oddity.Label})
 		}
 	}
-	slices.SortStableFunc(t.Oddest, func(x, y OddRow) int { return cmp.Compare(y.Score, x.Score) })
-	t.Oddest = t.Oddest[:min(len(t.Oddest), maxOddRows)]
+	slices.SortStableFunc(c.Oddest, func(x, y OddRow) int { return cmp.Compare(y.Score, x.Score) })
+	c.Oddest = c.Oddest[:min(len(c.Oddest), maxOddRows)]
 }

@@ -35,8 +35,8 @@ func (r *Trainer) Stopped() error {
 	return r.Rows.Stopped
 }
 
-// Trial is a model and how good it is.
-type Trial struct {
+// Candidate is a trained model and how good it is. If methods are compared, there is one for each.
+type Candidate struct {
 	Model  *estimator.Model
 	Config []byte
 	Kinds  bool     // whether the model in this process records its columns
@@ -55,64 +55,64 @@ type Trial struct {
 }
 
 // Score returns the score that counts.
-func (t *Trial) Score() *score.Score { return cmp.Or(t.Tested, t.Learned) }
+func (c *Candidate) Score() *score.Score { return cmp.Or(c.Tested, c.Learned) }
 
 // Teach trains a model that exists: a server, or one from a file. k is its knowledge.
-func (r *Trainer) Teach(ctx context.Context, m *estimator.Model, k *examples.Knowledge) (*Trial, error) {
-	t := &Trial{Model: m, Config: k.Config, Kinds: k.Kinds, Passes: 1}
-	err := r.measure(ctx, t, 0)
+func (r *Trainer) Teach(ctx context.Context, m *estimator.Model, k *examples.Knowledge) (*Candidate, error) {
+	c := &Candidate{Model: m, Config: k.Config, Kinds: k.Kinds, Passes: 1}
+	err := r.measure(ctx, c, 0)
 	if err == nil {
-		t.Labels, err = m.Labels(ctx)
+		c.Labels, err = m.Labels(ctx)
 	}
-	return t, err
+	return c, err
 }
 
 // Train trains a new model with a configuration. The caller closes it, unless there is an error.
-func (r *Trainer) Train(ctx context.Context, config []byte) (*Trial, error) {
+func (r *Trainer) Train(ctx context.Context, config []byte) (*Candidate, error) {
 	return r.try(ctx, "", config, 0)
 }
 
-// try is Train with the name of the method and a limit for each pass. The trial is nil if there is no model.
-func (r *Trainer) try(ctx context.Context, method string, config []byte, limit time.Duration) (*Trial, error) {
+// try is Train with the name of the method and a limit for each pass. The candidate is nil if there is no model.
+func (r *Trainer) try(ctx context.Context, method string, config []byte, limit time.Duration) (*Candidate, error) {
 	k, err := examples.Configured(r.Rows.Type, config)
 	if err != nil {
 		return nil, err
 	}
 	k.Declarable = k.Declarable && !r.Verbatim
-	t := &Trial{Method: method, Config: r.Rows.Declare(config, k), Kinds: k.Kinds, Passes: 1}
+	c := &Candidate{Method: method, Config: r.Rows.Declare(config, k), Kinds: k.Kinds, Passes: 1}
 	if r.Rows.Whole && k.Recommended && k.Edition < 3 { // a few hundred rows are too few for it to learn them just once
-		t.Passes = min(max(1, 1000/len(r.Rows.First)), 10)
+		c.Passes = min(max(1, 1000/len(r.Rows.First)), 10)
 	}
-	if t.Model, err = estimator.Open(r.Rows.Type, t.Config, k, r.Dir); err != nil {
+	if c.Model, err = estimator.Open(r.Rows.Type, c.Config, k, r.Dir); err != nil {
 		return nil, err
 	}
-	if err = r.measure(ctx, t, limit); err != nil {
-		t.Model.Close()
+	if err = r.measure(ctx, c, limit); err != nil {
+		c.Model.Close()
 	}
-	return t, err
+	return c, err
 }
 
-// measure trains the model of a trial with all rows, and tests it. Only the first pass counts for
+// measure trains the model of a candidate with all rows, and tests it. Only the first pass counts for
 // the score of what it learned.
-func (r *Trainer) measure(ctx context.Context, t *Trial, limit time.Duration) error {
+func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration) error {
 	r.Rows.Reset()
-	m := t.Model
-	step, end := r.Progress.Begin(strings.TrimSpace("learning "+t.Method), r.Rows.Estimate())
+	m := c.Model
+	step, end := r.Progress.Begin(strings.TrimSpace("learning "+c.Method), r.Rows.Estimate())
 	defer func() { end() }()
 	if !examples.Supervised(m.Type) {
-		return t.observe(ctx, r.Rows, step)
+		return c.observe(ctx, r.Rows, step)
 	}
 	begin := time.Now()
 	learn := pass{model: m, rows: r.Rows, score: score.New(m.Type), step: step, limit: limit, learn: true, keepOrder: r.KeepOrder}
 	err := learn.run(ctx)
-	t.Learned, t.Skipped, t.Weightless, t.Warnings = learn.score, learn.skipped, learn.weightless, r.Rows.Warnings()
-	t.Labels = slices.Collect(maps.Keys(t.Learned.Labels))
-	if err == nil && t.Learned.Rows == 0 && t.Weightless > 0 {
+	c.Learned, c.Skipped, c.Weightless, c.Warnings = learn.score, learn.skipped, learn.weightless, r.Rows.Warnings()
+	c.Labels = slices.Collect(maps.Keys(c.Learned.Labels))
+	if err == nil && c.Learned.Rows == 0 && c.Weightless > 0 {
 		err = errors.New("all rows with a label have the weight 0")
-	} else if err == nil && t.Learned.Rows == 0 {
+	} else if err == nil && c.Learned.Rows == 0 {
 		err = cmp.Or(r.Rows.Stopped, errors.New("no row has a label"))
 	}
-	for pass := 1; pass < t.Passes && err == nil; pass++ {
+	for pass := 1; pass < c.Passes && err == nil; pass++ {
 		err = m.Learn(ctx, r.Rows.LabeledInMemory())
 	}
 	if s, ok := m.Transport().(interface{ Settle() }); ok && err == nil {
@@ -124,28 +124,28 @@ func (r *Trainer) measure(ctx context.Context, t *Trial, limit time.Duration) er
 	}
 	if err == nil && r.Tests != nil && r.Rows.Stopped == nil {
 		end()
-		step, end = r.Progress.Begin(strings.TrimSpace("testing "+t.Method), r.Tests.Estimate())
-		t.Tested = score.New(m.Type)
-		t.Tested.CompareWith(t.Learned.Usual())
-		r.Tests.Follow(r.Rows, t.Labels, known)
-		test := pass{model: m, rows: r.Tests, score: t.Tested, step: step, limit: limit}
-		if err = test.run(ctx); err == nil && t.Tested.Rows == 0 {
+		step, end = r.Progress.Begin(strings.TrimSpace("testing "+c.Method), r.Tests.Estimate())
+		c.Tested = score.New(m.Type)
+		c.Tested.CompareWith(c.Learned.Usual())
+		r.Tests.Follow(r.Rows, c.Labels, known)
+		test := pass{model: m, rows: r.Tests, score: c.Tested, step: step, limit: limit}
+		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
 			err = errors.New("no row of the test has a label")
 		}
-		if t.TestWarnings = r.Tests.Warnings(); r.Tests.Stopped != nil { // which does not affect the model
-			t.Tested, err = nil, nil
+		if c.TestWarnings = r.Tests.Warnings(); r.Tests.Stopped != nil { // which does not affect the model
+			c.Tested, err = nil, nil
 		}
 	}
-	t.Seconds = time.Since(begin).Seconds()
+	c.Seconds = time.Since(begin).Seconds()
 	return err
 }
 
 // patience is how long a method may take when several are compared.
 const patience = 30 * time.Second
 
-// Compare trains a model with each method. The best trial comes first, and those that failed last. The
+// Compare trains a model with each method. The best candidate comes first, and those that failed last. The
 // caller closes the model of the first one.
-func (r *Trainer) Compare(ctx context.Context) (all []*Trial, err error) {
+func (r *Trainer) Compare(ctx context.Context) (all []*Candidate, err error) {
 	if !r.Rows.Whole || r.Tests != nil && !r.Tests.Whole {
 		return nil, fmt.Errorf("%s is larger than the memory for it, and --compare needs all rows several times", r.Rows.Name)
 	}
@@ -157,19 +157,19 @@ func (r *Trainer) Compare(ctx context.Context) (all []*Trial, err error) {
 		if strings.HasSuffix(method, "unlearner") { // the method of another one
 			continue
 		}
-		t, err := r.try(ctx, method, configs[method], patience)
-		if t == nil {
+		c, err := r.try(ctx, method, configs[method], patience)
+		if c == nil {
 			return nil, err
 		}
 		if stopped := r.Stopped(); stopped != nil {
 			return nil, fmt.Errorf("%w before all methods were compared", stopped)
 		}
-		t.Err = err
-		place := slices.IndexFunc(all, t.better)
+		c.Err = err
+		place := slices.IndexFunc(all, c.better)
 		if place < 0 {
 			place = len(all)
 		}
-		if all = slices.Insert(all, place, t); len(all) > 1 {
+		if all = slices.Insert(all, place, c); len(all) > 1 {
 			all[max(place, 1)].Model.Close() // the one that is not the best, or no longer
 		}
 	}
@@ -179,9 +179,9 @@ func (r *Trainer) Compare(ctx context.Context) (all []*Trial, err error) {
 	return all, nil
 }
 
-// better reports whether a trial has succeeded, and another one has failed or has a worse score.
-func (t *Trial) better(than *Trial) bool {
-	a, _ := t.Score().Results()
+// better reports whether a candidate has succeeded, and another one has failed or has a worse score.
+func (c *Candidate) better(than *Candidate) bool {
+	a, _ := c.Score().Results()
 	b, _ := than.Score().Results()
-	return t.Err == nil && (than.Err != nil || a.Better(b))
+	return c.Err == nil && (than.Err != nil || a.Better(b))
 }

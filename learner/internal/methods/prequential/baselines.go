@@ -27,7 +27,7 @@ type baselines struct {
 	weights              float64
 
 	// A bandit sets only this field.
-	trials trialSums
+	pulls pullSums
 }
 
 // count counts an example from a stratum of some size.
@@ -49,7 +49,7 @@ func (b *baselines) add(o *baselines) {
 	b.unanswered += o.unanswered
 	b.answered += o.answered
 	b.weights += o.weights
-	b.trials.add(o.trials)
+	b.pulls.add(o.pulls)
 	for i := range predictors {
 		b.first[i] += o.first[i]
 		b.second[i] += o.second[i]
@@ -67,7 +67,7 @@ func (k kind) keys() (first, second []string) {
 // appendBaselines appends the field baselines. It has no means if no example was compared.
 func (k kind) appendBaselines(out []byte, b *baselines) []byte {
 	if k == rewards {
-		return b.trials.append(out)
+		return b.pulls.append(out)
 	}
 
 	var first, second []string
@@ -97,7 +97,7 @@ func (k kind) readBaselines(d *mpack.Decoder, examples uint64) baselines {
 		field[key] = d.Float64()
 	}
 	if k == rewards {
-		return baselines{trials: trialSumsOf(field)}
+		return baselines{pulls: pullSumsOf(field)}
 	}
 
 	b := baselines{compared: field["compared"], unanswered: field["unanswered"]}

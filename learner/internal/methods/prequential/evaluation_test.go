@@ -38,7 +38,7 @@ func decode(t interface{ Fatal(...any) }, k kind, b []byte) *result {
 }
 
 var exactly = cmp.Options{
-	cmp.AllowUnexported(result{}, part{}, baselines{}, sums{}, label{}, counts{}, confusion{}, point{}, mistake{}, trialSums{}, rewardSum{}),
+	cmp.AllowUnexported(result{}, part{}, baselines{}, sums{}, label{}, counts{}, confusion{}, point{}, mistake{}, pullSums{}, rewardSum{}),
 	cmpopts.EquateEmpty(), cmpopts.EquateApprox(1e-9, 1e-9),
 }
 
@@ -160,9 +160,9 @@ func TestMergeKinds(t *testing.T) {
 	w.Add(3, Estimate{Value: 0})
 	w.Add(1, Estimate{Value: 6})
 	r, s := NewRewards(c.env()), NewRewards(c.env())
-	r.Add(Trial{Reward: 1})
-	s.Add(Trial{Reward: 3})
-	s.Add(Trial{Reward: 5})
+	r.Add(Pull{Reward: 1})
+	s.Add(Pull{Reward: 3})
+	s.Add(Pull{Reward: 5})
 	for _, tt := range []struct {
 		kind    kind
 		results [][]byte
@@ -203,7 +203,7 @@ func TestHostileNumbers(t *testing.T) {
 					t.Fatalf("the loss of %v and %v is %v", x, y, loss)
 				}
 			}
-			r.Add(Trial{Reward: x})
+			r.Add(Pull{Reward: x})
 		}
 	}
 	for _, figures := range [][]engine.Figure{v.Quality(), r.Quality(), a.Quality()} {
@@ -270,10 +270,10 @@ func TestDrift(t *testing.T) {
 		noise := float64(i%10) / 10
 		if bad {
 			v.Add(0, Estimate{Value: 50 + noise})
-			r.Add(Trial{Reward: noise})
+			r.Add(Pull{Reward: noise})
 		} else {
 			v.Add(0, Estimate{Value: 10 + noise})
-			r.Add(Trial{Reward: 5 + noise})
+			r.Add(Pull{Reward: 5 + noise})
 		}
 	}
 	for name, p := range map[string]*progress{"classifier": &a.progress, "regression": &v.progress, "bandit": &r.progress} {

@@ -9,7 +9,7 @@ func FuzzMerge(f *testing.F) {
 	a.Add([]byte("a"), Answer{Label: "b", Loss: 1})
 	a.Add([]byte("b"), Answer{Label: "b", Right: true})
 	v.Add(1, Estimate{Value: 2})
-	r.Add(Trial{Reward: 3})
+	r.Add(Pull{Reward: 3})
 	for _, result := range [][]byte{a.Append(nil), v.Append(nil), r.Append(nil), {0xc0}} {
 		f.Add(result, result)
 	}

@@ -13,10 +13,10 @@ type Rewards struct {
 	scale  scale
 }
 
-// rewarded is a trial, with the late rewards of earlier ones that have arrived before the next.
+// rewarded is a pull, with the late rewards of earlier ones that have arrived before the next.
 type rewarded struct {
 	reward float64
-	trials trialSums
+	pulls  pullSums
 }
 
 // NewRewards returns an empty evaluation.
@@ -38,8 +38,8 @@ func (r *Rewards) Restart() {
 	}
 }
 
-// Add records a trial. Rewards that are not finite, or so large that their sum might not be, do not count.
-func (r *Rewards) Add(t Trial) {
+// Add records a pull. Rewards that are not finite, or so large that their sum might not be, do not count.
+func (r *Rewards) Add(t Pull) {
 	if r == nil || !(math.Abs(t.Reward) <= largest) {
 		return
 	}
@@ -47,10 +47,10 @@ func (r *Rewards) Add(t Trial) {
 	r.compare(t.Reward)
 }
 
-func (r *Rewards) count(t Trial) {
+func (r *Rewards) count(t Pull) {
 	r.latest.add(rewarded{t.Reward, t.sums(1)})
 	r.add(sums{examples: 1, first: t.Reward})
-	r.baselines.trials.add(t.sums(1))
+	r.baselines.pulls.add(t.sums(1))
 }
 
 // Choose records a choice whose reward is 0, unless Credit follows.
@@ -61,16 +61,16 @@ func (r *Rewards) Choose() {
 	if last := r.latest.newest(); last != nil {
 		r.compare(last.reward)
 	}
-	r.count(Trial{})
+	r.count(Pull{})
 }
 
-// Credit adds the reward of a trial that has counted as 0 to the latest trial.
-func (r *Rewards) Credit(t Trial) {
+// Credit adds the reward of a pull that has counted as 0 to the latest pull.
+func (r *Rewards) Credit(t Pull) {
 	if r == nil || !(math.Abs(t.Reward) <= largest) {
 		return
 	}
 	if r.latest.newest() == nil {
-		r.count(Trial{Origin: t.Origin})
+		r.count(Pull{Origin: t.Origin})
 	}
 	last := r.latest.newest()
 	if math.Abs(last.reward+t.Reward) > largest {
@@ -78,9 +78,9 @@ func (r *Rewards) Credit(t Trial) {
 	}
 
 	last.reward += t.Reward
-	last.trials.add(t.sums(0))
+	last.pulls.add(t.sums(0))
 	r.total.first += t.Reward
-	r.baselines.trials.add(t.sums(0))
+	r.baselines.pulls.add(t.sums(0))
 	r.curve.points[len(r.curve.points)-1].first += t.Reward
 }
 
@@ -97,7 +97,7 @@ func (r *Rewards) compare(reward float64) {
 func (r *Rewards) last(n int) (p part) {
 	for one := range r.latest.last(n) {
 		p.sums.add(sums{examples: 1, first: one.reward})
-		p.baselines.trials.add(one.trials)
+		p.baselines.pulls.add(one.pulls)
 	}
 	return p
 }

@@ -52,7 +52,7 @@ func (b *blend) add(share float64, other *blend) {
 	}
 }
 
-// priors are the blends before any trial.
+// priors are the blends before any rehearsal.
 var priors = [audiences]blend{
 	strangers: {weights: vector{surge: 0.1, trend: 0.3, pace: 0.4, novelty: 0.1, popularity: 0.3}},
 	regulars: {weights: vector{
@@ -69,9 +69,9 @@ var floors = [audiences]vector{
 
 const (
 	maxWeight = 10
-	// memory is about the number of trials that determine a blend.
+	// memory is about the number of rehearsals that determine a blend.
 	memory = 256
-	// stiffness is the curvature before any trial, which limits the first steps.
+	// stiffness is the curvature before any rehearsal, which limits the first steps.
 	stiffness = 8
 )
 

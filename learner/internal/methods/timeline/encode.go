@@ -86,14 +86,14 @@ func ReadHistory(d *mpack.Decoder) (h History) {
 	return h
 }
 
-// Append appends [now, mixed, [time, hash] of the horizon, trials, bursts, long bursts, drift, drift trials, returns, [blend…]].
+// Append appends [now, mixed, [time, hash] of the horizon, rehearsals, bursts, long bursts, drift, drift tests, returns, [blend…]].
 // A blend is a list of vectors: the weights, and then the rows of the curvature.
 func (s *Summary) Append(b []byte) []byte {
 	b = mpack.AppendUint(mpack.AppendArrayHeader(b, 10), s.now)
 	b = mpack.AppendUint(b, s.mixed)
 	b = appendNumbers(b, s.horizon.time, s.horizon.hash)
-	b = mpack.AppendUint(b, s.trials)
-	for _, x := range []float64{s.order.bursts, s.order.longBursts, s.order.drift, s.order.driftTrials, s.order.returns} {
+	b = mpack.AppendUint(b, s.rehearsals)
+	for _, x := range []float64{s.order.bursts, s.order.longBursts, s.order.drift, s.order.driftTests, s.order.returns} {
 		b = mpack.AppendFloat64(b, x)
 	}
 
@@ -113,7 +113,7 @@ func ReadSummary(d *mpack.Decoder) *Summary {
 	s := &Summary{now: readCounter(d), mixed: readCounter(d)}
 	d.ArrayOf(2)
 	s.horizon = moment{readCounter(d), d.Uint64()}
-	s.trials = readCounter(d)
+	s.rehearsals = readCounter(d)
 	s.order = order{readFloat(d), readFloat(d), readFloat(d), readFloat(d), readFloat(d)}
 
 	d.ArrayOf(audiences)

@@ -12,7 +12,7 @@ type order struct {
 	bursts, longBursts float64 // moving averages of burstOf
 
 	// The decayed sum and number of the results of driftOf.
-	drift, driftTrials float64
+	drift, driftTests float64
 
 	returns float64 // the moving share of the events whose user had been away
 }
@@ -25,8 +25,8 @@ const (
 	// significance is the number of standard deviations that shuffled events hardly ever reach.
 	significance = 3.5
 
-	// presumedTrials is the number of trials before which users are presumed to change their interests.
-	presumedTrials = 64
+	// presumedTests is the number of tests for drift before which users are presumed to change their interests.
+	presumedTests = 64
 
 	// leastReturns is the share of events below which users count as never returning.
 	leastReturns = 0.001
@@ -36,7 +36,7 @@ func (o *order) add(share float64, other order) {
 	o.bursts += share * other.bursts
 	o.longBursts += share * other.longBursts
 	o.drift += share * other.drift
-	o.driftTrials += share * other.driftTrials
+	o.driftTests += share * other.driftTests
 	o.returns += share * other.returns
 }
 
@@ -48,7 +48,7 @@ func (o *order) itemsChange() bool {
 
 // usersChange also holds for a negative drift, as that of users who begin with the best-known items.
 func (o *order) usersChange() bool {
-	variance := min(o.driftTrials, orderMemory/2)
+	variance := min(o.driftTests, orderMemory/2)
 	return math.Abs(o.drift) > significance*math.Sqrt(variance)
 }
 
@@ -63,7 +63,7 @@ func (t *Timeline) followsTime(own []entry) bool {
 		return false // as in a table that is grouped by user, where the last users say nothing about the first
 	}
 
-	usersChange := t.order.driftTrials < presumedTrials || t.order.usersChange()
+	usersChange := t.order.driftTests < presumedTests || t.order.usersChange()
 	return t.order.itemsChange() || hasPast(own) && usersChange
 }
 
@@ -145,7 +145,7 @@ func logArrangements(n, k float64) float64 {
 // observeDrift adds an event of a user with some entries to the evidence that users change their interests.
 func (t *Timeline) observeDrift(e Event, own []entry) {
 	const interval = 16 // between observations, once there are enough
-	due := t.order.driftTrials < orderMemory/2 || scramble(t.now)%interval == 0
+	due := t.order.driftTests < orderMemory/2 || scramble(t.now)%interval == 0
 	if !due || !hasPast(own) || len(e.Ratings) == 0 {
 		return
 	}
@@ -162,7 +162,7 @@ func (t *Timeline) observeDrift(e Event, own []entry) {
 	first, last := pick(own, 0, lot), pick(own, own[len(own)-1].step, lot)
 	if sign := t.driftOf(&t.items.list[number], first, last); sign != 0 {
 		t.order.drift += float64(sign) - t.order.drift/orderMemory
-		t.order.driftTrials += 1 - t.order.driftTrials/orderMemory
+		t.order.driftTests += 1 - t.order.driftTests/orderMemory
 	}
 }
 

@@ -12,23 +12,23 @@ type Quality struct {
 	Popular float64 // of the items that most users took in the latest events
 }
 
-// samples reports whether the next event is a trial. A trial costs as much as a query, so they become rarer as the blends
+// samples reports whether the next event is rehearsed. That costs as much as a query, so it becomes rarer as the blends
 // settle. The choice looks random, so that it does not fall in step with a periodic log.
 func (t *Timeline) samples() bool {
 	const longestInterval = 128
-	trialsPerLevel := uint64(8)
+	rehearsalsPerLevel := uint64(8)
 	if t.repeats || t.order.itemsChange() || t.order.usersChange() {
-		trialsPerLevel = 48 // the blends are in use
+		rehearsalsPerLevel = 48 // the blends are in use
 
 		// A server of a cluster lacks the others' latest events, and makes up for that with blends that settle sooner.
-		const earlyTrials = 1024
-		if t.mixed > 0 && t.trials < earlyTrials {
-			trialsPerLevel *= 4
+		const earlyRehearsals = 1024
+		if t.mixed > 0 && t.rehearsals < earlyRehearsals {
+			rehearsalsPerLevel *= 4
 		}
 	}
 
 	// A server of a cluster gets only some of the events, but must learn as fast as a single one.
-	level := min(t.trials/trialsPerLevel, longestInterval-1)
+	level := min(t.rehearsals/rehearsalsPerLevel, longestInterval-1)
 	interval := 1 + uint64(float64(level)/t.eventsPerTick())
 	return scramble(t.now)%interval == 0
 }
@@ -40,7 +40,7 @@ func (t *Timeline) rehearse(e Event) *Quality {
 	if len(wanted) == 0 {
 		return nil
 	}
-	t.trials++
+	t.rehearsals++
 	if len(t.gains(wanted)) == 0 {
 		return &Quality{} // no ranking has items that are new
 	}

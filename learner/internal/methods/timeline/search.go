@@ -41,13 +41,13 @@ type choice struct {
 // noUser is the number of a user who is not stored.
 const noUser = math.MaxUint32
 
-// gather finds the candidates for a user with some entries. A trial needs all signals, even if the ranking ignores time.
-func (s *Search) gather(t *Timeline, own []entry, self uint32, trial bool) {
+// gather finds the candidates for a user with some entries. A rehearsal needs all signals, even if the ranking ignores time.
+func (s *Search) gather(t *Timeline, own []entry, self uint32, rehearsal bool) {
 	s.Timeline = t
 	s.audience = strangers
 	s.perTick = t.eventsPerTick()
 	s.timely = t.followsTime(own)
-	s.allSignals = s.timely || trial
+	s.allSignals = s.timely || rehearsal
 	s.neighbors.reset(len(t.users.list))
 	s.candidates.reset(len(t.items.list))
 	for _, e := range own {

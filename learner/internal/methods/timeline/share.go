@@ -8,12 +8,12 @@ import (
 
 // Summary is what servers share besides the histories of users.
 type Summary struct {
-	now     uint64
-	mixed   uint64 // the time of the last MIX
-	horizon moment // users who were not active after it are evicted
-	trials  uint64 // how many events have been sampled
-	order   order
-	blends  [audiences]blend
+	now        uint64
+	mixed      uint64 // the time of the last MIX
+	horizon    moment // users who were not active after it are evicted
+	rehearsals uint64 // how many events have been sampled
+	order      order
+	blends     [audiences]blend
 }
 
 // Merge adds the summaries of all servers in a MIX. They continue with the mean of what they have learned.
@@ -21,11 +21,11 @@ func (s *Summary) Merge(all []*Summary) {
 	total := 0.0
 	for _, other := range all {
 		s.now = max(s.now, other.now)
-		s.trials = max(s.trials, other.trials)
+		s.rehearsals = max(s.rehearsals, other.rehearsals)
 		if other.horizon.compare(s.horizon) > 0 {
 			s.horizon = other.horizon
 		}
-		total += float64(other.trials)
+		total += float64(other.rehearsals)
 	}
 	s.mixed = s.now
 	if total == 0 {
@@ -40,7 +40,7 @@ func (s *Summary) Merge(all []*Summary) {
 
 	s.order, s.blends = order{}, [audiences]blend{}
 	for _, other := range all {
-		share := float64(other.trials) / total
+		share := float64(other.rehearsals) / total
 		s.order.add(share, other.order)
 		for i := range s.blends {
 			s.blends[i].add(share, &other.blends[i])
