@@ -30,7 +30,7 @@ type baselines struct {
 	pulls pullSums
 }
 
-// count counts an example from a stratum of some size.
+// count counts an example. weight is the size of its stratum.
 func (b *baselines) count(answered bool, weight int32) {
 	if !answered {
 		b.unanswered++

@@ -11,7 +11,7 @@ import (
 // history summarizes the labels that the model has learned.
 type history struct {
 	guess    Guess    // what the baselines answer next
-	examples []uint64 // how many each label has, indexed by its number
+	examples []uint64 // the number of examples of each label, indexed by the label's number
 	most     uint64   // the maximum of examples; guess.usual is the label that has reached it first
 	shares   shares
 }
@@ -37,7 +37,9 @@ func (a *Answers) follow(label []byte) {
 	first := !h.guess.known
 	h.guess.known = true
 	a.SetPrevious(label)
-	if first && a.appendCounts != nil { // the model's counts already include this label
+
+	// The model's counts already include this example, so it must not be counted again.
+	if first && a.appendCounts != nil {
 		a.recall()
 		return
 	}
@@ -46,7 +48,8 @@ func (a *Answers) follow(label []byte) {
 	if number == noLabel {
 		return
 	}
-	h.count(number, h.guess.previous, 1) // which is the code of this label by now
+	labelCode := h.guess.previous // SetPrevious has just computed it
+	h.count(number, labelCode, 1)
 
 	if s := h.shares.add(number, a.now); s != nil {
 		a.shifts++

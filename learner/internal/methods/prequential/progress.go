@@ -49,6 +49,7 @@ type sums struct {
 	blanks uint64
 }
 
+// add adds the sums of other examples. The errors of blanks are dropped if the other side has answers.
 func (s *sums) add(o sums) {
 	switch {
 	case s.blank() == o.blank():
@@ -73,6 +74,7 @@ func (s *sums) terms() float64 {
 	return float64(s.examples - s.blanks)
 }
 
+// mean divides first or second by the number of its terms. It is 0 without examples.
 func (s sums) mean(sum float64) float64 {
 	if s.examples == 0 {
 		return 0
@@ -120,7 +122,8 @@ func (p *progress) detect(badness float64) *change {
 	}
 
 	change := p.detector.add(badness)
-	if change == nil || change.after <= change.before {
+	worse := change != nil && change.after > change.before
+	if !worse {
 		return nil
 	}
 

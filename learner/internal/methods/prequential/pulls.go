@@ -6,28 +6,30 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
+// This file adds up a bandit's rewards by who has chosen the arm, and compares them with those of a random choice.
+
 // Origin says who has chosen the arm of a pull.
 type Origin uint8
 
 // The origins of pulls.
 const (
-	Own      Origin = iota // the bandit
-	Logged                 // a log that a client has sent
-	Replayed               // unknown, because a journal records both alike
+	Own      Origin = iota // the bandit has chosen the arm
+	Logged                 // a client has sent the pull from a log
+	Replayed               // the origin is unknown, because a journal records the other two alike
 )
 
 // Pull is a choice of an arm with its reward.
 type Pull struct {
 	Reward float64
 	Origin Origin
-	Random Counterfactual // zero if there is none
+	Random Counterfactual // the zero value if no estimate is possible, as for a logged pull
 }
 
 // Counterfactual estimates what a random arm would have earned instead of the chosen one:
-// Offset + Weight × the reward.
+// Offset + Weight × the reward. The estimate is linear in the reward, so a late reward can be added to it.
 type Counterfactual struct {
-	Offset, Weight float64
-	Variance       float64 // of that estimate
+	Offset, Weight float64 // Weight is above 0 in every estimate
+	Variance       float64 // the variance of the estimate
 }
 
 // rewardSum is a number of pulls and the sum of their rewards.
@@ -38,28 +40,32 @@ func (s *rewardSum) add(o rewardSum) {
 	s.sum += o.sum
 }
 
-// pullSums is the field baselines of a bandit.
+// pullSums has the sums for the field baselines of a bandit's evaluation. Replayed pulls are in neither own nor logged.
 type pullSums struct {
 	own, logged rewardSum
-	compared    rewardSum // the own pulls with a counterfactual
-	// random and variance are the sums of the estimates for the compared pulls.
+
+	// compared has the own pulls with a counterfactual. random and variance add up the estimates and their variances
+	// for exactly these pulls, so that the two mean rewards are comparable.
+	compared         rewardSum
 	random, variance float64
 }
 
 // sums returns what a pull adds. count is 1, or 0 if the pull has already counted with the reward 0.
-func (t Pull) sums(count float64) (s pullSums) {
-	one := rewardSum{count, t.Reward}
-	switch t.Origin {
+func (p Pull) sums(count float64) (s pullSums) {
+	one := rewardSum{count, p.Reward}
+	switch p.Origin {
 	case Own:
 		s.own = one
 	case Logged:
 		s.logged = one
 	case Replayed:
 	}
-	if t.Random.Weight > 0 {
+
+	estimated := p.Random.Weight > 0
+	if estimated {
 		s.compared = one
-		s.random = count*t.Random.Offset + t.Random.Weight*t.Reward
-		s.variance = count * t.Random.Variance
+		s.random = count*p.Random.Offset + p.Random.Weight*p.Reward
+		s.variance = count * p.Random.Variance
 	}
 	return s
 }
@@ -72,7 +78,7 @@ func (s *pullSums) add(o pullSums) {
 	s.variance += o.variance
 }
 
-// append appends the counts, and the means of those that are not 0.
+// append appends a map with the numbers of pulls. It has a mean only if that rests on some pulls.
 func (s *pullSums) append(out []byte) []byte {
 	var entries []byte
 	size := 0
@@ -97,7 +103,7 @@ func (s *pullSums) append(out []byte) []byte {
 	return append(mpack.AppendMapHeader(out, size), entries...)
 }
 
-// pullSumsOf reverses pullSums.append.
+// pullSumsOf reverses pullSums.append, so that a proxy can add up sums instead of means.
 func pullSumsOf(field map[string]float64) pullSums {
 	sumOf := func(count, mean string) rewardSum { return rewardSum{field[count], field[count] * field[mean]} }
 	deviation := field["random_error"] * field["compared"]

@@ -5,10 +5,11 @@ import (
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// Rankings evaluates a recommender. Its sums are the nDCG of the model and that of recent popularity.
+// Rankings evaluates a recommender. An example is an update whose items the model has ranked before it learned them.
+// Its sums are the nDCG of that ranking, and that of a ranking by recent popularity. It detects no drift.
 type Rankings struct {
 	progress
-	latest latest[sums]
+	latest latest[sums] // each element is one example
 }
 
 // NewRankings returns an empty evaluation.
@@ -54,6 +55,7 @@ func (r *Rankings) Quality() []engine.Figure {
 	return all
 }
 
+// appendRankings appends [gains…, [gains…] of the short window, [gains…] of the long one, [[until, gains…]…]].
 func appendRankings(b []byte, r *result) []byte {
 	b = appendGains(mpack.AppendArrayHeader(b, 6), r.total.sums)
 	b = appendGains(mpack.AppendArrayHeader(b, 3), r.few.sums)
@@ -67,6 +69,7 @@ func appendRankings(b []byte, r *result) []byte {
 	return b
 }
 
+// appendGains appends three members of an array: the number of examples, and the mean nDCG of both rankings.
 func appendGains(b []byte, s sums) []byte {
 	b = mpack.AppendUint(b, s.examples)
 	b = mpack.AppendFloat64(b, s.mean(s.first))
@@ -91,12 +94,14 @@ func readRankings(encoded []byte) (*result, error) {
 	return r, d.Err()
 }
 
+// readGains reverses appendGains, so that a proxy can add up sums instead of means.
 func readGains(d *mpack.Decoder) sums {
 	n := d.Uint64()
 	return sums{examples: n, first: d.Float64() * float64(n), second: d.Float64() * float64(n)}
 }
 
-// areRankings reports whether some results of get_evaluation are those of recommenders.
+// areRankings reports whether some results of get_evaluation are those of recommenders. All are from the same
+// service, so the first one decides.
 func areRankings(results [][]byte) bool {
 	if len(results) == 0 {
 		return false

@@ -12,7 +12,7 @@ type shares struct {
 	// present windows are included with their full weight, so that a test can subtract them.
 	usual []float64
 	total float64
-	tally []int // memory of largestJump, as long as usual, and all 0 between calls
+	tally []int // largestJump counts in it; it is as long as usual, and all 0 between calls
 
 	// latest is a ring with the labels of the latest examples. The next one goes to seen % remembered. Reading the clock is
 	// slow, so times has only the time of every timeEvery-th example.
@@ -97,7 +97,8 @@ func (s *shares) add(label uint32, now func() time.Time) *shift {
 		s.fade()
 	}
 
-	if jump.evidence < leastEvidence || !s.isNews(jump) {
+	significant := jump.evidence >= leastEvidence
+	if !significant || !s.isNews(jump) {
 		return nil
 	}
 	jump.began = s.beginning(jump)
@@ -150,7 +151,7 @@ func (s *shares) largestJump(window []uint32) (largest shift) {
 	return largest
 }
 
-// entropy returns that of an event with a probability, in nats.
+// entropy returns the entropy of an event with the probability p, in nats.
 func entropy(p float64) float64 {
 	if p <= 0 || p >= 1 {
 		return 0
