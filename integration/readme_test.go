@@ -57,6 +57,17 @@ func TestReadme(t *testing.T) {
 		}
 	}
 
+	t.Run("python", func(t *testing.T) {
+		need.Tools(t, "python3")
+		client, err := filepath.Abs("../rpc/python")
+		if err != nil {
+			t.Fatal(err)
+		}
+		program := regexp.MustCompile("(?s)```python\n(.*?)```").FindStringSubmatch(text)[1]
+		if got := machines[0].run(t, "env", "PYTHONPATH="+client, "python3", "-B", "-c", program); strings.TrimSpace(got) != "setosa" {
+			t.Errorf("the program prints %q", got)
+		}
+	})
 	t.Run("etcdctl", func(t *testing.T) {
 		need.Tools(t, "etcdctl")
 		keys := machines[0].paste(t, etcdctl)
