@@ -21,9 +21,9 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/learn"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/model"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/predict"
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/running"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/starter"
+	"github.com/jubatus/jubatus-go/cmd/internal/commands/status"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/top"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/up"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
@@ -49,8 +49,8 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	r.add(first, learn.Command(called))
 	r.add(first, predict.Command())
 	r.add(first, serve.Command())
-	r.add(first, running.StatusCommand())
-	r.add(first, running.StopCommand())
+	r.add(first, status.Command())
+	r.add(first, status.StopCommand())
 	for _, s := range service.Services() {
 		r.server(s)
 	}

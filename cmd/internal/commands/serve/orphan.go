@@ -1,8 +1,8 @@
 package serve
 
 import (
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/running"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 )
 
 // listWithMachine lets "jubatus status" and "jubatus stop" find a server of "jubatus up" if its agent is killed.

@@ -17,12 +17,12 @@ import (
 
 	systemd "github.com/coreos/go-systemd/v22/daemon"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/running"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/admission"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/fleet"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
 	"github.com/jubatus/jubatus-go/cmd/internal/machine/history"
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/activity"

@@ -1,16 +1,18 @@
-package running
+package status
 
 import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 )
 
 func TestServersOfKilledAgents(t *testing.T) {
-	server := func(port, agent int, dir string) Process {
-		return Process{Server: true, Port: port, Agent: agent, Gateway: agent - 1, Address: "127.0.0.1", Dir: dir}
+	server := func(port, agent int, dir string) running.Process {
+		return running.Process{Server: true, Port: port, Agent: agent, Gateway: agent - 1, Address: "127.0.0.1", Dir: dir}
 	}
-	all := unsupervised([]Process{
+	all := running.Unsupervised([]running.Process{
 		{Port: 9197, Agent: 9198, Address: "127.0.0.1", Dir: "/a"},
 		server(9199, 9198, "/a"), server(9200, 9198, ""),
 		server(9299, 9298, "/b"), server(9300, 9298, "/b"),

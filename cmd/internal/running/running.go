@@ -1,5 +1,5 @@
-// Package running records the processes of "jubatus serve" and "jubatus up", and implements
-// "jubatus status" and "jubatus stop".
+// Package running records the processes of "jubatus serve" and "jubatus up", so that "jubatus status" and
+// "jubatus stop" find them.
 //
 // Each process has a file in the user's state directory, on which it holds a POSIX lock until it
 // exits. The kernel reports the holder of a lock, so a stale file never identifies another process.
@@ -15,6 +15,8 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -23,9 +25,9 @@ import (
 
 // Process describes a process. Its ports are in the file's name, which a full disk can usually still store.
 type Process struct {
-	Port    int `json:"-"` // for clients
-	Agent   int `json:"-"` // the port of its agent, or 0
-	pid     int
+	Port    int    `json:"-"` // for clients
+	Agent   int    `json:"-"` // the port of its agent, or 0
+	PID     int    `json:"-"`
 	path    string // of its file
 	Address string `json:"address"`
 	Command string `json:"command"` // such as "serve classifier"
@@ -36,8 +38,8 @@ type Process struct {
 	Gateway int  `json:"gateway,omitempty"` // the port of a server's gateway
 }
 
-// sameNode reports whether two processes belong to one "jubatus up".
-func (p Process) sameNode(other Process) bool {
+// SameNode reports whether two processes belong to one "jubatus up".
+func (p Process) SameNode(other Process) bool {
 	switch {
 	case p.Agent == 0 || other.Agent == 0:
 		return false
@@ -70,8 +72,8 @@ func Record(p Process) (remove func(), err error) {
 	if err != nil {
 		return nil, err
 	}
-	list()                             //nolint:errcheck // it only removes stale files here, before this process has one
-	f, err := os.CreateTemp(dir, ".*") // list would remove a file that is not locked yet
+	List()                             //nolint:errcheck // it only removes stale files here, before this process has one
+	f, err := os.CreateTemp(dir, ".*") // List would remove a file that is not locked yet
 	if err != nil {
 		return nil, err
 	}
@@ -99,8 +101,8 @@ func holder(f *os.File) (pid int, locked bool, err error) {
 	return int(lock.Pid), lock.Type != unix.F_UNLCK, err
 }
 
-// list returns the processes that run, sorted by port. It removes the files of those that have ended.
-func list() (all []Process, err error) {
+// List returns the processes that run, sorted by port. It removes the files of those that have ended.
+func List() (all []Process, err error) {
 	dir, err := directory()
 	if err != nil {
 		return nil, err
@@ -112,7 +114,7 @@ func list() (all []Process, err error) {
 	for _, e := range entries {
 		name, server := strings.CutPrefix(e.Name(), serverPrefix)
 		p := Process{Server: server, path: filepath.Join(dir, e.Name())}
-		if _, err := fmt.Sscanf(name, nameFormat, &p.pid, &p.Port, &p.Agent); err != nil || !e.Type().IsRegular() {
+		if _, err := fmt.Sscanf(name, nameFormat, &p.PID, &p.Port, &p.Agent); err != nil || !e.Type().IsRegular() {
 			continue
 		}
 		switch runs, err := p.read(); {
@@ -123,13 +125,13 @@ func list() (all []Process, err error) {
 		}
 	}
 	slices.SortFunc(all, func(a, b Process) int { return cmp.Or(a.Port-b.Port, strings.Compare(a.Address, b.Address)) })
-	return unsupervised(all), nil
+	return Unsupervised(all), nil
 }
 
-// unsupervised returns the processes without the servers whose agents run.
-func unsupervised(all []Process) []Process {
+// Unsupervised returns the processes without the servers whose agents run.
+func Unsupervised(all []Process) []Process {
 	return slices.DeleteFunc(slices.Clone(all), func(p Process) bool {
-		return p.Server && slices.ContainsFunc(all, func(agent Process) bool { return !agent.Server && agent.sameNode(p) })
+		return p.Server && slices.ContainsFunc(all, func(agent Process) bool { return !agent.Server && agent.SameNode(p) })
 	})
 }
 
@@ -145,5 +147,38 @@ func (p *Process) read() (runs bool, err error) {
 		os.Remove(p.path)
 	}
 	json.NewDecoder(f).Decode(p) //nolint:errcheck // it is empty after a start on a full disk
-	return err == nil && locked && pid > 0 && pid == p.pid, err
+	return err == nil && locked && pid > 0 && pid == p.PID, err
+}
+
+// Stop signals the process, and waits until it has ended.
+func (p Process) Stop(limit time.Duration) error {
+	f, err := os.Open(p.path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	defer f.Close()
+	// On Linux, the handle continues to mean one process. The lock then shows that it is the right one.
+	process, err := os.FindProcess(p.PID)
+	if err != nil {
+		return err
+	}
+	signal := syscall.SIGTERM
+	if p.Server {
+		signal = syscall.SIGINT // after SIGTERM, it would leave its model
+	}
+	for end, signaled := time.Now().Add(limit), false; ; time.Sleep(20 * time.Millisecond) {
+		switch pid, locked, err := holder(f); {
+		case err != nil || !locked || pid != p.PID:
+			return err
+		case !signaled:
+			if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
+				return fmt.Errorf("process %d: %w", p.PID, err)
+			}
+			signaled = true
+		case time.Now().After(end):
+			return fmt.Errorf("process %d is still stopping after %v", p.PID, limit)
+		}
+	}
 }

@@ -1,16 +1,14 @@
-package running
+// Package status implements "jubatus status" and "jubatus stop".
+package status
 
 import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io/fs"
 	"net"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -18,17 +16,18 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
 	"github.com/jubatus/jubatus-go/cmd/internal/connect"
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/running"
 	"github.com/jubatus/jubatus-go/internal/activity"
 )
 
 const nothing = `no "jubatus serve" or "jubatus up" of this user is running`
 
-// StatusCommand returns the command "jubatus status".
-func StatusCommand() *cli.Command {
+// Command returns the command "jubatus status".
+func Command() *cli.Command {
 	return command.New(command.Spec{
 		Name: "status", Usage: `list this user's running "jubatus serve" and "jubatus up"`, UsageText: "jubatus status",
 		Run: func(c *cli.Context, _ []string) error {
-			all, err := list()
+			all, err := running.List()
 			if err != nil {
 				return err
 			}
@@ -52,7 +51,7 @@ If "jubatus up" was killed, its port stands for the servers that it has left.`,
 }
 
 func stopChosen(c *cli.Context, args []string) error {
-	all, err := list()
+	all, err := running.List()
 	if err != nil {
 		return err
 	}
@@ -62,16 +61,16 @@ func stopChosen(c *cli.Context, args []string) error {
 	}
 	// One after the other, because each server needs the member that one of them hosts.
 	for _, p := range chosen {
-		if err := p.stop(c.Duration("wait")); err != nil {
+		if err := p.Stop(c.Duration("wait")); err != nil {
 			return err
 		}
-		fmt.Fprintf(c.App.Writer, "stopped %s on port %d\n", p.title(), p.Port)
+		fmt.Fprintf(c.App.Writer, "stopped %s on port %d\n", title(p), p.Port)
 	}
 	return nil
 }
 
 // table returns the processes for users, without a final newline.
-func table(all []Process) string {
+func table(all []running.Process) string {
 	if len(all) == 0 {
 		return nothing
 	}
@@ -82,17 +81,17 @@ func table(all []Process) string {
 			started = fmt.Sprintf("up --port %d", p.Agent)
 		}
 		if p.Server {
-			started = p.title() + ", left by " + started
+			started = title(p) + ", left by " + started
 		}
-		rows = append(rows, []string{strconv.Itoa(p.Port), cmp.Or(p.Address, "-"), strconv.Itoa(p.pid), started, cmp.Or(p.Dir, "-")})
+		rows = append(rows, []string{strconv.Itoa(p.Port), cmp.Or(p.Address, "-"), strconv.Itoa(p.PID), started, cmp.Or(p.Dir, "-")})
 	}
 	var b strings.Builder
 	_ = display.Table(&b, rows) // a Builder never fails
 	return strings.TrimSuffix(b.String(), "\n")
 }
 
-// title returns what the process is, for a sentence.
-func (p Process) title() string {
+// title returns what a process is, for a sentence.
+func title(p running.Process) string {
 	if p.Server {
 		return "the server of " + activity.Visible(cmp.Or(p.Command, "a model"), 200)
 	}
@@ -101,11 +100,11 @@ func (p Process) title() string {
 
 // choose returns the process with the port or address in args, or the only one if args is empty.
 // The servers of a killed agent take its place.
-func choose(all []Process, args []string) ([]Process, error) {
+func choose(all []running.Process, args []string) ([]running.Process, error) {
 	found := all
 	if len(args) > 0 {
-		found = slices.DeleteFunc(slices.Clone(all), func(p Process) bool {
-			return !p.at(args[0], p.Port) && !p.at(args[0], p.Agent) && !p.at(args[0], p.Gateway)
+		found = slices.DeleteFunc(slices.Clone(all), func(p running.Process) bool {
+			return !at(p, args[0], p.Port) && !at(p, args[0], p.Agent) && !at(p, args[0], p.Gateway)
 		})
 	}
 	switch {
@@ -113,48 +112,15 @@ func choose(all []Process, args []string) ([]Process, error) {
 		return nil, errors.New(nothing)
 	case len(found) == 0:
 		return nil, fmt.Errorf("none of these has the port %.100q:\n%s", args[0], table(all))
-	case slices.ContainsFunc(found[1:], func(p Process) bool { return !p.Server || !p.sameNode(found[0]) }):
+	case slices.ContainsFunc(found[1:], func(p running.Process) bool { return !p.Server || !p.SameNode(found[0]) }):
 		return nil, fmt.Errorf("several are running; choose one by its PORT, ADDRESS:PORT, or the number after --port:\n%s", table(found))
 	}
 	return found, nil
 }
 
-// at reports whether an argument names a port of the process.
-func (p Process) at(arg string, port int) bool {
+// at reports whether an argument names a port of a process.
+func at(p running.Process, arg string, port int) bool {
 	addr, err := connect.Address(arg)
 	number := strconv.Itoa(port)
 	return err == nil && port != 0 && (addr == net.JoinHostPort("localhost", number) || addr == net.JoinHostPort(p.Address, number))
-}
-
-// stop signals the process, and waits until it has ended.
-func (p Process) stop(limit time.Duration) error {
-	f, err := os.Open(p.path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	} else if err != nil {
-		return err
-	}
-	defer f.Close()
-	// On Linux, the handle continues to mean one process. The lock then shows that it is the right one.
-	process, err := os.FindProcess(p.pid)
-	if err != nil {
-		return err
-	}
-	signal := syscall.SIGTERM
-	if p.Server {
-		signal = syscall.SIGINT // after SIGTERM, it would leave its model
-	}
-	for end, signaled := time.Now().Add(limit), false; ; time.Sleep(20 * time.Millisecond) {
-		switch pid, locked, err := holder(f); {
-		case err != nil || !locked || pid != p.pid:
-			return err
-		case !signaled:
-			if err := process.Signal(signal); err != nil && !errors.Is(err, os.ErrProcessDone) {
-				return fmt.Errorf("process %d: %w", p.pid, err)
-			}
-			signaled = true
-		case time.Now().After(end):
-			return fmt.Errorf("process %d is still stopping after %v", p.pid, limit)
-		}
-	}
 }
