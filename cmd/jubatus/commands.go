@@ -27,6 +27,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/top"
 	"github.com/jubatus/jubatus-go/cmd/internal/commands/up"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/learner/engines"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -59,7 +60,7 @@ func register(called func(name string) string, stdout, stderr io.Writer) *regist
 	}
 
 	r.program("jubavisor", original, "start and supervise servers on this machine for jubactl", func(called string, args []string) int {
-		return serve.Visor{Called: called, Stdout: stdout, Stderr: stderr}.Run(args)
+		return programs.Visor{Called: called, Stdout: stdout, Stderr: stderr}.Run(args)
 	})
 	r.program("jubaconfig", original, "write, read, list and delete configurations of clusters", func(called string, args []string) int {
 		return jubaconfig(coordination.Tool{Called: called, Stdout: stdout, Stderr: stderr}, args)
@@ -178,7 +179,7 @@ func (r *registry) program(name, kind, about string, main program) {
 func (r *registry) server(s *service.Service) {
 	factory, _ := engines.Lookup(s.Type)
 	r.program("juba"+s.Type, servers, s.Usage, func(called string, args []string) int {
-		server := serve.Server{Type: s.Type, Factory: factory, Called: called, Stdout: r.stdout, Stderr: r.stderr}
+		server := programs.Server{Type: s.Type, Factory: factory, Called: called, Stdout: r.stdout, Stderr: r.stderr}
 		return server.Run(args)
 	})
 }
@@ -186,7 +187,7 @@ func (r *registry) server(s *service.Service) {
 // proxy adds the proxy program of a service. It needs no engine.
 func (r *registry) proxy(s *service.Service) {
 	r.program("juba"+s.Type+"_proxy", proxies, "forward calls to the servers of "+s.Type+" clusters", func(called string, args []string) int {
-		p := serve.Proxy{Service: s, Called: called, Stdout: r.stdout, Stderr: r.stderr}
+		p := programs.Proxy{Service: s, Called: called, Stdout: r.stdout, Stderr: r.stderr}
 		return p.Run(args)
 	})
 }

@@ -1,55 +1,22 @@
 package journal
 
 import (
-	"context"
-	"fmt"
 	"io"
 	"log/slog"
 	"os"
-	"os/exec"
 	"strconv"
-	"strings"
-	"syscall"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sys/unix"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/internal/childenv"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 )
 
-const checkpointName = "checkpoint"
-
-// StartCheckpoint starts this program as another process, which writes a checkpoint in a
-// state directory for the server with the given id, and waits for it.
-func StartCheckpoint(ctx context.Context, dir, id string) error {
-	self := "/proc/self/exe" // the program may have been replaced since
-	if _, err := os.Stat(self); err != nil {
-		if self, err = os.Executable(); err != nil {
-			return fmt.Errorf("start a process: %w", err)
-		}
-	}
-	cmd := exec.CommandContext(ctx, self)
-	cmd.Args = []string{"jubatus", checkpointName, dir, id}
-	cmd.Env = childenv.Filter(os.Environ())
-	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true} // Ctrl-C is only for the server
-	var message strings.Builder
-	cmd.Stderr = &message
-	input, err := cmd.StdinPipe() // which closes when this process ends
-	if err != nil {
-		return fmt.Errorf("start a process: %w", err)
-	}
-	defer input.Close() //nolint:errcheck // nothing is written
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("%w: %s", err, strings.TrimSpace(message.String()))
-	}
-	return nil
-}
-
-// CheckpointCommand returns the command that such a process runs.
+// CheckpointCommand returns the command with which a server writes a checkpoint in another process.
 func CheckpointCommand() *cli.Command {
 	return command.New(command.Spec{
-		Name:       checkpointName,
+		Name:       programs.CheckpointCommand,
 		Usage:      "used by servers to write a checkpoint",
 		Hidden:     true,
 		Args:       "DIR ID",

@@ -16,7 +16,7 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/daemon"
@@ -76,7 +76,7 @@ func (r *run) gather(ctx context.Context, mayFound bool) error {
 		}
 		if reason != told {
 			told = reason
-			serve.NotifyStarted()
+			programs.NotifyStarted()
 			fmt.Fprintln(r.stderr, "waiting: "+reason)
 		}
 		if !wait.Sleep(ctx, gatherPause) {

@@ -13,8 +13,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/files"
@@ -298,7 +298,7 @@ func (r *run) joinCluster(ctx context.Context, i enroll.Invitation) error {
 // givenAddress returns the address in the options, or "".
 func (r *run) givenAddress() (address string, err error) {
 	if address = strings.ToLower(r.advertise); r.address != "" {
-		address, err = serve.Address(r.address)
+		address, err = programs.Address(r.address)
 	}
 	if strings.ContainsAny(address, "_,/ []") {
 		return "", fmt.Errorf("%q cannot be the address of a machine: it is an IP address, or a host name without underscores", address)
@@ -317,7 +317,7 @@ func (r *run) located(before string) (coordination.Machine, error) {
 	case err == nil && (has(before) || m.Advertised && before == m.Address):
 		address = before
 	case err == nil:
-		address, err = serve.Address("")
+		address, err = programs.Address("")
 		m.Advertised = false
 	}
 	m.Address = address

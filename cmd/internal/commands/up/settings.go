@@ -9,8 +9,8 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/visor/enroll"
@@ -18,7 +18,7 @@ import (
 
 // settings are the options of "jubatus up".
 type settings struct {
-	agent serve.Settings
+	agent programs.Settings
 
 	join               string
 	address, advertise string
@@ -60,7 +60,7 @@ type declaration struct {
 
 // newSettings declares the options, in the order of the help.
 func newSettings() *settings {
-	s := &settings{agent: serve.AgentSettings()}
+	s := &settings{agent: programs.AgentSettings()}
 	s.declared = []declaration{
 		{once, &cli.StringFlag{Name: "join", Usage: "join the cluster of another machine, which has printed `ADDRESS/TOKEN`", Destination: &s.join}},
 		{once, &cli.StringFlag{Name: "address", Usage: "`ADDRESS`, host name or network interface at which other machines reach this one", Destination: &s.address}},

@@ -18,8 +18,8 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
-	"github.com/jubatus/jubatus-go/cmd/internal/commands/serve"
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
+	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/coord/member"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/procinfo"
@@ -76,9 +76,9 @@ func (r *run) main(c *cli.Context) error {
 		command.Warn(c, warning)
 	}
 	if r.daemon {
-		return serve.Background(c.Context, r.again(), listedPort(r.machine), r.stdout, r.stderr)
+		return programs.Background(c.Context, r.again(), listedPort(r.machine), r.stdout, r.stderr)
 	}
-	up := &serve.Up{
+	up := &programs.Up{
 		Settings: r.agentSettings(), StateDir: filepath.Join(r.machine.Dir, "agent"),
 		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
 		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
@@ -114,7 +114,7 @@ func (r *run) check() (err error) {
 	if err != nil {
 		return err
 	}
-	if r.serverOptions, err = serve.ServerOptions(memory, r.values(ofServers)); err != nil {
+	if r.serverOptions, err = programs.ServerOptions(memory, r.values(ofServers)); err != nil {
 		return err
 	}
 	for _, path := range []*string{&r.secretFile, &r.log, &r.agent.Audit} {
@@ -162,7 +162,7 @@ func share(text string, available uint64) (string, error) {
 }
 
 // agentSettings completes the options with what the machine's directory records.
-func (r *run) agentSettings() serve.Settings {
+func (r *run) agentSettings() programs.Settings {
 	s, m := r.agent, r.machine
 	s.Port = m.Port
 	s.LogFile = r.logFile()

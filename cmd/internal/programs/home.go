@@ -1,0 +1,120 @@
+package programs
+
+import (
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/checkpoint"
+	"github.com/jubatus/jubatus-go/learner/config"
+	"github.com/jubatus/jubatus-go/learner/durable"
+)
+
+// home is the folder of "jubatus serve" with the state of a server, its configuration and its saved models.
+type home struct {
+	path      string
+	continues bool // whether the server keeps the state that it has
+	replaces  bool // whether the server puts that aside instead
+}
+
+func (h home) state() string { return filepath.Join(h.path, "state") }
+
+// previous returns the folder to which --fresh moves this one.
+func (h home) previous() string { return h.path + ".previous" }
+
+// chooseHome returns the folder with a name, and changes nothing. While another server uses that, and from
+// then on, a server has a folder for its port.
+func chooseHome(name string, port int, fresh bool) (home, error) {
+	base, err := files.StateDir()
+	if err != nil {
+		return home{}, err
+	}
+	h := home{path: filepath.Join(base, "serve", name)}
+	own := home{path: h.path + "-port" + strconv.Itoa(port)}
+	if _, err := os.Stat(own.path); err == nil || h.inUse() {
+		h = own
+	}
+	_, err = os.Stat(h.state())
+	h.continues = err == nil && !fresh
+	h.replaces = err == nil && fresh
+	if h.replaces && h.inUse() {
+		return h, fmt.Errorf("another server uses %s", h.path)
+	}
+	return h, nil
+}
+
+// checkOutside returns an error if create would move or delete one of some paths.
+func (h home) checkOutside(paths ...string) error {
+	for _, path := range paths {
+		for _, folder := range []string{h.path, h.previous()} {
+			_ = resolve(&folder) // one that is missing stays as it is
+			if h.replaces && contains(folder, path) {
+				return fmt.Errorf("--fresh would remove %s: copy it out of %s first", path, folder)
+			}
+		}
+	}
+	return nil
+}
+
+// create makes the folder. One that it replaces takes the place of the previous one.
+func (h home) create() error {
+	if h.replaces {
+		if err := os.RemoveAll(h.previous()); err != nil {
+			return err
+		}
+		if err := os.Rename(h.path, h.previous()); err != nil {
+			return err
+		}
+	}
+	return os.MkdirAll(h.path, 0o700)
+}
+
+// inUse reports whether a server has locked the state directory.
+func (h home) inUse() bool {
+	f, err := os.Open(filepath.Join(h.state(), "lock"))
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	return errors.Is(unix.Flock(int(f.Fd()), unix.LOCK_SH|unix.LOCK_NB), unix.EWOULDBLOCK)
+}
+
+// configFile returns a file with the configuration of the model in a state directory. If that has no
+// model yet, it is the starter, which differs between releases.
+func (h home) configFile(typ, state string) (string, error) {
+	text, continues := storedConfig(typ, state)
+	if !continues {
+		text, _ = docs.Starter(typ)
+	}
+	path := filepath.Join(h.path, "config.json")
+	if state != h.state() { // servers with other directories share this folder
+		path = filepath.Join(h.path, fmt.Sprintf("config-%.8x.json", sha256.Sum256(text)))
+	} else if edited, err := os.ReadFile(path); err == nil && continues {
+		if v, err := config.Parse(edited); err == nil && durable.Keeps(typ, string(text), v) {
+			return path, nil
+		}
+	}
+	return path, files.Replace(path, text)
+}
+
+// storedConfig returns the configuration of the newest readable checkpoint in a state directory. The
+// server reports what is wrong with a directory.
+func storedConfig(typ, state string) (text []byte, ok bool) {
+	if state == noState {
+		return nil, false
+	}
+	list, _ := checkpoint.List(state) //nolint:errcheck // see above
+	for _, next := range list {
+		if info, err := checkpoint.Describe(state, next); err == nil && info.Type == typ {
+			return []byte(info.Config), true
+		}
+	}
+	return nil, false
+}

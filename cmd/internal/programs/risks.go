@@ -1,0 +1,57 @@
+package programs
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/diagnosis"
+	"github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/metrics"
+)
+
+// riskLimit is the timeout of each of the two steps of risks. Prometheus waits for both.
+const riskLimit = time.Second
+
+var singleFailure = metrics.Gauge("jubatus_single_point_of_failure",
+	"1 for each thing that the failure of one machine would cost: a model, its rows or keys, or coordination. Only jubatus up has it.",
+	"model", "cost")
+
+// risks returns what the failure of one machine would cost the cluster of "jubatus up". It returns none
+// while the coordination service does not answer, which is reported as a problem instead.
+func (p *process) risks(ctx context.Context) []activity.Risk {
+	c := p.up.coordinator.Load()
+	if c == nil || !(*c).Session().Valid {
+		return nil
+	}
+
+	// A frozen member uses up the time of the survey, so the models get their own.
+	surveying, cancel := context.WithTimeout(ctx, riskLimit)
+	defer cancel()
+	slots, _ := member.ParseSlots(p.location.Cluster) // the agent has connected to them
+	survey := member.Look(surveying, p.certs, slots)
+
+	reading, cancel := context.WithTimeout(ctx, riskLimit)
+	defer cancel()
+	risks, err := diagnosis.Risks(reading, *c, survey)
+	if err != nil {
+		p.logger.Debug("the cluster's redundancy is not known: " + err.Error())
+	}
+	return risks
+}
+
+// reportRisks sets the metric for each risk. That of coordination also exists if it is 0.
+func (p *process) reportRisks(set metrics.Set) {
+	coordination := false
+	for _, risk := range p.risks(context.Background()) {
+		if risk.Cost == activity.CostCoordination {
+			coordination = true
+			continue
+		}
+
+		model := strings.ToValidUTF8(risk.Type+"/"+risk.Name, "?") // jubaconfig accepts any bytes
+		set(singleFailure, 1, model, risk.Cost)
+	}
+	set(singleFailure, metrics.Flag(coordination), "", activity.CostCoordination)
+}

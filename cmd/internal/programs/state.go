@@ -1,0 +1,68 @@
+package programs
+
+import (
+	"fmt"
+	"path/filepath"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/machine/folders"
+	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/learner/durable"
+	"github.com/jubatus/jubatus-go/learner/mix"
+)
+
+// noState is the value of --state for servers that keep nothing.
+const noState = "none"
+
+// declareState declares the options to keep what a server learns.
+func (r *server) declareState(o *option.Set) {
+	o.StringVar(&r.state, "state", 0, "directory in which the server keeps all that it learns, to continue after a restart, or none; with --cluster, there is one by default", "")
+	o.StringVar(&r.sync, "sync", 0, "what answered calls survive with a state directory: process (kill -9), second or always (power failures)",
+		string(durable.Process), string(durable.Process), string(durable.Second), string(durable.Always))
+	o.BoolVar(&r.acceptLoss, "accept_loss", 0, "let the cluster continue with the newest model that is left, although its servers had more on disk before")
+}
+
+// settleState checks these options and determines the state directory.
+func (r *server) settleState() (err error) {
+	switch {
+	case r.state == "" && r.location.Cluster != "" && r.mixer == mix.LinearMixer:
+		return r.settleDefaultState()
+	case r.state != "" && r.state != noState:
+		if r.state, err = filepath.Abs(r.state); err != nil {
+			return r.fatal(err)
+		}
+		r.stateDir = r.state
+	case r.options.Given("sync"):
+		return r.usageError("sync needs a state directory (--state)")
+	case r.acceptLoss:
+		return r.usageError("accept_loss needs a state directory (--state)")
+	}
+	return nil
+}
+
+// settleDefaultState chooses a directory for a server whose user has not. The server waits until it can use it.
+func (r *server) settleDefaultState() (err error) {
+	if r.configTest || r.Daemon { // the process in the background does it
+		return nil
+	}
+	if r.stateDir, err = r.defaultState(); err != nil {
+		return r.fatal(fmt.Errorf("there is no default state directory, so choose one with --state, or none: %w", err))
+	}
+	r.defaultDir = true
+	return nil
+}
+
+// defaultState returns the default directory of this server. Like the state of agents, it is in the
+// directory of the coordination data if that is given.
+func (r *server) defaultState() (string, error) {
+	base := r.Coordination.Dir
+	if base == "" {
+		var err error
+		if base, err = files.StateDir(); err != nil {
+			return "", err
+		}
+	}
+	self := coord.Identity{Host: r.addr, Port: r.Port}
+	return filepath.Join(folders.States(base, r.typ, r.name), self.String()), nil
+}
