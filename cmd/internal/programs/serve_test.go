@@ -55,6 +55,7 @@ options:
       --memory                  memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's (string [=])
       --max_connections         maximum number of connections; one address may have half of them (int [=10000])
       --advertise               name or address at which others reach this process, if it does not listen there, as behind published ports (string [=])
+      --pprof                   let administrators take profiles at /debug/pprof/
       --call_timeout            time out of a call that converts data or searches (sec); 0: none (int [=60])
       --max_model               size of the model in memory at which it drops features or learns no more, such as 2GB; by default 75 % of the memory, and at most half of the container's or machine's, or a third in a cluster (string [=])
       --max_models              maximum number of saved models; 0: no limit (int [=1000])
@@ -240,6 +241,7 @@ options:
       --memory                  memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's (string [=])
       --max_connections         maximum number of connections; one address may have half of them (int [=10000])
       --advertise               name or address at which others reach this process, if it does not listen there, as behind published ports (string [=])
+      --pprof                   let administrators take profiles at /debug/pprof/
   -?, --help                    print this message
 `
 

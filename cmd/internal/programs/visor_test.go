@@ -42,6 +42,7 @@ options:
       --memory             memory for this process, such as 2GB; by default GOMEMLIMIT, or 90 % of the container's or machine's (string [=])
       --max_connections    maximum number of connections; one address may have half of them (int [=10000])
       --advertise          name or address at which others reach this process, if it does not listen there, as behind published ports (string [=])
+      --pprof              let administrators take profiles at /debug/pprof/
   -?, --help               print this message
 `
 
