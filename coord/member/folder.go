@@ -16,10 +16,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 )
 
-// lockPoll is the period in which a standby tries to lock a slot. A blocking
-// call would be a little faster but could not be canceled.
-const lockPoll = 40 * time.Millisecond
-
 // DefaultDir returns the default directory for the data of slots:
 // $XDG_STATE_HOME/jubatus/coord, or ~/.local/state/jubatus/coord.
 func DefaultDir() (string, error) {
@@ -127,32 +123,65 @@ func permission(err error) error {
 
 // waitLock returns the lock once no other process has it.
 func (f folder) waitLock(ctx context.Context) (*lock, error) {
-	tick := time.NewTicker(lockPoll)
-	defer tick.Stop()
 	for {
 		l, err := f.openLock()
 		if err != nil {
 			return nil, err
 		}
-		free, err := l.try()
-		// The folder may have been deleted since the file was opened.
-		if free && err == nil && l.valid(f) {
-			return l, nil
-		}
-		if err = errors.Join(err, l.file.Close()); err != nil {
+		if err := l.await(ctx); err != nil {
 			return nil, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-tick.C:
+
+		// The folder may have been deleted since the file was opened.
+		if l.valid(f) {
+			return l, nil
+		}
+		if err := l.file.Close(); err != nil {
+			return nil, err
 		}
 	}
 }
 
-func (l *lock) try() (bool, error) {
+// await locks the file as soon as it is free. After an error, the file is closed, or will be.
+//
+// Every server of a machine is a standby for its slot, so it waits in the kernel instead of polling. That wait cannot
+// be canceled. If ctx ends first, its goroutine stays until the lock is free, and then releases it at once.
+func (l *lock) await(ctx context.Context) error {
+	free, err := l.try()
+	if err != nil {
+		return errors.Join(err, l.file.Close())
+	}
+	if free {
+		return nil
+	}
+
+	locked := make(chan error)
+	go func() {
+		_, err := l.flock(unix.LOCK_EX)
+		select {
+		case locked <- err:
+		case <-ctx.Done():
+			l.file.Close()
+		}
+	}()
+
+	select {
+	case err := <-locked:
+		if err != nil {
+			return errors.Join(err, l.file.Close())
+		}
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// try locks the file if it is free, and reports whether it was.
+func (l *lock) try() (bool, error) { return l.flock(unix.LOCK_EX | unix.LOCK_NB) }
+
+func (l *lock) flock(how int) (locked bool, err error) {
 	for {
-		err := unix.Flock(int(l.file.Fd()), unix.LOCK_EX|unix.LOCK_NB)
+		err := unix.Flock(int(l.file.Fd()), how)
 		switch err {
 		case nil:
 			return true, nil

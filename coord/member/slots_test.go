@@ -1,6 +1,8 @@
 package member
 
 import (
+	"context"
+	"errors"
 	"net/netip"
 	"os"
 	"strings"
@@ -351,5 +353,31 @@ func TestClaim(t *testing.T) {
 	}
 	if r, err := readRecord(string(folderOf(dir, kept))); r == nil || err != nil {
 		t.Errorf("a slot of a present address has gone: %v", err)
+	}
+}
+
+// A standby gets the lock when its holder ends, also after another standby has given up waiting.
+func TestStandbyGetsTheLock(t *testing.T) {
+	f := folderOf(t.TempDir(), Slot{"::1", 2379, 2380})
+	holder, err := f.waitLock(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	canceled, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := f.waitLock(canceled); !errors.Is(err, context.Canceled) {
+		t.Fatalf("a standby that has given up: %v", err)
+	}
+
+	standby := make(chan error)
+	go func() {
+		l, err := f.waitLock(t.Context())
+		if err == nil {
+			err = l.file.Close()
+		}
+		standby <- err
+	}()
+	if err := errors.Join(holder.file.Close(), <-standby); err != nil {
+		t.Error(err)
 	}
 }
