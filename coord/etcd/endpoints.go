@@ -83,6 +83,10 @@ func dial(c Config, restored func()) (*endpoints, error) {
 	return e, nil
 }
 
+// flowWindow is a fixed window for gRPC's flow control. To size a dynamic one, gRPC answers each message with a ping,
+// which would double the packets of an idle session.
+const flowWindow = 1 << 20
+
 func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 	client, err := clientv3.New(clientv3.Config{
 		Endpoints:            []string{"http://" + addr},
@@ -92,6 +96,7 @@ func (e *endpoints) endpoint(addr string) (*endpoint, error) {
 		Logger:               e.logger,
 		DialOptions: append([]grpc.DialOption{
 			grpc.WithChainUnaryInterceptor(e.history.intercept, e.identity.intercept),
+			grpc.WithStaticStreamWindowSize(flowWindow), grpc.WithStaticConnWindowSize(flowWindow),
 			grpc.WithConnectParams(grpc.ConnectParams{
 				Backoff: backoff.Config{
 					BaseDelay:  firstPause,

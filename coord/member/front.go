@@ -46,6 +46,9 @@ const readLimit = 700 * time.Millisecond
 // more often than every five minutes.
 var pings = keepalive.EnforcementPolicy{MinTime: embed.DefaultGRPCKeepAliveMinTime, PermitWithoutStream: true}
 
+// flowWindow is a fixed window for gRPC's flow control, which saves the pings that would size a dynamic one.
+const flowWindow = 1 << 20
+
 // front serves a member's client port: etcd's API, and the Answer of the slot.
 // It replaces etcd's own server, which does not answer until there is a
 // majority. The other slots need the answers before that.
@@ -66,7 +69,8 @@ type front struct {
 
 func newFront(server *etcdserver.EtcdServer, u *upkeep, l launch, certs *cert.Folder) *front {
 	f := &front{server: server, upkeep: u, launch: l, certs: certs}
-	f.grpc = v3rpc.Server(server, nil, f.guard, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(pings))
+	f.grpc = v3rpc.Server(server, nil, f.guard, grpc.ChainStreamInterceptor(f.guardStream), grpc.KeepaliveEnforcementPolicy(pings),
+		grpc.StaticStreamWindowSize(flowWindow), grpc.StaticConnWindowSize(flowWindow))
 	f.own = ownServer(server)
 	mux := http.NewServeMux()
 	mux.Handle("GET "+slotPath, answering(l.Folder, f.answer))
