@@ -43,6 +43,16 @@ func Wake(ch chan<- struct{}) {
 	}
 }
 
+// Woken reports whether a notification of Wake was pending, and consumes it. It does not wait.
+func Woken(ch <-chan struct{}) bool { return Closed(ch) }
+
+// Within reports whether a channel has delivered before a time has passed or ctx was done.
+func Within[T any](ctx context.Context, ch <-chan T, d time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, d)
+	defer cancel()
+	return For(ctx, ch)
+}
+
 // Go calls run in a goroutine. stop cancels its context, and waits until it has returned.
 func Go(ctx context.Context, run func(context.Context)) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
