@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -33,6 +34,7 @@ type growth struct {
 	ahead    atomic.Bool                  // the node has used its part of the room until the next MIX
 	size     atomic.Int64                 // of the model after the last garbage collection
 	shrunk   atomic.Bool                  // a client has deleted or replaced data since last
+	used     chan struct{}                // receives a value when a call may change the model
 	last     collection
 	rounds   uint64 // of MIX at the last check
 	mixed    int64  // size of the model when the other nodes had all of it last
@@ -64,6 +66,10 @@ const (
 	growthPeriod = 250 * time.Millisecond
 	// fastPeriod replaces it while that would be a large part of what the model may have.
 	fastPeriod = growthPeriod / 10
+	// restPeriod replaces it after quietChecks checks without such a call. Only other nodes can then change the model,
+	// and the next call ends the wait.
+	restPeriod  = 10 * time.Second
+	quietChecks = 8
 	// collectionShare limits garbage collections for measuring to 1/collectionShare of
 	// the time.
 	collectionShare = 10
@@ -77,25 +83,41 @@ func (g *growth) start() (stop func()) {
 	if g.max <= 0 {
 		return func() {}
 	}
-	end := make(chan struct{})
-	go func() {
-		tick := time.NewTicker(growthPeriod)
-		defer tick.Stop()
-		for before := int64(0); ; {
-			select {
-			case <-end:
-				return
-			case <-tick.C:
-				if !g.loading() {
-					g.check(g.heap, runtime.GC, g.sharing())
-				}
-				all := g.heap().all
-				tick.Reset(g.period(all - before))
-				before = all
-			}
+	return wait.Go(context.Background(), g.watch)
+}
+
+// watch checks the model until ctx is done.
+func (g *growth) watch(ctx context.Context) {
+	var before int64 // the heap after the previous check
+	quiet := 0       // checks in a row that found nothing going on
+	for pause := growthPeriod; wait.Sleep(ctx, pause); {
+		loading, rounds := g.loading(), g.rounds
+		if !loading {
+			g.check(g.heap, runtime.GC, g.sharing())
 		}
-	}()
-	return func() { end <- struct{}{} } // received between checks
+		all := g.heap().all
+		pause = g.period(all - before)
+		before = all
+
+		changing := wait.Woken(g.used) || loading || g.rounds != rounds || pause == fastPeriod
+		if changing || g.refusing() {
+			quiet = 0
+			continue
+		}
+		quiet++
+		if quiet >= quietChecks && wait.Within(ctx, g.used, restPeriod) {
+			quiet, pause = 0, 0
+		}
+	}
+}
+
+// refusing reports whether updates fail now. Only a check can end that.
+func (g *growth) refusing() bool { return g.full() != nil || g.ahead.Load() }
+
+// mayShrink notes that a client has deleted or replaced data.
+func (g *growth) mayShrink() {
+	g.shrunk.Store(true)
+	wait.Wake(g.used)
 }
 
 // period returns the time until the next check, if the heap has changed by some bytes since the last.
@@ -143,7 +165,7 @@ func (g *growth) report(size int64, full error) {
 
 // replaced lets updates through until another model has been measured.
 func (g *growth) replaced() {
-	g.shrunk.Store(true)
+	g.mayShrink()
 	g.refusal.Store(nil)
 }
 
@@ -177,8 +199,9 @@ func (g *growth) heap() heap {
 	return heap{live: max(live-other, 0), all: max(all-other, 0)}
 }
 
-// refuse returns an error if the model must not grow.
+// refuse is called before each update, and returns an error if the model must not grow.
 func (g *growth) refuse() error {
+	wait.Wake(g.used)
 	if err := g.full(); err != nil || !g.ahead.Load() {
 		return err
 	}

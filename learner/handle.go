@@ -130,7 +130,7 @@ func (n *Node) clearCluster(m *service.Method, alone rpc.Handler) rpc.Handler {
 			return result, err
 		}
 		n.updates.Add(1)
-		n.growth.shrunk.Store(true)
+		n.growth.mayShrink()
 		return mpack.AppendBool(out, true), nil
 	}
 }
@@ -214,7 +214,7 @@ func (n *Node) handler(m *service.Method, h engine.Handler) rpc.Handler {
 			c.Unlock()
 			n.scratch.Release(reserved)
 			if m.Role != service.Read && !grows {
-				n.growth.shrunk.Store(true)
+				n.growth.mayShrink()
 			}
 			if count != nil && (m.Counts || n.service.IDs) && err == nil { // a new node or edge is an example, too
 				count(max(c.Learned, 1))
