@@ -83,7 +83,7 @@ func readLabel(args mpack.Reader) (id string, label []byte, err error) {
 	return id, label, d.Err()
 }
 
-// watchLateLabels starts to call learnExpired periodically.
+// watchLateLabels starts to call learnExpired periodically, while predictions wait.
 func (n *Node) watchLateLabels() (stop func()) {
 	if n.late.learn == nil || n.waiting() == nil {
 		return func() {}
@@ -92,6 +92,7 @@ func (n *Node) watchLateLabels() (stop func()) {
 		for wait.Sleep(ctx, expiryPeriod) {
 			n.learnExpired(ctx)
 			n.warnOfOneSided()
+			n.waiting().AwaitExpiring(ctx)
 		}
 		n.warnOfOneSided()
 	})

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -83,6 +84,7 @@ func appendEntry(b []byte, key Key, e Entry) []byte {
 
 // Inherit adds a batch of another store's HandOver. A batch that arrives twice counts once.
 func (s *Store) Inherit(batch []byte) error {
+	defer wait.Wake(s.added)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	r := mpack.NewReader(batch)

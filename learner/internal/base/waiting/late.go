@@ -2,8 +2,11 @@ package waiting
 
 import (
 	"bytes"
+	"context"
 	"encoding/hex"
 	"fmt"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // With a default label, a label only marks its prediction, and the model learns each prediction when it expires. If it
@@ -43,6 +46,19 @@ func (s *Store) HasDefault() bool { return s.late.Label != nil }
 
 // learnsLate reports whether overdue entries are still needed: also for the labels of an earlier configuration.
 func (s *Store) learnsLate() bool { return s.HasDefault() || s.late.labels.count() > 0 }
+
+// AwaitExpiring waits while the passing of time cannot change the results of Due and OneSided. It may return earlier.
+// Only one goroutine may use it.
+func (s *Store) AwaitExpiring(ctx context.Context) {
+	s.mu.Lock()
+	entries := s.count() + s.inherited.count() + s.late.labels.count()
+	expiryMatters := s.learnsLate() || s.late.seen.uniform()
+	s.mu.Unlock()
+
+	if entries == 0 || !expiryMatters {
+		wait.For(ctx, s.added)
+	}
+}
 
 // Mark keeps the label of a prediction until that expires, and appends the result of the method label.
 func (s *Store) Mark(out []byte, id string, label []byte) ([]byte, error) {
@@ -138,6 +154,9 @@ type labelsSeen struct {
 // oneSided is how many equal labels are no chance.
 const oneSided = 20
 
+// uniform reports whether many labels have been received, and all were equal.
+func (l labelsSeen) uniform() bool { return !l.varied && l.count >= oneSided }
+
 // Note counts an encoded label that the model has learned.
 func (s *Store) Note(label []byte) {
 	s.mu.Lock()
@@ -149,6 +168,7 @@ func (s *Store) Note(label []byte) {
 	}
 	seen.count++
 	seen.varied = seen.varied || !bytes.Equal(label, seen.first)
+	wait.Wake(s.added)
 }
 
 // OneSided returns a warning if all labels have been equal while many predictions got none, or else "".
@@ -156,7 +176,7 @@ func (s *Store) OneSided() string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	seen := s.late.seen
-	if seen.varied || seen.count < oneSided {
+	if !seen.uniform() {
 		return ""
 	}
 	s.drop(s.oldest())

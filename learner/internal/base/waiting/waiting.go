@@ -15,6 +15,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/issuer"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -82,6 +83,7 @@ type Store struct {
 	late      late
 
 	preserving atomic.Bool
+	added      chan struct{} // receives a value after new entries or labels; see AwaitExpiring
 }
 
 // losses counts the entries that were removed without a label or reward.
@@ -101,7 +103,7 @@ func (l *losses) add(n int, overdue bool) {
 // New returns an empty store. Its ids begin with the name of the server, such as 10.0.0.1_9199. With keeps, the
 // store drops nothing by itself: the caller must call Expired after each Add.
 func New(server string, now func() time.Time, timeout time.Duration, keeps bool) *Store {
-	s := &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps}
+	s := &Store{server: issuer.Server{Address: server}, now: now, timeout: timeout, keeps: keeps, added: make(chan struct{}, 1)}
 	s.inherited.disk.indexed = true
 	s.copies.disk.indexed = true
 	s.late.labels.disk.indexed = true
@@ -144,6 +146,7 @@ const (
 // Open continues with the entries in a directory and its siblings, and keeps further ones there. It must be called after the
 // journal's replay, which may clear the store.
 func (s *Store) Open(dir string, log *slog.Logger) error {
+	defer wait.Wake(s.added)
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	err := errors.Join(s.disk.open(dir, log), s.inherited.disk.open(dir+inheritedSuffix, log), s.copies.disk.open(dir+copiesSuffix, log),
@@ -178,6 +181,7 @@ func (s *Store) Add(data, answer []byte) (id string) {
 	now := s.now().UnixNano()
 	key := s.add(random, Entry{Data: data, Answer: answer, At: now}, now, s.timeout)
 	s.drop(now - int64(s.timeout))
+	wait.Wake(s.added)
 	return s.server.ID(hex.EncodeToString(key[:]))
 }
 
