@@ -55,6 +55,8 @@ const (
 	checkpointRecords = 1_000_000
 	// pauseShare limits the time for which changes wait to 1/pauseShare.
 	pauseShare = 40
+	// restFactor is how much rarer the checks are while the last checkpoint is current. The next record ends that.
+	restFactor = 30
 	// retryPeriod is the time until the next attempt after an error.
 	retryPeriod = 10 * time.Second
 	// memoryPeriod replaces it if there was no memory, which takes a garbage collection to find out.
@@ -91,15 +93,25 @@ func (c *checkpointer) stop() error {
 
 // work writes checkpoints until ctx ends.
 func (c *checkpointer) work(ctx context.Context) {
-	tick := time.NewTicker(min(time.Second, c.Period))
+	period := min(time.Second, c.Period)
+	tick := time.NewTicker(period)
 	defer tick.Stop()
+	var changed <-chan struct{} // nil unless the checkpointer rests
 	for retry := (time.Time{}); ; {
 		select {
 		case <-ctx.Done():
 			return
 		case result := <-c.requests:
 			result <- c.requested(ctx)
+		case <-changed:
+			changed = nil
+			tick.Reset(period)
 		case now := <-tick.C:
+			if c.current() {
+				changed = c.rec.changed
+				tick.Reset(restFactor * period)
+				continue
+			}
 			if now.Before(retry) || !c.wanted(now) {
 				continue
 			}

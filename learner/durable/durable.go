@@ -111,7 +111,7 @@ func New(o Options) *Store {
 	o.Engine = positioned.Wrap(o.Engine)
 	s := &Store{Options: o}
 	s.directory = directory{Options: &s.Options}
-	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared)}
+	s.recorder = recorder{Options: &s.Options, replica: replica.New(o.Engine, o.Model, o.Shared), changed: make(chan struct{}, 1)}
 	s.checkpointer = checkpointer{Options: &s.Options, rec: &s.recorder, requests: make(chan chan<- error)}
 	s.restorer = restorer{Options: &s.Options, rec: &s.recorder, checkpoints: &s.checkpointer, handlers: o.Engine.Handlers()}
 	if o.Mixing != nil {

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
@@ -21,6 +22,7 @@ type recorder struct {
 	replica *replica.Replica
 	gate    gate
 	calls   atomic.Uint64 // the number of the last one; the first is random, so that each is unique
+	changed chan struct{} // wakes a resting checkpointer
 
 	// Set by open.
 	journal *journal.Log
@@ -95,6 +97,7 @@ func (r *recorder) setUnsaved(reason error) error {
 	}
 	err := fmt.Errorf("the present model is not in the state directory yet: %w", reason)
 	r.unsaved.Store(&err)
+	wait.Wake(r.changed)
 	return err
 }
 
@@ -124,6 +127,7 @@ func (r *recorder) Changed(c engine.Change) {
 
 // record appends a change to the journal.
 func (r *recorder) record(c engine.Change) {
+	wait.Wake(r.changed)
 	if c.Method == "" { // the model is not locked
 		c.Time = r.Now().UnixNano()
 		r.journal.Append(appendHead(nil, &c), c.Args)
