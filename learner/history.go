@@ -24,6 +24,7 @@ type history struct {
 	// settings are set before the node serves. Afterwards, the keeper's turn guards all but the policy, which is constant.
 	settings versions.Standalone
 	origin   atomic.Pointer[versions.Replacement] // of the present model
+	renewed  chan struct{}                        // receives a value when origin has changed
 	exports  exports
 }
 
@@ -36,7 +37,7 @@ func (n *Node) handleVersions() {
 		versions.Handle(n.server, versions.MethodReport, n.handleReport)
 		return
 	}
-	h := &history{n: n, keeper: versions.Keeper{Store: n.opts.Versions.Store, ID: standaloneID}}
+	h := &history{n: n, keeper: versions.Keeper{Store: n.opts.Versions.Store, ID: standaloneID}, renewed: make(chan struct{}, 1)}
 	h.origin.Store(new(versions.Replacement))
 	n.history = h
 	versions.Handle(n.server, versions.MethodList, h.list)
@@ -139,6 +140,7 @@ func (h *history) importFile(ctx context.Context, f versions.ModelFile) versions
 func (h *history) schedule(ctx context.Context) {
 	for logged := ""; wait.Sleep(ctx, versions.Tick); {
 		if !h.keeper.Due(h.settings.Policy, *h.origin.Load(), time.Now()) {
+			wait.Within(ctx, h.renewed, time.Until(h.keeper.Next())-versions.Tick)
 			continue
 		}
 		err := h.during(ctx, versions.Scheduled, func(ctx context.Context) error {
@@ -217,6 +219,7 @@ func (h *history) replaced(cause string, from versions.Version) {
 	h.settings.Base = from.Examples
 	r, store := versions.Replacement{Time: time.Now(), Cause: cause, From: from.Number, Epoch: h.settings.Epoch}, h.keeper.Store
 	h.origin.Store(&r)
+	wait.Wake(h.renewed)
 	if err := errors.Join(store.Record(h.settings), store.SetLineage(standaloneID, store.Lineage(standaloneID).With(r))); err != nil {
 		h.n.log.Warn("a later rollback by time may select a version from before this " + cause + ": " + err.Error())
 	}

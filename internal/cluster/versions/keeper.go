@@ -41,7 +41,7 @@ type Keeper struct {
 	failures  int                // in a row
 }
 
-// Tick is the time between two calls of Due.
+// Tick is the shortest time between two calls of Due.
 const Tick = 250 * time.Millisecond
 
 // probePeriod is the longest time between two looks at a model whose next version is due.
@@ -69,6 +69,13 @@ func (k *Keeper) Due(p Policy, origin Replacement, now time.Time) bool {
 	all = slices.DeleteFunc(all, func(e Entry) bool { return e.Cause != Scheduled }) // commands do not postpone the schedule
 	// A version has the time of its end, which would otherwise delay each next one by a whole pause.
 	return !early && (len(all) == 0 || now.Sub(all[len(all)-1].Time).Abs() >= p.Every-pause/2)
+}
+
+// Next returns the time before which Due is false, unless the model is replaced.
+func (k *Keeper) Next() time.Time {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	return k.next
 }
 
 // lasting is the number of failures in a row that are not those of a server that restarts.

@@ -12,6 +12,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -86,11 +87,13 @@ func (a *Agent) Run(ctx context.Context, c coord.Coordinator, cached func() (*wa
 			if workers[id] == nil {
 				workers[id] = new(worker)
 			}
-			workers[id].watch(ctx, c, m)
-			if w := workers[id]; w.busy.CompareAndSwap(false, true) { // so that a slow model delays no other
+			w := workers[id]
+			w.watch(ctx, c, m)
+			if w.begin(record) { // in a goroutine, so that a slow model delays no other
 				running.Go(func() {
 					defer w.busy.Store(false)
 					a.work(ctx, c, w, m)
+					w.rest = a.restUntil(w, m)
 				})
 			}
 		}
@@ -113,6 +116,7 @@ type worker struct {
 	watched string // the cluster
 	changes <-chan struct{}
 	unwatch context.CancelFunc
+	record  *wanted.Record // with which the last step began; nil after a change of the manifest
 
 	untraced atomic.Bool // the manifest may have an epoch that the lineage lacks
 
@@ -121,6 +125,38 @@ type worker struct {
 	seen   string    // the model's versions and machines when they were last replicated
 	next   time.Time // when to replicate them in any case
 	logged string    // the last error
+	rest   time.Time // before which a step has nothing to do, unless the record or the manifest changes
+}
+
+// begin reports whether the worker has become busy, because a step may have something to do.
+func (w *worker) begin(record *wanted.Record) bool {
+	if w.busy.Load() {
+		return false
+	}
+	if record == w.record && time.Now().Before(w.rest) {
+		return false
+	}
+	w.record = record
+	w.busy.Store(true)
+	return true
+}
+
+// restUntil returns when time alone makes the next step of a worker necessary.
+func (a *Agent) restUntil(w *worker, m Model) time.Time {
+	if !a.addsVersions(m) || !m.Versions.Keeps() {
+		return w.next
+	}
+	h := a.history(m.Versions.ID)
+	if w.untraced.Load() || !h.settled(m.Lineage.Latest()) {
+		return time.Time{}
+	}
+	return slices.MinFunc([]time.Time{w.next, h.Next()}, time.Time.Compare)
+}
+
+// addsVersions reports whether this machine adds the versions of a model now.
+func (a *Agent) addsVersions(m Model) bool {
+	owner, ok := m.owner()
+	return ok && owner.Name == a.Machine && !m.Paused() && m.Source == nil
 }
 
 // watch notes whether the manifest of a model has changed.
@@ -137,6 +173,7 @@ func (w *worker) watch(ctx context.Context, c coord.Coordinator, m Model) {
 	select {
 	case <-w.changes:
 		w.untraced.Store(true)
+		w.record = nil
 	default:
 	}
 }
@@ -157,8 +194,7 @@ func (a *Agent) work(ctx context.Context, c coord.Coordinator, w *worker, m Mode
 			err = fmt.Errorf("the versions of %s are not on all of its machines yet: %w", m.Name, err)
 		}
 	}
-	owner, ok := m.owner()
-	owns := ok && owner.Name == a.Machine && !m.Paused() && m.Source == nil
+	owns := a.addsVersions(m)
 	if owns && m.Versions.Keeps() && w.untraced.Swap(false) {
 		if failed := trace(ctx, c, m); failed != nil {
 			w.untraced.Store(true)
