@@ -126,12 +126,13 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 
 	var loading sync.WaitGroup // beside the rounds, because it can take minutes
 	defer loading.Wait()
-	loading.Go(func() { k.runSources(ctx, c) })
+	reread := make(chan struct{}, 1)
+	loading.Go(func() { k.runSources(ctx, c, reread) })
 	if k.History != nil {
 		loading.Go(func() { k.History.Run(ctx, c, k.cached) })
 	}
 
-	r := &round{Keeper: k, c: c, view: view, agent: agent, ids: map[string]generation{}, deleted: map[activity.Cluster]bool{}}
+	r := &round{Keeper: k, c: c, view: view, agent: agent, reread: reread, ids: map[string]generation{}, deleted: map[activity.Cluster]bool{}}
 	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
 	tick := time.NewTicker(period)
@@ -163,6 +164,7 @@ type round struct {
 	view    *coord.View
 	agent   Agent
 	planner *planner
+	reread  chan<- struct{} // reports that the record has been read again
 
 	drained time.Time             // when this machine was last known to have nothing left to hand over
 	current bool                  // whether the record and the machines have been read since they have changed
@@ -197,6 +199,7 @@ func (r *round) run(ctx context.Context) error {
 		r.current = true
 		r.machines.Store(&machines)
 		r.record.Store(&record)
+		wait.Wake(r.reread)
 		r.claimSaves(record)
 		r.planner.rosters.retain(record)
 		for name, m := range record.Models {

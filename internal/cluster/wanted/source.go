@@ -50,8 +50,8 @@ const (
 	holdLimit    = 15 * time.Second       // for servers to confirm a hold; longer than a session
 )
 
-// runSources follows the sources of this machine until ctx is done.
-func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator) {
+// runSources follows the sources of this machine until ctx is done. Without any, it rests until reread reports a new record.
+func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator, reread <-chan struct{}) {
 	defer k.Transfer.Close()
 	failed := map[string]time.Time{} // by the id of a model
 	var used []string                // files
@@ -82,6 +82,9 @@ func (k *Keeper) runSources(ctx context.Context, c coord.Coordinator) {
 			}
 			k.Files.sweep(files, used)
 			used, swept = files, time.Now()
+		}
+		if len(files) == 0 {
+			wait.Within(ctx, reread, abandoned)
 		}
 	}
 }
