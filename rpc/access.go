@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/token"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -279,18 +280,25 @@ func (s *Server) present(secret string, from net.Addr, caller cert.Caller) (cert
 }
 
 // closeInvalid closes the connections of callers whose certificate was revoked or whose
-// token is no longer valid, until the server stops.
+// token is no longer valid, until the server stops. It rests while there are no connections.
 func (s *Server) closeInvalid() {
-	tick := time.NewTicker(invalidPeriod)
-	defer tick.Stop()
 	certs := s.opt.Access.Certs
 	for {
 		select {
 		case <-s.stop:
 			return
-		case <-tick.C:
+		case <-s.connected:
 		}
+		select {
+		case <-s.stop:
+			return
+		case <-time.After(invalidPeriod):
+		}
+
 		s.mu.Lock()
+		if len(s.conns) > 0 {
+			wait.Wake(s.connected) // for the next pass
+		}
 		for c := range s.conns {
 			if c.named != "" && certs.Revoked(c.named) || c.token != (token.Token{}) && !certs.Valid(c.token) {
 				c.nc.Close()

@@ -4,6 +4,8 @@ import (
 	"context"
 	"sync"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 // PoolOptions configure a Pool. The zero value works.
@@ -25,6 +27,7 @@ type PoolOptions struct {
 type Pool struct {
 	opt  PoolOptions
 	stop chan struct{}
+	used chan struct{}  // wakes the janitor when there is a new connection
 	wg   sync.WaitGroup // the janitor and every client
 
 	mu     sync.Mutex
@@ -40,6 +43,7 @@ func NewPool(opt PoolOptions) *Pool {
 	p := &Pool{
 		opt:   opt,
 		stop:  make(chan struct{}),
+		used:  make(chan struct{}, 1),
 		hosts: make(map[string][]*Client),
 		all:   make(map[*Client]struct{}),
 	}
@@ -73,6 +77,7 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	c := newClient(addr, p.opt.Client, p)
 	conns[i] = c
 	p.all[c] = struct{}{}
+	wait.Wake(p.used)
 	return c, nil
 }
 
@@ -161,16 +166,22 @@ func (p *Pool) unlink(c *Client) {
 	}
 }
 
-// expire drops, once per second, the connections that were idle too long.
+// expire drops, once per second, the connections that were idle too long. It rests while there are none.
 func (p *Pool) expire() {
-	tick := time.NewTicker(time.Second)
-	defer tick.Stop()
 	for {
+		if p.Len() == 0 {
+			select {
+			case <-p.stop:
+				return
+			case <-p.used:
+			}
+		}
 		select {
 		case <-p.stop:
 			return
-		case <-tick.C:
+		case <-time.After(time.Second):
 		}
+
 		var idle []*Client
 		p.mu.Lock()
 		for _, conns := range p.hosts {

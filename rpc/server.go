@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 )
 
@@ -123,10 +124,11 @@ type Server struct {
 	stats     counters
 	waker     sock.Waker
 
-	ctx    context.Context // ends when the server is closed by force
-	cancel context.CancelFunc
-	stop   chan struct{} // closed when draining
-	http   *httpPort     // nil: connections that speak HTTP are closed
+	ctx       context.Context // ends when the server is closed by force
+	cancel    context.CancelFunc
+	stop      chan struct{} // closed when draining
+	connected chan struct{} // wakes closeInvalid
+	http      *httpPort     // nil: connections that speak HTTP are closed
 
 	mu        sync.Mutex
 	listeners map[net.Listener]struct{}
@@ -160,6 +162,7 @@ func NewServer(opt Options) *Server {
 		log:       opt.Logger,
 		base:      time.Now(),
 		stop:      make(chan struct{}),
+		connected: make(chan struct{}, 1),
 		listeners: make(map[net.Listener]struct{}),
 		conns:     make(map[*conn]struct{}),
 		open:      connections{from: make(map[netip.Addr]int)},
@@ -283,6 +286,7 @@ func (s *Server) start(nc net.Conn, as *cert.Caller) bool {
 	s.serial++
 	c := newConn(s, nc, s.serial, as, excess)
 	s.conns[c] = struct{}{}
+	wait.Wake(s.connected)
 	s.wg.Add(1)
 	s.mu.Unlock()
 	if !local {
