@@ -63,9 +63,9 @@ func openFollower(path string, line func(string)) (*follower, error) {
 // ctx is done.
 func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
 	defer o.f.Close()
-	ticker := time.NewTicker(followPeriod)
-	defer ticker.Stop()
 	for {
+		// All followers read at the same instants, so that more children do not wake the agent more often.
+		next := time.Now().Truncate(followPeriod).Add(followPeriod)
 		select {
 		case <-ctx.Done():
 			return nil
@@ -77,7 +77,7 @@ func (o *follower) run(ctx context.Context, ended <-chan struct{}) error {
 				o.emit(o.rest)
 			}
 			return o.f.Truncate(0)
-		case <-ticker.C:
+		case <-time.After(time.Until(next)):
 			if err := o.read(); err != nil {
 				return err
 			}
