@@ -67,7 +67,8 @@ func newLinear(s Settings, n Node) *linear {
 
 // changed is called after the state of the node's membership has changed.
 func (m *linear) changed(check bool) {
-	if m.master.reconsider(); check {
+	m.master.reconsider()
+	if check || !m.atRest() {
 		m.counter.wake()
 	}
 }
@@ -153,6 +154,10 @@ func (m *linear) run() {
 			}
 			continue
 		}
+		if m.atRest() {
+			due = nil
+			continue
+		}
 		pause := m.counter.wait()
 		if pause <= 0 && !m.needed() { // the node is draining, and makes its last MIX itself
 			pause = period
@@ -161,6 +166,14 @@ func (m *linear) run() {
 			due = time.After(pause)
 		}
 	}
+}
+
+// atRest reports whether nothing can become due merely because time passes. The first update, every change of the
+// node's state, and a manifest that asks for a commit all wake the mixer.
+func (m *linear) atRest() bool {
+	s := m.server.Status.State()
+	updates, _ := m.counter.state()
+	return updates == 0 && s.Current && !s.Missed && !m.server.Member.Cached().Uncommitted
 }
 
 // step does what is due now. If that fails, it returns how long to wait before the

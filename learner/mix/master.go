@@ -109,12 +109,11 @@ func (m *master) hold(parent context.Context, do func(ctx context.Context) error
 	defer func() {
 		cancel(nil)
 		stop()
-		// If this fails, the end of the session or the next step releases the
-		// lock.
 		free, cancel := context.WithTimeout(context.WithoutCancel(m.ctx), time.Second)
 		defer cancel()
 		if err := m.lock.Unlock(free); err != nil {
 			m.Log.Warn("error in mix thread: " + err.Error())
+			m.counter.wake() // its next step releases the lock, unless the session ends first
 		}
 	}()
 	return do(ctx)
@@ -134,6 +133,9 @@ func (m *master) queue(ctx context.Context, needed func() bool) (bool, error) {
 	got, err := m.lock.Lock(ctx, coord.NoLimit)
 	if err != nil && context.Cause(ctx) == errNotNeeded {
 		err = nil
+	}
+	if !got {
+		m.counter.wake() // its next step deletes the node, if the attempt could not
 	}
 	return got, err
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// period is the interval at which a mixer checks whether a MIX is due.
+// period is the interval at which a mixer checks whether a MIX is due, while one may become due.
 const period = 500 * time.Millisecond
 
 // counter counts a node's updates and decides when a MIX is due.
@@ -49,12 +49,15 @@ func (c *counter) updated(examples uint64) {
 	c.updates++
 	wasYoung := c.examples.young()
 	c.examples.all += examples
-	full := c.trigger.full(c.updates - c.covered)
+	unshared := c.updates - c.covered
+	sooner := c.trigger.full(unshared)
 	if c.prompt {
-		full = c.updates-c.covered == 1 || !wasYoung && c.examples.young() // the mixer has to look again
+		sooner = !wasYoung && c.examples.young()
 	}
 	c.mu.Unlock()
-	if full {
+
+	// A mixer without updates has no timer.
+	if unshared == 1 || sooner {
 		c.wake()
 	}
 }

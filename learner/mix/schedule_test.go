@@ -4,6 +4,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
 func TestDue(t *testing.T) {
@@ -124,9 +126,12 @@ func TestCounter(t *testing.T) {
 		}
 	}
 	c.updated(1)
+	if !wait.Woken(c.full) {
+		t.Error("the first update does not wake a resting mixer")
+	}
 	c.updated(1)
 	expect("two updates", 2)
-	if len(c.full) != 0 {
+	if len(c.full) != 0 || c.due() {
 		t.Error("two updates are enough")
 	}
 	c.send(time.Now())
