@@ -10,6 +10,7 @@ import (
 )
 
 const (
+	minBatch = 8 // of a shared network
 	maxBatch = 256
 	period   = 32   // rows after which the weights of a young network decay
 	longest  = 4096 // rows over which the weights are averaged
@@ -38,7 +39,7 @@ func (n *Network) batch() uint64 {
 	if !n.shared {
 		return 1
 	}
-	return uint64(min(1+n.rows/32, maxBatch))
+	return uint64(min(max(1+n.rows/32, minBatch), maxBatch))
 }
 
 // train lets the weights learn the next row of the ring, after some earlier ones.
