@@ -105,7 +105,7 @@ func BenchmarkGoalClicksHTTP(b *testing.B) {
 		if err != nil {
 			b.Fatal(err)
 		}
-		byHTTP, byRPC := httpExchange(s.addr, body), rpcExchange(request("classify", listOf(encoded...)))
+		byHTTP, byRPC := httpExchange(s.addr, "/v1/classify", body), rpcExchange(request("classify", listOf(encoded...)))
 		var ratios []float64
 		for range 7 {
 			ratios = append(ratios, costOfCall(b, s, byHTTP)/costOfCall(b, s, byRPC))
@@ -225,12 +225,19 @@ type exchange func(conn net.Conn, r *bufio.Reader) error
 
 // costOfCall returns the server's CPU seconds for a call while four clients call it for a second.
 func costOfCall(b *testing.B, s *server, call exchange) float64 {
+	before := cpu(b, s.Process.Pid)
+	calls := repeatCall(b, s.addr, call, 4, time.Second)
+	return cpu(b, s.Process.Pid).since(before).total().Seconds() / float64(calls)
+}
+
+// repeatCall makes a call again and again on some connections, and returns how often it has succeeded.
+func repeatCall(b *testing.B, addr string, call exchange, connections int, d time.Duration) int64 {
 	var calls atomic.Int64
 	var clients sync.WaitGroup
-	before, end := cpu(b, s.Process.Pid), time.Now().Add(time.Second)
-	for range 4 {
+	end := time.Now().Add(d)
+	for range connections {
 		clients.Go(func() {
-			conn, err := net.Dial("tcp", s.addr)
+			conn, err := net.Dial("tcp", addr)
 			if err != nil {
 				b.Error(err)
 				return
@@ -246,12 +253,12 @@ func costOfCall(b *testing.B, s *server, call exchange) float64 {
 		})
 	}
 	clients.Wait()
-	return cpu(b, s.Process.Pid).since(before).total().Seconds() / float64(calls.Load())
+	return calls.Load()
 }
 
-// httpExchange returns an exchange that calls classify by HTTP.
-func httpExchange(addr string, body []byte) exchange {
-	message := fmt.Appendf(nil, "POST /v1/classify HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s", addr, len(body), body)
+// httpExchange returns an exchange that posts a body.
+func httpExchange(addr, path string, body []byte) exchange {
+	message := fmt.Appendf(nil, "POST %s HTTP/1.1\r\nHost: %s\r\nContent-Length: %d\r\n\r\n%s", path, addr, len(body), body)
 	return func(conn net.Conn, r *bufio.Reader) error {
 		if _, err := conn.Write(message); err != nil {
 			return err

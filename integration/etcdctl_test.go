@@ -132,7 +132,7 @@ func TestEtcdctl(t *testing.T) {
 }
 
 // joinSingle adds a machine to the test's cluster.
-func joinSingle(t *testing.T, host string) *single {
+func joinSingle(t testing.TB, host string) *single {
 	invitation := regexp.MustCompile(`--join (\S+)`).FindStringSubmatch(says(t, 0, "--join", "cert", "token"))[1]
 	return startSingleAt(t, host, "--dir", t.TempDir(), "--join", invitation)
 }
