@@ -2,6 +2,7 @@ package learner
 
 import (
 	"strings"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -82,4 +83,32 @@ func TestGrowthInCluster(t *testing.T) {
 			t.Errorf("step %d: %v, want %q", i, err, step.want)
 		}
 	}
+}
+
+// An unused model is rarely measured, but at once when a call may change it.
+func TestGrowthRests(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var checks atomic.Int32
+		g := growth{max: 1 << 50, used: make(chan struct{}, 1), temporary: func() int64 { return 0 }, loading: func() bool { return false }}
+		g.sharing = func() sharing {
+			checks.Add(1)
+			return sharing{}
+		}
+		defer g.start()()
+
+		time.Sleep(time.Minute)
+		synctest.Wait()
+		if n := checks.Swap(0); n > quietChecks+6 {
+			t.Errorf("%d checks in a minute without calls", n)
+		}
+
+		if err := g.refuse(); err != nil {
+			t.Fatal(err)
+		}
+		time.Sleep(time.Second)
+		synctest.Wait()
+		if n := checks.Load(); n < 4 {
+			t.Errorf("%d checks in the second after an update", n)
+		}
+	})
 }
