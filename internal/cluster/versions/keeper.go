@@ -93,7 +93,7 @@ func (k *Keeper) Listing() Listing {
 	return l
 }
 
-// note records the outcome of an attempt to keep a scheduled version.
+// note records the result of an attempt to keep a scheduled version.
 func (k *Keeper) note(err error) {
 	k.mu.Lock()
 	defer k.mu.Unlock()

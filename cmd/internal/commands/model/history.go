@@ -32,7 +32,7 @@ type versioned interface {
 	// download writes the backup or model file of a version to a path.
 	download(v versions.Version, path string) error
 	// rollBack asks for confirmation, and replaces the model. It returns lines on what has become of the replaced one.
-	rollBack(to target, o *rollbackOptions) (outcome string, err error)
+	rollBack(to target, o *rollbackOptions) (report string, err error)
 	// positions returns how far the model has learned its topics. Each server has a time limit for that. After an error,
 	// they may be incomplete.
 	positions(limit time.Duration) (positions.Map, error)
@@ -225,11 +225,11 @@ func (r *run) rollback(o *rollbackOptions) error {
 	if err != nil {
 		return err
 	}
-	outcome, err := m.rollBack(to, o)
+	report, err := m.rollBack(to, o)
 	if err != nil {
 		return err
 	}
-	r.printf("%s is back at %s\n%s", r.args[0], to.what, outcome)
+	r.printf("%s is back at %s\n%s", r.args[0], to.what, report)
 	return nil
 }
 

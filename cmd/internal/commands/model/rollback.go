@@ -75,7 +75,7 @@ func (c current) stage(client replace.Client, to target) (*wanted.Source, error)
 	}, nil
 }
 
-func (c current) rollBack(to target, o *rollbackOptions) (outcome string, err error) {
+func (c current) rollBack(to target, o *rollbackOptions) (report string, err error) {
 	client := replace.Client{Waiter: c.waiter()}
 	present, err := client.Prepare(c.ctx, c.args[0], to.config, true)
 	if err == nil && present.Model.ID != c.model.ID {

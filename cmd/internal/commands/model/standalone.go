@@ -104,7 +104,7 @@ func (s standalone) positions(limit time.Duration) (positions.Map, error) {
 	return s.readPositions(s.server(), limit)
 }
 
-func (s standalone) rollBack(to target, o *rollbackOptions) (outcome string, err error) {
+func (s standalone) rollBack(to target, o *rollbackOptions) (report string, err error) {
 	if to, err = s.confirmRollback(s, to, o, ""); err != nil {
 		return "", err
 	}
