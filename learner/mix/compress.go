@@ -21,21 +21,48 @@ var magic = []byte{0x28, 0xb5, 0x2f, 0xfd} // no MessagePack array starts like t
 // compressed reports whether a payload is compressed.
 func compressed(b []byte) bool { return bytes.HasPrefix(b, magic) }
 
-// encoder compresses payloads, unless it is nil. It needs half a megabyte from its first use on.
-type encoder func() *zstd.Encoder
+// encoder compresses payloads. Its methods may return their argument.
+type encoder struct {
+	zstd func() *zstd.Encoder // needs half a megabyte from its first use on
+	// dense is set if diffs are arrays that can be read in place. Compressing them would take much of a round's time.
+	dense bool
+}
+
+// smallResult is the size up to which even a dense result is compressed. Every server writes every result to its journal,
+// and with few updates, that is most of what it writes.
+const smallResult = 128 << 10
 
 // newEncoder returns that for the diffs of some mixables.
 func newEncoder(mixables []engine.Mixable) encoder {
-	if slices.ContainsFunc(mixables, func(m engine.Mixable) bool { _, ok := m.(interface{ Dense() }); return ok }) {
-		return nil
+	isDense := func(m engine.Mixable) bool {
+		_, ok := m.(interface{ Dense() })
+		return ok
 	}
-	return sync.OnceValue(func() *zstd.Encoder {
-		e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
-		if err != nil {
-			panic(err) // an option is wrong
-		}
-		return e
-	})
+	return encoder{zstd: sync.OnceValue(newZstd), dense: slices.ContainsFunc(mixables, isDense)}
+}
+
+func newZstd() *zstd.Encoder {
+	e, err := zstd.NewWriter(nil, zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithEncoderConcurrency(1))
+	if err != nil {
+		panic(err) // an option is wrong
+	}
+	return e
+}
+
+// encodeDiff returns the payload for a node's diff.
+func (e encoder) encodeDiff(b []byte) []byte {
+	if e.dense {
+		return b
+	}
+	return e.compress(b)
+}
+
+// encodeResult returns the payload for the result of a round.
+func (e encoder) encodeResult(b []byte) []byte {
+	if e.dense && len(b) > smallResult {
+		return b
+	}
+	return e.compress(b)
 }
 
 // expanded limits the size of an expanded payload, so that a small one cannot occupy all
@@ -44,10 +71,7 @@ func expanded(size int) int { return 1<<20 + 100*size }
 
 // compress compresses a payload, unless expand would refuse it.
 func (e encoder) compress(b []byte) []byte {
-	if e == nil {
-		return b
-	}
-	if c := e().EncodeAll(b, nil); len(b) <= expanded(len(c)) {
+	if c := e.zstd().EncodeAll(b, nil); len(b) <= expanded(len(c)) {
 		return c
 	}
 	return b

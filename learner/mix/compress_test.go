@@ -102,10 +102,25 @@ func TestCompress(t *testing.T) {
 	if c := m.compress(zeros); compressed(c) {
 		t.Errorf("%d bytes became %d", len(zeros), len(c))
 	}
-	if b, err := expand(m().EncodeAll(zeros, nil)); err == nil {
+	if b, err := expand(m.zstd().EncodeAll(zeros, nil)); err == nil {
 		t.Errorf("a small payload became %d bytes", len(b))
 	}
 	if _, err := expand(magic); err == nil {
 		t.Error("half a payload was expanded")
+	}
+}
+
+// Of a dense model, only small results are compressed.
+func TestDenseResults(t *testing.T) {
+	e := newEncoder(nil)
+	e.dense = true
+	small, large := make([]byte, smallResult), make([]byte, smallResult+1)
+	if compressed(e.encodeDiff(small)) || compressed(e.encodeResult(large)) {
+		t.Error("a diff or a large result is compressed")
+	}
+
+	sent := e.encodeResult(small)
+	if received, err := expand(sent); !compressed(sent) || err != nil || !bytes.Equal(received, small) {
+		t.Errorf("a small result has %d bytes, and %d after expanding: %v", len(sent), len(received), err)
 	}
 }

@@ -61,7 +61,7 @@ func (p *participant) serve() {
 			compact := bytes.Equal(format, compactDiff)
 			b, err := p.diff(compact, working)
 			if compact && err == nil {
-				b = p.encoder.compress(b)
+				b = p.encoder.encodeDiff(b)
 			}
 			return payload{bytes: b}, err
 		}},

@@ -213,7 +213,7 @@ type result struct {
 // both.
 func newResult(e encoder, mixed *accumulator, origin []byte, compact, original bool) (r result) {
 	if compact {
-		r.compact = e.compress(append(mixed.append(nil, true), origin...))
+		r.compact = e.encodeResult(append(mixed.append(nil, true), origin...))
 	}
 	if original {
 		const header = 6 // the most bytes before the diff

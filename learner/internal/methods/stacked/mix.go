@@ -83,7 +83,7 @@ func (o *Options) readDiff(r *mpack.Reader) (*diff, error) {
 // Mixables returns what MIX exchanges: the model, and the frequent values of its columns.
 func (m *Model) Mixables() []engine.Mixable { return []engine.Mixable{m, m.frequent} }
 
-// Dense reports that diffs are not worth compressing.
+// Dense reports that large diffs are not worth compressing.
 func (m *Model) Dense() {}
 
 // Version implements engine.Mixable.
