@@ -128,9 +128,9 @@ var ErrNone = errors.New("there is no version yet")
 // Last returns the version that "--to last" selects. The entries must be in ascending order.
 //
 //   - Usually, that is the newest version.
-//   - Right after a clear, a load or a promotion, it is the version from just before, so "last" undoes the command. The version
-//     that only records what such a command has brought does not count.
-//   - After a rollback, it is the rollback's target until there is a newer version. So "last" never returns to a discarded model.
+//   - After a clear, a load or a promotion, it is the version from just before until there is a newer one, so "last" undoes the
+//     command. The version that only records what such a command has brought does not count.
+//   - After a rollback, it is the rollback's target until there is a newer version. So "last" never undoes a rollback.
 func (l Lineage) Last(entries []Entry) (Entry, error) {
 	rollback := -1 // the index of the latest one
 	for i, r := range l {

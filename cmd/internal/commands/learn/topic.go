@@ -88,6 +88,7 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 			return p, errNoRatings
 		}
 		p.Required = []string{t.ratings.User, t.ratings.Item, t.ratings.Rating}
+		// Repeats stays false, because the model recognizes a repeated record by its source and offset, if it stores positions.
 		_, err := t.model.Recommender(t.name).RecommendFromDatum(ctx, client.Datum{}, 0) // which needs the method items
 		return p, err
 	}

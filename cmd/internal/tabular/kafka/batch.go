@@ -35,7 +35,8 @@ func (s *session) process(ctx context.Context) (err error) {
 	return cmp.Or(err, s.settle())
 }
 
-// exact reports whether rows can be sent again after a failed call without counting twice.
+// exact reports whether rows can be sent again after a failed call without counting twice, as long as all of a
+// cluster's servers answer. mayCountTwice has the remaining case.
 func (s *session) exact() bool { return s.storing() || !s.plan.Repeats }
 
 // chunk is the first items of the queue, which go to the job in one call.

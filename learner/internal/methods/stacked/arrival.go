@@ -7,9 +7,12 @@ import "github.com/jubatus/jubatus-go/learner/internal/methods/stacked/burst"
 // A burst is a run of rows that is not typical of the stream, such as a backfill of frauds or one customer's upload. With full
 // steps, the model would forget all other rows. So a burst is learned about as if it had been mixed with the earlier rows:
 //
-//   - The experts make shorter steps, in the cases that expertPace and labelPace list.
+//   - The experts learn at a slower pace, in the cases that expertPace and labelPace list. The pace scales the step of a
+//     classifier's linear model. For the network, it is the chance that a row gets its own step. A regression's linear
+//     models ignore it.
 //   - The linear models rehearse earlier rows between those of the burst; see finish.
-//   - The stack hardly changes. It would otherwise favor the expert that forgets fastest.
+//   - The stack hardly changes, because it would favor the expert that forgets fastest. The opinions of an earlier
+//     prediction have no such bias, and keep their full weight.
 //
 // Each special case has a test that fails without it, most of them in integration/arrival.
 
@@ -22,7 +25,7 @@ const (
 	// ranks of a few equally frequent values are not on the borders.
 	targetClasses = 5
 
-	// burstPace is the share of a full step that the network and a classifier's linear model make in a burst.
+	// burstPace is the usual pace of the experts in a burst.
 	burstPace = 0.2
 	// burstStackPace is the same for the stack.
 	burstStackPace = 0.03
@@ -107,7 +110,7 @@ func burstRow(x *example, s *Scratch, class int, delay float64) burst.Row {
 	return row
 }
 
-// expertPace returns the share of a full step that the experts make for a row of a burst.
+// expertPace returns the pace of the experts for a row of a burst, where 1 is that of other rows.
 func (m *Model) expertPace(row burst.Row) float64 {
 	// During a probation, the model is wrong about these rows, as about those of a new group. It must learn them soon.
 	if m.surprise.probation > 0 {

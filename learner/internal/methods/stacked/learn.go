@@ -27,7 +27,7 @@ type example struct {
 	order burst.Order
 	// inRun is set in a long run of one label. That cannot show a contradiction, because its rows may be selected mistakes.
 	inRun bool
-	// pace and stackPace are the shares of a full step that the experts and the stack make. Both are 1 outside of bursts.
+	// pace and stackPace are how fast the experts and the stack learn the row; see arrival.go. Both are 1 outside of bursts.
 	pace, stackPace float64
 	// opinions are the experts' answers at the time when a client could have asked.
 	opinions *opinions
