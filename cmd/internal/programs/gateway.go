@@ -27,6 +27,9 @@ const (
 	gatewayPause = 5 * time.Second
 	// gatewayIdle is how long the gateway keeps a connection without calls.
 	gatewayIdle = 5 * time.Minute
+	// gatewayPoolIdle is the same for its connections to servers. Servers close them after ten seconds, and an update
+	// that crosses that close would fail with an unknown outcome, so the gateway closes them first.
+	gatewayPoolIdle = 5 * time.Second
 	// joinLimit is how long a new machine waits for what its gateway needs. It checks after each joinPause.
 	joinLimit, joinPause = time.Minute, 50 * time.Millisecond
 )
@@ -129,7 +132,7 @@ func (r *agent) gateway(c coord.Coordinator, view proxy.View, bind string, servi
 	return proxy.New(proxy.Options{
 		View: view, Coordinator: c, Program: "gateway", Version: version.Protocol,
 		Addr: r.addr, Bind: bind, Port: r.up.Gateway,
-		Threads: runtime.GOMAXPROCS(0), Timeout: gatewayIdle, PoolExpire: time.Minute,
+		Threads: runtime.GOMAXPROCS(0), Timeout: gatewayIdle, PoolExpire: gatewayPoolIdle,
 		InterconnectTimeout: time.Duration(r.InterconnectTimeout) * time.Second,
 		ZooKeeper:           r.location.String(), ZooKeeperTimeout: r.ZooKeeperTimeout,
 		Limits: r.limits, Access: r.access, HTTP: r.http(), Overview: overview,
