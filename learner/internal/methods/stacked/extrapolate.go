@@ -129,7 +129,8 @@ func (m *Model) estimate(s *Scratch) float64 {
 // learnTrend gives a row to the trend, without its wild numbers.
 func (m *Model) learnTrend(x *example, s *Scratch) {
 	y, stride := x.truth.Target, m.trend.Stride()
-	drawn := x.random>>40%stride == 0 // a trend learns one row in stride, with that many times its weight
+	// A trend learns a random sample of the rows, and multiplies their weights by stride to make up for the others.
+	drawn := x.random>>40%stride == 0
 	empty := len(s.features.numbers) == 0 || x.truth.Weight == 0
 	if !drawn || empty || m.target.Wild(y) {
 		return

@@ -43,9 +43,11 @@ func newStack(regression, network bool) (s stack) {
 		s.limit = 1
 	}
 
+	// The bits of an expert's number say what it needs. Only a regression has targets whose logarithm can be learned.
 	for k := range experts {
-		needsRegression, needsNetwork := k&logarithm != 0, k&networked != 0
-		if (regression || !needsRegression) && (network || !needsNetwork) {
+		lacksTargets := k&logarithm != 0 && !regression
+		lacksNetwork := k&networked != 0 && !network
+		if !lacksTargets && !lacksNetwork {
 			s.members = append(s.members, k)
 		}
 	}
