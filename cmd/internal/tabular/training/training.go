@@ -132,7 +132,8 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 		if err = test.run(ctx); err == nil && c.Tested.Rows == 0 {
 			err = errors.New("no row of the test has a label")
 		}
-		if c.TestWarnings = r.Tests.Warnings(); r.Tests.Stopped != nil { // which does not affect the model
+		c.TestWarnings = r.Tests.Warnings()
+		if r.Tests.Stopped != nil { // an interrupted test does not affect the model
 			c.Tested, err = nil, nil
 		}
 	}
