@@ -87,7 +87,7 @@ func getLabels(t testing.TB, server, dir, client, token string) (status int, err
 // resumeMachine runs "jubatus up" on a fixture, and returns the addresses of its first server and
 // its gateway. The fixture gets free ports, its present path, another boot id, and present dates
 // in its certificates.
-func (p program) resumeMachine(t testing.TB, dir string) (server, gateway string) {
+func (p program) resumeMachine(t testing.TB, dir string, options ...string) (server, gateway string) {
 	t.Helper()
 	p.home = dir
 	agent := porttest.Reserve(t, gatewayOffset+1)
@@ -102,7 +102,7 @@ func (p program) resumeMachine(t testing.TB, dir string) (server, gateway string
 	}
 	redate(t, dir)
 	server = address(agent + 1)
-	p.start(t, agent, "up").await(t, "the agent's server is ready", func() bool { return isReady(server) })
+	p.start(t, agent, "up", options).await(t, "the agent's server is ready", func() bool { return isReady(server) })
 	return server, address(agent + gatewayOffset)
 }
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
@@ -81,6 +82,21 @@ func TestStateDirectories(t *testing.T) {
 	eachFormat(t, "states", func(t *testing.T, dir string) {
 		eachCase(t, dir, func(t *testing.T, engine, dir string) {
 			expectRelearned(t, engine, openState(t, engine, dir), dir)
+		})
+	})
+}
+
+// savedDir has a model file and its answers, beside the state directory of the same model.
+const savedDir = "saved"
+
+// Earlier releases skip these parts of models, so a program that lost them would open the files without an error.
+func TestSupplements(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "supplements", func(t *testing.T, dir string) {
+		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+			saved := filepath.Join(dir, savedDir)
+			expectAnswers(t, openModel(t, engine, filepath.Join(saved, modelFile)), saved)
+			expectAnswers(t, openState(t, engine, dir), dir)
 		})
 	})
 }

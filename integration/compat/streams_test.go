@@ -10,6 +10,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -67,15 +68,19 @@ var storedPositions = positions.Map{
 	journaledSource:    {Generation: 2, Offset: 70, Since: "2h"},
 }
 
-func expectPositions(t testing.TB, c caller) {
+func positionsOf(t testing.TB, c caller) positions.Map {
 	t.Helper()
 	answer, err := c.Call(t.Context(), positions.Get.Name, mpack.AppendRaw(mpack.AppendArrayHeader(nil, 1), ""))
 	check(t, err)
 	state, err := positions.ReadState(answer)
 	check(t, err)
+	return state.Positions
+}
 
-	if !maps.Equal(state.Positions, storedPositions) {
-		t.Errorf("the positions are %v, want %v", state.Positions, storedPositions)
+func expectPositions(t testing.TB, c caller) {
+	t.Helper()
+	if got := positionsOf(t, c); !maps.Equal(got, storedPositions) {
+		t.Errorf("the positions are %v, want %v", got, storedPositions)
 	}
 }
 
@@ -85,5 +90,39 @@ func TestPositions(t *testing.T) {
 			expectPositions(t, openModel(t, engine, filepath.Join(dir, modelFile)))
 			expectPositions(t, openState(t, engine, dir))
 		})
+	})
+}
+
+// The fixture of notes has these for checkpointedSource.
+var (
+	storedBookmark = positions.Bookmark{Offset: 299, Time: 1_780_000_000_000, Checksum: 0xfeedf00d, Group: 0xc0ffee}
+	storedGap      = positions.Gap{From: 200, To: 300} // which a rollback has skipped
+)
+
+const clearedOffset = 100
+
+func expectNotes(t testing.TB, c caller) {
+	t.Helper()
+	stored := positionsOf(t, c)
+	if got, _ := stored.Bookmark(checkpointedSource); got != storedBookmark {
+		t.Errorf("the last record is %v, want %v", got, storedBookmark)
+	}
+	if got := stored.Cleared(checkpointedSource); got != clearedOffset {
+		t.Errorf("the model was cleared at %d, want %d", got, clearedOffset)
+	}
+
+	rolledBack := positions.RolledBack(positions.Map{}, stored, false)
+	for _, m := range []positions.Map{stored, rolledBack} {
+		if got := m.Gaps(checkpointedSource, positions.Position{}); !slices.Equal(got, positions.Gaps{storedGap}) {
+			t.Errorf("%v has the gaps %v, want %v", m, got, storedGap)
+		}
+	}
+}
+
+func TestNotesOnTopics(t *testing.T) {
+	need.CI(t)
+	eachFormat(t, "notes", func(t *testing.T, dir string) {
+		expectNotes(t, openModel(t, "classifier", filepath.Join(dir, modelFile)))
+		expectNotes(t, openState(t, "classifier", dir))
 	})
 }

@@ -231,12 +231,12 @@ func (w writer) backup(t *testing.T, dir string) {
 }
 
 // foundMachine runs "jubatus up" with the directory and the ports that fixtures have.
-func (w *writer) foundMachine(t *testing.T) (agent *process) {
+func (w *writer) foundMachine(t *testing.T, options ...string) (agent *process) {
 	check(t, os.Mkdir(storedHome, 0o700))
 	t.Cleanup(func() { check(t, os.RemoveAll(storedHome)) })
 	w.home = storedHome
 	return w.start(t, storedAgent, "up", "--address", host, "--port", storedAgent, "--coord_port", storedSlot,
-		"--gateway_port", storedAgent+gatewayOffset).ready(t)
+		"--gateway_port", storedAgent+gatewayOffset, options).ready(t)
 }
 
 // up writes the directory of "jubatus up", with a server, a token and two clients'

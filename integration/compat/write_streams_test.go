@@ -2,6 +2,7 @@ package compat
 
 import (
 	"fmt"
+	"path/filepath"
 	"syscall"
 	"testing"
 
@@ -64,10 +65,7 @@ func (w writer) positions(t *testing.T, dir string) {
 
 	w.eachSample(t, dir, func(t *testing.T, s sample, dir string) {
 		advance := func(c caller, source string) {
-			request := positions.Request{Ranges: []positions.Range{{Source: source, To: storedPositions[source]}}}
-			name := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), "")
-			_, err := c.Call(t.Context(), positions.Set.Name, request.Append(name))
-			check(t, err)
+			setPositions(t, c, positions.Request{Ranges: []positions.Range{{Source: source, To: storedPositions[source]}}})
 		}
 
 		server, m := w.withState(t, s, dir)
@@ -81,4 +79,36 @@ func (w writer) positions(t *testing.T, dir string) {
 		saveTo(t, m, dir)
 		server.stop(t, syscall.SIGKILL)
 	})
+}
+
+func setPositions(t testing.TB, c caller, request positions.Request) {
+	name := mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), "")
+	_, err := c.Call(t.Context(), positions.Set.Name, request.Append(name))
+	check(t, err)
+}
+
+// notes writes a state directory and a model file of a classifier that was cleared, and later rolled back with --skip_records.
+func (w writer) notes(t *testing.T, dir string) {
+	config := writeFile(t, []byte(w.recommended(t, "classifier").config), dir, configFile)
+	server, c := w.standalone(t, "classifier", "-f", config, "--state", filepath.Join(dir, stateDir), keepLong)
+	learn := func(from, to int64, notes positions.Map) {
+		model{c, "classifier", ""}.train(t, region("north"), 5)
+		request := positions.Request{Ranges: []positions.Range{{Source: checkpointedSource, From: from, To: positions.Position{Offset: to}}}}
+		request.AddNotes(notes)
+		setPositions(t, c, request)
+	}
+
+	learn(0, clearedOffset, nil)
+	call[bool](t, c, "clear", "")
+	learn(clearedOffset, storedGap.From, nil)
+	target := saveTo(t, c, t.TempDir())
+
+	last := positions.Map{}
+	last.SetBookmark(checkpointedSource, 0, storedBookmark)
+	learn(storedGap.From, storedGap.To, last)
+	w.run(t, "model", "rollback", server.addr, "--to", target, "--skip_records", "--yes")
+
+	expectNotes(t, c)
+	saveTo(t, c, dir)
+	server.stop(t, syscall.SIGKILL)
 }

@@ -34,6 +34,7 @@ func TestWriteFixtures(t *testing.T) {
 		"checkpoints": w.checkpoints, "journals": w.journals, "mixed": w.mixed, "waiting": w.waiting,
 		"versions": w.versions, "promoted": w.promoted,
 		"kept": w.kept, "trends": w.trends, "positions": w.positions, "ancestors": w.ancestors,
+		"supplements": w.supplements, "notes": w.notes, "machines": w.machines,
 	}
 	if *writeFormat == 1 { // later releases refuse such numbers
 		fixtures["numbers"] = w.numbers
