@@ -41,6 +41,25 @@ class Owner(unittest.TestCase):
             self.assertEqual(services.stat.sum("x"), 100)
         self.assertRaises(ProcessLookupError, os.kill, server, 0)
 
+    def test_stop_is_like_a_finalizer(self):
+        program = jubatus.program.Program("stat", CONFIG)
+        stop = program.stop
+        self.assertEqual((stop.alive, stop.atexit, stop.peek()[0]), (True, True, program))
+
+        stop()
+        self.assertEqual((stop.alive, stop.atexit, stop.peek(), stop.detach()), (False, False, None, None))
+
+    def test_the_caller_ends_a_detached_server(self):
+        program = jubatus.program.Program("stat", CONFIG)
+        with jubatus.connect(str(program.address), timeout=0) as connection:
+            _, end, args, kwargs = program.stop.detach()
+            program.stop()
+            self.assertFalse(program.stop.alive)
+            server = pid(connection.stat)
+
+        end(*args, **kwargs)
+        self.assertRaises(ProcessLookupError, os.kill, server, 0)
+
     def test_a_signal_handler_can_call_while_its_thread_waits(self):
         receive = jubatus.rpc.Client._receive
         pending = [signal.SIGTERM]
