@@ -2,7 +2,7 @@
 
 import re
 import warnings
-from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set
+from typing import Any, Dict, Iterable, List, Mapping, Optional, Sequence, Set, Union
 
 from ._tables import Columns, Table, _some
 
@@ -73,7 +73,7 @@ class ModelColumns(Columns):
             dense = (key for key in keys if key in self.common or key in declared)
             self.zeros = _all_roots(key for key in dense if not _omits_zeros(declared.get(key)))
 
-    def _match(self, table: Table) -> Mapping[str, int]:
+    def _match(self, table: Table) -> Mapping[str, Union[int, str]]:
         if table.names is None:
             if not self.ordered and self.width != 1:
                 raise ValueError("X has no feature names, but the model does not record the order of its columns; "
@@ -84,11 +84,18 @@ class ModelColumns(Columns):
         given = set(table.names)
         enclosing = _all_roots(given)
         missing = {key for key in self.common if key not in enclosing and not roots(key) & given}
+        if missing and table.tuples and self._are_positions(table.width):  # clients before 1.6.0 ignored these names
+            return dict(zip(table.names, _numbers(0, table.width)))
         if missing and table.ordered:
             raise ValueError("X lacks columns that the model has learned: " + _some(missing))
         if missing and given - self.known:  # dictionaries omit missing values
             warnings.warn("X lacks keys that most learned rows had, and has others. It lacks " + _some(missing))
         return {}
+
+    def _are_positions(self, width: int) -> bool:
+        """Reports whether the model may have learned lists of a certain length as its rows."""
+        positions = set(_numbers(0, width))
+        return all(roots(key) & positions for key in self.common) and str(width - 1) in self.known
 
 
 def _covers(recorded: Mapping[str, Any], keys: List[str]) -> bool:

@@ -121,7 +121,7 @@ class Columns:
         names = [self._name(positions.get(key, key)) for key in table.keys()]
         return self._by_columns(table.frame, names, rename, extra)
 
-    def _by_rows(self, table: Table, positions: Mapping[str, int], rename: Callable[[str], str],
+    def _by_rows(self, table: Table, positions: Mapping[str, Union[int, str]], rename: Callable[[str], str],
                  extra: Optional[Tuple[str, Any]]) -> Iterator[bytes]:
         omitted: Dict[str, float] = {}
         if table.sparse:
@@ -177,7 +177,7 @@ class Columns:
             return key
         return str(key) if self.names is None else self.names[key]
 
-    def _match(self, table: Table) -> Mapping[str, int]:
+    def _match(self, table: Table) -> Mapping[str, Union[int, str]]:
         """Checks the columns of a table. Returns the positions for its names if it is not matched by name."""
         if table.names is None:
             if not self.ordered and self.width != 1:

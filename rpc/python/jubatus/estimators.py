@@ -206,7 +206,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             self._declare(table)
             self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
             self._declare_zones(table)
-        elif self._continue_file(path, table):
+        elif self._continue_file(path, table, columns):
             self._publish_columns()
             return
         else:
@@ -223,15 +223,21 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             return self.config
         return None
 
-    def _continue_file(self, path: _modelfile.Path, table: _tables.Table) -> bool:
-        """Opens a model file that is given as config. Reports whether it has the table's columns, and their order."""
+    def _continue_file(self, path: _modelfile.Path, table: _tables.Table, own: _tables.Columns) -> bool:
+        """Opens a model file that is given as config. Reports whether it has the table's columns, and their order.
+
+        own are the table's columns. They lose their names if the model knows them by position.
+        """
         self._declared = None
         self._open(path)
         try:
-            self._columns._match(table)
+            positions = self._columns._match(table)
         except ValueError as error:
             warnings.warn("the columns of X may be new to the model of %s: %s" % (path, error))
             return False
+
+        if positions and isinstance(self._columns, _stored_columns.ModelColumns):
+            own.names = None
         return self._columns.ordered
 
     def _examples(self, X: Any, y: Any, sample_weight: Any) -> Iterator[bytes]:
