@@ -12,7 +12,7 @@ from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optio
 from . import _labels, _locks, _model, _modelfile, _stored_columns, _tables, _zones
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
-from .common import _chunks, _values
+from .common import _chunks, _forms, _values
 from .common.client import _first_argument
 from .msgpack import packb as _packb
 from .regression.client import Regression as _Regression
@@ -30,7 +30,7 @@ _MAX_DECLARATIONS = 1 << 15  # the limit of a configuration
 
 # The attributes of a fitted estimator. is_fitted_ is set last and removed first, because queries take no lock.
 _LEARNED = ("is_fitted_", "_model", "_columns", "_declared", "_weighted", "_spellings", "classes_", "n_features_in_",
-            "feature_names_in_")
+            "feature_names_in_", "_present_forms")
 
 
 def _table(X: Any) -> _tables.Table:
@@ -76,6 +76,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     _SERVICE: Any = None
     _CONFIG: Mapping[str, Any] = {}
     _declared: Optional[Dict[str, Any]]  # the configuration, if it can declare columns
+    _present_forms = False  # whether the model is known to have no values in the forms of clients before 1.6.0
 
     def __init__(self, config: Union[Mapping[str, Any], _modelfile.Path, None] = None, passes: Optional[int] = None,
                  shuffle: bool = True, program: Optional[_modelfile.Path] = None) -> None:
@@ -92,7 +93,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         """
         with _locks.of(self), _chunks.Spool() as examples:
             self._forget()
-            examples.extend(self._examples(X, y, sample_weight))
+            self._encode(examples, X, y, sample_weight)
             usual = 1 if self._declared else min(max(1, 1000 // len(examples)), 10)
             self._train(examples, self.passes or usual, self.shuffle)
         return self
@@ -203,6 +204,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         path = self._model_file()
         if path is None:
             self._columns = columns
+            self._present_forms = True
             self._declare(table)
             self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
             self._declare_zones(table)
@@ -239,6 +241,15 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
         if positions and isinstance(self._columns, _stored_columns.ModelColumns):
             own.names = None
         return self._columns.ordered
+
+    def _encode(self, spool: _chunks.Spool, X: Any, y: Any, sample_weight: Any) -> None:
+        """Checks a table, and adds its encoded examples to a spool."""
+        examples = self._examples(X, y, sample_weight)  # this also creates or opens the model
+        with self._learned_forms():
+            spool.extend(examples)
+
+    def _learned_forms(self) -> _forms.Call:
+        return _forms.Call(None if self._present_forms else self._client().jubatus_client)
 
     def _examples(self, X: Any, y: Any, sample_weight: Any) -> Iterator[bytes]:
         """Checks a table, and returns its encoded examples."""
@@ -326,7 +337,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
 
             before = self.__dict__.copy()
             try:
-                examples.extend(self._examples(X, y, sample_weight))
+                self._encode(examples, X, y, sample_weight)
                 if classes is not None:
                     self._targets(_numpy.asarray(list(classes)))
             except BaseException:
@@ -343,7 +354,9 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
     def _ask(self, method: str, X: Any, convert: Callable[[List[Any]], Any]) -> Any:
         """Returns an array with the answers, given the function that returns it for the result of a call."""
         data = _first_argument(method, self._columns.data(_table(X), False, self._key))
-        return _numpy.concatenate(_chunks.answers(self._client().jubatus_client._beginner(method), data, convert))
+        with self._learned_forms():
+            answers = _chunks.answers(self._client().jubatus_client._beginner(method), data, convert)
+        return _numpy.concatenate(answers)
 
     def _client(self) -> Any:
         """Returns the client of the program, which it starts if necessary."""

@@ -1,5 +1,7 @@
 """Encodes lists of data and examples. The bytes are those of types.TList.convert and msgpack.packb, but come sooner."""
 
+import datetime
+import functools
 import itertools
 import math
 import struct
@@ -7,7 +9,7 @@ from collections import abc
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence
 
 from ..msgpack import _array_header, _raw_header, packb
-from . import _values
+from . import _earlier, _forms, _values
 from ._frames import Coded, Column, Frame
 from .datum import Datum
 from .types import TDatum, TFloat, TList, TString, TUserDef, check_type
@@ -106,7 +108,7 @@ def datum(row: Any) -> bytes:
     if type(row) is not dict:
         named = None if isinstance(row, Datum) else _values.row(row)
         if named is None:
-            return packb(Datum.of(row))
+            return packb(Datum._to_send(row))
         row = named
     texts: List[bytes] = []
     numbers: List[bytes] = []
@@ -125,7 +127,7 @@ def datum(row: Any) -> bytes:
         except (LookupError, UnicodeEncodeError):  # a new key, or a long or invalid text
             _pair_start(key)
         if value is not None:
-            other = Datum.of({key: value})
+            other = Datum._to_send({key: value})
             texts += map(packb, other.string_values)
             numbers += map(packb, other.num_values)
             binaries += map(packb, other.binary_values)
@@ -162,7 +164,10 @@ class _Column:
         self.values = values
         self.kinds = set(map(type, values))
         if not self.kinds <= _PLAIN:
-            self.values = [value if type(value) in _PLAIN else _values.plain(value) for value in values]
+            simplify: Callable[[Any], Any] = _values.plain
+            if any(issubclass(kind, (datetime.time, tuple)) for kind in self.kinds):
+                simplify = functools.partial(_learned_form, _values.name(key) or key)
+            self.values = [value if type(value) in _PLAIN else simplify(value) for value in values]
             self.kinds = set(map(type, self.values))
 
     def texts(self) -> Optional[List[bytes]]:
@@ -192,6 +197,16 @@ class _Column:
         if int in self.kinds and not -_EXACT < min(self.values) <= max(self.values) < _EXACT:
             return False
         return not math.isnan(sum(self.values))
+
+
+def _learned_form(key: str, value: Any) -> Any:
+    """Is like _values.plain, but a time of day or an interval gets the form that the model has learned."""
+    present = _values.plain(value)
+    if not isinstance(value, (datetime.time, tuple)) or type(present) not in _PLAIN:
+        return present
+
+    change = _earlier.change(value, present)
+    return _earlier.form(value) if change and _forms.wants_earlier(key, change) else present
 
 
 def _number_lists(numbers: List[_Column], count: int) -> Iterable[bytes]:

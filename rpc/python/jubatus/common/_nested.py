@@ -5,12 +5,22 @@ import dataclasses
 import datetime
 import re
 import warnings
-from typing import Any, Dict, List, Mapping, Optional, Union
+from typing import Any, Callable, Dict, List, Mapping, Optional, Union
 
 _VECTOR_FIELDS = {"type", "size", "indices", "values"}
 _MAX_FILLED_VECTOR = 4096  # a sparse vector up to this size gets its zeros, as in the reader of Parquet
 
+_FRACTION = re.compile(r"(\.\d{1,6})\d*")
+_MIDNIGHT = re.compile(r"T00:00:00$")
+
 Vector = Union[List[float], Dict[int, float]]
+
+
+class Map(Dict[str, Any]):
+    """A map from a table. source is the list of pairs or the dictionary that the table's library has returned."""
+
+    __slots__ = ("source",)
+    source: Any
 
 
 def spark_fields(value: Any) -> Optional[List[str]]:
@@ -77,21 +87,29 @@ def cells(column: Any) -> List[Any]:
 
 def _typed_maps(value: Any) -> Any:
     """Converts the maps in a value of Arrow or Polars, in which only their entries are tuples."""
+    if isinstance(value, dict) and all(type(key) is str for key in value):
+        return {key: _typed_maps(element) for key, element in value.items()}
     if isinstance(value, dict) or _is_pairs(value, object):
-        return {_key(key): _typed_maps(element) for key, element in dict(value).items()}
+        return _map(value, _typed_maps)
     return [_typed_maps(element) for element in value] if isinstance(value, list) else value
 
 
 def _guessed_maps(value: Any) -> Any:
     """Converts the maps in a value of pandas, which has lost its type. Pairs of numbers may also be points."""
     if _is_pairs(value, (str, bytes)) and len(dict(value)) == len(value):
-        return {_key(key): _guessed_maps(element) for key, element in value}
+        return _map(value, _guessed_maps)
     if type(value) is dict:
         return {key: _guessed_maps(element) for key, element in value.items()}
 
     warn_of_pairs(value, (int, datetime.date))
     has_objects = type(value).__name__ == "ndarray" and value.ndim > 0 and value.dtype.kind == "O"
     return [_guessed_maps(element) for element in value] if has_objects else value
+
+
+def _map(source: Any, convert: Callable[[Any], Any]) -> Map:
+    result = Map({_key(key): convert(element) for key, element in dict(source).items()})
+    result.source = source
+    return result
 
 
 def _is_pairs(value: Any, keys: Any) -> bool:
@@ -110,6 +128,8 @@ def warn_of_pairs(value: Any, keys: Any) -> None:
 
 def _key(key: Any) -> str:
     """Returns the key of a map as the reader of Parquet writes it."""
+    if type(key) is str:
+        return key
     if isinstance(key, bytes):
         return key.decode("utf-8", "surrogateescape")
     if isinstance(key, bool):
@@ -121,5 +141,5 @@ def _key(key: Any) -> str:
 
 def short_time(iso: str) -> str:
     """Returns a time in ISO 8601 as the reader of Parquet writes it, for places where a model learns it as text."""
-    iso = re.sub(r"(\.\d{1,6})\d*", lambda fraction: fraction[1].rstrip("0").rstrip("."), iso)
-    return re.sub(r"T00:00:00$", "", iso).replace("+00:00", "Z")
+    iso = _FRACTION.sub(lambda fraction: fraction[1].rstrip("0").rstrip("."), iso)
+    return _MIDNIGHT.sub("", iso).replace("+00:00", "Z")

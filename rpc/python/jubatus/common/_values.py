@@ -15,6 +15,8 @@ def plain(value: Any) -> Any:
     """Returns a value as None, text, a number, a list or a mapping if it has an obvious meaning, or else unchanged."""
     if type(value).__name__ in ("float64", "float32", "int64"):  # numpy's usual numbers skip the slower tests below
         return value.item()
+    if type(value) is datetime.datetime:
+        return value.isoformat()
     if isinstance(value, abc.Mapping):
         elements = _nested.stored_vector(value)
         return value if elements is None else elements
@@ -56,9 +58,12 @@ def plain(value: Any) -> Any:
 
 
 def element(value: Any) -> Any:
-    """Returns an element of an array. A time in it is learned as text, so it gets the spelling of a file's."""
-    text = plain(value) if isinstance(value, datetime.datetime) or type(value).__name__ == "datetime64" else None
-    return value if text is None else _nested.short_time(text)
+    """Is like plain for an element of an array. A time in it is learned as text, so it gets a file's spelling."""
+    simple = plain(value)
+    if type(simple) is not str:
+        return simple
+    is_time = isinstance(value, datetime.datetime) or type(value).__name__ == "datetime64"
+    return _nested.short_time(simple) if is_time else simple
 
 
 def number(value: Any) -> Union[float, int]:

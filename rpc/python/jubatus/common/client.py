@@ -8,7 +8,7 @@ from typing import Any, Callable, Iterator, Optional, Type, TypeVar
 from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
 from ..rpc import Address
 from ..rpc import Client as Connection
-from . import _chunks, _encoding, _outcomes, _results
+from . import _chunks, _encoding, _forms, _outcomes, _results
 from .methods import _QUERIES, Methods
 from .types import TString as _TString
 from .types import TUserDef as _TUserDef
@@ -35,11 +35,12 @@ class Client:
         if len(args) != len(args_type):
             raise TypeError("%s takes %d arguments, got %d" % (method, len(args_type), len(args)))
         values = [self.name]
-        for i, (arg, kind) in enumerate(zip(args, args_type)):
-            try:
-                values.append(self.argument(kind, arg))
-            except (TypeError, ValueError) as error:
-                raise _bad_argument(method, i, error) from error
+        with _forms.Call(self):
+            for i, (arg, kind) in enumerate(zip(args, args_type)):
+                try:
+                    values.append(self.argument(kind, arg))
+                except (TypeError, ValueError) as error:
+                    raise _bad_argument(method, i, error) from error
         future = self.client.call_async(method, *values)
         future.attach_error_handler(functools.partial(_fail, method))
 
@@ -51,6 +52,9 @@ class Client:
                     raise
                 # A proxy before 1.5.0 cannot merge the optional fields of newer servers.
                 return Client.begin(self, method, [], ret_type, [])()
+            finally:
+                if method in ("clear", "load"):
+                    _forms.forget(self)
             return None if ret_type is None else ret_type.from_msgpack(result)
 
         return finish
@@ -59,6 +63,18 @@ class Client:
     def argument(kind: Any, value: Any) -> Any:
         """Returns what to send for an argument."""
         return kind.to_msgpack(value)
+
+    def _columns(self) -> Any:
+        """Returns the unconverted result of get_columns, or None if the model reports no columns."""
+        future = self.client.call_async("get_columns", self.name)
+        future.join()
+        if future.error is None:
+            return future.result
+        if isinstance(future.error, RPCError):  # the connection has failed; another call would only add its timeout
+            raise future.error
+        if _kind(str(RPCError(future.error))) != "refused":
+            raise _forms.Unavailable()
+        return None
 
 
 class ConvertingClient(Client):
@@ -70,11 +86,12 @@ class ConvertingClient(Client):
             return super().call(method, args, ret_type, args_type)
         rows = _first_argument(method, _encoding.rows(args_type[0], args[0]))
         convert = functools.partial(_results.convert, ret_type)
-        if method in _QUERIES:
-            return _chunks.combined(_chunks.answers(self._beginner(method), rows, convert))
-        further = [_chunks.COUNT] if method == "train" else []
-        update = _chunks.Update(self._beginner(method, *further))
-        results = update.send_table(rows, functools.partial(self._shuffles, args_type[0].type))
+        with _forms.Call(self):
+            if method in _QUERIES:
+                return _chunks.combined(_chunks.answers(self._beginner(method), rows, convert))
+            further = [_chunks.COUNT] if method == "train" else []
+            update = _chunks.Update(self._beginner(method, *further))
+            results = update.send_table(rows, functools.partial(self._shuffles, args_type[0].type))
         return _chunks.combined(list(map(convert, results)))
 
     def _shuffles(self, element: Any) -> bool:

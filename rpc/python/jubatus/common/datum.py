@@ -1,11 +1,13 @@
 """The datum: named text, numbers and bytes."""
 
 from collections import abc
-from typing import Any, Iterator, List, Mapping, Sequence, Tuple, Union
+from typing import Any, Callable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
-from . import _nested, _values
+from . import _earlier, _forms, _nested, _values
 from .message_string_generator import MessageStringGenerator
 from .types import TDatum, TFloat, TList, TRaw, TString, TTuple, describe
+
+_SIMPLE = {str, float, int, bool, list, type(None)}  # these types need no conversion
 
 
 class _TNumber(TFloat):
@@ -15,6 +17,19 @@ class _TNumber(TFloat):
         return m if type(m) is int and type(_values.number(m)) is int else super().to_msgpack(m)
 
     from_msgpack = to_msgpack
+
+
+class _Alternative(NamedTuple):
+    """The earlier form of a value that a datum has in the present one."""
+
+    key: str
+    change: _earlier.Change
+    earlier: Any
+    pairs: List[Sequence]  # of the present form
+
+
+# Adds a value with two forms to a datum, given its key, the change, the value and its present form.
+_AddChanged = Callable[["Datum", str, _earlier.Change, Any, Any], None]
 
 
 class Datum:
@@ -27,6 +42,8 @@ class Datum:
     TYPE = TTuple(TList(TTuple(TString(), TString())),
                   TList(TTuple(TString(), _TNumber())),
                   TList(TTuple(TString(), TRaw())))
+
+    _alternatives: Sequence[_Alternative] = ()
 
     def __init__(self, values: Mapping[str, Union[str, float]] = {}) -> None:
         self.string_values: List[Sequence] = []
@@ -61,20 +78,40 @@ class Datum:
         """
         if isinstance(values, cls):
             return values
+        return cls._flatten(values, Datum._add_both_forms)
+
+    @classmethod
+    def _to_send(cls, values: Any) -> "Datum":
+        """Is like of, with the forms that the model of the current call has learned."""
+        if not isinstance(values, cls):
+            return cls._flatten(values, Datum._add_learned_form)
+        return values._with_learned_forms() if values._alternatives else values
+
+    @classmethod
+    def _flatten(cls, values: Any, add_changed: _AddChanged) -> "Datum":
         row = _values.row(values)
         if row is None:
             raise TypeError("a datum is a dictionary, not %s" % describe(values))
         datum = cls()
         for key, value in row.items():
-            datum._add(key if type(key) is str else _values.name(key) or key, value)
+            datum._add(key if type(key) is str else _values.name(key) or key, value, add_changed)
         return datum
 
-    def _add(self, key: str, value: Any) -> None:
+    def _add(self, key: str, value: Any, add_changed: Optional[_AddChanged] = None,
+             simplify: Optional[Callable[[Any], Any]] = _values.plain) -> None:
+        """Adds a value, in its present form unless add_changed decides. simplify is None for a converted value."""
         kind = type(value)
         if type(key) is not str:
             raise TypeError("the names in a datum are text, not %s" % describe(key))
-        if kind is not str and kind is not float and kind is not int:
-            value = _values.plain(value)
+        if simplify is not None and kind not in _SIMPLE:
+            given = value
+            value = simplify(given)
+            if add_changed is not None and _earlier.may_change(kind):
+                change = _earlier.change(given, value)
+                if change is not None:
+                    add_changed(self, key, change, given, value)
+                    return
+
         if kind is str:
             self.string_values.append((key, value))
         elif isinstance(value, (float, int)):
@@ -88,15 +125,41 @@ class Datum:
             self.binary_values.append((key, bytes(value)))
         elif isinstance(value, abc.Mapping):
             for name, element in value.items():
-                self._add("%s/%s" % (key, name), element)
+                self._add("%s/%s" % (key, name), element, add_changed)
         elif isinstance(value, (list, tuple)):
             _nested.warn_of_pairs(value, (str, bytes))
             for i, element in enumerate(value):
-                if not isinstance(element, (float, str, int)):
-                    element = _values.element(element)
-                self._add("%s[%d]" % (key, i), element)
+                self._add("%s[%d]" % (key, i), element, add_changed, _values.element)
         else:
             raise TypeError("%s is %s, but a datum has text, numbers and bytes" % (key, describe(value)))
+
+    def _add_learned_form(self, key: str, change: _earlier.Change, value: Any, present: Any) -> None:
+        learned = _earlier.form(value) if _forms.wants_earlier(key, change) else present
+        self._add(key, learned, simplify=None)
+
+    def _add_both_forms(self, key: str, change: _earlier.Change, value: Any, present: Any) -> None:
+        """Adds the present form, and keeps the earlier one, because the datum's model is not known yet."""
+        strings, numbers, binaries = len(self.string_values), len(self.num_values), len(self.binary_values)
+        self._add(key, present, simplify=None)
+        pairs = self.string_values[strings:] + self.num_values[numbers:] + self.binary_values[binaries:]
+        vars(self).setdefault("_alternatives", []).append(_Alternative(key, change, _earlier.form(value), pairs))
+
+    def _with_learned_forms(self) -> "Datum":
+        wanted = [each for each in self._alternatives if _forms.wants_earlier(each.key, each.change)]
+        if not wanted:
+            return self
+
+        datum = Datum()
+        existing = {tuple(pair) for pairs in self.to_msgpack() for pair in pairs}
+        replaced = set()
+        for each in wanted:
+            if existing.issuperset(each.pairs):  # otherwise the caller has edited the value
+                datum._add(each.key, each.earlier)
+                replaced.update(each.pairs)
+
+        for copied, pairs in zip(datum.to_msgpack(), self.to_msgpack()):
+            copied.extend(pair for pair in pairs if tuple(pair) not in replaced)
+        return datum
 
     def __iter__(self) -> Iterator[Tuple[str, Union[str, float, bytes]]]:
         for values in self.to_msgpack():

@@ -130,13 +130,13 @@ class TDatum(_Type):
 
     def to_msgpack(self, m: Any) -> Any:
         check_type(m, self.datum)
-        return m.to_msgpack()
+        return self.datum._to_send(m).to_msgpack()
 
     def from_msgpack(self, m: Any) -> Any:
         return self.datum.from_msgpack(m)
 
     def convert(self, m: Any) -> Any:
-        return self.datum.of(m).to_msgpack()
+        return self.datum._to_send(m).to_msgpack()
 
     def single(self, m: Any) -> bool:
         if isinstance(m, tuple) and all(isinstance(each, (self.datum, abc.Mapping)) for each in m):
