@@ -2,6 +2,7 @@ package learner
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"runtime"
 	"runtime/debug"
@@ -12,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
+	"github.com/jubatus/jubatus-go/learner/internal/base/bounded"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -29,7 +31,7 @@ type growth struct {
 	loading   func() bool  // whether there may be a second model on the heap
 	sharing   func() sharing
 
-	overflow atomic.Pointer[func() error] // set if the model bounds itself
+	overflow atomic.Pointer[func() error] // set if the configuration lets the model bound itself
 	refusal  atomic.Pointer[error]        // why the model is full, if it is
 	ahead    atomic.Bool                  // the node has used its part of the room until the next MIX
 	size     atomic.Int64                 // of the model after the last garbage collection
@@ -131,8 +133,9 @@ func (g *growth) period(change int64) time.Duration {
 // check measures the model, if necessary after a garbage collection.
 func (g *growth) check(read func() heap, collect func(), s sharing) {
 	h := read()
-	if overflow := g.overflow.Load(); overflow != nil {
-		g.report(h.live, (*overflow)())
+	if err := g.ownLimit(); !errors.Is(err, bounded.ErrUnbounded) {
+		g.report(h.live, err)
+		g.ahead.Store(false) // the previous model may not have bounded itself
 		return
 	}
 	mixed := s.rounds != g.rounds
@@ -155,6 +158,14 @@ func (g *growth) check(read func() heap, collect func(), s sharing) {
 		g.mixed = h.live
 	}
 	g.ahead.Store(g.expected(h.live, s) >= g.max)
+}
+
+// ownLimit returns why a model that bounds itself cannot grow, or nil. For other models, it returns bounded.ErrUnbounded.
+func (g *growth) ownLimit() error {
+	if overflow := g.overflow.Load(); overflow != nil {
+		return (*overflow)()
+	}
+	return bounded.ErrUnbounded
 }
 
 // report sets the size of the model, and why it is full, or nil.
@@ -211,9 +222,7 @@ func (g *growth) refuse() error {
 
 // bound passes the limit to an engine that can stay within it by itself.
 func (n *Node) bound() {
-	e, ok := n.engine.(interface {
-		Bound(bytes uint64) (overflow func() error)
-	})
+	e, ok := n.engine.(bounded.Engine)
 	if !ok || n.growth.max <= 0 {
 		return
 	}

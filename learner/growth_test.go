@@ -6,6 +6,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"github.com/jubatus/jubatus-go/learner/internal/base/bounded"
 )
 
 // The model is too large only if a garbage collection does not help.
@@ -26,6 +28,20 @@ func TestGrowth(t *testing.T) {
 		g.check(func() heap { return now }, func() { now = test.after; collections++ }, sharing{})
 		if collections != test.collections || (g.refuse() != nil) != test.full {
 			t.Errorf("%s: %d collections, %v", test.name, collections, g.refuse())
+		}
+	}
+}
+
+// One engine can have models that bound themselves, and others that do not.
+func TestGrowthOfBoundedEngines(t *testing.T) {
+	var overflow error
+	g := growth{max: 100}
+	g.overflow.Store(new(func() error { return overflow }))
+
+	for _, overflow = range []error{nil, bounded.ErrUnbounded, nil} {
+		g.check(func() heap { return heap{live: 120, all: 120} }, func() {}, sharing{})
+		if err := g.refuse(); (err == nil) != (overflow == nil) {
+			t.Errorf("with the overflow %v, an update gets %v", overflow, err)
 		}
 	}
 }

@@ -10,6 +10,10 @@ import (
 // learn is update_row for the method "items".
 func (m *model) learn(c *call) error {
 	u := m.users
+	if !u.timed() {
+		return m.Index.Update(c.id, &c.vector)
+	}
+
 	event := u.eventOf(c)
 	budget := u.budget(c.Call)
 	if err := u.checkRoom(event, budget); err != nil {

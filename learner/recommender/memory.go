@@ -5,6 +5,7 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/bounded"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 )
 
@@ -18,7 +19,12 @@ func (r Recommender) Bound(bytes uint64) (overflow func() error) {
 		return nil
 	}
 	r.Model.users.limit = bytes
-	return func() error { return nil }
+	return func() error {
+		if !r.Model.users.timed() {
+			return bounded.ErrUnbounded
+		}
+		return nil
+	}
 }
 
 // budget returns the bytes that the users may have after a call. The journal records the limit, so a replay drops the same

@@ -11,6 +11,7 @@ import (
 
 // The diff of an index is a raw with a list of rows. The method "items" adds a trailer for each server within that raw:
 // [summary, {id: history}]. Servers before release 1.6.0 ignore trailers, and drop them when they are the master.
+// A server whose model has no timeline sends none.
 
 // message is a decoded diff.
 type message struct {
@@ -85,6 +86,10 @@ func appendWithTrailers(b, diff, trailers []byte) []byte {
 
 // Diff implements engine.Mixable.
 func (u *users) Diff(b []byte) []byte {
+	if !u.timed() {
+		return u.Index.Diff(b)
+	}
+
 	diff := u.Index.Diff(nil)
 	m, _ := readMessage(mpack.NewReader(diff)) //nolint:errcheck // the index has just written it
 
@@ -103,7 +108,11 @@ func (u *users) Put(r *mpack.Reader) (ok bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	u.agreeOnTimeline(m)
 	ok, err = u.Index.Put(r) // which may have stored some rows even if it fails
+	if !u.timed() {
+		return ok, err
+	}
 
 	u.timeline.Merge(m.summaries)
 	for _, id := range m.removed {

@@ -109,14 +109,13 @@ func (r Recommender) appendRecommendations(out []byte, c *call, self int) []byte
 	return out
 }
 
-// leastEvents is the number of updates before which their order counts for nothing. So few show no trend, and a model from
-// before release 1.6.0 answers as it did until it has learned this number of updates.
+// leastEvents is the number of updates before which their order counts for nothing. So few show no trend.
 const leastEvents = 100
 
 // recommendations returns the best items for the vector of a call. self is the user's row, or -1.
 func (r Recommender) recommendations(c *call, self int) (list []timeline.Recommendation) {
 	u := r.Model.users
-	if u.Repeats || u.timeline.Now() >= leastEvents {
+	if u.Repeats || u.timed() && u.timeline.Now() >= leastEvents {
 		return u.timeline.Recommend(timeline.Query{
 			User: string(c.id), Stored: self >= 0, Row: itemsIn(&c.vector),
 			Size: c.cut.size, Listed: c.filter.items, Among: c.filter.allows,
@@ -149,8 +148,10 @@ func (r Recommender) deleteItem(out []byte, c *call) ([]byte, error) {
 	name := string(c.id) + itemSuffix
 	r.Model.Begin(c.Call)
 	found, err := u.originals.RemoveFeature(r.users(), name)
-	for _, id := range u.timeline.Takers(name) {
-		u.follow([]byte(id))
+	if u.timed() {
+		for _, id := range u.timeline.Takers(name) {
+			u.follow([]byte(id))
+		}
 	}
 	return mpack.AppendBool(out, found), err
 }

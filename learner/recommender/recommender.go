@@ -247,6 +247,9 @@ func (m *model) Status(set func(key, value string)) {
 	set("update_row_cnt", strconv.FormatUint(m.updates, 10))
 	set("clear_row_cnt", strconv.FormatUint(m.removals, 10))
 	set("num_rows", strconv.Itoa(m.Rows.Len()))
+	if m.users != nil && !m.users.timed() {
+		set("legacy_model", "true")
+	}
 	if m.users != nil && m.users.DropsUsers {
 		set("dropped_users", strconv.FormatUint(m.users.dropped, 10))
 	}

@@ -9,7 +9,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
-	"github.com/jubatus/jubatus-go/learner/fv"
 )
 
 // baskets are some users with the same items, in which # stands for the user's number.
@@ -26,21 +25,11 @@ func (s shop) fill(all ...baskets) {
 	}
 }
 
-// shopWithoutEvents returns a shop whose rows have no order, like those of a model from before release 1.6.0.
+// shopWithoutEvents returns a shop with a model from before release 1.6.0, whose rows have no order.
 func shopWithoutEvents(t *testing.T, all ...baskets) shop {
 	s, e := shopOf(t, itemsConfig)
-	var v fv.Vector
-	for i, b := range all {
-		for user := range b.users {
-			v.Reset()
-			for item := range strings.FieldsSeq(strings.ReplaceAll(b.items, "#", fmt.Sprint(user))) {
-				v.AppendString(item+itemSuffix, 1)
-			}
-			if err := e.Model.Index.Update(fmt.Append(nil, i, "-", user), &v); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	goldentest.Load(t, e, untimedModel(t), engine.FromFile)
+	s.fill(all...)
 	return s
 }
 

@@ -36,7 +36,7 @@ func (m model) Unpack(r *mpack.Reader, from engine.Source) (commit func(), err e
 	}
 	return func() {
 		replace()
-		u.timeline = timeline.Load(u.Repeats, timed.read, u.rows, from == engine.FromPeer)
+		u.loadTimeline(timed.read, from == engine.FromPeer)
 		if from == engine.FromFile {
 			u.quality.Restart()
 		}
@@ -73,6 +73,10 @@ type timedOriginals struct {
 func (p *timedOriginals) Pack(b []byte) []byte {
 	header := len(b)
 	b = p.users.originals.Pack(b)
+	if !p.users.timed() {
+		return b
+	}
+
 	b[header]++ // the only byte of a short array's header has its length
 	return p.users.timeline.Pack(b)
 }

@@ -14,7 +14,7 @@ import (
 // taste derives a user's further items from the most similar users (user-based collaborative
 // filtering). It reads only the index, which all servers of a cluster have. Its memory is reusable.
 //
-// It fills in ratings. It also ranks items until the timeline has seen some events.
+// It fills in ratings. It also ranks items if there is no timeline, or until that has seen some events.
 type taste struct {
 	rows      *points.Column
 	neighbors neighbors

@@ -16,7 +16,7 @@ type users struct {
 	itemsconfig.Options
 	env       engine.Env
 	originals originals
-	timeline  *timeline.Timeline
+	timeline  *timeline.Timeline // nil in a model from before release 1.6.0
 	quality   *prequential.Rankings
 	evaluates bool // whether quality is reported; the timeline learns from its rehearsals in any case
 
@@ -53,14 +53,18 @@ func newUsers(x *similar.Index, options itemsconfig.Options, evaluates bool, env
 
 // Remove implements similar.Rows.
 func (u *users) Remove(id []byte) bool {
-	u.timeline.Remove(string(id))
+	if u.timed() {
+		u.timeline.Remove(string(id))
+	}
 	return u.Index.Remove(id)
 }
 
 // Clear implements similar.Rows.
 func (u *users) Clear() {
 	u.Index.Clear()
-	u.timeline = timeline.New(u.Repeats)
+	if u.timed() {
+		u.timeline = timeline.New(u.Repeats)
+	}
 	u.quality.Clear()
 	clear(u.ahead)
 	u.dropped = 0
@@ -80,7 +84,11 @@ func (u *users) itemsOf(id []byte) timeline.Row {
 }
 
 // follow passes a row that has changed without an event to the timeline.
-func (u *users) follow(id []byte) { u.timeline.Follow(string(id), u.itemsOf(id)) }
+func (u *users) follow(id []byte) {
+	if u.timed() {
+		u.timeline.Follow(string(id), u.itemsOf(id))
+	}
+}
 
 // itemsIn returns the items of a vector.
 func itemsIn(v *fv.Vector) timeline.Row {

@@ -13,6 +13,7 @@ const MemorySize = 2123456789
 // Options are the parameters that the method has besides those of its index.
 type Options struct {
 	Repeats    bool // whether a user's own items are recommended, too
+	Timeline   bool // whether a model from before release 1.6.0 gets a timeline
 	DropsUsers bool // whether the least recently active ones are dropped at the memory limit
 }
 
@@ -24,6 +25,7 @@ func Read(parameter *config.Value) (options Options, rest *config.Value, err err
 
 	o := config.Read(parameter, ".parameter")
 	options.Repeats, _ = o.OptBool("repeats")
+	options.Timeline, _ = o.OptBool("timeline")
 	unlearner, _ := o.OptString("unlearner")
 	settings := o.OptAny("unlearner_parameter")
 	if err := o.Err(); err != nil {
@@ -34,7 +36,7 @@ func Read(parameter *config.Value) (options Options, rest *config.Value, err err
 	if options.DropsUsers {
 		return options, nil, nil
 	}
-	return options, parameter.Without("repeats"), nil
+	return options, parameter.Without("repeats").Without("timeline"), nil
 }
 
 // hasMemorySize reports whether an unlearner's settings have MemorySize and nothing else.
@@ -77,5 +79,6 @@ func Without(cfg *config.Value) *config.Value {
 func Agree(a, b *config.Value) bool {
 	first, a := split(a)
 	second, b := split(b)
-	return first.Repeats == second.Repeats && config.Equal(a, b)
+	first.DropsUsers = second.DropsUsers
+	return first == second && config.Equal(a, b)
 }

@@ -27,7 +27,7 @@ type Recommendation struct {
 }
 
 // Now returns the time of the logical clock.
-func (t *Timeline) Now() uint64 { return t.now }
+func (s *Summary) Now() uint64 { return s.now }
 
 // Recommend returns the best items, the best first.
 func (t *Timeline) Recommend(q Query, s *Search) []Recommendation {
