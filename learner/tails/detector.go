@@ -59,9 +59,9 @@ func (m *Detector) Score(d *datum.Datum, now time.Time, s *Scratch) (float64, er
 }
 
 // ScoreAlone is like Score for a datum that does not follow the learned ones. From edition 3 on, its numbers are then only compared
-// with the means of their series, and earlier alarms have no effect.
+// with the means of their series, and earlier alarms have no effect. That does not hold for a model from before release 1.6.0.
 func (m *Detector) ScoreAlone(d *datum.Datum, now time.Time, s *Scratch) (float64, error) {
-	return m.score(d, now, m.third, s)
+	return m.score(d, now, m.supplemented(), s)
 }
 
 func (m *Detector) score(d *datum.Datum, now time.Time, alone bool, s *Scratch) (float64, error) {
@@ -75,7 +75,7 @@ func (m *Detector) score(d *datum.Datum, now time.Time, alone bool, s *Scratch) 
 	score, _ := m.novelty(o, s)
 	o.alone = alone
 	if o.inSeries() {
-		o.completeReading(now, m.third)
+		m.completeReading(o, now)
 		score = max(score, m.scorePoints(o, s))
 	}
 	if !o.isRow() {
@@ -107,7 +107,7 @@ func (m *Detector) Resume(d *datum.Datum, now time.Time, since float64, s *Scrat
 	}
 	m.columns.Learn(&s.cells)
 	if o.inSeries() {
-		o.completeReading(now, m.third)
+		m.completeReading(o, now)
 		o.since = since
 		score = max(score, m.learnPoints(o, s))
 	}
@@ -197,6 +197,9 @@ func (m *Detector) Status(set func(key, value string)) {
 	set("num_values", strconv.Itoa(len(m.values.IDs())))
 	set("num_sampled", strconv.Itoa(len(m.sample.rows)))
 	set("num_data", strconv.FormatFloat(math.Round(m.rows()), 'f', 0, 64))
+	if m.legacy {
+		set("legacy_model", "true")
+	}
 	m.columns.Status(set)
 }
 

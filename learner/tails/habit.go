@@ -43,7 +43,7 @@ func scheduleOf(p *shared.Parts[habit]) *schedule {
 
 // needsDuels reports whether a series may only be numbers of unrelated events that happen to have a time or a category.
 func (m *Detector) needsDuels(o *observation, t *track) bool {
-	return m.third && !o.isSingle() && t != nil && !t.pace.isRegular()
+	return m.supplemented() && !o.isSingle() && t != nil && !t.pace.isRegular()
 }
 
 // isInformative reports whether a series says more about its next number than all numbers under its key do.

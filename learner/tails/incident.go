@@ -79,7 +79,7 @@ func (m *Detector) assess(view id, score, oddness, seen, most float64, s *Scratc
 	if slight && len(o.scheduled) > 0 { // a job also moves other numbers, by too little for peaks of their own
 		score = subdue(score)
 	}
-	if !m.third || o.alone {
+	if !m.supplemented() || o.alone {
 		return score, math.Inf(1)
 	}
 

@@ -84,9 +84,10 @@ func (o *observation) isRow() bool {
 }
 
 // completeReading sets what the datum's time has not.
-func (o *observation) completeReading(now time.Time, third bool) {
-	o.third = third
-	if !third {
+func (m *Detector) completeReading(o *observation, now time.Time) {
+	o.third = m.third
+	o.legacy = m.legacy
+	if !m.third {
 		o.time, o.clock = 0, 0
 	}
 	if !o.timed {
@@ -124,7 +125,7 @@ func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
 		switch c := &s.cells.Cells[i]; {
 		case c.IsString():
 			m.observeString(c.Key, c.Text, s)
-			if m.third && hasPattern(c) {
+			if m.supplemented() && hasPattern(c) {
 				m.observePattern(c.Key, c.Text, s)
 			}
 		case c.Kind == cell.Number && (c.Mostly == cell.Category || c.Mostly == cell.Text):

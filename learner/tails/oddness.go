@@ -92,7 +92,7 @@ func (v *topScore) weigh(odd oddness, of [3]*tail, s *Scratch) {
 // temper lowers the score of a row's alarm if earlier rows were as odd too often for that. Extrapolation overrates a small group
 // far from all others, such as a rare kind of customer. Extrapolation and count have equal weights, so gross faults stay alarms.
 func (m *Detector) temper(score float64, odd oddness, of [3]*tail, s *Scratch) float64 {
-	if !m.third || score < Alarm {
+	if !m.supplemented() || score < Alarm {
 		return score
 	}
 

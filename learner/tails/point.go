@@ -13,12 +13,16 @@ type reading struct {
 	handicap float64
 
 	// The rest is zero before edition 3.
-	third bool
-	time  float64 // in seconds since 1970; 0 if there is none
-	clock float64 // the same in the zone of the time's column
-	alone bool    // whether the preceding points are unknown
-	since float64 // the time before which points may have been left out
+	third  bool
+	legacy bool    // as in supplement
+	time   float64 // in seconds since 1970; 0 if there is none
+	clock  float64 // the same in the zone of the time's column
+	alone  bool    // whether the preceding points are unknown
+	since  float64 // the time before which points may have been left out
 }
+
+// hasHabits reports whether the points are compared with what their series have done at that time of earlier days.
+func (r *reading) hasHabits() bool { return r.time != 0 && !r.legacy }
 
 // arrival is the next number of a series, and what is known about that series.
 type arrival struct {
@@ -65,7 +69,7 @@ func (m *Detector) learnPoints(o *observation, s *Scratch) (score float64) {
 		n := &o.numbers[i]
 		name := s.id(o.seriesOf(n))
 		p := arrival{&o.reading, n.value, m.series.update(name), &m.habits.none}
-		if m.third {
+		if m.supplemented() {
 			p.habit = m.habits.update(name)
 		}
 
@@ -146,7 +150,7 @@ func (p arrival) learn(result *step, s *Scratch) {
 func (t *track) beginsHour(p arrival) bool {
 	const hour, first = day / 24, 3
 	elapsed := float64(int64(p.clock) % hour) // math.Mod would take a tenth of a point's time
-	return p.time != 0 && t.seen[p.hour] > 0 && elapsed < first*(p.time-t.pace.latest)
+	return p.hasHabits() && t.seen[p.hour] > 0 && elapsed < first*(p.time-t.pace.latest)
 }
 
 // gapBefore scores the time since the last point of a series. A pause has no effect on that.
@@ -162,6 +166,9 @@ func (t *track) resumes(p arrival) bool { return p.since != 0 && t.pace.latest <
 
 // follows reports whether a point is the one after the last of a track, as far as their times show.
 func (t *track) follows(p arrival) bool {
+	if p.legacy && !t.resumes(p) {
+		return true
+	}
 	if p.alone || p.time == 0 || !t.pace.isRegular() {
 		return !p.alone
 	}
@@ -172,7 +179,7 @@ func (t *track) follows(p arrival) bool {
 // move advances a track that has warmed up. It replaces the result's finding if the point has a higher score.
 func (t *track) move(p arrival, result *step, s *Scratch) {
 	follows := t.follows(p)
-	if p.time != 0 {
+	if p.hasHabits() {
 		result.schedule, result.scheduled = t.consultSchedule(p, follows)
 	}
 	if result.scheduled {
@@ -185,7 +192,7 @@ func (t *track) move(p arrival, result *step, s *Scratch) {
 
 	mean, hourly := t.long, t.hours[p.hour]
 	expected := [views]float64{jump: t.last, outlier: mean, shift: mean, drift: mean, spread: t.center, stuck: mean, daytime: hourly + t.offset}
-	if p.time != 0 && t.seen[p.hour] > 0 {
+	if p.hasHabits() && t.seen[p.hour] > 0 {
 		result.hourly = newOddness(math.Abs(p.number-hourly), 0)
 	}
 	result.odd = t.advance(p.number, p.hour)

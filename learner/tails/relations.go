@@ -39,7 +39,7 @@ func (m *Detector) scoreRelations(o *observation, s *Scratch) float64 {
 			s.numeric.keys, s.numeric.values = append(s.numeric.keys, f.id), append(s.numeric.values, f.value)
 		}
 	}
-	if !m.third || len(s.numeric.keys) < 2 {
+	if !m.supplemented() || len(s.numeric.keys) < 2 {
 		return 0
 	}
 

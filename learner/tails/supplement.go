@@ -17,7 +17,14 @@ type supplement struct {
 	relations *table[relation] // by the name of their series, or allRows
 	prefixes  *table[float64]  // how many different words have followed the beginning of a pattern
 	incidents incidents        // of the rows that this node has learned
+
+	// legacy is set for a model that was stored without a supplement. One can double its size, and changes which data raise
+	// alarms. So the model stays without, even after clear, until a MIX shows that its cluster has one.
+	legacy bool
 }
+
+// supplemented reports whether the detector learns and uses its supplement.
+func (m *Detector) supplemented() bool { return m.third && !m.legacy }
 
 func newSupplement() supplement {
 	return supplement{
@@ -36,13 +43,25 @@ func (u *supplement) clear() {
 }
 
 // trailing is a table whose diff follows those that earlier releases know; see package mix.
-type trailing[V any] struct{ *table[V] }
+type trailing[V any] struct {
+	*table[V]
+	of *supplement
+}
 
 // Trailing marks the type.
 func (trailing[V]) Trailing() {}
 
+// Put implements engine.Mixable.
+func (t trailing[V]) Put(r *mpack.Reader) (ok bool, err error) {
+	ok, err = t.table.Put(r)
+	if len(t.IDs()) > 0 {
+		t.of.legacy = false
+	}
+	return ok, err
+}
+
 func (u *supplement) mixables() []engine.Mixable {
-	return []engine.Mixable{trailing[habit]{u.habits}, trailing[relation]{u.relations}, trailing[float64]{u.prefixes}}
+	return []engine.Mixable{trailing[habit]{u.habits, u}, trailing[relation]{u.relations, u}, trailing[float64]{u.prefixes, u}}
 }
 
 // state passes what was updated last. The states of earlier releases end before it.
@@ -71,6 +90,10 @@ func (p examplePart) parts() engine.Parts {
 
 // Pack implements engine.Part.
 func (p examplePart) Pack(b []byte) []byte {
+	if p.legacy {
+		return p.example.Pack(b)
+	}
+
 	lists := p.example.Pack(nil)[1:] // without the header
 	b = append(mpack.AppendArrayHeader(b, datumLists+1), lists...)
 	return p.parts().Pack(b)
@@ -84,13 +107,18 @@ func (p examplePart) Unpack(r *mpack.Reader, from engine.Source) (commit func(),
 		return nil, err
 	}
 
-	setSupplement := p.clear
+	var setSupplement func()
 	again.Fields(nil, nil, nil, func(d *mpack.Decoder) {
 		setSupplement = mpack.Read(d, func(r *mpack.Reader) (func(), error) { return p.parts().Unpack(r, from) })
 	})
 	return func() {
 		setExample()
-		setSupplement()
+		p.legacy = setSupplement == nil
+		if p.legacy {
+			p.clear()
+		} else {
+			setSupplement()
+		}
 	}, again.Err()
 }
 
