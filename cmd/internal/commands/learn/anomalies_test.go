@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 )
@@ -38,4 +39,33 @@ func TestPredictFollowsSeries(t *testing.T) {
 	_, stdout, _ := execute("", "b.csv", "--from", "a.jubatus")
 	line := spike - learned + 2
 	expect(t, stdout, fmt.Sprintf("%d   %.3g\n", line, score), fmt.Sprintf("%d: %s\n", line, last[3][1:]))
+}
+
+func TestPredictRowByRowListsALastingFault(t *testing.T) {
+	const learned, healthy, faulty = 1200, 50, 50
+	var rows []string
+	r, start := rand.New(rand.NewPCG(1, 1)), time.Date(2024, 5, 1, 0, 0, 0, 0, time.UTC)
+	for i := range learned + healthy + faulty {
+		x := 20 + r.NormFloat64()
+		if i >= learned+healthy {
+			x += 50
+		}
+		rows = append(rows, fmt.Sprintf("%s,%.2f", start.Add(time.Duration(i)*time.Minute).Format(time.DateTime), x))
+	}
+	folder(t, map[string]string{"a.csv": csvOf("at,cpu", rows[:learned]), "b.csv": csvOf("at,cpu", rows[learned:])})
+	resultOf(t, "", "a.csv", "--type", "anomaly")
+
+	alarms := func(options ...string) (n int, summary string) {
+		records, summary := predicted(t, "", append([]string{"a.jubatus", "b.csv", "--explain"}, options...)...)
+		return len(slices.DeleteFunc(records[1:], func(record []string) bool { return record[3] == "" })), summary
+	}
+	n, summary := alarms()
+	if n != 1 {
+		t.Errorf("the fault raises %d alarms in its series", n)
+	}
+	expect(t, summary, "a lasting fault raises one alarm", "--row_by_row")
+
+	if n, summary := alarms("--row_by_row"); n != faulty || strings.Contains(summary, "one alarm") {
+		t.Errorf("row by row, there are %d alarms, and the summary is %q", n, summary)
+	}
 }

@@ -57,6 +57,7 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend"},
 			&cli.BoolFlag{Name: "explain", Usage: "add a column with the reason for each alarm of an anomaly detector"},
 			&cli.BoolFlag{Name: "learn", Usage: "let an anomaly detector learn each row after scoring it; this changes a server, but no file"},
+			&cli.BoolFlag{Name: "row_by_row", Usage: "let an anomaly detector score each row by itself, so that all rows of a lasting fault raise alarms"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},
 			&cli.StringFlag{Name: "format", Value: "csv", Usage: "csv, or json for an object in each line"},
 			&cli.StringFlag{Name: "to", Usage: "the `TOPIC` for the answers, if FILE is a topic"},
@@ -188,6 +189,8 @@ type prediction struct {
 
 	sample sample   // of the rows that have not been compared with the examples
 	skewed []string // the columns that have had a warning
+
+	summary string // how the rows are scored, if that needs saying
 }
 
 func (p *prediction) warn(warnings ...string) { display.Warn(p.diag, p.rows.Name, warnings...) }
@@ -218,11 +221,16 @@ func (p *prediction) run(ctx context.Context, status io.Writer) error {
 	bar.Clear()
 	p.warn(append(p.rows.Warnings(), p.out.warnings()...)...)
 	p.warn(p.blankWarnings()...)
-	if err == nil {
-		p.warnOfSkew(ctx)
-	}
-	if err != nil || p.score.Rows == 0 {
+	if err != nil {
 		return err
+	}
+
+	p.warnOfSkew(ctx)
+	if p.summary != "" {
+		fmt.Fprintln(p.diag, p.summary)
+	}
+	if p.score.Rows == 0 {
+		return nil
 	}
 	p.warn(p.score.Unlearned(p.known.Labels)...)
 	p.score.WriteFigures(p.diag, false)

@@ -81,6 +81,9 @@ func (a *answerer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 		p.Required = []string{a.user}
 	} else if a.known, err = knowledge(ctx, a.cli, a.model); err == nil {
 		a.scoring = a.chooseScoring(ctx, a.cli)
+		if a.summary != "" { // a consumer has no end at which to print it
+			a.scoring = append(a.scoring, a.summary)
+		}
 		a.names, p.Optional = a.answerNames(), slices.Concat(a.choices.Text, a.choices.Ignore, []string{a.choices.Label})
 		if p.Follows = a.known.Kinds && a.model.Remote; p.Input.Missing == nil {
 			p.Input.Missing = a.known.Missing()

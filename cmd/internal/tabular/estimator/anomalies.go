@@ -22,15 +22,24 @@ type Scoring struct {
 	since float64 // the first time in the rows, in Unix seconds
 }
 
-// HasSeries reports whether the scores of an anomaly detector depend on the preceding rows.
-func (m *Model) HasSeries(ctx context.Context) (bool, error) {
+// DetectorStatus describes the model of an anomaly detector.
+type DetectorStatus struct {
+	Series bool // whether scores depend on the preceding rows
+	Legacy bool // whether it is from before release 1.6.0
+}
+
+// DetectorStatus returns what holds on any server of an anomaly detector.
+func (m *Model) DetectorStatus(ctx context.Context) (s DetectorStatus, err error) {
 	status, err := m.Anomaly(m.name).GetStatus(ctx)
 	for _, values := range status {
 		if n, ok := values["num_series"]; ok && n != "0" {
-			return true, nil
+			s.Series = true
+		}
+		if values["legacy_model"] == "true" {
+			s.Legacy = true
 		}
 	}
-	return false, err
+	return s, err
 }
 
 // Add trains an anomaly detector with an example. It returns the score that it had before, or NaN if it has no value to learn, and on
@@ -158,7 +167,7 @@ func (m *Model) latestTime(d client.Datum) (latest float64) {
 	return latest
 }
 
-// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. Servers before
+// backdated changes and returns a datum. It makes its times 400 years earlier, which keeps their hours and weekdays. Models from before
 // 1.6.0 would otherwise find a gap between their last point and each row.
 func (m *Model) backdated(d client.Datum) client.Datum {
 	for key, zone := range m.times {
