@@ -1,5 +1,10 @@
 package cells
 
+import "github.com/jubatus/jubatus-go/learner/storage/topk"
+
+// roundingSlack is the relative error of squared distances between sketches.
+const roundingSlack = 1e-6
+
 // patience is the number of cells without a candidate after which a search ends.
 const patience = 16
 
@@ -9,6 +14,9 @@ type Search struct {
 
 	cells      heap
 	candidates heap
+
+	least     []float32              // the least squared distance of each row of a List
+	promising topk.Smallest[float32] // by these distances
 }
 
 // Selection collects the nearest rows.
@@ -39,7 +47,7 @@ func (s *Search) scan(c *cell, to Selection) bool {
 	code, distance := s.Sketch.compare(&c.center)
 	first, second := half(code[:words/2]), half(code[words/2:])
 	square, twice := distance*distance, 2*distance
-	slack := 1e-6 * square // for rounding
+	slack := roundingSlack * square
 	bound := to.Bound() + slack
 	s.candidates = s.candidates[:0]
 	found := false

@@ -2,8 +2,7 @@ package points
 
 // Compact forgets the features that no row has, and builds the index again. It takes as long as storing all rows.
 func (c *Column) Compact() {
-	c.index, c.next = nil, nil
-	c.schedule = schedule{}
+	c.dropIndexes()
 	c.renumberFeatures()
 	c.maintain()
 }

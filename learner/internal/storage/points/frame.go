@@ -39,6 +39,16 @@ func (f *folded) distance(other *folded) float64 {
 // frameRows is the number of rows from which a frame is estimated.
 const frameRows = 15
 
+// measureFrame returns a frame for the points of the present rows.
+func (c *Column) measureFrame(pointOf func(row uint32) *point) frame {
+	points := make([]folded, 0, frameRows)
+	for row := range sample(c.Len(), frameRows) {
+		points = append(points, folded{})
+		points[len(points)-1].set(pointOf(uint32(row)))
+	}
+	return newFrame(points)
+}
+
 // newFrame returns a frame with the median of points as its origin, and their median distance from
 // it as its unit.
 func newFrame(points []folded) (f frame) {

@@ -53,13 +53,3 @@ func (x *index) Place(row uint32) *cells.Place { return &x.places[row] }
 
 // Sketch implements cells.Rows.
 func (x *index) Sketch(row uint32, s *cells.Sketch) { x.frame.sketch(x.pointOf(row), s) }
-
-// measureFrame returns a frame for the present rows, in the scale of the index.
-func (x *index) measureFrame() frame {
-	points := make([]folded, 0, frameRows)
-	for row := range sample(x.column.Len(), frameRows) {
-		points = append(points, folded{})
-		points[len(points)-1].set(x.pointOf(uint32(row)))
-	}
-	return newFrame(points)
-}

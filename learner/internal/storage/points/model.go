@@ -144,6 +144,11 @@ func (c *Column) Unpack(d *mpack.Decoder) {
 	if indexes > 2 || indexes == 0 && c.Len() > few || indexes > 0 && len(c.index.places) != c.Len() {
 		d.Fail(errIndex)
 	}
+
+	if d.Err() == nil && c.index != nil {
+		c.reviewVectorIndexes()
+		c.extendVectorIndexes(c.Len())
+	}
 }
 
 // readFloat reads a number within a range.

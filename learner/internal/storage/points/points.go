@@ -30,6 +30,9 @@ type Column struct {
 	next  *index                // an index that is being built, or nil
 	schedule
 
+	vectorIndexes []*vectorIndex
+	soleVector    *int // the key of a vector that needs no such index, because the rows have nothing else
+
 	builder  builder   // memory of Set
 	previous point     // memory of compact
 	searches sync.Pool // of *search
@@ -108,6 +111,9 @@ func (c *Column) Remove(row int) {
 			x.places = x.places[:last]
 		}
 	}
+	for _, x := range c.vectorIndexes {
+		x.codes.Truncate(last)
+	}
 	c.maintain()
 }
 
@@ -118,6 +124,11 @@ func (c *Column) enter(row int) {
 	for _, x := range c.indexes() {
 		if x.covers(row) {
 			x.enter(uint32(row))
+		}
+	}
+	for _, x := range c.vectorIndexes {
+		if row < x.codes.Len() {
+			x.enter(row)
 		}
 	}
 }

@@ -52,6 +52,15 @@ func (p *projection) set(t *features, query *fv.Vector) (values int) {
 	return values
 }
 
+// setKey takes the one column with a key.
+func (p *projection) setKey(t *features, key uint32) {
+	p.features = t
+	p.keys, p.others = append(p.keys[:0], key), p.others[:0]
+	p.keepsPlain = t.byKey[key].plain == t.plain
+}
+
+func (p *projection) isOneColumn() bool { return len(p.keys)+len(p.others) == 1 }
+
 func sortedSet(list []uint32) []uint32 {
 	slices.Sort(list)
 	return slices.Compact(list)

@@ -26,11 +26,12 @@ func (c *Column) maintain() {
 	c.due--
 	switch n := c.Len(); {
 	case n < few/2 || n <= few && c.index == nil:
-		c.index, c.next, c.schedule = nil, nil, schedule{}
+		c.dropIndexes()
 	case c.next != nil:
 		c.build()
 	case c.index == nil || c.due <= 0 || n >= c.full:
 		c.review()
+		c.reviewVectorIndexes()
 	case !c.index.inverted:
 		// Another cell may now be nearer to an old row. The rows take turns in descending order,
 		// because new ones are added at the end.
@@ -39,6 +40,13 @@ func (c *Column) maintain() {
 		}
 		c.index.cells.Move(c.index, uint32(c.turn))
 	}
+	c.extendVectorIndexes(codingPace)
+}
+
+func (c *Column) dropIndexes() {
+	c.index, c.next = nil, nil
+	c.schedule = schedule{}
+	c.vectorIndexes, c.soleVector = nil, nil
 }
 
 // review starts a new index if the present one does not suit the rows any more. Reviews are rare
@@ -56,14 +64,14 @@ func (c *Column) review() {
 		}
 	}
 	if !x.inverted {
-		x.frame = x.measureFrame()
+		x.frame = c.measureFrame(x.pointOf)
 	}
 	c.next, c.age = x, 0
 	c.build()
 }
 
 func (x *index) hasGoodFrame() bool {
-	now := x.measureFrame()
+	now := x.column.measureFrame(x.pointOf)
 	return x.frame.suits(&now)
 }
 

@@ -12,9 +12,13 @@ import (
 // capacity. The scores are distances or cosines. With cells, it can miss a few rows.
 // A partial vector is compared only in its own columns.
 func (c *Column) Nearest(v *fv.Vector, limit int, dst []topk.Match) []topk.Match {
+	return c.nearest(v, v.Partial(), limit, dst)
+}
+
+func (c *Column) nearest(v *fv.Vector, partial bool, limit int, dst []topk.Match) []topk.Match {
 	s := c.newSearch()
 	defer c.searches.Put(s)
-	if v.Partial() && v.Len() > 0 { // a vector of zeros has no features that would name its column
+	if partial && v.Len() > 0 { // a vector of zeros has no features that would name its column
 		s.projects = s.projection.set(&c.features, v) < c.features.values
 	}
 	rest2 := s.setQuery(v)
@@ -76,9 +80,10 @@ type search struct {
 	values  []float64 // like dense, for the original values
 	row     point
 
-	// projects reports whether rows have columns that must not count. The index is then of no use, since it groups rows by all columns.
+	// projects reports whether rows have columns that must not count. Only a vectorIndex can then be used.
 	projects   bool
 	projection projection
+	isolator   isolator
 
 	cells    cells.Search
 	reach    float64 // converts distances to those of sketches
@@ -138,10 +143,10 @@ func (s *search) run(rest2 float64, limit int, dst []topk.Match) []topk.Match {
 	}
 	s.top.Reset(limit)
 	switch x := c.index; {
-	case x == nil || s.projects || limit == c.Len():
-		for row := range c.Len() {
-			s.Consider(uint32(row))
-		}
+	case x == nil || limit == c.Len():
+		s.scan(0)
+	case s.projects:
+		s.searchByVector(limit)
 	case x.inverted:
 		x.postings.search(s, limit)
 	default:
@@ -161,6 +166,22 @@ func (s *search) run(rest2 float64, limit int, dst []topk.Match) []topk.Match {
 		dst = append(dst, topk.Match{Row: int(item.Row), Score: score})
 	}
 	return dst
+}
+
+// scan considers all rows from a number on.
+func (s *search) scan(first int) {
+	for row := first; row < s.column.Len(); row++ {
+		s.Consider(uint32(row))
+	}
+}
+
+// searchByVector selects the rows for a query that lacks some of their columns.
+func (s *search) searchByVector(limit int) {
+	if x := s.column.vectorIndexOf(s.projection.keys...); x != nil {
+		x.search(s, limit)
+	} else {
+		s.scan(0)
+	}
 }
 
 // reach returns the factor by which the radius of a search in cells is extended. With few
@@ -192,8 +213,11 @@ func (s *search) Consider(row uint32) bool {
 }
 
 // Bound implements cells.Selection.
-func (s *search) Bound() float32 {
-	bound := square(math.Sqrt(lastOf(&s.top))*s.reach + s.rounding)
+func (s *search) Bound() float32 { return s.boundOf(math.Sqrt(lastOf(&s.top))) }
+
+// boundOf returns the largest squared distance between the sketches of points at a distance.
+func (s *search) boundOf(distance float64) float32 {
+	bound := square(distance*s.reach + s.rounding)
 	if bound > math.MaxFloat32 {
 		return float32(math.Inf(1))
 	}
