@@ -14,12 +14,8 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// eachRecentRelease runs a subtest for each of the two releases to which users can go back.
-func eachRecentRelease(t *testing.T, test func(t *testing.T, old program)) {
-	for _, r := range releases[len(releases)-2:] {
-		t.Run(r.commit, func(t *testing.T) { test(t, released(t, r.commit)) })
-	}
-}
+// earliestWayBack is the earliest release to which users can go back.
+const earliestWayBack = "1.4.0"
 
 // An earlier release opens each model file. It gives the same answers with a state directory, or refuses that as a later
 // format and leaves it alone. If this fails, a format has changed without a new version.
@@ -44,7 +40,7 @@ func TestEarlierReleasesOpenNewData(t *testing.T) {
 		}
 		record(t, dir, calls.reads(""), w.stateOpener(s, dir))
 
-		eachRecentRelease(t, func(t *testing.T, old program) {
+		eachReleaseSince(t, earliestWayBack, func(t *testing.T, old program) {
 			writer{program: old}.standalone(t, s.engine, "-m", filepath.Join(dir, modelFile))
 			expectAnswersOrLaterFormat(t, old, s.engine, copyDir(t, dir))
 		})
@@ -84,7 +80,7 @@ func TestWayBack(t *testing.T) {
 	t.Parallel()
 	manual := string(readFile(t, root, "docs/manual/9-upgrade.md"))
 
-	eachRecentRelease(t, func(t *testing.T, old program) {
+	eachReleaseSince(t, earliestWayBack, func(t *testing.T, old program) {
 		upgraded := program{current(t).path, old.home}
 		follow := func(p program, line string) {
 			t.Helper()

@@ -5,6 +5,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -14,6 +15,7 @@ import (
 
 // release is one from which a running cluster can be upgraded.
 type release struct {
+	number    string
 	commit    string
 	config    string // of the cluster in TestRollingUpgrade
 	manifests bool   // whether it supports them
@@ -22,10 +24,24 @@ type release struct {
 // releases has all of them. .ci/api names them, too.
 var releases = []release{
 	// This method learns few weights, although each update has a label of its own.
-	{"e1f43a6", `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n", false},
-	{"272f884", `{"edition": 2, "method": "adaptive"}` + "\n", true},
-	{"b36ea00", `{"edition": 3, "method": "adaptive"}` + "\n", true},
-	{"bf45e34e", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"1.2.0", "e1f43a6", `{"method": "PA", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}` + "\n", false},
+	{"1.3.0", "272f884", `{"edition": 2, "method": "adaptive"}` + "\n", true},
+	{"1.4.0", "b36ea00", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"1.5.0", "bf45e34e", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+	{"1.6.0", "9bcbd4d0", `{"edition": 3, "method": "adaptive"}` + "\n", true},
+}
+
+// releasesSince returns the release with a number, and all later ones.
+func releasesSince(number string) []release {
+	return releases[slices.IndexFunc(releases, func(r release) bool { return r.number == number }):]
+}
+
+// eachReleaseSince runs a subtest with the program of each of these releases.
+func eachReleaseSince(t *testing.T, number string, test func(t *testing.T, old program)) {
+	need.System(t) // it builds the releases
+	for _, r := range releasesSince(number) {
+		t.Run(r.number, func(t *testing.T) { test(t, released(t, r.commit)) })
+	}
 }
 
 func git(args ...string) ([]byte, error) {

@@ -4,16 +4,18 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// Anomaly detectors of the latest release and of the working tree copy the model from each other, and both lead a MIX. The new ones
+// Anomaly detectors of a release and of the working tree copy the model from each other, and both lead a MIX. The new ones
 // share their relations meanwhile. Results keep their released fields unless a call asks for more.
 func TestRollingUpgradeOfAnomalies(t *testing.T) {
-	need.System(t) // it builds the release
 	t.Parallel()
-	old, now := released(t, releases[len(releases)-1].commit), current(t)
+	eachReleaseSince(t, "1.5.0", mixAnomalies)
+}
+
+func mixAnomalies(t *testing.T, old program) {
+	now := current(t)
 	e := now.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
 	e.configure(t, sample{"anomaly", "tails", `{"edition": 3, "method": "tails"}`}, t.TempDir())
 	reading := func(in, out float64) []any {
@@ -33,8 +35,14 @@ func TestRollingUpgradeOfAnomalies(t *testing.T) {
 			x := r.NormFloat64()
 			rows[i] = reading(x, x+r.NormFloat64()/100)
 		}
-		call[[]string](t, dial(t, joined.addr), "add_bulk", clusterName, rows)
 		servers = append([]*process{joined}, servers...)
+
+		// A copy from a server of 1.5.0 lacks the relations. It begins to learn them when a MIX brings some of the founder's.
+		founder := servers[len(servers)-1]
+		call[[]string](t, dial(t, founder.addr), "add_bulk", clusterName, rows[:1])
+		mix(t, servers...)
+
+		call[[]string](t, dial(t, joined.addr), "add_bulk", clusterName, rows[1:])
 		mix(t, servers...)
 	}
 

@@ -3,27 +3,31 @@ package compat
 import (
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
-// bothReleases starts a cluster with a server of the latest release and one of the working tree.
-func bothReleases(t *testing.T, s sample) (old, now *process) {
-	need.System(t) // it builds the release
+// besideReleases runs a subtest for each release from 1.5.0 on, in a cluster with a server of that release and one of the working tree.
+func besideReleases(t *testing.T, s sample, test func(t *testing.T, old, now *process)) {
 	t.Parallel()
-	e := released(t, releases[len(releases)-1].commit).startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
-	e.configure(t, s, t.TempDir())
-	old = e.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
-	upgraded := *e
-	upgraded.program = current(t)
-	now = upgraded.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
-	mix(t, old, now)
-	return old, now
+	eachReleaseSince(t, "1.5.0", func(t *testing.T, p program) {
+		e := p.startEnsemble(t, porttest.Reserve(t, 2), t.TempDir())
+		e.configure(t, s, t.TempDir())
+		old := e.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
+
+		upgraded := *e
+		upgraded.program = current(t)
+		now := upgraded.server(t, s.engine, clusterName, porttest.Reserve(t, 1), "--state", t.TempDir())
+		mix(t, old, now)
+		test(t, old, now)
+	})
 }
 
 // Each release learns the best arm for one kind of visitor, and gets that for the other by MIX.
 func TestRollingUpgradeOfBandit(t *testing.T) {
-	old, now := bothReleases(t, sample{"bandit", "adaptive", `{"edition": 3, "method": "adaptive"}`})
+	besideReleases(t, sample{"bandit", "adaptive", `{"edition": 3, "method": "adaptive"}`}, mixBandits)
+}
+
+func mixBandits(t *testing.T, old, now *process) {
 	servers := map[string]caller{"old": dial(t, old.addr), "new": dial(t, now.addr)} // by the arm that is best in their logs
 	visitor := func(likes string) []any { return []any{[][]string{{"likes", likes}}, []any{}, []any{}} }
 	for _, c := range servers {
@@ -61,9 +65,12 @@ func TestRollingUpgradeOfBandit(t *testing.T) {
 	}
 }
 
-// A server of the latest release has no clear_row, but gets the deletions of others by MIX.
+// A server gets the deletions of others by MIX, even if its release has no clear_row.
 func TestRollingUpgradeDeletesNeighbors(t *testing.T) {
-	old, now := bothReleases(t, sample{"nearest_neighbor", "euclid", `{"edition": 3, "method": "euclid"}`})
+	besideReleases(t, sample{"nearest_neighbor", "euclid", `{"edition": 3, "method": "euclid"}`}, mixDeletions)
+}
+
+func mixDeletions(t *testing.T, old, now *process) {
 	for _, id := range []string{"kept", "deleted"} {
 		call[bool](t, dial(t, old.addr), "set_row", clusterName, id, []any{[]any{}, [][]any{{"x", 1.5}}, []any{}})
 	}
