@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/connecting"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
+	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
@@ -77,7 +78,8 @@ func (c *cluster) open() {
 	c.presence = coord.NewPresence(c.coordinator, c.Log)
 	c.view = coord.NewView(c.coordinator, c.Log)
 	timeout := c.CallTimeout()
-	c.pool = rpc.NewPool(rpc.PoolOptions{Conns: peerConnections, Client: rpc.ClientOptions{
+	expire := idle.Limit(time.Second, c.Access.Certs.Client)
+	c.pool = rpc.NewPool(rpc.PoolOptions{Conns: peerConnections, Expire: expire, Client: rpc.ClientOptions{
 		Timeout: timeout, ConnectTimeout: timeout, Dial: c.Dial, TLS: c.Access.Certs.Client, Relay: true,
 	}})
 }

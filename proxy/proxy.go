@@ -20,6 +20,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/cluster/paired"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
+	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -42,7 +43,7 @@ type Options struct {
 	Threads             int           // the value of -c; at least 1
 	Timeout             time.Duration // for idle connections of clients; 0 means no timeout
 	InterconnectTimeout time.Duration // for a call to servers in total; 0 means 10 seconds
-	PoolExpire          time.Duration // for idle connections to servers
+	PoolExpire          time.Duration // for idle connections to servers; they expire sooner if a server might close them
 	PoolSize            int           // maximum number of servers with connections; 0 means no limit
 
 	Limits     rpc.Limits // for clients
@@ -137,13 +138,14 @@ func New(opt Options) *Proxy {
 	p.backends = newBackends(len(p.methods), ping(p.probes), p.logCondition)
 	client.RawSyscalls, client.Relay = true, true
 	client.Memory = opt.Limits.Memory
+	expire := idle.Limit(opt.PoolExpire, client.TLS)
 	p.pool = rpc.NewPool(rpc.PoolOptions{
 		Client: client,
-		Expire: opt.PoolExpire,
+		Expire: expire,
 		Size:   opt.PoolSize,
 		Conns:  min(opt.Threads, runtime.GOMAXPROCS(0)),
 	})
-	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: opt.PoolExpire, Conns: sharedCommits})
+	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: expire, Conns: sharedCommits})
 	p.server = rpc.NewServer(rpc.Options{
 		RawSyscalls: true,
 		Access:      &access.Policy{Settings: opt.Access, Role: p.roleOf, Query: p.openToQuery, Redactor: p.redactor, Model: p.modelOf, Log: p.log},

@@ -41,6 +41,7 @@ type Client struct {
 	pending     map[uint32]*Call
 	outstanding int // responses to come, including those of calls that timed out
 	lastUsed    time.Time
+	lastTaken   time.Time // from the pool, for a call
 
 	w             *sock.Writer
 	writeDeadline writeDeadline
@@ -90,6 +91,7 @@ func newClient(addr string, opt ClientOptions, pool *Pool) *Client {
 		addr: addr, opt: opt, pool: pool,
 		pending:       make(map[uint32]*Call),
 		lastUsed:      time.Now(),
+		lastTaken:     time.Now(),
 		writeDeadline: writeDeadline{timeout: clientWriteTimeout},
 		wake:          make(chan struct{}, 1),
 		connected:     make(chan struct{}),
@@ -131,11 +133,18 @@ func (c *Client) retire() {
 }
 
 // touch reports whether calls can be made, and keeps the Client from expiring
-// before the next one.
-func (c *Client) touch() bool {
+// before the next one. expire is that of PoolOptions.
+func (c *Client) touch(expire time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	c.lastUsed = time.Now()
+
+	now := time.Now()
+	expired := expire < time.Second && now.Sub(c.lastTaken) >= expire
+	if expired && len(c.pending) == 0 {
+		return false
+	}
+
+	c.lastUsed, c.lastTaken = now, now
 	return c.state != shut && !c.retired
 }
 

@@ -69,6 +69,8 @@ type conn struct {
 	begun, readUntil time.Duration
 	// idleAt is when the connection counts as idle, by the server's clock.
 	idleAt atomic.Int64
+	// idleGrace is how much longer it stays open.
+	idleGrace time.Duration
 	// drainUntil is when the connection stops reading after the server has
 	// stopped; 0 before that.
 	drainUntil time.Duration
@@ -226,6 +228,7 @@ func (c *conn) dispatch() {
 		}
 		return
 	}
+	c.extendIdleForRelay()
 	m := c.lookup()
 	if m != nil && c.req.Caller.Models != "" && m.restricted() && !c.s.opt.Access.Includes(c.req.Caller, m.name, c.req.Params) {
 		m = c.denied(m, role.Node)

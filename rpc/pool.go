@@ -12,8 +12,9 @@ import (
 type PoolOptions struct {
 	// Client configures the connections.
 	Client ClientOptions
-	// Expire is how long a connection without calls is kept, at least a second.
-	// It is checked once per second.
+	// Expire is how long a connection without calls is kept; 0 means a second. Idle connections
+	// are closed once per second. A shorter time is also checked before each call, and counts
+	// from the start of the previous call, so that it does not depend on the network's latency.
 	Expire time.Duration
 	// Size limits the number of servers to which there are connections; calls
 	// to others fail with ErrTooManySessions. 0 means no limit.
@@ -39,7 +40,9 @@ type Pool struct {
 // NewPool returns an empty Pool, which must be closed.
 func NewPool(opt PoolOptions) *Pool {
 	opt.Conns = max(opt.Conns, 1)
-	opt.Expire = max(opt.Expire, time.Second)
+	if opt.Expire <= 0 {
+		opt.Expire = time.Second
+	}
 	p := &Pool{
 		opt:   opt,
 		stop:  make(chan struct{}),
@@ -63,7 +66,7 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 	}
 	conns := p.hosts[addr]
 	i := int(conn % uint64(p.opt.Conns))
-	if conns != nil && conns[i] != nil && conns[i].touch() {
+	if conns != nil && conns[i] != nil && conns[i].touch(p.opt.Expire) {
 		return conns[i], nil
 	}
 	if conns == nil {
@@ -73,6 +76,10 @@ func (p *Pool) Client(addr string, conn uint64) (*Client, error) {
 		conns = make([]*Client, p.opt.Conns)
 		p.hosts[addr] = conns
 	}
+	if expired := conns[i]; expired != nil {
+		p.wg.Go(expired.retire) // closing can block
+	}
+
 	p.wg.Add(1)
 	c := newClient(addr, p.opt.Client, p)
 	conns[i] = c

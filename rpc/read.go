@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/budget"
+	"github.com/jubatus/jubatus-go/internal/idle"
+	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 )
 
@@ -53,7 +55,7 @@ func (c *conn) read() (more bool, err error) {
 			if incomplete && now >= c.completeBy() {
 				return false, nil
 			}
-			if c.idle > 0 && now >= time.Duration(c.idleAt.Load()) && !c.async.busy() {
+			if c.idle > 0 && now >= c.closeAt() && !c.async.busy() {
 				return false, nil
 			}
 			c.setReadDeadline()
@@ -78,7 +80,7 @@ func (c *conn) completeBy() time.Duration { return c.begun + Allowance(c.in.rece
 func (c *conn) setReadDeadline() {
 	c.readUntil = math.MaxInt64
 	if t := c.idle; t > 0 {
-		c.readUntil = time.Duration(c.idleAt.Load())
+		c.readUntil = c.closeAt()
 		if now := c.s.now(); c.readUntil <= now { // calls are in flight
 			c.readUntil = now + t
 		}
@@ -93,6 +95,16 @@ func (c *conn) setReadDeadline() {
 	}
 	if c.s.draining.Load() || c.memory.Refused() {
 		c.interruptRead()
+	}
+}
+
+// closeAt returns when the connection is closed if it stays idle, by the server's clock.
+func (c *conn) closeAt() time.Duration { return time.Duration(c.idleAt.Load()) + c.idleGrace }
+
+// extendIdleForRelay lets a proxy or another server be the first to close its idle connection.
+func (c *conn) extendIdleForRelay() {
+	if c.req.Relayed() && c.role != role.None {
+		c.idleGrace = max(idle.Relayed-c.idle, 0)
 	}
 }
 

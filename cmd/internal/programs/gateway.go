@@ -27,8 +27,7 @@ const (
 	gatewayPause = 5 * time.Second
 	// gatewayIdle is how long the gateway keeps a connection without calls.
 	gatewayIdle = 5 * time.Minute
-	// gatewayPoolIdle is the same for its connections to servers. Servers close them after ten seconds, and an update
-	// that crosses that close would fail with an unknown outcome, so the gateway closes them first.
+	// gatewayPoolIdle is the same for its connections to servers.
 	gatewayPoolIdle = 5 * time.Second
 	// joinLimit is how long a new machine waits for what its gateway needs. It checks after each joinPause.
 	joinLimit, joinPause = time.Minute, 50 * time.Millisecond

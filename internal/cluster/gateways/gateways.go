@@ -24,6 +24,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -74,7 +75,7 @@ type gateway struct {
 }
 
 // New returns a Client for one or more addresses, which must be closed. It connects when it is first used, and
-// keeps an idle connection for the duration of expire.
+// keeps an idle connection for at most the duration of expire.
 func New(addrs []string, options rpc.ClientOptions, expire time.Duration) *Client {
 	// The random start spreads programs that make only one call.
 	c := &Client{next: rand.IntN(len(addrs)), pinged: make(chan struct{})}
@@ -88,7 +89,7 @@ func New(addrs []string, options rpc.ClientOptions, expire time.Duration) *Clien
 		if options.TLS != nil {
 			g.options.TLS = func() *tls.Config { return withServerName(options.TLS(), addr) }
 		}
-		g.pool = rpc.NewPool(rpc.PoolOptions{Client: g.options, Expire: expire, Conns: connections + 1})
+		g.pool = rpc.NewPool(rpc.PoolOptions{Client: g.options, Expire: idle.Limit(expire, options.TLS), Conns: connections + 1})
 		c.all = append(c.all, g)
 	}
 
