@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"os"
 	"slices"
@@ -22,6 +23,14 @@ const waitingPeriod = 10 * time.Second
 
 // firstWaiting is the time after which Options.Waiting is called for the first time.
 const firstWaiting = 2 * time.Second
+
+// The next steps for a user whose coordination service does not answer.
+const (
+	zooKeeperAdvice = "Start ZooKeeper, or check its address. With --cluster HOST,... instead of --zookeeper, no ZooKeeper is needed: " +
+		"start jubavisor or a proxy with that option first"
+	clusterAdvice = "--cluster needs no ZooKeeper, but a process on each listed machine must host the embedded etcd: " +
+		"first start jubavisor or a proxy there with the same --cluster, or jubatus up. If you run your own etcd, check its address"
+)
 
 // Options configure the connection to the coordination service.
 type Options struct {
@@ -64,7 +73,12 @@ func Open(ctx context.Context, o Options) (coord.Coordinator, error) {
 	if o.Cluster != "" {
 		return openCluster(ctx, o)
 	}
-	return openZooKeeper(ctx, o)
+
+	c, err := openZooKeeper(ctx, o)
+	if errors.Is(err, context.DeadlineExceeded) {
+		return nil, fmt.Errorf("%w. %s", err, zooKeeperAdvice)
+	}
+	return c, err
 }
 
 func openCluster(ctx context.Context, o Options) (coord.Coordinator, error) {
@@ -165,7 +179,12 @@ func (o Options) obstacle(host *member.Host) string {
 			return "this machine's certificate " + err.Error()
 		}
 	}
-	return cmp.Or(host.Waits(), "no majority of "+o.Cluster+" answers")
+
+	silence := "no majority of " + o.Cluster + " answers"
+	if host.Local() == "" {
+		silence += ". " + clusterAdvice
+	}
+	return cmp.Or(host.Waits(), silence)
 }
 
 // credentials returns the user and the password of a login. As with etcdctl, the first text can be
