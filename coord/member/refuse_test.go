@@ -30,3 +30,24 @@ func TestInsecure(t *testing.T) {
 		t.Error("there is an ensemble")
 	}
 }
+
+// A process that waits for other machines names the option that a new ensemble will need.
+func TestWaitingNamesInsecure(t *testing.T) {
+	const self, other = "192.0.2.1:2379", "192.0.2.2:2379"
+	for _, insecure := range []bool{false, true} {
+		h := &slotHost{Slot: parse(t, self)[0]}
+		h.insecure = insecure
+		h.logger = quiet()
+		if _, err := h.act(t.Context(), situation{self: self, list: []string{self, other}}); err != nil {
+			t.Fatal(err)
+		}
+
+		want := "no answer from " + other
+		if !insecure {
+			want += "; " + ErrInsecure.Error()
+		}
+		if h.waits != want {
+			t.Errorf("it waits for %q, want %q", h.waits, want)
+		}
+	}
+}

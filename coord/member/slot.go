@@ -305,7 +305,7 @@ func (h *slotHost) act(ctx context.Context, s situation) (progress bool, err err
 	case run:
 		return h.resume(s)
 	case found:
-		if h.certs == nil && !h.insecure && !isLoopback(h.Host) {
+		if !h.mayFound() {
 			h.refuse()
 			return false, nil
 		}
@@ -329,6 +329,11 @@ func (h *slotHost) act(ctx context.Context, s situation) (progress bool, err err
 		return true, h.folder.forget(time.Now())
 	case abstain:
 		h.rest = time.Now().Add(restPeriod + rand.N(restPeriod))
+	case wait:
+		// The refusal comes only when all machines answer, and a daemon has left its terminal by then.
+		if s.record == nil && !h.mayFound() {
+			next.reason += "; " + ErrInsecure.Error()
+		}
 	}
 	h.wait(next.reason)
 	return false, nil

@@ -51,6 +51,9 @@ func (h *slotHost) resume(s situation) (progress bool, err error) {
 var ErrInsecure = errors.New("a new cluster that other machines can reach needs certificates: start it with jubatus up. " +
 	"To let anyone who reaches it read and change everything: --insecure")
 
+// mayFound reports whether this process may found an ensemble; see ErrInsecure.
+func (h *slotHost) mayFound() bool { return h.certs != nil || h.insecure || isLoopback(h.Host) }
+
 // refuse reports that this process must not found an ensemble.
 func (h *slotHost) refuse() {
 	h.wait(ErrInsecure.Error())
