@@ -286,6 +286,8 @@ func TestDaemonFails(t *testing.T) {
 	_, port, _ := strings.Cut(taken.addr, ":")
 	_, free, _ := strings.Cut(porttest.Addr(t), ":")
 	good := writeFile(t, "good.json", linear)
+	slot := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
+	waits := []string{"--cluster", fmt.Sprint(slot, ",127.0.0.1:", porttest.Reserve(t, 2)), "--coord_slot", slot, "--coord_dir", t.TempDir()}
 	tests := []struct {
 		name, program string
 		args          []string
@@ -295,6 +297,8 @@ func TestDaemonFails(t *testing.T) {
 		{"configuration", "jubaclassifier", []string{"-f", writeFile(t, "bad.json", `{"method": "PB", "converter": {}}`), "-p", free}, "unsupported method (classifier(PB))"},
 		{"coordination", "jubaclassifier", []string{"-z", "127.0.0.1:1", "-Z", "1", "-n", "x", "-p", free}, "cannot connect"},
 		{"proxy", "jubaclassifier_proxy", []string{"-z", "127.0.0.1:1", "-Z", "1", "-p", free}, "cannot connect"},
+		{"proxy that would wait", "jubaclassifier_proxy", append([]string{"-p", port}, waits...), "any process using port " + port + "?"},
+		{"server that would wait", "jubaclassifier", append([]string{"-n", "x", "-p", free, "-f", writeFile(t, "empty.json", "{}")}, waits...), "empty.json"},
 		{"agent", "jubavisor", []string{"-z", "127.0.0.1:1", "--state_dir", t.TempDir(), "-p", port}, "any process using port " + port + "?"},
 	}
 	for _, test := range tests {

@@ -48,7 +48,7 @@ func (p *process) reportFailure(exit *daemon.ExitError) {
 	}
 	if p.up != nil || p.starter != nil {
 		p.report(failed, reason)
-	} else if !p.printed && (p.quick() || p.LogFile != "") {
+	} else if !p.printed && (p.quick() || p.LogFile != "" || p.LogConfig != "") {
 		fmt.Fprintln(p.stderr, p.prefix()+": "+strings.TrimSpace(reason))
 	}
 }

@@ -107,6 +107,10 @@ func (r *proxyServer) logStartup() {
 
 // serve answers calls until ctx is done.
 func (r *proxyServer) serve(ctx context.Context) (err error) {
+	if err := r.checkPortOfDaemon(); err != nil {
+		return err
+	}
+
 	coordinator, err := r.open(ctx, true)
 	if ctx.Err() != nil {
 		return &daemon.ExitError{Code: 1, Message: "stopped during start-up", Err: ctx.Err()}
@@ -157,6 +161,20 @@ func (r *proxyServer) serve(ctx context.Context) (err error) {
 		Log:         r.logger,
 	})
 	return p.Run(ctx)
+}
+
+// checkPortOfDaemon returns an error if a daemon cannot open its port. A proxy opens it only after it has waited for
+// the other machines, and a daemon has left its terminal by then.
+func (r *proxyServer) checkPortOfDaemon() error {
+	if r.starter == nil || r.location.Cluster == "" {
+		return nil
+	}
+
+	l, err := daemon.Listen(r.bind, r.Port)
+	if err != nil {
+		return daemon.Fatal(r.logger, err.Error(), err)
+	}
+	return l.Close()
 }
 
 // failed logs an error that ends the proxy.

@@ -3,6 +3,7 @@ package programs
 import (
 	"context"
 	"io"
+	"log/slog"
 	"net"
 	"os"
 	"time"
@@ -138,12 +139,38 @@ func (r *server) serve() error {
 		return r.serveOwner()
 	}
 
+	if err := r.checkConfigOfDaemon(); err != nil {
+		return r.fatal(err)
+	}
+
 	n, err := r.node()
 	if err != nil {
 		return r.fatal(err)
 	}
 	r.listWithMachine()
 	return r.untilSignal(n.Run)
+}
+
+// checkConfigOfDaemon returns an error if a daemon's configuration file is invalid. A node reads it only after it has
+// waited for the other machines, and a daemon has left its terminal by then.
+func (r *server) checkConfigOfDaemon() error {
+	mayWait := r.starter != nil && r.location.Cluster != ""
+	if !mayWait || r.configPath == "" {
+		return nil
+	}
+
+	text, err := os.ReadFile(r.configPath)
+	if err != nil {
+		return err
+	}
+	v, err := config.Parse(text)
+	if err == nil {
+		_, err = r.factory(v, engine.Env{Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	}
+	if err != nil {
+		return &config.FileError{Path: r.configPath, Err: err}
+	}
+	return nil
 }
 
 // machineName returns the name of the machine of "jubatus up" whose certificate the server uses, or "".
