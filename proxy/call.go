@@ -26,6 +26,7 @@ type call struct {
 	reply    replier
 	cluster  *cluster
 	ring     *coord.Ring // of a hashed call
+	primary  *backend    // of its key, if it has one; see copies.go
 	params   []byte
 	key      []byte // part of params
 	conn     uint64 // the client's connection, which determines those to the servers
@@ -172,6 +173,11 @@ func (c *call) addReplicas(key []byte) {
 		allHealthy = allHealthy && b.state() == healthy
 		c.add(b)
 	}
+
+	first := c.attempts[0].server
+	if c.copiesMayDiffer() && c.cluster.isPrimary(first, c.ring, key) {
+		c.primary = first
+	}
 	if allHealthy {
 		return
 	}
@@ -183,6 +189,11 @@ func (c *call) addReplicas(key []byte) {
 	c.attempts = c.attempts[:0]
 	for _, i := range pickReplicas(nil, states, n, c.reads()) {
 		c.add(all[i])
+	}
+
+	// Even an unhealthy primary may have the only copy.
+	if c.reads() && c.primary != nil && c.attempts[0].server != c.primary {
+		c.add(c.primary)
 	}
 }
 
@@ -413,6 +424,9 @@ func (c *call) respond(b *rpc.Batch) {
 	if c.carryOn() {
 		return
 	}
+	if i, ok := c.believed(); ok {
+		c.keepOnly(i)
+	}
 	if len(c.failures) > 0 && !c.failuresTolerable() {
 		failure := mainFailure(c.failures)
 		err := c.qualify(clientError(failure))
@@ -504,6 +518,7 @@ func (c *call) release() {
 		c.params = nil
 	}
 	c.reply, c.cluster, c.ring, c.placement, c.rounds = nil, nil, nil, nil, nil
+	c.primary = nil
 	clear(c.first[:min(c.used, len(c.first))])
 	clear(c.failures)
 	clear(c.tried)

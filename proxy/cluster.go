@@ -37,6 +37,8 @@ type cluster struct {
 	last      atomic.Pointer[activeServers]
 	ringKnown atomic.Bool
 
+	neighbors atomic.Pointer[neighbors] // of the ring that was used last; may be nil
+
 	roster atomic.Pointer[manifest.Placement] // for finding issuers; nil until one was not found
 
 	placement atomic.Pointer[manifest.Placement] // nil until a server has refused a call as outdated

@@ -329,7 +329,8 @@ func TestTimeouts(t *testing.T) {
 	nettest.Simulate(t, func(t *testing.T) {
 		const interconnect = 300 * time.Millisecond
 		_, c, servers, _ := setup(t, "recommender", 2, func(o *Options) { o.InterconnectTimeout = interconnect })
-		order := inRingOrder(servers, "key")
+		key := keyOfOriginal(servers, servers[0], servers[1]) // both have all of its data
+		order := inRingOrder(servers, key)
 		release := make(chan struct{})
 		hang := func(string, []byte) ([]byte, error) {
 			<-release
@@ -350,8 +351,8 @@ func TestTimeouts(t *testing.T) {
 			}
 		}
 		timed("clear", interconnect+interval, "request timed out", "c")
-		timed("update_row", interconnect+interval, "request timed out", "c", "key", 0)
-		timed("decode_row", hedging, "", "c", "key")
+		timed("update_row", interconnect+interval, "request timed out", "c", key, 0)
+		timed("decode_row", hedging, "", "c", key)
 		// The frozen server is avoided if there is a choice.
 		for range 20 {
 			timed("get_all_rows", 0, "", "c")

@@ -128,7 +128,7 @@ func (w *watcher) examineCall(c *call, i int, now time.Duration) {
 	if limited && w.budget < 1 || !hedges(waited, usual, health) {
 		return
 	}
-	next := c.hedge()
+	next := c.hedge(a.server)
 	if next == impossible {
 		return
 	}
@@ -155,13 +155,16 @@ const (
 
 // hedge prepares another attempt because a server has not answered in time. The call cannot end
 // before the attempt that it returns or, if that is settled, before settle.
-func (c *call) hedge() (next int) {
+func (c *call) hedge(late *backend) (next int) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.answered {
 		return unneeded
 	}
 	if c.m.Routing == service.Hashed && slices.ContainsFunc(c.done, func(i int) bool { return answered(c.attempts[i].err) }) {
+		if c.awaitsBetterCopy(late) {
+			return impossible
+		}
 		c.pending++
 		return settled
 	}

@@ -1,0 +1,150 @@
+package proxy
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file decides which of a key's two servers to believe in a cluster without a manifest.
+//
+// The original sends a key to two neighboring points of the ring. If both belong to one server, that is the key's
+// primary: only it has what the original's programs have written, so its answer decides. This proxy also writes
+// to a second server, which answers while the primary is down.
+//
+// Other keys go to the same two servers in both implementations. One of these may have joined without the key's
+// data, so an answer with data is preferred to an empty one.
+
+// neighbors finds the keys that have a primary.
+type neighbors struct {
+	ring *coord.Ring
+	next *coord.Ring // has the same points, each with the server of the following point
+}
+
+func newNeighbors(ring *coord.Ring) *neighbors {
+	servers := map[string]coord.Identity{}
+	var points []string
+	for _, id := range ring.Successors(nil, nil, ring.Len()) {
+		for _, point := range coord.VirtualNodes(id) {
+			servers[point] = id
+			points = append(points, point)
+		}
+	}
+	slices.Sort(points)
+
+	next := make(map[string]coord.Identity, len(points))
+	for i, point := range points {
+		next[point] = servers[points[(i+1)%len(points)]]
+	}
+	return &neighbors{ring: ring, next: coord.NewRing(next)}
+}
+
+// isPrimary reports whether a key's first server also has the next point of the ring.
+func (c *cluster) isPrimary(first *backend, ring *coord.Ring, key []byte) bool {
+	n := c.neighbors.Load()
+	if n == nil || n.ring != ring {
+		n = newNeighbors(ring)
+		c.neighbors.Store(n)
+	}
+
+	var memory [1]coord.Identity
+	return n.next.Successors(memory[:0], key, 1)[0] == first.id
+}
+
+// copiesMayDiffer reports whether the rules of this file apply to the call.
+func (c *call) copiesMayDiffer() bool {
+	unmanaged := c.placement == nil && c.p.routes == nil // a gateway never shares servers with the original's proxy
+	return unmanaged && c.m.Routing == service.Hashed && c.m.Copies > 1
+}
+
+// believed returns the attempt whose outcome is that of the whole call, if there is one. The caller holds the lock.
+func (c *call) believed() (i int, ok bool) {
+	if !c.copiesMayDiffer() {
+		return 0, false
+	}
+
+	if i, ok := c.findDone(c.isOfPrimary); ok {
+		err := c.attempts[i].err
+		switch {
+		case !c.reads():
+			// The second server may reject the update because it lacks the key, but it must have received it.
+			_, missed := c.findDone(func(a *attempt) bool { return !answered(a.err) })
+			return i, err == nil && !missed
+		case answered(err):
+			return i, true
+		case errors.Is(err, rpc.ErrTimeout) && !c.hasData(): // an empty answer of the second server may be wrong
+			return i, true
+		}
+	}
+
+	if c.reads() {
+		return c.findDone(holdsData)
+	}
+	return 0, false
+}
+
+// awaitsBetterCopy reports whether a read that one server has answered must wait for a late one. The caller holds the lock.
+func (c *call) awaitsBetterCopy(late *backend) bool {
+	hasManifest := slices.ContainsFunc(c.failures, outdated) // so another round follows
+	if !c.copiesMayDiffer() || hasManifest {
+		return false
+	}
+
+	mayAnswer := condition(late.condition.Load()) != unreachable
+	switch c.primary {
+	case nil:
+		return mayAnswer && !c.hasData()
+	case late:
+		return mayAnswer || !c.hasData()
+	default:
+		return false
+	}
+}
+
+// findDone returns the first attempt that has ended and meets a condition.
+func (c *call) findDone(meets func(*attempt) bool) (i int, ok bool) {
+	for _, i := range c.done {
+		if meets(&c.attempts[i]) {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+func (c *call) isOfPrimary(a *attempt) bool { return a.server == c.primary }
+
+// hasData reports whether any server has returned data.
+func (c *call) hasData() bool {
+	_, found := c.findDone(holdsData)
+	return found
+}
+
+// holdsData reports whether a result has more than arrays without values, which servers return for unknown rows.
+func holdsData(a *attempt) bool {
+	if a.err != nil {
+		return false
+	}
+
+	r := mpack.NewReader(a.result)
+	for r.Len() > 0 {
+		if _, err := r.ArrayHeader(); err != nil {
+			return true
+		}
+	}
+	return false
+}
+
+// keepOnly discards the outcomes of all attempts but one. The caller holds the lock.
+func (c *call) keepOnly(i int) {
+	c.done = append(c.done[:0], i)
+
+	clear(c.failures)
+	c.failures = c.failures[:0]
+	if err := c.attempts[i].err; err != nil {
+		c.failures = append(c.failures, err)
+	}
+}
