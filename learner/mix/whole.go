@@ -130,8 +130,12 @@ func (p *participant) take(ctx context.Context, described *changes.Model, commit
 	replaced := false
 	replace := func() {
 		p.change(func() {
-			if replaced = true; described == nil {
+			replaced = true
+			if described == nil {
 				described = &changes.Model{Changes: p.journal.Own(), Foreign: true}
+			}
+			if described.Foreign { // the original counts no epochs, so a lower one does not mean that it was cleared
+				described.Clears = max(described.Clears, p.replica.Version().Clears)
 			}
 			p.replica.Replace(commit, *described)
 		})
