@@ -19,6 +19,7 @@ import (
 	"go.uber.org/goleak"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
@@ -112,6 +113,7 @@ type running struct {
 	client      *rpc.Client
 	cancel      context.CancelFunc
 	result      chan error
+	agentState  *supervised.State // may be nil
 }
 
 // prepare makes a standalone node of type stat, on a free port, that does not run
@@ -179,6 +181,9 @@ func (r *running) run(t testing.TB) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	r.cancel = cancel
+	if r.agentState != nil {
+		ctx = supervised.NewContext(ctx, *r.agentState)
+	}
 	go func() { r.result <- r.Run(ctx) }()
 	t.Cleanup(func() { r.stop(t) })
 	poll.Until(t, "RPC server startup", func() bool { return r.log.count("RPC server startup") > 0 })

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/names"
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
@@ -48,6 +49,7 @@ type Node struct {
 	handlers map[string]*rpc.Handler // of all methods of the service; the handlers are set with the engine
 
 	// Set while the lifecycle is Starting, constant afterwards.
+	supervised  *supervised.State // nil unless the state directory is that of an agent
 	replica     *replica.Replica
 	journal     replica.Journal
 	durable     *durable.Store // the journal; nil if what the node learns is only in memory

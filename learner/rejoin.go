@@ -6,14 +6,37 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
 // This file repairs the data that an engine stores only on their owners, after the node was away.
 
 // returns reports whether the node must compare its data with other nodes' before it answers.
-func (n *Node) returns() bool { return n.replica.Rejoin.Compare != nil && n.durable != nil }
+func (n *Node) returns() bool {
+	return n.replica.Rejoin.Compare != nil && (n.durable != nil || n.collectsRows())
+}
+
+// collectsRows reports whether a new node must get its rows by a comparison. On ZooKeeper, no handover brings them,
+// and the model that it copies has only the rows of one other node.
+func (n *Node) collectsRows() bool {
+	return n.opts.Foreign && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
+}
+
+// alignEpoch precedes the first comparison, in which only models of the same epoch take part.
+func (n *Node) alignEpoch(ctx context.Context) error {
+	if n.durable != nil {
+		return n.durable.ClearOutdated(ctx)
+	}
+
+	epoch := n.cluster.membership.ActiveEpoch(ctx)
+	n.model.Lock()
+	defer n.model.Unlock()
+	n.replica.Replace(nil, changes.Model{Clears: epoch})
+	return nil
+}
 
 const (
 	returnAttempts = 3

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
@@ -33,6 +34,7 @@ type run struct {
 // done.
 func (n *Node) Run(ctx context.Context) error {
 	n.logStartup()
+	n.useAgentState(supervised.FromContext(ctx))
 	r := &run{Node: n, serving: func() {}}
 	if n.opts.Serving != nil {
 		r.serving = sync.OnceFunc(n.opts.Serving)
@@ -109,7 +111,9 @@ func (r *run) startInCluster(ctx context.Context) error {
 		err = c.supersede(ctx, r.life)
 	}
 	if err == nil && !offline {
-		err = r.restore(ctx)
+		if err = r.restore(ctx); err != nil {
+			r.restoreFailed(ctx)
+		}
 	}
 	if err == nil {
 		err = r.enter(ctx)
@@ -137,7 +141,7 @@ func (r *run) enter(ctx context.Context) error {
 		return err
 	}
 	if r.returns() {
-		if err := r.durable.ClearOutdated(ctx); err != nil {
+		if err := r.alignEpoch(ctx); err != nil {
 			return err
 		}
 		r.life.Set(lifecycle.State{Phase: lifecycle.Comparing, Reason: "it is comparing its data with those of the others"})
@@ -228,8 +232,7 @@ func (r *run) stop(ctx context.Context) error {
 		return nil
 	}
 	defer r.overview.Close()
-	r.savePart(context.WithoutCancel(ctx))
-	return r.closeState()
+	return r.keepModel(context.WithoutCancel(ctx))
 }
 
 // shutdownCluster ends the node's part in its cluster, if it is in one. With leave, it also tries

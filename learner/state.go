@@ -34,12 +34,15 @@ func (n *Node) newStore() *durable.Store {
 		if n.opts.Mixer == mix.LinearMixer {
 			o.Mixing, o.Floor, o.First = mix.Repeating, c.floor, n.first
 		}
+		if n.supervised != nil { // its journal must not grow without limit, even if there is never a MIX
+			o.Floor = nil
+		}
 		if c.member.Epochs {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
 		}
 	}
 	_, o.Arrays = n.engine.(interface{ PacksArrays() })
-	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Floor != nil) {
+	if write := n.opts.Checkpoint; write != nil && (n.cluster == nil || o.Mixing != nil) {
 		o.Checkpoint = func(ctx context.Context, dir string) error { return write(ctx, dir, n.opts.id()) }
 	}
 	return durable.New(o)
@@ -99,12 +102,22 @@ func (c *cluster) floor(ctx context.Context) (changes.Floor, error) {
 	return f, err
 }
 
-// first returns the version of the empty model with which the node begins in a new directory.
-func (n *Node) first(ctx context.Context) (changes.Model, error) {
+// first returns the version of the model with which the node begins in a new directory.
+func (n *Node) first(ctx context.Context) (version changes.Model, err error) {
 	if cached := n.cluster.member.Cached(); !cached.Legacy {
 		return changes.Model{Clears: cached.Epoch.Number}, nil
 	}
-	return mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fits)
+
+	if n.supervised == nil {
+		version, err = mix.First(ctx, n.cluster.coordinator, n.opts.Type, n.opts.Name, n.configText, n.fits)
+	}
+
+	// The floor may not show a clear or a load. Data of an earlier epoch would be dropped when the node joins.
+	bringsData := n.files.loaded.Load() != nil || n.collectsRows()
+	if err == nil && bringsData {
+		version.Clears = max(version.Clears, n.cluster.membership.ActiveEpoch(ctx))
+	}
+	return version, err
 }
 
 // fits reports whether the node can use a model that has learned with a configuration.

@@ -3,14 +3,17 @@ package learner
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"syscall"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/absent"
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/changes"
-	"github.com/jubatus/jubatus-go/learner/checkpoint"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -19,6 +22,10 @@ import (
 const (
 	// unsharedID is the id under which a stopping node saves these data.
 	unsharedID = "unshared"
+	// stampFile is the file of rememberPart.
+	stampFile = "unshared-time"
+	// asideTime is the layout of times in the names of what is set aside.
+	asideTime = "20060102T150405.000000"
 	// stoppingLimit is how long a stopping node waits for the coordination service, which may be stopping, too.
 	stoppingLimit = time.Second
 )
@@ -26,13 +33,26 @@ const (
 // hasPart reports whether the node has a part of the model that neither MIX nor a handover carries.
 func (n *Node) hasPart() bool { return n.service.Divided && !n.cluster.member.Epochs }
 
-// hasOwnData reports whether the node has received any data other than by MIX.
-func (n *Node) hasOwnData() bool { return n.updates.Load() > 0 || n.files.loaded.Load() != nil }
+// hasOwnData reports whether the node, or an earlier process with its directory, may have received data other than by MIX.
+func (n *Node) hasOwnData() bool {
+	if n.supervised != nil {
+		if n.journal.Ready() != nil { // the model is incomplete
+			return false
+		}
+		if !n.durable.Fresh() || n.descendsFromPart() {
+			return true
+		}
+	}
+	return n.updates.Load() > 0 || n.files.loaded.Load() != nil
+}
 
 // resumePart begins a new state directory with the file that the previous server at this address has saved.
 func (n *Node) resumePart() error {
 	path := n.opts.ModelPath
 	switch {
+	case n.supervised != nil:
+		n.resumePredecessor()
+		return nil
 	case path == "":
 		return nil
 	case n.cluster.member.Epochs:
@@ -41,10 +61,14 @@ func (n *Node) resumePart() error {
 	case n.opts.State == "":
 		n.log.Warn("--model_file is ignored in a cluster, unless the server also has --state")
 		return nil
-	}
-	if list, _ := checkpoint.List(n.opts.State); len(list) > 0 { // opening the directory reports any error
+	case !isNewState(n.opts.State):
 		return nil
 	}
+	return n.loadPart(path)
+}
+
+// loadPart gives a starting node the model in a file.
+func (n *Node) loadPart(path string) error {
 	f, err := modelfile.Read(path)
 	if err != nil {
 		return err
@@ -59,7 +83,7 @@ func (n *Node) resumePart() error {
 // announcePart records where a starting node keeps its part, or warns that it keeps it only in memory.
 func (n *Node) announcePart(ctx context.Context) {
 	switch {
-	case !n.hasPart():
+	case !n.hasPart(), n.supervised != nil:
 	case n.opts.State != "":
 		n.recordPart(ctx, n.opts.State)
 	default:
@@ -86,12 +110,11 @@ func (n *Node) reportUnshared() {
 		cancel()
 	}
 	switch {
-	case n.opts.State != "" && n.hasPart():
+	case n.hasChosenState() && n.hasPart():
 		n.log.Warn("other servers do not take over this one's data: start it again at the same address with --state " + shell.Quote(n.opts.State))
-	case n.opts.State != "", n.hasPart() && !n.hasOwnData():
+	case n.hasChosenState(), n.hasPart() && !n.hasOwnData():
 	case n.hasPart():
-		path, _ := n.files.path(unsharedID) // the id is valid
-		n.recordPart(ctx, path)
+		n.recordPart(ctx, n.partPath())
 	case n.opts.Type == "stat" || !n.cluster.othersActive(ctx):
 		n.log.Warn("no other server is known to have this one's data, so what was not saved is lost. With --state DIR, a server keeps them")
 	}
@@ -103,18 +126,100 @@ func (c *cluster) othersActive(ctx context.Context) bool {
 	return slices.ContainsFunc(actives, func(id coord.Identity) bool { return id != c.self })
 }
 
-// savePart saves the part of a node without a state directory, after its last call.
-func (n *Node) savePart(ctx context.Context) {
-	if n.cluster == nil || n.opts.State != "" || !n.hasPart() || !n.hasOwnData() {
-		return
+// savePart saves the part of a node without a lasting state directory, after its last call, and reports whether it has.
+func (n *Node) savePart(ctx context.Context) (saved bool) {
+	if n.cluster == nil || n.hasChosenState() || !n.hasPart() || !n.hasOwnData() {
+		return false
 	}
-	path, err := n.saveAs(ctx, unsharedID)
-	if err != nil {
+
+	var err error
+	if !n.descendsFromPart() {
+		err = n.setPartAside()
+	}
+	if err == nil {
+		_, err = n.saveAs(ctx, unsharedID)
+	}
+
+	switch {
+	case err != nil && n.supervised != nil:
+		n.log.Error(fmt.Sprintf("data that only this server has are lost unless its agent restarts it, because it cannot save them: %v", modelfile.Detailed(err)))
+	case err != nil:
 		n.log.Error(fmt.Sprintf("data that only this server has are lost, because it has no --state and cannot save them: %v", modelfile.Detailed(err)))
-		return
+	case n.supervised != nil:
+		n.rememberPart()
+	default:
+		n.log.Warn("other servers do not take over this one's data. To continue with them, start it at the same address with --state DIR --model_file " +
+			shell.Quote(n.partPath()))
 	}
-	n.log.Warn("other servers do not take over this one's data. To continue with them, start it at the same address with --state DIR --model_file " +
-		shell.Quote(path))
+	return err == nil
+}
+
+// partPath returns the path of the file that savePart writes.
+func (n *Node) partPath() string {
+	path, _ := n.files.path(unsharedID) // the id is valid
+	return path
+}
+
+// partSavedSince returns the path and the size of the saved part, or nothing if there is none from after a time.
+func (n *Node) partSavedSince(since time.Time) (path string, size int64) {
+	info, err := os.Lstat(n.partPath())
+	if err != nil || !info.ModTime().After(since) || isOfOtherUser(n.opts.DataDir, info) {
+		return "", 0
+	}
+	return n.partPath(), info.Size()
+}
+
+// isOfOtherUser reports whether another user has put a file into a public folder like /tmp. Elsewhere, the owner
+// means little, because network file systems can change it.
+func isOfOtherUser(dir string, file os.FileInfo) bool {
+	folder, err := os.Stat(dir)
+	public := err != nil || folder.Mode()&os.ModeSticky != 0
+	stat, ok := file.Sys().(*syscall.Stat_t)
+	return public && ok && int(stat.Uid) != os.Geteuid()
+}
+
+// partStamp returns the time of the saved part, which distinguishes it from earlier ones, or nothing if there is none.
+func (n *Node) partStamp() string {
+	info, err := os.Stat(n.partPath())
+	if err != nil {
+		return ""
+	}
+	return info.ModTime().UTC().Format(asideTime)
+}
+
+// rememberPart records in the state directory that its model descends from the saved part.
+func (n *Node) rememberPart() {
+	if err := files.Replace(filepath.Join(n.opts.State, stampFile), []byte(n.partStamp())); err != nil {
+		n.log.Warn(err.Error()) // the next process sets the file aside instead of replacing it
+	}
+}
+
+// descendsFromPart reports whether the node's model descends from the saved part, so that it may replace that file.
+func (n *Node) descendsFromPart() bool {
+	if loaded := n.files.loaded.Load(); loaded != nil && loaded.path == n.partPath() {
+		return true
+	}
+	if n.supervised == nil {
+		return false
+	}
+	stamp, err := os.ReadFile(filepath.Join(n.opts.State, stampFile))
+	return err == nil && string(stamp) == n.partStamp()
+}
+
+// setPartAside renames the saved part, if there is one, because it may be the only copy of its data. With its new name,
+// it does not count towards --max_models.
+func (n *Node) setPartAside() error {
+	stamp := n.partStamp()
+	if stamp == "" {
+		return nil
+	}
+
+	to := n.partPath() + "." + stamp
+	if err := os.Rename(n.partPath(), to); err != nil {
+		return fmt.Errorf("keep the data of an earlier server: %w", err)
+	}
+	n.log.Warn("the data of an earlier server at this address are kept in " + to + " until you delete them")
+	return nil
 }
 
 // warnOfPart warns a standalone node whose file is known to have only one server's part of a model.

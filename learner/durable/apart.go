@@ -34,7 +34,8 @@ var errLoaded = errors.New("another model was loaded")
 func (c *checkpointer) next(ctx context.Context, child bool) error {
 	last := c.last.Load()
 	if err := saves.CheckSpace(c.Dir, last.size); err != nil {
-		return err // before calls wait, or another process starts
+		c.rec.suspend(err) // or the journal would fill the disk
+		return err         // before calls wait, or another process starts
 	}
 	c.awaitMix(ctx)                                                                            // or the other process may find nothing to replay before that MIX
 	if child && c.Checkpoint != nil && !c.rec.mustSave() && !c.rec.replica.Current().Foreign { // the original's models have no names

@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -73,11 +74,11 @@ type Options struct {
 	Mixing func(engine.Engine) Mixing
 	// Shared describes the model that the servers of the cluster have in common. Model guards it.
 	Shared *changes.Model
-	// Floor returns what all models of the cluster must contain. It is nil if the model is never
-	// replaced by that of another server.
+	// Floor returns what all models of the cluster must contain. If it is nil, the journal only
+	// reaches back to the oldest checkpoint.
 	Floor func(ctx context.Context) (changes.Floor, error)
 	// First describes the empty model with which the server begins in a new directory. It is nil if
-	// Floor is.
+	// the model is never replaced by that of another server.
 	First func(ctx context.Context) (changes.Model, error)
 
 	// Build returns an engine with another configuration, for a directory that has one. If it
@@ -127,6 +128,7 @@ func Records(m *service.Method) bool { return m.Role != service.Read }
 // with the present model. Until Open returns, Ready returns an error. It waits while a default
 // directory cannot be used.
 func (s *Store) Open(ctx context.Context) error {
+	s.bestEffort = supervised.FromContext(ctx) != nil
 	for {
 		err := s.tryOpen(ctx)
 		if !s.Default || !unusable(err) || s.last.Load() != nil {

@@ -76,7 +76,7 @@ func (r *recorder) replace(commit func()) {
 // adopt calls replace, which replaces the model by that of another server. If that may lack changes
 // in the journal, it then calls replay, and returns their number. The gate is shut.
 func (r *recorder) adopt(ctx context.Context, replace func(), replay func(context.Context) (int, error)) (replayed int, err error) {
-	if err := r.journal.Flush(); err != nil { // so that all changes can be read
+	if err := r.required(r.journal.Flush()); err != nil { // so that all changes can be read
 		return 0, err
 	}
 	clears := r.Shared.Clears
@@ -87,6 +87,8 @@ func (r *recorder) adopt(ctx context.Context, replace func(), replay func(contex
 	r.sent.Store(false)
 	switch rejoin := r.replica.Rejoin; {
 	case rejoin.Keeps && rejoin.Compare != nil: // which finds out itself what was cleared
+	case rejoin.Keeps && r.bestEffort && r.joined.Load():
+		// A running server has missed no clear. Another one has only loaded its own part.
 	case r.Shared.Clears != clears:
 		err = r.outdate(ctx)
 	case !rejoin.Keeps:
@@ -106,7 +108,7 @@ func (r *recorder) outdate(ctx context.Context) error {
 		r.Model.Lock()
 		r.recordClear(engine.Change{}, false)
 		r.Model.Unlock()
-		return r.journal.Commit()
+		return r.required(r.journal.Commit())
 	}
 	version := r.replica.Current()
 	err := r.replica.Clear(ctx, version.Clears, func() {
@@ -116,7 +118,7 @@ func (r *recorder) outdate(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return r.journal.Commit()
+	return r.required(r.journal.Commit())
 }
 
 // Updated reports whether this server may have executed an update since the model was cleared or loaded.

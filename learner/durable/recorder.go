@@ -24,6 +24,10 @@ type recorder struct {
 	calls   atomic.Uint64 // the number of the last one; the first is random, so that each is unique
 	changed chan struct{} // wakes a resting checkpointer
 
+	// bestEffort is set for the directory of an agent. While that cannot be written, changes are accepted without
+	// records, and a checkpoint catches up with them later.
+	bestEffort bool
+
 	// Set by open.
 	journal *journal.Log
 	runs    []run  // the earlier ones
@@ -36,6 +40,7 @@ type recorder struct {
 	updated uint64 // the record after the last call of this run
 
 	sent     atomic.Bool // whether a diff was sent for a MIX whose result is not in the model
+	joined   atomic.Bool // whether this run has received the result of a MIX
 	imported atomic.Bool // see Imported
 	// detours counts the changes of the model to which the journal does not lead from the checkpoint before.
 	detours atomic.Uint64
@@ -62,18 +67,37 @@ func (r *recorder) Fresh() bool { return r.begin <= 1 }
 
 // Begin is called before a call that may change the model. If it returns nil, End must follow.
 func (r *recorder) Begin(call Pauser) error {
-	if err := r.journal.Err(); err != nil { // also if the gate is shut
+	if err := r.required(r.journal.Err()); err != nil { // also if the gate is shut
 		return notExecuted(err)
 	}
 	err := r.gate.enter(call)
 	if err == nil {
-		if err = r.failure(); err == nil {
+		if err = r.required(r.failure()); err == nil {
 			return nil
 		}
 		err = notExecuted(err)
 	}
 	r.gate.leave()
 	return err
+}
+
+// required returns an error of the disk, unless the server continues in spite of these.
+func (r *recorder) required(err error) error {
+	if r.bestEffort {
+		return nil
+	}
+	return err
+}
+
+// suspend stops a best-effort journal until the next checkpoint if reason is not nil, and reports whether it is stopped.
+func (r *recorder) suspend(reason error) bool {
+	if !r.bestEffort || reason == nil {
+		return false
+	}
+	if r.unsaved.Load() == nil {
+		r.Log.Warn("a crash would lose updates, because " + r.setUnsaved(reason).Error())
+	}
+	return true
 }
 
 func refuse(err error) error { return fmt.Errorf("%s: %w", service.NotLearning, err) }
@@ -127,6 +151,10 @@ func (r *recorder) Changed(c engine.Change) {
 
 // record appends a change to the journal.
 func (r *recorder) record(c engine.Change) {
+	if r.suspend(r.failure()) {
+		return
+	}
+
 	wait.Wake(r.changed)
 	if c.Method == "" { // the model is not locked
 		c.Time = r.Now().UnixNano()
@@ -160,6 +188,7 @@ func (r *recorder) Mixed(result []byte, with bool, before changes.Model) {
 // because the model's version claims them.
 func (r *recorder) Committed(result []byte, with bool, before changes.Model, calls []engine.Change) {
 	r.sent.Store(false)
+	r.joined.Store(true)
 	if r.failure() != nil { // the results would fill the memory until the disk has space
 		r.detours.Add(1)
 		return
@@ -191,7 +220,7 @@ func (c *clock) read(now func() time.Time, committed bool) int64 {
 
 // Commit returns when all changes are as safe as Options.Sync demands.
 func (r *recorder) Commit() error {
-	if err := r.journal.Commit(); err != nil {
+	if err := r.required(r.journal.Commit()); err != nil {
 		return refuse(err)
 	}
 	return nil

@@ -51,7 +51,7 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 	c.writing.Lock()
 	defer c.writing.Unlock()
 	if s.File == "" {
-		if err := saves.CheckSpace(c.Dir, int64(s.Size)); err != nil {
+		if err := c.rec.required(saves.CheckSpace(c.Dir, int64(s.Size))); err != nil {
 			return err
 		}
 	}
@@ -61,7 +61,7 @@ func (c *checkpointer) replace(ctx context.Context, s replica.Switch, before fun
 		}
 		c.rec.replace(s.Commit)
 		if s.File == "" {
-			return c.save()
+			return c.rec.required(c.save())
 		}
 		return c.rec.setUnsaved(c.adoptFile(s.File))
 	})

@@ -106,6 +106,28 @@ func (m *linear) transfer(ctx context.Context, from coord.Identity) (err error) 
 	return m.participant.take(ctx, described, commit)
 }
 
+// activeEpoch is member.Server.ActiveEpoch. It gets a whole model, because released servers describe theirs in
+// no other call without side effects.
+func (m *linear) activeEpoch(ctx context.Context) uint64 {
+	actives, err := coord.FetchNodes(ctx, m.Coordinator, coord.ActivesPath(m.Type, m.Name))
+	if err != nil {
+		m.Log.Warn("the epoch of the cluster's model is not known: " + err.Error())
+	}
+
+	pool := m.newPool()
+	defer pool.Close()
+	for _, id := range others(actives, m.Self) {
+		model, err := m.transfers.call(ctx, pool, id.Addr(), "get_model", compactDiff, nil)
+		if err != nil {
+			continue // it has stopped, or is the original's
+		}
+		if described, _, err := readModel(model); err == nil && described != nil {
+			return described.Clears
+		}
+	}
+	return 0
+}
+
 // parseModel returns the model in a result of get_model.
 func parseModel(result []byte) ([]byte, error) {
 	r := mpack.NewReader(result)

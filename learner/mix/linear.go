@@ -59,6 +59,7 @@ func newLinear(s Settings, n Node) *linear {
 		parts.Disk, floor.Config = n.State, n.State.Text
 	}
 	m.server.Attach(parts, floor)
+	m.server.ActiveEpoch = m.activeEpoch
 	m.handleDoMix(m.mixOnce)
 	m.Server.HandleUnbounded(methodTenure, m.answerRequest)
 	p.serve()

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -148,7 +149,12 @@ func (r *server) serve() error {
 		return r.fatal(err)
 	}
 	r.listWithMachine()
-	return r.untilSignal(n.Run)
+	return r.untilSignal(func(ctx context.Context) error {
+		if state, ok := supervised.FromEnvironment(); ok && r.state == "" {
+			ctx = supervised.NewContext(ctx, state)
+		}
+		return n.Run(ctx)
+	})
 }
 
 // checkConfigOfDaemon returns an error if a daemon's configuration file is invalid. A node reads it only after it has

@@ -45,7 +45,9 @@ func (f *Floor) Read(ctx context.Context) (r Reading, err error) {
 	if !f.recorded() {
 		return r, nil
 	}
-	r.record, err = n.Member.Read(ctx)
+	if !n.Member.BestEffort {
+		r.record, err = n.Member.Read(ctx)
+	}
 	switch now := r.record.Manifest; {
 	case err != nil:
 	case now.Legacy && n.Disk != nil:
@@ -63,7 +65,7 @@ func (f *Floor) Read(ctx context.Context) (r Reading, err error) {
 
 // write stores the next manifest, if there is one, unless the record has changed since it was read.
 func (f *Floor) write(ctx context.Context, r Reading, next *manifest.Manifest) error {
-	if next == nil {
+	if next == nil || f.n.Member.BestEffort {
 		return nil
 	}
 	return f.n.Member.Replace(ctx, r.record, *next)

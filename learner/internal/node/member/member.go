@@ -35,6 +35,10 @@ type Options struct {
 	Dir      string // the state directory; empty if there is none
 	Explicit bool   // whether the user has chosen Dir
 	Log      *slog.Logger
+
+	// BestEffort is set if the server has a directory of its agent instead of Dir. That ends with the server, so
+	// the cluster must not rely on it: the server neither obeys nor moves the floor.
+	BestEffort bool
 }
 
 // Member is a server in its cluster. Its methods may be called concurrently.

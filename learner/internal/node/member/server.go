@@ -53,6 +53,9 @@ type Server struct {
 	Floor    *Floor
 
 	Staging atomic.Bool // whether a second model may be in memory
+
+	// ActiveEpoch asks an active server for the epoch of its model, and returns 0 if none says it. The linear mixer sets it.
+	ActiveEpoch func(ctx context.Context) uint64
 }
 
 // Disk is what membership needs of a *durable.Store, which documents the methods.
