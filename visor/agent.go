@@ -255,6 +255,7 @@ func (a *Agent) act(actions []action) (failures int) {
 			if a.LogDir == "" {
 				os.Remove(a.outputPath(c)) // it may not exist
 			}
+			a.releaseDirectory(c)
 			a.processChanged(c)
 		}
 	}
@@ -291,13 +292,19 @@ func (a *Agent) spawn(c *child) error {
 		}
 		c.Cluster, c.Args = locate(a.Where), a.command(&c.server)
 	}
+	a.assignDirectory(c, time.Now())
 	a.save() // in case the agent is killed before the process id is recorded
 	out, err := openAppend(a.outputPath(c), a.outputMode())
 	if err != nil {
 		return err
 	}
 	defer out.Close()
-	p, err := run(a.Executable, &c.server, childenv.Filter(a.Environment), out)
+
+	env := childenv.Filter(a.Environment)
+	if c.Directory != nil {
+		env = append(env, c.Directory.Variable())
+	}
+	p, err := run(a.Executable, &c.server, env, out)
 	if err != nil {
 		return err
 	}
@@ -483,6 +490,7 @@ func (a *Agent) adopt() error {
 				c.label(), strings.Join(c.Cluster.Hosts, ",")), "kept", kept)
 		case !sameBoot && !a.Resume:
 			a.Log.Info(c.label() + " has ended and is not started again: the machine was booted")
+			a.releaseDirectory(c)
 			a.plan.ports.remember(formerPort{Program: c.Program, Name: c.Name, Port: c.Port})
 		case a.Resume && (c.State != Stopping || c.Again):
 			a.Log.Info(fmt.Sprintf("starting %s with port %d again", c.Program, c.Port))

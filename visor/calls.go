@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -33,7 +34,7 @@ const (
 // roles has the role that each method requires. Others are for nodes.
 var roles = map[string]role.Role{
 	MethodStart: role.Admin, MethodStop: role.Admin, MethodStopServer: role.Admin, MethodRestartServer: role.Admin,
-	MethodList: role.Read, overview.Method: role.Read,
+	MethodList: role.Read, overview.Method: role.Read, supervised.MethodCheck: role.Read,
 }
 
 func (a *Agent) roleOf(method string) role.Role {
@@ -90,6 +91,7 @@ func (a *Agent) newServer() *rpc.Server {
 		}
 		return out, nil
 	})
+	s.Handle(supervised.MethodCheck, a.callCheck)
 	if a.Handle != nil {
 		a.Handle(s)
 	}

@@ -70,7 +70,7 @@ func (o *Options) command(s *server) []string {
 	return start.arguments(s.Program, s.Name, s.Port, o.Where, more)
 }
 
-// journals reports whether a server in a cluster of "jubatus up" has a state directory.
+// journals reports whether a server's mixer allows a state directory.
 func (s *server) journals() bool { return s.Options.Mixer == DefaultStartOptions().Mixer }
 
 // outdated reports whether an adopted server of "jubatus up" runs with other options than it would get now,

@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
@@ -65,6 +66,9 @@ type child struct {
 	Output    tail        `json:"output,omitempty"`
 	Again     bool        `json:"again,omitempty"` // stopping: to be restarted
 	Leaves    bool        `json:"-"`               // it was told to leave its cluster
+
+	Directory    *supervised.State `json:"directory,omitempty"` // nil unless the agent has assigned one
+	EndedCleanly bool              `json:"-"`                   // its last process has exited with status 0
 
 	Due      time.Time `json:"-"` // backoff: when it is to be started
 	Deadline time.Time `json:"-"` // stopping: when it is killed; zero if it was
@@ -171,12 +175,24 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 		c.Retry = c.Wanted && len(fresh) < failed
 		fresh = append(fresh, c)
 	}
+	inheritDirectories(fresh, p.children)
 	*p = next
 	for _, c := range fresh {
 		p.children = append(p.children, c)
 		actions = append(actions, action{spawn, c})
 	}
 	return actions, nil
+}
+
+// inheritDirectories lets new children continue with the models of the failed ones whose ports they take.
+func inheritDirectories(fresh, earlier []*child) {
+	for _, c := range fresh {
+		for _, failed := range earlier {
+			if failed.Port == c.Port && c.journals() {
+				c.Directory, failed.Directory = failed.Directory, nil
+			}
+		}
+	}
 }
 
 // relocate gives another port to a child that has no process. Its server finds its state directory all the same.
@@ -209,6 +225,7 @@ func (p *plan) startFailed(c *child, reason string, now time.Time) []action {
 // exited records that a child's process has ended.
 func (p *plan) exited(c *child, how exit, now time.Time) []action {
 	c.PID, c.StartTime = 0, 0
+	c.EndedCleanly = how.clean
 	if now.Sub(c.Started) >= probation {
 		c.Retry = false
 	}
@@ -313,7 +330,8 @@ func (p *plan) stop(which func(*child) bool, now time.Time) []action {
 		switch {
 		case !which(c):
 		case c.State == Stopping:
-			if c.Again = false; c.Deadline.After(now.Add(p.grace)) {
+			c.Again = false
+			if c.Deadline.After(now.Add(p.grace)) {
 				c.Deadline = now.Add(p.grace)
 			}
 		case c.PID != 0:

@@ -1,0 +1,74 @@
+package visor
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
+	"github.com/jubatus/jubatus-go/learner/saves"
+	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file gives state directories to servers on ZooKeeper. With the embedded etcd, servers choose their own.
+// A directory lasts from start to stop, so the next start begins with an empty model, as in the original.
+
+// serversDir returns the folder with these directories.
+func (a *Agent) serversDir() string { return filepath.Join(a.StateDir, "servers") }
+
+// assignDirectory gives a state directory to a child that needs one, before its process is started.
+func (a *Agent) assignDirectory(c *child, now time.Time) {
+	if c.Directory != nil || c.Cluster.Embedded || !c.journals() {
+		return
+	}
+
+	since := now
+	if !c.Started.IsZero() { // the previous process had no directory, and may have left a file
+		since = c.Started
+	}
+	name := c.id() + "_" + since.UTC().Format("20060102T150405.000000")
+	c.Directory = &supervised.State{Dir: filepath.Join(a.serversDir(), c.Type+"_"+c.Name, name), Since: since}
+}
+
+// releaseDirectory deletes the state directory of a server that has stopped properly, and so has shared or
+// saved its data. After any other end, the directory may have their only copy.
+func (a *Agent) releaseDirectory(c *child) {
+	if c.Directory == nil {
+		return
+	}
+
+	dir := c.Directory.Dir
+	own := filepath.Dir(filepath.Dir(dir)) == a.serversDir() // the path may come from a state file
+	if !c.EndedCleanly || !own {
+		a.Log.Warn(fmt.Sprintf("the model of %s stays in %s until you delete it", c.label(), dir))
+		return
+	}
+	a.work.Go(func() {
+		if err := os.RemoveAll(dir); err != nil {
+			a.Log.Warn(err.Error())
+		}
+	})
+}
+
+// callCheck handles supervised.MethodCheck. Any goroutine may call it.
+func (a *Agent) callCheck(_ context.Context, _ *rpc.Request, out []byte) ([]byte, error) {
+	problem := ""
+	if err := a.checkDirectories(); err != nil {
+		problem = err.Error()
+	}
+	return mpack.AppendRaw(out, problem), nil
+}
+
+// checkDirectories returns an error if servers need state directories from the agent, and could not use them.
+func (a *Agent) checkDirectories() error {
+	if locate(a.Where).Embedded {
+		return nil
+	}
+	if err := supervised.Prepare(a.serversDir()); err != nil {
+		return err
+	}
+	return saves.CheckSpace(a.serversDir(), 0)
+}
