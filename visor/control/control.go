@@ -69,9 +69,19 @@ func (c *Control) Start(ctx context.Context, total int, o visor.StartOptions) er
 		c.Log.Warn(err.Error()) // servers retry when they register
 	}
 	o.ProgramName, o.Name = c.Type, c.target()
-	return c.eachAgent(agents, visor.MethodStart, total, func(a agent, share int) error {
-		return a.do(ctx, visor.MethodStart, visor.AppendStart(nil, c.target(), uint32(share), o))
+
+	var warnings []string // are logged last, so that they do not interrupt a line of the output
+	err = c.eachAgent(agents, visor.MethodStart, total, func(a agent, share int) error {
+		err := a.do(ctx, visor.MethodStart, visor.AppendStart(nil, c.target(), uint32(share), o))
+		if err == nil && share > 0 {
+			warnings = append(warnings, a.storageWarnings(ctx)...)
+		}
+		return err
 	})
+	for _, warning := range warnings {
+		c.Log.Warn(warning)
+	}
+	return err
 }
 
 // Stop stops all processes of the cluster that agents run.

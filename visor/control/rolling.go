@@ -50,6 +50,8 @@ func (c *Control) Restart(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+
+	c.warnOfLosses(ctx, plan)
 	for i, step := range plan {
 		c.printf("restarting %s / %s by %s...", step.Server, c.target(), step.Agent)
 		if !c.outcome(c.restart(ctx, step), fmt.Sprintf("can't restart %s: ", step.Server)) {
@@ -76,6 +78,8 @@ func (c *Control) restart(ctx context.Context, step step) error {
 	if err != nil {
 		return err
 	}
+
+	c.shareWeights(ctx, step.Server)
 	return c.withAgent(step.Agent, func(a agent) error {
 		if err := a.do(ctx, visor.MethodRestartServer, visor.AppendServer(nil, step.Server.String())); err != nil {
 			return fmt.Errorf("agent: %w", err)
