@@ -200,6 +200,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 			n.dropUnusable(path, notFinite)
 		}
 		n.growth.replaced()
+		n.second.missing.Store(true)
 		n.files.loaded.Store(&event{n.opts.Now().Unix(), path, id})
 		n.log.Info("loaded from " + path)
 		if otherZones {

@@ -80,7 +80,7 @@ func (n *Node) bindMethods() error {
 		case m.Commits && n.cluster != nil:
 			*n.handlers[m.Name] = n.broadcast(m, local)
 		default:
-			*n.handlers[m.Name] = n.owning(m, local)
+			*n.handlers[m.Name] = n.owning(m, n.watchingCopies(m, local))
 		}
 	}
 	surplus := slices.Sorted(maps.Keys(handlers))

@@ -78,6 +78,7 @@ type Node struct {
 	converting waitlock.Mutex           // held while a previous model becomes a file
 	claims     positioned.Claims
 	copied     positioned.Copies
+	second     secondCopies
 	late       lateLabels
 	drain      drain
 	growth     growth

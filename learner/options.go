@@ -182,6 +182,7 @@ func New(opts Options, factory engine.Factory) (*Node, error) {
 	}}
 	n.scratch = footprint.NewLimit(2 * opts.Limits.Memory.Stats().Limit) // which is a quarter of the memory
 	n.growth = growth{max: opts.MaxModel, temporary: n.temporary, loading: n.replacing, sharing: n.sharing, used: make(chan struct{}, 1)}
+	n.second.partial = make(chan struct{}, 1)
 	if opts.Connect != nil {
 		n.cluster = newCluster(&n.opts, s)
 	}

@@ -22,7 +22,8 @@ func (n *Node) returns() bool {
 // collectsRows reports whether a new node must get its rows by a comparison. On ZooKeeper, no handover brings them,
 // and the model that it copies has only the rows of one other node.
 func (n *Node) collectsRows() bool {
-	return n.opts.Foreign && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
+	onZooKeeper := n.cluster != nil && n.opts.Foreign
+	return onZooKeeper && n.opts.Mixer == mix.LinearMixer && n.replica.Rejoin.Home != nil
 }
 
 // alignEpoch precedes the first comparison, in which only models of the same epoch take part.
@@ -65,26 +66,34 @@ func (n *Node) compare(ctx context.Context) error {
 // noticed that it is back, they change data on the others alone, for a few seconds at most.
 var laterPauses = []time.Duration{2 * time.Second, 10 * time.Second, time.Minute}
 
-// compareLater compares the data again after these pauses, and also each time when the node was
-// missing in the ring, because it had lost its session. The returned function stops that. So does
-// a ring in the manifest, for which the handover compares.
+// compareLater compares the data again after these pauses, and repeats that whenever copies may differ again. The
+// returned function stops that. So does a ring in the manifest, for which the handover compares.
 func (n *Node) compareLater(ctx context.Context) (stop func()) {
 	return wait.Go(ctx, func(ctx context.Context) {
 		sessions := n.cluster.coordinator.SessionChanges(ctx)
-		for {
+		for ctx.Err() == nil {
 			returned, session := time.Now(), n.cluster.coordinator.Session().ID
 			for _, pause := range laterPauses {
 				if !wait.Sleep(ctx, time.Until(returned.Add(pause))) || n.cluster.handover.Placement() != nil || n.compare(ctx) != nil {
 					return
 				}
 			}
-			for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
-				if !wait.For(ctx, sessions) {
-					return
-				}
-			}
+			n.awaitDivergence(ctx, session, sessions)
 		}
 	})
+}
+
+// awaitDivergence waits until the node has another session, and so was missing in the ring, or until second copies may be partial.
+func (n *Node) awaitDivergence(ctx context.Context, session string, changed <-chan struct{}) {
+	for id := session; id == session || id == ""; id = n.cluster.coordinator.Session().ID {
+		select {
+		case <-changed:
+		case <-n.second.partial:
+			return
+		case <-ctx.Done():
+			return
+		}
+	}
 }
 
 // tryCompare compares the data once. While a ring is founded, the handover may do that beside compareLater.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -16,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/stat"
+	"github.com/jubatus/jubatus-go/rpc"
 )
 
 // unmanagedCluster is a cluster as on ZooKeeper, whose servers share a folder for their files.
@@ -213,5 +215,35 @@ func TestNewOwnerCollectsItsRows(t *testing.T) {
 				t.Errorf("%s on %s is %s", id, r.addr(), got)
 			}
 		})
+	})
+}
+
+func TestPartialSecondCopyIsRepaired(t *testing.T) {
+	const config = `{"method": "lsh", "parameter": {"hash_num": 64}, "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`
+	simulateUnmanaged(t, "recommender", config, func(t *testing.T, c *unmanagedCluster) {
+		a, b := c.start(1, ""), c.start(2, "")
+		time.Sleep(2 * time.Minute) // for the comparisons after the start
+		a.must(t, "update_row", "", "row", rowOf("x", 5))
+		a.mix(t)
+
+		for _, r := range []*running{a, b} {
+			proxy := rpc.NewClient(r.addr(), rpc.ClientOptions{Dial: nettest.Dialer(t), Relay: true})
+			defer proxy.Close()
+			if _, err := proxy.CallArgs(t.Context(), "update_row", "test", "row", rowOf("y", 1)); err != nil {
+				t.Fatal(err)
+			}
+			r.mix(t)
+		}
+		time.Sleep(3 * time.Second)
+		a.mix(t)
+
+		whole := a.must(t, "decode_row", "", "row")
+		if got := b.must(t, "decode_row", "", "row"); !strings.Contains(fmt.Sprint(got), "[x 5]") {
+			t.Errorf("the second copy is %v, want %v", got, whole)
+		}
+		query := []any{[]any{}, []any{[]any{"x", 5.0}, []any{"y", 1.0}}}
+		if got := fmt.Sprint(a.must(t, "similar_row_from_datum", "", query, 1)); got != "[[row 1]]" {
+			t.Errorf("a search for the whole row finds %s", got)
+		}
 	})
 }

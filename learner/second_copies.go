@@ -1,0 +1,37 @@
+package learner
+
+import (
+	"context"
+	"sync/atomic"
+
+	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/service"
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// secondCopies notices when other nodes may have only a part of this node's rows.
+//
+// The original's proxy writes some rows only to their first owner, and this implementation's proxy to two. After
+// updates through both, the second owner has only the later features, and MIX can bring those into the index in place
+// of the whole row. A comparison repairs that. Clusters with one kind of proxy need none.
+type secondCopies struct {
+	missing atomic.Bool   // rows have come from a file, or from another client than this implementation's proxy
+	partial chan struct{} // is woken when that proxy updates a row afterwards
+}
+
+// watchingCopies returns a handler that reports updates of rows to n.second.
+func (n *Node) watchingCopies(m *service.Method, h rpc.Handler) rpc.Handler {
+	updatesRow := m.Routing == service.Hashed && m.Lock != service.Analysis
+	if !updatesRow || !n.collectsRows() {
+		return h
+	}
+
+	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
+		if !req.Relayed() {
+			n.second.missing.Store(true)
+		} else if n.second.missing.Swap(false) {
+			wait.Wake(n.second.partial)
+		}
+		return h(ctx, req, out)
+	}
+}
