@@ -46,41 +46,42 @@ func Sign(feature uint32) uint32 { return mix(feature) & (1 << 31) }
 // it: each value, with the feature's Sign, was added to the number feature mod Size. Random
 // rotations distribute each of them over all numbers.
 func (s *Sketch) Rotate(factor float32) {
+	var other Sketch
+	transform(&other, s, &signs[0])
+	transform(s, &other, &signs[1])
+
 	unit := factor / Size
-	for i := range signs {
-		for j, sign := range &signs[i] {
-			s[j] *= sign
-		}
-		s.transform()
-	}
 	for j := range s {
 		s[j] *= unit
 	}
 }
 
-// transform applies the Hadamard transform, which multiplies lengths by the root
-// of Size.
-func (s *Sketch) transform() {
-	for stride := 1; stride < Size; stride *= 8 {
-		for from := 0; from < Size; from += 8 * stride {
-			for i := from; i < from+stride; i++ {
-				transform8(s, i, stride)
-			}
-		}
+// transform sets dst to the Hadamard transform of src times some signs, and overwrites src. That multiplies lengths by
+// the root of Size.
+func transform(dst, src *Sketch, signs *[Size]float32) {
+	for j, sign := range signs {
+		src[j] *= sign
 	}
+	transform8(dst, src)
+	transform8(src, dst)
+	transform8(dst, src)
 }
 
-// transform8 transforms eight numbers.
-func transform8(s *Sketch, i, stride int) {
-	const last = Size - 1 // avoids bounds checks
-	i0, i1, i2, i3 := i&last, (i+stride)&last, (i+2*stride)&last, (i+3*stride)&last
-	i4, i5, i6, i7 := (i+4*stride)&last, (i+5*stride)&last, (i+6*stride)&last, (i+7*stride)&last
-	a0, a1, a2, a3 := s[i0]+s[i4], s[i1]+s[i5], s[i2]+s[i6], s[i3]+s[i7]
-	a4, a5, a6, a7 := s[i0]-s[i4], s[i1]-s[i5], s[i2]-s[i6], s[i3]-s[i7]
-	b0, b1, b2, b3 := a0+a2, a1+a3, a0-a2, a1-a3
-	b4, b5, b6, b7 := a4+a6, a5+a7, a4-a6, a5-a7
-	s[i0], s[i1], s[i2], s[i3] = b0+b1, b0-b1, b2+b3, b2-b3
-	s[i4], s[i5], s[i6], s[i7] = b4+b5, b4-b5, b6+b7, b6-b7
+// transform8 transforms each group of eight numbers. It also rotates the three octal digits of their indexes, so three
+// calls transform along each digit and restore the order.
+func transform8(dst, src *Sketch) {
+	const groups = Size / 8
+	for i := range groups {
+		s := (*[8]float32)(src[8*i:])
+		a0, a1, a2, a3 := s[0]+s[4], s[1]+s[5], s[2]+s[6], s[3]+s[7]
+		a4, a5, a6, a7 := s[0]-s[4], s[1]-s[5], s[2]-s[6], s[3]-s[7]
+		b0, b1, b2, b3 := a0+a2, a1+a3, a0-a2, a1-a3
+		b4, b5, b6, b7 := a4+a6, a5+a7, a4-a6, a5-a7
+		dst[i], dst[i+groups] = b0+b1, b0-b1
+		dst[i+2*groups], dst[i+3*groups] = b2+b3, b2-b3
+		dst[i+4*groups], dst[i+5*groups] = b4+b5, b4-b5
+		dst[i+6*groups], dst[i+7*groups] = b6+b7, b6-b7
+	}
 }
 
 // code contains a bit for each number of a sketch: whether it is less than that
