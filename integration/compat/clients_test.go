@@ -14,38 +14,30 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
-// clientReleases has the commits of the releases whose Python clients train models for the present one.
-var clientReleases = map[string]string{"1.5.0": "bf45e34e", "1.6.0": "9bcbd4d0"}
-
 // A release's Python client and program learn every kind of value. With these models, the present client must get
 // the same results as the release's. Both use the present program for that, so that any difference is the client's.
 func TestReleasedPythonClients(t *testing.T) {
-	need.System(t)
-	need.Tools(t, "python3")
-	t.Parallel()
-	for version, commit := range clientReleases {
-		t.Run(version, func(t *testing.T) {
-			t.Parallel()
-			now := current(t)
-			source := checkout(t, commit)
-			steps := clientSteps{release: version, dir: t.TempDir()}
+	eachTwin(t, func(t *testing.T, r release, old program) {
+		need.Tools(t, "python3")
+		now := current(t)
+		source := checkout(t, r.commit)
+		steps := clientSteps{release: r.number, dir: t.TempDir()}
 
-			trained := steps.run(t, "train", source, released(t, commit))
-			want := steps.run(t, "resume", source, now)
-			got := steps.run(t, "resume", root, now)
+		trained := steps.run(t, "train", source, old)
+		want := steps.run(t, "resume", source, now)
+		got := steps.run(t, "resume", root, now)
 
-			for _, name := range trained.Learned {
-				if !slices.Contains(got.Learned, name) {
-					t.Errorf("%s: the release predicts the right labels, but the present client and program do not", name)
-				}
+		for _, name := range trained.Learned {
+			if !slices.Contains(got.Learned, name) {
+				t.Errorf("%s: the release predicts the right labels, but the present client and program do not", name)
 			}
-			for _, name := range slices.Sorted(maps.Keys(want.Results)) {
-				if diff := difference(t, want.Results[name], got.Results[name]); diff != "" {
-					t.Errorf("%s (-release +now):\n%s", name, diff)
-				}
+		}
+		for _, name := range slices.Sorted(maps.Keys(want.Results)) {
+			if diff := difference(t, want.Results[name], got.Results[name]); diff != "" {
+				t.Errorf("%s (-release +now):\n%s", name, diff)
 			}
-		})
-	}
+		}
+	})
 }
 
 // clientSteps runs clients_steps.py on the models of a release, which are in dir.
