@@ -12,7 +12,6 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner"
 	"github.com/jubatus/jubatus-go/learner/engines"
 )
@@ -91,7 +90,6 @@ const savedDir = "saved"
 
 // Earlier releases skip these parts of models, so a program that lost them would open the files without an error.
 func TestSupplements(t *testing.T) {
-	need.CI(t)
 	eachFormat(t, "supplements", func(t *testing.T, dir string) {
 		eachCase(t, dir, func(t *testing.T, engine, dir string) {
 			saved := filepath.Join(dir, savedDir)

@@ -10,7 +10,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -120,7 +119,6 @@ func expectNotes(t testing.TB, c caller) {
 }
 
 func TestNotesOnTopics(t *testing.T) {
-	need.CI(t)
 	eachFormat(t, "notes", func(t *testing.T, dir string) {
 		expectNotes(t, openModel(t, "classifier", filepath.Join(dir, modelFile)))
 		expectNotes(t, openState(t, "classifier", dir))
