@@ -204,7 +204,7 @@ func (w workload) updates(first, end int) (calls []httpCall) {
 
 // queries returns calls of all methods of a release that read the model or choose an arm.
 func (w workload) queries(t testing.TB, api *openAPI) (calls []httpCall) {
-	const each = 12
+	const each, draws = 12, 150
 	table, _ := service.Lookup(w.engine)
 	for _, path := range slices.Sorted(maps.Keys(api.Paths)) {
 		m, _ := table.Method(strings.TrimPrefix(path, "/v1/"))
@@ -218,14 +218,21 @@ func (w workload) queries(t testing.TB, api *openAPI) (calls []httpCall) {
 			continue
 		}
 
+		var own []httpCall
 		for i := range each {
-			calls = append(calls, query(t, m, newStep(i*w.stored/each/2+i), w.datum))
+			own = append(own, query(t, m, newStep(i*w.stored/each/2+i), w.datum))
 		}
 		if m.Args[0].Type.Kind == service.Datum {
 			empty := query(t, m, newStep(0), func(step) object { return object{} })
 			empty.unlike = "of an empty datum"
-			calls = append(calls, empty)
+			own = append(own, empty)
 		}
+
+		// A choice is random, so only the means of many can be compared.
+		if m.Name == "choose" {
+			own = slices.Repeat(own, draws)
+		}
+		calls = append(calls, own...)
 	}
 	return calls
 }
