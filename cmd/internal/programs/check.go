@@ -46,9 +46,13 @@ func (p *process) reportFailure(exit *daemon.ExitError) {
 	if p.quick() && exit.Err != nil {
 		reason = configs.Explain(exit.Err).Error()
 	}
+
+	// The original's programs log to the terminal by default, so the user has seen the reason. "jubatus serve" explains it further.
+	logIsRedirected := p.LogFile != "" || p.LogConfig != ""
+	needsPrinting := p.quick() || logIsRedirected
 	if p.up != nil || p.starter != nil {
 		p.report(failed, reason)
-	} else if !p.printed && (p.quick() || p.LogFile != "" || p.LogConfig != "") {
+	} else if needsPrinting && !p.printed {
 		fmt.Fprintln(p.stderr, p.prefix()+": "+strings.TrimSpace(reason))
 	}
 }
