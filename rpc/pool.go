@@ -5,6 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/idle"
+
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -12,9 +14,9 @@ import (
 type PoolOptions struct {
 	// Client configures the connections.
 	Client ClientOptions
-	// Expire is how long a connection without calls is kept; 0 means a second. Idle connections
-	// are closed once per second. A shorter time is also checked before each call, and counts
-	// from the start of the previous call, so that it does not depend on the network's latency.
+	// Expire is how long a connection without calls is kept; less than half a second means a second.
+	// Idle connections are closed once per second. A shorter time is also checked before each call, and
+	// counts from the start of the previous call, so that it does not depend on the network's latency.
 	Expire time.Duration
 	// Size limits the number of servers to which there are connections; calls
 	// to others fail with ErrTooManySessions. 0 means no limit.
@@ -40,7 +42,7 @@ type Pool struct {
 // NewPool returns an empty Pool, which must be closed.
 func NewPool(opt PoolOptions) *Pool {
 	opt.Conns = max(opt.Conns, 1)
-	if opt.Expire <= 0 {
+	if opt.Expire < idle.Plain {
 		opt.Expire = time.Second
 	}
 	p := &Pool{

@@ -11,8 +11,9 @@ const (
 	// Relayed is the shortest idle timeout of a connection from a proxy or another server, whatever --timeout says.
 	Relayed = 10 * time.Second
 
-	// plain is well below one second, the shortest --timeout. The original's servers apply that to all connections.
-	plain = 500 * time.Millisecond
+	// Plain is the limit for unencrypted connections. It is well below one second, the shortest --timeout.
+	// The original's servers apply that to all connections.
+	Plain = 500 * time.Millisecond
 )
 
 // Limit returns how long a client may reuse an idle connection if it would like to do so for the wanted time.
@@ -21,7 +22,7 @@ const (
 // Encrypted connections are kept longer, because they are expensive to replace, and never lead to the original's servers.
 func Limit(wanted time.Duration, encrypt func() *tls.Config) time.Duration {
 	if encrypt == nil || encrypt() == nil {
-		return plain
+		return Plain
 	}
 	return min(wanted, Relayed/2)
 }
