@@ -25,6 +25,12 @@ func (u *users) loadTimeline(stored *timeline.Stored, fromPeer bool) {
 }
 
 func (u *users) dropTimeline() {
+	// Release 1.6.0 converted such a model unasked, so its users may expect that.
+	if u.timed() && u.env.Log != nil {
+		u.env.Log.Warn(`this model is from before release 1.6.0, so its scores are no probabilities, and it drops no users. ` +
+			`The parameter "timeline": true converts it`)
+	}
+
 	u.timeline = nil
 	u.quality.Clear()
 	clear(u.ahead)

@@ -14,6 +14,7 @@ const (
 		"jumps, shifts and gaps. For the scores of add, use a model file, or --learn"
 
 	followedSeries = "Each row continues its series, so a lasting fault raises one alarm. To list all of its rows, add --row_by_row."
+	legacySeries   = "This model is from before release 1.6.0, so each row is scored by itself. To follow its series, add --learn."
 )
 
 // checkScoring refuses the options of an anomaly detector for other models.
@@ -44,7 +45,8 @@ func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warning
 
 	status, err := m.DetectorStatus(ctx)
 	switch {
-	case status.Legacy:
+	case status.Legacy && status.Series:
+		p.summary = legacySeries
 	case m.Remote && (status.Series || err != nil):
 		return []string{unfollowedSeries}
 	case status.Series:
