@@ -17,6 +17,9 @@ type List struct {
 
 var origin Sketch
 
+// The origin is farther from the rows than the center of a cell, so a list needs wider bounds than an Index to miss as few.
+var cautious256, cautious512 = cosines(Size/2, 3), cosines(Size, 3)
+
 // Len returns the number of rows.
 func (l *List) Len() int { return len(l.lengths) }
 
@@ -51,7 +54,7 @@ func (l *List) Visit(s *Search, limit int, to Selection) {
 	s.promising.Reset(2 * limit)
 	worst := infinity
 	for row, d := range l.lengths {
-		least := square + d*(d-twice*cosines256[differ(&l.halves[row], &first)])
+		least := square + d*(d-twice*cautious256[differ(&l.halves[row], &first)])
 		s.least[row] = least
 		if least < worst {
 			s.promising.Add(least, uint32(row))
@@ -71,7 +74,7 @@ func (l *List) Visit(s *Search, limit int, to Selection) {
 		}
 		d := l.lengths[row]
 		bits := differ(&l.halves[row], &first) + differ(&l.others[row], &second)
-		isCandidate := square+d*(d-twice*cosines512[bits]) < bound
+		isCandidate := square+d*(d-twice*cautious512[bits]) < bound
 		if isCandidate && to.Consider(uint32(row)) {
 			bound = to.Bound() + slack
 		}

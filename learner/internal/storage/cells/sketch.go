@@ -131,9 +131,8 @@ const part = 128
 
 // cosines contains an upper bound on the cosine of the angle between two vectors
 // by the number of bits in which their codes differ. The share of bits that
-// differ is about the angle in units of π.
-func cosines(bits int) []float32 {
-	const z = 2 // standard deviations that the share may be too high
+// differ is about the angle in units of π. It may be too high by z standard deviations.
+func cosines(bits int, z float64) []float32 {
 	list, n := make([]float32, bits+1), float64(bits)
 	for h := range list {
 		x := float64(h) / n
@@ -144,7 +143,7 @@ func cosines(bits int) []float32 {
 }
 
 // cosines256 and cosines512 are for the first half of a code and all of it.
-var cosines256, cosines512 = cosines(Size / 2), cosines(Size)
+var cosines256, cosines512 = cosines(Size/2, 2), cosines(Size, 2)
 
 // differ returns the number of bits in which halves of codes differ.
 func differ(a, b *[words / 2]uint64) int {
