@@ -15,7 +15,7 @@ import time
 from typing import Callable, Collection, List, NoReturn, Optional, Sequence, Set
 
 from . import errors
-from .rpc import _CHUNK, TLS, Address, Client
+from .rpc import _CHUNK, _PING, TLS, Address, Client
 
 FRESH = 0.1  # seconds after an answer in which a gateway gets updates without a ping
 PING_INTERVAL = 0.25  # also the seconds for which the answer to a ping counts
@@ -95,7 +95,7 @@ class Channel(Client):
 
     def ping(self) -> int:
         """Returns the gateway's standing, or raises an RPCError. Servers and older gateways lack the method."""
-        future = self.call_async("__standing__")
+        future = self.call_async(_PING)
         future.join()
         if isinstance(future.error, errors.RPCError):
             raise future.error

@@ -1,5 +1,6 @@
 """MessagePack-RPC over TCP."""
 
+import math
 import os
 import selectors
 import socket
@@ -13,8 +14,12 @@ from . import _compiled, errors
 from .msgpack import Unpacker, append
 
 _REQUEST, _RESPONSE, _NOTIFY = 0, 1, 2
+_PING = "__standing__"
 _CHUNK = 1 << 16
 _FRESH = 0.1  # seconds for which a connection that was open is assumed to stay so
+# The seconds for which a connection may be idle before an update. They are those of the Go package internal/idle.
+_PLAIN_IDLE = 0.5
+_ENCRYPTED_IDLE = 5.0
 _BLOCKED = BlockingIOError, ssl.SSLWantReadError, ssl.SSLWantWriteError
 
 
@@ -182,6 +187,8 @@ class Client:
         self._waiting: Dict[int, Future] = {}
         self._last = 0
         self._checked_at: Optional[float] = None  # when the connection was open, if nothing was sent since
+        self._active_at = math.inf  # when the connection was last given a request; the server's idle time begins later
+        self._notified = False  # whether the server may still be executing a notification from the connection
         _clients.add(self)
 
     def _new_unpacker(self) -> Any:
@@ -203,7 +210,7 @@ class Client:
 
     def send_request(self, method: str, args: Any) -> Future:
         with self._lock:
-            self._prepare()
+            self._prepare(method)
             self._last = (self._last + 1) & 0xFFFFFFFF
             self._write([_REQUEST, self._last, method, args])
             future = self._waiting[self._last] = Future(self)
@@ -214,7 +221,8 @@ class Client:
     def notify(self, method: str, *args: Any) -> None:
         """Calls the method without an answer."""
         with self._lock:
-            self._prepare()
+            self._prepare(method)
+            self._notified = True
             self._write([_NOTIFY, method, args])
             self._flush()
 
@@ -226,11 +234,25 @@ class Client:
             self.close()
             self._open()
 
-    def _prepare(self) -> None:
+    def _prepare(self, method: str) -> None:
         """Connects before a request is written, so that a call fails at once without a server."""
         if not self._waiting:
+            if self._may_cross_idle_timeout(method):
+                self.close()
             self.connect()
             self._checked_at = time.monotonic()
+        self._active_at = time.monotonic()
+
+    def _may_cross_idle_timeout(self, method: str) -> bool:
+        """Reports whether an update needs a new connection, because the server may be about to close this one."""
+        limit = _PLAIN_IDLE if self._tls is None else _ENCRYPTED_IDLE
+        if time.monotonic() - self._active_at < limit:
+            return False
+        if self._notified:  # on another connection, the update could overtake the notification
+            return False
+
+        from .common.methods import _IDEMPOTENT  # that package imports this module
+        return method != _PING and method not in _IDEMPOTENT
 
     def _refresh(self) -> None:
         """Replaces the connection if its idle timeout has passed since _prepare, as while a large request is packed."""
@@ -376,6 +398,8 @@ class Client:
         self._unpacker = self._new_unpacker()
         self._unsent = bytearray()
         self._checked_at = None
+        self._active_at = math.inf
+        self._notified = False
         waiting, self._waiting = self._waiting, {}
         for future in waiting.values():
             future.set(error)

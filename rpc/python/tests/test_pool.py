@@ -57,6 +57,7 @@ class PoolTest(unittest.TestCase):
         self.addCleanup(self.stack.close)
         self.patch(_gateways, _TICK=0.005)
         self.patch(_failover, PATIENCE=LIMIT)
+        self.patch(jubatus.rpc, _PLAIN_IDLE=LIMIT)  # a stall must not change the numbers of connections
 
     def patch(self, module, **values):
         self.stack.enter_context(mock.patch.multiple(module, **values))

@@ -4,6 +4,7 @@ import socket
 import threading
 import time
 import unittest
+from unittest import mock
 
 import msgpackrpc
 
@@ -83,6 +84,7 @@ class ClientTest(unittest.TestCase):
         self.addCleanup(client.close)
         return client
 
+    @mock.patch.object(jubatus.rpc, "_PLAIN_IDLE", 60)  # a stall must not change the number of connections
     def test_call(self):
         with Server(echo) as server, self.client(server) as client:
             for value in ["x", 5, None, False, "x" * 100000, [1.5, {"a": []}]]:
@@ -138,6 +140,26 @@ class ClientTest(unittest.TestCase):
                 while not client._ended(client._socket):
                     self.assertLess(time.monotonic(), deadline)
             self.assertEqual(server.connections, 3)
+
+    def test_update_avoids_the_idle_timeout(self):
+        """After a pause, an update gets a new connection, unless it could then overtake a notification."""
+        def handle(peer):
+            while True:
+                request = peer.request()
+                if len(request) == 4:
+                    peer.answer(request, True)
+
+        clock = mock.patch.object(jubatus.rpc, "time", mock.Mock(monotonic=lambda: now))
+        with Server(handle) as server, self.client(server) as client, clock:
+            for now, method, connections in [(0, "train", 1), (0.4, "train", 1), (0.8, "train", 1), (1.8, "train", 2),
+                                             (3, "classify", 2), (3.1, "train", 2)]:
+                client.call(method)
+                self.assertEqual(server.connections, connections, now)
+
+            client.notify("train")
+            now += 1
+            client.call("train")
+            self.assertEqual(server.connections, 2)
 
     def test_lost(self):
         """A call fails whose connection ends, and the next one succeeds."""
