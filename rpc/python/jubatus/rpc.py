@@ -10,7 +10,7 @@ import time
 import weakref
 from typing import Any, Callable, Dict, NoReturn, Optional, Tuple, Union
 
-from . import _compiled, errors
+from . import _compiled, _handshake, errors
 from .msgpack import Unpacker, append
 
 _REQUEST, _RESPONSE, _NOTIFY = 0, 1, 2
@@ -70,7 +70,8 @@ class TLS:
             self._authority = file.read()
         own = os.path.join(directory, "tls.crt"), os.path.join(directory, "tls.key")
         self._own = own if os.path.exists(own[0]) else None
-        context = self._new_context()
+        with _handshake.openssl:
+            context = self._new_context()
         self._context: Optional[ssl.SSLContext] = context
         if server_name is None:
             subject: Any = context.get_ca_certs()[0]["subject"]
@@ -93,8 +94,9 @@ class TLS:
     def encrypt(self, connection: socket.socket) -> socket.socket:
         """Returns the encrypted connection."""
         if self._context is None:
-            self._context = self._new_context()
-        return self._context.wrap_socket(connection, server_hostname=self._name)
+            with _handshake.openssl:
+                self._context = self._new_context()
+        return _handshake.encrypt(connection, self._context, self._name)
 
 
 class Loop:
