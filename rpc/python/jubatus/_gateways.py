@@ -84,6 +84,7 @@ class Channel(Client):
         self.gateway = gateway
         self.give_up: Optional[Callable[[], bool]] = None  # is asked at intervals while nothing arrives
         self.connect_error: Optional[errors.RPCError] = None  # a call with this error was not sent
+        self.pooled = False  # whether it has been idle in the pool
         self._full_timeout = timeout
 
     def limit(self, seconds: float) -> None:
@@ -230,13 +231,24 @@ class Gateways:
         """Takes back a channel."""
         gateway = channel.gateway
         channel.give_up = None
-        reusable = channel._socket is not None and not channel._waiting
+        lost = channel._socket is None
+        reusable = not lost and not channel._waiting
+
+        siblings: List[Channel] = []
         with self._lock:
             gateway.busy.discard(channel)
             if reusable and not self.closed and len(gateway.idle) < MAX_IDLE:
+                channel.pooled = True
                 gateway.idle.append(channel)
                 return
-        channel.close()
+
+            # A NAT forgets all idle sockets at once, and each of them would cost a call its timeout.
+            if lost and channel.pooled:
+                siblings = gateway.idle
+                gateway.idle = []
+
+        for unused in channel, *siblings:
+            unused.close()
 
     def answered(self, gateway: Gateway, succeeded: bool = False) -> None:
         """Records an answer, which may be an error."""

@@ -1,4 +1,5 @@
 import contextlib
+import itertools
 import pickle
 import socket
 import threading
@@ -26,12 +27,15 @@ class Gateway(Server):
         self.received = 0
         self.executed = executed
         self.before_answer = lambda: None
+        self.forgotten = 0  # the first connections, on which nothing arrives any more
+        self.numbers = itertools.count()
         super().__init__(self.converse)
 
     def converse(self, peer):
+        peer.number = next(self.numbers)
         while True:
             request = peer.request()
-            if self.fault == "frozen":
+            if self.fault == "frozen" or peer.number < self.forgotten:
                 continue
             if request[2] == "__standing__" and self.standing is not None:
                 peer.answer(request, self.standing)
@@ -214,6 +218,20 @@ class PoolTest(unittest.TestCase):
         with ThreadPoolExecutor(9) as threads:
             self.assertEqual(sum(threads.map(stat.sum, "abcdefghi")), 9)
         self.assertEqual(self.gateways[0].connections, 3)
+
+    def test_dead_socket_takes_its_siblings_along(self):
+        stat = self.start(1)
+        gateway = self.gateways[0]
+        gateway.before_answer = threading.Barrier(3, timeout=LIMIT).wait
+        with ThreadPoolExecutor(3) as threads:
+            self.assertEqual(sum(threads.map(stat.sum, "abc")), 3)
+        gateway.before_answer = lambda: None
+
+        gateway.forgotten = 3
+        with mock.patch.object(self.pool, "_timeout", 0.01):
+            self.assertRaises(jubatus.TimeoutError, stat.sum, "key")
+        self.assertEqual(stat.sum("key"), 1)
+        self.assertEqual(gateway.connections, 4)
 
     def test_waiting_for_a_socket_times_out(self):
         self.patch(_pool, SIZE=0)
