@@ -70,6 +70,7 @@ type gateway struct {
 	// Client.mu guards the following fields.
 	health   health
 	leases   map[*Lease]struct{}
+	conns    [connections + 1]*rpc.Client // those that the pool has returned last; nil if there is none
 	balancer balancer
 	wanted   bool // a call has used or avoided it since the last ping
 }

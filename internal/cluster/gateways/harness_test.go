@@ -5,6 +5,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -36,6 +37,9 @@ type cluster struct {
 	faults   [3]fault
 	received [3]int   // calls
 	executed []uint64 // the arguments of successful calls
+
+	dials     atomic.Int64
+	forgotten atomic.Int64 // the first connections, on which nothing arrives any more
 }
 
 var addresses = []string{"127.0.0.1:1", "127.0.0.1:2", "127.0.0.1:3"}
@@ -61,7 +65,26 @@ func (c *cluster) dial(ctx context.Context, addr string) (net.Conn, error) {
 		<-ctx.Done()
 		return nil, ctx.Err()
 	}
-	return nettest.Dialer(c.T)(ctx, addr)
+
+	conn, err := nettest.Dialer(c.T)(ctx, addr)
+	if err != nil {
+		return nil, err
+	}
+	number := c.dials.Add(1)
+	return forgettableConn{conn, func() bool { return number <= c.forgotten.Load() }}, nil
+}
+
+// forgettableConn discards what is written after a NAT has forgotten it.
+type forgettableConn struct {
+	net.Conn
+	forgotten func() bool
+}
+
+func (c forgettableConn) Write(b []byte) (int, error) {
+	if c.forgotten() {
+		return len(b), nil
+	}
+	return c.Conn.Write(b)
 }
 
 func (c *cluster) fault(i int) fault {

@@ -73,7 +73,7 @@ func (c *Client) lease(g *gateway, index int) (*Lease, error) {
 	if index == leastBusy {
 		index = g.balancer.leastBusy()
 	}
-	conn, err := g.pool.Client(g.addr, uint64(index))
+	conn, err := g.connection(index)
 	if err != nil {
 		return nil, err
 	}
@@ -84,6 +84,30 @@ func (c *Client) lease(g *gateway, index int) (*Lease, error) {
 	g.wanted = true
 	return l, nil
 }
+
+// connection returns the connection of the pool with an index. The caller holds Client.mu.
+func (g *gateway) connection(index int) (conn *rpc.Client, err error) {
+	g.conns[index], err = g.pool.Client(g.addr, uint64(index))
+	return g.conns[index], err
+}
+
+// closeIdle closes the connections without calls after another one was found dead. A NAT forgets all of them at once,
+// and each would cost a call its timeout. The caller holds Client.mu, so no call takes one of them meanwhile.
+func (g *gateway) closeIdle() {
+	for i, conn := range g.conns {
+		inUse := g.health.pinging
+		if i < connections {
+			inUse = g.balancer[i] > 0
+		}
+		if conn != nil && !inUse {
+			conn.Close()
+			g.conns[i] = nil
+		}
+	}
+}
+
+// isDead reports whether the error of a call shows that an established connection has stopped working.
+func isDead(err error) bool { return !isAnswer(err) && !errors.Is(err, rpc.ErrConnect) }
 
 // finish releases the lease of a call that has ended with err, which may be nil, after waiting since some time.
 // It records what that says about the gateway, and returns the error for the caller.
@@ -100,6 +124,9 @@ func (l *Lease) finish(err error, since time.Time) error {
 		l.gateway.health.answered(now)
 	} else {
 		l.gateway.health.lost = true
+	}
+	if isDead(err) {
+		l.gateway.closeIdle()
 	}
 	if mayDifferElsewhere(err) {
 		l.gateway.health.penalize(now, now.Sub(since))

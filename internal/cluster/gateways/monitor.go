@@ -49,7 +49,10 @@ func (c *Client) ping(g *gateway) {
 
 	ctx, cancel := context.WithTimeout(c.ctx, pingLimit)
 	defer cancel()
-	result, err := g.pool.Call(ctx, g.addr, connections, standing.Method, mpack.AppendArrayHeader(nil, 0))
+	result, reused, err := c.askStanding(ctx, g)
+	if reused && isDead(err) { // which says nothing about a new connection
+		result, _, err = c.askStanding(ctx, g)
+	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -66,6 +69,33 @@ func (c *Client) ping(g *gateway) {
 	}
 	close(c.pinged)
 	c.pinged = make(chan struct{})
+}
+
+// askStanding sends a ping, and reports whether that was on the connection of an earlier one. It waits for such a
+// connection only until silenceLimit.
+func (c *Client) askStanding(ctx context.Context, g *gateway) (result []byte, reused bool, err error) {
+	c.mu.Lock()
+	previous := g.conns[connections]
+	conn, err := g.connection(connections)
+	c.mu.Unlock()
+	if err != nil {
+		return nil, false, err
+	}
+
+	reused = conn == previous
+	if reused {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, silenceLimit)
+		defer cancel()
+	}
+
+	result, err = conn.Call(ctx, standing.Method, mpack.AppendArrayHeader(nil, 0))
+	if reused && isDead(err) {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		g.closeIdle()
+	}
+	return result, reused, err
 }
 
 // levelOf decodes the result of a ping. Servers and gateways before 1.6.0 lack the method, so they return none.
