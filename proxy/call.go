@@ -61,6 +61,7 @@ type attempt struct {
 	err      error
 	began    time.Duration // by the proxy's clock
 	late     bool          // another attempt has been made because of it
+	unwanted bool          // its server is asked to drop it
 }
 
 // replier receives the outcome of a call. *rpc.Reply implements it.
@@ -484,7 +485,9 @@ func (c *call) failuresTolerable() bool {
 }
 
 func (c *call) logFailures() {
-	if _, counted := c.reply.(*duplicate); counted {
+	_, counted := c.reply.(*duplicate)
+	canceled := c.reads() && c.isAbandoned()
+	if counted || canceled {
 		return
 	}
 	const maxLogged = 900 // characters of an error

@@ -31,6 +31,9 @@
 // doing, so long calls do not look like failures. Updates are never sent twice:
 // those that such a server had received wait for it until they time out.
 //
+// Servers are asked to drop a call that only reads when its response is no longer
+// needed: another server has answered, or the client has disconnected.
+//
 // # Cost
 //
 // The goroutine that reads a client's calls also writes them to the servers'

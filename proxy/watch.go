@@ -78,6 +78,7 @@ type watcher struct {
 	requests uint64  // for which the budget has been refilled
 	servers  []*backend
 	late     []lateCall
+	wasted   bool // a server has a query whose answer is not needed, and does not know that yet
 }
 
 // lateCall is a call that one server has not answered in time, and what to do.
@@ -110,17 +111,31 @@ func (w *watcher) examine() (busy bool) {
 	}
 	w.late = w.late[:0]
 	w.batch.Flush()
+
+	if w.wasted {
+		w.p.pool.Cancel(w.p.probes, func(h rpc.ResponseHandler, i int) bool { return h.(*call).attempts[i].unwanted })
+		w.wasted = false
+	}
 	return true
 }
 
 // examineCall appends a call to w.late if the i-th attempt takes too long and another server can
-// answer it. The call cannot end meanwhile.
+// answer it, or marks that attempt as unwanted. The call cannot end meanwhile.
 func (w *watcher) examineCall(c *call, i int, now time.Duration) {
 	a := &c.attempts[i]
 	waited := now - a.began - interval // at least
-	if waited < minHedge || a.late || !c.reads() {
+	if waited < minHedge || a.unwanted || !c.reads() {
 		return
 	}
+	if c.isUnwanted() {
+		a.unwanted = true
+		w.wasted = true
+		return
+	}
+	if a.late {
+		return
+	}
+
 	health := condition(a.server.condition.Load())
 	// Hashed calls already go to all servers that hold the key.
 	limited := health == healthy && c.m.Routing == service.Random
@@ -144,6 +159,19 @@ func (w *watcher) examineCall(c *call, i int, now time.Duration) {
 	default:
 		w.p.retries.Add(1)
 	}
+}
+
+// isUnwanted reports whether the client has its response from another server, or has disconnected.
+func (c *call) isUnwanted() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.answered || c.isAbandoned()
+}
+
+// isAbandoned reports whether the client has disconnected. It must not have its response yet.
+func (c *call) isAbandoned() bool {
+	reply, ok := c.reply.(*rpc.Reply)
+	return ok && reply.Abandoned()
 }
 
 // What hedge returns besides the number of an attempt.

@@ -1,6 +1,7 @@
 package rpc
 
 import (
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,7 @@ type Reply struct {
 	start  time.Duration // when the request was read, by the server's clock
 	notify bool
 	ready  bool
+	queued int    // bytes at its beginning that were written as probes
 	buf    []byte // the reply, if it was ready before earlier ones
 
 	terms *terms // nil for most calls
@@ -43,6 +45,7 @@ func (r *Reply) Fail(b *Batch, err error) { r.a.finish(r, b, nil, err) }
 type replies struct {
 	c        *conn
 	inFlight atomic.Int32
+	left     atomic.Bool // the caller of Server.Execute has disconnected
 
 	mu         sync.Mutex
 	head, tail *Reply // in flight, in request order
@@ -131,6 +134,7 @@ func (a *replies) add(m *method, req *Request) *Reply {
 		a.free = r.next
 	}
 	r.m, r.next, r.id, r.start, r.notify, r.ready = m, nil, req.ID, a.c.clock, req.Notify, false
+	r.queued = 0
 	if a.tail == nil {
 		a.head = r
 	} else {
@@ -179,7 +183,11 @@ func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 		a.mu.Unlock()
 		return
 	}
+	start := len(a.out)
 	a.out = r.append(a.out, result, err)
+	if r.queued > 0 {
+		a.out = slices.Delete(a.out, start, start+r.queued)
+	}
 	for {
 		a.head = r.next
 		r.next, a.free = a.free, r

@@ -207,6 +207,7 @@ type Call struct {
 	deadline time.Time
 	handler  ResponseHandler
 	index    int
+	canceled bool // by Pool.Cancel
 }
 
 // ResponseHandler receives the response to a call, exactly once, on any
@@ -222,7 +223,7 @@ type ResponseHandler interface {
 // changed afterwards. The request is written when b is flushed, as far as the
 // connection accepts it without blocking.
 func (c *Client) Start(ca *Call, h ResponseHandler, index int, method string, params []byte, deadline time.Time, b *Batch) error {
-	ca.handler, ca.index, ca.deadline = h, index, deadline
+	*ca = Call{handler: h, index: index, deadline: deadline}
 	c.mu.Lock()
 	err := c.enqueue(ca, method, params, nil)
 	c.mu.Unlock()

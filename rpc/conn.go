@@ -79,6 +79,7 @@ type conn struct {
 	async      *replies // nil until the first asynchronous call; written with s.mu
 	batch      Batch
 	turn       turn
+	canceled   cancellations
 
 	local  bool      // made by Server.Dial or Server.Execute
 	direct bool      // made by Server.Execute, which takes asynchronous replies itself
@@ -129,6 +130,9 @@ func (c *conn) serve() {
 	if c.async != nil {
 		if err != nil && !garbage {
 			c.cancel()
+		}
+		if err == nil && !c.s.draining.Load() {
+			c.async.awaitDeparture()
 		}
 		c.async.close()
 	}
@@ -254,6 +258,8 @@ func (c *conn) dispatch() {
 	start := len(c.out)
 	c.out = appendHead(c.out, c.req.ID)
 	switch {
+	case m == nil && c.isCancellation():
+		c.answerCancellation()
 	case m == nil:
 		c.unknown++
 		c.rejected = c.role == role.None
@@ -293,6 +299,9 @@ func (c *conn) execute(m *method) {
 		c.record(m, c.terms(m), err)
 	}
 	switch {
+	case errors.Is(err, errCanceled): // no failure, because a proxy also cancels the loser of a hedge
+		c.req.detach()
+		c.out = appendError(c.out[:head], err)
 	case err != nil:
 		c.req.detach()
 		c.failed++

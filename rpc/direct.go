@@ -131,6 +131,7 @@ func (c *directConn) collect() bool {
 
 // abandon ends c when the call in flight, whose client has disconnected, has been answered.
 func (c *directConn) abandon() {
+	c.conn.async.left.Store(true)
 	c.conn.async.take(nil)
 	c.conn.async.close()
 	c.release(nil)

@@ -6,7 +6,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/idle"
-
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
@@ -131,12 +130,8 @@ func (p *Pool) Close() {
 		p.closed = true
 		close(p.stop)
 	}
-	clients := make([]*Client, 0, len(p.all))
-	for c := range p.all {
-		clients = append(clients, c)
-	}
 	p.mu.Unlock()
-	for _, c := range clients {
+	for _, c := range p.clients() {
 		c.shutdown(ErrClosed, nil)
 	}
 	p.wg.Wait()

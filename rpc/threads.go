@@ -9,6 +9,7 @@ import (
 	"net"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
 )
@@ -148,6 +149,8 @@ type turn struct {
 	connected time.Duration // when the client was last known to be connected
 	gone      bool          // the client has disconnected
 	failed    error         // why the call ends early
+
+	cancelable bool // its method changes nothing
 }
 
 // acquireThread prepares the execution of the call in c.req, and waits while
@@ -156,7 +159,9 @@ type turn struct {
 func (c *conn) acquireThread(m *method) bool {
 	t := &c.turn
 	t.began, t.since, t.connected, t.failed = c.clock, c.clock, c.clock, nil
-	if !m.bounded || c.s.threads == nil {
+	t.cancelable = role.Read.Includes(m.role)
+	c.checkCanceled()
+	if !m.bounded || c.s.threads == nil || t.failed != nil {
 		return true
 	}
 	short := &c.s.threads.short
@@ -220,6 +225,9 @@ func (c *conn) waitForTurn(g *group) error {
 // connection if that was last done some time ago.
 func (c *conn) checkCall(now, ago time.Duration) error {
 	t := &c.turn
+	if t.failed == nil {
+		c.checkCanceled()
+	}
 	if t.failed != nil {
 		return t.failed
 	}

@@ -45,7 +45,7 @@ var (
 	overLimit = metrics.Counter("jubatus_rpc_over_limit_total",
 		"Requests and connections that were refused or ended because of a limit: connections, memory, size or time.", "limit")
 	abandoned = metrics.Counter("jubatus_rpc_abandoned_total",
-		"Calls that ended early because their clients had disconnected, often because a client's timeout is too short.")
+		"Calls that ended early because their clients had disconnected, often after too short a timeout, or because another server had answered.")
 	callsWaiting = metrics.Gauge("jubatus_rpc_calls_waiting",
 		"Calls that wait because --thread others are executing.")
 	connectionsRejected = metrics.Counter("jubatus_rpc_connections_rejected_total",

@@ -1,0 +1,170 @@
+package rpc
+
+import (
+	"errors"
+	"net"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file lets a proxy cancel single queries. It cannot close their connection as other clients do, because that
+// also has the calls of other callers. A server reads a connection in order, so the cancellation takes another one.
+
+// methodCancel has two arguments: the port of another connection from the caller's host, and ids of its calls.
+// Servers that lack the method execute these calls.
+const methodCancel = "__cancel__"
+
+const (
+	// maxCanceled is the number of ids that a server keeps for a connection.
+	maxCanceled = 1 << 14
+	// cancelTimeout is how long a proxy waits for the reply to a cancellation.
+	cancelTimeout = 10 * time.Second
+)
+
+// errCanceled ends a canceled call.
+var errCanceled = errors.New("the call was canceled")
+
+// Cancel asks servers to end the calls in flight for which unwanted returns true. Each still gets its response, which
+// may be an error. Servers only end methods that change nothing. The arguments of unwanted and its restrictions are
+// those of InFlight. The requests take the connections of another pool, and Cancel does not wait for them.
+func (p *Pool) Cancel(through *Pool, unwanted func(h ResponseHandler, index int) bool) {
+	for _, c := range p.clients() {
+		params := c.cancellation(unwanted)
+		if params == nil {
+			continue
+		}
+
+		// If this fails, the server executes the calls, which does no harm.
+		if other, err := through.Client(c.addr, 0); err == nil {
+			_ = other.Start(new(Call), ignore{}, 0, methodCancel, params, time.Now().Add(cancelTimeout), nil)
+		}
+	}
+}
+
+// cancellation returns the params of methodCancel for the unwanted calls that have not been canceled yet, or nil.
+func (c *Client) cancellation(unwanted func(h ResponseHandler, index int) bool) []byte {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.state != open {
+		return nil
+	}
+
+	var ids []uint32
+	for id, ca := range c.pending {
+		if !ca.canceled && unwanted(ca.handler, ca.index) {
+			ca.canceled = true
+			ids = append(ids, id)
+		}
+	}
+	local, isTCP := c.nc.LocalAddr().(*net.TCPAddr)
+	if len(ids) == 0 || !isTCP {
+		return nil
+	}
+
+	params := mpack.AppendUint(mpack.AppendArrayHeader(nil, 2), uint64(local.Port))
+	params = mpack.AppendArrayHeader(params, len(ids))
+	for _, id := range ids {
+		params = mpack.AppendUint(params, uint64(id))
+	}
+	return params
+}
+
+// ignore discards a response.
+type ignore struct{}
+
+func (ignore) HandleResponse(*Batch, int, []byte, error) {}
+
+// isCancellation reports whether the current request is one, from a caller that may affect the calls of others.
+func (c *conn) isCancellation() bool {
+	return string(c.req.Method) == methodCancel && c.role.Includes(role.Admin)
+}
+
+// answerCancellation executes the current request, and appends error and result to c.out.
+func (c *conn) answerCancellation() {
+	port, ids, err := parseCancellation(c.req.Params)
+	if err != nil {
+		c.out = appendError(c.out, ErrArgument)
+		return
+	}
+
+	if target := c.s.sibling(c.req.Remote, port); target != nil {
+		target.canceled.add(ids)
+	}
+	c.out = mpack.AppendNil(mpack.AppendNil(c.out))
+}
+
+// parseCancellation returns the arguments of methodCancel, with at most maxCanceled ids.
+func parseCancellation(params []byte) (port int, ids []uint32, err error) {
+	r := mpack.NewReader(params)
+	d := mpack.Decode(&r)
+	d.ArrayOf(2)
+	port = int(d.Uint32())
+	for range min(d.Array(), maxCanceled) {
+		ids = append(ids, d.Uint32())
+	}
+	return port, ids, d.Err()
+}
+
+// sibling returns the connection from a port of a peer's host, or nil.
+func (s *Server) sibling(peer net.Addr, port int) *conn {
+	host, ok := peer.(*net.TCPAddr)
+	if !ok {
+		return nil
+	}
+
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for c := range s.conns {
+		from, ok := c.req.Remote.(*net.TCPAddr)
+		if ok && from.Port == port && from.IP.Equal(host.IP) {
+			return c
+		}
+	}
+	return nil
+}
+
+// cancellations are the ids of a connection's canceled calls. Any goroutine may add some.
+type cancellations struct {
+	any atomic.Bool // whether there are ids, so that other calls need no lock
+	mu  sync.Mutex
+	ids []uint32 // in the order of the calls
+}
+
+// compareIDs orders ids by when a Client has issued them. They wrap around, and relayed ones all have the highest bit.
+func compareIDs(a, b uint32) int { return int(int32((a - b) << 1)) }
+
+func (x *cancellations) add(ids []uint32) {
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	room := maxCanceled - len(x.ids)
+	x.ids = append(x.ids, ids[:min(len(ids), room)]...)
+	slices.SortFunc(x.ids, compareIDs)
+	x.any.Store(len(x.ids) > 0)
+}
+
+// has reports whether the current call is canceled. It forgets earlier calls, whose ids will be used again.
+func (x *cancellations) has(current uint32) bool {
+	if !x.any.Load() {
+		return false
+	}
+
+	x.mu.Lock()
+	defer x.mu.Unlock()
+	i, found := slices.BinarySearchFunc(x.ids, current, compareIDs)
+	x.ids = x.ids[i:]
+	x.any.Store(len(x.ids) > 0)
+	return found
+}
+
+// checkCanceled makes the current call fail if it is a canceled query.
+func (c *conn) checkCanceled() {
+	if c.canceled.has(c.req.ID) && c.turn.cancelable {
+		c.s.stats.disconnected.Add(1)
+		c.turn.failed = errCanceled
+	}
+}

@@ -1,0 +1,46 @@
+package rpc
+
+import (
+	"context"
+	"time"
+)
+
+// This file finds out whether the client of asynchronous calls has left.
+
+// probePauses are the times between the end of a client's requests and the probes of awaitDeparture.
+var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 200 * time.Millisecond}
+
+// Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
+func (r *Reply) Abandoned() bool { return r.a.left.Load() || r.a.c.ctx.Err() != nil }
+
+// awaitDeparture probes a client that sends no more requests, for as long as it has calls in flight. It may have left,
+// or closed only its sending side to wait for the replies. TCP shows the difference only by failing the second write
+// after the close, which then ends the connection. So the probes are the first bytes of the next reply.
+func (a *replies) awaitDeparture() {
+	for _, pause := range probePauses {
+		ctx, cancel := context.WithTimeout(context.Background(), pause)
+		answered := a.waitUnless(ctx.Done(), func() bool { return a.head == nil })
+		cancel()
+		if answered || a.c.ctx.Err() != nil {
+			return
+		}
+
+		a.queueEarlyByte()
+		a.flushNow()
+	}
+}
+
+// queueEarlyByte queues one more byte of the next reply, if that does not depend on the call's result.
+func (a *replies) queueEarlyByte() {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	r := a.head
+	if r == nil || r.notify || a.closed {
+		return
+	}
+
+	if head := appendHead(nil, r.id); r.queued < len(head) {
+		a.out = append(a.out, head[r.queued])
+		r.queued++
+	}
+}
