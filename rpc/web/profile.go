@@ -11,12 +11,14 @@ import (
 	"strings"
 	"time"
 
+	"github.com/google/pprof/profile"
+
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/wait"
 )
 
-// This file does not use net/http/pprof: importing that would add its routes to http.DefaultServeMux
-// of every program that imports this package.
+// The parameters of profiles are those of net/http/pprof. This file does not use that package: importing it would
+// publish profiles, without any access rules, on http.DefaultServeMux of every program that imports this one.
 
 // cpuProfile is the name under which "go tool pprof" asks for a profile of CPU time.
 const cpuProfile = "profile"
@@ -43,7 +45,12 @@ func (s *site) profile(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 
-	w.Header().Set("Content-Type", "application/octet-stream")
+	contentType := "application/octet-stream"
+	if debugLevel(r) > 0 {
+		contentType = "text/plain; charset=utf-8"
+	}
+	w.Header().Set("Content-Type", contentType)
+	w.Header().Set("X-Content-Type-Options", "nosniff")
 	limitWriting(w, len(encoded))
 	w.Write(encoded) //nolint:errcheck // the client has disconnected
 }
@@ -61,36 +68,93 @@ func (s *site) takeProfile(w http.ResponseWriter, r *http.Request) ([]byte, erro
 		return s.sampleCPU(w, r)
 	}
 
+	seconds, err := strconv.ParseInt(r.FormValue("seconds"), 10, 32)
+	coversPeriod := err == nil && seconds > 0 && debugLevel(r) == 0
+	if coversPeriod {
+		return s.samplePeriod(w, r, pprof.Lookup(name), time.Duration(seconds)*time.Second)
+	}
+
 	var encoded bytes.Buffer
-	err := pprof.Lookup(name).WriteTo(&encoded, 0)
+	err = pprof.Lookup(name).WriteTo(&encoded, debugLevel(r))
 	return encoded.Bytes(), err
 }
 
-// sampleCPU records a profile of CPU time. It ends early if the client disconnects or the server stops.
+// debugLevel returns the parameter debug. Above 0, it asks for text, which a profile of CPU time does not have.
+func debugLevel(r *http.Request) int {
+	level, err := strconv.Atoi(r.FormValue("debug"))
+	if err != nil || r.PathValue("name") == cpuProfile {
+		return 0
+	}
+	return max(level, 0)
+}
+
+// sampleCPU records a profile of CPU time.
 func (s *site) sampleCPU(w http.ResponseWriter, r *http.Request) ([]byte, error) {
 	duration, err := profileDuration(r.FormValue("seconds"))
 	if err != nil {
 		return nil, err
 	}
-	if err := endReading(w); err != nil {
-		return nil, err
-	}
-	// The deadline of the response would pass meanwhile, and could then not be extended.
-	if err := http.NewResponseController(w).SetWriteDeadline(time.Time{}); err != nil {
-		return nil, fmt.Errorf("keep the connection: %w", err)
-	}
-
-	ctx, cancel := context.WithCancel(r.Context())
-	defer cancel()
-	defer context.AfterFunc(s.closing, cancel)()
 
 	var encoded bytes.Buffer
 	if pprof.StartCPUProfile(&encoded) != nil {
 		return nil, &callError{status: http.StatusTooManyRequests, Code: "busy", Message: "another CPU profile is being taken"}
 	}
-	wait.Sleep(ctx, duration)
+	err = s.awaitSamples(w, r, duration)
 	pprof.StopCPUProfile()
-	return encoded.Bytes(), nil
+	return encoded.Bytes(), err
+}
+
+// samplePeriod returns how a profile changes in the coming period.
+func (s *site) samplePeriod(w http.ResponseWriter, r *http.Request, source *pprof.Profile, period time.Duration) ([]byte, error) {
+	before, err := snapshot(source)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.awaitSamples(w, r, period); err != nil {
+		return nil, err
+	}
+	after, err := snapshot(source)
+	if err != nil {
+		return nil, err
+	}
+
+	before.Scale(-1)
+	change, err := profile.Merge([]*profile.Profile{before, after})
+	if err != nil {
+		return nil, fmt.Errorf("subtract profiles: %w", err)
+	}
+	change.TimeNanos = after.TimeNanos
+	change.DurationNanos = after.TimeNanos - before.TimeNanos
+
+	var encoded bytes.Buffer
+	err = change.Write(&encoded)
+	return encoded.Bytes(), err
+}
+
+// snapshot returns the present samples of a profile.
+func snapshot(source *pprof.Profile) (*profile.Profile, error) {
+	var encoded bytes.Buffer
+	if err := source.WriteTo(&encoded, 0); err != nil {
+		return nil, err
+	}
+	return profile.Parse(&encoded)
+}
+
+// awaitSamples waits for a period. It ends early if the client disconnects or the server stops.
+func (s *site) awaitSamples(w http.ResponseWriter, r *http.Request, period time.Duration) error {
+	if err := endReading(w); err != nil {
+		return err
+	}
+	// The deadline of the response would pass meanwhile, and could then not be extended.
+	if err := http.NewResponseController(w).SetWriteDeadline(time.Time{}); err != nil {
+		return fmt.Errorf("keep the connection: %w", err)
+	}
+
+	ctx, cancel := context.WithCancel(r.Context())
+	defer cancel()
+	defer context.AfterFunc(s.closing, cancel)()
+	wait.Sleep(ctx, period)
+	return nil
 }
 
 // profileDuration parses the parameter seconds, which may be empty.

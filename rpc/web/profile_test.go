@@ -5,6 +5,9 @@ import (
 	"io"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/google/pprof/profile"
 
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -38,6 +41,21 @@ func TestProfiles(t *testing.T) {
 		if profile, err := io.ReadAll(unzipped); err != nil || !strings.Contains(string(profile), kind) {
 			t.Errorf("%s has no samples of %s: %v", path, kind, err)
 		}
+	}
+}
+
+func TestParametersOfProfiles(t *testing.T) {
+	t.Parallel()
+	addr := profiled(t, "admin", true)
+
+	_, _, body := ask(t, addr, "GET /debug/pprof/allocs?seconds=1")
+	if change, err := profile.ParseData([]byte(body)); err != nil || time.Duration(change.DurationNanos) < time.Second {
+		t.Errorf("the profile does not cover a second: %v", err)
+	}
+
+	_, header, body := ask(t, addr, "GET /debug/pprof/goroutine?debug=2")
+	if !strings.HasPrefix(header.Get("Content-Type"), "text/plain") || !strings.Contains(body, "TestParametersOfProfiles") {
+		t.Errorf("the stacks are no text: %v %.100q", header, body)
 	}
 }
 
