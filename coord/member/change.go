@@ -138,6 +138,14 @@ func (c *changer) move(ctx context.Context, id ID, from string, to Slot, encrypt
 	}
 }
 
+// handOver makes another voter the leader. The client must be one of the present leader.
+func (c *changer) handOver(ctx context.Context, to ID) error {
+	ctx, cancel := context.WithTimeout(ctx, changeLimit)
+	defer cancel()
+	_, err := c.MoveLeader(ctx, uint64(to))
+	return err
+}
+
 // drop removes a member.
 func (c *changer) drop(ctx context.Context, id ID) error {
 	if _, err := c.commit(ctx, nil, clientv3.OpDelete(confirmedKeys+id.String())); err != nil {

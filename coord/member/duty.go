@@ -34,6 +34,7 @@ type task struct {
 	duty
 	member    ID
 	peer      string // the member's peer address, for locate
+	successor ID     // the next leader, if the leader is to remove its own member; may be 0
 	placement        // for choose
 }
 
@@ -73,13 +74,29 @@ func next(s situation) task {
 	}
 	for _, m := range e.Members {
 		if e.Open && !e.wants(m.Address) && (m.Learner && m.Address != e.Learner || !m.Learner && s.keepsMajority(e, m.ID)) {
-			return task{duty: remove, member: m.ID}
+			return s.removal(e, m)
 		}
 	}
 	if !e.Open || s.place(e) == e.placement() {
 		return task{}
 	}
 	return task{duty: choose, placement: s.place(e)}
+}
+
+// removal returns the task with which the leader removes a member.
+func (s situation) removal(e *Ensemble, m Member) task {
+	t := task{duty: remove, member: m.ID}
+	if m.ID != s.answers[s.self].Member.ID {
+		return t
+	}
+
+	for _, voter := range e.voters() {
+		if e.wants(voter.Address) && s.runs(voter) {
+			t.successor = voter.ID
+			break
+		}
+	}
+	return t
 }
 
 // misplaced returns a member for which another one has a wrong peer address,

@@ -143,6 +143,11 @@ func TestNext(t *testing.T) {
 			others: answers{slotB: running(permanent(2), Ensemble{}), slotD: running(permanent(4), Ensemble{})},
 			want:   task{duty: remove, member: 4},
 		},
+		"a leader that is not wanted hands over to a voter that runs": {
+			own:    leads(running(permanent(4), withD)),
+			others: answers{slotB: running(permanent(2), Ensemble{}), slotC: running(permanent(3), Ensemble{})},
+			want:   task{duty: remove, member: 4, successor: 2},
+		},
 		"a member is not removed if the others would have no majority": {
 			own:    leads(running(permanent(1), withoutC)),
 			others: answers{slotC: running(permanent(3), Ensemble{})},
@@ -169,7 +174,7 @@ func TestNext(t *testing.T) {
 			maps.Copy(s.answers, c.others)
 			s.answers[s.self] = c.own
 			if got := next(s); got != c.want {
-				t.Errorf("%s %s, want %s %s", got.duty, got.member, c.want.duty, c.want.member)
+				t.Errorf("%+v, want %+v", got, c.want)
 			}
 		})
 	}

@@ -233,6 +233,10 @@ func TestChangeMembers(t *testing.T) {
 	}
 	m.settled(m.slots[:3]...)
 	reachesLateVoter(t, m.survey(nil, 0, 1, 2))
+
+	// The member that is replaced leads.
+	m.elect(1)
+	m.elect(0)
 	if err := m.survey(nil, 0, 1, 2).Change(t.Context(), m.slots[3:], m.slots[:1]); err != nil { // replace
 		t.Fatal(err)
 	}
@@ -249,6 +253,29 @@ func TestChangeMembers(t *testing.T) {
 		t.Errorf("removing the one that is down: %v", err)
 	}
 	m.settled(m.slots[2:]...)
+}
+
+// elect makes the leader hand over to the member of a machine.
+func (m *machines) elect(i int) {
+	m.t.Helper()
+	poll.Until(m.t, "the member leads", func() bool {
+		s := m.survey(nil, i)
+		wanted := s.Answers[m.slots[i].String()].Member
+		for _, slot := range m.slots {
+			a := s.Answers[slot.String()]
+			if wanted.Leader || a == nil || a.Member == nil || !a.Member.Leader {
+				continue
+			}
+
+			leader, err := connectTo(nil, slot)
+			if err != nil {
+				m.t.Fatal(err)
+			}
+			defer leader.Close()
+			m.t.Log("handover: ", leader.handOver(m.t.Context(), wanted.ID))
+		}
+		return wanted.Leader
+	})
 }
 
 // survey returns one to which the members of some machines have answered. A survey waits only

@@ -54,6 +54,15 @@ func (h *slotHost) perform(ctx context.Context, s situation, t task) error {
 		return err
 	}
 	defer c.Close()
+
+	// Without its leader, the ensemble would stop until an election has ended. So the successor does the removal.
+	if t.successor != 0 {
+		if err = c.handOver(ctx, t.successor); err == nil {
+			return nil
+		}
+		h.logger.Info("this member leaves without a successor as the leader: " + err.Error())
+	}
+
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()
 	switch t.duty {

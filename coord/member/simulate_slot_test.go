@@ -360,7 +360,20 @@ func (w *world) perform(s *simSlot, now situation, t task) []func() {
 	case promote:
 		do = func() bool { return w.promote(e, t.member) }
 	case remove:
-		return w.drop(s, e, t.member)
+		if t.successor == 0 {
+			return w.drop(s, e, t.member)
+		}
+
+		// A handover can fail, or time out and still take effect. In both cases, the member removes itself.
+		handOver := func() { e.leader = t.successor }
+		switch w.random.IntN(4) {
+		case 0:
+			return w.drop(s, e, t.member)
+		case 1:
+			return append([]func(){handOver}, w.drop(s, e, t.member)...)
+		default:
+			return []func(){handOver}
+		}
 	case choose:
 		do = func() bool {
 			withdrawn := func(slot string) bool { return w.at(slot).withdrawn }
