@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -67,6 +68,9 @@ func checkout(t testing.TB, commit string) string {
 	return untar(t, bytes.NewReader(archive))
 }
 
+// building keeps parallel tests from compiling the same release.
+var building sync.Mutex
+
 // released returns the program of a commit. It is built once, into the user's cache
 // directory.
 func released(t testing.TB, commit string) program {
@@ -77,9 +81,12 @@ func released(t testing.TB, commit string) program {
 	}
 	dir := filepath.Join(cache, "jubatus", "program-"+resolve(t, commit))
 	path := filepath.Join(dir, "jubatus")
+
+	building.Lock()
+	defer building.Unlock()
 	if _, err := os.Stat(path); err != nil {
 		check(t, os.MkdirAll(dir, 0o700))
-		temporary, err := os.MkdirTemp(dir, "build-") // other tests may build it at the same time
+		temporary, err := os.MkdirTemp(dir, "build-") // another run of the tests may build it at the same time
 		check(t, err)
 		defer os.RemoveAll(temporary)
 		built := filepath.Join(temporary, "jubatus")
