@@ -137,16 +137,17 @@ func (x *site) servers(t testing.TB) (addrs []string) {
 // until waits until nothing is missing.
 func until(t testing.TB, missing func() string) {
 	t.Helper()
-	deadline := time.Now().Add(timeout)
+	began := time.Now()
 	for {
+		asked := time.Now()
 		what := missing()
 		if what == "" {
 			return
 		}
-		if time.Now().After(deadline) {
+		if time.Since(began) > timeout {
 			t.Fatalf("not within %v: %s", timeout, what)
 		}
-		time.Sleep(50 * time.Millisecond)
+		poll.Pause(t, time.Since(began), time.Since(asked))
 	}
 }
 

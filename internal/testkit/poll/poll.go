@@ -22,13 +22,26 @@ func Until(t testing.TB, what string, holds func() bool) time.Duration {
 func Within(t testing.TB, limit time.Duration, what string, holds func() bool) time.Duration {
 	t.Helper()
 	began := time.Now()
-	for !holds() {
+	for {
+		asked := time.Now()
+		if holds() {
+			return time.Since(began)
+		}
+
 		waited := time.Since(began)
 		if waited > limit {
 			t.Fatalf("not within %v: %s", limit, what)
 		}
-		// Long waits leave the processors to what they wait for.
-		time.Sleep(min(max(waited/20, 2*time.Millisecond), 50*time.Millisecond))
+		Pause(t, waited, time.Since(asked))
 	}
-	return time.Since(began)
+}
+
+// Pause waits until the next check of a condition. It leaves the processors to what the test waits for: the pause
+// grows in a long wait, and after a costly check, such as one that starts a process.
+func Pause(t testing.TB, waited, check time.Duration) {
+	pause := min(max(waited/20, 2*time.Millisecond), 50*time.Millisecond)
+	if _, measuring := t.(*testing.B); !measuring { // a benchmark would report the longer wait
+		pause = max(pause, min(2*check, waited/4, time.Second))
+	}
+	time.Sleep(pause)
 }
