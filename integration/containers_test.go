@@ -115,7 +115,7 @@ func TestContainers(t *testing.T) {
 	if os.Geteuid() != 0 {
 		need.Missing(t, "containers with memory limits need root")
 	}
-	if !ownNetwork(t) {
+	if !aloneInOwnNetwork(t) {
 		return
 	}
 	c := buildImage(t)

@@ -95,10 +95,9 @@ func (m *machine) refuses(t *testing.T, text string, args ...string) {
 }
 
 // All machines are replaced under load, and nothing is lost. A backup then restores every model in one step.
-// The test runs alone, because its servers use all processors.
 func TestMachinesAreReplaced(t *testing.T) {
 	need.System(t)
-	if !ownNetwork(t) {
+	if !aloneInOwnNetwork(t) {
 		return
 	}
 	x := startNetwork(t, 3)

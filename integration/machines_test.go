@@ -74,6 +74,15 @@ func ownNetwork(t testing.TB) bool {
 	return false
 }
 
+// aloneInOwnNetwork is ownNetwork for a test with so many processes that it must not run beside another such test.
+func aloneInOwnNetwork(t testing.TB) bool {
+	t.Helper()
+	if os.Getenv(networkVariable) == "" { // otherwise the parent process has waited already
+		need.Alone(t)
+	}
+	return ownNetwork(t)
+}
+
 // run runs a tool that must succeed.
 func run(t testing.TB, name string, args ...string) {
 	t.Helper()

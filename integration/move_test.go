@@ -104,8 +104,7 @@ func (m *movingModel) replace(t *testing.T, i int, file string) {
 func TestLeaveZooKeeper(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
-	// It is not parallel, because its 90 processes would starve other tests.
-	if !ownNetwork(t) {
+	if !aloneInOwnNetwork(t) {
 		return
 	}
 	x := startNetwork(t, 3)

@@ -40,8 +40,7 @@ func TestAnyMachineCanFail(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
 	need.Tools(t, "sh", "curl", "python3")
-	// It is not parallel, because 18 servers beside the clusters of other tests overload two processors.
-	if !ownNetwork(t) {
+	if !aloneInOwnNetwork(t) {
 		return
 	}
 

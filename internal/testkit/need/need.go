@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/race"
@@ -138,7 +139,7 @@ func NoRace(t testing.TB, why string) {
 	}
 }
 
-// CI skips a test that is too slow for a plain go test. It runs in CI's stages race and system.
+// CI skips a test that is too slow for a plain go test. Unlike with System, it may also run in the stage race.
 func CI(t testing.TB) {
 	t.Helper()
 	Long(t)
@@ -167,6 +168,22 @@ func Torture(t testing.TB) {
 	t.Helper()
 	if !Torturing() {
 		t.Skip("takes minutes; runs with JUBATUS_TORTURE=1")
+	}
+}
+
+// Alone waits until no other test that has called it is running, in any package. Such a test keeps the processors
+// busy with dozens of processes, and two of them would make each other's commands time out.
+func Alone(t testing.TB) {
+	t.Helper()
+	// Locking a file of the repository leaves nothing behind. It cannot be go.mod, which the go command locks.
+	shared, err := os.Open(File(t, "Taskfile.yml"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { shared.Close() })
+
+	if err := syscall.Flock(int(shared.Fd()), syscall.LOCK_EX); err != nil {
+		t.Fatal(err)
 	}
 }
 
