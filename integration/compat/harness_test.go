@@ -38,6 +38,14 @@ var scratch string
 
 func TestMain(m *testing.M) {
 	need.Waiting()
+	if need.All() { // the package then runs several clusters at once
+		turn, err := need.AwaitTurn(root)
+		if err != nil {
+			panic(err)
+		}
+		defer turn.Close()
+	}
+
 	var err error
 	if scratch, err = os.MkdirTemp("", "jubatus-compat-"); err != nil {
 		panic(err)

@@ -22,15 +22,14 @@ const statelessRelease = "9bcbd4d0"
 // Servers that their agents restart keep every acknowledged update, also in the restart that upgrades them.
 func TestRestartsLoseNothing(t *testing.T) {
 	need.System(t)
-	now, stateless := current(t), released(t, statelessRelease)
-	need.Alone(t)
+	now := current(t)
 	if len(restartEngines) != len(service.Services()) {
 		t.Fatalf("the test covers %d of %d engines", len(restartEngines), len(service.Services()))
 	}
 
 	for _, backend := range []string{"zookeeper", "etcd"} {
 		t.Run(backend, func(t *testing.T) { testRestarts(t, backend, now, now) })
-		t.Run(backend+" from 1.6.0", func(t *testing.T) { testRestarts(t, backend, stateless, now) })
+		t.Run(backend+" from 1.6.0", func(t *testing.T) { testRestarts(t, backend, released(t, statelessRelease), now) })
 	}
 }
 

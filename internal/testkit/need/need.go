@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -175,16 +176,26 @@ func Torture(t testing.TB) {
 // busy with dozens of processes, and two of them would make each other's commands time out.
 func Alone(t testing.TB) {
 	t.Helper()
-	// Locking a file of the repository leaves nothing behind. It cannot be go.mod, which the go command locks.
-	shared, err := os.Open(File(t, "Taskfile.yml"))
+	turn, err := AwaitTurn(root(t))
 	if err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { shared.Close() })
+	t.Cleanup(func() { turn.Close() })
+}
+
+// AwaitTurn is Alone for a TestMain, given the root of the repository. The turn ends when it is closed.
+func AwaitTurn(root string) (turn io.Closer, err error) {
+	// Locking a file of the repository leaves nothing behind. It cannot be go.mod, which the go command locks.
+	shared, err := os.Open(filepath.Join(root, "Taskfile.yml"))
+	if err != nil {
+		return nil, err
+	}
 
 	if err := syscall.Flock(int(shared.Fd()), syscall.LOCK_EX); err != nil {
-		t.Fatal(err)
+		shared.Close()
+		return nil, fmt.Errorf("wait for other tests: %w", err)
 	}
+	return shared, nil
 }
 
 // Waiting lets three times as many tests run in parallel as there are processors, unless the flag
