@@ -74,10 +74,10 @@ func ownNetwork(t testing.TB) bool {
 	return false
 }
 
-// aloneInOwnNetwork is ownNetwork for a test with so many processes that it must not run beside another such test.
+// aloneInOwnNetwork waits until no other large scenario is running, and then calls ownNetwork.
 func aloneInOwnNetwork(t testing.TB) bool {
 	t.Helper()
-	if os.Getenv(networkVariable) == "" { // otherwise the parent process has waited already
+	if os.Getenv(networkVariable) == "" { // in the new namespace, the parent process holds the lock
 		need.Alone(t)
 	}
 	return ownNetwork(t)

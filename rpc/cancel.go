@@ -20,7 +20,7 @@ import (
 const methodCancel = "__cancel__"
 
 const (
-	// maxCanceled is the number of ids that a server keeps for a connection.
+	// maxCanceled is the number of ids that a server keeps for a connection. It executes the calls with further ones.
 	maxCanceled = 1 << 14
 	// cancelTimeout is how long a proxy waits for the reply to a cancellation.
 	cancelTimeout = 10 * time.Second
@@ -30,8 +30,9 @@ const (
 var errCanceled = errors.New("the call was canceled")
 
 // Cancel asks servers to end the calls in flight for which unwanted returns true. Each still gets its response, which
-// may be an error. Servers only end methods that change nothing. The arguments of unwanted and its restrictions are
-// those of InFlight. The requests take the connections of another pool, and Cancel does not wait for them.
+// may be an error. It is meant for queries: a server with Options.Access ignores it for other methods, but one
+// without cannot distinguish them. The arguments of unwanted and its restrictions are those of InFlight. The requests
+// take the connections of another pool, and Cancel does not wait for them.
 func (p *Pool) Cancel(through *Pool, unwanted func(h ResponseHandler, index int) bool) {
 	for _, c := range p.clients() {
 		params := c.cancellation(unwanted)

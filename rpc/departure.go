@@ -13,7 +13,7 @@ var probePauses = []time.Duration{10 * time.Millisecond, 20 * time.Millisecond, 
 // Abandoned reports whether the client is known to have disconnected. Send or Fail must still be called.
 func (r *Reply) Abandoned() bool { return r.a.left.Load() || r.a.c.ctx.Err() != nil }
 
-// awaitDeparture probes a client that sends no more requests, for as long as it has calls in flight. It may have left,
+// awaitDeparture sends a few probes to a client that has calls in flight, but sends no more requests. It may have left,
 // or closed only its sending side to wait for the replies. TCP shows the difference only by failing the second write
 // after the close, which then ends the connection. So the probes are the first bytes of the next reply.
 func (a *replies) awaitDeparture() {

@@ -150,7 +150,7 @@ type turn struct {
 	gone      bool          // the client has disconnected
 	failed    error         // why the call ends early
 
-	cancelable bool // its method changes nothing
+	cancelable bool // its method needs at most the role read
 }
 
 // acquireThread prepares the execution of the call in c.req, and waits while

@@ -138,7 +138,7 @@ func (c *changer) move(ctx context.Context, id ID, from string, to Slot, encrypt
 	}
 }
 
-// handOver makes another voter the leader. The client must be one of the present leader.
+// handOver makes another voter the leader. The client must be connected to the present leader.
 func (c *changer) handOver(ctx context.Context, to ID) error {
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
 	defer cancel()

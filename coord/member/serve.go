@@ -60,7 +60,7 @@ func (h *slotHost) perform(ctx context.Context, s situation, t task) error {
 		if err = c.handOver(ctx, t.successor); err == nil {
 			return nil
 		}
-		h.logger.Info("this member leaves without a successor as the leader: " + err.Error())
+		h.logger.Info("cannot hand over the leadership before this member is removed: " + err.Error())
 	}
 
 	ctx, cancel := context.WithTimeout(ctx, changeLimit)
