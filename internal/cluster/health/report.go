@@ -49,13 +49,15 @@ const (
 // Causes describes the faults that the server has found, such as "A:9199 cannot reach B:9199 (connection refused)".
 func (r Report) Causes() (causes []string) {
 	if r.Disk == Hung {
-		causes = append(causes, "writes to the disk of "+r.Server.Addr()+" hang")
+		causes = append(causes, r.diskHangs())
 	}
 	for _, peer := range slices.Sorted(maps.Keys(r.Unreachable)) {
 		causes = append(causes, r.cannotReach(peer))
 	}
 	return causes
 }
+
+func (r Report) diskHangs() string { return "writes to the disk of " + r.Server.Addr() + " hang" }
 
 func (r Report) cannotReach(peer string) string {
 	return fmt.Sprintf("%s cannot reach %s (%s)", r.Server.Addr(), peer, r.Unreachable[peer])
@@ -103,4 +105,9 @@ func Read(ctx context.Context, c coord.Coordinator) (Reports, error) {
 // Of returns the reports of one cluster.
 func (all Reports) Of(typ, name string) Reports {
 	return slices.DeleteFunc(slices.Clone(all), func(r Report) bool { return r.Type != typ || r.Name != name })
+}
+
+// Has reports whether a server has a report.
+func (all Reports) Has(server coord.Identity) bool {
+	return slices.ContainsFunc(all, func(r Report) bool { return r.Server == server })
 }
