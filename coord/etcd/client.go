@@ -152,6 +152,14 @@ func (c *Client) Endpoint() string { return c.endpoints.connected() }
 // Session implements coord.Coordinator.
 func (c *Client) Session() coord.Session { return c.session.state() }
 
+// Expire ends the session as if it had timed out. It does not wait: the client deletes the session's nodes and
+// opens a new one in the background.
+func (c *Client) Expire() {
+	if lease, err := c.session.current(); err == nil {
+		c.session.replace(lease)
+	}
+}
+
 // SessionChanges implements coord.Coordinator.
 func (c *Client) SessionChanges(ctx context.Context) <-chan struct{} {
 	return c.session.changes.Subscribe(ctx, "")

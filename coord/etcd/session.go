@@ -125,13 +125,16 @@ func (s *session) lost(lease clientv3.LeaseID) {
 	}
 }
 
-// abandon ends the session, whose lease may still exist.
+// abandon ends the session after etcd was restored from a snapshot.
 func (s *session) abandon() {
-	lease, err := s.current()
-	if err != nil {
-		return
+	if lease, err := s.current(); err == nil {
+		s.c.logger.Error("etcd was restored from a snapshot; ending the session", "session", owner(lease))
+		s.replace(lease)
 	}
-	s.c.logger.Error("etcd was restored from a snapshot; ending the session", "session", owner(lease))
+}
+
+// replace makes run revoke a lease that may still exist, and get a new one.
+func (s *session) replace(lease clientv3.LeaseID) {
 	s.mu.Lock()
 	s.abandoned = lease
 	s.mu.Unlock()

@@ -1,10 +1,11 @@
 // Package connecting provides a coordinator for a process that works before it has reached the
-// coordination service.
+// coordination service, and that can give up its session for a while.
 package connecting
 
 import (
 	"context"
 	"fmt"
+	"sync/atomic"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -14,6 +15,8 @@ import (
 type Coordinator struct {
 	attached chan struct{}
 	client   coord.Coordinator // set before attached is closed
+
+	suspended atomic.Bool
 }
 
 var _ coord.Coordinator = (*Coordinator)(nil)
@@ -66,6 +69,9 @@ func (c *Coordinator) Create(ctx context.Context, path string, data []byte, kind
 	if err := c.await(ctx); err != nil {
 		return "", err
 	}
+	if kind != coord.Persistent {
+		return c.createInSession(ctx, path, data, kind)
+	}
 	return c.client.Create(ctx, path, data, kind)
 }
 
@@ -97,6 +103,9 @@ func (c *Coordinator) List(ctx context.Context, path string, known func(string) 
 func (c *Coordinator) CheckSession(ctx context.Context) error {
 	if err := c.await(ctx); err != nil {
 		return err
+	}
+	if c.suspended.Load() {
+		return coord.ErrNoSession
 	}
 	return c.client.CheckSession(ctx)
 }
@@ -130,7 +139,12 @@ func (c *Coordinator) Session() coord.Session {
 	if !c.Attached() {
 		return coord.Session{}
 	}
-	return c.client.Session()
+
+	session := c.client.Session()
+	if c.suspended.Load() {
+		return coord.Session{Lost: session.Lost}
+	}
+	return session
 }
 
 // Endpoint implements coord.Coordinator.
