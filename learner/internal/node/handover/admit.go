@@ -102,6 +102,7 @@ func (h *Handover) behind() bool {
 		return h.Copies > 1 && h.missed.Load() > 0
 	}
 
+	h.noteRecordedBypass()
 	serving := s.Complete() && s.Phase != lifecycle.Leaving
 	current := h.caughtUp.Load() == h.absences(s) && !h.absentSince(h.lease.bypassed.Load())
 	return h.Copies > 1 && !(serving && current)

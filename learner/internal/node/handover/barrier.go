@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
+	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -21,6 +22,9 @@ const BarrierMethod = "await_ring"
 
 // barrierLimit is how long a member waits at a barrier.
 const barrierLimit = 2 * time.Second
+
+// errSilent is in the error of a barrier for which a member could not be reached.
+var errSilent = errors.New("it does not answer")
 
 // answer is that of a member which has passed a barrier.
 type answer struct {
@@ -41,6 +45,9 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 				result, errs[i] = h.Barrier(ctx, passOf(ctx).Stamp, reserve)
 			} else {
 				result, errs[i] = h.Call(ctx, s.Identity.Addr(), BarrierMethod, mpack.AppendBool(nil, reserve))
+				if errs[i] != nil && !errors.As(errs[i], new(*rpc.RemoteError)) {
+					errs[i] = fmt.Errorf("%w: %w", errSilent, errs[i])
+				}
 			}
 			if a := &answers[i]; errs[i] == nil {
 				r := mpack.NewReader(result)

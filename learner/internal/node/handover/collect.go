@@ -40,7 +40,7 @@ func Releasing(ctx context.Context) bool {
 
 var (
 	errMoved  = errors.New("the ring has changed meanwhile")
-	errBehind = errors.New("this server lacks data of a member that answers")
+	errBehind = errors.New("this server lacks data of a member that is running")
 )
 
 // collect gets the data of this server's keys, if that is due, and records a receipt if all members
@@ -70,7 +70,10 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 	for _, a := range answers {
 		x.members = append(x.members, a.Server)
 	}
-	if err == nil || returning {
+	bypassed := d.missed.Load() != d.madeUp
+	if bypassed && errors.Is(err, errSilent) { // that member may have the only copy of an update
+		err = fmt.Errorf("%w: %w", errBehind, err)
+	} else if err == nil || returning {
 		x.releasing = x.releasing && err == nil
 		if failed := d.compare(ctx, x); failed != nil && len(x.members) > 1 {
 			err = fmt.Errorf("%w: %w", errBehind, failed)

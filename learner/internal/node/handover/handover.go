@@ -115,6 +115,7 @@ type driver struct {
 	outsider bool // whether the server has started outside the roster, and not been an owner since
 
 	announced uint64               // the absences that the manifest records
+	madeUp    uint64               // the value of missed when the server has last caught up
 	attempted uint64               // the version of the last comparison that reached all running members
 	released  uint64               // the version of the last one that could drop data
 	repeats   []time.Time          // when to compare again
@@ -162,11 +163,15 @@ func (d *driver) run(ctx context.Context) {
 
 // step does what is due. It returns when more will be due even if nothing changes, or 0.
 func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duration, error) {
-	absences, p := d.absences(state), d.Member.Placement()
+	d.noteRecordedBypass()
+	missed := d.missed.Load()
+	absences := state.Term + missed
+	p := d.Member.Placement()
 	if !state.Complete() || state.Cached || !p.Legacy && !p.Has(d.id) {
 		return 0, nil
 	}
 	caughtUp := func() {
+		d.madeUp = missed
 		d.caughtUp.Store(absences)
 		d.Ready()
 	}
@@ -256,6 +261,7 @@ func (d *driver) announce(ctx context.Context, absences uint64) error {
 		version = p.Ring.Version
 	}
 	err := d.update(ctx, func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
+		d.noteRecordedBypass() // the return erases that record
 		switch {
 		case d.leaving.Load():
 			return m, nil

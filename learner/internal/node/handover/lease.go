@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/cluster/bypass"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/spread"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -22,8 +23,8 @@ import (
 const BypassedMethod = "was_bypassed"
 
 const (
-	// leaseTime is shorter than the silence after which a proxy bypasses an owner.
-	leaseTime = 500 * time.Millisecond
+	// leaseTime has passed when an update that has bypassed the owner is acknowledged.
+	leaseTime = bypass.LeaseTime
 	// renewalLimit is the timeout of a renewal. The owner then answers without a lease, because it may be the last one.
 	renewalLimit = time.Second
 	// isolatedTime is how long reads do not wait after the start of a renewal that has timed out.
@@ -150,6 +151,9 @@ func (h *Handover) askWitness(ctx context.Context, witness manifest.Server) erro
 
 // Bypassed returns an owner's Progress.Bypassed in this server's manifest.
 func (h *Handover) Bypassed(id string) uint64 { return h.Member.Placement().Ring.Progress[id].Bypassed }
+
+// noteRecordedBypass is noteBypass for what this server's own manifest says.
+func (h *Handover) noteRecordedBypass() { h.noteBypass(h.Bypassed(h.Member.Server().ID)) }
 
 // noteBypass makes this server catch up if it was bypassed under a version of the ring, and has not returned since.
 func (h *Handover) noteBypass(version uint64) {
