@@ -38,8 +38,14 @@ func (n *Node) admitting(m *service.Method, to *rpc.Handler) rpc.Handler {
 	counted := n.cluster != nil && (kind >= lifecycle.Update || m.Name == "predict") // a leaving node hands its predictions over
 	named := n.cluster != nil && m.Routing != service.Internal
 	holdable := named && kind != lifecycle.Status
+	needsOwner := n.service.Divided && n.service.Ring && kind != lifecycle.Status
 	return func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
 		n.drain.count()
+		if needsOwner && req.Relayed() { // proxies also call owners that have no session
+			if err := n.withdrawn(); err != nil {
+				return nil, err
+			}
+		}
 		if s := n.life.State(); !s.Admits(kind) {
 			if err := req.Pause(func() { s = n.life.Await(ctx, kind, req.Conn, req.Relayed()) }); err != nil {
 				return nil, err
@@ -136,6 +142,10 @@ func (n *Node) prepared() bool { return n.life.State().Phase > lifecycle.Startin
 // ready returns an error if the node should receive no calls. One that has lost its session still
 // answers them.
 func (n *Node) ready() error {
+	if err := n.withdrawn(); err != nil {
+		return err
+	}
+
 	s := n.life.State()
 	switch progress := n.replaying(s); {
 	case progress != nil:

@@ -18,6 +18,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
+	"github.com/jubatus/jubatus-go/learner/internal/node/watchdog"
 	"github.com/jubatus/jubatus-go/learner/mix"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -34,6 +35,7 @@ type cluster struct {
 	coordinator *connecting.Coordinator
 	member      *member.Member
 	handover    *handover.Handover // nil unless a manifest can assign keys to the node
+	watchdog    *watchdog.Watchdog // nil unless the node supports manifests
 
 	// Set by open.
 	presence *coord.Presence
@@ -153,6 +155,7 @@ func (c *cluster) attach(n *Node) (err error) {
 		Member: c.member, Life: n.life, Config: n.configText, Fits: n.fits, Divided: c.service.Divided,
 		Find: n.files.find, Unpack: n.unpack, Scratch: n.scratchEngine, Protocol: member.Unmanaged{},
 		Keep: c.keepVersion, Retired: n.retired, Previous: n.previousModel, Preserve: n.emptyForReplacement,
+		Watched: c.watchdog.Call,
 	}
 	if c.entersRingLate() {
 		server.Ring = c.ringEntries()
@@ -346,6 +349,9 @@ func (c *cluster) status(set func(key, value string)) {
 	set("connected_zookeeper", c.coordinator.Endpoint())
 	if id := c.member.Server().ID; id != "" {
 		set("server_id", id)
+	}
+	if cause := c.watchdog.Withdrawn(); cause != "" {
+		set("withdrawn", cause)
 	}
 	c.mixer.Status(set)
 }

@@ -153,9 +153,12 @@ func (c *cluster) callOn(ctx context.Context, connection uint64, addr, method st
 	for _, a := range args {
 		params = append(params, a...)
 	}
-	result, err := c.pool.Call(ctx, addr, connection, method, params)
-	if rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect) {
-		result, err = c.pool.Call(ctx, addr, connection, method, params)
-	}
-	return result, err
+
+	return c.watchdog.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
+		result, err := c.pool.Call(ctx, addr, connection, method, params)
+		if rpc.NotSent(err) && !errors.Is(err, rpc.ErrConnect) {
+			result, err = c.pool.Call(ctx, addr, connection, method, params)
+		}
+		return result, err
+	})
 }

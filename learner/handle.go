@@ -55,6 +55,7 @@ func (n *Node) registerMethods() {
 	}
 	if n.cluster != nil {
 		n.cluster.handover = n.newHandover()
+		n.addWatchdog()
 		n.registerRouting()
 		n.handlePredictions()
 	}

@@ -131,6 +131,7 @@ func (n *Node) metrics() metrics.Collector {
 		if n.cluster != nil {
 			collectMix(n.cluster.mixer.Stats(), set)
 			n.cluster.handover.Metrics(set)
+			n.cluster.watchdog.Metrics(set)
 		}
 	}
 }

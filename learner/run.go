@@ -128,6 +128,9 @@ func (r *run) startInCluster(ctx context.Context) error {
 	if c.handover != nil {
 		c.stopHandover = c.handover.Start()
 	}
+	if c.watchdog != nil {
+		r.stops = append(r.stops, c.watchdog.Start(c.view))
+	}
 	if r.returns() {
 		r.stops = append(r.stops, r.compareLater(ctx))
 	}

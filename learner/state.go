@@ -39,6 +39,7 @@ func (n *Node) newStore() *durable.Store {
 		}
 		if c.member.Epochs {
 			o.Rank, o.Locked = c.member.Rank, c.member.Open
+			o.Writes = c.member.Writes
 		}
 	}
 	_, o.Arrays = n.engine.(interface{ PacksArrays() })

@@ -12,3 +12,14 @@ func Writable(path string) error {
 	}
 	return nil
 }
+
+// Hang waits while the disk of a path hangs. Only tests set it, through package disktest.
+var Hang atomic.Pointer[func(path string)]
+
+// Await waits while a test lets the disk of a path hang. The caller must hold no sync.Mutex, because the clock of
+// testing/synctest stands still while a goroutine waits for one.
+func Await(path string) {
+	if f := Hang.Load(); f != nil {
+		(*f)(path)
+	}
+}

@@ -26,6 +26,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/internal/node/replica"
+	"github.com/jubatus/jubatus-go/learner/internal/node/stall"
 	"github.com/jubatus/jubatus-go/learner/journal"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/service"
@@ -57,6 +58,8 @@ type Options struct {
 	Rank func(dir string) member.Rank
 	// Locked, if it is not nil, is called whenever a directory has been locked, before it is read.
 	Locked func() error
+	// Writes, if it is not nil, tracks the writes for which calls wait.
+	Writes *stall.Tracker
 
 	Service *service.Service
 	Engine  engine.Engine

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
@@ -220,6 +221,9 @@ func (c *clock) read(now func() time.Time, committed bool) int64 {
 
 // Commit returns when all changes are as safe as Options.Sync demands.
 func (r *recorder) Commit() error {
+	defer r.Writes.End(r.Writes.Begin())
+	files.Await(r.Dir)
+
 	if err := r.required(r.journal.Commit()); err != nil {
 		return refuse(err)
 	}
@@ -243,6 +247,8 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 
 // cut begins a segment of the journal for a checkpoint. last is the number of the one before. The gate is shut.
 func (r *recorder) cut(last uint64) (x checkpointed, err error) {
+	defer r.Writes.End(r.Writes.Begin())
+
 	start := time.Now()
 	if r.journal.Stats().Next == last {
 		r.record(engine.Change{}) // so that the new checkpoint gets another number

@@ -213,6 +213,7 @@ func newMixer(s Settings, n Node) *mixer {
 	m.counter = newCounter(trigger{count: uint64(max(s.IntervalCount, 0)), interval: time.Duration(s.IntervalSec) * time.Second})
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.transfers = newTransfers()
+	m.transfers.watched = m.server.Watched
 	return m
 }
 

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/wait"
+	"github.com/jubatus/jubatus-go/learner/internal/node/member"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -85,6 +86,7 @@ type transfers struct {
 	services map[string]*service
 	size     int           // of a part
 	expiry   time.Duration // see transferExpiry
+	watched  member.Watcher
 
 	mu     sync.Mutex
 	open   map[uint64]*transfer // those that wait for the next request
@@ -344,6 +346,13 @@ func (b *buffer) add(part []byte) error {
 // receives only the first part of the result; nil means that it need not wait. Nodes of other
 // implementations and earlier versions return rpc.ErrMethodNotFound.
 func (t *transfers) call(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
+	return t.watched.Call(ctx, addr, func(ctx context.Context) ([]byte, error) {
+		return t.exchangeParts(ctx, pool, addr, method, argument, turn)
+	})
+}
+
+// exchangeParts sends the parts of a call's argument, and receives those of its result.
+func (t *transfers) exchangeParts(ctx context.Context, pool *rpc.Pool, addr, method string, argument []byte, turn <-chan struct{}) ([]byte, error) {
 	id := rand.Uint64()
 	var reply []byte
 	for offset, end := 0, -1; end < len(argument); offset = end {

@@ -83,7 +83,10 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	pool := m.newPool()
 	defer pool.Close()
 	params := mpack.AppendBool(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), node.Name), round)
-	answer, err := pool.Call(ctx, string(node.Data), 0, methodTenure, params)
+	keeper := string(node.Data)
+	answer, err := m.server.Watched.Call(ctx, keeper, func(ctx context.Context) ([]byte, error) {
+		return pool.Call(ctx, keeper, 0, methodTenure, params)
+	})
 	if keeperEnded(answer, err) {
 		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name) // otherwise, its session's end deletes it
 	}

@@ -143,6 +143,8 @@ func (s *Service) RoleOf(method string) Role {
 	switch method {
 	case "get_activity", "get_manifest", "get_trial", "get_positions": // for HTTP's overview, proxies, "jubatus model compare" and consumers
 		return Read
+	case "check_health", "probe_link": // from "jubatus cluster check", and from servers that may have withdrawn
+		return Read
 	case "missed_updates", "set_positions": // from proxies and consumers
 		return Write
 	case "list_versions", "read_version", "keep_version", "restore_version", "copy_model", "upload_model": // from "jubatus model"

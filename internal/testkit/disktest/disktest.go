@@ -1,4 +1,4 @@
-// Package disktest simulates full disks for the journal and for files that are replaced atomically.
+// Package disktest simulates full and hung disks for the journal and for files that are replaced atomically.
 package disktest
 
 import (
@@ -29,4 +29,28 @@ func check(path string) (err error) {
 		return err == nil
 	})
 	return err
+}
+
+// hung has a channel for each prefix of the paths on a hung disk. It is closed when the disk continues.
+var hung sync.Map
+
+// Hang makes commits of the journal and probes wait for all paths with a prefix, until resume is called.
+func Hang(prefix string) (resume func()) {
+	hook := await
+	files.Hang.Store(&hook)
+
+	resumed := make(chan struct{})
+	hung.Store(prefix, resumed)
+	return func() {
+		hung.Delete(prefix)
+		close(resumed)
+	}
+}
+
+func await(path string) {
+	for prefix, resumed := range hung.Range {
+		if strings.HasPrefix(path, prefix.(string)) {
+			<-resumed.(chan struct{})
+		}
+	}
 }

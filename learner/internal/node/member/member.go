@@ -21,6 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/internal/node/membership"
+	"github.com/jubatus/jubatus-go/learner/internal/node/stall"
 )
 
 // Options describe a server.
@@ -44,6 +45,8 @@ type Options struct {
 // Member is a server in its cluster. Its methods may be called concurrently.
 type Member struct {
 	Options
+	Writes *stall.Tracker // to the state directory
+
 	access waitlock.Mutex // held while the record is read or written, so that the copy never goes back
 
 	writing sync.Mutex // held while the card is written; taken before mu
@@ -62,7 +65,7 @@ type Member struct {
 
 // New returns a member with a new id, which Open replaces by that of the state directory.
 func New(o Options) *Member {
-	m := &Member{Options: o, record: manifest.Manifest{Legacy: true}, changed: make(chan struct{})}
+	m := &Member{Options: o, Writes: stall.New(), record: manifest.Manifest{Legacy: true}, changed: make(chan struct{})}
 	m.card = m.newCard("")
 	m.placement.Store(m.card.cached.Placement())
 	return m
@@ -213,6 +216,8 @@ func (m *Member) changeCard(change func(*card)) error {
 	if !opened || reflect.DeepEqual(c, m.saved) {
 		return nil
 	}
+
+	defer m.Writes.End(m.Writes.Begin())
 	if err := files.Replace(filepath.Join(m.Dir, cardName), c.text()); err != nil {
 		return fmt.Errorf("cache the cluster's manifest: %w", err)
 	}

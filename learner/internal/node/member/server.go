@@ -47,6 +47,8 @@ type Server struct {
 	Previous func(ctx context.Context, epoch uint64) (content []byte, release func(), err error)
 	// Preserve calls a function that empties the model, and keeps the predictions that wait for labels. It may be nil.
 	Preserve func(empty func() error) error
+	// Watched makes the mixer's calls to other servers. It may be nil.
+	Watched Watcher
 
 	Protocol Protocol
 	Status   *Status
@@ -56,6 +58,17 @@ type Server struct {
 
 	// ActiveEpoch asks an active server for the epoch of its model, and returns 0 if none says it. The linear mixer sets it.
 	ActiveEpoch func(ctx context.Context) uint64
+}
+
+// Watcher makes a call to the server at an address. It may cancel the call if that server cannot answer.
+type Watcher func(ctx context.Context, addr string, call func(context.Context) ([]byte, error)) ([]byte, error)
+
+// Call makes a call through the watcher, or directly if that is nil.
+func (w Watcher) Call(ctx context.Context, addr string, call func(context.Context) ([]byte, error)) ([]byte, error) {
+	if w == nil {
+		return call(ctx)
+	}
+	return w(ctx, addr, call)
 }
 
 // Disk is what membership needs of a *durable.Store, which documents the methods.
