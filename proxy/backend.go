@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -61,8 +60,8 @@ type backend struct {
 
 	missed, reported atomic.Uint64 // updates of its keys that it has not received, and how many were reported to it
 	reporting        atomic.Bool   // whether a goroutine is waiting to report them
-	// recorded is the placement under which a missed update was last written to the manifest.
-	recorded atomic.Pointer[manifest.Placement]
+
+	withdrawn atomic.Bool // it counts as unreachable, whatever its condition is
 
 	condition atomic.Uint32
 	wanted    atomic.Int64 // the last time that a call used it or would have if it were healthy; Unix time in ns
@@ -76,6 +75,10 @@ type backend struct {
 // state returns the server's condition, for a call that may use it. If it is not
 // healthy, its probes continue.
 func (b *backend) state() condition {
+	if b.withdrawn.Load() {
+		return unreachable
+	}
+
 	c := condition(b.condition.Load())
 	if c != healthy {
 		b.wanted.Store(time.Now().UnixNano())
@@ -146,7 +149,7 @@ func (s *backends) retain(wanted func(coord.Identity) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for id, b := range s.byID {
-		if !wanted(id) && condition(b.condition.Load()) == healthy {
+		if !wanted(id) && !b.withdrawn.Load() && condition(b.condition.Load()) == healthy {
 			delete(s.byID, id)
 		}
 	}

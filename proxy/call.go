@@ -138,7 +138,7 @@ func (c *call) route(ctx context.Context, b *rpc.Batch, key []byte) error {
 		if !c.reads() && server.readOnly() {
 			server = chooseWritable(actives, server)
 		}
-		c.add(server)
+		c.add(c.cluster.orLastResort(server, nil))
 	case service.Broadcast:
 		for _, server := range c.cluster.actives(ctx, b) {
 			c.add(server)
@@ -359,7 +359,7 @@ func (c *call) alternative() *backend {
 	}
 	switch c.m.Routing {
 	case service.Random:
-		return chooseRandom(c.cluster.actives(c.p.ctx, nil), c.tried)
+		return c.cluster.orLastResort(chooseRandom(c.cluster.actives(c.p.ctx, nil), c.tried), c.tried)
 	case service.Hashed:
 		// For a call that reads, the result of another server that holds the key
 		// is better than that of one that may not.

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/cluster/bypass"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
@@ -32,6 +33,7 @@ type cluster struct {
 	typ, name             string
 	key                   string // in Proxy.clusters
 	activesPath, ringPath string
+	bypasses              *bypass.Recorder
 
 	// While these are not set, the view may have to wait for the service.
 	last      atomic.Pointer[activeServers]
@@ -70,7 +72,10 @@ func (p *Proxy) cluster(name []byte, model *catalog.Model) (c *cluster) {
 	if model != nil {
 		typ, s, key = model.Service.Type, model.Name, model.Key
 	}
-	return &cluster{p: p, typ: typ, name: s, key: key, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s)}
+	return &cluster{
+		p: p, typ: typ, name: s, key: key, activesPath: coord.ActivesPath(typ, s), ringPath: coord.RingPath(typ, s),
+		bypasses: p.newRecorder(typ, s),
+	}
 }
 
 // named returns the cluster with a type and a name.

@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
-	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -108,78 +107,3 @@ func (p *Proxy) owners(dst []*backend, placement *manifest.Placement, key []byte
 	}
 	return dst
 }
-
-// reportMissed reports to a server that it has missed updates, if it has.
-func (p *Proxy) reportMissed(ctx context.Context, b *backend) error {
-	missed := b.missed.Load()
-	if !b.behind() {
-		return nil
-	}
-
-	// If a server of another type has the address now, the owner has ended, and catches up when it starts.
-	_, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil)
-	if err != nil && !misrouted(err) {
-		p.backends.failed(b, err)
-		return err
-	}
-	b.reported.Store(missed) // only now, so that no other call reads from it before it knows
-	return nil
-}
-
-// passBy records that an update has gone past an owner, which must learn that, because other proxies read from it.
-func (c *call) passBy(b *backend) {
-	c.p.reportLater(b)
-
-	if b.state() != healthy && c.placement.Ring.Located() && c.p.opt.Coordinator != nil {
-		c.cluster.recordBypass(c.placement, b)
-	}
-}
-
-// recordBypass writes to the manifest that an owner has missed an update. The owner finds that out before
-// it answers its next read, even if this proxy cannot reach it by then.
-func (c *cluster) recordBypass(routed *manifest.Placement, b *backend) {
-	if b.recorded.Swap(routed) == routed {
-		return
-	}
-
-	store := manifest.Store{Coordinator: c.p.opt.Coordinator, Type: c.typ, Name: c.name}
-	change := func(m manifest.Manifest, _ manifest.Servers) (manifest.Manifest, error) {
-		return m.Bypass(routed.MemberAt(b.addr), routed.Stamp), nil
-	}
-	c.p.spawn(func() {
-		ctx, cancel := context.WithTimeout(c.p.ctx, reportLimit)
-		defer cancel()
-
-		// The owner's machine may have had the leader of the coordination service.
-		_, err := store.Update(ctx, change)
-		for err != nil && wait.Sleep(ctx, reportPause) {
-			_, err = store.Update(ctx, change)
-		}
-		if err != nil {
-			b.recorded.CompareAndSwap(routed, nil) // the next update tries again
-		}
-	})
-}
-
-// reportLater reports to an owner that it has missed an update, as soon as it answers.
-func (p *Proxy) reportLater(b *backend) {
-	if b.missed.Add(1); b.reporting.Swap(true) {
-		return
-	}
-	p.spawn(func() {
-		defer b.reporting.Store(false)
-		for began := time.Now(); b.behind() && time.Since(began) < reportLimit && wait.Sleep(p.ctx, reportPause); {
-			if b.state() == healthy {
-				p.reportMissed(p.ctx, b) //nolint:errcheck // the next attempt repeats it
-			}
-		}
-	})
-}
-
-const (
-	// reportPause is the time between attempts to report missed updates to an owner.
-	reportPause = 250 * time.Millisecond
-	// reportLimit ends them. A server that is silent for so long has usually lost its session, and
-	// otherwise it receives the report before the next call.
-	reportLimit = time.Minute
-)

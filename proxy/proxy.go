@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"net"
-	"runtime"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -18,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/paired"
 	"github.com/jubatus/jubatus-go/internal/cluster/routes"
 	"github.com/jubatus/jubatus-go/internal/idle"
@@ -90,6 +90,8 @@ type Proxy struct {
 	started  atomic.Int64 // Unix seconds
 	id       atomic.Pointer[coord.Identity]
 
+	withdrawn atomic.Pointer[health.Reports] // of the servers that have withdrawn
+
 	ctx      context.Context // canceled by Close
 	stop     context.CancelFunc
 	watching sync.WaitGroup // its goroutines; see spawn
@@ -126,6 +128,7 @@ func New(opt Options) *Proxy {
 	p.calls.New = func() any { return &call{p: p} }
 	p.id.Store(&coord.Identity{Host: opt.Addr, Port: opt.Port})
 	p.started.Store(time.Now().Unix())
+	p.withdrawn.Store(new(health.Reports))
 
 	silence := silenceLimit(opt.InterconnectTimeout)
 	if opt.Dial == nil {
@@ -143,7 +146,7 @@ func New(opt Options) *Proxy {
 		Client: client,
 		Expire: expire,
 		Size:   opt.PoolSize,
-		Conns:  min(opt.Threads, runtime.GOMAXPROCS(0)),
+		Conns:  p.connsPerServer(),
 	})
 	p.commits = rpc.NewPool(rpc.PoolOptions{Client: client, Expire: expire, Conns: sharedCommits})
 	p.server = rpc.NewServer(rpc.Options{
@@ -173,6 +176,9 @@ func New(opt Options) *Proxy {
 		Collectors: append(slices.Clone(opt.Collectors), p.metrics()), Processes: p.processes,
 	})
 	p.watching.Go(p.watch)
+	if opt.Coordinator != nil {
+		p.watching.Go(p.followWithdrawals)
+	}
 	return p
 }
 
@@ -183,6 +189,8 @@ func (p *Proxy) ready() error {
 		return errStopping
 	case certs != nil && certs.Revoked(certs.Certificate().Subject.CommonName):
 		return routes.ErrRemoved
+	case p.cutOff():
+		return errCutOff
 	case p.routes == nil:
 		return nil
 	case p.routes.Obstacle != nil:

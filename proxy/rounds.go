@@ -132,10 +132,15 @@ func (c *call) next() {
 			}
 			c.sendAll(nil)
 			return
-		case len(r.executed) > 0:
+		case len(r.executed) > 0 && c.stranded(ctx):
 			for _, b := range passed {
-				c.passBy(b)
+				c.p.reportLater(b) // so that the copies agree again, even if the update fails
 			}
+			r.pause(ctx)
+			r.failed = nil
+			continue
+		case len(r.executed) > 0:
+			c.passByAll(ctx, passed)
 			c.answer(nil, r.results)
 			c.release()
 			return
@@ -174,7 +179,7 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 			states[i] = candidate{
 				condition: b.state(),
 				executed:  slices.Contains(r.executed, b),
-				failed:    slices.Contains(r.failed, b),
+				failed:    slices.Contains(r.failed, b) || b.withdrawn.Load(),
 				machine:   c.placement.MachineAt(b.addr),
 			}
 		}

@@ -34,8 +34,11 @@ func (p *Proxy) handleStanding() {
 
 	p.server.HandleProbe(standing.Method, func(ctx context.Context) uint64 {
 		level := standing.Good
-		if p.ready() != nil {
+		if p.ready() != nil || p.degraded() {
 			level = standing.Unready
+		}
+		if p.cutOff() {
+			level = standing.Isolated
 		}
 		if q != nil {
 			level = max(level, q.check(ctx))

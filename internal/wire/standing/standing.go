@@ -11,7 +11,7 @@ type Level uint64
 // Alone distinguishes that machine during the election, and Unready distinguishes the others after it.
 const (
 	Good     Level = iota
-	Unready        // it starts or stops, or its servers are catching up
-	Isolated       // it cannot reach a majority of the coordination service
+	Unready        // it starts or stops, or its servers are catching up or have withdrawn
+	Isolated       // it cannot reach a majority of the coordination service, or misses a host after its servers have withdrawn
 	Alone          // it is isolated, and cannot reach servers on two other hosts either
 )

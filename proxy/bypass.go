@@ -1,0 +1,107 @@
+package proxy
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/cluster/bypass"
+	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/wait"
+)
+
+// This file has what a proxy owes an owner that an update has not reached.
+
+func (p *Proxy) newRecorder(typ, name string) *bypass.Recorder {
+	return &bypass.Recorder{
+		Store: manifest.Store{Coordinator: p.opt.Coordinator, Type: typ, Name: name},
+		Spawn: func(f func(context.Context)) { p.spawn(func() { f(p.ctx) }) },
+	}
+}
+
+// recordsBypasses reports whether all servers of the call's cluster look for bypasses in the manifest.
+func (c *call) recordsBypasses() bool {
+	return c.placement.Ring.Located() && c.p.opt.Coordinator != nil
+}
+
+// passBy records that an update has gone past an owner, which must learn that, because other proxies read from it.
+// It returns nil if the owner can be told directly.
+func (c *call) passBy(b *backend) *bypass.Notice {
+	c.p.reportLater(b)
+
+	if b.state() == healthy || !c.recordsBypasses() {
+		return nil
+	}
+	return c.cluster.bypasses.Record(c.placement, b.addr)
+}
+
+// passByAll is passBy for an update that is about to be acknowledged. It waits until the active owners know.
+func (c *call) passByAll(ctx context.Context, owners []*backend) {
+	var notices []*bypass.Notice
+	for _, b := range owners {
+		if n := c.passBy(b); n != nil && slices.Contains(c.cluster.actives(ctx, nil), b) {
+			notices = append(notices, n)
+		}
+	}
+
+	for _, n := range notices {
+		n.Await(ctx)
+	}
+}
+
+// stranded is bypass.Recorder.Stranded for an update that no further server can execute.
+func (c *call) stranded(ctx context.Context) bool {
+	if c.reads() || c.m.Copies < 2 || !c.recordsBypasses() {
+		return false
+	}
+
+	var executed, unreached []string
+	for _, b := range c.p.owners(nil, c.placement, c.key, c.placement.Len()) {
+		if slices.Contains(c.rounds.executed, b) {
+			executed = append(executed, b.addr)
+		} else if b.state() != healthy {
+			unreached = append(unreached, b.addr)
+		}
+	}
+	return !bypass.OnSeveralMachines(c.placement, executed) && c.cluster.bypasses.Stranded(ctx, c.placement, unreached)
+}
+
+// reportMissed reports to a server that it has missed updates, if it has.
+func (p *Proxy) reportMissed(ctx context.Context, b *backend) error {
+	missed := b.missed.Load()
+	if !b.behind() {
+		return nil
+	}
+
+	// If a server of another type has the address now, the owner has ended, and catches up when it starts.
+	_, err := p.probes.Call(ctx, b.addr, 0, manifest.MissedMethod, nil)
+	if err != nil && !misrouted(err) {
+		p.backends.failed(b, err)
+		return err
+	}
+	b.reported.Store(missed) // only now, so that no other call reads from it before it knows
+	return nil
+}
+
+// reportLater reports to an owner that it has missed an update, as soon as it answers.
+func (p *Proxy) reportLater(b *backend) {
+	if b.missed.Add(1); b.reporting.Swap(true) {
+		return
+	}
+	p.spawn(func() {
+		defer b.reporting.Store(false)
+		for began := time.Now(); b.behind() && time.Since(began) < reportLimit && wait.Sleep(p.ctx, reportPause); {
+			if b.state() == healthy {
+				p.reportMissed(p.ctx, b) //nolint:errcheck // the next attempt repeats it
+			}
+		}
+	})
+}
+
+const (
+	// reportPause is the time between attempts to report missed updates to an owner.
+	reportPause = 250 * time.Millisecond
+	// reportLimit ends them. A server that is silent for so long has usually lost its session, and
+	// otherwise it receives the report before the next call.
+	reportLimit = time.Minute
+)
