@@ -224,3 +224,56 @@ func TestLateResponses(t *testing.T) {
 		}
 	})
 }
+
+// A costly query runs on two servers at most. Only if it does is its client told not to hedge.
+func TestCostlyQuery(t *testing.T) {
+	for name, test := range map[string]struct {
+		method    string
+		earlier   int // calls, for the budget
+		frozen    bool
+		executed  int
+		announced bool
+	}{
+		"hedged":         {method: "calc_l2norm", earlier: 200, executed: 2, announced: true},
+		"two owners":     {method: "decode_row", executed: 2, announced: true},
+		"no budget":      {method: "calc_l2norm", executed: 1},
+		"silent servers": {method: "calc_l2norm", earlier: 200, frozen: true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			nettest.Simulate(t, func(t *testing.T) {
+				const cost = time.Second
+				_, c, servers, _ := setup(t, "recommender", 4)
+				for range test.earlier {
+					answers(t, c, 0, test.method, "c", "key")
+				}
+				for _, s := range servers {
+					s.called()
+					s.does(func(string, []byte) ([]byte, error) {
+						time.Sleep(cost)
+						return []byte{7}, nil
+					})
+					if test.frozen {
+						time.AfterFunc(cost, s.accept.freeze())
+					}
+				}
+
+				query, err := c.Send(test.method, []byte("\x92\xa1c\xa3key"))
+				if err != nil {
+					t.Fatal(err)
+				}
+				time.Sleep(cost / 2)
+
+				executed := 0
+				for _, s := range servers {
+					executed += s.called()
+				}
+				if executed != test.executed || c.Announced() != test.announced {
+					t.Errorf("%d servers execute the query; announced: %t", executed, c.Announced())
+				}
+				if got, err := query.Wait(t.Context()); err != nil || string(got) != "\x07" {
+					t.Errorf("% x, %v", got, err)
+				}
+			})
+		})
+	}
+}

@@ -12,6 +12,8 @@ const (
 	// of these can be saved up.
 	hedgeShare = 0.05
 	hedgeBurst = 100
+	// announceAfter is how long two servers have a query before its client is told so. Clients hedge after 750 ms.
+	announceAfter = 250 * time.Millisecond
 )
 
 // hedges reports whether to call another server because one has not answered for some

@@ -137,6 +137,15 @@ func (w *watcher) examineCall(c *call, i int, now time.Duration) {
 	}
 
 	health := condition(a.server.condition.Load())
+	if rival := c.rival(i); rival != nil && health == healthy {
+		// If two healthy servers are slow, the query is costly, and a further attempt would only add load.
+		bothAnswer := a.server.heardAfter(a.began) && rival.heardAfter(a.began)
+		if bothAnswer && waited >= announceAfter {
+			c.announce(&w.batch)
+		}
+		return
+	}
+
 	// Hashed calls already go to all servers that hold the key.
 	limited := health == healthy && c.m.Routing == service.Random
 	usual := time.Duration(a.server.flight.usual[c.method].Load()) + rpc.TransferTime(len(c.params))
@@ -158,6 +167,44 @@ func (w *watcher) examineCall(c *call, i int, now time.Duration) {
 		w.p.hedged.Add(1)
 	default:
 		w.p.retries.Add(1)
+	}
+}
+
+// rival returns a healthy server that is working on the same query as the i-th attempt, or nil.
+func (c *call) rival(i int) *backend {
+	if c.m.Routing == service.Broadcast { // each server has its own part
+		return nil
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.hasAnswer() {
+		return nil
+	}
+	for other := range c.used {
+		server := c.attempts[other].server
+		running := other != i && !slices.Contains(c.done, other)
+		if running && condition(server.condition.Load()) == healthy {
+			return server
+		}
+	}
+	return nil
+}
+
+// hasAnswer reports whether any server has answered. The caller holds the lock.
+func (c *call) hasAnswer() bool {
+	return slices.ContainsFunc(c.done, func(i int) bool { return answered(c.attempts[i].err) })
+}
+
+// heardAfter reports whether the server has answered a call or probe after a time of the proxy's clock.
+func (b *backend) heardAfter(t time.Duration) bool { return time.Duration(b.flight.heard.Load()) > t }
+
+// announce keeps the client from hedging through another gateway.
+func (c *call) announce(b *rpc.Batch) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if reply, ok := c.reply.(*rpc.Reply); ok && !c.answered {
+		reply.Announce(b)
 	}
 }
 
@@ -189,7 +236,7 @@ func (c *call) hedge(late *backend) (next int) {
 	if c.answered {
 		return unneeded
 	}
-	if c.m.Routing == service.Hashed && slices.ContainsFunc(c.done, func(i int) bool { return answered(c.attempts[i].err) }) {
+	if c.m.Routing == service.Hashed && c.hasAnswer() {
 		if c.awaitsBetterCopy(late) {
 			return impossible
 		}

@@ -26,7 +26,7 @@ type Reply struct {
 	start  time.Duration // when the request was read, by the server's clock
 	notify bool
 	ready  bool
-	queued int    // bytes at its beginning that were written as probes
+	queued int    // bytes at its beginning that were written ahead of the rest
 	buf    []byte // the reply, if it was ready before earlier ones
 
 	terms *terms // nil for most calls

@@ -25,15 +25,16 @@ func (a *replies) awaitDeparture() {
 			return
 		}
 
-		a.queueEarlyByte()
+		a.mu.Lock()
+		a.appendEarlyByte()
+		a.mu.Unlock()
 		a.flushNow()
 	}
 }
 
-// queueEarlyByte queues one more byte of the next reply, if that does not depend on the call's result.
-func (a *replies) queueEarlyByte() {
-	a.mu.Lock()
-	defer a.mu.Unlock()
+// appendEarlyByte queues one more byte of the next reply, if that does not depend on the call's result.
+// It is called with the lock.
+func (a *replies) appendEarlyByte() {
 	r := a.head
 	if r == nil || r.notify || a.closed {
 		return
