@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -116,6 +117,11 @@ func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
 	}
 	timer := time.AfterFunc(delay, func() {
 		defer close(hedged)
+		a.postponeHedge(race)
+		if race.Err() != nil {
+			return
+		}
+
 		r := a.request
 		r.hedge = true
 		hedgeResult, hedgeErr = a.client.call(race, r)
@@ -143,4 +149,29 @@ func (a *attempt) completeHedged(ctx context.Context) ([]byte, error) {
 		return a.retry(ctx, result, err) // an isolated gateway may be the only one that answers by now
 	}
 	return hedgeResult, a.mainError(err, hedgeErr)
+}
+
+// postponeHedge waits while the gateway hedges the query itself. In case both of its servers hang, the last quarter of
+// the caller's time is left for another gateway.
+func (a *attempt) postponeHedge(ctx context.Context) {
+	if deadline, ok := ctx.Deadline(); ok {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeout(ctx, time.Until(deadline)/4*3)
+		defer cancel()
+	}
+
+	for ctx.Err() == nil && a.isHedgedByGateway() {
+		wait.Sleep(ctx, hedgeRecheck)
+	}
+}
+
+// isHedgedByGateway reports whether the gateway has announced the reply, and shows no sign of trouble.
+func (a *attempt) isHedgedByGateway() bool {
+	if a.unsent != nil || !a.lease.Conn.Announced() {
+		return false
+	}
+
+	a.client.mu.Lock()
+	defer a.client.mu.Unlock()
+	return a.gateway.health.sound(time.Now())
 }

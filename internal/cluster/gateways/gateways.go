@@ -4,7 +4,8 @@
 // another gateway gets it. Three mechanisms deal with a gateway that hangs:
 //
 //   - An update only goes to a gateway that has just answered, if necessary a ping.
-//   - A slow query is hedged: a second gateway gets it, too, and the first answer counts.
+//   - A slow query is hedged: a second gateway gets it, too, and the first answer counts. The hedge is postponed
+//     while a healthy gateway has announced the reply, which means that two servers have the query already.
 //   - A gateway with waiting calls is pinged. Its calls fail if it stays silent while another one answers.
 //
 // A gateway answers a ping with its standing, and gets calls only while that report is recent. One that is not

@@ -19,6 +19,8 @@ const (
 	reportLifetime = 400 * time.Millisecond
 	// hedgeAfter is how long a query waits before a second gateway gets it.
 	hedgeAfter = 750 * time.Millisecond
+	// hedgeRecheck is how often a postponed hedge is reconsidered.
+	hedgeRecheck = 50 * time.Millisecond
 	// silenceLimit is how long a gateway may ignore pings before its calls are abandoned.
 	silenceLimit = 3 * time.Second
 )
@@ -81,6 +83,11 @@ func (h *health) level(now time.Time) standing.Level {
 // unreachable reports whether pings show that the gateway is down. A lost call may just have had a short timeout.
 func (h *health) unreachable(now time.Time) bool {
 	return h.pingErr != nil || h.silence(now) >= pingInterval
+}
+
+// sound reports whether the gateway answers its pings, and with a good standing.
+func (h *health) sound(now time.Time) bool {
+	return h.report == standing.Good && !h.unreachable(now)
 }
 
 // silence returns for how long the gateway has ignored pings.

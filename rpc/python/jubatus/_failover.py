@@ -11,6 +11,8 @@ from .common.methods import _IDEMPOTENT
 from .rpc import Future
 
 PATIENCE = 0.75  # seconds for which a query or a new socket waits before another gateway is tried
+# The share of its time for which a query waits if two servers have it already. The rest is for the case that both hang.
+ANNOUNCED_SHARE = 0.75
 PAUSES = (0.0, 0.05, 0.2, 0.8)  # between two rounds through all gateways
 
 
@@ -128,12 +130,19 @@ class Request:
         channel.limit(self.left)
         if self.gateways.several:
             began = time.monotonic()
-            gateway = channel.gateway
-            channel.give_up = lambda: self._gives_up(gateway, time.monotonic() - began, may_hedge)
+            channel.give_up = lambda: self._gives_up(channel, time.monotonic() - began, may_hedge)
 
-    def _gives_up(self, gateway: Gateway, waited: float, may_hedge: bool) -> bool:
+    def _hedge_delay(self, channel: Channel) -> float:
+        """Returns how long a query waits before another gateway gets it, too."""
+        if channel.announced and channel.gateway.is_sound(time.monotonic()):
+            return max(self._patience(), ANNOUNCED_SHARE * self.left)
+        return self._patience()
+
+    def _gives_up(self, channel: Channel, waited: float, may_hedge: bool) -> bool:
+        gateway = channel.gateway
+
         # A slow attempt continues beside its hedge, because it may be healthy.
-        if may_hedge and self._hedge is None and waited >= self._patience():
+        if may_hedge and self._hedge is None and waited >= self._hedge_delay(channel):
             self._hedge = Hedge(self, gateway, self.left - waited)
         if may_hedge and self._hedge is not None and self._hedge.won.is_set():
             return True
@@ -214,8 +223,8 @@ class Hedge(Request):
         untried = len(self._tried) < len(self.gateways.all)
         return untried and not self.canceled.is_set() and super()._advance()
 
-    def _gives_up(self, gateway: Gateway, waited: float, may_hedge: bool) -> bool:
-        return self.canceled.is_set() or super()._gives_up(gateway, waited, may_hedge=False)
+    def _gives_up(self, channel: Channel, waited: float, may_hedge: bool) -> bool:
+        return self.canceled.is_set() or super()._gives_up(channel, waited, may_hedge=False)
 
     def _judge(self, channel: Channel, began: float) -> bool:
         return not self.canceled.is_set() and super()._judge(channel, began)

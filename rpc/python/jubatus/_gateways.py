@@ -15,13 +15,16 @@ import time
 from typing import Callable, Collection, List, NoReturn, Optional, Sequence, Set
 
 from . import errors
-from .rpc import _CHUNK, _PING, TLS, Address, Client
+from .rpc import _CHUNK, _PING, TLS, Address, Client, Future
 
 FRESH = 0.1  # seconds after an answer in which a gateway gets updates without a ping
 PING_INTERVAL = 0.25  # also the seconds for which the answer to a ping counts
 SILENCE_LIMIT = 3.0  # seconds for which a gateway may ignore pings before its calls are abandoned
 MAX_IDLE = 64  # sockets to one gateway
 _TICK = 0.05  # seconds between two looks at a call that waits
+
+# A gateway sends the first byte of a reply ahead of the rest if two servers are working on the query.
+_ANNOUNCEMENT = b"\x94"
 
 # Standings with which a gateway answers a ping, from the best to the worst.
 _GOOD = 0
@@ -60,6 +63,10 @@ class Gateway:
     def is_down(self, now: float) -> bool:
         return self.lost or self.is_silent(now)
 
+    def is_sound(self, now: float) -> bool:
+        """Reports whether it answers its pings, and with a good standing."""
+        return self.report == _GOOD and not self.is_silent(now)
+
     def has_report(self, now: float) -> bool:
         return now - self.reported < PING_INTERVAL
 
@@ -85,6 +92,8 @@ class Channel(Client):
         self.give_up: Optional[Callable[[], bool]] = None  # is asked at intervals while nothing arrives
         self.connect_error: Optional[errors.RPCError] = None  # a call with this error was not sent
         self.pooled = False  # whether it has been idle in the pool
+        self.announced = False  # whether the gateway has announced the reply that is being waited for
+        self._waiting_since = 0.0
         self._full_timeout = timeout
 
     def limit(self, seconds: float) -> None:
@@ -114,12 +123,25 @@ class Channel(Client):
             self.connect_error = error
             raise
 
+    def _wait(self, future: Future) -> None:
+        try:
+            super()._wait(future)
+        finally:
+            self.announced = False
+
     def _receive(self) -> bytes:
         connection = self._socket
         if self.give_up is None or connection is None:
             return super()._receive()
 
-        began = time.monotonic()
+        if not self.announced:  # an announcement does not extend the timeout
+            self._waiting_since = time.monotonic()
+        data = self._poll(connection, self._waiting_since)
+        self.announced = data == _ANNOUNCEMENT
+        return data
+
+    def _poll(self, connection: socket.socket, began: float) -> bytes:
+        """Returns the next data, unless the calls time out or their user gives up."""
         connection.settimeout(_TICK)
         while True:
             try:

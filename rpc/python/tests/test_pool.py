@@ -13,13 +13,14 @@ from test_rpc import Server
 import jubatus
 from jubatus import _failover, _gateways, _pool
 from jubatus.connection import _parse_all
+from jubatus.msgpack import packb
 
 LIMIT = 60  # seconds that only a broken test waits
 REFUSED = "connect error in proxy"
 
 
 class Gateway(Server):
-    """A gateway for stat. Its fault is "frozen", "hanging", "closing", the text of an error, or None."""
+    """A gateway for stat. Its fault is "frozen", "hanging", "closing", "announcing", an error text, or None."""
 
     def __init__(self, executed):
         self.fault = None
@@ -51,6 +52,11 @@ class Gateway(Server):
                 self.before_answer()
                 self.executed.append(request[3][1])
                 peer.answer(request, request[2] == "push" or 1.0)
+            elif self.fault == "announcing":
+                reply = packb([1, request[1], None, 2.0])
+                peer.connection.sendall(reply[:1])
+                self.before_answer()
+                peer.connection.sendall(reply[1:])
             elif self.fault != "hanging":
                 peer.answer(request, error=self.fault)
 
@@ -193,6 +199,35 @@ class PoolTest(unittest.TestCase):
         self.gateways[0].before_answer = lambda: time.sleep(0.15)
         self.gateways[1].fault = "hanging"
         self.assertEqual(stat.sum("key"), 1)
+
+    def announced_query(self, after_announcement):
+        """Returns the result of a query that loses its patience once the first gateway has announced the reply."""
+        stat = self.start()
+        channels = self.pool._gateways.all[0].busy
+        self.patch(_gateways, PING_INTERVAL=0.01)
+        self.patch(_failover.Request, _connect_limit=lambda *_: LIMIT,
+                   _patience=lambda _: 0 if any(channel.announced for channel in channels) else LIMIT)
+        self.gateways[0].fault = "announcing"
+        self.gateways[0].before_answer = after_announcement
+        return stat.sum("key")
+
+    def test_announced_query_is_not_hedged(self):
+        self.patch(_gateways.Gateway, is_silent=lambda *_: False)  # a stall must not count as trouble
+        self.assertEqual(self.announced_query(lambda: time.sleep(0.1)), 2)
+        self.assertEqual(self.gateways[1].received, 0)
+
+    def test_announced_query_leaves_a_gateway_in_trouble(self):
+        for trouble in {"fault": "frozen"}, {"standing": 1}:
+            with self.subTest(trouble):
+                answered = threading.Event()
+
+                def hang():
+                    self.patch(self.gateways[0], **trouble)
+                    answered.wait(LIMIT / 2)
+
+                result = self.announced_query(hang)
+                answered.set()
+                self.assertEqual(result, 1)
 
     def test_gateway_returns(self):
         self.patch(_gateways, _MAX_PENALTY=0.01)
