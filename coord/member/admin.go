@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"net/http"
+	"os"
 	"slices"
 	"strings"
 	"time"
@@ -23,15 +25,39 @@ type Survey struct {
 	Asked    []string           // addresses, sorted
 	Ensemble *Ensemble          // nil if none has a majority
 
-	certs *cert.Folder
+	certs    *cert.Folder
+	failures map[string]error // why slots have not answered, by address
 }
 
-// Look asks the slots of a list, and all others that they mention.
+// Look asks the slots of a list, and all others that they mention. Before it concludes that there is
+// no majority, it repeats the requests that have timed out, because the machines may only be busy.
 func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
-	s := &Survey{Answers: make(map[string]*Answer), certs: certs}
-	for asking := addresses(list); len(asking) > 0; {
-		maps.Copy(s.Answers, Ask(ctx, certs, asking))
-		s.Asked = sortAddresses(slices.Concat(s.Asked, asking))
+	client := newClient(certs, false)
+	defer client.CloseIdleConnections()
+
+	s := surveyWith(ctx, client, addresses(list))
+	s.certs = certs
+	return s
+}
+
+func surveyWith(ctx context.Context, client *http.Client, addresses []string) *Survey {
+	s := &Survey{Answers: make(map[string]*Answer), failures: make(map[string]error)}
+	s.explore(ctx, client, addresses)
+
+	if s.Ensemble == nil {
+		late := slices.DeleteFunc(slices.Clone(s.Asked), func(address string) bool { return !os.IsTimeout(s.failures[address]) })
+		s.explore(ctx, client, late)
+	}
+	return s
+}
+
+// explore adds the answers of some slots, and of those that they mention and that were not asked yet.
+func (s *Survey) explore(ctx context.Context, client *http.Client, asking []string) {
+	for len(asking) > 0 {
+		answers, failures := askEach(ctx, client, asking)
+		maps.Copy(s.Answers, answers)
+		maps.Copy(s.failures, failures)
+		s.Asked = slices.Compact(sortAddresses(slices.Concat(s.Asked, asking)))
 		asking = nil
 		for _, a := range s.Answers {
 			for _, address := range a.names() {
@@ -47,7 +73,6 @@ func Look(ctx context.Context, certs *cert.Folder, list []Slot) *Survey {
 			break
 		}
 	}
-	return s
 }
 
 // names returns the slots that an Answer mentions.

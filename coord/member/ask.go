@@ -63,24 +63,33 @@ func Ask(ctx context.Context, certs *cert.Folder, addresses []string) map[string
 }
 
 func askAll(ctx context.Context, client *http.Client, addresses []string) map[string]*Answer {
+	answers, _ := askEach(ctx, client, addresses)
+	return answers
+}
+
+// askEach returns an Answer or an error for each address.
+func askEach(ctx context.Context, client *http.Client, addresses []string) (map[string]*Answer, map[string]error) {
 	ctx, cancel := context.WithTimeout(ctx, askLimit)
 	defer cancel()
 	answers := make(map[string]*Answer, len(addresses))
+	failures := make(map[string]error)
 	var mu sync.Mutex
 	var wg sync.WaitGroup
 	for _, address := range addresses {
 		wg.Go(func() {
 			a, err := ask(ctx, client, address, "")
-			if err != nil {
-				return // missing in the result
-			}
+
 			mu.Lock()
 			defer mu.Unlock()
-			answers[address] = a
+			if err != nil {
+				failures[address] = err
+			} else {
+				answers[address] = a
+			}
 		})
 	}
 	wg.Wait()
-	return answers
+	return answers, failures
 }
 
 // askLog returns the end of a slot's log.

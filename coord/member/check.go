@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
+
+	"github.com/jubatus/jubatus-go/internal/errno"
 )
 
 // Problem is a problem of an ensemble.
@@ -22,7 +25,7 @@ func (s *Survey) Check() []Problem {
 	switch {
 	case len(s.Answers) == 0:
 		return []Problem{{
-			"no slot answers: " + list(s.Asked),
+			"no slot answers: " + list(s.Asked) + s.why(s.Asked...),
 			"start the cluster's processes on these machines, or correct --cluster",
 		}}
 	case s.Ensemble == nil:
@@ -52,6 +55,22 @@ func (s *Survey) Check() []Problem {
 		})
 	}
 	return problems
+}
+
+// why returns the distinct reasons for which some slots have not answered, in parentheses, or "".
+func (s *Survey) why(silent ...string) string {
+	var reasons []string
+	for _, address := range silent {
+		if err := s.failures[address]; err != nil {
+			reasons = append(reasons, errno.Network(err))
+		}
+	}
+	if len(reasons) == 0 {
+		return ""
+	}
+
+	slices.Sort(reasons)
+	return " (" + strings.Join(slices.Compact(reasons), "; ") + ")"
 }
 
 // checkAlarms returns the corruptions that members report.
@@ -84,18 +103,18 @@ func (s *Survey) checkSlot(w string) Problem {
 	switch {
 	case a == nil && s.Ensemble.Voters > 0:
 		return Problem{
-			w + " does not answer",
+			w + " does not answer" + s.why(w),
 			"start it again. After ten minutes, another machine that runs jubatus up replaces it if there is one. " +
 				"If it is gone for good: jubatus machine remove --gone " + w,
 		}
 	case a == nil && s.Ensemble.Open:
 		return Problem{
-			w + " does not answer",
+			w + " does not answer" + s.why(w),
 			fmt.Sprintf("start a process there; it heals by itself, also with an empty disk. If the machine is gone for good: "+
 				"jubatus cluster replace %s NEW, or jubatus cluster remove %s", w, w),
 		}
 	case a == nil:
-		return Problem{w + " does not answer", "start a process there, or restart the others with a list without it"}
+		return Problem{w + " does not answer" + s.why(w), "start a process there, or restart the others with a list without it"}
 	case a.Member == nil:
 		return Problem{w + " has no member: " + cmp.Or(a.Waits, "it is starting"), "see the log of " + a.Process.String()}
 	case w != s.Ensemble.Learner && !slices.ContainsFunc(s.Ensemble.at(w), func(m Member) bool { return !m.Learner }):
@@ -143,7 +162,7 @@ func (s *Survey) checkLost() []Problem {
 	}
 	if len(silent) > 0 {
 		problems = append(problems, Problem{
-			"no answer from " + list(silent),
+			"no answer from " + list(silent) + s.why(silent...),
 			"start a process on each of these machines. If they have new addresses, list these in --cluster",
 		})
 	}

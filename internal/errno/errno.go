@@ -5,6 +5,8 @@ package errno
 import (
 	"errors"
 	"io/fs"
+	"net/url"
+	"os"
 	"strings"
 	"syscall"
 )
@@ -20,6 +22,23 @@ func Text(err error) string {
 		return strings.ToUpper(text[:1]) + text[1:]
 	case errors.As(err, &path):
 		return path.Err.Error()
+	default:
+		return err.Error()
+	}
+}
+
+// Network returns why a connection or a request has failed, such as "connection refused", for messages that
+// name the address themselves.
+func Network(err error) string {
+	var errno syscall.Errno
+	var request *url.Error
+	switch {
+	case os.IsTimeout(err):
+		return "timeout"
+	case errors.As(err, &errno):
+		return errno.Error()
+	case errors.As(err, &request):
+		return request.Err.Error()
 	default:
 		return err.Error()
 	}
