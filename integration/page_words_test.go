@@ -39,6 +39,8 @@ func TestPageSentences(t *testing.T) {
 		{"health", "health", cluster + `say([server('127.0.0.1:9191'), server('127.0.0.1:9192', {state: 'away'})])`, "127.0.0.1:9192 does not answer"},
 		{"health", "health", cluster + `say(three(), {...well, problem: 'm2 is catching up'})`,
 			`Coordination needs attention | See "jubatus cluster check": m2 is catching up`},
+		{"health", "health", `return health({processes: [], type: 'stat', name: 'x', risks: [{cost: 'coordination', what: 'two voters'},
+			{cost: 'fault', type: 'stat', name: 'y', what: 'a disk'}, {cost: 'fault', type: 'stat', name: 'x', what: 'a link'}]}).text`, "a link"},
 		{"health", "health", cluster + `say([])`, "No servers yet | Start one with --name x. | No servers"},
 
 		{"why", "spread", `return JSON.stringify([...spread('I see it. Is it ice?', 'text', [

@@ -39,6 +39,7 @@ type Report struct {
 	Rounds  []Round  `json:"rounds"`
 	Log     []Line   `json:"log"`
 	Lost    []Loss   `json:"lost"`
+	Vitals  Vitals   `json:"vitals,omitzero"`
 }
 
 // Loss is a server of the cluster whose session ended while it was active.

@@ -1,6 +1,9 @@
 package activity
 
-// Risk is what the failure of one machine, or the expiry of a credential, would cost. It is only a warning.
+import "slices"
+
+// Risk is what the failure of one machine or the expiry of a credential would cost, or a fault that the cluster
+// tolerates. It is only a warning.
 type Risk struct {
 	Cluster        // the model; empty if it concerns none
 	Cost    string `json:"cost"` // one of the constants below
@@ -15,4 +18,15 @@ const (
 	CostKeys         = "keys"         // the engine keeps a single copy of each
 	CostCoordination = "coordination" // the voters would lose their majority
 	CostAccess       = "access"       // a client's certificate or token expires
+	CostFault        = "fault"        // a link, a disk or a clock is faulty now, or a process lacks files
 )
+
+// Distinct concatenates lists of risks, and leaves out repetitions.
+func Distinct(lists ...[]Risk) (all []Risk) {
+	for _, risk := range slices.Concat(lists...) {
+		if !slices.Contains(all, risk) {
+			all = append(all, risk)
+		}
+	}
+	return all
+}

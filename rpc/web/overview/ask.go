@@ -43,6 +43,19 @@ func (w *watch) askAll(ctx context.Context, all []question) []answer {
 	return answers
 }
 
+// readings returns the vitals in the answers to questions.
+func readings(asked []question, answers []answer, sent, received time.Time) (all []activity.Reading) {
+	for i, a := range answers {
+		if a.err == nil {
+			all = append(all, activity.Reading{
+				Process: asked[i].Process, Vitals: a.report.Vitals,
+				Sent: activity.Seconds(sent), Received: activity.Seconds(received),
+			})
+		}
+	}
+	return all
+}
+
 func (w *watch) ask(ctx context.Context, q question) (*activity.Report, error) {
 	call := func(method string, params []byte) ([]byte, error) { return w.pool.Call(ctx, q.Addr, 0, method, params) }
 	if q.Addr == w.node.Addr() {

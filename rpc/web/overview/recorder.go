@@ -76,6 +76,7 @@ func (r *recorder) report(ctx context.Context, since float64) *activity.Report {
 	a.Children = []activity.Child{}
 	r.Figures(ctx, &a.Figures)
 	a.Lost = r.Lost()
+	a.Vitals = activity.OwnVitals()
 	a.Unshared, a.Memory = r.Unshared(), procinfo.Memory()
 	for _, round := range r.Rounds() {
 		// It may have been added some time after it happened.

@@ -16,7 +16,8 @@ type View struct {
 	Log       []Line             `json:"log"`       // the last 200 lines of all processes
 	// Problem is the state that "jubatus model list" shows, unless that is ready. Only "jubatus up" knows it.
 	Problem string `json:"problem,omitempty"`
-	// Risks are the warnings of "jubatus cluster check", for all models. Only "jubatus up" knows them.
+	// Risks are the warnings of "jubatus cluster check", for all models. Other programs than "jubatus up" know
+	// only those about clocks and open files.
 	Risks []activity.Risk `json:"risks,omitempty"`
 }
 

@@ -46,6 +46,7 @@ type watch struct {
 	ensemble  *activity.Ensemble
 	problem   string
 	risks     []activity.Risk
+	faults    []activity.Risk // according to the latest answers
 	now       float64
 	full      []byte // the current view as JSON; nil until it is needed
 	listeners map[*Listener]struct{}
@@ -195,7 +196,9 @@ func (w *watch) update(ctx context.Context) {
 	members := w.list(ctx)
 	asked := part(w.state.questions(members), w.turn)
 	w.turn++
+	sent := time.Now()
 	answers := w.askAll(ctx, asked)
+	faults := activity.Faults(readings(asked, answers, sent, time.Now()))
 	if ctx.Err() != nil {
 		return
 	}
@@ -208,6 +211,7 @@ func (w *watch) update(ctx context.Context) {
 	defer w.mu.Unlock()
 	w.now = activity.Seconds(time.Now())
 	w.full = nil
+	w.faults = faults
 	view := w.state.update(w.now, members, asked, answers)
 	if len(w.listeners) == 0 {
 		return
@@ -282,7 +286,7 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 func (w *watch) encode(v *View) []byte {
 	v.Now, v.Self = round(w.now, 3), w.node.Addr()
 	v.Cluster, v.Clusters, v.Ensemble, v.Problem = w.cluster, w.clusters, w.ensemble, w.problem
-	v.Risks = w.risks
+	v.Risks = activity.Distinct(w.faults, w.risks)
 	text, _ := json.Marshal(v) // it has only text and finite numbers
 	return slices.Clip(text)
 }

@@ -11,7 +11,7 @@ export function names(processes) {
 }
 
 // health returns whether something is wrong, and the words for it.
-export function health({now, processes, ensemble, name, problem}) {
+export function health({now, processes, ensemble, type, name, problem, risks}) {
   const servers = processes.filter(p => p.kind === 'server'), call = names(processes);
   const away = servers.filter(p => p.state === 'away'), others = processes.filter(p => p.kind !== 'server' && p.state === 'away');
   const members = ensemble?.members || [], silent = members.filter(m => m.state === 'away');
@@ -35,6 +35,9 @@ export function health({now, processes, ensemble, name, problem}) {
   if (ensemble?.problem) {
     return {bad: true, status: 'Check coordination', title: 'Coordination needs attention', text: `See "jubatus cluster check": ${ensemble.problem}`};
   }
+  const relevant = risk => !risk.name || risk.type === type && risk.name === name;
+  const fault = risks?.find(risk => risk.cost === 'fault' && relevant(risk));
+  if (fault) return {bad: true, status: 'Needs attention', title: 'Needs attention', text: fault.what};
   if (!servers.length) return {status, title: 'No servers yet', text: name ? `Start one with --name ${name}.` : 'Start one, and it appears here.'};
   if (servers.length === 1 && !ensemble) return {status, title: 'One server, on its own', text: 'It has no others to share with, so there is no MIX.'};
   return {status, title: 'All well', text: [sharing(servers, now), ...notes(servers, silent, now, call)].join(' ')};

@@ -1,4 +1,4 @@
-// Warns of what the failure of one machine would cost.
+// Warns of faults, and of what the failure of one machine would cost.
 import {h} from './draw.js';
 import {upper} from './words.js';
 

@@ -59,11 +59,14 @@ func headline(v *overview.View) (title, detail string, bad bool) {
 		}
 		return subject(names) + " not answer", "Since " + clock(others[0].Since) + ". The servers go on.", true
 	}
-	switch {
+
+	switch fault := firstFault(v); {
 	case v.Problem != "":
 		return "Not ready", activity.Visible(v.Problem, 300), true
 	case v.Ensemble != nil && v.Ensemble.Problem != "":
 		return "Coordination needs attention", `See "jubatus cluster check": ` + activity.Visible(v.Ensemble.Problem, 300), true
+	case fault != "":
+		return "Needs attention", activity.Visible(fault, 300), true
 	case len(servers) == 0:
 		return "No servers yet", "Start one, and it appears here.", false
 	case len(servers) == 1 && v.Ensemble == nil:
@@ -71,6 +74,17 @@ func headline(v *overview.View) (title, detail string, bad bool) {
 	default:
 		return "All well", sharing(v.Now, servers), false
 	}
+}
+
+// firstFault returns the first warning of a fault in the shown model or in a machine, or "".
+func firstFault(v *overview.View) string {
+	for _, risk := range v.Risks {
+		relevant := risk.Name == "" || risk.Cluster == v.Cluster
+		if risk.Cost == activity.CostFault && relevant {
+			return risk.What
+		}
+	}
+	return ""
 }
 
 // subject returns names as the subject of a sentence, with do or does.

@@ -130,7 +130,7 @@ func render(v *overview.View, width, height int) []line {
 	return lines
 }
 
-// warnings shows what the failure of one machine would cost, and the remedies.
+// warnings shows those of "jubatus cluster check", and their remedies.
 func warnings(risks []activity.Risk, width int) (lines []line) {
 	for _, risk := range risks {
 		lines = append(lines, line{})

@@ -172,3 +172,18 @@ func TestWarningsFitTheTerminal(t *testing.T) {
 		t.Errorf("got\n%s\nwant\n%s", out, want)
 	}
 }
+
+func TestFaultsAreInTheHeadline(t *testing.T) {
+	mail, shop := activity.Cluster{Type: "classifier", Name: "mail"}, activity.Cluster{Type: "recommender", Name: "shop"}
+	for risk, want := range map[activity.Risk]bool{
+		{Cluster: mail, Cost: activity.CostFault, What: "a link"}:        true,
+		{Cost: activity.CostFault, What: "a clock"}:                      true,
+		{Cluster: shop, Cost: activity.CostFault, What: "another model"}: false,
+		{Cluster: mail, Cost: activity.CostModel, What: "a single copy"}: false,
+	} {
+		_, detail, bad := headline(&overview.View{Cluster: mail, Risks: []activity.Risk{risk}})
+		if bad != want || (detail == risk.What) != want {
+			t.Errorf("%s: got %q, %v", risk.What, detail, bad)
+		}
+	}
+}
