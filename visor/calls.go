@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/firewall"
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/role"
@@ -92,6 +93,9 @@ func (a *Agent) newServer() *rpc.Server {
 		return out, nil
 	})
 	s.Handle(supervised.MethodCheck, a.callCheck)
+	if a.Wanted != nil {
+		firewall.Checker{Self: a.identity(), Certs: a.Access.Certs}.Handle(s, a.reservePorts)
+	}
 	if a.Handle != nil {
 		a.Handle(s)
 	}
