@@ -18,7 +18,7 @@ var singleFailure = metrics.Gauge("jubatus_single_point_of_failure",
 	"1 for each thing that the failure of one machine would cost: a model, its rows or keys, or coordination. Only jubatus up has it.",
 	"model", "cost")
 
-// risks returns what the failure of one machine would cost the cluster of "jubatus up". It returns none
+// risks returns the faults of the cluster of "jubatus up", and what the failure of one machine would cost. It returns none
 // while the coordination service does not answer, which is reported as a problem instead.
 func (p *process) risks(ctx context.Context) []activity.Risk {
 	c := p.up.coordinator.Load()
@@ -34,7 +34,7 @@ func (p *process) risks(ctx context.Context) []activity.Risk {
 
 	reading, cancel := context.WithTimeout(ctx, riskLimit)
 	defer cancel()
-	risks, err := diagnosis.Risks(reading, *c, survey)
+	risks, err := diagnosis.Risks(reading, *c, survey, diagnosis.Probes{})
 	if err != nil {
 		p.logger.Debug("the cluster's redundancy is not known: " + err.Error())
 	}
@@ -45,6 +45,9 @@ func (p *process) risks(ctx context.Context) []activity.Risk {
 func (p *process) reportRisks(set metrics.Set) {
 	coordination := false
 	for _, risk := range p.risks(context.Background()) {
+		if risk.Cost == activity.CostFault { // the affected process has a metric for it
+			continue
+		}
 		if risk.Cost == activity.CostCoordination {
 			coordination = true
 			continue

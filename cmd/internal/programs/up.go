@@ -112,9 +112,10 @@ func (r *agent) machineDir() string { return filepath.Dir(r.stateDir) }
 
 // extend adds the management of certificates, the wanted models and the gateway to the agent.
 func (r *agent) extend(o *visor.Options) {
+	self := coord.Identity{Host: r.addr, Port: r.Port}
 	service := enroll.New(enroll.Options{
 		Certs: r.certs,
-		Self:  coord.Identity{Host: r.addr, Port: r.Port},
+		Self:  self,
 		Hosts: r.http().Hosts, Secret: r.up.Secret,
 		Slot: r.Coordination.Slot, Keys: []string{etcd.MembersKey, etcd.LearnerKey},
 		Members:  r.up.Members,
@@ -132,6 +133,8 @@ func (r *agent) extend(o *visor.Options) {
 	r.up.gate.Removed = func() bool { return r.certs.Revoked(machine) }
 	reachable, confirm := r.awaitingDNS()
 	first := r.up.Gateway > 0 && !r.hasRoutes()
+	// Machines with a secret start together, while their names may not resolve yet.
+	invited := r.up.Secret == "" && !r.hasRoutes()
 	started := make(chan error, 1)
 	awaitGateway := r.withGateway(o, started)
 	o.Connected = func(ctx context.Context, c coord.Coordinator) {
@@ -142,21 +145,27 @@ func (r *agent) extend(o *visor.Options) {
 		defer parts.Wait()
 		parts.Go(func() { service.Run(ctx, c) })
 		parts.Go(func() { confirm(ctx, c) })
+		parts.Go(func() { diagnosis.WatchFiles(ctx, c, self, activity.OwnVitals) })
 		r.up.gate.SetJoining(first)
 		err := <-started
 		if first && err == nil {
 			r.awaitJoined(ctx, c)
 		}
 		r.up.gate.SetJoining(false)
+
+		warnings := ""
+		if invited {
+			warnings = r.checkFirewalls(ctx, c, self)
+		}
 		if ctx.Err() == nil {
-			r.report(serving, r.up.Guide(ctx, c, err))
+			r.report(serving, r.up.Guide(ctx, c, err)+warnings)
 		}
 	}
 	models := folders.Models{Saves: r.up.Models, Base: r.Coordination.Dir, Log: r.logger}
 	models.AdoptShared()
 	o.Wanted = &wanted.Keeper{
 		Machine: wanted.Machine{
-			Name: machine, Agent: coord.Identity{Host: r.addr, Port: r.Port}.Addr(),
+			Name: machine, Agent: self.Addr(),
 			Joined: r.up.Joined, Release: version.Program, Slot: r.Coordination.Slot,
 		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,

@@ -152,7 +152,7 @@ func askServer(ctx context.Context, pool *rpc.Pool, id coord.Identity) (f findin
 			f.serves.Type = value
 		case "name":
 			f.serves.Name = value
-		case "lifecycle_reason", "hold":
+		case "lifecycle_reason", "hold", "withdrawn":
 			ready = ready && value == ""
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"sync"
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
@@ -16,6 +17,10 @@ import (
 
 func (r *run) check(*location) error {
 	s := r.look()
+	if s.Ensemble != nil && len(s.Answers) < len(s.Asked) {
+		s = r.look() // a busy member may miss one request, and Look repeats none once it has found a majority
+	}
+
 	problems := r.certificates(s) // first, because they can be why slots do not answer
 	external := r.external(s)
 	if external {
@@ -62,10 +67,17 @@ func checkReport(problems []member.Problem, risks []activity.Risk) string {
 // servers returns the problems of the processes of all clusters, and the warnings.
 func (r *run) servers(s *member.Survey) (problems []member.Problem, risks []activity.Risk) {
 	err := r.withCoordinator(func(c coord.Coordinator) (err error) {
-		if problems, err = diagnosis.Problems(r.ctx, c, r.network()); err != nil {
+		// Both wait some seconds for a server that does not answer.
+		var probes diagnosis.Probes
+		var probing sync.WaitGroup
+		probing.Go(func() { probes = diagnosis.Probe(r.ctx, c, r.network()) })
+		problems, err = diagnosis.Problems(r.ctx, c, r.network())
+		probing.Wait()
+		if err != nil {
 			return err
 		}
-		if risks, err = diagnosis.Risks(r.ctx, c, s); err != nil {
+
+		if risks, err = diagnosis.Risks(r.ctx, c, s, probes); err != nil {
 			return err
 		}
 

@@ -248,12 +248,17 @@ func (r *run) keepMachine(m machine) error {
 	return err
 }
 
-// obstacles describes those of some models that cannot move, because a server does not start or a file fails.
+// obstacles describes those of some models that cannot move, because a server does not start or reports a fault, or a file fails.
 func (r *run) obstacles(ctx context.Context, names []string) (text string) {
 	all, _ := diagnosis.Observe(ctx, r.c, r.network, "") // the caller reports a service that does not answer
 	for _, o := range all {
-		if state, _ := o.Pending(); slices.Contains(names, o.Cluster.Name) && o.Stuck() {
+		if !slices.Contains(names, o.Cluster.Name) {
+			continue
+		}
+		if state, _ := o.Pending(); o.Stuck() {
 			text += "; " + o.Name + ": " + state
+		} else if causes := o.Causes(); causes != "" {
+			text += "; " + o.Name + ": " + causes
 		}
 	}
 	return text

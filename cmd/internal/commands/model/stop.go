@@ -109,6 +109,9 @@ func (r *run) handOver(challenger recorded) error {
 			err = errors.New(state)
 			break
 		}
+		if len(o.Withdrawn()) > 0 { // their predictions cannot be moved
+			err = errors.New(o.Causes())
+		}
 		for _, server := range o.Active() {
 			c := r.network.Client(server.Addr(), handOverLimit)
 			_, failed := c.CallArgs(r.ctx, issuer.MethodHandOver, challenger.cluster, wanted.Rival(challenger.cluster))

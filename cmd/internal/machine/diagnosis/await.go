@@ -90,7 +90,7 @@ func (w Waiter) Load(ctx context.Context, name string, m wanted.Model) (servers 
 				}
 			}
 			state, _ := all[0].Pending()
-			return cmp.Or(obstacle, state), nil
+			return all[0].explain(cmp.Or(obstacle, state)), nil
 		case now.Loaded == nil || now.Loaded.File != m.Source.File:
 			return "", errors.New("another command has replaced the model meanwhile")
 		case now.Loaded.Error != "":
@@ -150,15 +150,19 @@ func (w Waiter) Model(ctx context.Context, name, id string, check func(Observati
 			return "", fmt.Errorf("the server %s does not start, and is tried again every minute: %s\n%s", f.ID, f.Error, f.Output)
 		}
 		if state, _ := o.Pending(); o.Model.Deleted {
-			return state, nil
+			return o.explain(state), nil
 		} else if state != "" {
-			return fmt.Sprintf("%s (%d of %d active)", cmp.Or(blocked, state), len(o.actives), o.Model.Servers), nil
+			state = fmt.Sprintf("%s (%d of %d active)", cmp.Or(blocked, state), len(o.actives), o.Model.Servers)
+			return o.explain(state), nil
 		}
 		if err := w.answers(ctx, o); err != nil {
-			return err.Error(), nil
+			return o.explain(err.Error()), nil
 		}
 		if ask(ctx, w.Network, all[:1], nil); o.State() != Ready {
 			fmt.Fprintln(w.Warnings, "warning: "+activity.Visible(o.State(), 1000))
+		}
+		for _, fault := range o.faults() {
+			fmt.Fprintln(w.Warnings, "warning: "+activity.Visible(fault.What, 1000))
 		}
 		return "", nil
 	})

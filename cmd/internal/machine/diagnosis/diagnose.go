@@ -63,7 +63,11 @@ func diagnose(clusters []Observation) (findings []finding) {
 		add("", what, do)
 		what, do = o.diagnoseConfig()
 		add("", what, do)
-		for _, id := range o.manifest.Away(o.registered) {
+		for _, addr := range o.excused() {
+			what, do := o.diagnoseExcused(addr)
+			add(addr, what, do)
+		}
+		for _, id := range o.away() {
 			what, do := o.diagnoseAway(id)
 			add(o.manifest.Roster[id].Address, what, do)
 		}
@@ -145,6 +149,10 @@ func transition(addr string, a answer) (what, do string) {
 // diagnoseAway returns the problem of a member without a session, and its solution.
 func (o Observation) diagnoseAway(id string) (what, do string) {
 	addr := o.manifest.Roster[id].Address
+	if cause := o.Withdrawn()[addr]; cause != "" {
+		return withdrawal(addr, cause), awaitReturn
+	}
+
 	switch a := o.answers[addr]; {
 	case a.status["server_id"] != id:
 		return fmt.Sprintf("the server %s, last at %s, is away; its disk may have updates that no other server has", id, addr),

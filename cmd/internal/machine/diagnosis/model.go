@@ -27,7 +27,7 @@ const Ready = "ready"
 // State returns Ready, or a few words on what the model waits for or why it refuses calls.
 func (o Observation) State() string {
 	if state, _ := o.Pending(); state != "" {
-		return state
+		return o.explain(state)
 	}
 	for _, s := range o.registered {
 		addr := s.Identity.Addr()
@@ -35,7 +35,12 @@ func (o Observation) State() string {
 			return what
 		}
 	}
-	if away := o.manifest.Away(o.registered); len(away) > 0 {
+	for _, addr := range o.excused() {
+		if what, _ := o.diagnoseExcused(addr); what != "" {
+			return what
+		}
+	}
+	if away := o.away(); len(away) > 0 {
 		return "waiting for the server at " + o.manifest.Roster[away[0]].Address
 	}
 	return Ready
@@ -51,7 +56,9 @@ func (o Observation) Pending() (state, do string) {
 		_, leaves := o.leaving[machine.Name]
 		placed, leaving = placed+m.Machines[machine.Name], leaving || leaves && m.Machines[machine.Name] > 0
 	}
-	registered, active := len(o.registered), len(o.actives)
+	excused := len(o.excused())
+	registered := len(o.registered) + excused
+	active := len(o.actives) + excused
 	blocked, unblock := o.blocked()
 	switch f := o.Failure(); {
 	case m.ID == "":
@@ -78,7 +85,7 @@ func (o Observation) Pending() (state, do string) {
 		return "moving servers", wait
 	case placed != m.Servers || registered != placed || active != placed:
 		return "retiring servers", wait
-	case len(absent) == 0 && len(o.manifest.Away(o.registered)) > 0:
+	case len(absent) == 0 && len(o.away()) > 0:
 		return "retiring servers", wait // one has not finished leaving
 	}
 	return "", ""

@@ -13,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/visor"
@@ -40,6 +41,7 @@ type Observation struct {
 	unreadable error // why the manifest is unknown, or nil
 	registered manifest.Servers
 	actives    []coord.Identity
+	reports    health.Reports
 	outdated   []string          // addresses of servers and proxies that do not support manifests
 	answers    map[string]answer // of servers and of members that are away, by address
 }
@@ -77,11 +79,17 @@ func Observe(ctx context.Context, c coord.Coordinator, network Network, name str
 	if err != nil {
 		return nil, err
 	}
+	reports, err := health.Read(listing, c)
+	if err != nil {
+		return nil, err
+	}
+
 	all := make([]Observation, len(clusters))
 	for i, cluster := range clusters {
 		if all[i], err = readRecords(ctx, manifest.Store{Coordinator: c, Type: cluster.Type, Name: cluster.Name}); err != nil {
 			return nil, err
 		}
+		all[i].reports = reports.Of(cluster.Type, cluster.Name)
 		if all[i].Name = record.Name(cluster.Type, cluster.Name); record.Has(cluster.Type, cluster.Name) {
 			all[i].Model, all[i].machines, all[i].leaving = record.Models[cluster.Name], machines, record.Leaving
 		}

@@ -17,9 +17,9 @@ import (
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
-// Risks returns what the loss of one machine would cost. It calls no servers or agents.
-// A cluster of a single machine has none, because it cannot be expected to survive that.
-func Risks(ctx context.Context, c coord.Coordinator, survey *member.Survey) ([]activity.Risk, error) {
+// Risks returns the faults that are published or that probes have found, and then what the loss of one machine
+// would cost, unless the cluster has only one. It calls no servers or agents.
+func Risks(ctx context.Context, c coord.Coordinator, survey *member.Survey, probes Probes) ([]activity.Risk, error) {
 	clusters, err := Observe(ctx, c, nil, "")
 	if err != nil {
 		return nil, err
@@ -32,7 +32,17 @@ func Risks(ctx context.Context, c coord.Coordinator, survey *member.Survey) ([]a
 		return nil, err
 	}
 
-	return assess(clusters, votersOf(survey), len(connected)), nil
+	faults, err := filesFaults(ctx, c)
+	if err != nil {
+		return nil, err
+	}
+	for _, o := range clusters {
+		o.reports = merge(o.reports, probes.reports.Of(o.Cluster.Type, o.Cluster.Name))
+		faults = append(faults, o.faults()...)
+	}
+
+	losses := assess(clusters, votersOf(survey), len(connected))
+	return activity.Distinct(activity.Faults(probes.readings), faults, losses), nil
 }
 
 // voter is a voting member of the coordination service.
@@ -115,6 +125,8 @@ func coordinationRisk(voters []voter) (risk activity.Risk, found bool) {
 
 const restoreMachines = "start the machines that are away, or replace them"
 
+const restoreWithdrawn = "remove the cause for which a server has withdrawn"
+
 // risk reports whether a model would lose data with one machine.
 func (o Observation) risk() (risk activity.Risk, found bool) {
 	servers := o.activeByMachine()
@@ -183,6 +195,8 @@ func (o Observation) keepsRowsWithout(lost manifest.Servers) bool {
 // resolveSingleCopy returns the remedy for a model that runs on one machine.
 func (o Observation) resolveSingleCopy() string {
 	switch {
+	case len(o.excused()) > 0:
+		return restoreWithdrawn
 	case o.Model.ID == "":
 		return "start one of its servers on another machine"
 	case len(o.machines) < 2, len(o.absent()) > 0:
@@ -199,8 +213,10 @@ func (o Observation) resolveRows() string {
 	switch {
 	case o.manifest.Ring.Copies == 0:
 		return "run at most one of its servers on each machine"
-	case len(o.manifest.Away(o.registered)) > 0:
+	case len(o.away()) > 0:
 		return restoreMachines
+	case len(o.excused()) > 0:
+		return restoreWithdrawn
 	case !o.manifest.Ring.Located():
 		return "upgrade all machines and proxies; the rows then move by themselves"
 	default:

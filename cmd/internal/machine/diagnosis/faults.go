@@ -1,0 +1,147 @@
+package diagnosis
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
+)
+
+// This file interprets the reports of servers that run, but cannot do all of their work.
+
+// maxCauses is the number of causes that one line names.
+const maxCauses = 3
+
+const (
+	repairNetwork = "check the network and the firewalls between these machines. " +
+		"If a server has too many open files, raise its limit (ulimit -n, or LimitNOFILE for systemd)"
+	repairHungDisk = "repair the disk or the network volume of its state directory, or stop its machine"
+	awaitReturn    = "remove the cause, and the server returns by itself"
+)
+
+// Withdrawn returns the causes for which servers have withdrawn, by their addresses.
+func (o Observation) Withdrawn() map[string]string {
+	causes := map[string]string{}
+	for _, r := range o.reports {
+		if r.Withdrawn != "" {
+			causes[r.Server.Addr()] = r.Withdrawn
+		}
+	}
+	for id, m := range o.manifest.Roster { // a server's status may be ahead of its report
+		status := o.answers[m.Address].status
+		if status["server_id"] == id && status["withdrawn"] != "" {
+			causes[m.Address] = status["withdrawn"]
+		}
+	}
+
+	for _, s := range o.registered {
+		delete(causes, s.Identity.Addr())
+	}
+	return causes
+}
+
+// excused returns the sorted addresses of the withdrawn servers, provided that another one answers in their place.
+// They count as running then: they are worth a warning, but no command fails or waits because of them.
+func (o Observation) excused() []string {
+	if len(o.actives) == 0 {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(o.Withdrawn()))
+}
+
+// away returns the ids of the members that are neither registered nor excused.
+func (o Observation) away() []string {
+	excused := o.excused()
+	return slices.DeleteFunc(o.manifest.Away(o.registered), func(id string) bool {
+		return slices.Contains(excused, o.manifest.Roster[id].Address)
+	})
+}
+
+// diagnoseExcused returns the problem of a withdrawn server that this machine cannot call, and its solution, or nothing.
+// That is also a problem before the server withdraws, so withdrawing does not change the result of a check.
+func (o Observation) diagnoseExcused(addr string) (what, do string) {
+	if err := o.answers[addr].err; err != nil {
+		return fmt.Sprintf("%s is running, but does not answer: %v", addr, err), "see its log, and check the network between this machine and it"
+	}
+	return "", ""
+}
+
+func withdrawal(addr, cause string) string { return addr + " has withdrawn: " + cause }
+
+// faults returns a warning for each withdrawn server, each hung disk, and each server that cannot reach its peers.
+func (o Observation) faults() (faults []activity.Risk) {
+	model := o.model()
+	add := func(what, remedy string) {
+		faults = append(faults, activity.Risk{
+			Cluster: activity.Cluster{Type: model.Type, Name: model.Name},
+			Cost:    activity.CostFault, What: model.String() + ": " + what, Remedy: remedy,
+		})
+	}
+
+	for _, r := range o.confirmed() {
+		remedy := repairNetwork
+		if r.Disk == health.Hung {
+			remedy = repairHungDisk
+		}
+		if causes := r.Causes(); len(causes) > 0 {
+			add(summarize(causes), remedy)
+		}
+	}
+
+	withdrawn := o.Withdrawn()
+	for _, addr := range slices.Sorted(maps.Keys(withdrawn)) {
+		add(withdrawal(addr, withdrawn[addr]), awaitReturn)
+	}
+	return faults
+}
+
+// confirmed returns the reports without the peers that have no report themselves. All running servers report while
+// one does, so such a peer has been killed or is restarting, and the network is not to blame.
+func (o Observation) confirmed() (reports health.Reports) {
+	running := map[string]bool{}
+	for _, r := range o.reports {
+		running[r.Server.Addr()] = true
+	}
+
+	for _, r := range o.reports {
+		r.Unreachable = maps.Clone(r.Unreachable)
+		maps.DeleteFunc(r.Unreachable, func(peer, _ string) bool { return !running[peer] })
+		reports = append(reports, r)
+	}
+	return reports
+}
+
+// Causes returns one line with the faults that the model's servers report, or "".
+func (o Observation) Causes() string {
+	var causes []string
+	for _, r := range o.confirmed() {
+		causes = append(causes, r.Causes()...)
+	}
+	if len(causes) > 0 {
+		return summarize(causes)
+	}
+
+	withdrawn := o.Withdrawn()
+	for _, addr := range slices.Sorted(maps.Keys(withdrawn)) {
+		causes = append(causes, withdrawal(addr, withdrawn[addr]))
+	}
+	return summarize(causes)
+}
+
+// explain adds the Causes to what a model waits for.
+func (o Observation) explain(state string) string {
+	if causes := o.Causes(); causes != "" {
+		return state + ": " + causes
+	}
+	return state
+}
+
+func summarize(causes []string) string {
+	if len(causes) <= maxCauses {
+		return strings.Join(causes, "; ")
+	}
+	return fmt.Sprintf("%s; and %d more", strings.Join(causes[:maxCauses], "; "), len(causes)-maxCauses)
+}
