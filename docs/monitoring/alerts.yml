@@ -26,7 +26,7 @@ groups:
             ends after ten minutes.
 
       - alert: JubatusNotReady
-        expr: jubatus_ready == 0
+        expr: jubatus_ready == 0 unless jubatus_withdrawn == 1
         for: 5m
         labels: {severity: critical}
         annotations:
@@ -56,6 +56,56 @@ groups:
           action: >-
             The model grows. Limit it with an unlearner, or use a machine with more memory, before the system kills
             the server.
+
+  - name: machines
+    rules:
+      - alert: JubatusWithdrawn
+        expr: jubatus_withdrawn == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot do its work, and has withdrawn from its model"
+          action: >-
+            Remove the cause that jubatus cluster check names, and the server returns by itself. Meanwhile, the other
+            servers answer.
+
+      - alert: JubatusPeersUnreachable
+        expr: jubatus_unreachable_peers > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ $value }} other servers of its model"
+          action: >-
+            jubatus cluster check names their addresses and the errors. Check the network and the firewalls between
+            these machines.
+
+      - alert: JubatusDiskHung
+        expr: jubatus_disk_hung == 1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Writes to the disk of {{ $labels.instance }} hang"
+          action: >-
+            Repair the disk or the network volume of the server's state directory, or stop its machine.
+
+      - alert: JubatusOpenFiles
+        expr: process_open_fds{job="jubatus"} / process_max_fds >= 0.9
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} has reached {{ $value | humanizePercentage }} of its limit of open files"
+          action: >-
+            Look for clients that leave connections open, or raise the limit (ulimit -n, or LimitNOFILE for systemd) and
+            restart the process.
+
+      - alert: JubatusClock
+        expr: abs(jubatus_clock_timestamp_seconds - timestamp(jubatus_clock_timestamp_seconds)) > 2
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from that of Prometheus by {{ $value | humanizeDuration }}"
+          action: >-
+            Synchronize the clocks, as with NTP. Until then, an older update of a row can undo a newer one.
 
   - name: calls
     rules:

@@ -258,3 +258,44 @@ tests:
       - {series: 'jubatus_single_point_of_failure{instance="a", model="graph/roads", cost="rows"}', values: _x20 1x10}
     promql_expr_test:
       - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusSinglePointOfFailure"}', value: 1}]}
+
+  - name: a server has withdrawn
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_withdrawn', values: 0x10 1x20}
+      - {series: 'jubatus_ready', values: 1x10 0x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusWithdrawn"}', value: 1}]}
+
+  - name: one server stays cut off, and the peer of another restarts
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_unreachable_peers{instance="a"}', values: 0x10 2x20}
+      - {series: 'jubatus_unreachable_peers{instance="b"}', values: 0x24 1 0x5}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusPeersUnreachable"}', value: 1}]}
+
+  - name: a disk hangs
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_disk_hung', values: 0x10 1x20}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusDiskHung"}', value: 1}]}
+
+  - name: one of two processes lacks files
+    interval: 1m
+    input_series:
+      - {series: 'process_open_fds{job="jubatus", instance="a"}', values: 1000x30}
+      - {series: 'process_open_fds{job="jubatus", instance="b"}', values: 800x30}
+      - {series: 'process_max_fds{job="jubatus", instance="a"}', values: 1024x30}
+      - {series: 'process_max_fds{job="jubatus", instance="b"}', values: 1024x30}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusOpenFiles"}', value: 1}]}
+
+  - name: one of two clocks is ten minutes ahead
+    interval: 1m
+    input_series:
+      - {series: 'jubatus_clock_timestamp_seconds{instance="a"}', values: 1+60x30}
+      - {series: 'jubatus_clock_timestamp_seconds{instance="b"}', values: 600+60x30}
+    promql_expr_test:
+      - {expr: *fires, eval_time: 25m, exp_samples: [{labels: '{alertname="JubatusClock"}', value: 1}]}

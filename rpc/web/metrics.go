@@ -25,6 +25,8 @@ var (
 		"1 if calls can be sent to the process, 0 if its model is not up to date or it is not connected to its cluster.")
 	memoryLimit = metrics.Gauge("jubatus_memory_limit_bytes",
 		"Memory of the machine, or of the process's container or service if that is less.")
+	clock = metrics.Gauge("jubatus_clock_timestamp_seconds",
+		"The time by the clock of the process.")
 
 	callsEnded = metrics.Counter("jubatus_rpc_calls_total",
 		"Calls that have ended, by method and result: ok, bad_argument, failed or unknown_method.", "method", "code")
@@ -76,6 +78,7 @@ func (s *site) metrics() http.Handler {
 func (s *site) collect(set metrics.Set) {
 	set(buildInfo, 1, s.Program, s.Version, runtime.Version())
 	set(readyNow, metrics.Flag(s.ready() == nil))
+	set(clock, float64(time.Now().UnixMilli())/1000)
 	if limit := procinfo.MemoryLimit(); limit > 0 {
 		set(memoryLimit, float64(limit))
 	}
