@@ -26,6 +26,25 @@ const barrierLimit = 2 * time.Second
 // errSilent is in the error of a barrier for which a member could not be reached.
 var errSilent = errors.New("it does not answer")
 
+func unanswered(err error) bool { return err != nil && !errors.As(err, new(*rpc.RemoteError)) }
+
+// reachAll returns an error if another running member cannot be reached.
+func (h *Handover) reachAll(ctx context.Context) error {
+	registered, _ := h.registered(ctx) // which returns all members after an error
+	ctx, cancel := context.WithTimeout(ctx, barrierLimit)
+	defer cancel()
+
+	for _, s := range registered {
+		if s.Identity == h.Member.Identity || !h.Member.Placement().Has(s.ID) {
+			continue
+		}
+		if err := h.askWitness(ctx, s); unanswered(err) {
+			return fmt.Errorf("%s: %w: %w", s.Identity.Addr(), errSilent, err)
+		}
+	}
+	return nil
+}
+
 // answer is that of a member which has passed a barrier.
 type answer struct {
 	manifest.Server
@@ -45,7 +64,7 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 				result, errs[i] = h.Barrier(ctx, passOf(ctx).Stamp, reserve)
 			} else {
 				result, errs[i] = h.Call(ctx, s.Identity.Addr(), BarrierMethod, mpack.AppendBool(nil, reserve))
-				if errs[i] != nil && !errors.As(errs[i], new(*rpc.RemoteError)) {
+				if unanswered(errs[i]) {
 					errs[i] = fmt.Errorf("%w: %w", errSilent, errs[i])
 				}
 			}

@@ -179,6 +179,13 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 		caughtUp()
 		return 0, nil
 	}
+	if missed != d.madeUp && d.announced != absences {
+		// After the announcement, proxies would send updates into the same fault again.
+		if err := d.reachAll(ctx); err != nil {
+			d.Ready() // for the calls that do not need these data
+			return 0, err
+		}
+	}
 	returning := d.caughtUp.Load() != absences
 	unannounced := d.announce(ctx, absences)
 	if errors.Is(unannounced, errMoved) {
