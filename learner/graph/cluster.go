@@ -21,8 +21,8 @@ const askTimeout = 2 * time.Second
 // A new node gets an id that is never used again. It is then created on the
 // first of its servers and after that on the others. If the first one fails, so
 // does the call, and the node is removed from there if possible. If another one
-// fails, the node has one replica fewer. An edge is created on the server that
-// was called and then on the other servers of its source.
+// fails, a stand-in gets its replica if possible. An edge is created on the server
+// that was called and then on the other servers of its source.
 //
 // If a server lacks a node or an edge, after such a failure or because the ring
 // has changed, it calls the others when a client requests it. It forwards their
@@ -154,6 +154,9 @@ func (g *Graph) handleCreateNode(c *engine.Call) error {
 		}
 		if i > 0 {
 			g.logMissing(i, o, err)
+			if err := g.copyToStandIn(c, []byte(name), id, owners, err); err != nil {
+				return err
+			}
 			continue
 		}
 		// It may have been created before the answer was lost.
@@ -247,6 +250,9 @@ func (g *Graph) handleCreateEdge(c *engine.Call) error {
 		}
 		if _, err := g.peers.Call(c.Context, o, "create_edge_here", id, value); err != nil {
 			g.logMissing(i, o, err)
+			if err := g.copyToStandIn(c, v.source, e.source, owners, err); err != nil {
+				return err
+			}
 		}
 	}
 	c.Out = mpack.AppendUint(c.Out, e.id)
