@@ -247,14 +247,14 @@ func (r *recorder) Pause(ctx context.Context) (resume func()) {
 
 // cut begins a segment of the journal for a checkpoint. last is the number of the one before. The gate is shut.
 func (r *recorder) cut(last uint64) (x checkpointed, err error) {
-	defer r.Writes.End(r.Writes.Begin())
-
 	start := time.Now()
 	if r.journal.Stats().Next == last {
 		r.record(engine.Change{}) // so that the new checkpoint gets another number
 	}
 	r.Model.RLock()
+	write := r.Writes.Begin()
 	x.next, err = r.journal.Cut()
+	r.Writes.End(write)
 	x.name, x.detours = r.Shared.Name, r.noteCut()
 	r.Model.RUnlock()
 	x.written, x.paused = r.journal.Stats().Bytes, time.Since(start)
