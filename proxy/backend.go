@@ -168,13 +168,14 @@ func (s *backends) loaded(dst []*backend) []*backend {
 }
 
 // failedHosts returns the number of hosts, besides the proxy's own, that have a server which is not healthy.
+// Their probes continue, even if clients avoid the proxy for that reason.
 func (s *backends) failedHosts(own string) int {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
 
 	hosts := map[string]bool{}
 	for id, b := range s.byID {
-		if id.Host != own && condition(b.condition.Load()) != healthy {
+		if id.Host != own && !b.withdrawn.Load() && b.state() != healthy {
 			hosts[id.Host] = true
 		}
 	}
