@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
 )
@@ -19,6 +20,8 @@ type oracle struct {
 	lost    bool // whether a disk was ever lost
 	faults  int  // since the last comparison; a server that is leaving counts until it has left
 	engine  *engine
+
+	withdrawals []*interval
 }
 
 // interval is the time of a call or a fault. It has not ended while end is zero.
@@ -154,6 +157,26 @@ func (o *oracle) endCut(s *server) {
 	}
 }
 
+// followWithdrawals reads a line of a server's log.
+func (o *oracle) followWithdrawals(addr, line string) {
+	switch {
+	case strings.Contains(line, withdraws):
+		o.locked(func() { o.withdrawals = append(o.withdrawals, &interval{begin: time.Now(), addr: addr}) })
+	case strings.Contains(line, returns):
+		o.endWithdrawal(addr)
+	}
+}
+
+func (o *oracle) endWithdrawal(addr string) {
+	o.locked(func() {
+		for _, w := range o.withdrawals {
+			if w.addr == addr && w.end.IsZero() {
+				w.end = time.Now().Add(noticing)
+			}
+		}
+	})
+}
+
 // retire records that a server has left with all that it has acknowledged since it started.
 func (o *oracle) retire(addr string, started time.Time) {
 	o.fault(-1)
@@ -192,9 +215,10 @@ func (o *oracle) setAside() {
 	})
 }
 
-// cutOff reports whether a call may have reached a server without a session.
+// cutOff reports whether a call may have reached a server without a session. Proxies must avoid one that has withdrawn.
 func (o *oracle) cutOff(call *interval) bool {
-	return slices.ContainsFunc(o.cuts, func(c *interval) bool {
+	direct := func(w *interval) bool { return call.addr == w.addr && !w.before(call) && !call.before(w) }
+	return slices.ContainsFunc(o.withdrawals, direct) || slices.ContainsFunc(o.cuts, func(c *interval) bool {
 		return (call.addr == c.addr || call.addr == proxyAddr) && !c.before(call) && !call.before(c)
 	})
 }

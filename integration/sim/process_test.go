@@ -22,6 +22,7 @@ func delay() { time.Sleep(rand.N(latency)) }
 type process struct {
 	network *network
 	session *coordtest.FakeClient // nil for clients
+	host    string                // empty if no filter applies to it
 
 	// Guarded by the network's lock.
 	isolated bool // its messages are delayed until that ends
@@ -35,6 +36,7 @@ type network struct {
 
 	changed *sync.Cond
 	owners  map[string]*process // by the address of a listener or of a connection's end
+	filters map[route]filter
 }
 
 func (n *network) change(f func()) {
@@ -57,7 +59,7 @@ func (p *process) disconnect() {
 }
 
 // adopt makes a connection one of this process.
-func (p *process) adopt(c net.Conn) net.Conn {
+func (p *process) adopt(c net.Conn) *link {
 	p.network.change(func() {
 		p.network.owners[c.LocalAddr().String()] = p
 		if p.conns = append(p.conns, c); p.dead {
@@ -68,9 +70,8 @@ func (p *process) adopt(c net.Conn) net.Conn {
 }
 
 func (p *process) dial(ctx context.Context, addr string) (net.Conn, error) {
-	var dead bool
-	if p.network.change(func() { dead = p.dead }); dead {
-		return nil, syscall.ENETUNREACH
+	if err := p.awaitRoute(ctx, addr); err != nil {
+		return nil, err
 	}
 	c, err := p.network.dial(ctx, addr)
 	if err != nil {
@@ -89,14 +90,17 @@ func (l listener) Accept() (net.Conn, error) {
 	if err != nil {
 		return nil, err
 	}
-	return l.owner.adopt(c), nil
+	adopted := l.owner.adopt(c)
+	adopted.accepted = true
+	return adopted, nil
 }
 
-// link is a connection that delivers late, and not at all while one of its ends is isolated.
+// link is a connection that delivers late, and not at all while one of its ends is isolated or a filter applies.
 type link struct {
 	net.Conn
-	owner  *process
-	closed bool // guarded by the network's lock
+	owner    *process
+	accepted bool // the peer has opened it
+	closed   bool // guarded by the network's lock
 }
 
 func (l *link) Read(b []byte) (int, error) {
@@ -110,7 +114,14 @@ func (l *link) Read(b []byte) (int, error) {
 	defer n.changed.L.Unlock()
 	peer := n.owners[l.RemoteAddr().String()]
 	for !l.closed && !l.owner.dead {
-		if peer == l.owner || !l.owner.isolated && (peer == nil || !peer.isolated) {
+		f := l.filter(peer)
+		if f == rejecting {
+			return 0, syscall.ECONNRESET
+		}
+
+		dropped := f == dropping || f == droppingLarge && size > smallMessage
+		isolated := l.owner.isolated || peer != nil && peer.isolated
+		if peer == l.owner || !dropped && !isolated {
 			return size, err
 		}
 		n.changed.Wait()

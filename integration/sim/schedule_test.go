@@ -27,7 +27,7 @@ type schedule struct {
 	outage bool // of the coordination service
 	spare  bool // whether two disks had all updates at the last comparison, and none was lost since
 	lost   bool // whether a disk was lost since the last comparison
-	filled bool // whether one was full since then, so that servers may agree only in memory
+	filled bool // whether one was full or hung since then, so that servers may agree only in memory
 	loads  int
 
 	backup  *saved // the last complete one, or nil; guarded by the oracle's mutex
@@ -45,7 +45,7 @@ func steps() []step {
 		{14, (*schedule).startServer}, {8, (*schedule).killServer}, {2, (*schedule).killAll},
 		{8, (*schedule).leave}, {3, (*schedule).pause}, {4, (*schedule).returnStale},
 		{3, (*schedule).freeze}, {3, (*schedule).partition}, {3, (*schedule).loseSession}, {4, (*schedule).heal},
-		{1, (*schedule).stopService}, {2, (*schedule).fillDisk},
+		{1, (*schedule).stopService}, {2, (*schedule).fillDisk}, {2, (*schedule).degrade}, {3, (*schedule).degradeAmongAll},
 		{2, (*schedule).loseDisk}, {2, (*schedule).copyDisk}, {4, (*schedule).wipeRetired}, {2, (*schedule).serveOtherCluster},
 		{3, (*schedule).clear}, {3, (*schedule).load}, {1, (*schedule).reconfigure},
 		{3, (*schedule).backUp}, {5, (*schedule).loadBackup}, {3, (*schedule).restoreService}, {1, (*schedule).restoreStoppedCluster},
@@ -302,6 +302,7 @@ func (s *schedule) heal() {
 	s.note("heal")
 	s.outage = false
 	s.service.Start()
+	s.network.clearFilters()
 	for _, m := range s.machines {
 		if s.freeDisk(m); m.server != nil {
 			s.oracle.endCut(m.server)

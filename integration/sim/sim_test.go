@@ -166,6 +166,9 @@ func (s *schedule) ask() (counts map[string]int64, servers int, err error) {
 			s.startOn(m)
 		}
 	}
+	if addrs := s.withdrawn(); len(addrs) > 0 {
+		return nil, 0, fmt.Errorf("the servers %v have not returned", addrs)
+	}
 	if m := s.pick(up); m != nil && s.engine.unmixed {
 		s.call(m.addr(), "do_mix") //nolint:errcheck // the servers then differ
 	}

@@ -7,7 +7,6 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -62,7 +61,7 @@ type machine struct {
 	folder   string
 	snapshot string  // an earlier copy of folder, or empty
 	server   *server // nil while none runs
-	free     func()  // ends a full disk; nil if there is none
+	free     func()  // ends a full or hung disk; nil if there is none
 }
 
 func (m *machine) addr() string { return fmt.Sprint("127.0.0.1:", m.port) }
@@ -94,7 +93,10 @@ func newWorld(t *testing.T, seed uint64, e engine) *world {
 	w := &world{
 		t: t, random: rand.New(rand.NewPCG(seed, 1)), engine: e,
 		root: tempDir(t), began: time.Now(), service: coordtest.NewFake(),
-		network: &network{dial: nettest.Dialer(t), changed: sync.NewCond(new(sync.Mutex)), owners: map[string]*process{}},
+		network: &network{
+			dial: nettest.Dialer(t), changed: sync.NewCond(new(sync.Mutex)),
+			owners: map[string]*process{}, filters: map[route]filter{},
+		},
 	}
 	w.oracle.engine = &w.engine
 	w.client, w.admin = &process{network: w.network}, w.service.Open()
@@ -161,9 +163,12 @@ func (w *world) copyFolder(from string) string {
 
 func (w *world) startProxy() { w.killProxy = w.proxyAt(proxyPort) }
 
-func (w *world) proxyAt(port int) (kill func()) {
-	p := &process{network: w.network, session: w.service.Open()}
-	log := w.logger("proxy", &w.log)
+func (w *world) proxyAt(port int) (kill func()) { return w.proxyOn("", port) }
+
+// proxyOn starts a proxy that has the faults of a host's network.
+func (w *world) proxyOn(host string, port int) (kill func()) {
+	p := &process{network: w.network, session: w.service.Open(), host: host}
+	log := w.logger("proxy "+host, &w.log)
 	view := coord.NewView(p.session, log)
 	s, _ := service.Lookup(w.engine.typ)
 	x := proxy.New(proxy.Options{Service: s, View: view, Coordinator: p.session, Addr: "127.0.0.1", Port: port, Threads: 1, Dial: p.dial, Log: log})
@@ -180,7 +185,8 @@ func (w *world) proxyAt(port int) (kill func()) {
 
 // start starts a server of the cluster in a coordination service.
 func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Options)) *server {
-	s := &server{process: &process{network: w.network, session: in.Open()}, ended: make(chan struct{})}
+	s := &server{process: &process{network: w.network, session: in.Open(), host: m.host}, ended: make(chan struct{})}
+	s.log.observe = func(line string) { w.oracle.followWithdrawals(m.addr(), line) }
 	l := nettest.Listen(w.t, m.port)
 	s.unlisten = func() { l.Close() }
 	w.network.change(func() { w.network.owners[m.addr()] = s.process })
@@ -201,6 +207,7 @@ func (w *world) start(m *machine, in *coordtest.Fake, change ...func(*learner.Op
 	ctx, stop := context.WithCancelCause(context.Background())
 	m.server, s.stop = s, stop
 	started := time.Now()
+	w.oracle.endWithdrawal(m.addr())
 	w.background.Go(func() {
 		defer close(s.ended)
 		defer s.unlisten()
@@ -283,12 +290,17 @@ type history struct {
 	mu    sync.Mutex
 	lines []string
 	muted bool
+
+	observe func(line string) // may be nil
 }
 
 func (h *history) add(line string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	h.lines = append(h.lines, line)
+	if h.observe != nil {
+		h.observe(line)
+	}
 }
 
 func (h *history) mute() {
@@ -297,10 +309,18 @@ func (h *history) mute() {
 	h.muted = true
 }
 
-func (h *history) has(text string) bool {
+func (h *history) has(text string) bool { return h.count(text) > 0 }
+
+// count returns the number of lines with a text.
+func (h *history) count(text string) (n int) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	return slices.ContainsFunc(h.lines, func(line string) bool { return strings.Contains(line, text) })
+	for _, line := range h.lines {
+		if strings.Contains(line, text) {
+			n++
+		}
+	}
+	return n
 }
 
 func (h *history) String() string {

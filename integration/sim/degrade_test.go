@@ -1,0 +1,109 @@
+package sim
+
+import (
+	"slices"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
+)
+
+// These faults leave a host's sessions intact.
+
+// degradation is such a fault of a host. Some of them only concern its link to one other host.
+type degradation struct {
+	name  string
+	apply func(s *schedule, host, other string)
+}
+
+var degradations = []degradation{
+	{"a hung disk", func(s *schedule, host, _ string) { s.hangDisks(host) }},
+	{"ports that drop", func(s *schedule, host, _ string) { s.closePorts(host, dropping) }},
+	{"ports that reject", func(s *schedule, host, _ string) { s.closePorts(host, rejecting) }},
+	{"a wrong MTU", func(s *schedule, host, _ string) { s.closePorts(host, droppingLarge) }},
+	{"no inbound connections", func(s *schedule, host, _ string) {
+		for _, other := range s.otherHosts(host) {
+			s.network.setFilter(route{other, host}, dropping)
+		}
+	}},
+	{"a broken link", func(s *schedule, host, other string) { s.cutLink(host, other, dropping) }},
+	{"a one-way link", func(s *schedule, host, other string) { s.network.setFilter(route{other, host}, dropping) }},
+}
+
+func (s *schedule) otherHosts(host string) (others []string) {
+	for _, m := range s.machines {
+		if m.host != host && !slices.Contains(others, m.host) {
+			others = append(others, m.host)
+		}
+	}
+	return others
+}
+
+func (s *schedule) cutLink(a, b string, f filter) {
+	s.network.setFilter(route{a, b}, f)
+	s.network.setFilter(route{b, a}, f)
+}
+
+func (s *schedule) closePorts(host string, f filter) {
+	for _, other := range s.otherHosts(host) {
+		s.cutLink(host, other, f)
+	}
+}
+
+func (s *schedule) hangDisks(host string) {
+	for _, m := range s.machines {
+		if m.host == host && up(m) && m.free == nil {
+			m.free = disktest.Hang(m.folder)
+			s.filled = true
+		}
+	}
+}
+
+// degrade is the step that gives a random host a random degradation.
+func (s *schedule) degrade() {
+	m := s.pick(up)
+	if m == nil {
+		return
+	}
+
+	other := "elsewhere"
+	if others := s.otherHosts(m.host); len(others) > 0 {
+		other = others[s.random.IntN(len(others))]
+	}
+	s.inflict(degradations[s.random.IntN(len(degradations))], m.host, other)
+}
+
+// degradeAmongAll is degrade while all servers run, and lasts until one may withdraw. Single steps rarely lead there.
+func (s *schedule) degradeAmongAll() {
+	for range s.machines {
+		s.startServer()
+	}
+	time.Sleep(2 * time.Second)
+
+	s.degrade()
+	for range 3 {
+		s.update()
+		time.Sleep(2 * time.Second)
+	}
+}
+
+func (s *schedule) inflict(d degradation, host, other string) {
+	s.note("host %s has %s (other host: %s)", host, d.name, other)
+	s.oracle.fault(1)
+	d.apply(s, host, other)
+}
+
+// The beginnings of the lines that a server logs when it withdraws and returns.
+const (
+	withdraws = "this server withdraws"
+	returns   = "this server returns"
+)
+
+// withdrawn returns the addresses of the servers that have withdrawn and not returned.
+func (s *schedule) withdrawn() (addrs []string) {
+	for _, m := range s.machines {
+		if up(m) && m.server.log.count(withdraws) > m.server.log.count(returns) {
+			addrs = append(addrs, m.addr())
+		}
+	}
+	return addrs
+}

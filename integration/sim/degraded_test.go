@@ -1,0 +1,290 @@
+package sim
+
+import (
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+)
+
+// In these scenarios, each host has a gateway that shares its faults. No machine is cut off from the coordination
+// service, and only one has a fault, so the oracle grants no exception.
+
+// site is a schedule whose hosts have gateways.
+type site struct {
+	*schedule
+	gateways map[string]string // their addresses, by host
+}
+
+// withGateways runs f with a server on the host of each letter.
+func withGateways(t *testing.T, seed uint64, typ, hosts string, f func(s site)) {
+	t.Parallel()
+	nettest.Simulate(t, func(t *testing.T) {
+		s := site{&schedule{world: newWorld(t, seed, engineOf(typ))}, map[string]string{}}
+		defer s.close()
+		defer s.calls.Wait()
+		s.machines = nil
+		s.addServers(hosts)
+
+		for i, host := range s.otherHosts("") {
+			port := proxyPort - 1 - i
+			s.gateways[host] = fmt.Sprint("127.0.0.1:", port)
+			defer s.proxyOn(host, port)()
+		}
+		s.write(6)
+		f(s)
+	})
+}
+
+// traffic makes updates through all gateways. As soon as one has ended, it is read through another gateway.
+func (s site) traffic(duration time.Duration) {
+	gateways := slices.Sorted(maps.Values(s.gateways))
+	for end := time.Now().Add(duration); time.Now().Before(end); {
+		var u *update
+		if s.engine.deletion.reach == owned && s.random.IntN(3) == 0 {
+			u = s.oracle.beginDeletion(proxyAddr, s.random.Int())
+		}
+		if u == nil {
+			u = s.oracle.beginUpdate(proxyAddr, s.engine.updates[0])
+		}
+
+		order := s.random.Perm(len(gateways))
+		s.calls.Go(func() {
+			s.updateThrough(gateways[order[0]], u)
+			time.Sleep(time.Microsecond) // so that the read is later for the oracle
+			s.readThrough(gateways[order[1]], u.id)
+		})
+		time.Sleep(time.Duration(s.random.Int64N(int64(time.Second))))
+	}
+}
+
+func (s site) updateThrough(gateway string, u *update) (acknowledged bool) {
+	err := u.do(s.at(gateway), u.id)
+	s.note("%s at %s: %v", u.id, gateway, outcome(err))
+	s.oracle.end(u, err)
+	return err == nil
+}
+
+// readThrough reads some updates, and returns how many reads have failed. None may be wrong.
+func (s site) readThrough(gateway string, ids ...string) (failed int) {
+	at := &interval{begin: time.Now(), addr: proxyAddr}
+	counts, err := s.engine.read(s.at(gateway), ids)
+	at.end = time.Now()
+	if err != nil {
+		return len(ids)
+	}
+
+	expected := s.oracle.expected(at, false)
+	for _, id := range ids {
+		if n, want := counts[id], expected[id]; n == unanswered {
+			failed++
+		} else if n < want.least || n > want.most {
+			s.report(gateway, []string{fmt.Sprintf("%s counts %d times, want %d to %d", id, n, want.least, want.most)})
+		}
+	}
+	return failed
+}
+
+// wantService demands that all calls through the gateways of some hosts succeed promptly, and that MIX works.
+func (s site) wantService(hosts []string) {
+	var ids []string
+	for _, host := range hosts {
+		began := time.Now()
+		for range 3 {
+			u := s.oracle.beginUpdate(proxyAddr, s.engine.updates[0])
+			ids = append(ids, u.id)
+			if !s.updateThrough(s.gateways[host], u) {
+				s.t.Errorf("an update through the gateway of %s has failed", host)
+			}
+		}
+		if failed := s.readThrough(s.gateways[host], s.oracle.ids()...); failed > 0 {
+			s.t.Errorf("%d reads through the gateway of %s have failed", failed, host)
+		}
+		if took := time.Since(began); took > 3*time.Second {
+			s.t.Errorf("the calls through the gateway of %s have taken %v", host, took)
+		}
+	}
+	if s.engine.updates[0].reach != mixed {
+		return
+	}
+
+	time.Sleep(3 * time.Second)
+	for _, m := range s.machines {
+		if !slices.Contains(hosts, m.host) {
+			continue
+		}
+		counts, err := s.engine.read(s.at(m.addr()), ids)
+		if err != nil || slices.ContainsFunc(ids, func(id string) bool { return counts[id] != 1 }) {
+			s.t.Errorf("%d lacks some of the updates %v after three seconds: %v, %v", m.port, ids, counts, err)
+		}
+	}
+}
+
+// wantWithdrawn demands that exactly the servers of a host have withdrawn.
+func (s site) wantWithdrawn(host string) {
+	s.t.Helper()
+	var want []string
+	for _, m := range s.machines {
+		if m.host == host {
+			want = append(want, m.addr())
+		}
+	}
+	if got := s.withdrawn(); !slices.Equal(got, want) {
+		s.t.Errorf("the servers %v have withdrawn, want %v", got, want)
+	}
+}
+
+// meetFault makes sure that servers call each other and write to their disks. Idle ones notice no fault.
+func (s site) meetFault() {
+	for _, m := range s.machines {
+		s.calls.Go(func() { s.call(m.addr(), "do_mix") }) //nolint:errcheck // the fault may make it fail
+	}
+}
+
+func TestOneDegradedHost(t *testing.T) {
+	types := []string{"recommender", "classifier", "graph/starter", "graph", "anomaly"}
+	for seed := range seeds(uint64(len(types) * len(degradations))) {
+		typ := types[seed%uint64(len(types))]
+		fault := degradations[seed%uint64(len(degradations))]
+		hosts := []string{"abc", "cab", "bca", "abcc", "aabc", "abcd"}[rand.New(rand.NewPCG(seed, 3)).IntN(6)]
+
+		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
+			t.Logf("%s on the hosts %s, with %s", typ, hosts, fault.name)
+			withGateways(t, seed, typ, hosts, func(s site) {
+				s.traffic(time.Second)
+				s.inflict(fault, "c", "b")
+				s.meetFault()
+				s.traffic(10 * time.Second)
+
+				s.wantWithdrawn("c")
+				s.wantService(s.otherHosts("c"))
+
+				s.heal()
+				s.traffic(10 * time.Second)
+				s.wantWithdrawn("")
+				s.compare()
+			})
+		})
+	}
+}
+
+func TestNoServerWithdrawsInVain(t *testing.T) {
+	for name, test := range map[string]struct {
+		typ, hosts string
+		fault      func(s site)
+	}{
+		"all ports are closed": {"recommender", "abc", func(s site) {
+			s.closePorts("a", rejecting)
+			s.closePorts("b", rejecting)
+		}},
+		"two disks hang": {"classifier", "abc", func(s site) {
+			s.hangDisks("a")
+			s.hangDisks("b")
+		}},
+		"two machines miss each other": {"recommender", "ab", func(s site) { s.cutLink("a", "b", dropping) }},
+		"the server has the only copy": {"stat", "abc", func(s site) { s.hangDisks("c") }},
+	} {
+		t.Run(name, func(t *testing.T) {
+			withGateways(t, 0, test.typ, test.hosts, func(s site) {
+				test.fault(s)
+				s.meetFault()
+				s.traffic(15 * time.Second)
+				for _, gateway := range s.gateways {
+					s.readThrough(gateway, s.oracle.ids()...)
+				}
+
+				if s.log.has(withdraws) {
+					s.t.Error("a server has withdrawn")
+				}
+				s.compare()
+			})
+		})
+	}
+}
+
+func TestTheLastServerReturns(t *testing.T) {
+	withGateways(t, 0, "classifier", "ab", func(s site) {
+		s.hangDisks("b")
+		s.traffic(10 * time.Second)
+		s.wantWithdrawn("b")
+
+		s.killHost("a")
+		time.Sleep(coordtest.FakeTimeout + 5*time.Second)
+		s.wantWithdrawn("")
+		if failed := s.readThrough(s.gateways["b"], "u0"); failed > 0 {
+			s.t.Error("the last server answers no query")
+		}
+	})
+}
+
+func TestARecurringFaultCausesNoFlapping(t *testing.T) {
+	withGateways(t, 0, "classifier", "abc", func(s site) {
+		for range 5 {
+			s.closePorts("c", rejecting)
+			s.meetFault()
+			time.Sleep(8 * time.Second)
+			s.heal()
+			time.Sleep(8 * time.Second)
+		}
+
+		if n := s.log.count(withdraws); n != 2 {
+			s.t.Errorf("servers have withdrawn %d times, want 2", n)
+		}
+		s.compare()
+	})
+}
+
+// In edition 1, a graph's server makes the second copy of an edge itself.
+func TestEdgesOutlastAWithdrawal(t *testing.T) {
+	for name, fault := range map[string]func(s site){
+		"a broken link": func(s site) { s.cutLink("b", "c", rejecting) },
+		"closed ports":  func(s site) { s.closePorts("c", rejecting) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			withGateways(t, 0, "graph", "abc", func(s site) {
+				s.write(12)
+				fault(s)
+				var acknowledged []loop
+				for _, issued := range s.issued.Range {
+					node := issued.(loop).node
+					edge, err := s.at(s.gateways["c"]).get("create_edge", node, []any{map[string]string{}, node, node})
+					if err == nil {
+						acknowledged = append(acknowledged, loop{node, edge})
+					} else if name == "a broken link" {
+						s.t.Errorf("no edge was created, although two servers are reachable: %v", err)
+					}
+				}
+
+				time.Sleep(10 * time.Second)
+				s.wantWithdrawn("c")
+				for _, l := range acknowledged {
+					if _, err := s.at(s.gateways["a"]).get("get_edge", l.node, l.edge); err != nil {
+						s.t.Errorf("the edge %v is missing: %v", l.edge, err)
+					}
+				}
+			})
+		})
+	}
+}
+
+// A gateway whose machine has withdrawn must keep answering the clients that have no other one.
+func TestAWithdrawnServerAnswersItsOwnGateway(t *testing.T) {
+	withGateways(t, 0, "classifier", "abc", func(s site) {
+		s.closePorts("c", rejecting)
+		s.traffic(6 * time.Second)
+		s.wantWithdrawn("c")
+
+		s.wantService([]string{"c"})
+		level, err := s.at(s.gateways["c"]).get(standing.Method)
+		if err != nil || level != int64(standing.Unready) {
+			s.t.Errorf("the gateway's standing is %v, %v", level, err)
+		}
+		s.compare()
+	})
+}
