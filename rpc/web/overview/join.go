@@ -36,6 +36,7 @@ type process struct {
 	answered float64 // when it answered last; 0: never
 	lost     bool    // it was registered when it stopped answering, so it has not left
 	removed  bool    // its machine was removed, so it has left even while it is registered
+	unasked  bool    // it is only known from the report of its loss
 	left     bool    // it has left the cluster and is not shown
 }
 
@@ -106,6 +107,7 @@ func (s *state) update(now float64, members []activity.Process, asked []question
 			p = newProcess(q.Process, now)
 			s.processes[q.Addr] = p
 		}
+		p.unasked = false
 		child, supervised := children[q.Addr]
 		delete(children, q.Addr)
 		a := answers[i]
@@ -196,10 +198,21 @@ func (s *state) addLost(answers []answer) {
 			if s.processes[l.Addr] == nil {
 				p := newProcess(activity.Process{Addr: l.Addr, Kind: activity.Server}, l.At)
 				p.State, p.Error, p.lost = Away, "its session has ended", true
+				p.unasked = true
 				s.processes[l.Addr] = p
 			}
 		}
 	}
+}
+
+// hasUnasked reports whether addLost has added a server that was not asked since.
+func (s *state) hasUnasked() bool {
+	for _, p := range s.processes {
+		if p.unasked {
+			return true
+		}
+	}
+	return false
 }
 
 func newProcess(m activity.Process, since float64) *process {

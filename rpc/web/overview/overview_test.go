@@ -182,3 +182,27 @@ func BenchmarkSample(b *testing.B) {
 		n.sample()
 	}
 }
+
+// Even the first view shows that a server without a session answers.
+func TestWithdrawnServerIsUp(t *testing.T) {
+	withdrawn, _ := startNode(t)
+	s := rpc.NewServer(rpc.Options{})
+	addr := startServer(t, s)
+	loss := activity.Loss{Addr: withdrawn.Addr(), At: activity.Seconds(time.Now())}
+	n := New(s, Options{
+		Kind: activity.Server, Addr: func() string { return addr }, Cluster: here,
+		Lost: func() []activity.Loss { return []activity.Loss{loss} },
+	})
+	defer n.Close()
+
+	l, err := n.Listen(t.Context(), "", "")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+
+	got := decode(t, <-l.Views).Processes
+	if len(got) != 2 || got[0].State != Up || got[1].State != Up {
+		t.Errorf("the processes are %+v", got)
+	}
+}

@@ -161,6 +161,10 @@ func (w *watch) run() {
 	defer tick.Stop()
 	for !w.ended() {
 		w.update(ctx)
+		if w.state.hasUnasked() {
+			w.update(ctx) // a server that has withdrawn has no session, but answers
+		}
+
 		select {
 		case <-w.first:
 		default:
