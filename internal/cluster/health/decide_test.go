@@ -110,8 +110,8 @@ func TestPersists(t *testing.T) {
 	}
 }
 
-// TestModelOfWithdrawal tries every set of faults of three servers, followed by every other set, and every order in
-// which the servers get the claim. A server that has withdrawn may not have published its new report yet.
+// TestModelOfWithdrawal tries every set of faults of three servers, both before and after one of them has withdrawn.
+// That one may not have published its new report yet.
 func TestModelOfWithdrawal(t *testing.T) {
 	sets := []string{""}
 	for _, fault := range strings.Fields("0>1 0>2 1>0 1>2 2>0 2>1 0hung 1hung 2hung") {
