@@ -32,7 +32,7 @@ var (
 )
 
 // printClient runs the script of "jubatus client" on another machine.
-func printClient(t *testing.T, from, on *machine, typ string) printedClient {
+func printClient(t testing.TB, from, on *machine, typ string) printedClient {
 	script := from.run(t, "jubatus", "client", typ)
 	on.run(t, "sh", "-ec", script)
 
@@ -43,7 +43,7 @@ func printClient(t *testing.T, from, on *machine, typ string) printedClient {
 // keyedCall executes the verb "update" or "query" for a key. The right answer to both is 1.
 type keyedCall func(verb, key string) (int, error)
 
-func (p printedClient) dial(t *testing.T) *goclient.Client {
+func (p printedClient) dial(t testing.TB) *goclient.Client {
 	certificates, err := goclient.Certificates(filepath.Join(p.dir, "jubatus-tls"))
 	if err != nil {
 		t.Fatal(err)
@@ -54,7 +54,7 @@ func (p printedClient) dial(t *testing.T) *goclient.Client {
 	return c
 }
 
-func (p printedClient) inGo(t *testing.T) keyedCall {
+func (p printedClient) inGo(t testing.TB) keyedCall {
 	c := p.dial(t)
 	datum := goclient.Datum{"x": 1}
 	return func(verb, key string) (int, error) {

@@ -181,7 +181,7 @@ func (s *survivors) loseDisk(m *machine) (repair func()) {
 	}
 }
 
-func (m *machine) certifiedName(t *testing.T) string {
+func (m *machine) certifiedName(t testing.TB) string {
 	certs, err := cert.Open(filepath.Join(m.home(), "tls"))
 	if err != nil {
 		t.Fatal(err)

@@ -24,7 +24,7 @@ var upOptions = []string{"--certificate_lifetime", "60s", "--replace_after", "6s
 var nextMachine = regexp.MustCompile(`jubatus up (--join \S+)`)
 
 // startUp starts "jubatus up" on a machine.
-func (m *machine) startUp(t *testing.T, options ...string) *process {
+func (m *machine) startUp(t testing.TB, options ...string) *process {
 	t.Helper()
 	t.Cleanup(func() {
 		if t.Failed() {
@@ -36,7 +36,7 @@ func (m *machine) startUp(t *testing.T, options ...string) *process {
 }
 
 // up runs "jubatus up" on a machine, and returns the options for the next one.
-func (m *machine) up(t *testing.T, join ...string) (next []string) {
+func (m *machine) up(t testing.TB, join ...string) (next []string) {
 	t.Helper()
 	p := m.startUp(t, join...)
 	poll.Until(t, m.ip+" is up", func() bool {
@@ -90,7 +90,7 @@ func TestUp(t *testing.T) {
 }
 
 // voters returns the members of the ensemble that vote.
-func (m *machine) voters(t *testing.T) (slots []string) {
+func (m *machine) voters(t testing.TB) (slots []string) {
 	out, err := m.command(t.Context(), "jubactl", "-c", "members", "--format", "json").Output()
 	var all []struct{ Slot, Error string }
 	if err != nil || json.Unmarshal(out, &all) != nil {

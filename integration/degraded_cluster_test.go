@@ -1,0 +1,238 @@
+package integration
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	goclient "github.com/jubatus/jubatus-go/rpc/client"
+)
+
+// degradable is a cluster of three machines, each with one server of each model.
+type degradable struct {
+	testing.TB
+	machines    []*machine
+	application *machine                 // has the files of clients
+	clients     map[string]printedClient // by model
+	servers     map[seat]*goclient.Client
+}
+
+// seat identifies a server.
+type seat struct {
+	machine *machine
+	model   string
+}
+
+// degradableModels are named after their types.
+var degradableModels = []string{"classifier", "recommender"}
+
+// onDegradable runs a scenario in a network of its own.
+func onDegradable(t testing.TB, scenario func(*degradable)) {
+	need.Shell(t)
+	need.Tools(t, "sh", "curl", "iptables", "strace")
+	if !aloneInOwnNetwork(t) {
+		return
+	}
+
+	x := startNetwork(t, 4)
+	d := &degradable{
+		TB: t, machines: x.machines[:3], application: x.machines[3],
+		clients: map[string]printedClient{}, servers: map[seat]*goclient.Client{},
+	}
+	var join []string
+	for _, m := range d.machines {
+		join = m.up(t, append(join, survivorOptions...)...)
+	}
+
+	for _, model := range degradableModels {
+		d.machines[0].run(t, "jubatus", "model", "create", model, "--type", model, "--servers", "3")
+		d.clients[model] = printClient(t, d.machines[0], d.application, model)
+		d.dialServers(model)
+	}
+	d.awaitHealth()
+	scenario(d)
+}
+
+func (d *degradable) dialServers(model string) {
+	gateways := d.clients[model].dial(d.TB)
+	var statuses map[string]map[string]string
+	poll.Until(d.TB, "the gateways know all servers of the "+model, func() bool {
+		statuses, _ = d.status(gateways, model)
+		return len(statuses) == len(d.machines)
+	})
+
+	for id := range statuses {
+		host, port, _ := strings.Cut(id, "_")
+		i := slices.IndexFunc(d.machines, func(m *machine) bool { return m.ip == host })
+		direct := d.clients[model]
+		direct.addresses = host + ":" + port
+		d.servers[seat{d.machines[i], model}] = direct.dial(d.TB)
+	}
+}
+
+// limited returns the context for one call, with the Python client's timeout.
+func (d *degradable) limited() (context.Context, context.CancelFunc) {
+	return context.WithTimeout(d.Context(), 10*time.Second)
+}
+
+func (d *degradable) status(c *goclient.Client, model string) (map[string]map[string]string, error) {
+	ctx, cancel := d.limited()
+	defer cancel()
+	if model == "recommender" {
+		return c.Recommender(model).GetStatus(ctx)
+	}
+	return c.Classifier(model).GetStatus(ctx)
+}
+
+// withdrawal returns the cause for which a server has withdrawn, or "".
+func (d *degradable) withdrawal(s seat) (cause string, err error) {
+	statuses, err := d.status(d.servers[s], s.model)
+	for _, status := range statuses {
+		cause = status["withdrawn"]
+	}
+	return cause, err
+}
+
+// awaitWithdrawn waits until exactly the servers of a fault's victim have withdrawn.
+func (d *degradable) awaitWithdrawn(fault degradation) {
+	d.Helper()
+	until(d.TB, func() string {
+		for s := range d.servers {
+			want := s.machine == fault.victim
+			if want && s.model == fault.mayMiss {
+				continue
+			}
+			if cause, err := d.withdrawal(s); err != nil || (cause != "") != want {
+				return fmt.Sprintf("withdrawn is %t for the %s on %s; got %q, %v", want, s.model, s.machine.ip, cause, err)
+			}
+		}
+		return ""
+	})
+}
+
+// awaitHealth waits until no server is withdrawn, and check has neither a problem nor a warning.
+func (d *degradable) awaitHealth() {
+	d.Helper()
+	d.awaitWithdrawn(degradation{})
+	until(d.TB, func() string {
+		out, _ := d.machines[0].command(d.Context(), "jubatus", "cluster", "check").CombinedOutput()
+		if string(out) != "nothing is wrong\n" {
+			return "a healthy cluster; check prints " + string(out)
+		}
+		return ""
+	})
+}
+
+// labels returns the counts that a machine's classifier has.
+func (d *degradable) labels(m *machine) (map[string]uint64, error) {
+	ctx, cancel := d.limited()
+	defer cancel()
+	return d.servers[seat{m, "classifier"}].Classifier("classifier").GetLabels(ctx)
+}
+
+// share trains a new label on one of the machines besides the victim, and returns how long it takes to reach the other.
+func (d *degradable) share(victim *machine, label string) time.Duration {
+	d.Helper()
+	healthy := slices.DeleteFunc(slices.Clone(d.machines), func(m *machine) bool { return m == victim })
+	ctx, cancel := context.WithTimeout(d.Context(), timeout)
+	defer cancel()
+
+	source := d.servers[seat{healthy[0], "classifier"}].Classifier("classifier")
+	if _, err := source.Train(ctx, goclient.Example{Label: label, Data: goclient.Datum{"x": 1}}); err != nil {
+		d.Fatal(err)
+	}
+	return poll.Until(d.TB, "MIX between the healthy machines", func() bool {
+		labels, _ := d.labels(healthy[1])
+		return labels[label] == 1
+	})
+}
+
+// degradation is a fault that leaves a machine its sessions.
+type degradation struct {
+	name    string
+	victim  *machine // whose servers must withdraw
+	begin   func() (repair func())
+	mayMiss string // a model whose servers may never meet the fault
+}
+
+// degradations returns the three main faults. Each has another victim, because a server returns later after a relapse.
+// The faults that also affect etcd spare its leader, so that no session ends for that reason.
+func (d *degradable) degradations() []degradation {
+	leader := d.leader()
+	followers := slices.DeleteFunc(slices.Clone(d.machines), func(m *machine) bool { return m == leader })
+	slices.SortFunc(followers, func(a, b *machine) int { return strings.Compare(a.certifiedName(d.TB), b.certifiedName(d.TB)) })
+	lesser, greater := followers[0], followers[1]
+
+	return []degradation{
+		// A classifier's servers only exchange calls with the master of MIX, which may be on the third machine.
+		{name: "a broken link", victim: greater, begin: func() func() { return d.breakLink(lesser, greater) }, mayMiss: "classifier"},
+		{name: "a hung disk", victim: lesser, begin: func() func() { return d.hangDisk(lesser) }},
+		{name: "closed ports", victim: leader, begin: func() func() { return d.closePorts(leader) }},
+	}
+}
+
+// leader returns the machine that has the leader of etcd.
+func (d *degradable) leader() (leader *machine) {
+	poll.Until(d.TB, "etcd has a leader", func() bool {
+		var members []struct {
+			Slot   string
+			Leader bool
+		}
+		out, err := d.machines[0].command(d.Context(), "jubactl", "-c", "members", "--format", "json").Output()
+		if err != nil || json.Unmarshal(out, &members) != nil {
+			return false
+		}
+
+		for _, member := range members {
+			for _, m := range d.machines {
+				if member.Leader && member.Slot == m.ip+":2379" {
+					leader = m
+				}
+			}
+		}
+		return leader != nil
+	})
+	return leader
+}
+
+func (d *degradable) breakLink(a, b *machine) (repair func()) {
+	return d.dropPackets(a, "INPUT -s "+b.ip, "OUTPUT -d "+b.ip)
+}
+
+// closePorts blocks calls to servers between a machine and the others. The test itself still reaches them.
+func (d *degradable) closePorts(m *machine) (repair func()) {
+	const toServers = " -p tcp --dport 9199:9214"
+	return d.dropPackets(m, "INPUT -i "+m.cable+" ! -s "+outside+toServers, "OUTPUT -o "+m.cable+toServers)
+}
+
+// dropPackets adds rules to a machine's firewall. Each is a chain of iptables with conditions.
+func (d *degradable) dropPackets(m *machine, rules ...string) (repair func()) {
+	for _, rule := range rules {
+		m.run(d.TB, "iptables", strings.Fields("-A "+rule+" -j DROP")...)
+	}
+	return func() { m.run(d.TB, "iptables", "-F") }
+}
+
+// hangDisk holds the system calls with which a machine's processes write journals and flush files.
+func (d *degradable) hangDisk(m *machine) (repair func()) {
+	const calls = "pwrite64,fsync,fdatasync"
+	args := []string{"-f", "-qq", "-o", "/dev/null", "-e", "trace=" + calls, "-e", "inject=" + calls + ":delay_enter=1000s"}
+	for _, pid := range m.processes(d.TB) {
+		args = append(args, "-p", strconv.Itoa(pid))
+	}
+
+	tracer := m.start(d.TB, "strace", args...)
+	return func() {
+		if err := tracer.Process.Kill(); err != nil { // the kernel then resumes the calls
+			d.Fatal("strace has ended early: ", err)
+		}
+		<-tracer.done
+	}
+}
