@@ -29,7 +29,8 @@ type Reply struct {
 	queued int    // bytes at its beginning that were written ahead of the rest
 	buf    []byte // the reply, if it was ready before earlier ones
 
-	terms *terms // nil for most calls
+	terms     *terms // nil for most calls
+	admission admission
 }
 
 // Send replies with a result, one MessagePack object, which it does not
@@ -83,11 +84,14 @@ func (c *conn) startAsync(m *method) {
 	if !a.waitUntil(func() bool { return a.inFlight.Load() < maxInFlight && len(a.out) < largeBuffer }) {
 		return
 	}
+	admission := c.admit(m)
 	if !c.acquireThread(m) {
+		c.s.leaveGate(admission, true)
 		return
 	}
 	r := a.add(m, &c.req)
 	r.terms = c.terms(m)
+	r.admission = admission
 	if err := c.invokeAsync(m, r); err != nil {
 		r.Fail(&c.batch, err)
 	}
@@ -148,6 +152,7 @@ func (a *replies) add(m *method, req *Request) *Reply {
 // finish queues a reply for writing, and later ones that were ready before it.
 func (a *replies) finish(r *Reply, b *Batch, result []byte, err error) {
 	c := a.c
+	c.s.leaveGate(r.admission, r.Abandoned())
 	if err == nil && r.terms != nil && r.terms.redact != nil {
 		result, err = r.terms.redact(result)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/budget"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/overload"
 	"github.com/jubatus/jubatus-go/internal/role"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc/internal/sock"
@@ -123,6 +124,7 @@ type Server struct {
 	executing atomic.Int32 // calls of Execute in progress
 	stats     counters
 	waker     sock.Waker
+	gate      overload.Gate
 
 	ctx       context.Context // ends when the server is closed by force
 	cancel    context.CancelFunc

@@ -1,0 +1,81 @@
+package rpc
+
+import (
+	"time"
+
+	"github.com/jubatus/jubatus-go/internal/overload"
+	"github.com/jubatus/jubatus-go/internal/role"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
+)
+
+// This file holds back a proxy's queries while their model is overloaded; see package overload. The connection is not
+// read meanwhile, which keeps its calls in order and bounds their memory.
+
+const (
+	// holdCheck is the time between two checks whether the client of a held query is still connected.
+	holdCheck = 100 * time.Millisecond
+	// maxHold keeps a caller without a timeout from waiting forever.
+	maxHold = 30 * time.Second
+)
+
+// admission is how an asynchronous call has passed the server's gate. It is zero unless the call is a query.
+type admission struct {
+	query  bool
+	model  uint64 // the hash of its name
+	ticket *overload.Ticket
+	gone   bool // the client had closed the connection, or only its sending side
+}
+
+// admit waits until the call in c.req may be forwarded.
+func (c *conn) admit(m *method) admission {
+	if m.role != role.Read {
+		return admission{}
+	}
+
+	a := admission{query: true, model: overload.Key(modelName(c.req.Params))}
+	if !c.turn.gone {
+		a.ticket = c.s.gate.Enter(a.model)
+	}
+	if a.ticket != nil && !c.awaitTicket(a.ticket) {
+		c.s.gate.Skip(a.ticket)
+	}
+	a.gone = c.turn.gone
+	return a
+}
+
+// awaitTicket reports whether a query gets its turn. Otherwise it is forwarded out of turn, because a client that seems
+// to have left may still wait for its replies. If it does not, the proxy soon cancels the query.
+func (c *conn) awaitTicket(t *overload.Ticket) bool {
+	c.batch.Flush()
+	for range maxHold / holdCheck {
+		select {
+		case <-t.Admitted:
+			return true
+		case <-c.s.stop:
+			return false
+		case <-c.ctx.Done():
+			return false
+		case <-time.After(holdCheck):
+		}
+
+		if c.turn.gone = c.disconnected(); c.turn.gone {
+			return false
+		}
+	}
+	return false
+}
+
+// leaveGate records the end of an admitted call.
+func (s *Server) leaveGate(a admission, abandoned bool) {
+	if a.query {
+		s.gate.End(a.model, a.ticket, abandoned || a.gone)
+	}
+}
+
+// modelName returns the first argument of a call, or nil if that is no string.
+func modelName(params []byte) []byte {
+	r := mpack.NewReader(params)
+	d := mpack.Decode(&r)
+	d.Array()
+	return d.Raw()
+}
