@@ -6,13 +6,42 @@ import (
 	"slices"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/overload"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/rpc"
+	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // Call calls a method with encoded arguments. It tries each gateway at most once, for as long as its errors are Retryable.
 func (c *Client) Call(ctx context.Context, method string, params []byte, idempotent bool) ([]byte, error) {
-	return c.call(ctx, request{method: method, params: params, idempotent: idempotent})
+	r := request{method: method, params: params, idempotent: idempotent}
+	if _, limited := ctx.Deadline(); limited && idempotent {
+		return c.callInTurn(ctx, r)
+	}
+	return c.call(ctx, r)
+}
+
+// callInTurn holds back a query while most of its model's queries time out. A gateway cannot do that for callers
+// that share a connection: it answers them in order, and does not see one of them leave.
+func (c *Client) callInTurn(ctx context.Context, r request) ([]byte, error) {
+	model := overload.Key(modelName(r.params))
+	ticket := c.gate.Enter(model)
+	defer func() { c.gate.End(model, ticket, errors.Is(ctx.Err(), context.DeadlineExceeded)) }()
+
+	if ticket == nil {
+		return c.call(ctx, r)
+	}
+	select {
+	case <-ticket.Admitted:
+		return c.call(ctx, r)
+	case <-ctx.Done():
+	}
+
+	c.gate.Skip(ticket)
+	if errors.Is(ctx.Err(), context.DeadlineExceeded) {
+		return nil, &rpc.CallError{Kind: rpc.ErrTimeout}
+	}
+	return nil, &rpc.CallError{Kind: ctx.Err()}
 }
 
 // request is a call on its way through the gateways.
@@ -174,4 +203,12 @@ func (a *attempt) isHedgedByGateway() bool {
 	a.client.mu.Lock()
 	defer a.client.mu.Unlock()
 	return a.gateway.health.sound(time.Now())
+}
+
+// modelName returns the first argument of a call, or nil if that is no string.
+func modelName(params []byte) []byte {
+	r := mpack.NewReader(params)
+	d := mpack.Decode(&r)
+	d.Array()
+	return d.Raw()
 }

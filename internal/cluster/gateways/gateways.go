@@ -26,6 +26,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/idle"
+	"github.com/jubatus/jubatus-go/internal/overload"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -50,7 +51,8 @@ func Split(list string) []string {
 
 // Client calls the gateways of one cluster. It is safe for concurrent use.
 type Client struct {
-	all []*gateway
+	all  []*gateway
+	gate overload.Gate
 
 	ctx      context.Context // ends with Close
 	stop     context.CancelFunc
