@@ -249,7 +249,7 @@ func (r *round) direct(ctx context.Context, record Record) error {
 			return err
 		}
 	}
-	stranded, err := r.stranded(ctx, record)
+	stranded, err := r.stranded(ctx, record, own)
 	err = errors.Join(err, r.forgetDeleted(ctx, record, own))
 	if len(own) == 0 {
 		err = errors.Join(err, r.reportDrained(ctx, record))
@@ -315,7 +315,7 @@ func (r *round) describe(ctx context.Context, s *Server) error {
 }
 
 // stranded returns the names of the models with a member that is away and has its disk on this machine.
-func (r *round) stranded(ctx context.Context, record Record) (names map[string]bool, err error) {
+func (r *round) stranded(ctx context.Context, record Record, own []Server) (names map[string]bool, err error) {
 	names = map[string]bool{}
 	for name, m := range record.Models {
 		c, failed := r.planner.rosters.count(ctx, name, m, time.Now())
@@ -328,8 +328,9 @@ func (r *round) stranded(ctx context.Context, record Record) (names map[string]b
 		disks := r.Disks(m.Type, name)
 		here := func(id string) bool { return slices.Contains(disks, id) }
 		if slices.ContainsFunc(slices.Collect(maps.Keys(c.away)), here) { // which may have been forgotten since
-			away, _, failed := readAway(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name})
-			names[name], err = slices.ContainsFunc(away, here), errors.Join(err, failed)
+			away, failed := readStopped(ctx, manifest.Store{Coordinator: r.c, Type: m.Type, Name: name}, own)
+			names[name] = slices.ContainsFunc(away, here)
+			err = errors.Join(err, failed)
 		}
 	}
 	return names, err

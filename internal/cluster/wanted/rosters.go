@@ -81,3 +81,22 @@ func readAway(ctx context.Context, s manifest.Store) (away []string, covered boo
 	record, err := s.Read(ctx)
 	return record.Away(servers), record.Dispensable(record.Away(servers)), err
 }
+
+// readStopped returns the ids of the members that have no session. It returns none while one of this machine's servers
+// has no session either, because that may be such a member. A view may not show yet that the server has withdrawn.
+func readStopped(ctx context.Context, s manifest.Store, own []Server) ([]string, error) {
+	registered, err := s.Registered(ctx)
+	if err != nil {
+		return nil, err
+	}
+	for _, server := range own {
+		ofModel := server.Type == s.Type && server.Name == s.Name
+		hasSession := slices.ContainsFunc(registered, func(r manifest.Server) bool { return r.Identity.String() == server.ID })
+		if ofModel && !hasSession {
+			return nil, nil
+		}
+	}
+
+	record, err := s.Read(ctx)
+	return record.Away(registered), err
+}
