@@ -50,6 +50,21 @@ func (l *Ledger) Update(call Call) error {
 	return err
 }
 
+// UseSingleCalls makes each update one call, for tests that replace the model meanwhile. A graph's update usually
+// has two, and the second one rightly fails if the new model lacks the node. It must precede the first update.
+func (l *Ledger) UseSingleCalls() {
+	if l.Type != "graph" {
+		return
+	}
+
+	l.update = func(call Call, _ string) (string, error) {
+		node, err := call("create_node")
+		id, _ := node.(string)
+		return id, err
+	}
+	l.count = each("get_node", "get_node", func(goldentest.Value) int { return 1 })
+}
+
 // Len returns the number of acknowledged updates.
 func (l *Ledger) Len() int {
 	l.mu.Lock()

@@ -152,6 +152,7 @@ func TestRollback(t *testing.T) {
 		}
 		t.Run(e.Type, func(t *testing.T) {
 			withModel(t, e.Type, []string{"--keep_every", "5s"}, func(s *schedule, l *ledgertest.Ledger) {
+				l.UseSingleCalls()
 				s.update(l, saved)
 				time.Sleep(12 * time.Second)
 				good := s.lastVersion()
