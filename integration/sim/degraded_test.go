@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/wire/standing"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
 )
 
 // In these scenarios, each host has a gateway that shares its faults. No machine is cut off from the coordination
