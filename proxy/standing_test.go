@@ -32,11 +32,13 @@ func TestStanding(t *testing.T) {
 			}
 		}
 
+		time.Sleep(time.Second)
+		atStart := service.Calls() // for the servers that have withdrawn
 		for range 100 {
 			expect(10*time.Millisecond, standing.Good, 0)
 		}
 		time.Sleep(time.Minute)
-		if reads := service.Calls(); reads != 5 {
+		if reads := service.Calls() - atStart; reads != 5 {
 			t.Errorf("a second of pings and a quiet minute have caused %d reads", reads)
 		}
 
