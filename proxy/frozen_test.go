@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/wire/standing"
 	"github.com/jubatus/jubatus-go/rpc"
 )
 
@@ -231,11 +232,13 @@ func TestCostlyQuery(t *testing.T) {
 		method    string
 		earlier   int // calls, for the budget
 		frozen    bool
+		simple    bool // the client sends no pings
 		executed  int
 		announced bool
 	}{
 		"hedged":         {method: "calc_l2norm", earlier: 200, executed: 2, announced: true},
 		"two owners":     {method: "decode_row", executed: 2, announced: true},
+		"simple client":  {method: "decode_row", simple: true, executed: 2},
 		"no budget":      {method: "calc_l2norm", executed: 1},
 		"silent servers": {method: "calc_l2norm", earlier: 200, frozen: true},
 	} {
@@ -257,6 +260,11 @@ func TestCostlyQuery(t *testing.T) {
 					}
 				}
 
+				if !test.simple {
+					if _, err := c.CallArgs(t.Context(), standing.Method); err != nil {
+						t.Fatal(err)
+					}
+				}
 				query, err := c.Send(test.method, []byte("\x92\xa1c\xa3key"))
 				if err != nil {
 					t.Fatal(err)

@@ -1,14 +1,25 @@
 package rpc
 
+import (
+	"net"
+	"sync"
+	"time"
+)
+
 // This file lets a gateway tell a client that a slow query needs no hedge. The signal is the first byte of the reply,
 // which is the same for all results. It thus needs no new message, and also proves that the call's own connection works.
 
 // Announce sends the first byte of the reply ahead of the rest. It does nothing if that has been sent, or while an
-// earlier call of the connection is unanswered. It must not be called during or after Send or Fail.
+// earlier call of the connection is unanswered, or unless the caller's host has just called a method of HandleProbe.
+// It must not be called during or after Send or Fail.
 func (r *Reply) Announce(b *Batch) {
 	a := r.a
+	if a.c.local || !a.c.s.probers.has(a.c.nc.RemoteAddr()) {
+		return
+	}
+
 	a.mu.Lock()
-	due := r == a.head && r.queued == 0 && !a.c.local
+	due := r == a.head && r.queued == 0
 	if due {
 		a.appendEarlyByte()
 	}
@@ -24,4 +35,38 @@ func (c *Client) Announced() bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.state == open && c.outstanding == 1 && c.arrived.Load() == 1
+}
+
+const (
+	// proberMemory is how long a probe counts. Clients send four a second while a call waits.
+	proberMemory = 2 * time.Second
+	// maxProbers bounds the hosts that are remembered.
+	maxProbers = 4096
+)
+
+// probers are the hosts that have recently sent a probe, as all clients do that hedge. Other clients gain nothing from
+// an announcement, and a simple one may expect a short reply to arrive in one piece.
+type probers struct {
+	mu   sync.Mutex
+	last map[string]time.Time
+}
+
+func (p *probers) add(client net.Addr) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.last == nil || len(p.last) == maxProbers { // those that still wait send another probe
+		p.last = map[string]time.Time{}
+	}
+	p.last[proberHost(client)] = time.Now()
+}
+
+func (p *probers) has(client net.Addr) bool {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return time.Since(p.last[proberHost(client)]) < proberMemory
+}
+
+func proberHost(client net.Addr) string {
+	host, _, _ := net.SplitHostPort(client.String()) // clients without a port count as one host
+	return host
 }

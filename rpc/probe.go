@@ -27,6 +27,10 @@ func (c *conn) lookup() *method {
 
 // answerProbe executes a method from HandleProbe, and appends error and result to c.out.
 func (c *conn) answerProbe(m *method) {
+	if !c.local {
+		c.s.probers.add(c.nc.RemoteAddr())
+	}
+
 	c.out, _ = m.sync(c.ctx, &c.req, mpack.AppendNil(c.out)) // it cannot fail
 	c.clock = c.s.now()
 }

@@ -125,6 +125,7 @@ type Server struct {
 	stats     counters
 	waker     sock.Waker
 	gate      overload.Gate
+	probers   probers
 
 	ctx       context.Context // ends when the server is closed by force
 	cancel    context.CancelFunc
