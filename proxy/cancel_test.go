@@ -127,3 +127,19 @@ func TestLostHedgeIsDropped(t *testing.T) {
 		}
 	})
 }
+
+// The search for a prediction's server shares the connections with the calls that are hedged and canceled.
+func TestSearchBesideWatchedCalls(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		p, c, servers, _ := setup(t, "classifier", 1)
+		servers[0].works()
+		sendRaw(t, addrOf(c), "classify", 50).Close()
+		time.Sleep(time.Millisecond)
+
+		m, _ := p.opt.Service.Method("train")
+		search := &call{p: p, m: m, params: []byte("\x92\xa1c\x90")}
+		if got, err := search.ask(t.Context(), p.backends.loaded(nil)[0]); err != nil || !bytes.Equal(got, []byte{7}) {
+			t.Errorf("got % x, %v", got, err)
+		}
+	})
+}

@@ -100,7 +100,11 @@ func (w *watcher) examine() (busy bool) {
 	requests := w.p.requests.Load()
 	w.budget = refill(w.budget, requests-w.requests)
 	w.requests = requests
-	w.p.pool.InFlight(func(h rpc.ResponseHandler, i int) { w.examineCall(h.(*call), i, now) })
+	w.p.pool.InFlight(func(h rpc.ResponseHandler, i int) {
+		if c, ok := h.(*call); ok { // the search for a prediction's server waits for its calls itself
+			w.examineCall(c, i, now)
+		}
+	})
 	for i, l := range w.late {
 		if l.next == settled {
 			l.c.settle(&w.batch)
@@ -113,7 +117,10 @@ func (w *watcher) examine() (busy bool) {
 	w.batch.Flush()
 
 	if w.wasted {
-		w.p.pool.Cancel(w.p.probes, func(h rpc.ResponseHandler, i int) bool { return h.(*call).attempts[i].unwanted })
+		w.p.pool.Cancel(w.p.probes, func(h rpc.ResponseHandler, i int) bool {
+			c, ok := h.(*call)
+			return ok && c.attempts[i].unwanted
+		})
 		w.wasted = false
 	}
 	return true
