@@ -1,6 +1,8 @@
 package sim
 
 import (
+	"math"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -67,5 +69,31 @@ func TestLabelsFollowTheirServer(t *testing.T) {
 		label(ofC[1], "")
 		label(ofC[1], "has left the cluster "+name)
 		label(predict(c), "")
+	})
+}
+
+// A model with one label is loaded, and then each server learns another second label before the next MIX.
+func TestServersAgreeAfterASingleLabel(t *testing.T) {
+	withoutServers(t, "classifier/limited", func(s *schedule) {
+		s.addServers("abc")
+		s.load()
+		s.calls.Wait()
+		time.Sleep(2 * time.Second)
+
+		learn := s.engine.updates[0].do
+		s.must(s.machines[0].addr(), "do_mix") // so that the next one is a second away
+		for _, m := range s.machines {
+			check(s.t, learn(s.at(m.addr()), m.host))
+		}
+		time.Sleep(5 * time.Second)
+
+		want, err := evictions(s.at(s.machines[0].addr()))
+		check(s.t, err)
+		for _, m := range s.machines[1:] {
+			got, err := evictions(s.at(m.addr()))
+			if err != nil || !slices.EqualFunc(got, want, func(a, b float64) bool { return math.Abs(a-b) < 1e-5 }) {
+				s.t.Errorf("%d answers %v, %v, want %v", m.port, got, err, want)
+			}
+		}
 	})
 }

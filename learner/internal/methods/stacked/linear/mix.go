@@ -1,5 +1,7 @@
 package linear
 
+import "slices"
+
 // changes tracks the features that a node has learned from since the last MIX. Their place is their
 // index in ids, plus 1.
 type changes struct {
@@ -83,12 +85,27 @@ func (m *Models) Put(result *Diff, numbers []int, included bool, common func()) 
 		m.widen()
 	}
 	rest := m.revert(included)
+	m.agreeOnRival(numbers)
 	m.each(result, 0, func(id uint32, x *change) { m.merge(id, x, whole, numbers, m.labels) })
 	common()
 	m.each(rest, 0, func(id uint32, x *change) {
 		m.changes.touch(&m.weights, []uint32{id})
 		m.merge(id, x, whole, nil, m.labels)
 	})
+}
+
+// agreeOnRival corrects the common weights of a model that was loaded with a single label. They are its odds against the
+// next label, but each node may have met another one first. The first further label of a result counts on all nodes.
+func (m *Models) agreeOnRival(numbers []int) {
+	if !m.provisional {
+		return
+	}
+	m.provisional = false
+
+	i := slices.IndexFunc(numbers, func(own int) bool { return own > 0 })
+	if i >= 0 && numbers[i] != 1 {
+		m.tables[0].relabel(1, numbers[i], m.labels)
+	}
 }
 
 // merge is table.merge with a factor for each table.

@@ -209,6 +209,20 @@ func (t *table) erase(label int) {
 	}
 }
 
+// relabel gives the weights of one of some labels in a wide table to another.
+func (t *table) relabel(from, to, labels int) {
+	for id := range t.spans {
+		var moved [2]float32
+		t.each(uint32(id), func(label int, weight, lag float32) {
+			if label == from {
+				moved = [2]float32{weight, lag}
+			}
+		})
+		t.add(uint32(id), to, labels, moved[0], moved[1])
+	}
+	t.erase(from)
+}
+
 // retain is like Index.retain.
 func (t *table) retain(ids []uint32) {
 	t.used, t.garbage = 0, len(t.cells)
