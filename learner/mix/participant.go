@@ -278,10 +278,19 @@ func (p *participant) judge(from origin) changes.Verdict {
 	if from.result != nil {
 		verdict = p.replica.Version().Judge(*from.result, p.sent)
 	}
+	if verdict == changes.Add && p.hasEarlierDiff(from) {
+		return changes.Refuse
+	}
 	if verdict == changes.Add && from.with { // the diff was sent without a description
 		verdict = changes.AddOwn
 	}
 	return verdict
+}
+
+// hasEarlierDiff reports whether a result has a diff that this node has sent before it was restarted. The replay has
+// made those changes unshared again, so they would count twice.
+func (p *participant) hasEarlierDiff(from origin) bool {
+	return from.with && from.result != nil && len(p.sent) == 0 && p.State != nil
 }
 
 // after returns the description of the model after a mixed diff was added. The model is locked.
