@@ -10,7 +10,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/internal/node/lifecycle"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -23,35 +22,15 @@ const BarrierMethod = "await_ring"
 // barrierLimit is how long a member waits at a barrier.
 const barrierLimit = 2 * time.Second
 
-// errSilent is in the error of a barrier for which a member could not be reached.
-var errSilent = errors.New("it does not answer")
-
-func unanswered(err error) bool { return err != nil && !errors.As(err, new(*rpc.RemoteError)) }
-
-// reachAll returns an error if another running member cannot be reached.
-func (h *Handover) reachAll(ctx context.Context) error {
-	registered, _ := h.registered(ctx) // which returns all members after an error
-	ctx, cancel := context.WithTimeout(ctx, barrierLimit)
-	defer cancel()
-
-	for _, s := range registered {
-		if s.Identity == h.Member.Identity || !h.Member.Placement().Has(s.ID) {
-			continue
-		}
-		if err := h.askWitness(ctx, s); unanswered(err) {
-			return fmt.Errorf("%s: %w: %w", s.Identity.Addr(), errSilent, err)
-		}
-	}
-	return nil
-}
-
-// answer is that of a member which has passed a barrier.
+// answer is that of a member to a barrier.
 type answer struct {
 	manifest.Server
-	empty bool
+	empty  bool
+	silent bool // it could not be reached
 }
 
-// barrier makes servers pass the barrier of the pass in ctx, and returns those that have.
+// barrier makes servers pass the barrier of the pass in ctx, and returns those that have. The error has a
+// silenceError if any could not be reached.
 func (h *Handover) barrier(parent context.Context, servers manifest.Servers, reserve bool) (passed []answer, err error) {
 	ctx, cancel := context.WithTimeout(parent, barrierLimit+time.Second)
 	defer cancel()
@@ -64,9 +43,7 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 				result, errs[i] = h.Barrier(ctx, passOf(ctx).Stamp, reserve)
 			} else {
 				result, errs[i] = h.Call(ctx, s.Identity.Addr(), BarrierMethod, mpack.AppendBool(nil, reserve))
-				if unanswered(errs[i]) {
-					errs[i] = fmt.Errorf("%w: %w", errSilent, errs[i])
-				}
+				answers[i].silent = unanswered(errs[i])
 			}
 			if a := &answers[i]; errs[i] == nil {
 				r := mpack.NewReader(result)
@@ -79,13 +56,22 @@ func (h *Handover) barrier(parent context.Context, servers manifest.Servers, res
 		})
 	}
 	calls.Wait()
+
+	var silent silenceError
 	for i, a := range answers {
+		if a.silent {
+			silent = append(silent, servers[i].ID)
+		}
 		if errs[i] == nil {
 			passed = append(passed, a)
 		} else {
 			err = errors.Join(err, fmt.Errorf("%s: %w", servers[i].Identity.Addr(), errs[i]))
 		}
 	}
+	if silent != nil {
+		err = errors.Join(err, silent)
+	}
+
 	if err != nil && h.Member.Store.Coordinator.Session().Valid { // they may have a later manifest
 		limited, cancel := context.WithTimeout(parent, requestLimit)
 		defer cancel()

@@ -71,7 +71,8 @@ func (d *driver) collect(ctx context.Context, registered manifest.Servers, retur
 		x.members = append(x.members, a.Server)
 	}
 	bypassed := d.missed.Load() != d.madeUp
-	if bypassed && errors.Is(err, errSilent) { // that member may have the only copy of an update
+	silent, _ := errors.AsType[silenceError](err)
+	if bypassed && !suffices(p.Manifest, d.id, running, silent) {
 		err = fmt.Errorf("%w: %w", errBehind, err)
 	} else if err == nil || returning {
 		x.releasing = x.releasing && err == nil

@@ -181,7 +181,7 @@ func (d *driver) step(ctx context.Context, state *lifecycle.State) (time.Duratio
 	}
 	if missed != d.madeUp && d.announced != absences {
 		// After the announcement, proxies would send updates into the same fault again.
-		if err := d.reachAll(ctx); err != nil {
+		if err := d.reachEnough(ctx); err != nil {
 			d.Ready() // for the calls that do not need these data
 			return 0, err
 		}
