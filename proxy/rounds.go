@@ -179,7 +179,7 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 			states[i] = candidate{
 				condition: b.state(),
 				executed:  slices.Contains(r.executed, b),
-				failed:    slices.Contains(r.failed, b) || b.withdrawn.Load(),
+				failed:    slices.Contains(r.failed, b) || b.withdrawn.Load() || c.prefersRefuser(b),
 				machine:   c.placement.MachineAt(b.addr),
 			}
 		}
@@ -201,6 +201,18 @@ func (c *call) plan(ctx context.Context) (servers, passed []*backend) {
 			return servers, passed
 		}
 	}
+}
+
+// prefersRefuser reports whether a read should not wait for an unreachable owner, because the other one has only
+// refused it, and is likely to be ready sooner. The caller holds the lock if attempts are in flight.
+func (c *call) prefersRefuser(owner *backend) bool {
+	hasOtherOwner := c.placement != nil && c.m.Copies > 1
+	if !hasOtherOwner || !c.reads() || owner.state() != unreachable {
+		return false
+	}
+
+	earlier := c.rounds != nil && c.rounds.refusal != nil && !outdated(c.rounds.refusal)
+	return earlier || slices.ContainsFunc(c.failures, notExecuted)
 }
 
 // sendByView routes the call without a manifest, which its cluster does not have after all.

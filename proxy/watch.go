@@ -250,6 +250,10 @@ func (c *call) hedge(late *backend) (next int) {
 		c.pending++
 		return settled
 	}
+	if c.prefersRefuser(late) {
+		c.pending++
+		return settled
+	}
 	server := c.another()
 	if server == nil {
 		return impossible

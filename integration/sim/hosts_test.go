@@ -209,3 +209,37 @@ func TestAGraphWaitsOnceForAHangingHost(t *testing.T) {
 		}
 	})
 }
+
+// An owner has just learned that it was bypassed when another host freezes, whose sessions last for ten more seconds.
+func TestAnOwnerCatchesUpBesideAFrozenHost(t *testing.T) {
+	withoutServers(t, "recommender", func(s *schedule) {
+		s.addServers("abc")
+		s.writeRows(20)
+
+		frozen := s.machines[2].server
+		frozen.isolate(true)
+		defer frozen.isolate(false)
+		frozen.session.Cut()
+		s.must(s.machines[1].addr(), manifest.MissedMethod)
+		s.wantAll()
+	})
+}
+
+// A round waits for a frozen server. Meanwhile, another one that has sent its diff is killed and restarted.
+func TestARestartWithinARound(t *testing.T) {
+	withoutServers(t, "classifier", func(s *schedule) {
+		s.addServers("abc")
+		master, restarted, frozen := s.machines[0], s.machines[1], s.machines[2].server
+		s.must(master.addr(), "do_mix") // so that the update causes no round at once
+		s.execute("", s.oracle.beginUpdate(restarted.addr(), train))
+		s.calls.Wait()
+
+		frozen.isolate(true)
+		s.calls.Go(func() { s.must(master.addr(), "do_mix") })
+		time.Sleep(500 * time.Millisecond)
+		s.kill(restarted)
+		s.start(restarted, s.service)
+		time.Sleep(time.Second)
+		s.compare()
+	})
+}
