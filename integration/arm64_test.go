@@ -19,7 +19,7 @@ import (
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 
-// forArm64 runs a command of go for arm64. Its flags are those of the stage quick, which has compiled the packages.
+// forArm64 runs a command of go for arm64. Its flags shorten the compilation.
 func forArm64(t *testing.T, command string, args ...string) {
 	t.Helper()
 	need.System(t)
