@@ -288,3 +288,17 @@ func TestAWithdrawnServerAnswersItsOwnGateway(t *testing.T) {
 		s.compare()
 	})
 }
+
+func TestClearReachesAServerBehindAFirewall(t *testing.T) {
+	withGateways(t, 0, "classifier", "abc", func(s site) {
+		time.Sleep(2 * time.Second)
+		s.closePorts("a", rejecting)
+		s.must(s.machines[0].addr(), "clear")
+
+		for _, m := range s.machines {
+			if labels, _, err := s.counts(m.addr()); err != nil || len(labels) > 0 {
+				s.t.Errorf("%d answers %v, %v", m.port, labels, err)
+			}
+		}
+	})
+}

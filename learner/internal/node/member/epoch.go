@@ -306,13 +306,20 @@ func (r replacer) announce(ctx context.Context, serving bool) error {
 	return nil
 }
 
+// watchTime is how long a server may take to see a new manifest by itself. One whose port refuses connections
+// has usually ended, but it may also run behind a firewall.
+const watchTime = 500 * time.Millisecond
+
 // notify makes a server follow the manifest, and tries until ctx ends. A process that has ended or
 // is just starting reads it before it serves.
 func notify(ctx context.Context, call Caller, addr string, argument []byte) bool {
 	for {
 		_, err := call(ctx, addr, "follow_manifest", argument)
-		if err == nil || errors.Is(err, syscall.ECONNREFUSED) || errors.Is(err, rpc.ErrMethodNotFound) {
+		if err == nil || errors.Is(err, rpc.ErrMethodNotFound) {
 			return true
+		}
+		if errors.Is(err, syscall.ECONNREFUSED) {
+			return wait.Sleep(ctx, watchTime)
 		}
 		if !wait.Sleep(ctx, failurePause) {
 			return false
