@@ -168,7 +168,8 @@ func (w *watchedLoad) failures(verb string, since time.Time) (n float64) {
 	return n
 }
 
-// awaitSuccesses waits until each stream has so many successes in a row that they have hardly missed a server by chance.
+// awaitSuccesses waits for a series of successful calls in each stream. It is long enough to include every server
+// with high probability.
 func (w *watchedLoad) awaitSuccesses() {
 	w.Helper()
 	const inARow = 15

@@ -12,7 +12,8 @@ const (
 	// of these can be saved up.
 	hedgeShare = 0.05
 	hedgeBurst = 100
-	// announceAfter is how long two servers have a query before its client is told so. Clients hedge after 750 ms.
+	// announceAfter is how long a query runs on two servers before the proxy announces its reply.
+	// It must be shorter than the 750 ms after which clients hedge.
 	announceAfter = 250 * time.Millisecond
 )
 
