@@ -324,6 +324,11 @@ func (a *Agent) join(ctx context.Context) error {
 	if err != nil {
 		return a.fail(err.Error(), err)
 	}
+
+	path := coord.SupervisorPath(a.identity())
+	if err := takeOver(ctx, c, path); err != nil {
+		a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)
+	}
 	a.coordinator.Store(&c)
 	a.view.Store(coord.NewView(c, a.Log))
 	var beside sync.WaitGroup
@@ -334,7 +339,6 @@ func (a *Agent) join(ctx context.Context) error {
 	if a.Wanted != nil {
 		beside.Go(func() { a.Wanted.Run(ctx, c, a.view.Load(), directed{a}) })
 	}
-	path := coord.SupervisorPath(a.identity())
 	presence := coord.NewPresence(c, a.Log)
 	defer func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), shutdownTimeout)
@@ -346,4 +350,26 @@ func (a *Agent) join(ctx context.Context) error {
 	}
 	<-ctx.Done()
 	return nil
+}
+
+// takeOver replaces the registration that a killed agent has left, if there is one. Otherwise it would expire some seconds
+// after its successor is ready, and a command at that moment would miss the machine. The caller listens on the port of the
+// registration, so its owner has ended.
+func takeOver(ctx context.Context, c coord.Coordinator, path string) error {
+	ctx, cancel := context.WithTimeout(ctx, cleanTimeout)
+	defer cancel()
+
+	_, err := c.Get(ctx, path)
+	if errors.Is(err, coord.ErrNoNode) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+
+	if err := c.Delete(ctx, path); err != nil {
+		return err
+	}
+	_, err = c.Create(ctx, path, nil, coord.Ephemeral)
+	return err
 }

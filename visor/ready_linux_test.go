@@ -1,6 +1,7 @@
 package visor
 
 import (
+	"context"
 	"errors"
 	"log/slog"
 	"strings"
@@ -8,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
+	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
@@ -53,4 +55,28 @@ func TestReadinessAfterAMove(t *testing.T) {
 		t.Fatal(err)
 	}
 	unready("the gateway has no routes")
+}
+
+// Once the successor of a killed agent is ready, its registration does not depend on the killed one's session.
+func TestReadyAgentOwnsItsRegistration(t *testing.T) {
+	tree := coordtest.NewFake()
+	killed, successor := tree.Open(), tree.Open()
+	defer killed.Close()
+
+	s := settings{Port: porttest.Reserve(t, 20)}
+	path := coord.SupervisorPath(coord.Identity{Host: "127.0.0.1", Port: s.Port})
+	if err := coord.Prepare(t.Context(), killed, "stat", "a"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := killed.Create(t.Context(), path, nil, coord.Ephemeral); err != nil {
+		t.Fatal(err)
+	}
+
+	m := newMachine(t, s, func(a *Agent) {
+		a.Open = func(context.Context) (coord.Coordinator, error) { return successor, nil }
+	})
+	eventually(t, "the agent is ready", func() bool { return m.readiness() == nil })
+	if node, err := successor.Get(t.Context(), path); err != nil || node.Owner != successor.Session().ID {
+		t.Errorf("the registration belongs to the session %q, not %q: %v", node.Owner, successor.Session().ID, err)
+	}
 }
