@@ -53,7 +53,15 @@ type Spelling struct {
 	Unit     string   // that numbers may have, or their currency
 	Missing  []string // the marks for missing values; nil for the usual ones
 
-	Zone *time.Location // to which times are converted; nil if each keeps its own offset
+	Dates DateNotation
+	Zone  *time.Location // to which times are converted; nil if each keeps its own offset
+}
+
+// IsPlain reports whether a spelling is the zero value.
+func (s *Spelling) IsPlain() bool {
+	plainNumbers := s.Notation == Point && s.Unit == ""
+	plainTimes := s.Dates == ISOOnly && s.Zone == nil
+	return plainNumbers && plainTimes && s.Missing == nil
 }
 
 // Number returns the number that a value stands for. A number with another unit is none.
