@@ -193,6 +193,7 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		return nil, modelfile.Broken(err)
 	}
 	otherZones := !declared.SameZones(f.System.Config, n.configText)
+	otherDates := !declared.SameDateNotations(f.System.Config, n.configText)
 	id := f.System.ID // so that the file is not kept in memory
 	return func() {
 		replace()
@@ -206,6 +207,10 @@ func (n *Node) unpack(f *modelfile.File, path string) (commit func(), err error)
 		if otherZones {
 			n.log.Warn(path + " declares other time zones than the server's configuration, which still applies. " +
 				"To use the file's zones, start a server from the file")
+		}
+		if otherDates {
+			n.log.Warn(path + " declares other notations of dates than the server's configuration, so the model may not understand the dates of queries. " +
+				"Start a server from the file, or learn the file with --dates none")
 		}
 	}, nil
 }

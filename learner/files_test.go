@@ -204,6 +204,20 @@ func TestLoadWithOtherZone(t *testing.T) {
 	classifier(`, "zone": "UTC"`).must(t, "load", "", "m")
 }
 
+// A nightly learn begins to declare a notation after an upgrade, or once its file proves the order.
+func TestLoadWithOtherNotation(t *testing.T) {
+	dir := t.TempDir()
+	classifier := func(columns string) *running {
+		text := `{"edition": 3, "method": "adaptive", "columns": {` + columns + `}}`
+		return start(t, configFile(t, text), func(o *Options) { o.Type, o.DataDir = "classifier", dir })
+	}
+	classifier(`"at": {"kind": "time", "notation": "dmy", "guessed": true}`).must(t, "save", "", "m")
+
+	classifier(`"at": {"kind": "text", "guessed": true}`).must(t, "load", "", "m")
+	classifier(`"at": "time"`).must(t, "load", "", "m")
+	classifier("").must(t, "load", "", "m")
+}
+
 func TestRestartWithOtherZone(t *testing.T) {
 	dir := t.TempDir()
 	for i, zone := range []string{"", `, "zone": "Asia/Tokyo"`, `, "zone": "UTC"`} {

@@ -3,10 +3,12 @@ package durable
 import (
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 	"sync"
 
+	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -24,7 +26,7 @@ var adjustable = map[string][]string{
 
 // keeps reports whether the model of a server stays valid when its configuration changes. Beside
 // the adjustable parameters, "evaluate", "label_timeout", "default_label" and the "max_keys" of stat may change. So may the
-// time zones of columns, which "jubatus learn" infers from each run's data, and the options of the recommender "items".
+// zones and notations of times, which "jubatus learn" infers from each run's data, and the options of the recommender "items".
 func keeps(typ string, before, after *config.Value) bool {
 	fixed := func(c *config.Value) (parameter, rest *config.Value) {
 		parameter, _ = c.Member("parameter")
@@ -36,25 +38,32 @@ func keeps(typ string, before, after *config.Value) bool {
 		}
 		return parameter, edition.Implicit(c).Without("parameter").Without("evaluate").Without("label_timeout").Without("default_label").Without("max_keys")
 	}
-	p, before := fixed(withoutZones(itemsconfig.Without(before)))
-	q, after := fixed(withoutZones(itemsconfig.Without(after)))
+
+	// Without its notation, a column of dates has another kind or no declaration.
+	dated := declared.DateNotations(before)
+	maps.Copy(dated, declared.DateNotations(after))
+
+	p, before := fixed(withoutTimes(itemsconfig.Without(before), dated))
+	q, after := fixed(withoutTimes(itemsconfig.Without(after), dated))
 	return config.Equal(p, q) && config.Equal(before, after)
 }
 
-// withoutZones returns a configuration whose columns have no time zones. It does not change c.
-func withoutZones(c *config.Value) *config.Value {
+// withoutTimes returns a configuration without some columns of dates, and without the zones of the others. It does not change c.
+func withoutTimes(c *config.Value, dated map[string]cell.DateNotation) *config.Value {
 	columns, ok := c.Member("columns")
 	if !ok {
 		return c
 	}
 	plain := *columns
-	plain.Members = slices.Clone(columns.Members)
+	plain.Members = slices.DeleteFunc(slices.Clone(columns.Members), func(m config.Member) bool { return dated[m.Name] != cell.ISOOnly })
 	for i, column := range plain.Members {
 		plain.Members[i].Value = column.Value.Without("zone")
 	}
 
 	rest := c.Without("columns")
-	rest.Members = append(rest.Members, config.Member{Name: "columns", Value: &plain})
+	if len(plain.Members) > 0 {
+		rest.Members = append(rest.Members, config.Member{Name: "columns", Value: &plain})
+	}
 	return rest
 }
 
@@ -111,6 +120,9 @@ func (r *restorer) reconfigure(ctx context.Context, other *configError) (next ui
 	r.Log.Info("the configuration has changed, and the model is kept")
 	if !declared.SameZones(other.text, r.Text) {
 		r.Log.Warn("the time zones of the columns have changed, but the model has learned its hours in the earlier ones")
+	}
+	if !declared.SameDateNotations(other.text, r.Text) {
+		r.Log.Warn("the notations of dates have changed, but the model has learned its dates as they were read before")
 	}
 	return next, r.checkpoints.packTo(next)
 }

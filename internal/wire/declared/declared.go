@@ -47,8 +47,9 @@ func Read(key string, v *config.Value) (Column, error) {
 	if c.Kind, ok = cell.KindNamed(kind); !ok {
 		return invalid("the kind of the column %.100q must be one of %q", cell.Declarable)
 	}
-	if c.Notation, ok = cell.NotationNamed(notation); noted && (!ok || !c.numeric()) {
-		return invalid("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q or %q", notation, cell.Point, cell.Comma, cell.Grouped)
+	if noted && !c.setNotation(notation) {
+		return invalid("the column %.100q cannot have the notation %.100q: columns of numbers have %q, %q or %q, and those of times %q, %q, %q or %q",
+			notation, cell.Point, cell.Comma, cell.Grouped, cell.DayFirst, cell.MonthFirst, cell.YearFirst, cell.Excel)
 	}
 	if c.Unit != "" && !c.numeric() {
 		return invalid("the column %.100q cannot have a unit: only columns of numbers have one")
@@ -71,6 +72,17 @@ func Read(key string, v *config.Value) (Column, error) {
 		}
 	}
 	return c, nil
+}
+
+// setNotation sets the notation with a name, and reports whether the column's kind has that.
+func (c *Column) setNotation(name string) (ok bool) {
+	switch {
+	case c.numeric():
+		c.Notation, ok = cell.NotationNamed(name)
+	case c.Kind == cell.Time:
+		c.Dates, ok = cell.DateNotationNamed(name)
+	}
+	return ok
 }
 
 func (c Column) numeric() bool { return c.Kind == cell.Number || c.Kind == cell.Weight }
@@ -116,6 +128,9 @@ func (c Column) String() string {
 	more := ""
 	if c.Notation != cell.Point {
 		more += `, "notation": ` + encode(c.Notation.String())
+	}
+	if c.Dates != cell.ISOOnly {
+		more += `, "notation": ` + encode(c.Dates.String())
 	}
 	if c.Unit != "" {
 		more += `, "unit": ` + encode(c.Unit)

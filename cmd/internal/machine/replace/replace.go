@@ -87,7 +87,8 @@ func (c Client) Prepare(ctx context.Context, name, learned string, exact bool) (
 		return t, err
 	}
 	t.Config = string(stored)
-	needed := !fits(t.Model.Type, t.Config, learned) || !declared.SameZones(t.Config, learned)
+	sameTimes := declared.SameZones(t.Config, learned) && declared.SameDateNotations(t.Config, learned)
+	needed := !fits(t.Model.Type, t.Config, learned) || !sameTimes
 	switch {
 	case !Same(t.Config, learned) && (exact || needed):
 		t.Restart = learned

@@ -14,7 +14,7 @@ type Declared map[string]declaration
 
 type declaration struct {
 	kind     cell.Kind
-	spelling *cell.Spelling // nil for plain numbers, times without a zone, and the usual marks for missing values
+	spelling *cell.Spelling // nil for plain numbers, times in ISO 8601 without a zone, and the usual marks for missing values
 	target   bool
 }
 
@@ -49,8 +49,8 @@ func Split(cfg *config.Value) (Declared, *config.Value, error) {
 				`with "edition": 3, the method "adaptive" and the converter "auto"`, c.Key))
 		}
 		d := declaration{kind: c.Kind, target: c.Target}
-		if s := c.Spelling; s.Notation != cell.Point || s.Unit != "" || s.Missing != nil || s.Zone != nil {
-			d.spelling = &s
+		if !c.IsPlain() {
+			d.spelling = &c.Spelling
 		}
 		all[c.Key] = d
 	}

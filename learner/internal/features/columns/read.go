@@ -250,6 +250,18 @@ func (v *value) read() (float64, bool) {
 	return cell.Point.Read(bytes.TrimSpace(v.text))
 }
 
+// rewriteDate replaces a time in a notation by its text in ISO 8601.
+func (v *value) rewriteDate(n cell.DateNotation) {
+	iso, ok := n.ToISO(string(bytes.TrimSpace(v.text)))
+	if v.form == numberForm {
+		iso, ok = n.NumberToISO(v.number)
+	}
+	if ok {
+		v.form = stringForm
+		v.text = []byte(iso)
+	}
+}
+
 // maxDigits is the number of digits that a float64 always keeps.
 const maxDigits = 15
 
@@ -270,12 +282,16 @@ var plainSpelling cell.Spelling
 
 // readValue reads a single value of a column.
 func (t *Table) readValue(c *column, v *value, r *Row) {
+	spelling := cmp.Or(c.spelling, &plainSpelling)
+	if spelling.Dates != cell.ISOOnly {
+		v.rewriteDate(spelling.Dates)
+	}
+
 	text := bytes.TrimSpace(v.text)
 	if isString(c.kind) && (c.declared || t.literal) || t.literal && v.form == stringForm && c.kind != cell.Number && c.kind != cell.Time {
 		t.addString(c, v, cell.Unknown, r)
 		return
 	}
-	spelling := cmp.Or(c.spelling, &plainSpelling)
 	x, isNumber := v.code()
 	if c.declared && v.form == stringForm {
 		x, isNumber = spelling.Number(text)

@@ -33,6 +33,10 @@ func (r *Reader) readValue(v *value, row *Row) error {
 		if !k.guessed || k.kind == cell.Set {
 			return r.addString(v, row)
 		}
+	case cell.Time:
+		if k.spelling.Dates != cell.ISOOnly {
+			v.rewriteDate(k.spelling.Dates)
+		}
 	}
 	x, isNumber := v.read()
 	when, hasOffset, isTime := k.spelling.TimeOffset(v.text)
@@ -86,6 +90,18 @@ func (v *value) prepare(column *Key, row *Row) (skip bool, err error) {
 		return v.form == numberForm && column.spelling.IsMissingNumber(v.number), nil
 	}
 	return true, nil
+}
+
+// rewriteDate replaces a time in a notation by its text in ISO 8601.
+func (v *value) rewriteDate(n cell.DateNotation) {
+	iso, ok := n.ToISO(string(v.text))
+	if v.form == numberForm {
+		iso, ok = n.NumberToISO(v.number)
+	}
+	if ok {
+		v.form = stringForm
+		v.text = []byte(iso)
+	}
 }
 
 // read returns the number that a value is or stands for.
