@@ -223,6 +223,9 @@ func (r *run) updateConfig(m recorded, text []byte, next *config.Value, o *updat
 		if !declared.SameZones(string(before), string(text)) {
 			r.warn("the time zones of the columns change, but the model has learned its hours in the earlier ones")
 		}
+		if !declared.SameDateNotations(string(before), string(text)) {
+			r.warn("the notations of dates change, but the model has learned its dates as they were read before")
+		}
 	} else {
 		r.printf("%s loses what it has learned, and begins empty: its model does not fit this configuration.\n", name)
 		if !m.Versions.Keeps() {

@@ -19,6 +19,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/stream"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 )
 
@@ -251,15 +252,17 @@ func (r *run) findTarget(value string) (versioned, target, error) {
 // exportOptions are the options of "model export".
 type exportOptions struct {
 	commonOptions
-	at           command.Option[string]
-	withoutZones bool
+	at               command.Option[string]
+	withoutZones     bool
+	withoutNotations bool
 }
 
 func (o *exportOptions) flags() []cli.Flag {
 	return []cli.Flag{
 		tokenFlag(),
 		&cli.StringFlag{Name: "at", Usage: "a `VERSION` or a time as for rollback, instead of the present model", Action: o.at.Set},
-		&cli.BoolFlag{Name: "without_zones", Usage: "leave out the time zones of the columns, for releases before 1.6.0", Destination: &o.withoutZones},
+		&cli.BoolFlag{Name: "without_notations", Usage: "leave out the notations of dates, for release 1.6.0", Destination: &o.withoutNotations},
+		&cli.BoolFlag{Name: "without_zones", Usage: "also leave out the time zones of the columns, for releases before 1.6.0", Destination: &o.withoutZones},
 	}
 }
 
@@ -275,10 +278,15 @@ func (r *run) export(o *exportOptions) error {
 	}
 	var report strings.Builder
 	produce := func(path string) error {
-		if err := write(path, &report); err != nil || !o.withoutZones {
+		switch err := write(path, &report); {
+		case err != nil:
 			return err
+		case o.withoutZones:
+			return editConfig(path, declared.WithoutZones)
+		case o.withoutNotations:
+			return editConfig(path, declared.WithoutDateNotations)
 		}
-		return removeZones(path)
+		return nil
 	}
 	if err := stream.Write(r.ctx, file, produce); err != nil {
 		return err

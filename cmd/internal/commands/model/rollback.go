@@ -124,7 +124,7 @@ func (r *run) readModel(files []string, typ string) (merged backup.Merged, err e
 		return err
 	})
 	if err == nil && r.server == nil {
-		err = r.dropRefusedZones(&merged)
+		err = r.dropRefusedTimes(&merged)
 	}
 	return merged, err
 }
