@@ -25,6 +25,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/inputs"
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
@@ -132,6 +133,12 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		prefix: c.String("out"), compare: c.Bool("compare"), force: c.Bool("force"), linear: c.Bool("linear"),
 		keepOrder: c.Bool("keep_order"), clusters: c.Int("clusters"), input: input, called: called,
 		in: c.App.Reader, out: io.Discard, diag: c.App.ErrWriter,
+	}
+	if r.Dates, err = dates.ParseOption(c.StringSlice("dates")); err != nil {
+		return err
+	}
+	if r.Zone == examples.NoZone {
+		r.Dates.None = true // Scripts use --zone none for earlier releases, which refuse notations, too.
 	}
 	if err := r.parseRatings(c); err != nil {
 		return err
@@ -426,7 +433,7 @@ func (r *run) openTests() error {
 	if _, number := strconv.ParseFloat(r.test, 64); errors.Is(err, fs.ErrNotExist) && number == nil {
 		return fmt.Errorf("--test: there is no file %s; for a share, write %s%%", r.test, r.test)
 	} else if err == nil {
-		r.Tests, err = t.ForTest(tests, r.Decimal)
+		r.Tests, err = t.ForTest(tests, r.Choices)
 	}
 	if err != nil {
 		return fmt.Errorf("--test: %w", err)

@@ -21,7 +21,7 @@ func outcomeFlags() []cli.Flag {
 		&cli.StringFlag{Name: "on", Usage: "the `COLUMN` with the id that an event shares with its outcome, or EVENTS=OUTCOMES if its names differ"},
 		&cli.StringFlag{Name: "within", Usage: "the `DURATION` after an event in which an outcome counts, such as 10m or 2d"},
 		&cli.StringFlag{Name: "otherwise", Usage: "the `LABEL` of an event without an outcome"},
-		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` by which a recommender's rows are sorted; or that with the times of events and outcomes, written like --on (default: a topic's timestamps, or the column that is recognized in a file)"},
+		&cli.StringFlag{Name: "time", Usage: "the `COLUMN` with times, if it is not recognized; it sorts a recommender's rows; with --outcomes, written like --on (default for a topic: its timestamps)"},
 		&cli.BoolFlag{Name: "ignore_silence", Usage: "learn the events of a period without any outcomes, instead of taking it for an outage"},
 	}
 }
@@ -30,16 +30,16 @@ func outcomeFlags() []cli.Flag {
 func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 	o := join.Options{
 		Outcomes: c.String("outcomes"), On: join.ParsePair(c.String("on")), Time: join.ParsePair(c.String("time")),
-		Label: r.Label, Otherwise: c.String("otherwise"), IgnoreSilence: c.Bool("ignore_silence"),
+		Label: r.Label, Otherwise: c.String("otherwise"), IgnoreSilence: c.Bool("ignore_silence"), Dates: r.Dates,
 	}
 	if o.Outcomes == "" {
 		for _, f := range outcomeFlags() {
 			name := f.Names()[0]
-			sortsRatings := name == "time" && r.ratings.Time != ""
-			if c.IsSet(name) && !sortsRatings {
+			if c.IsSet(name) && name != "time" {
 				return fmt.Errorf("--%s needs --outcomes with the name of a topic or a file", name)
 			}
 		}
+		r.Time = c.String("time")
 		return nil
 	}
 	within, valid := kafka.ParseDuration(c.String("within"))
@@ -55,6 +55,9 @@ func (r *run) parseOutcomes(c *cli.Context, names []string) error {
 	}
 	o.Within = within
 	r.join = o
+	if o.Time.Outcome != o.Time.Event {
+		r.Dates = r.Dates.Without(o.Time.Outcome) // the events need not have that column
+	}
 	if !slices.Contains(r.Text, o.On.Event) && !slices.Contains(r.Numbers, o.On.Event) {
 		r.Ignore = append(r.Ignore, o.On.Event)
 	}
@@ -66,7 +69,7 @@ func (r *run) readOutcomes(input dataset.Options) (err error) {
 	if r.topic != nil || r.join.Outcomes == "" {
 		return nil
 	}
-	if r.outcomes, err = join.ReadFile(r.reading, r.join, input); err != nil {
+	if r.outcomes, err = join.ReadFile(r.reading, r.join.WithNotations(r.reading, r.files, input), input); err != nil {
 		return fmt.Errorf("--outcomes: %w", err)
 	}
 	r.outcomes.Survey(r.reading, r.files, input)

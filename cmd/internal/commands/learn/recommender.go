@@ -137,7 +137,7 @@ func (r *run) openRatings(columns ratings.Columns, open func(dataset.Options, ta
 	if err != nil {
 		return nil, err
 	}
-	rows, err := ratings.NewReader(t, columns, r.Decimal)
+	rows, err := ratings.NewReader(t, columns, r.Choices)
 	if err != nil {
 		t.Close()
 	}

@@ -104,7 +104,7 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 // Begin implements kafka.Job.
 func (t *trainer) Begin(first *table.Table, strict bool) (err error) {
 	if t.Server == recommender {
-		t.raters, err = ratings.NewReader(first, t.ratings, t.Decimal)
+		t.raters, err = ratings.NewReader(first, t.ratings, t.Choices)
 		return err
 	}
 	t.Strict, t.Undeclared = strict, true

@@ -23,6 +23,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/progress"
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/join"
@@ -80,6 +81,9 @@ func predict(c *cli.Context, args []string) error {
 		return fmt.Errorf("--format is csv or json, not %q; --input-format is for FILE", format)
 	}
 	choices := examples.Choices{Label: c.String("label"), Text: c.StringSlice("text"), Ignore: c.StringSlice("ignore"), Decimal: decimal}
+	if choices.Dates, err = dates.ParseOption(c.StringSlice("dates")); err != nil {
+		return err
+	}
 	topic, err := inputs.ParseTopic(c, args[1:], "to", join.Options{})
 	switch {
 	case err != nil:

@@ -66,7 +66,7 @@ func (s *schema) arrays() map[string]cell.Kind {
 }
 
 // useKinds uses the columns that only models of edition 2 understand: times, and all elements of
-// sets and vectors. Numbers only become times if the model will get declarations.
+// sets and vectors. Numbers and dates with a notation only become times if the model will get declarations.
 func (s *schema) useKinds(declarable bool) {
 	arrays := s.arrays()
 	for i := range s.Columns {
@@ -82,6 +82,9 @@ func (s *schema) useKinds(declarable bool) {
 		case declarable && s.stats[i].isUnixTime() && cell.NamesTime(c.Name):
 			c.Use, c.Why = AsTime, ""
 		}
+	}
+	if declarable {
+		s.useDates()
 	}
 }
 
@@ -101,6 +104,7 @@ func (s *schema) listKinds() {
 		}
 		if d.Kind == cell.Time {
 			d.Zone = c.zone
+			d.Dates = c.spelling.Dates
 		}
 		if d.Kind != cell.Ignored || d.Target {
 			d.Missing = s.missing
@@ -147,7 +151,7 @@ func (s *schema) Declare(text []byte, k *Knowledge) []byte {
 	n := 0
 	for _, d := range s.declarations {
 		d.Guessed = d.Guessed && s.guessing
-		plain := d.Kind == cell.Number && d.Notation == cell.Point && d.Unit == "" && d.Missing == nil
+		plain := d.Kind == cell.Number && d.IsPlain()
 		if n >= cell.MaxColumns-2 && !d.Target && d.Kind != cell.Weight || len(s.declarations) > manyColumns && plain {
 			continue
 		}

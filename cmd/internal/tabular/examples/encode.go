@@ -7,6 +7,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -174,6 +175,12 @@ func (c *Converter) entry(x *Example, t *target, v *dataset.Value) (e entry, ok 
 // value returns a value as a number or a text of a datum. ok is false if it does not fit the column.
 // With exact, a long integer is a text, so that it keeps its digits.
 func (c *Column) value(v *dataset.Value, exact bool) (e entry, ok bool) {
+	if c.Use == AsTime {
+		if text, ok := dates.ISO(v, c.spelling.Dates); ok {
+			return entry{text: text}, true
+		}
+	}
+
 	switch {
 	case v.Kind == dataset.Number && exact && v.Text != "":
 	case v.Kind == dataset.Number && c.forced && c.Use == asText:
@@ -187,8 +194,7 @@ func (c *Column) value(v *dataset.Value, exact bool) (e entry, ok bool) {
 		}
 		return entry{number: x, isNumber: true}, ok
 	case c.Use == AsTime:
-		_, time := cell.ParseTime([]byte(v.Text))
-		if _, number := cell.Point.Parse(v.Text); !time && !number {
+		if _, number := cell.Point.Parse(v.Text); !number {
 			return e, false
 		}
 	}

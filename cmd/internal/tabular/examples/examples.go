@@ -44,13 +44,18 @@ func ForTraining(t *table.Table, k *Knowledge, want Choices) (c *Converter, err 
 	if k.Guessing || k.Examples() > 0 {
 		k.continueWith(s, t.Separator())
 	}
+	k.adoptDates(s, t.Separator())
+	if err := s.checkDates(t, want); err != nil {
+		return nil, fmt.Errorf("%s: %w", t.Name, err)
+	}
 	if k.Examples() > 0 {
 		s.zeros = k.zeros()
 	}
 	if err := k.checkLabel(s); err != nil && want.Server != "" {
 		return nil, err
 	}
-	c = &Converter{schema: s, Table: t, known: newKnownLabels(k.Labels), doubts: slices.Concat(s.guesses(), s.storedAsStrings(), s.unixTimes(k.Kinds), k.lacking(s, t))}
+	c = &Converter{schema: s, Table: t, known: newKnownLabels(k.Labels)}
+	c.doubts = slices.Concat(s.guessedMarks(), s.dateWarnings(k, want), s.storedAsStrings(), s.unixTimes(k.Kinds), k.lacking(s, t))
 	if err := cmp.Or(c.checkWeights(), c.checkLists()); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
@@ -66,11 +71,17 @@ func ForPrediction(t *table.Table, k *Knowledge, want Choices) (*Converter, []st
 	if err != nil {
 		return nil, nil, fmt.Errorf("%s: %w", t.Name, t.Explain(err))
 	}
-	return &Converter{schema: s, Table: t, known: newKnownLabels(k.Labels)}, append(s.guesses(), warnings...), nil
+	if err := s.checkDates(t, want); err != nil {
+		return nil, nil, fmt.Errorf("%s: %w", t.Name, err)
+	}
+
+	want.Undeclared = true // the model gets no further declarations
+	warnings = slices.Concat(s.guessedMarks(), s.dateWarnings(k, want), warnings)
+	return &Converter{schema: s, Table: t, known: newKnownLabels(k.Labels)}, warnings, nil
 }
 
-// ForTest returns a converter that reads another table like this one. decimal is as in Choices.
-func (c *Converter) ForTest(t *table.Table, decimal string) (*Converter, error) {
+// ForTest returns a converter that reads another table like this one. Of the choices, only the notations count.
+func (c *Converter) ForTest(t *table.Table, want Choices) (*Converter, error) {
 	if c.Format().Sparse() && !t.Named() {
 		t.Close()
 		return nil, fmt.Errorf("%s: %w", t.Name, errUnnamed)
@@ -78,7 +89,7 @@ func (c *Converter) ForTest(t *table.Table, decimal string) (*Converter, error) 
 	own := *c.schema
 	own.Columns, own.stats = slices.Clone(c.Columns), make([]stats, len(c.Columns))
 	tests := &Converter{schema: &own, Table: t}
-	for id, stats := range gather(t, noLabel, Choices{Decimal: decimal}) {
+	for id, stats := range gather(t, noLabel, Choices{Decimal: want.Decimal, Dates: want.Dates}) {
 		if i := tests.index(int32(id)); i != unknown {
 			own.Columns[i].spelling = stats.reread(own.Columns[i].spelling, t.Separator())
 			own.stats[i] = stats

@@ -252,6 +252,8 @@ func (c *Column) adopt(own modelColumn, s *stats, separator byte) {
 	c.Use, c.forced, c.guessed = useOf(own.kind()), own.kind() != cell.Time, d.Kind == cell.Unknown || d.Guessed
 	if c.keepsZeros = d.Kind == own.kind() && d.Kind != cell.Unknown; c.keepsZeros {
 		c.spelling = s.reread(d.Spelling, separator)
+	} else if s.dates.stated {
+		c.spelling.Dates = s.dates.notation
 	}
 }
 

@@ -1,6 +1,9 @@
 package examples
 
 import (
+	"cmp"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
@@ -40,9 +43,14 @@ func (c *Converter) timeOrder() string {
 	times := map[int32][]float64{}
 	for _, row := range c.First.Sample(enough) {
 		for _, v := range row.Values {
-			if t, ok := cell.ParseTime([]byte(v.Text)); ok && c.stats[v.Column].isTime() {
+			column, own := &c.Columns[v.Column], &c.stats[v.Column]
+			if column.Use != AsTime && !own.isTime() && !own.hasDates() {
+				continue
+			}
+
+			if t, ok := dates.Time(&v, cmp.Or(column.spelling.Dates, own.dates.notation)); ok {
 				times[v.Column] = append(times[v.Column], cell.Seconds(t))
-			} else if c.Columns[v.Column].Use == AsTime && c.stats[v.Column].isUnixTime() {
+			} else if own.isUnixTime() {
 				x, _ := cell.Point.Parse(Text(&v)) // the order is the same in all units
 				times[v.Column] = append(times[v.Column], x)
 			}

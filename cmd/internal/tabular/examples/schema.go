@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
@@ -51,6 +52,8 @@ type Choices struct {
 	Missing               []string
 	Decimal               string // "point", "comma" or empty
 	Zone                  string // of all times, NoZone, or empty to infer it for each column
+	Dates                 dates.Option
+	Time                  string // a column that has times, whatever it looks like
 	Type                  string // of the model, or empty
 	Server                string // the type of the server or the model file; empty for a new model
 	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
@@ -82,6 +85,9 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	}
 	uses, err := s.chosenUses(t, want)
 	if err != nil {
+		return nil, err
+	}
+	if want.Time, err = s.findTime(t, want); err != nil {
 		return nil, err
 	}
 	s.stats = gather(t, s.Label, want)

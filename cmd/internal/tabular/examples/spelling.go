@@ -104,6 +104,8 @@ func spell(all []stats, separator byte, decimal string) {
 // file does not show its mark, it has the learned one, unless that does not suit its separator or its
 // numbers. Then the guess is recorded for a warning.
 func (s *stats) reread(learned cell.Spelling, separator byte) cell.Spelling {
+	learned.Dates = s.dates.reread(learned.Dates)
+
 	own := s.spelling.Notation
 	_, readable := learned.Notation.Parse(s.either)
 	s.ambiguous = ""

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
@@ -18,7 +19,9 @@ type stats struct {
 	rows, present int
 	placeholders  int // values such as "-", which are missing among numbers and times
 	marks         int // values such as "unknown" among many different numbers
-	times         int
+	times         int // in ISO 8601
+	otherDates    int
+	dates         dateStats
 	words         bool // whether texts can have several words
 	seen          map[string]*tally
 	example       string
@@ -45,8 +48,8 @@ type stats struct {
 
 // tally is what is known about one of the different values of a column.
 type tally struct {
-	n                 int // how often it occurs
-	time, placeholder bool
+	n                            int // how often it occurs
+	time, otherDate, placeholder bool
 }
 
 // Tables with more than sampleFrom rows are judged by sampleSize of them, if the model can correct a guess.
@@ -101,6 +104,7 @@ func gather(t *table.Table, label int, want Choices) []stats {
 			all[i].countMarks()
 		}
 	}
+	findNotations(all, t, want)
 	if t.Format().Sparse() {
 		addZeros(all, want.Undeclared && len(all) <= manyColumns)
 	}
@@ -189,9 +193,14 @@ func (s *stats) add(v *dataset.Value) {
 	} else if len(s.seen) < maxSeen {
 		s.repeats++
 	}
-	if t.n++; t.time {
+
+	t.n++
+	switch {
+	case t.time:
 		s.times++
-	} else if t.placeholder {
+	case t.otherDate:
+		s.otherDates++
+	case t.placeholder:
 		s.placeholders++
 	}
 }
@@ -200,15 +209,16 @@ func (s *stats) add(v *dataset.Value) {
 func (s *stats) examine(key, text string) tally {
 	s.words = s.words || strings.ContainsFunc(text, separates)
 	_, time := cell.ParseTime([]byte(text))
+	otherDate := !time && dates.Is(text)
 	placeholder := cell.Placeholder(text)
 	if s.seen == nil {
 		s.seen = make(map[string]*tally)
 	}
 	if len(s.seen) < maxSeen {
 		// Copies are close together in memory, which makes lookups much faster.
-		s.seen[strings.Clone(key)] = &tally{1, time, placeholder}
+		s.seen[strings.Clone(key)] = &tally{1, time, otherDate, placeholder}
 	}
-	return tally{0, time, placeholder}
+	return tally{0, time, otherDate, placeholder}
 }
 
 // mayHaveNumbers reports whether a value may be a number.

@@ -3,7 +3,6 @@ package examples
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -49,21 +48,6 @@ func (c *Converter) Warnings() (all []string) {
 		}
 		all = append(all, fmt.Sprintf("%s: %q in the column %q is no %s, and %s%s",
 			c.Where(x.line), x.example, display.Cut(x.column.Name, 40), kind, result, display.Likewise(x.count-1)))
-	}
-	return all
-}
-
-// otherDate matches the beginning of a date that is not written as in ISO 8601.
-var otherDate = regexp.MustCompile(`^(\d\d?[-./]\d\d?[-./]\d\d(\d\d)?|\d{4}[./]\d\d?[./]\d\d?|(\d\d?[-. ]+\pL{3,9}|\pL{3,9}\.? \d\d?)[-., ]+\d{4})($|[ ,T])`)
-
-// guesses returns warnings about the decimal marks that had to be guessed, and about dates that are taken for texts.
-func (s *schema) guesses() []string {
-	all := s.guessedMarks()
-	for i, stats := range s.stats {
-		if c := &s.Columns[i]; !c.forced && i != s.Label && otherDate.MatchString(stats.example) && len(all) < display.MaxWarnings {
-			all = append(all, fmt.Sprintf("dates such as %q in the column %q are taken for texts. Write them as 2024-05-31 for the model to learn from their times, or confirm it with --text",
-				display.Cut(stats.example, 40), display.Cut(c.Name, 40)))
-		}
 	}
 	return all
 }

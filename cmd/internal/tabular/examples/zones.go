@@ -82,10 +82,14 @@ func (e *zoneEvidence) zone() (zone, alternative *time.Location) {
 }
 
 // inferZone returns the result of zoneEvidence.zone for the rows in memory. A time without an offset fits any zone.
-func inferZone(t *table.Table, column int) (zone, alternative *time.Location) {
+func inferZone(t *table.Table, column int, notation cell.DateNotation) (zone, alternative *time.Location) {
 	evidence := zoneEvidence{named: t.Zone(column)}
 	for _, v := range t.First.Column(column) {
-		if when, hasOffset, _ := cell.ParseTimeOffset([]byte(v.Text)); hasOffset {
+		text := v.Text
+		if notation != cell.ISOOnly {
+			text, _ = notation.ToISO(text)
+		}
+		if when, hasOffset, _ := cell.ParseTimeOffset([]byte(text)); hasOffset {
 			evidence.add(when)
 		}
 	}
@@ -103,7 +107,7 @@ func (s *schema) chooseZones(t *table.Table, chosen string, supervised bool) {
 		case s.stats[i].isUnixTime():
 			c.zone = time.UTC
 		default:
-			c.zone, c.otherZone = inferZone(t, i)
+			c.zone, c.otherZone = inferZone(t, i, c.spelling.Dates)
 		}
 	}
 }

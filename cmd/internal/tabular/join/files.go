@@ -29,20 +29,18 @@ type Files struct {
 
 // ReadFile reads the file with the outcomes. input is how to read the file with the events.
 func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, error) {
-	own := dataset.Options{Missing: input.Missing, SkipBadLines: input.SkipBadLines, Names: []string{o.On.Outcome, o.Label}}
-	own.Record = dataset.Record{Path: input.Record.Path, Optional: true, Raw: input.Record.Raw}
-	t, err := table.Open(ctx, o.Outcomes, nil, own, table.Ahead{Bytes: 1}, nil)
+	t, err := table.Open(ctx, o.Outcomes, nil, o.outcomesInput(input), table.Ahead{Bytes: 1}, nil)
 	if err != nil {
 		return nil, err
 	}
 	defer t.Close()
 
 	f := &Files{options: o, outcomes: newStore()}
-	if f.time, err = o.timeColumn(t.Reader, t.First.At(0), o.Time.Outcome, ""); err != nil {
+	if f.time, err = o.timeColumn(t.Reader, t.First.At(0), o.Time.Outcome, "", o.outcomeNotation); err != nil {
 		return nil, fmt.Errorf("%s: %w", t.Name, err)
 	}
 	if f.time == "" && o.Within > 0 {
-		f.warnings = append(f.warnings, o.Outcomes+" has no column of times, so --within has no effect")
+		f.warnings = append(f.warnings, o.Outcomes+" has no column of times, so --within has no effect. --time names one that is not in ISO 8601")
 		f.options.Within = 0
 	}
 
@@ -62,10 +60,17 @@ func ReadFile(ctx context.Context, o Options, input dataset.Options) (*Files, er
 	return f, t.Stopped
 }
 
+// outcomesInput returns how to read the file with the outcomes, given how to read the events.
+func (o Options) outcomesInput(input dataset.Options) dataset.Options {
+	own := dataset.Options{Missing: input.Missing, SkipBadLines: input.SkipBadLines, Names: []string{o.On.Outcome, o.Label}}
+	own.Record = dataset.Record{Path: input.Record.Path, Optional: true, Raw: input.Record.Raw}
+	return own
+}
+
 func columns(rows *dataset.Reader) string { return "The columns are " + display.Some(rows.Names()) }
 
 func (f *Files) add(rows *dataset.Reader, row dataset.Row) error {
-	at, found := Time(rows, row, f.time)
+	at, found := f.options.OutcomeTime(rows, row, f.time)
 	if !found && f.time != "" {
 		return fmt.Errorf("the outcome has no time in the column %q", f.time)
 	}
@@ -81,9 +86,9 @@ func (f *Files) add(rows *dataset.Reader, row dataset.Row) error {
 
 // timeColumn returns the name of a table's column with times, given its first row, or "" if there is none. chosen is the
 // column of --time, and other the other table's column. Both may be empty.
-func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, other string) (string, error) {
-	if _, found := timeIn(valueIn(rows, first, chosen)); chosen != "" && !found {
-		return "", fmt.Errorf("the first row has no time in the column %q of --time. %s", chosen, columns(rows))
+func (o Options) timeColumn(rows *dataset.Reader, first dataset.Row, chosen, other string, notation cell.DateNotation) (string, error) {
+	if _, found := o.timeIn(rows, first, chosen, notation); chosen != "" && !found {
+		return "", fmt.Errorf("the first row has no time in the column %q of --time%s. %s", chosen, TimeAdvice(rows, first, chosen), columns(rows))
 	}
 	if chosen != "" || o.Within == 0 {
 		return chosen, nil
@@ -139,7 +144,7 @@ func (f *Files) begin(rows *dataset.Reader, first dataset.Row, labeled bool) (da
 		return nil, errors.New("the rows of this format have labels, so they need no --outcomes")
 	}
 
-	column, err := o.timeColumn(rows, first, o.Time.Event, f.time)
+	column, err := o.timeColumn(rows, first, o.Time.Event, f.time, o.eventNotation)
 	if err == nil && column == "" && o.Within > 0 {
 		err = fmt.Errorf("--within needs the times of the events, too; --time COLUMN names them. %s", columns(rows))
 	}
@@ -152,7 +157,7 @@ func (f *Files) complete(rows *dataset.Reader, row *dataset.Row, column string, 
 	o := f.options
 	f.events++
 	id, hasID := text(rows, *row, o.On.Event)
-	at, hasTime := Time(rows, *row, column)
+	at, hasTime := o.EventTime(rows, *row, column)
 	lacksTime := o.Within > 0 && !hasTime
 	if !hasID || lacksTime {
 		f.lacking++

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
+	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
 // Durations in milliseconds.
@@ -34,6 +36,10 @@ type Options struct {
 	IgnoreSilence bool
 	// PartlyRetained labels an event unless retention has deleted its whole window in all partitions that it has cut.
 	PartlyRetained bool
+	// Dates states the notations of the times.
+	Dates dates.Option
+
+	eventNotation, outcomeNotation cell.DateNotation // See WithNotations.
 }
 
 // Outcome is what has happened to the event with an id.

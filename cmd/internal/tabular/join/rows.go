@@ -9,7 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// This file reads ids, labels and times from rows, and writes labels into them.
+// This file reads ids and labels from rows, and writes labels into them.
 
 // ParseOutcome returns the outcome in a row, which has happened at a time.
 func (o Options) ParseOutcome(rows *dataset.Reader, row dataset.Row, at int64) (Outcome, error) {
@@ -38,11 +38,6 @@ func (o Options) SetLabel(rows *dataset.Reader, row *dataset.Row, label string) 
 	}
 	row.Values = append(row.Values, dataset.Value{Text: label, Column: column})
 	return nil
-}
-
-// Time returns the time that a row has in a column.
-func Time(rows *dataset.Reader, row dataset.Row, column string) (at int64, found bool) {
-	return timeIn(valueIn(rows, row, column))
 }
 
 func (o Options) removeLabel(rows *dataset.Reader, row *dataset.Row) (column int32, err error) {
@@ -103,24 +98,4 @@ func valueIn(rows *dataset.Reader, row dataset.Row, column string) *dataset.Valu
 		}
 	}
 	return nil
-}
-
-// timeIn returns the time that a value stands for. The value may be nil.
-func timeIn(v *dataset.Value) (at int64, ok bool) {
-	if v == nil {
-		return 0, false
-	}
-	if x, number := numberIn(v); number {
-		t, ok := cell.UnixTime(x)
-		return t.UnixMilli(), ok
-	}
-	t, ok := cell.ParseTime([]byte(v.Text))
-	return t.UnixMilli(), ok
-}
-
-func numberIn(v *dataset.Value) (float64, bool) {
-	if v.Kind == dataset.Number {
-		return v.Number, true
-	}
-	return cell.Point.Parse(v.Text)
 }

@@ -22,10 +22,10 @@ func (f *Files) Survey(ctx context.Context, events []string, input dataset.Optio
 	var all, joined int
 	input.Complete = func(rows *dataset.Reader, row *dataset.Row) (err error) {
 		if column == "" {
-			column, err = o.timeColumn(rows, *row, o.Time.Event, f.time)
+			column, err = o.timeColumn(rows, *row, o.Time.Event, f.time, o.eventNotation)
 		}
 		id, hasID := text(rows, *row, o.On.Event)
-		at, hasTime := Time(rows, *row, column)
+		at, hasTime := o.EventTime(rows, *row, column)
 		if err != nil || !hasID || !hasTime {
 			return err
 		}

@@ -208,7 +208,7 @@ func (o *outcomes) add(x *item) {
 func (o *outcomes) parse(x *item) (outcome join.Outcome) {
 	rows, row, err := o.rows.parse(x)
 	if err == nil && o.Time.Outcome != "" {
-		if at, found := join.Time(rows, row, o.Time.Outcome); found {
+		if at, found := o.OutcomeTime(rows, row, o.Time.Outcome); found {
 			x.at = join.Bound(at, x.at)
 		}
 	}

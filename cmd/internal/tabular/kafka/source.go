@@ -66,10 +66,10 @@ func (t *Topic) readTime(ctx context.Context, parser *rowParser, event *record) 
 	}
 
 	column := t.join.Time.Event
-	at, found := join.Time(rows, row, column)
+	at, found := t.join.EventTime(rows, row, column)
 	switch {
 	case !found:
-		event.invalid = fmt.Errorf("the event has no time in the column %q", column)
+		event.invalid = fmt.Errorf("the event has no time in the column %q%s", column, join.TimeAdvice(rows, row, column))
 	case at > event.at+join.MaxSkew:
 		event.invalid = fmt.Errorf("the time in the column %q is after the record's timestamp; times without a zone are UTC", column)
 	default:

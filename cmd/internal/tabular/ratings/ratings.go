@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
@@ -24,6 +25,8 @@ type Reader struct {
 	Columns                  Columns // by their names
 	user, item, rating, time int     // their indexes; -1 for none
 	decimal                  string  // as in examples.Choices
+	dates                    dates.Option
+	notation                 cell.DateNotation // of the times
 
 	Rows, Skipped, zeros int // so far: the rows with a rating, those that lack a value, and those with the rating 0
 
@@ -34,9 +37,9 @@ type Reader struct {
 // First are the rows that a table of ratings reads ahead, which only have to show its columns.
 var First = table.Ahead{Bytes: 4 << 20, Pause: time.Second}
 
-// NewReader finds the columns in a table.
-func NewReader(t *table.Table, want Columns, decimal string) (r *Reader, err error) {
-	r = &Reader{Table: t, decimal: decimal}
+// NewReader finds the columns in a table. Of the choices, only the notations count.
+func NewReader(t *table.Table, want Columns, choices examples.Choices) (r *Reader, err error) {
+	r = &Reader{Table: t, decimal: choices.Decimal, dates: choices.Dates}
 	find := func(flag, column string) (int, string) {
 		if column == "" || err != nil {
 			return -1, ""
@@ -54,6 +57,9 @@ func NewReader(t *table.Table, want Columns, decimal string) (r *Reader, err err
 	r.time, r.Columns.Time = find("time", want.Time)
 	if err == nil && (r.user == r.item || r.rating == r.user || r.rating == r.item) {
 		err = errors.New("--user, --item and --rating must be different columns")
+	}
+	if err == nil && r.time >= 0 {
+		err = r.findNotation()
 	}
 	return r, err
 }
@@ -126,7 +132,7 @@ func (r *Reader) Add(row dataset.Row, to *[]Rating) error {
 	}
 
 	if r.Rows == 0 && r.Columns.Time == "" {
-		r.time = r.guessTime(row)
+		r.guessTime(row)
 	}
 	at, err := r.timeOf(row)
 	if err != nil {

@@ -5,13 +5,36 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// guessTime returns the only column in which a row has a date or a timestamp, or -1. Without --time, that column sorts
+// findNotation sets that of the column of --time.
+func (r *Reader) findNotation() error {
+	r.notation = r.dates.For(r.Columns.Time, r.time)
+	if r.Endless {
+		return nil
+	}
+	if err := r.dates.Check(r.Names()); err != nil || r.notation != cell.ISOOnly {
+		return err
+	}
+
+	evidence := dates.Examine(r.Table, r.time)
+	if evidence.NeedsOrder() && evidence.Notation() == cell.ISOOnly {
+		// The first rows of a busy log are all from one day.
+		if err := r.ReadAhead(); err != nil {
+			return fmt.Errorf("%s: %w", r.Table.Name, err)
+		}
+		evidence = dates.Examine(r.Table, r.time)
+	}
+	r.notation = evidence.Notation()
+	return nil
+}
+
+// guessTime chooses the only column in which a row has a date or a timestamp, if there is one. Without --time, that column sorts
 // nothing. It only shows which rows are one event, and whether the table is in the order of time.
-func (r *Reader) guessTime(row dataset.Row) int {
-	found := -1
+func (r *Reader) guessTime(row dataset.Row) {
+	var plain, noted []int // the columns that need no notation take precedence
 	for i := range row.Values {
 		v := &row.Values[i]
 		column := int(v.Column)
@@ -23,29 +46,49 @@ func (r *Reader) guessTime(row dataset.Row) int {
 		if x, ok := r.number(v); ok {
 			isTime = cell.LikeUnixTime(x) && cell.NamesTime(r.Names()[column])
 		}
-		if isTime && found >= 0 {
-			return -1
-		}
 		if isTime {
-			found = column
+			plain = append(plain, column)
+		} else if dates.Is(v.Text) && !r.dates.None {
+			noted = append(noted, column)
 		}
 	}
-	return found
+
+	switch {
+	case len(plain) == 1:
+		r.time = plain[0]
+	case len(plain) == 0 && len(noted) == 1:
+		r.time = noted[0]
+	default:
+		return
+	}
+
+	r.notation = r.dates.For(r.Names()[r.time], r.time)
+	if r.notation == cell.ISOOnly && !r.Endless && !r.dates.None {
+		evidence := dates.Examine(r.Table, r.time)
+		r.notation = evidence.Notation()
+	}
 }
 
 // timeOf returns the time of a row in Unix seconds, or the number that stands for it. Without --time, it may be NaN.
 func (r *Reader) timeOf(row dataset.Row) (float64, error) {
 	if v := valueOf(row, r.time); v != nil {
+		if t, ok := dates.Time(v, r.notation); ok {
+			return cell.Seconds(t), nil
+		}
 		if x, ok := r.number(v); ok && !math.IsNaN(x) {
 			return x, nil
 		}
-		if t, ok := cell.ParseTime([]byte(v.Text)); ok {
-			return float64(t.UnixMicro()) / 1e6, nil
-		}
 	}
-
 	if r.Columns.Time == "" {
 		return math.NaN(), nil
 	}
-	return 0, fmt.Errorf("--time: %.40q in the column %q is neither a number nor a time such as 2024-05-31 12:00:00", Name(row, r.time), r.Columns.Time)
+
+	switch text := Name(row, r.time); {
+	case !dates.Is(text):
+		return 0, fmt.Errorf("--time: %.40q in the column %q is neither a number nor a time such as 2024-05-31 12:00:00", text, r.Columns.Time)
+	case r.notation == cell.ISOOnly:
+		return 0, fmt.Errorf("--time: the column %q does not show what %.40q means. %s", r.Columns.Time, text, dates.Advice)
+	default:
+		return 0, fmt.Errorf("--time: %.40q in the column %q is no time in the notation %s", text, r.Columns.Time, r.notation)
+	}
 }

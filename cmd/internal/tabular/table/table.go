@@ -188,6 +188,15 @@ func (t *Table) load(first Ahead, step func(rows int)) error {
 	return nil
 }
 
+// ReadAhead adds rows to First until they fill Memory. All must not have been called.
+func (t *Table) ReadAhead() error {
+	if t.Whole {
+		return nil
+	}
+	t.Paused = false
+	return t.load(Ahead{Bytes: Memory, Sampled: true}, func(int) {})
+}
+
 // furtherRows returns for how many more rows First gets room, given the bytes that are used and their limit. Touching and
 // copying a long list takes a quarter of the time of loading, so a large file gets all room at once, with a tenth to spare.
 func (t *Table) furtherRows(used, limit int) int {

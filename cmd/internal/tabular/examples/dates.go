@@ -1,0 +1,170 @@
+package examples
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
+	"github.com/jubatus/jubatus-go/internal/cell"
+)
+
+// This file decides the notations of columns of times. A converter sends their values in ISO 8601, and a new model
+// declares the notations, so that its servers read the values of other clients alike.
+
+// dateStats are what a table and the user say about the dates of a column that are not in ISO 8601.
+type dateStats struct {
+	dates.Evidence
+	notation cell.DateNotation // cell.ISOOnly if it is not known
+	stated   bool              // whether it is the user's
+	chosen   bool              // whether the user has named the column as one of times
+}
+
+// hasDates reports whether a column has times, of which some need a notation.
+func (s *stats) hasDates() bool { return s.otherDates > 0 && s.mostly(s.times+s.otherDates) }
+
+// likeSerials reports whether a column's numbers are the days from 1950 to 2079 as Excel counts them.
+func (s *stats) likeSerials() bool {
+	return s.mostly(s.numbers.n+s.times) && s.numbers.low >= 18264 && s.numbers.high < 65746
+}
+
+// fewCodes is the number of different values below which those such as 1.14.10 may well be versions.
+const fewCodes = 10
+
+// findNotations sets the dateStats of a table's columns.
+func findNotations(all []stats, t *table.Table, want Choices) {
+	var inferred []*dateStats
+	var evidence []*dates.Evidence
+	for i := range all {
+		s, name := &all[i], t.Names()[i]
+		s.dates.chosen = want.Dates.Named(name, i) != cell.ISOOnly || want.Time != "" && name == want.Time
+		if s.hasDates() {
+			s.dates.Evidence = dates.Examine(t, i)
+		}
+
+		covered := s.hasDates()
+		if want.Dates.All == cell.Excel {
+			covered = s.likeSerials() && cell.NamesTime(name)
+		}
+		if covered || s.dates.chosen {
+			s.dates.notation = want.Dates.For(name, i)
+			s.dates.stated = s.dates.notation != cell.ISOOnly
+		}
+
+		// The consumers of a topic have different first rows, but must read all rows alike.
+		infers := !s.dates.stated && !want.Dates.None && !t.Endless
+		likeCodes := s.dates.ShortYears() && len(s.seen) < fewCodes && !s.dates.chosen
+		if infers && s.hasDates() && !likeCodes {
+			inferred = append(inferred, &s.dates)
+			evidence = append(evidence, &s.dates.Evidence)
+		}
+	}
+
+	for i, notation := range dates.Notations(evidence) {
+		inferred[i].notation = notation
+	}
+}
+
+// reread returns how to read the dates if a model has learned the column with a notation. Another file may prove another order.
+func (d *dateStats) reread(learned cell.DateNotation) cell.DateNotation {
+	if !d.stated && d.NeedsOrder() && d.Allows(learned) {
+		return learned
+	}
+	return cmp.Or(d.notation, learned)
+}
+
+// findTime returns the name of the column of --time, or "".
+func (s *schema) findTime(t *table.Table, want Choices) (string, error) {
+	if want.Time == "" || t.Endless { // the first rows of a topic may lack any column
+		return want.Time, nil
+	}
+
+	i, err := s.find(t, want.Time)
+	if err != nil {
+		return "", fmt.Errorf("--time: %w", err)
+	}
+	return t.Names()[i], nil
+}
+
+// useDates makes times of the columns with a notation, and of those that the user has chosen, for a model that gets declarations.
+func (s *schema) useDates() {
+	for i := range s.Columns {
+		c, own := &s.Columns[i], &s.stats[i]
+		inArray := cell.Base(c.Name) < len(c.Name)
+		if i == s.Label || c.forced || inArray || c.Why == alwaysTheSame {
+			continue
+		}
+
+		if own.dates.notation != cell.ISOOnly || own.dates.chosen {
+			c.Use, c.Why = AsTime, ""
+			c.spelling.Dates = own.dates.notation
+		}
+	}
+}
+
+// adoptDates reads the columns for which a configuration declares a notation as times, whatever the model has learned.
+func (k *Knowledge) adoptDates(s *schema, separator byte) {
+	find := k.byKey()
+	for i := range s.Columns {
+		c := &s.Columns[i]
+		own, _ := find(c.Name)
+		noted := own.declaration.Dates != cell.ISOOnly || own.kind() == cell.Time && s.stats[i].dates.stated
+		if noted && i != s.Label && !c.forced {
+			c.adopt(own, &s.stats[i], separator)
+			c.Why = ""
+		}
+	}
+}
+
+var errNoSerials = errors.New("--dates excel has found no column with serial numbers and a name like date or time. Name it, as in --dates shipped=excel")
+
+// checkDates returns an error if what the user has stated does not fit most values of a column, or fits no column.
+func (s *schema) checkDates(t *table.Table, want Choices) error {
+	if t.Endless {
+		return nil
+	}
+	if err := want.Dates.Check(t.Names()); err != nil {
+		return err
+	}
+	if want.Dates.All == cell.Excel && !slices.ContainsFunc(s.stats, func(own stats) bool { return own.dates.notation == cell.Excel }) {
+		return errNoSerials
+	}
+
+	for i := range s.Columns {
+		c, own := &s.Columns[i], &s.stats[i].dates
+		if c.Use != AsTime || !own.stated && !own.chosen {
+			continue
+		}
+
+		misfit, frequent := c.misfitTime(t, i)
+		switch {
+		case frequent && own.stated:
+			return fmt.Errorf("--dates: %.40q in the column %.40q is no time in the notation %s", misfit, c.Name, own.notation)
+		case frequent && dates.Is(misfit):
+			return fmt.Errorf("--time: the column %.40q does not show what %.40q means. %s", c.Name, misfit, dates.Advice)
+		case frequent:
+			return fmt.Errorf("--time: %.40q in the column %.40q is no time. For serial numbers, add --dates excel", misfit, c.Name)
+		}
+	}
+	return nil
+}
+
+// misfitTime returns the first value of a column that is no time, and whether there are too many such values for typos.
+func (c *Column) misfitTime(t *table.Table, column int) (first string, frequent bool) {
+	const firstUnixTime = 1e8 // in 1973; smaller numbers count something else
+	all, fitting := 0.0, 0.0
+	for _, v := range t.First.Column(column) {
+		_, isTime := dates.ISO(v, c.spelling.Dates)
+		x, _ := cell.Point.Parse(Text(v))
+
+		all++
+		if isTime || x >= firstUnixTime || cell.Placeholder(v.Text) {
+			fitting++
+		} else {
+			first = cmp.Or(first, Text(v))
+		}
+	}
+	return first, fitting < usual*all
+}
