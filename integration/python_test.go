@@ -96,11 +96,11 @@ func TestPythonCurrentPackages(t *testing.T) {
 	}
 }
 
-// Estimators are safe in a service, exchange model files with the commands, and declare time zones.
+// Estimators are safe in a service, exchange model files with the commands, and declare the zones and notations of times.
 func TestPythonEstimators(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	if out, err := currentPython(t, "-m", "unittest", "python/shared.py", "python/model_files.py", "python/zones.py").CombinedOutput(); err != nil {
+	if out, err := currentPython(t, "-m", "unittest", "python/shared.py", "python/model_files.py", "python/zones.py", "python/dates.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -9,7 +9,7 @@ import random
 import warnings
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Mapping, Optional, Type, TypeVar, Union
 
-from . import _labels, _locks, _model, _modelfile, _stored_columns, _tables, _zones
+from . import _dates, _labels, _locks, _model, _modelfile, _stored_columns, _tables, _zones
 from . import program as _program
 from .classifier.client import Classifier as _Classifier
 from .common import _chunks, _forms, _values
@@ -207,7 +207,7 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             self._present_forms = True
             self._declare(table)
             self._model = _model.Model(self._SERVICE, self._declared or self.config or self._CONFIG)
-            self._declare_zones(table)
+            self._declare_times(table)
         elif self._continue_file(path, table, columns):
             self._publish_columns()
             return
@@ -285,29 +285,39 @@ class _Estimator(_base.BaseEstimator):  # type: ignore[misc]
             if len(columns) < _MAX_DECLARATIONS:
                 columns.setdefault(self._key(name), kind)
 
-    def _declare_zones(self, table: _tables.Table) -> None:
-        """Replaces the empty model by one that knows the zones of undeclared columns, if the program accepts them."""
+    def _declare_times(self, table: _tables.Table) -> None:
+        """Replaces the empty model by one that knows the zones and notations of undeclared columns.
+
+        It has as many of them as the program accepts: zones need 1.6.0, and notations 1.7.0.
+        """
         if self._declared is None:
             return
-        columns = dict(self._declared["columns"])
+        columns = self._declared["columns"]
 
         def undeclared(name: str) -> bool:
             # The declaration of an object, such as ignored, also applies to its members.
             return not _stored_columns.roots(self._key(name)) & columns.keys()
 
-        for name, zone in _zones.of(table, self._columns, undeclared).items():
-            columns[self._key(name)] = {"kind": "time", "zone": zone, "guessed": True}
-        if columns == self._declared["columns"]:
-            return
+        zoned = {self._key(name): {"kind": "time", "zone": zone, "guessed": True}
+                 for name, zone in _zones.of(table, self._columns, undeclared).items()}
+        dated = {self._key(name): {"kind": "time", "notation": notation, "guessed": True}
+                 for name, notation in _dates.of(table, self._columns, undeclared).items()}
 
-        declared = dict(self._declared, columns=columns)
+        if dated and self._try_config(dict(self._declared, columns={**columns, **zoned, **dated})):
+            return
+        if zoned:
+            self._try_config(dict(self._declared, columns={**columns, **zoned}))
+
+    def _try_config(self, declared: Dict[str, Any]) -> bool:
+        """Replaces the empty model by one with a configuration, and reports whether the program has accepted that."""
         model = _model.Model(self._SERVICE, declared)
         try:
             model.client(self.program)
         except _program.StartError:
-            return  # the program is older than 1.6.0 or lacks a zone; the next start reports any other cause
+            return False  # the program is too old or lacks a zone; the next start reports any other cause
         self._declared = declared
         self._model = model
+        return True
 
     def _key(self, name: str) -> str:
         """Returns the key for a column. None has that of the weights, and no two have the same."""
