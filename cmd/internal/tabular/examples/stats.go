@@ -154,16 +154,27 @@ func visitColumns(t *table.Table, n int, columns []int, f func(v *dataset.Value,
 
 // span is the range of some numbers.
 type span struct {
-	n         int
-	low, high float64
-	fraction  bool // whether one is not an integer
+	n           int
+	low, high   float64
+	lows, highs int  // how often these occur
+	fraction    bool // whether one is not an integer
 }
 
 func (s *span) add(x float64) {
-	if s.n++; s.n == 1 {
-		s.low, s.high = x, x
+	s.n++
+	if s.n == 1 || x < s.low {
+		s.low, s.lows = x, 0
 	}
-	s.low, s.high = min(s.low, x), max(s.high, x)
+	if s.n == 1 || x > s.high {
+		s.high, s.highs = x, 0
+	}
+
+	if x == s.low {
+		s.lows++
+	}
+	if x == s.high {
+		s.highs++
+	}
 	s.fraction = s.fraction || x != math.Trunc(x)
 }
 

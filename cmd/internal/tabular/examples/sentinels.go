@@ -1,0 +1,100 @@
+package examples
+
+import (
+	"fmt"
+	"maps"
+	"regexp"
+	"slices"
+
+	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+)
+
+// sentinelShape matches the numbers that loggers and surveys write for a missing value. Other extremes, such as 0 or
+// 100, are usually real.
+var sentinelShape = regexp.MustCompile(`^(-?9{2,}(\.9+)?|-9|-\d{2,}|32767|65535)$`)
+
+// sentinelWarnings returns a warning for each number that seems to stand for a missing value in some columns.
+func (c *Converter) sentinelWarnings() (all []string) {
+	values := map[int32][]float64{}
+	for i := range c.Columns {
+		if len(c.sentinelCandidates(i)) > 0 {
+			values[int32(i)] = nil
+		}
+	}
+	if len(values) == 0 {
+		return nil
+	}
+	c.sampleNumbers(values)
+
+	columns := map[float64][]string{}
+	for _, i := range slices.Sorted(maps.Keys(values)) {
+		for _, x := range c.sentinelCandidates(int(i)) {
+			if standsApart(x, values[i]) {
+				columns[x] = append(columns[x], c.Columns[i].Name)
+			}
+		}
+	}
+
+	for _, x := range slices.Sorted(maps.Keys(columns)) {
+		all = append(all, fmt.Sprintf("%[1]s is frequent, and far from all other values of %[2]s. If it means that a value is missing, add --missing=%[1]s",
+			display.Number(x), display.Some(columns[x])))
+	}
+	return all[:min(len(all), display.MaxWarnings)]
+}
+
+// sentinelCandidates returns the frequent extremes of a column of numbers that are shaped like sentinels.
+func (c *Converter) sentinelCandidates(index int) (all []float64) {
+	column, numbers := &c.Columns[index], c.stats[index].numbers
+	isTarget := index == c.Label && c.Type == "regression"
+	if column.Use != AsNumber && !isTarget {
+		return nil
+	}
+
+	const fewest, rarest = 3, 500
+	for x, count := range map[float64]int{numbers.low: numbers.lows, numbers.high: numbers.highs} {
+		frequent := count >= fewest && count*rarest >= numbers.n
+		if frequent && sentinelShape.MatchString(display.Number(x)) && !column.spelling.IsMissingNumber(x) {
+			all = append(all, x)
+		}
+	}
+	return all
+}
+
+// sampleNumbers appends the numbers in a sample of the rows to the lists of their columns, where these exist.
+func (c *Converter) sampleNumbers(byColumn map[int32][]float64) {
+	for _, row := range c.First.Sample(sampleSize) {
+		for _, v := range row.Values {
+			list, wanted := byColumn[v.Column]
+			if !wanted {
+				continue
+			}
+
+			if v.Kind == dataset.Number {
+				byColumn[v.Column] = append(list, v.Number)
+			} else if x, ok := c.stats[v.Column].number(v.Text); ok {
+				byColumn[v.Column] = append(list, x)
+			}
+		}
+	}
+}
+
+// standsApart reports whether the gap between an extreme and the other values is far wider than those among them.
+func standsApart(extreme float64, values []float64) bool {
+	others := slices.Compact(slices.Sorted(slices.Values(values)))
+	others = slices.DeleteFunc(others, func(x float64) bool { return x == extreme })
+	n := len(others)
+	if n < 2 {
+		return false
+	}
+
+	width := others[n-1] - others[0]
+	if extreme < 0 && others[0] >= 0 {
+		// The only negative value is suspect even beside a wide range, as -200 is beside 2 to 1,500.
+		return others[0]-extreme > 5*width/float64(n-1)
+	}
+
+	// A monthly rent among a bank's other debits is frequent and extreme, too, but of their magnitude.
+	gap := max(others[0]-extreme, extreme-others[n-1])
+	return gap > width
+}
