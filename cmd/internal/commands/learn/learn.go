@@ -243,6 +243,11 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.known, err = r.knowledge(ctx, existing); err != nil {
 		return nil, err
 	}
+	if existing != nil {
+		r.input.Encoding.Model = existing.Vocabulary(ctx, r.known, r.from)
+	} else {
+		r.input.Encoding.Given = append(r.input.Encoding.Given, r.known.Texts()...)
+	}
 	if r.input.Missing == nil && existing != nil {
 		r.input.Missing = r.known.Missing()
 	}

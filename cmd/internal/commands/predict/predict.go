@@ -110,12 +110,14 @@ func predict(c *cli.Context, args []string) error {
 		return err
 	}
 	if choices.Type = m.Type; m.Type == "recommender" {
+		input.Encoding.Model = m.Vocabulary(c.Context, &examples.Knowledge{}, args[0])
 		return recommend(c, m.Recommender(c.String("name")), open, input)
 	}
 	known, err := knowledge(c.Context, c, m)
 	if err != nil {
 		return err
 	}
+	input.Encoding.Model = m.Vocabulary(c.Context, known, args[0])
 	if input.Names = append(known.Names(), c.String("label")); input.Missing == nil {
 		input.Missing = known.Missing()
 	}

@@ -28,6 +28,7 @@ func recommend(c *cli.Context, model client.Recommender, open func(context.Conte
 		return err
 	}
 	input.Names = []string{name}
+	input.Encoding.Given = append(input.Encoding.Given, name)
 	reading, stop := inputs.Interruptible(c.Context)
 	defer stop()
 	t, err := open(reading, input)

@@ -7,13 +7,14 @@
 //		row, err := r.Read() // io.EOF at the end
 //	}
 //
-// The format, the separator and the line with the names of the columns follow from the content.
+// The encoding, the format, the separator and the line with the names of the columns follow from the content.
 // A line that is left out or read in an unusual way gets a note, and an ambiguous one an error.
 // Rows are read one by one, so that a file may be larger than the memory, or a pipe without end.
 package dataset
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -59,7 +60,8 @@ type Options struct {
 	Names   []string // that some of its columns probably have
 	Missing []string // the marks for missing values; nil for the usual ones
 
-	Record Record // for JSON
+	Encoding *Encoding // of text; may be nil
+	Record   Record    // for JSON
 
 	// Complete, unless it is nil, changes each row. It needs OpenAll or OpenMessages.
 	Complete Completer
@@ -163,6 +165,12 @@ func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
 
 // openText starts to read a format with lines.
 func (d *Reader) openText(o Options) error {
+	o.Encoding = cmp.Or(o.Encoding, &Encoding{})
+	d.lines.decoder = decoder{reader: d, options: o}
+	if err := d.lines.transcode(o.Encoding.stated); err != nil {
+		return err
+	}
+
 	start, err := d.lines.sample(o.Skip)
 	switch {
 	case err != nil:
@@ -244,9 +252,9 @@ func (d *Reader) Offset() int64 {
 // Notes returns sentences about the lines so far that were left out or read in an unusual way.
 func (d *Reader) Notes() []string {
 	if d.chain != nil {
-		return slices.Concat(d.general, d.vectorNotes(), d.chain.notesSoFar())
+		return slices.Concat(d.chain.encodingsSoFar(), d.general, d.vectorNotes(), d.chain.notesSoFar())
 	}
-	return slices.Concat(d.general, d.vectorNotes(), d.notes.texts())
+	return slices.Concat(d.lines.decoder.warnings, d.general, d.vectorNotes(), d.notes.texts())
 }
 
 // AddNotes adds sentences to the result of Notes.

@@ -84,8 +84,6 @@ func TestRead(t *testing.T) {
 		{"decimal commas everywhere", "1,5;2,5;3,5\n4,5;5,5;6,5\n", Options{}, "column1=1,5 column2=2,5 column3=3,5\ncolumn1=4,5 column2=5,5 column3=6,5\n"},
 		{"Excel's separator", "sep=|\r\na|b\r\n1|2\r\n", Options{}, "a=1 b=2\n"},
 		{"Excel's Unicode text", utf16("größe\tname\n1\tЖ\n"), Options{}, "größe=1 name=Ж\n"},
-		{"Latin-1", "stra\xdfe,n\nM\xfcnchen,1\n", Options{}, "straße=München n=1\n"},
-		{"Windows-1252", "a,n\n5 \x80,1\n", Options{}, "a=5 € n=1\n"},
 		{"gzip", zipped("a,b\n1,x\n"), Options{Name: "x.csv.gz"}, "a=1 b=x\n"},
 		{"quotes", "a,b\n\"x, \"\"y\"\"\nz\",1\n5\" pipe,2\n", Options{}, "a=x, \"y\"\nz b=1\na=5\" pipe b=2\n"},
 		{"missing values", "a,b,c,d,e,f\n1,,NA,nan,?,null\n1,2,3,4,5,6\n", Options{}, "a=1\na=1 b=2 c=3 d=4 e=5 f=6\n"},

@@ -10,11 +10,9 @@ import (
 	"io"
 	"os"
 	"time"
-	"unicode/utf8"
 
 	"github.com/klauspost/compress/zstd"
 	"golang.org/x/sys/unix"
-	"golang.org/x/text/encoding/charmap"
 	"golang.org/x/text/encoding/unicode"
 )
 
@@ -60,9 +58,8 @@ func (in *input) ready(limit time.Duration) bool {
 	return true
 }
 
-// openText returns the text in a file: decompressed, without a byte order mark, and in
-// UTF-8 if it was in UTF-16.
-func openText(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
+// openContent returns the decompressed content of a file.
+func openContent(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
 	in := &input{Reader: r, ctx: ctx}
 	if f, ok := r.(*os.File); ok {
 		if info, err := f.Stat(); err == nil && !info.Mode().IsRegular() && !info.IsDir() {
@@ -73,16 +70,29 @@ func openText(ctx context.Context, r io.Reader) (*input, *bufio.Reader, error) {
 	if err != nil {
 		return nil, nil, fmt.Errorf("decompress: %w", err)
 	}
-	start, _ := text.Peek(3) // errors come back with the next read
+	return in, text, nil
+}
+
+// transcode removes a byte order mark, and converts the text to UTF-8 if the mark is that of UTF-16. Without a mark,
+// it converts the text from the charset that the user has stated, unless that is nil.
+func (l *lines) transcode(stated *charset) error {
+	start, _ := l.text.Peek(4) // errors come back with the next read
+	utf16 := bytes.HasPrefix(start, []byte("\xff\xfe")) || bytes.HasPrefix(start, []byte("\xfe\xff"))
+	utf32 := string(start) == "\xff\xfe\x00\x00"
+
 	switch {
 	case bytes.HasPrefix(start, []byte("\xef\xbb\xbf")):
-		_, err := text.Discard(3)
-		return in, text, err
-	case bytes.HasPrefix(start, []byte("\xff\xfe")), bytes.HasPrefix(start, []byte("\xfe\xff")):
-		utf16 := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder()
-		text = bufio.NewReaderSize(utf16.Reader(text), sample)
+		_, err := l.text.Discard(3)
+		return err
+	case utf16 && !utf32:
+		decoder := unicode.UTF16(unicode.LittleEndian, unicode.ExpectBOM).NewDecoder()
+		l.text = bufio.NewReaderSize(decoder.Reader(l.text), sample)
+	case stated != nil:
+		arrived, _ := l.text.Peek(l.text.Buffered())
+		l.decoder.state(stated, arrived)
+		l.text = bufio.NewReaderSize(stated.NewDecoder().Reader(l.text), sample)
 	}
-	return in, text, nil
+	return nil
 }
 
 // maxWindow limits the memory for zstd. It is also the default limit of the program zstd.
@@ -102,14 +112,4 @@ func decompress(file *bufio.Reader) (_ *bufio.Reader, err error) {
 		return file, nil
 	}
 	return bufio.NewReaderSize(content, sample), err
-}
-
-// decode returns a text in UTF-8. Other text is taken for Windows-1252, of which
-// Latin-1 is a part.
-func decode(text string) string {
-	if utf8.ValidString(text) {
-		return text
-	}
-	text, _ = charmap.Windows1252.NewDecoder().String(text) // decodes every byte
-	return text
 }

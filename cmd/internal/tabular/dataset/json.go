@@ -45,7 +45,8 @@ type objects struct {
 
 func (d *Reader) openJSON(start []byte, options Options) {
 	o := &objects{Reader: d, known: options.Names, lenient: options.SkipBadLines, bare: options.NoFields, record: options.Record}
-	o.values = splitter{text: d.lines.text, line: d.lines.number + 1, notes: &d.notes, byLine: o.lenient && d.lines.end == '\n' && isJSONLines(start)}
+	byLine := o.lenient && d.lines.end == '\n' && isJSONLines(start)
+	o.values = splitter{text: d.lines.text, decoder: &d.lines.decoder, line: d.lines.number + 1, notes: &d.notes, byLine: byLine}
 	d.named, d.next, d.buffered = true, o.next, func() bool { return len(o.pending) > 0 }
 }
 
@@ -75,7 +76,7 @@ func (o *objects) next() (Row, error) {
 func (o *objects) row() (row Row, err error) {
 	if len(o.pending) == 0 && o.started {
 		// Most lines are a valid object, which decoding alone shows.
-		if line := o.values.peekLine(); line != nil && o.decode(line) == nil {
+		if line := o.values.peekLine(); line != nil && o.values.decoder.mayPass(line) && o.decode(line) == nil {
 			defer o.values.text.Discard(len(line)) //nolint:errcheck // it has arrived
 			o.line = o.values.line
 			return o.decoded()
@@ -113,8 +114,9 @@ func (o *objects) read() (err error) {
 		return err
 	}
 	first := !o.started && !o.values.inArray
-	if o.started = true; !utf8.Valid(one) {
-		one = []byte(decode(string(one)))
+	o.started = true
+	if decoder := o.values.decoder; !decoder.mayPass(one) || !utf8.Valid(one) {
+		one = []byte(decoder.convert(string(one), o.line))
 	}
 	if !json.Valid(one) {
 		return badRow{fmt.Errorf("not JSON: %w", json.Unmarshal(one, new(any))), one}

@@ -29,16 +29,19 @@ type lines struct {
 	number int             // of the line that was read last
 	again  []string        // lines to read once more, the next one last
 	block  strings.Builder // has the latest lines, which saves an allocation for each
+
+	decoder decoder
 }
 
 func openLines(ctx context.Context, r io.Reader) (*lines, error) {
-	in, text, err := openText(ctx, r)
+	in, text, err := openContent(ctx, r)
 	return &lines{input: in, text: text, end: '\n'}, err
 }
 
 // of returns the lines of a sample.
 func (l *lines) of(start []byte) *lines {
-	return &lines{input: &input{}, text: bufio.NewReaderSize(bytes.NewReader(start), len(start)), end: l.end, number: l.number}
+	text := bufio.NewReaderSize(bytes.NewReader(start), len(start))
+	return &lines{input: &input{}, text: text, end: l.end, number: l.number, decoder: decoder{decoding: l.decoder.decoding}}
 }
 
 // sample skips some lines, and returns the start of the rest without reading it. That ends with a
@@ -57,6 +60,7 @@ func (l *lines) sample(skip int) ([]byte, error) {
 			return nil, err
 		}
 	}
+	l.decoder.examine("", start, errors.Is(err, io.EOF))
 	if errors.Is(err, io.EOF) {
 		return start, nil
 	}
@@ -156,7 +160,8 @@ func (l *lines) read() (string, error) {
 	}
 	l.block.Write(line)
 	// A byte order mark remains where files were joined.
-	return decode(strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff")), nil
+	text := strings.TrimPrefix(l.block.String()[l.block.Len()-len(line):], "\ufeff")
+	return l.decoder.convert(text, l.number), nil
 }
 
 // upcoming returns the next complete lines that fit into the buffer, without reading them or waiting for a pipe.
@@ -166,16 +171,29 @@ func (l *lines) upcoming() string {
 		b.WriteString(line + string(l.end))
 	}
 
+	text, complete := l.ahead()
+	if !complete {
+		text = text[:bytes.LastIndexByte(text, l.end)+1]
+	}
+	if l.decoder.charset != shiftJIS { // Only there can a byte of ASCII be a part of another character.
+		b.Write(text)
+		return b.String()
+	}
+	for line := range strings.SplitAfterSeq(string(text), string(l.end)) {
+		b.WriteString(l.decoder.apply(line))
+	}
+	return b.String()
+}
+
+// ahead returns the next bytes that fit into the buffer, without reading them or waiting for a pipe.
+// complete is whether the file ends with them.
+func (l *lines) ahead() (text []byte, complete bool) {
 	size := l.text.Size()
 	if l.input.pipe != nil {
 		size = l.text.Buffered()
 	}
 	text, err := l.text.Peek(size) // errors come back with the next read
-	if !errors.Is(err, io.EOF) {
-		text = text[:bytes.LastIndexByte(text, l.end)+1]
-	}
-	b.Write(text)
-	return b.String()
+	return text, errors.Is(err, io.EOF)
 }
 
 // unread makes the lines that were read last the next ones.

@@ -83,7 +83,7 @@ func (o *objects) repair(text []byte) (object []byte, err error) {
 	if err := checkEncoding(text); err != nil {
 		return nil, err
 	}
-	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), notes: new(notes)}, true
+	o.values, o.started = splitter{text: bufio.NewReaderSize(bytes.NewReader(text), 64), decoder: new(decoder), notes: new(notes)}, true
 	if c, err := o.values.skip(); err != nil || c != '{' || o.values.inArray {
 		return nil, errNoObject
 	}

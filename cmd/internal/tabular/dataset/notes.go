@@ -19,6 +19,7 @@ const (
 	rowsInQuotes remark = "has a value in quotes with several lines that look like rows; if they are, add --quotes no"
 	importance   remark = "has an importance weight, which is ignored"
 	binaryValue  remark = "has bytes that are no text, which count as missing"
+	undecodable  remark = "has bytes that are no characters in the encoding, and have been replaced; see --encoding"
 	emptyEnd     remark = "skipped with all that follows, because there are no more values"
 	totals       remark = "skipped as the totals of a table"
 	noResult     remark = "has a formula without a stored result, which counts as missing; recalculate and save the workbook in a spreadsheet program"

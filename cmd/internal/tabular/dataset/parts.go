@@ -30,10 +30,12 @@ type chain struct {
 	line      int      // of the latest row
 	read      int64    // the bytes of the earlier parts
 	remarks   []string // the notes of these
+	encodings []string // the notes about their encodings, which must not displace the others
 }
 
 // OpenAll is like Open for several files. The caller closes the last result after reading, unless there is an error.
 func OpenAll(ctx context.Context, parts []Part, o Options) (*Reader, io.Closer, error) {
+	o.Encoding = cmp.Or(o.Encoding, &Encoding{})
 	o.Lazy = false // a plain line has the columns of its own file
 	d := &Reader{spelling: cell.Spelling{Missing: o.Missing}, ids: map[string]int32{}, categorical: map[int32]bool{}}
 	d.zones = map[int32]*time.Location{}
@@ -71,6 +73,7 @@ func (c *chain) open() error {
 func (c *chain) openNext() (err error) {
 	if c.current != nil {
 		c.read, c.remarks = c.read+c.current.Offset(), c.notesSoFar()
+		c.encodings = c.encodingsSoFar()
 		c.Close()
 	}
 	part, o := &c.parts[c.opened], c.options
@@ -228,12 +231,26 @@ func (c *chain) adapt(row *Row, part *Part) (err error) {
 
 // notesSoFar returns the first notes about the parts that have been opened.
 func (c *chain) notesSoFar() []string {
+	if c.current == nil {
+		return c.withNotes(c.remarks, nil)
+	}
+	return c.withNotes(c.remarks, slices.Concat(c.current.general, c.current.notes.texts()))
+}
+
+// encodingsSoFar is like notesSoFar for the notes about encodings.
+func (c *chain) encodingsSoFar() []string {
+	if c.current == nil {
+		return c.encodings
+	}
+	return c.withNotes(c.encodings, c.current.lines.decoder.warnings)
+}
+
+// withNotes returns the first of some earlier notes and those of the current part.
+func (c *chain) withNotes(earlier, current []string) []string {
 	const most = 20
-	all := slices.Clone(c.remarks)
-	if c.current != nil {
-		for _, note := range slices.Concat(c.current.general, c.current.notes.texts()) {
-			all = append(all, c.parts[c.opened-1].Path+": "+note)
-		}
+	all := slices.Clone(earlier)
+	for _, note := range current {
+		all = append(all, c.parts[c.opened-1].Path+": "+note)
 	}
 	return all[:min(len(all), most)]
 }

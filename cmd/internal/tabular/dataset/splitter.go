@@ -11,6 +11,7 @@ import (
 // splitter finds the objects in a JSON text, without reading ahead. It does not check their syntax.
 type splitter struct {
 	text    *bufio.Reader
+	decoder *decoder
 	line    int
 	inArray bool
 	byLine  bool // an object ends with its line, so that reading can continue after a malformed one
@@ -70,7 +71,8 @@ func (s *splitter) next() (value []byte, line int, err error) {
 		}
 		switch s.value = append(s.value, c); {
 		case quoted:
-			quoted, escaped = escaped || c != '"', !escaped && c == '\\'
+			quoted = escaped || c != '"'
+			escaped = !escaped && c == '\\' && !s.decoder.endsWithTrailByte(s.value)
 		case c == '"':
 			quoted = true
 		case c == '\n':
