@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -72,11 +71,15 @@ func Create(path string, mode os.FileMode) (*Replacement, error) {
 	if err := Writable(path); err != nil {
 		return nil, err
 	}
-	dir, name := filepath.Split(path)
-	f, err := os.CreateTemp(filepath.Clean(dir), "."+name+".*"+temporary)
+	f, err := createLocked(path)
 	if err != nil {
 		return nil, err
 	}
+	return newReplacement(f, path, mode)
+}
+
+// newReplacement gives a new file its owner and mode.
+func newReplacement(f *os.File, path string, mode os.FileMode) (*Replacement, error) {
 	inherit(f, path)
 	r := &Replacement{File: f, path: path}
 	if err := f.Chmod(mode); err != nil {
@@ -88,14 +91,22 @@ func Create(path string, mode os.FileMode) (*Replacement, error) {
 
 // Commit atomically replaces the file at the path, and returns when that is on disk.
 func (r *Replacement) Commit() error {
-	if err := errors.Join(r.Sync(), r.Close()); err != nil {
+	if err := r.Sync(); err != nil {
 		return err
 	}
+	if err := r.rename(); err != nil {
+		return err
+	}
+	return SyncDir(filepath.Dir(r.path))
+}
+
+// rename moves the file to its path. It closes the file only afterwards, because that releases its lock.
+func (r *Replacement) rename() error {
 	if err := os.Rename(r.Name(), r.path); err != nil {
 		return err
 	}
 	r.done = true
-	return SyncDir(filepath.Dir(r.path))
+	return r.Close()
 }
 
 // CommitAs is like Commit for another path in the same directory. The file at the first path stays as it is.
@@ -134,23 +145,6 @@ func LinkOrCopy(from, to string) error {
 		return err
 	}
 	return out.Commit()
-}
-
-const temporary = ".tmp"
-
-// RemoveRemains removes the replacements that processes have left when they were
-// killed, for all paths with a prefix. It must not be called while one is written.
-func RemoveRemains(prefix string) error {
-	dir, name := filepath.Split(prefix)
-	entries, err := os.ReadDir(filepath.Clean(dir))
-	for _, e := range entries {
-		rest, complete := strings.CutSuffix(e.Name(), temporary)
-		random := rest[strings.LastIndexByte(rest, '.')+1:]
-		if complete && strings.HasPrefix(rest, "."+name) && random != "" && strings.Trim(random, "0123456789") == "" {
-			err = errors.Join(err, os.Remove(filepath.Join(dir, e.Name())))
-		}
-	}
-	return err
 }
 
 // Space returns the free bytes of the disk with a directory, and its size, which some

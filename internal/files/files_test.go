@@ -152,3 +152,19 @@ func TestRead(t *testing.T) {
 		}
 	}
 }
+
+func TestRemoveRemainsKeepsWhatIsBeingWritten(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "a")
+	r, err := Create(path, Private)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Discard()
+
+	if err := RemoveRemains(path); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.Commit(); err != nil {
+		t.Error(err)
+	}
+}
