@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
+	"github.com/jubatus/jubatus-go/internal/wire/export"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/finite"
@@ -88,6 +89,11 @@ func (n *Node) save(c *engine.Call) error {
 	if err != nil {
 		return err
 	}
+	if receive := export.From(c.Context); receive != nil {
+		c.Out = mpack.AppendMapHeader(c.Out, 0)
+		return n.exportTo(c.Context, id, receive)
+	}
+
 	path, err := n.saveAs(c.Context, id)
 	if err != nil {
 		return err
@@ -110,6 +116,18 @@ func (n *Node) saveAs(ctx context.Context, id string) (string, error) {
 	n.files.saved.Store(&event{system.Time, path, id})
 	n.log.Info("saved to " + path)
 	return path, nil
+}
+
+// exportTo passes the content of a model file with an id to a receiver.
+func (n *Node) exportTo(ctx context.Context, id string, receive export.Receiver) error {
+	model, err := n.files.Copies.Get(ctx)
+	if err != nil {
+		return err
+	}
+	defer model.Release()
+
+	receive(modelfile.Head(n.system(id), model.Bytes), model.Bytes)
+	return nil
 }
 
 // system describes a file with the node's model that is written now.

@@ -1,7 +1,6 @@
 package learn
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +12,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
-	"github.com/jubatus/jubatus-go/cmd/internal/tabular/ratings"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
@@ -36,6 +34,18 @@ func (r *run) checkFiles() error {
 	if _, err := os.Stat(filepath.Dir(r.prefix)); err != nil {
 		return err
 	}
+	if r.checkEachFile() == nil {
+		return nil
+	}
+
+	// Another run may have replaced only some of the files so far.
+	unlock := files.LockSets(filepath.Dir(r.prefix))
+	defer unlock()
+	return r.checkEachFile()
+}
+
+// checkEachFile is checkFiles without regard to other runs.
+func (r *run) checkEachFile() error {
 	for _, kind := range []string{modelFile, configFile, curveFile} {
 		path := filepath.Clean(r.prefix + kind)
 		switch ours, err := r.ours(kind); {
@@ -103,22 +113,6 @@ func idOf(t *training.Candidate) string {
 	return fmt.Sprintf("%s %s=%.4g baseline=%.4g learned=%d tested=%d", modelID, figure, model.Main, baseline.Main, t.Learned.Rows, tested)
 }
 
-// save writes the model and its configuration.
-func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate) error {
-	if err := r.recordPositions(ctx, t.Model); err != nil {
-		return err
-	}
-	paths, err := t.Model.Classifier("").Save(ctx, idOf(t)+ratings.IDSuffix(r.ratings.User)) // which all types have
-	if err != nil {
-		return err
-	}
-	for _, path := range paths {
-		err = errors.Join(err, os.Rename(path, r.prefix+modelFile))
-	}
-	p.Files = append(p.Files, r.prefix+modelFile, r.prefix+configFile)
-	return errors.Join(err, files.Replace(r.prefix+configFile, t.Config))
-}
-
 // next shows the files and the commands to go on with.
 func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 	what := map[string]string{modelFile: "the model", configFile: "its configuration", curveFile: "the learning curve"}
@@ -150,15 +144,4 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 			recommender: "recommend_from_id"}[p.Type]
 		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", display.Quote(addr+path+method), display.Quote(request))
 	}
-}
-
-// draw writes the learning curve.
-func (r *run) draw(p *report.Report, t *training.Candidate) error {
-	path := r.prefix + curveFile
-	title := filepath.Base(r.file) + ": " + p.Label
-	if t.Method != "" {
-		title += ", " + t.Method
-	}
-	p.Files = append(p.Files, path)
-	return files.Replace(path, []byte(t.Learned.SVG(title)))
 }

@@ -12,7 +12,6 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/kafka"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/positions"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -90,12 +89,12 @@ func (r *run) keepUnchanged() (*report.Report, error) {
 	if !isOwnID(f.System.ID) {
 		f.System.ID = modelID
 	}
-	if err := modelfile.Write(r.prefix+modelFile, files.Private, f.System, model.Rest()); err != nil {
-		return nil, modelfile.Detailed(err)
-	}
+	head := modelfile.Head(f.System, model.Rest())
 
 	p := report.Of(r.file, r.Type, r.out, r.diag)
-	p.Files = []string{r.prefix + modelFile, r.prefix + configFile}
+	if err := r.write(p, outputOf(modelFile, head, model.Rest()), outputOf(configFile, []byte(f.System.Config))); err != nil {
+		return nil, err
+	}
 	p.Warn(r.file, kafka.ErrNothingNew.Error()+", so "+p.Files[0]+" has the same model")
-	return p, files.Replace(r.prefix+configFile, []byte(f.System.Config))
+	return p, nil
 }

@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/retry"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/export"
 	"github.com/jubatus/jubatus-go/internal/wire/optional"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/internal/wire/typed"
@@ -126,6 +127,14 @@ func Dial(ctx context.Context, addr, name string, patience retry.Policy, options
 		return nil, err
 	}
 	return m, nil
+}
+
+// Export calls write with the two parts of the file of a model in this process. The file has an id.
+func (m *Model) Export(ctx context.Context, id string, write func(head, model []byte) error) error {
+	var writeErr error
+	ctx = export.With(ctx, func(head, model []byte) { writeErr = write(head, model) })
+	_, err := m.Classifier("").Save(ctx, id) // which all types have
+	return cmp.Or(err, writeErr)
 }
 
 // columns returns those of the model, if it knows their kinds. One that does not either
