@@ -6,7 +6,9 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os/signal"
 	"slices"
+	"syscall"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/option"
 	"github.com/jubatus/jubatus-go/internal/stream"
@@ -26,18 +28,29 @@ func Run(args []string, stdout, stderr io.Writer) int {
 		return o.Explain(stderr, err)
 	}
 	o.WarnOfIgnored(stderr)
-	err := stream.Read(context.Background(), *input, func(path string) error {
-		f, err := modelfile.Read(path)
-		if err != nil {
-			return modelfile.Detailed(err)
-		}
-		return write(f, stdout, stderr)
-	})
+	f, err := readInput(*input)
+	if err == nil {
+		err = write(f, stdout, stderr)
+	}
 	if err != nil {
 		fmt.Fprintf(stderr, "Error: failed to dump %q: %v\n", *input, err)
 		return exitFailure
 	}
 	return 0
+}
+
+// readInput reads a model from a file or a pipe. The temporary copy of a pipe is removed even after a signal.
+func readInput(name string) (f *modelfile.File, err error) {
+	ctx, stop := signal.NotifyContext(context.Background(), syscall.SIGINT, syscall.SIGTERM)
+	defer stop()
+
+	err = stream.Read(ctx, name, func(path string) (err error) {
+		if f, err = modelfile.Read(path); err != nil {
+			return modelfile.Detailed(err)
+		}
+		return context.Cause(ctx)
+	})
+	return f, err
 }
 
 // write prints a model, and a warning if it leaves something out. It prints nothing of a damaged one.

@@ -64,6 +64,9 @@ func (s *state) copy(ctx context.Context, out, warnings io.Writer, to string, un
 	if err != nil {
 		return err
 	}
+	if ctx.Err() != nil {
+		return context.Cause(ctx)
+	}
 	if model {
 		if err := saveModel(ctx, warnings, dir, to); err != nil {
 			return err

@@ -10,6 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/command"
+	"github.com/jubatus/jubatus-go/internal/stream"
 )
 
 // Command returns the command.
@@ -66,7 +67,9 @@ func action(c *cli.Context, args []string) error {
 	}
 	dir := args[0]
 	if output != "" {
-		return copyState(c.Context, c.App.Writer, c.App.ErrWriter, dir, output, until, resume)
+		ctx, stop := stream.Interruptible(c.Context)
+		defer stop()
+		return copyState(ctx, c.App.Writer, c.App.ErrWriter, dir, output, until, resume)
 	}
 	s, err := open(dir)
 	if err != nil {
