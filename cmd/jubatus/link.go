@@ -1,6 +1,7 @@
 package main
 
 import (
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -43,17 +44,29 @@ func makeLinks(program, dir string, names []string) error {
 	}
 	var failures []error
 	for _, name := range names {
-		path := filepath.Join(dir, name)
-		info, err := os.Lstat(path)
-		if err == nil && info.Mode()&fs.ModeSymlink != 0 {
-			err = os.Remove(path)
-		}
-		if err == nil || errors.Is(err, fs.ErrNotExist) {
-			err = os.Symlink(target, path)
-		}
-		failures = append(failures, err)
+		failures = append(failures, setLink(target, filepath.Join(dir, name)))
 	}
 	return errors.Join(failures...)
+}
+
+// setLink creates a link, or replaces one atomically, because other processes may use or replace it meanwhile.
+func setLink(target, path string) error {
+	err := os.Symlink(target, path)
+	if !errors.Is(err, fs.ErrExist) {
+		return err
+	}
+	if _, notLink := os.Readlink(path); notLink != nil {
+		return err
+	}
+
+	temporary := path + "." + rand.Text()
+	if err := os.Symlink(target, temporary); err != nil {
+		return err
+	}
+	if err := os.Rename(temporary, path); err != nil {
+		return errors.Join(err, os.Remove(temporary))
+	}
+	return nil
 }
 
 // relative returns the path of a program relative to a directory.

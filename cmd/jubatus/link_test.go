@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 )
 
@@ -53,5 +54,22 @@ func TestFileInTheWay(t *testing.T) {
 	}
 	if _, err := os.Readlink(filepath.Join(dir, "jubatwo")); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestLinksAtOnce(t *testing.T) {
+	dir := t.TempDir()
+	var runs sync.WaitGroup
+	for range 8 {
+		runs.Go(func() {
+			if err := makeLinks("/new/jubatus", dir, []string{"jubaone", "jubatwo"}); err != nil {
+				t.Error(err)
+			}
+		})
+	}
+	runs.Wait()
+
+	if entries, err := os.ReadDir(dir); err != nil || len(entries) != 2 {
+		t.Errorf("the folder has %v: %v", entries, err)
 	}
 }

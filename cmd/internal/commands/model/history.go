@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"strconv"
 	"strings"
@@ -329,8 +330,8 @@ func (r *run) versionExporter(m versioned, v versions.Version, err error) (strin
 		name = "version"
 	}
 	return fmt.Sprint(name, "-", v.Number), func(path string, report *strings.Builder) error {
-		parts := fmt.Sprintf("%s.%d.tar", path, os.Getpid())
-		defer os.Remove(parts) //nolint:errcheck // it may not exist
+		parts := fmt.Sprintf("%s.%d.tar", path, rand.Uint32()) // processes in different containers can have the same id
+		defer os.Remove(parts)                                 //nolint:errcheck // it may not exist
 		if err := m.download(v, parts); err != nil {
 			return err
 		}
