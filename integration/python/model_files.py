@@ -6,6 +6,7 @@ import pickle
 import subprocess
 import tempfile
 import unittest
+from unittest import mock
 
 import numpy as np
 import pandas as pd
@@ -127,6 +128,23 @@ class Files(unittest.TestCase):
                 model = JubatusClassifier.load(self.export(services.classifier))
             self.assertEqual(list(model.predict(X)), want)
             self.assertRaisesRegex(ValueError, "order of its columns", model.predict, X.to_numpy())
+
+    def test_interrupted_save(self):
+        save = jubatus.common.client.ClientBase.save
+
+        def interrupted(client, save_id):
+            save(client, save_id)
+            raise KeyboardInterrupt
+
+        self.path.write_bytes(b"earlier")
+        with mock.patch("tempfile.tempdir", str(self.folder)):
+            model = JubatusRegressor().fit(X, CODES)
+        with mock.patch.object(model._SERVICE, "save", interrupted):
+            self.assertRaises(KeyboardInterrupt, model.save, self.path)
+        model._model.close()
+
+        self.assertEqual(list(self.folder.iterdir()), [self.path])
+        self.assertEqual(self.path.read_bytes(), b"earlier")
 
     def test_errors(self):
         self.assertRaises(NotFittedError, JubatusRegressor().save, self.path)

@@ -5,7 +5,7 @@ import os
 import tempfile
 import threading
 import weakref
-from typing import Any, Iterator, Optional, Type
+from typing import Any, Iterator, Optional, Set, Type
 
 from . import _locks, _pool, _process
 from ._modelfile import Path
@@ -25,6 +25,7 @@ class Model:
         self._program: Optional[Program] = None
         self._client: Any = None
         self._datadir = ""  # that of the running server
+        self._unfinished: Set[str] = set()  # the ids of saves whose files may still be in _datadir
 
     def client(self, program: Optional[Path]) -> Any:
         """Returns a client for queries. program is the path for starting the server, as for jubatus.local."""
@@ -61,13 +62,16 @@ class Model:
             self._check_running()
             os.makedirs(self._datadir, 0o700, exist_ok=True)  # a job's TMPDIR may be removed before its model
 
+            save_id = "estimator-" + os.urandom(8).hex()
+            self._unfinished.add(save_id)
             with self.separate_client() as client:
-                path, = client.save("estimator-" + os.urandom(8).hex()).values()
+                path, = client.save(save_id).values()
             try:
                 with open(path, "rb") as file:
                     return file.read()
             finally:
                 os.remove(path)
+                self._unfinished.discard(save_id)
 
     def copy_on_fork(self) -> None:
         """Gives future forks the model as it is then, even if this process later changes it or ends."""
@@ -79,9 +83,19 @@ class Model:
         if self._program is not None and self._has_own_server():
             self._client.get_client().close()
             self._program.stop()
+            self._remove_unfinished()
 
     def __del__(self) -> None:
         self.close()
+
+    def _remove_unfinished(self) -> None:
+        """Removes the files of interrupted saves, which the server has continued to write."""
+        while self._unfinished:
+            save_id = self._unfinished.pop()
+            with contextlib.suppress(OSError):
+                for name in os.listdir(self._datadir):
+                    if save_id in name:
+                        os.remove(os.path.join(self._datadir, name))
 
     def _has_own_server(self) -> bool:
         return self._program is not None and not self._program._process.inherited()
@@ -105,6 +119,7 @@ class Model:
             program = Program(self._service.SERVICE, config, ["--datadir", datadir], path)
 
         self._datadir = datadir
+        self._unfinished = set()  # a fork must not remove the files of its parent
         self._client = self._service.on(_pool.Pool([program.address], 0), "")
         self._program = program
         self._content = None
