@@ -43,6 +43,12 @@ func (x *item) leftOut() bool {
 	return is
 }
 
+// unlabeled reports whether the item is rejected only because it lacks its label.
+func (x *item) unlabeled() bool {
+	_, is := errors.AsType[UnlabeledError](x.reason)
+	return is
+}
+
 func (x *item) message() dataset.Message {
 	return dataset.Message{Text: x.text, Partition: x.Partition, Offset: x.Offset, Conversion: x.conversion}
 }

@@ -2,7 +2,6 @@ package kafka
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -10,6 +9,9 @@ import (
 
 // DefaultMaxRejected is the default for Options.MaxRejected.
 const DefaultMaxRejected = maxBatch
+
+const noLabelYet = "no record has had a label so far, so check --label or --rating. " +
+	"These records are not committed, and the next consumer reads them again, unless this one learns a record"
 
 // UnlabeledError is the error of Job.Add for a row that only lacks its label.
 type UnlabeledError string
@@ -24,6 +26,10 @@ type streak struct {
 	learnedBefore bool // Whether the model had learned from the topic when the session began.
 	useful        bool // Whether the session has used any record.
 
+	// firstUnlabeled is the first offset without a label in each partition, until the session uses a record. Only that
+	// shows that --label is spelled correctly. Unlike the fields below, it outlasts the end of a streak.
+	firstUnlabeled offsets
+
 	length int
 	first  offsets // The first rejected offset in each partition.
 	last   *item
@@ -31,32 +37,42 @@ type streak struct {
 
 // after returns the streak after an item. A pending one counts as used.
 func (s streak) after(x *item) streak {
+	if x.unlabeled() && !s.useful {
+		s.firstUnlabeled = withFirst(s.firstUnlabeled, x)
+	}
+
 	switch {
 	case x.state == skipped, x.leftOut():
 		// Neither says whether the options fit the records.
 		return s
 	case x.state != rejected:
 		s.useful = true
+		s.firstUnlabeled = nil
 		return s.ended()
 	case s.passes(x):
 		return s.ended()
 	}
 
-	if _, has := s.first[x.Partition]; !has {
-		first := offsets{x.Partition: x.Offset}
-		maps.Copy(first, s.first)
-		s.first = first
-	}
+	s.first = withFirst(s.first, x)
 	s.length++
 	s.last = x
 	return s
 }
 
-// passes reports whether an item only lacks its label, in a topic whose other records have shown that the options are right.
+// withFirst returns some offsets with that of an item, unless they have its partition. It does not change its argument.
+func withFirst(first offsets, x *item) offsets {
+	if _, has := first[x.Partition]; has {
+		return first
+	}
+	extended := offsets{x.Partition: x.Offset}
+	maps.Copy(extended, first)
+	return extended
+}
+
+// passes reports whether an item only lacks its label, in a topic from which the model has learned other records.
 func (s streak) passes(x *item) bool {
-	_, unlabeled := errors.AsType[UnlabeledError](x.reason)
 	hasLearned := s.useful || s.learnedBefore
-	return s.passUnlabeled && unlabeled && hasLearned
+	return s.passUnlabeled && x.unlabeled() && hasLearned
 }
 
 // ended returns the streak without its records.
@@ -69,6 +85,9 @@ func (s streak) ended() streak {
 
 // without returns the streak without the offset of a partition.
 func (s streak) without(partition int32) streak {
+	s.firstUnlabeled = maps.Clone(s.firstUnlabeled)
+	delete(s.firstUnlabeled, partition)
+
 	s.first = maps.Clone(s.first)
 	delete(s.first, partition)
 	if len(s.first) == 0 {
@@ -91,6 +110,9 @@ func (s streak) withheld() bool {
 
 // hold returns how far a partition may be committed, if the records before an offset are done.
 func (s streak) hold(partition int32, done int64) int64 {
+	if first, has := s.firstUnlabeled[partition]; has {
+		done = min(first, done)
+	}
 	if first, has := s.first[partition]; has && s.withheld() {
 		return min(first, done)
 	}
@@ -150,7 +172,11 @@ func (s *session) warnOfUnlabeled(x *item) {
 	if !s.streak.passes(x) {
 		return
 	}
+
 	s.unlabeled++
+	if s.unlabeled == conclusive && !s.streak.useful {
+		s.log.Warn(noLabelYet)
+	}
 	if s.unlabeled == DefaultMaxRejected {
 		s.log.Warn(fmt.Sprintf("%d records in a row lack their label, and are skipped; with --max_rejected, such records stop the consumer", s.unlabeled))
 	}

@@ -161,6 +161,8 @@ func (s *session) close() error {
 	}
 	if s.streak.withheld() {
 		s.log.Warn(fmt.Sprintf("the last %d records were rejected and are not committed, so the next consumer reads them again", s.streak.length))
+	} else if len(s.streak.firstUnlabeled) > 0 {
+		s.log.Warn("no record had a label, so the records without one are not committed, and the next consumer reads them again")
 	}
 	s.release(s.numbers(), nil)
 	s.mu.Unlock()
