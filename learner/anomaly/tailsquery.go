@@ -29,6 +29,9 @@ func (t *tailsEngine) query(method string, appendResult func(out []byte, score f
 			options.Alone = options.Alone || elsewhere
 		}
 
+		s.scratch.ExplainFrom(options.Threshold)
+		defer s.scratch.ExplainFrom(0) // other calls reuse the scratch
+
 		scoreOf := t.Score
 		if options.Alone {
 			scoreOf = t.ScoreAlone

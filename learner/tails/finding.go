@@ -56,9 +56,15 @@ type finding struct {
 // maxReasons limits the reasons for one score.
 const maxReasons = 5
 
+// explains reports whether a view with a score gives a reason.
+func (o *observation) explains(score float64) bool {
+	requested := o.threshold > 0 && score >= o.threshold
+	return score >= suspicious || requested
+}
+
 // note keeps a finding if its score is high.
 func (o *observation) note(f finding) {
-	if f.score >= suspicious {
+	if o.explains(f.score) {
 		o.findings = append(o.findings, f)
 	}
 }
@@ -132,6 +138,10 @@ func rounded(x float64, digits int) string {
 	}
 	return strconv.FormatFloat(x, 'g', digits, 64)
 }
+
+// ExplainFrom makes a Detector find reasons for all scores from a threshold on, even below 2. It has no effect on scores.
+// The threshold 0 restores the default.
+func (s *Scratch) ExplainFrom(threshold float64) { s.observation.threshold = threshold }
 
 // AppendReasons appends the reasons for the last score that a Detector has computed with the scratch, as
 // [[key, kind, value, expected, sentence]…]. The datum must not have changed since.

@@ -28,6 +28,8 @@ type observation struct {
 	timeColumn []byte // the key of the latest one
 	reading
 
+	threshold float64 // see Scratch.ExplainFrom
+
 	// The rest is set while the datum is scored.
 	findings    []finding
 	comparisons []comparison
@@ -120,6 +122,7 @@ func (m *Detector) observe(d *datum.Datum, s *Scratch) (*observation, error) {
 	*o = observation{
 		numbers: o.numbers[:0], elements: o.elements[:0], strings: o.strings[:0], branches: o.branches[:0], wildcards: o.wildcards[:0],
 		findings: o.findings[:0], comparisons: o.comparisons[:0], progress: o.progress[:0], scheduled: o.scheduled[:0],
+		threshold: o.threshold,
 	}
 	for i := range s.cells.Cells {
 		switch c := &s.cells.Cells[i]; {

@@ -227,7 +227,8 @@ func stale(odd oddness) oddness {
 func strongest(scores *[views]topScore, handicap float64) (score float64, view int) {
 	var highest topScore
 	for v := range scores {
-		if scores[v].extreme > highest.extreme {
+		rarest := highest.extreme == 0 && scores[v].rarity > highest.rarity
+		if scores[v].extreme > highest.extreme || rarest {
 			view = v
 		}
 		highest.include(scores[v])

@@ -53,7 +53,7 @@ func (m *Detector) scoreRelations(o *observation, s *Scratch) float64 {
 		}
 	}
 
-	if best.score >= suspicious {
+	if o.explains(best.score) {
 		f := fitOf(m.relations.parts(s.id(best.name)))
 		s.values = s.numeric.appendValues(s.values[:0], f.keys)
 		for _, x := range f.model.Misfits(s.values, &s.gaussian) {

@@ -29,7 +29,7 @@ func (m *Detector) scoreRow(o *observation, s *Scratch) (score, distance float64
 	if reported && joint >= Alarm {
 		joint = subdue(joint)
 	}
-	if joint >= suspicious {
+	if o.explains(joint) {
 		m.blameCombination(o, joint, n, s)
 	}
 	if age < 1 {
@@ -65,6 +65,9 @@ func (m *Detector) scoreValues(o *observation, rows float64, s *Scratch) (score 
 			v.weigh(n.odd, tailsOf(p), s)
 			if v.extreme == 0 && m.incidents[n.key].began == 0 {
 				usual.include(v)
+				if o.threshold > 0 { // such a score is too low for a reason otherwise
+					o.blame(n, outlier, discounted(v), b.center)
+				}
 				continue
 			}
 			own := m.temper(discounted(v), n.odd, tailsOf(p), s)

@@ -3,19 +3,36 @@ package predict
 import (
 	"context"
 	"errors"
+	"fmt"
+	"math"
 
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
+	"github.com/jubatus/jubatus-go/learner/tails"
 )
 
 const (
 	unfollowedSeries = "the server does not learn these rows, so it compares their numbers only with the means of their series, and misses " +
 		"jumps, shifts and gaps. For the scores of add, use a model file, or --learn"
 
-	followedSeries = "Each row continues its series, so a lasting fault raises one alarm. To list all of its rows, add --row_by_row."
-	legacySeries   = "This model is from before release 1.6.0, so each row is scored by itself. To follow its series, add --learn."
+	followedSeries     = "Each row continues its series, so a lasting fault raises one alarm. To list all of its rows, add --row_by_row."
+	followedBelowAlarm = "Each row continues its series, so the rows after a fault can reach the threshold, too. To score each by itself, add --row_by_row."
+	legacySeries       = "This model is from before release 1.6.0, so each row is scored by itself. To follow its series, add --learn."
 )
+
+// thresholdFlag returns the option that says which rows are alarms.
+func thresholdFlag() cli.Flag {
+	return &cli.Float64Flag{
+		Name: "threshold", Value: tails.Alarm, Usage: "the `SCORE` from which a row is an alarm; implies --explain",
+		Action: func(_ *cli.Context, score float64) error {
+			if score <= 0 || math.IsNaN(score) || math.IsInf(score, 0) {
+				return fmt.Errorf("--threshold is a score above 0, such as 2.5, not %v", score)
+			}
+			return nil
+		},
+	}
+}
 
 // checkScoring refuses the options of an anomaly detector for other models.
 func checkScoring(c *cli.Context, m *estimator.Model) error {
@@ -24,6 +41,8 @@ func checkScoring(c *cli.Context, m *estimator.Model) error {
 		return errors.New("--explain and --learn are for an anomaly detector")
 	case m.Type != "anomaly" && c.Bool("row_by_row"):
 		return errors.New("--row_by_row is for an anomaly detector")
+	case m.Type != "anomaly" && c.IsSet("threshold"):
+		return errors.New("--threshold is for an anomaly detector")
 	case c.Bool("learn") && c.Bool("row_by_row"):
 		return errors.New("--row_by_row scores rows without learning them, so it excludes --learn")
 	}
@@ -36,6 +55,11 @@ func checkScoring(c *cli.Context, m *estimator.Model) error {
 func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warnings []string) {
 	m := p.model
 	m.Scoring.Explain, m.Scoring.Learn = c.Bool("explain"), c.Bool("learn")
+	if c.IsSet("threshold") {
+		m.Scoring.Explain = true
+		m.Scoring.Threshold = c.Float64("threshold")
+	}
+
 	if m.Scoring.Explain && !p.known.Reasons {
 		return []string{"only the method tails gives reasons, from edition 2 on"}
 	}
@@ -52,6 +76,9 @@ func (p *prediction) chooseScoring(ctx context.Context, c *cli.Context) (warning
 	case status.Series:
 		m.Scoring.Learn = true
 		p.summary = followedSeries
+		if m.Scoring.Lowered() {
+			p.summary = followedBelowAlarm
+		}
 	}
 	return nil
 }

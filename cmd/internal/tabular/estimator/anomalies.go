@@ -1,6 +1,7 @@
 package estimator
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -19,8 +20,16 @@ type Scoring struct {
 	Learn   bool // whether the model learns each row after scoring it; Answers must then not be called concurrently
 	Explain bool // whether alarms get their reasons
 
+	Threshold float64 // the score from which a row is an alarm; 0 means tails.Alarm
+
 	since float64 // the first time in the rows, in Unix seconds
 }
+
+// IsAlarm reports whether a score reaches the threshold.
+func (s Scoring) IsAlarm(score float64) bool { return score >= cmp.Or(s.Threshold, tails.Alarm) }
+
+// Lowered reports whether the threshold is below the default.
+func (s Scoring) Lowered() bool { return s.Threshold > 0 && s.Threshold < tails.Alarm }
 
 // DetectorStatus describes the model of an anomaly detector.
 type DetectorStatus struct {
@@ -52,7 +61,7 @@ func (m *Model) Add(ctx context.Context, x *examples.Example, explain bool) (Ans
 	m.sent.add(1, err)
 
 	answer := Answer{Value: result.Score}
-	if explain && result.Score >= tails.Alarm {
+	if explain && result.Score >= max(m.Scoring.Threshold, tails.Alarm) {
 		answer.Label = m.reasonOf(ctx, result.ID)
 	}
 	return answer, err
@@ -122,6 +131,11 @@ func (m *Model) scores(ctx context.Context, batch []examples.Example) ([]Answer,
 		} else if err != nil {
 			return all, err
 		}
+
+		// The reason marks an alarm, so one is needed even if the method or the server gives none.
+		if m.Scoring.Threshold > 0 && m.Scoring.IsAlarm(answer.Value) {
+			answer.Label = cmp.Or(answer.Label, "the score reaches the threshold")
+		}
 		all = append(all, answer)
 	}
 	return all, nil
@@ -129,13 +143,17 @@ func (m *Model) scores(ctx context.Context, batch []examples.Example) ([]Answer,
 
 // scoreAlone scores a row without comparing it with the last one that the model has learned.
 func (m *Model) scoreAlone(ctx context.Context, x *examples.Example) (Answer, error) {
-	detector, row := m.detector(scoring.Options{Alone: true}), m.backdated(x.Data())
-	score, err := detector.CalcScore(ctx, row)
-	if err != nil || !m.Scoring.Explain || score < tails.Alarm {
+	row := m.backdated(x.Data())
+	score, err := m.detector(scoring.Options{Alone: true}).CalcScore(ctx, row)
+	if err != nil || !m.Scoring.Explain || !m.Scoring.IsAlarm(score) {
 		return Answer{Value: score}, err
 	}
+	return m.explain(ctx, row, true)
+}
 
-	explanation, err := detector.Explain(ctx, row)
+// explain returns the score of a row and its reasons. alone is as in scoring.Options.
+func (m *Model) explain(ctx context.Context, row client.Datum, alone bool) (Answer, error) {
+	explanation, err := m.detector(scoring.Options{Alone: alone, Threshold: m.Scoring.Threshold}).Explain(ctx, row)
 	if err != nil {
 		return Answer{}, fmt.Errorf("explain the score, which needs release 1.6.0: %w", err)
 	}
@@ -154,7 +172,24 @@ func (m *Model) scoreAndLearn(ctx context.Context, x *examples.Example) (Answer,
 			m.Scoring.since = m.latestTime(row)
 		}
 	}
+
+	if m.Scoring.Explain && m.Scoring.Lowered() {
+		return m.explainAndAdd(ctx, x)
+	}
 	return m.Add(ctx, x, m.Scoring.Explain)
+}
+
+// explainAndAdd is Add for a threshold below tails.Alarm. A model keeps no reasons for such scores, so it is asked before it learns.
+func (m *Model) explainAndAdd(ctx context.Context, x *examples.Example) (Answer, error) {
+	before, _ := m.explain(ctx, x.Data(), false) // as in reasonOf, a row is learned even without a reason
+	answer, err := m.Add(ctx, x, true)
+
+	// If only explain finds an anomaly, its reason does not apply: it takes the time before a file's first row for a gap.
+	bothLow := before.Value < tails.Alarm && answer.Value < tails.Alarm
+	if bothLow && m.Scoring.IsAlarm(answer.Value) {
+		answer.Label = before.Label
+	}
+	return answer, err
 }
 
 // latestTime returns that of a datum in Unix seconds, or 0 if it has none.
