@@ -165,7 +165,7 @@ func (p *Report) Conclude(candidates []*training.Candidate) {
 		return
 	}
 	if p.Type == "anomaly" {
-		p.Anomalies = &anomalies{best.Rows, best.Oddest}
+		p.Anomalies = &anomalies{Rows: best.Rows, Highest: best.Oddest}
 		p.Anomalies.write(p.out)
 	}
 	if best.Model.Remote {

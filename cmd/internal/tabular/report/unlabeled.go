@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/apart"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 )
 
@@ -13,6 +14,7 @@ import (
 type anomalies struct {
 	Rows    int               `json:"rows"`
 	Highest []training.OddRow `json:"highest"` // sorted by score
+	Group   *apart.Group      `json:"group,omitempty"`
 }
 
 func (a *anomalies) write(w io.Writer) {

@@ -158,6 +158,7 @@ func (c *Candidate) observe(ctx context.Context, rows *examples.Converter, step 
 			c.Rows += len(batch)
 			step(c.Rows)
 			c.keepOddest(rows, batch, scores)
+			c.Sample.Add(batch[:len(scores)])
 			return err
 		}
 		return examples.Task{Call: call, Finish: finish}, nil

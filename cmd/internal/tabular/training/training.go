@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/apart"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
@@ -47,6 +48,7 @@ type Candidate struct {
 	Seconds                float64
 	Rows                   int          // that a model without labels has learned
 	Oddest                 []OddRow     // of an anomaly detector, sorted by score
+	Sample                 apart.Sample // of the rows that an anomaly detector has learned
 	Learned                *score.Score // of every row before it was learned; nil for a model without labels
 	Tested                 *score.Score // of the test; nil if there is none
 	Skipped, Weightless    int          // rows without a label, and with the weight 0
