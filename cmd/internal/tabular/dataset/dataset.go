@@ -57,7 +57,7 @@ const (
 type Options struct {
 	Name    string   // of the file; its extension can determine the format
 	Format  Format   // if it is not to be guessed
-	Names   []string // that some of its columns probably have
+	Names   []string // that some of its columns probably have; an empty one stands for an unknown label
 	Missing []string // the marks for missing values; nil for the usual ones
 
 	Encoding *Encoding // of text; may be nil

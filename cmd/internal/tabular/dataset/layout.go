@@ -96,7 +96,7 @@ func isHeaderBelow(all []record, width int, o Options) bool {
 			return false
 		}
 		header, rows := all[i].fields, all[i+1:]
-		return hasKnownName(header, rows, o.Names) || namesNumbers(header, rows) && namesTexts(header, rows) ||
+		return isProbableHeader(header, rows, o.Names) || namesNumbers(header, rows) && namesTexts(header, rows) ||
 			filled(all[0].fields) == 1 && width > 1 && isHeader(header, rows, nil)
 	})
 }
@@ -147,7 +147,7 @@ func (p profile) repeats() bool { return len(p.seen) < p.numbers+p.texts }
 // isHeader reports whether fields are the names of the columns of some rows: they are texts where the
 // rows have numbers, or do not occur again although other values do.
 func isHeader(fields []string, rows []record, known []string) bool {
-	if hasKnownName(fields, rows, known) {
+	if isProbableHeader(fields, rows, known) {
 		return true
 	}
 	evidence, positions := len(rows) == 0, 0
@@ -159,7 +159,7 @@ func isHeader(fields []string, rows []record, known []string) bool {
 		case name == strconv.Itoa(i) && len(rows) > 0:
 			positions++
 		case isYear(name) && len(rows) > 0 && !p.seen[name] && !isYear(firstOf(rows, i)):
-		case isNumber(name) || p.seen[name]:
+		case isNumber(name) || p.seen[name], dateLike.MatchString(name) && p.resembles(name):
 			return false
 		default:
 			evidence = evidence || p.numeric() || p.repeats()
@@ -180,7 +180,7 @@ func firstOf(rows []record, column int) string {
 func hasKnownName(fields []string, rows []record, names []string) bool {
 	known := make(map[string]bool, len(names))
 	for _, name := range names {
-		known[strings.ToLower(name)] = true
+		known[strings.ToLower(name)] = name != ""
 	}
 	for i, name := range fields {
 		if name = strings.TrimSpace(name); known[strings.ToLower(name)] && !isNumber(name) && !profileOf(rows, i, fields).seen[name] {

@@ -1,0 +1,130 @@
+package dataset
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// isProbableHeader reports whether fields have a known name. If the label is not known, which an empty name
+// stands for, it suffices that they look like a header that leaves a column unnamed.
+func isProbableHeader(fields []string, rows []record, known []string) bool {
+	if hasKnownName(fields, rows, known) {
+		return true
+	}
+	return slices.Contains(known, "") && !knownByPosition(fields, known) && leavesUnnamed(fields, rows)
+}
+
+// knownByPosition reports whether a column that has one of the fields is known by a name such as column2. A model or
+// an option then relies on the table having no header.
+func knownByPosition(fields, known []string) bool {
+	return slices.ContainsFunc(known, func(name string) bool {
+		var position int
+		_, err := fmt.Sscanf(name, "column%d", &position)
+		return err == nil && 1 <= position && position <= len(fields) && isFilled(fields[position-1])
+	})
+}
+
+// leavesUnnamed reports whether fields are names with a gap, as above the index of pandas or after a final
+// separator, rather than a row with a missing value. These names can be numbers.
+func leavesUnnamed(fields []string, rows []record) bool {
+	if filled(fields) == len(fields) || len(rows) == 0 {
+		return false
+	}
+
+	var alike []string // the fields that look like the values below them
+	var textAboveNumbers, emptyColumn bool
+	for i, field := range fields {
+		field = strings.TrimSpace(field)
+		switch p := profileOf(rows, i, fields); {
+		case saysNothing(field):
+			emptyColumn = emptyColumn || len(p.seen) == 0
+		case p.resembles(field):
+			alike = append(alike, field)
+		case p.numeric() && !isQuantity(field):
+			textAboveNumbers = true
+		}
+	}
+
+	aboveIndex := !isFilled(fields[0]) && profileOf(rows, 0, fields).isIndex(len(rows))
+	onlyTexts := emptyColumn && !slices.ContainsFunc(fields, isQuantity)
+	return (aboveIndex || textAboveNumbers || onlyTexts) && areNumbering(alike, fields)
+}
+
+// areNumbering reports whether some of the fields are integers, and all integers of the fields number the columns.
+func areNumbering(some, fields []string) bool {
+	if len(some) == 0 {
+		return true
+	}
+
+	var integers []int
+	for _, field := range fields {
+		if n, err := strconv.Atoi(strings.TrimSpace(field)); err == nil {
+			integers = append(integers, n)
+		}
+	}
+	const convincing = 5 // Fewer values often ascend by chance.
+	count := len(integers)
+	ascending := count > 0 && slices.IsSorted(integers) && len(slices.Compact(slices.Clone(integers))) == count
+	consecutive := ascending && integers[count-1]-integers[0] == count-1 && (count > 1 || integers[0] == 0)
+	notInteger := func(field string) bool { return strings.Trim(field, "0123456789") != "" }
+	return (consecutive || ascending && count >= convincing) && !slices.ContainsFunc(some, notInteger)
+}
+
+// resembles reports whether a field is a value of the column, or a quantity that differs from one only in its digits.
+func (p profile) resembles(field string) bool {
+	if p.seen[field] || !isQuantity(field) {
+		return p.seen[field]
+	}
+
+	shape := shapeOf(field)
+	for value := range p.seen {
+		if shapeOf(value) == shape {
+			return true
+		}
+	}
+	return false
+}
+
+// shapeOf replaces all digits by zeros.
+func shapeOf(text string) string {
+	return strings.Map(func(r rune) rune {
+		if '0' <= r && r <= '9' {
+			return '0'
+		}
+		return r
+	}, text)
+}
+
+var fraction = regexp.MustCompile(`^[-+]?\d*[.,]\d+$`)
+
+// isIndex reports whether each of some rows has a name, an integer or a time of its own in the column.
+func (p profile) isIndex(rows int) bool {
+	for value := range p.seen {
+		if fraction.MatchString(value) {
+			return false
+		}
+	}
+	return len(p.seen) == rows
+}
+
+var (
+	// dateLike matches the start of a date or a time of day in most notations.
+	dateLike = anyOf(`^\d{1,4}[-/.年] ?\d{1,2}[-/.月]`, `^\d{4}[-/]\d\d?$`, `^\d\d?:\d\d`, `^\d\d?[- ]\pL{3,9}[- ]\d\d`, `^\pL{3,9}\.? \d\d?, \d{4}`)
+
+	reciprocalUnit = regexp.MustCompile(`^1/\pL`)
+)
+
+// isQuantity reports whether a field is a number, a date, or a limit such as <0.1.
+func isQuantity(field string) bool {
+	field = strings.TrimLeft(field, "<>=≤≥~ ")
+	return isNumber(field) && !reciprocalUnit.MatchString(field) || dateLike.MatchString(field)
+}
+
+// saysNothing reports whether a field is missing, or has a word that people and devices write instead of a value.
+func saysNothing(field string) bool {
+	words := []string{"unknown", "other", "refused", "skipped", "pending", "tbd", "nd", "n.d.", "k.a.", "err", "error", "inf", "-inf", "///", "×", "不明", "欠測"}
+	return isMissing(field) || slices.Contains(words, strings.ToLower(field))
+}
