@@ -13,6 +13,7 @@ type layout struct {
 	skipped  int // titles and comments
 	header   int // 0 or 1
 	units    int // 0 or 1
+	further  int // subheaders
 	rowNames bool
 	width    int // the number of columns
 }
@@ -34,13 +35,26 @@ func guessLayout(all []record, width int, o Options) layout {
 	if l.rowNames {
 		first = append([]string{""}, first...)
 	}
-	if o.Header != "yes" && !isHeader(first, rows, o.Names) {
+
+	further := countSubheaders(first, rows)
+	aboveSubheaders := further > 0 && !knownByPosition(first, o.Names) && isHeader(first, rows[further:], o.Names)
+	if o.Header != "yes" && !aboveSubheaders && !isHeader(first, rows, o.Names) {
 		l.rowNames = false
 		return l
 	}
-	if l.header, l.width = 1, len(first); len(rows) > 0 && areUnits(rows[0].fields, rows[1:]) {
+	l.header, l.width = 1, len(first)
+
+	// The weather agency of Japan has stations above quantities. Either row can name the columns.
+	hasKnown := func(x record) bool { return hasKnownName(x.fields, rows[further:], o.Names) }
+	if i := slices.IndexFunc(all[:1+further], hasKnown); i > 0 && !l.rowNames {
+		l.skipped += i
+		further -= i
+		rows = rows[i:]
+	}
+	if len(rows) > 0 && areUnits(rows[0].fields, rows[1:]) {
 		l.units = 1
 	}
+	l.further = max(further-l.units, 0)
 	return l
 }
 
@@ -53,6 +67,9 @@ func isTitle(all []record, width int, o Options) bool {
 	if len(first.fields) != width && isComment(first.text) {
 		return true
 	}
+	if describesLogger(all, o) {
+		return true
+	}
 	if len(first.fields) == width && filled(first.fields) == width {
 		return o.Header != "no" && namesGroups(first.fields, all[1].fields, all[2:], o.Names)
 	}
@@ -61,6 +78,15 @@ func isTitle(all []record, width int, o Options) bool {
 	}
 	lone := width > 2 && filled(first.fields) == 1 && !isNumber(first.fields[0])
 	return lone && len(first.fields) < width || isHeaderBelow(all, width, o)
+}
+
+// describesLogger reports whether the first record is the one above the names in Campbell Scientific's format TOA5.
+func describesLogger(all []record, o Options) bool {
+	first := all[0].fields
+	if len(first) == 0 || first[0] != "TOA5" || o.Header == "no" {
+		return false
+	}
+	return !hasKnownName(first, all[1:], o.Names) && !knownByPosition(first, o.Names)
 }
 
 // namesGroups reports whether the first of two rows of names has those of groups of columns.

@@ -11,6 +11,7 @@ type remark string
 const (
 	beforeTable  remark = "skipped before the table"
 	units        remark = "skipped as units below the names of the columns"
+	subheader    remark = "skipped as a further row of the header"
 	comment      remark = "skipped as a comment"
 	headerAgain  remark = "skipped, because it repeats the names of the columns"
 	malformed    remark = "skipped, because it is malformed"
@@ -37,7 +38,7 @@ type note struct {
 
 func (n *notes) add(r remark, line int, text string) {
 	i := slices.IndexFunc(*n, func(x note) bool { return x.remark == r })
-	if i < 0 {
+	if i < 0 || r == subheader { // There are few of these, and each might be data.
 		i, *n = len(*n), append(*n, note{remark: r, first: line, text: short(text)})
 	}
 	if x := &(*n)[i]; x.last != line {

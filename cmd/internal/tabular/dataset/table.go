@@ -21,6 +21,9 @@ type table struct {
 	bare    bool // rows have no Fields
 	lazy    bool // plain rows have neither Values nor Fields
 
+	below    [][]string // the rows of the header below the names
+	expected [][]string // those of them that may follow, because the names have been repeated
+
 	values    []Value // of the last row
 	held      *record // follows empty rows that have not been returned yet
 	empty     int     // their number
@@ -58,15 +61,19 @@ func (d *Reader) openTable(start []byte, o Options) error {
 func (t *table) begin(l layout) error {
 	t.width, t.separatedBy = l.width, t.separator
 	t.Reader.next, t.buffered = t.next, func() bool { return t.held != nil }
-	for i := range l.skipped + l.header + l.units {
+	for i := range l.skipped + l.header + l.units + l.further {
 		x, err := t.source.filled()
 		switch {
 		case err != nil:
 			return err
 		case i < l.skipped:
 			t.notes.add(beforeTable, x.line, x.text)
+		case i > l.skipped+l.units:
+			t.notes.add(subheader, x.line, x.text)
+			t.below = append(t.below, x.fields)
 		case i > l.skipped:
 			t.notes.add(units, x.line, x.text)
+			t.below = append(t.below, x.fields)
 		case x.broken != nil:
 			return atLine(x.line, x.broken)
 		default:
@@ -149,7 +156,7 @@ func (d *Reader) name(header []string) error {
 
 // next implements Reader.Read.
 func (t *table) next() (Row, error) {
-	if t.lazy && t.started && t.held == nil {
+	if t.lazy && t.started && t.held == nil && len(t.expected) == 0 {
 		line, err := t.records.lines.read()
 		if err != nil {
 			return Row{}, err
@@ -186,7 +193,12 @@ func (t *table) next() (Row, error) {
 			return Row{}, atLine(x.line, fmt.Errorf("%w. --bad-lines skip leaves out such lines", x.broken))
 		case t.named && slices.Equal(x.fields, t.header):
 			t.notes.add(headerAgain, x.line, "")
+			t.expected = t.below
+		case len(t.expected) > 0 && slices.Equal(x.fields, t.expected[0]):
+			t.notes.add(headerAgain, x.line, "")
+			t.expected = t.expected[1:]
 		default:
+			t.expected = nil
 			return t.row(x), nil
 		}
 	}

@@ -1,0 +1,152 @@
+package dataset
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// A subheader is a further row of the header: the questions of a survey, or the units and statistics of a logger.
+// Dropping data is worse than learning such a row, so a row needs evidence beyond being unlike the others.
+
+const (
+	maxSubheaders = 5
+	enoughRows    = 5 // to show that a column has ids
+)
+
+// countSubheaders returns how many of the rows below a header belong to it.
+func countSubheaders(header []string, rows []record) int {
+	for i, x := range rows[:min(len(rows), 2)] {
+		if len(x.fields) > 0 && importID.MatchString(x.fields[0]) {
+			return i + 1
+		}
+	}
+	if len(rows) > 1 && namesAnswers(header, rows[0].fields, rows[1:]) {
+		return 1
+	}
+
+	// The longest header is tried first, because a subheader among the rows would hide what the columns have.
+	for n := withoutQuantities(header, rows); n > 0; n-- {
+		body := rows[n:]
+		hasValue := func(x record) bool { return contrastOf(x.fields, body).values > 0 }
+		if contrastOf(rows[n-1].fields, body).showsSubheader(n > 1) && !slices.ContainsFunc(rows[:n], hasValue) {
+			return n
+		}
+	}
+	return 0
+}
+
+// importID matches a field in the last row of a header from Qualtrics.
+var importID = regexp.MustCompile(`^\{["']ImportId["']:`)
+
+// withoutQuantities returns how many of the first rows could be subheaders, without regard to the others. One row remains.
+func withoutQuantities(header []string, rows []record) (n int) {
+	for n < min(len(rows)-1, maxSubheaders) {
+		fields := rows[n].fields
+		if len(fields) != len(header) || slices.Equal(fields, header) || slices.ContainsFunc(fields, isQuantity) {
+			break
+		}
+		n++
+	}
+	return n
+}
+
+// namesAnswers reports whether fields are the second row of an export from SurveyMonkey. That lacks the respondent's id,
+// and has one word above several questions. Above a check box, it has the only value of the column.
+func namesAnswers(header, fields []string, rows []record) bool {
+	if len(fields) != len(header) || len(fields) == 0 || isFilled(fields[0]) {
+		return false
+	}
+
+	ids := profileOf(rows, 0, fields)
+	unseen := map[string]int{}
+	var hasValue, repeatsWord, completesHeader bool
+	for i, field := range fields {
+		field = strings.TrimSpace(field)
+		switch p := profileOf(rows, i, fields); {
+		case saysNothing(field), p.seen[field] && len(p.seen) == 1 && p.numbers+p.texts < len(rows):
+		case p.seen[field] || isQuantity(field):
+			hasValue = true
+		default:
+			unseen[field]++
+			repeatsWord = repeatsWord || unseen[field] > 1 && p.hasFewValues()
+			completesHeader = completesHeader || !isFilled(header[i]) && p.hasFewValues()
+		}
+	}
+
+	inEnglish := unseen["Open-Ended Response"] > 0 || unseen["Response"] > 1 || unseen["Response"] == 1 && !hasValue
+	return inEnglish || ids.hasIDs(len(rows)) && !hasValue && (repeatsWord || completesHeader)
+}
+
+// contrast is how the fields of a row compare with the columns below them.
+type contrast struct {
+	values     int      // fields that occur in their columns
+	captions   []string // texts above numbers or times
+	newTexts   int      // texts above other texts
+	questions  int      // those of them that ask for the categories below
+	lacksKey   bool     // whether the other rows have an id or a time
+	namesTimes bool     // whether the row is complete, with a caption above times
+}
+
+// contrastOf compares fields, none of which is a quantity, with some rows.
+func contrastOf(fields []string, rows []record) (c contrast) {
+	complete := filled(fields) == len(fields)
+	for i, field := range fields {
+		field = strings.TrimSpace(field)
+		p := profileOf(rows, i, fields)
+		times := p.hasTimes(len(rows))
+		c.lacksKey = c.lacksKey || times || i == 0 && p.hasIDs(len(rows))
+
+		switch {
+		case saysNothing(field):
+		case p.seen[field]:
+			c.values++
+		case times || p.numeric():
+			c.captions = append(c.captions, field)
+			c.namesTimes = c.namesTimes || times && complete
+		case isQuestion(field) && p.hasFewValues() && p.count(isQuestion) == 0:
+			c.questions++
+			c.newTexts++
+		default:
+			c.newTexts++
+		}
+	}
+	return c
+}
+
+// showsSubheader reports whether a row without values is no data. follows is whether another such row precedes it.
+func (c contrast) showsSubheader(follows bool) bool {
+	different := len(slices.Compact(slices.Sorted(slices.Values(c.captions))))
+	switch {
+	case c.questions > 1 || c.namesTimes && (c.questions > 0 || c.newTexts > 2):
+		return true
+	case c.newTexts > 0: // The row could be a name and the reasons why its numbers are missing.
+		return different > 3 || c.lacksKey && different > 1 || c.lacksKey && follows && different > 0
+	}
+	return c.lacksKey && different > 0 || different > 2 || follows && len(c.captions) > 1
+}
+
+func isQuestion(text string) bool {
+	return strings.HasSuffix(text, "?") || strings.HasSuffix(text, "？")
+}
+
+// count returns how many different values have a property.
+func (p profile) count(has func(string) bool) (n int) {
+	for value := range p.seen {
+		if has(value) {
+			n++
+		}
+	}
+	return n
+}
+
+// hasTimes reports whether nearly all of some rows have a time in the column.
+func (p profile) hasTimes(rows int) bool {
+	return 10*(p.numbers+p.texts) > 9*rows && 10*p.count(dateLike.MatchString) > 9*len(p.seen)
+}
+
+// hasIDs reports whether each of some rows has an integer or a time of its own in the column.
+func (p profile) hasIDs(rows int) bool { return rows >= enoughRows && p.numeric() && p.isIndex(rows) }
+
+// hasFewValues reports whether the values repeat so often that a new one is a surprise.
+func (p profile) hasFewValues() bool { return 4*len(p.seen) < p.numbers+p.texts }
