@@ -159,6 +159,7 @@ func TestUnusualValues(t *testing.T) {
 	}{
 		{"n,t\n1,\"Nice\" box\n2,x\n", Options{}, "n=1 t=\"Nice\" box\nn=2 t=x\n"},
 		{"n,t\n1,\"say \"hi\" to, Bob\"\n2,x\n3,y\n", Options{}, "n=1 t=say \"hi\" to, Bob\nn=2 t=x\nn=3 t=y\n"},
+		{"n,t\n\"1,099.14\"\t,x\n", Options{}, "n=1,099.14 t=x\n"},
 		{"n, t, y\n1, \"red, dark\" , a\n", Options{}, "n=1 t=red, dark y=a\n"},
 		{"n\tt\n1\t\"Nice\n2\tx\n3\t5 inches\"\n", Options{}, "n=1 t=\"Nice\nn=2 t=x\nn=3 t=5 inches\"\n"},
 		{"n\tt\n1\tx\n2\t\"Nice\n", Options{}, "n=1 t=x\nn=2 t=\"Nice\n"},

@@ -228,6 +228,8 @@ func (r *records) endsField(text string) bool {
 	if r.separator == ' ' {
 		return text == "" || text[0] == ' ' || text[0] == '\t'
 	}
-	text = strings.TrimLeft(text, " ")
+	for text != "" && text[0] != r.separator && (text[0] == ' ' || text[0] == '\t') {
+		text = text[1:]
+	}
 	return text == "" || text[0] == r.separator
 }
