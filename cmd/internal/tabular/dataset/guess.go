@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 )
 
@@ -97,6 +98,9 @@ func guessSeparator(r records, start []byte) byte {
 	best, top := byte(','), 0.0
 	for _, r.separator = range []byte(separators) {
 		all := r.sample(start)
+		if r.separator != ' ' {
+			all = afterPreamble(all)
+		}
 		width, same := usualWidth(all), 0
 		for _, x := range all {
 			if width > 1 && len(x.fields) == width {
@@ -109,6 +113,29 @@ func guessSeparator(r records, start []byte) byte {
 		}
 	}
 	return best
+}
+
+// afterPreamble returns the last records if they are a table with a header, below a text with at least as
+// many lines, all of which have fewer fields. Otherwise it returns all records.
+func afterPreamble(all []record) []record {
+	const minWidth, minRecords = 3, 3
+	if len(all) == 0 {
+		return all
+	}
+
+	width := len(all[len(all)-1].fields)
+	start := slices.IndexFunc(all, func(x record) bool { return len(x.fields) >= width })
+	table := all[start:]
+	if width < minWidth || len(table) < minRecords || len(table) > start {
+		return all
+	}
+
+	ragged := slices.ContainsFunc(table, func(x record) bool { return len(x.fields) != width })
+	header, rows := table[0].fields, table[1:]
+	if ragged || usualWidth(all[:start]) >= minWidth || !namesNumbers(header, rows) || !isHeader(header, rows, nil) {
+		return all
+	}
+	return table
 }
 
 // usualWidth returns the most frequent number of fields, and of several the largest.

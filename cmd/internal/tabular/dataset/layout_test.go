@@ -116,3 +116,10 @@ func TestRepeatedSubheaders(t *testing.T) {
 		}
 	}
 }
+
+func TestPreambleLongerThanTable(t *testing.T) {
+	for _, separator := range []string{",", ";"} {
+		table := strings.ReplaceAll("shop,amount,paid\n"+numbered("s#,#,~", 3), ",", separator)
+		checkStart(t, numbered("Notice #", 10)+table, "", "amount", 12)
+	}
+}

@@ -53,7 +53,7 @@ func (d *Reader) openTable(start []byte, o Options) error {
 		t.separator = guessSeparator(t.records, start)
 	}
 	t.lazy = o.Lazy
-	t.source, t.width = t.records.read, usualWidth(t.records.sample(start))
+	t.source, t.width = t.records.read, usualWidth(afterPreamble(t.records.sample(start)))
 	return t.begin(guessLayout(t.records.sample(start), t.width, o))
 }
 
