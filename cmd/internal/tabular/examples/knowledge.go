@@ -157,21 +157,12 @@ func (k *Knowledge) indexed() bool {
 // keys returns the key of each column of a table. Those without names have the order of the
 // declarations, with or without the label.
 func (k *Knowledge) keys(t *table.Table) ([]string, error) {
-	keys, target := slices.Clone(t.Names()), k.target()
+	keys := slices.Clone(t.Names())
 	switch {
 	case !t.Named() && k.indexed():
 		return nil, errUnnamed
 	case !t.Named() && len(k.declared) > 0 && len(k.declared) == len(k.Columns):
-		all := k.declared
-		if target >= 0 && len(keys) == len(all)-1 {
-			all = slices.Delete(slices.Clone(all), target, target+1)
-		}
-		if len(keys) != len(all) {
-			return nil, fmt.Errorf("the file has %d columns without names, but the model has %d: %s", len(keys), len(all), display.Some(k.Names()))
-		}
-		for i := range keys {
-			keys[i] = all[i].Key
-		}
+		return k.keysByPosition(t)
 	case len(k.Columns) <= manyColumns && !t.Format().Sparse():
 		names := k.Names()
 		for i, name := range keys {
