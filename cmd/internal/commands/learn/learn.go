@@ -243,11 +243,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.known, err = r.knowledge(ctx, existing); err != nil {
 		return nil, err
 	}
-	if existing != nil {
-		r.input.Encoding.Model = existing.Vocabulary(ctx, r.known, r.from)
-	} else {
-		r.input.Encoding.Given = append(r.input.Encoding.Given, r.known.Texts()...)
-	}
+	r.informEncoding(ctx, existing)
 	if r.input.Missing == nil && existing != nil {
 		r.input.Missing = r.known.Missing()
 	}
@@ -273,6 +269,17 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		return r.learn(ctx, existing)
 	}
 	return p, err
+}
+
+// informEncoding lets the texts of the model or the configuration decide how files are decoded.
+func (r *run) informEncoding(ctx context.Context, existing *estimator.Model) {
+	e := cmp.Or(r.input.Encoding, &dataset.Encoding{})
+	if existing != nil {
+		e.Model = existing.Vocabulary(ctx, r.known, r.from)
+	} else {
+		e.Given = append(e.Given, r.known.Texts()...)
+	}
+	r.input.Encoding = e
 }
 
 // checkZone checks --zone, and turns zones off if the model cannot get declarations.
