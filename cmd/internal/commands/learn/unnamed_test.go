@@ -9,7 +9,7 @@ import (
 
 // A model has no declaration for a column that was empty, which must not shift the columns of a file without names.
 func TestEmptyColumnsWithoutNames(t *testing.T) {
-	text := repeat("s0;;9.5;", 30, func(i int) string { return fmt.Sprintf("s%d;;%d.5;", i%3, i*7%20) })
+	text := repeat("s0;;9.25;", 30, func(i int) string { return fmt.Sprintf("s%d;;%d.5;", i%3, i*7%20) })
 	folder(t, map[string]string{"t.csv": text})
 
 	for header, file := range map[string]string{"no": strings.Replace(text, ";;", ";memo;", 2), "yes": text} {
