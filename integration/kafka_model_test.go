@@ -181,7 +181,10 @@ func TestKafkaPassesUnratedRecords(t *testing.T) {
 	consumeUntil(1)
 	topic.Write(t, slices.Repeat([]string{`{"u": "a", "i": "y"}`}, 700)...)
 	topic.Delete(t, 1)
-	consumeUntil(701)
+
+	// The consumer continues past the unrated records, and commits them once it has learned another one.
+	topic.Write(t, `{"u": "a", "i": "z", "r": 4}`)
+	consumeUntil(702)
 }
 
 // A consumer names the record of each rating, so the server recognizes one that is delivered again after a failure.
