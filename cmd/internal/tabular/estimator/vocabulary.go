@@ -115,9 +115,9 @@ func (v vocabulary) knownUsers(values []string) (count float64) {
 	return count
 }
 
-// strangeness adds up, over the columns of categories, how new the best known of some values is to a detector.
+// strangeness adds up, over the columns of strings, how new the best known of some values is to a detector.
 func (v vocabulary) strangeness(values []string) (sum float64) {
-	keys := v.keys(cell.Category)
+	keys := v.keys(cell.Category, cell.Text)
 	for _, key := range keys {
 		lowest := math.Inf(1)
 		for _, value := range firstOf(values, maxProbeCalls/len(keys)) {
