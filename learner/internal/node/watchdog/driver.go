@@ -99,6 +99,11 @@ func needsComparison(r health.Report) bool { return r.Disk != "" && r.Withdrawn 
 
 func (d *driver) isOwn(r health.Report) bool { return r.Server == d.Member.Identity }
 
+// isHungNeighbor reports whether another server of this machine, of any model, has a hung disk.
+func (d *driver) isHungNeighbor(r health.Report) bool {
+	return r.Disk == health.Hung && r.Machine == d.Member.Machine && !d.isOwn(r)
+}
+
 // lister returns the processes in a directory.
 type lister func(ctx context.Context, path string) ([]coord.Identity, error)
 
@@ -113,6 +118,10 @@ func (d *driver) readFacts(ctx context.Context, list lister) (f health.Facts, er
 	all, err := health.Read(ctx, d.client)
 	if err != nil {
 		return f, err
+	}
+
+	if slices.ContainsFunc(all, d.isHungNeighbor) {
+		wait.Wake(d.wantWrite) // an idle server would notice the fault only by failing a call
 	}
 
 	store := d.Member.Store
