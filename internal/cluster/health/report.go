@@ -107,6 +107,11 @@ func (all Reports) Of(typ, name string) Reports {
 	return slices.DeleteFunc(slices.Clone(all), func(r Report) bool { return r.Type != typ || r.Name != name })
 }
 
+// Withdrawn returns the reports of the servers that have withdrawn.
+func (all Reports) Withdrawn() Reports {
+	return slices.DeleteFunc(slices.Clone(all), func(r Report) bool { return r.Withdrawn == "" })
+}
+
 // Has reports whether a server has a report.
 func (all Reports) Has(server coord.Identity) bool {
 	return slices.ContainsFunc(all, func(r Report) bool { return r.Server == server })

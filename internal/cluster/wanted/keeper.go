@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/activity"
+	"github.com/jubatus/jubatus-go/internal/cluster/health"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/wait"
@@ -135,6 +136,7 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 	r := &round{Keeper: k, c: c, view: view, agent: agent, reread: reread, ids: map[string]generation{}, deleted: map[activity.Cluster]bool{}}
 	r.planner = &planner{Keeper: k, c: c, view: view, rosters: &rosters{c: c, view: view}}
 	models, machines := c.Watch(ctx, Path), c.Watch(ctx, machinesPath)
+	reports := c.Watch(ctx, health.Path)
 	tick := time.NewTicker(period)
 	defer tick.Stop()
 	for logged := ""; ; {
@@ -144,6 +146,8 @@ func (k *Keeper) Run(ctx context.Context, c coord.Coordinator, view *coord.View,
 		case <-models:
 			r.current = false
 		case <-machines:
+			r.current = false
+		case <-reports:
 			r.current = false
 		case <-tick.C:
 		}
@@ -192,7 +196,7 @@ func (r *round) run(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		machines, err := Machines(ctx, r.c)
+		machines, err := MachinesByHealth(ctx, r.c)
 		if err != nil {
 			return err
 		}

@@ -21,6 +21,7 @@ const (
 type fleet struct {
 	load         map[string]int           // of the connected ones: servers of all models
 	leaving      map[string]bool          // connected ones that are being removed
+	degraded     map[string]bool          // connected ones with a withdrawn server
 	novices      map[string]bool          // connected ones that have joined lately
 	absent       map[string]time.Duration // the others that have servers, and for how long
 	gone         map[string]bool          // absent ones that the operator has given up
@@ -113,6 +114,9 @@ func place(m Model, f fleet, c census) map[string]int {
 	}
 	emptiest := func() (string, bool) {
 		all := slices.DeleteFunc(ranked(), func(name string) bool { return load(name) >= MaxServers })
+		if i := slices.IndexFunc(all, func(name string) bool { return !f.degraded[name] }); i >= 0 {
+			return all[i], true
+		}
 		return append(all, "")[0], len(all) > 0
 	}
 	for range m.Servers - staying - expected {

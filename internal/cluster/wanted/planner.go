@@ -64,6 +64,7 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
 		load:         map[string]int{},
 		leaving:      map[string]bool{},
+		degraded:     map[string]bool{},
 		novices:      map[string]bool{},
 		absent:       map[string]time.Duration{},
 		gone:         map[string]bool{},
@@ -73,6 +74,7 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 		if f.load[m.Name] = 0; now.Sub(m.Joined) < novice {
 			f.novices[m.Name] = true
 		}
+		f.degraded[m.Name] = m.Degraded
 		if _, leaves := r.Leaving[m.Name]; leaves {
 			f.leaving[m.Name] = true
 		}
@@ -115,7 +117,9 @@ func (p *planner) next(ctx context.Context, r Record, name string, f fleet, now 
 		err := p.ifUnchanged(ctx, name, m, func() error { return configure(ctx, store, m) })
 		if m.NextConfig = ""; m.Source != nil { // no server has data, so none is worth waiting for
 			m.Machines = maps.Clone(m.Machines)
-			maps.DeleteFunc(m.Machines, func(machine string, _ int) bool { return !connected(machine) || f.leaving[machine] })
+			maps.DeleteFunc(m.Machines, func(machine string, _ int) bool {
+				return !connected(machine) || f.leaving[machine] || f.degraded[machine]
+			})
 		}
 		return &m, err
 	case m.Source != nil && p.Removed(m.Source.Machine):

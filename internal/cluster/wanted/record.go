@@ -328,6 +328,8 @@ type Machine struct {
 	// Release is the version of its program. Release 1.3.0 does not record it.
 	Release string `json:"release,omitempty"`
 	Slot    string `json:"slot,omitempty"` // that it offers to the ensemble
+
+	Degraded bool `json:"-"` // whether one of its servers has withdrawn; see MachinesByHealth
 }
 
 // Machines returns those that are connected, sorted by name.

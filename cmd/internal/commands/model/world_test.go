@@ -305,7 +305,7 @@ func (h *simHost) start(typ, name string, fails bool) error {
 	n, err := learner.New(learner.Options{
 		Type: typ, Name: name, Program: "server", Addr: h.ip, Port: port, Threads: 2, DataDir: h.models().Dir(typ, name), Listener: l, Dial: h.network.Dial,
 		State: filepath.Join(h.folder(typ, name), id), DefaultState: true, DrainTimeout: 13 * time.Second, Log: h.logger(id),
-		Coordinator: "fake", Connect: func(context.Context) (coord.Coordinator, error) { return session, nil },
+		Machine: h.name, Coordinator: "fake", Connect: func(context.Context) (coord.Coordinator, error) { return session, nil },
 		Settings: mix.Settings{Mixer: mix.LinearMixer, Prompt: true, InterconnectTimeout: 10},
 		Versions: versions.Options{Store: h.versions.Store, Name: wanted.Base(name), Keep: func(ctx context.Context, r versions.Request) error {
 			return history.Client{Coordinator: session, Network: h.network}.KeepCluster(ctx, typ, name, r)

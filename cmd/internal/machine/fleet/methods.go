@@ -64,7 +64,7 @@ func decode(req *rpc.Request, fields ...any) error {
 // Upload gives a file to one of the machines that stay, this one if possible, and returns it as a source.
 func (n Network) Upload(ctx context.Context, r wanted.Record, machines []wanted.Machine, content io.ReaderAt) (_ *wanted.Source, err error) {
 	machines = r.Staying(machines)
-	if i := slices.IndexFunc(machines, func(m wanted.Machine) bool { return m.Name == n.Self() }); i > 0 {
+	if i := slices.IndexFunc(machines, func(m wanted.Machine) bool { return m.Name == n.Self() && !m.Degraded }); i > 0 {
 		machines[0], machines[i] = machines[i], machines[0]
 	}
 	for _, m := range machines {

@@ -171,7 +171,7 @@ func (c Client) Problems(ctx context.Context) (problems []member.Problem, err er
 	if err != nil {
 		return nil, err
 	}
-	machines, err := wanted.Machines(ctx, c.Coordinator)
+	machines, err := wanted.MachinesByHealth(ctx, c.Coordinator)
 	if err != nil {
 		return nil, err
 	}

@@ -39,7 +39,7 @@ func read(ctx context.Context, c coord.Coordinator, is func(Model) bool) (Model,
 	if err != nil {
 		return Model{}, err
 	}
-	machines, err := wanted.Machines(ctx, c)
+	machines, err := wanted.MachinesByHealth(ctx, c)
 	if err != nil {
 		return Model{}, err
 	}

@@ -105,7 +105,7 @@ func (c Client) Upload(ctx context.Context, a *backup.Archive) (*wanted.Source, 
 	if err != nil {
 		return nil, err
 	}
-	machines, err := wanted.Machines(ctx, c.Coordinator)
+	machines, err := wanted.MachinesByHealth(ctx, c.Coordinator)
 	if err != nil {
 		return nil, err
 	}
