@@ -3,7 +3,7 @@ import {percent, plural, short} from './words.js';
 
 // measured returns a headline and a sentence for the status of a server, or nothing.
 export function measured(status) {
-  const found = /^learn (accuracy|rmse)=(\S+) baseline=(\S+) learned=(\d+) tested=(\d+)$/.exec(status.last_loaded_id);
+  const found = /^learn (accuracy|rmse)=(\S+) baseline=(\S+) learned=(\d+) tested=(\d+)(?: |$)/.exec(status.last_loaded_id);
   if (!found) return null;
   const [value, baseline, learned, tested] = found.slice(2).map(Number), file = status.last_loaded_path.split('/').pop();
   const how = tested ? `on ${plural(tested, 'test row')}, after learning ${plural(learned, 'row')}` : `on ${plural(learned, 'row')}, each answered before it was learned`;

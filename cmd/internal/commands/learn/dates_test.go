@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/embedded"
+	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -176,4 +177,38 @@ func TestOutcomesInANotation(t *testing.T) {
 			t.Errorf("%s: code %d, %s\nwant %s", layout, code, got, want)
 		}
 	}
+}
+
+// A nightly script from before notations keeps its configuration until it asks for them.
+func TestReplacedModelKeepsItsTextDates(t *testing.T) {
+	folder(t, map[string]string{"t.csv": loads(60, germanTime)})
+	learns := func(options string, want bool) {
+		t.Helper()
+		resultOf(t, "", strings.Fields("t.csv --label load --linear "+options)...)
+		if config, err := os.ReadFile("t.json"); err != nil || strings.Contains(string(config), `"dmy"`) != want {
+			t.Fatalf("with %q, the configuration is %s, %v", options, config, err)
+		}
+	}
+	learns("--dates none", false)
+	learns("", true)
+	learns("--text at", false)
+
+	// Without the mark, the file is like that of an earlier release.
+	f, err := modelfile.Read("t.jubatus")
+	if err != nil {
+		t.Fatal(err)
+	}
+	model, err := f.Model()
+	if err != nil {
+		t.Fatal(err)
+	}
+	f.System.ID = strings.TrimSuffix(f.System.ID, textDatesMark)
+	if err := os.WriteFile("t.jubatus", append(modelfile.Head(f.System, model.Rest()), model.Rest()...), 0o600); err != nil {
+		t.Fatal(err)
+	}
+
+	learns("", false)
+	learns("", false)
+	learns("--dates dmy", true)
+	learns("", true)
 }

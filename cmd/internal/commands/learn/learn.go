@@ -255,6 +255,9 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
+	if !r.Undeclared {
+		r.EarlierTexts = r.earlierTexts()
+	}
 	if err := r.checkZone(); err != nil {
 		return nil, err
 	}

@@ -17,9 +17,10 @@ import (
 // dateStats are what a table and the user say about the dates of a column that are not in ISO 8601.
 type dateStats struct {
 	dates.Evidence
-	notation cell.DateNotation // cell.ISOOnly if it is not known
-	stated   bool              // whether it is the user's
-	chosen   bool              // whether the user has named the column as one of times
+	notation  cell.DateNotation // cell.ISOOnly if it is not known
+	stated    bool              // whether it is the user's
+	chosen    bool              // whether the user has named the column as one of times
+	inherited bool              // whether it is among Choices.EarlierTexts
 }
 
 // hasDates reports whether a column has times, of which some need a notation.
@@ -53,8 +54,10 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 			s.dates.stated = s.dates.notation != cell.ISOOnly
 		}
 
+		s.dates.inherited = s.hasDates() && !s.dates.chosen && slices.Contains(want.EarlierTexts, name)
+
 		// The consumers of a topic have different first rows, but must read all rows alike.
-		infers := !s.dates.stated && !want.Dates.None && !t.Endless
+		infers := !s.dates.stated && !s.dates.inherited && !want.Dates.None && !t.Endless
 		likeCodes := s.dates.ShortYears() && len(s.seen) < fewCodes && !s.dates.chosen
 		if infers && s.hasDates() && !likeCodes {
 			inferred = append(inferred, &s.dates)
@@ -102,6 +105,20 @@ func (s *schema) useDates() {
 			c.spelling.Dates = own.dates.notation
 		}
 	}
+}
+
+// HasOwnTextDates reports whether some dates are not learned as times, and none of them because of Choices.EarlierTexts.
+func (s *schema) HasOwnTextDates() (has bool) {
+	for i := range s.stats {
+		if !s.stats[i].hasDates() || s.Columns[i].Use == AsTime {
+			continue
+		}
+		if s.stats[i].dates.inherited {
+			return false
+		}
+		has = true
+	}
+	return has
 }
 
 // adoptDates reads the columns for which a configuration declares a notation as times, whatever the model has learned.
