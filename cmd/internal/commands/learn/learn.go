@@ -218,7 +218,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 	if r.addr != "" {
 		existing, err = estimator.Dial(ctx, r.addr, r.name, inputs.Patience(r.reading, r.diag), server.Apply)
 	} else if r.from != "" {
-		existing, err = estimator.Continue(r.from, filepath.Dir(r.prefix))
+		existing, err = estimator.OpenFile(r.from)
 	}
 	if err != nil {
 		return nil, err
@@ -252,7 +252,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		r.input.Record.Forms.RawTimes = true // The winner may have edition 1.
 	}
 	// The user's configuration is not replaced by one with the kinds of the columns.
-	r.Trainer = training.Trainer{Dir: filepath.Dir(r.prefix), Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
+	r.Trainer = training.Trainer{Verbatim: filepath.Clean(r.config) == filepath.Clean(r.prefix+configFile),
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if !r.Undeclared {
@@ -406,10 +406,11 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		defer best.Model.Close()
 		err = r.keep(ctx, p, best)
 	}
-	if err == nil && examples.Supervised(p.Type) {
-		err = r.draw(p, best)
+	if r.addr != "" && examples.Supervised(p.Type) {
+		err = r.write(p, r.curve(p, best))
 	}
 	if err == nil {
+		p.ShowGroup(ctx, best)
 		r.next(r.out, p, best)
 	}
 	return p, err
@@ -480,5 +481,5 @@ func (r *run) keep(ctx context.Context, p *report.Report, t *training.Candidate)
 	if err := r.save(ctx, p, t); err != nil || p.Type != "clustering" {
 		return err
 	}
-	return p.ShowClusters(ctx, r.prefix+modelFile)
+	return r.showClusters(ctx, p, t)
 }

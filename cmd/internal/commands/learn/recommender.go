@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"strconv"
 	"strings"
 
@@ -101,7 +100,7 @@ func (r *run) recommenderCandidate(ctx context.Context, existing *estimator.Mode
 	t = &training.Candidate{Model: existing, Config: r.known.Config}
 	if existing == nil {
 		t.Config = r.configuration(recommender)
-		if t.Model, err = estimator.Open(recommender, t.Config, r.known, filepath.Dir(r.prefix)); err != nil {
+		if t.Model, err = estimator.Open(recommender, t.Config, r.known); err != nil {
 			return nil, err
 		}
 	}

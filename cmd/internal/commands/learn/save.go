@@ -44,12 +44,22 @@ func (r *run) save(ctx context.Context, p *report.Report, t *training.Candidate)
 	})
 }
 
-// draw writes the learning curve of a server. That of another model has been saved with it.
-func (r *run) draw(p *report.Report, t *training.Candidate) error {
-	if !t.Model.Remote {
-		return nil
+// showClusters shows those of a model as it is loaded. It loads a copy, because another run may have replaced the saved file.
+func (r *run) showClusters(ctx context.Context, p *report.Report, t *training.Candidate) error {
+	f, err := files.Create(r.prefix+modelFile, files.Private)
+	if err != nil {
+		return err
 	}
-	return r.write(p, r.curve(p, t))
+	defer f.Discard()
+
+	err = t.Model.Export(ctx, modelID, func(head, model []byte) error {
+		_, err := f.Write(slices.Concat(head, model))
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	return p.ShowClusters(ctx, f.Name())
 }
 
 // curve returns the picture of the learning curve.

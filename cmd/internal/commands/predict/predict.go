@@ -57,6 +57,7 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users, if it is not the learned or the only one"},
 			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend"},
 			&cli.BoolFlag{Name: "explain", Usage: "add a column with the reason for each alarm of an anomaly detector"},
+			thresholdFlag(),
 			&cli.BoolFlag{Name: "learn", Usage: "let an anomaly detector learn each row after scoring it; this changes a server, but no file"},
 			&cli.BoolFlag{Name: "row_by_row", Usage: "let an anomaly detector score each row by itself, so that all rows of a lasting fault raise alarms"},
 			&cli.StringFlag{Name: "name", Usage: "the name of the cluster, if MODEL is a proxy"},

@@ -68,9 +68,9 @@ type Model struct {
 	released  []typed.Batch // memory for Prepare
 }
 
-// Open creates a model in this process, with a configuration of which k is the knowledge. Its files are saved in a folder.
-func Open(typ string, config []byte, k *examples.Knowledge, dir string) (*Model, error) {
-	return open(embedded.Config{Type: typ, Text: string(config), Dir: dir}, k)
+// Open creates a model in this process, with a configuration of which k is the knowledge.
+func Open(typ string, config []byte, k *examples.Knowledge) (*Model, error) {
+	return open(embedded.Config{Type: typ, Text: string(config)}, k)
 }
 
 func open(options embedded.Config, k *examples.Knowledge) (m *Model, err error) {
@@ -90,10 +90,7 @@ func open(options embedded.Config, k *examples.Knowledge) (m *Model, err error) 
 func ignoresOrder(k *examples.Knowledge) bool { return k.Recommended && k.Kinds }
 
 // OpenFile opens a saved model in this process.
-func OpenFile(path string) (*Model, error) { return Continue(path, "") }
-
-// Continue is like OpenFile for a model that is to learn more. Its files are saved in a folder.
-func Continue(path, dir string) (*Model, error) {
+func OpenFile(path string) (*Model, error) {
 	system, err := modelfile.Describe(path)
 	if err != nil {
 		return nil, fmt.Errorf("%s is not a model file: %w", path, err)
@@ -105,7 +102,7 @@ func Continue(path, dir string) (*Model, error) {
 	if err != nil {
 		return nil, fmt.Errorf("%s: %w", path, err)
 	}
-	return open(embedded.Config{Type: system.Type, Model: path, Dir: dir}, k)
+	return open(embedded.Config{Type: system.Type, Model: path}, k)
 }
 
 // Dial connects to a server, or to a proxy with the name of a cluster. patience applies while that is overloaded.

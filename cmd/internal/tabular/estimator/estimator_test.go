@@ -40,7 +40,7 @@ func TestServerHasColumns(t *testing.T) {
 		{"regression", `{"method":"adaptive"}`, false},
 		{"stat", `{"window_size":8}`, false},
 	} {
-		m, err := Open(x.typ, []byte(x.config), &examples.Knowledge{}, t.TempDir())
+		m, err := Open(x.typ, []byte(x.config), &examples.Knowledge{})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -121,7 +121,7 @@ func BenchmarkRows(b *testing.B) {
 				if _, err := c.Arrange(false, true, func() error { return nil }); err != nil {
 					b.Fatal(err)
 				}
-				m, err := estimator.Open("classifier", []byte(`{"edition": 3, "method": "adaptive"}`), known, b.TempDir())
+				m, err := estimator.Open("classifier", []byte(`{"edition": 3, "method": "adaptive"}`), known)
 				if err != nil {
 					b.Fatal(err)
 				}

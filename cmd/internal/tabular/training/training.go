@@ -22,7 +22,6 @@ import (
 // Trainer trains models with the same rows.
 type Trainer struct {
 	Rows, Tests *examples.Converter // Tests is nil if there are none
-	Dir         string              // where the models save their files
 	Verbatim    bool                // whether configurations must not get the kinds of the columns
 	KeepOrder   bool                // whether the servers of a cluster must not learn at the same time
 	Progress    table.Progress
@@ -85,7 +84,7 @@ func (r *Trainer) try(ctx context.Context, method string, config []byte, limit t
 	if r.Rows.Whole && k.Recommended && k.Edition < 3 { // a few hundred rows are too few for it to learn them just once
 		c.Passes = min(max(1, 1000/len(r.Rows.First)), 10)
 	}
-	if c.Model, err = estimator.Open(r.Rows.Type, c.Config, k, r.Dir); err != nil {
+	if c.Model, err = estimator.Open(r.Rows.Type, c.Config, k); err != nil {
 		return nil, err
 	}
 	if err = r.measure(ctx, c, limit); err != nil {
