@@ -45,7 +45,7 @@ func ParseTopic(c *cli.Context, names []string, endless string, outcomes join.Op
 	if len(names) > 1 {
 		return nil, errors.New("a topic cannot be combined with other topics or files")
 	}
-	for _, name := range []string{"sheet", "header", "separator", "quotes", "skip", "bad-lines", "input-format"} {
+	for _, name := range []string{"sheet", "header", "separator", "quotes", "skip", "bad-lines", "input-format", "encoding"} {
 		if value := c.String(name); c.IsSet(name) && value != "json" && value != "skip" {
 			return nil, fmt.Errorf("--%s %s is not for a topic, whose records are JSON objects or Avro", name, value)
 		}

@@ -73,3 +73,14 @@ func TestModelKnowsAmbiguousValue(t *testing.T) {
 		t.Errorf("the answer is %q", got)
 	}
 }
+
+func TestOutcomesHaveTheStatedEncoding(t *testing.T) {
+	folder(t, map[string]string{
+		"views.csv":  repeat("id,size", 40, func(i int) string { return fmt.Sprint("\xc8", i, ",", i%5) }),
+		"clicks.csv": repeat("id,y", 17, func(i int) string { return fmt.Sprint("\xc8", 2*i, ",yes") }),
+	})
+	code, _, stderr := execute("", strings.Fields("views.csv --label y --outcomes clicks.csv --on id --otherwise no --encoding windows-1250")...)
+	if code != 0 || !strings.Contains(stderr, "17 joined") {
+		t.Errorf("code %d, %s", code, stderr)
+	}
+}
