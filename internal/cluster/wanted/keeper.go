@@ -177,12 +177,6 @@ type round struct {
 	deleted map[activity.Cluster]bool // models that no longer exist, but have had servers here since
 }
 
-// generation is the last model that had a name. A machine can miss that one was deleted or restored.
-type generation struct {
-	id    string
-	since time.Time // when it replaced another one; zero if this process knows of none
-}
-
 func (r *round) run(ctx context.Context) error {
 	if !r.c.Session().Valid { // the others may only be absent for this machine
 		r.current = false
@@ -207,12 +201,7 @@ func (r *round) run(ctx context.Context) error {
 		r.claimSaves(record)
 		r.planner.rosters.retain(record)
 		for name, m := range record.Models {
-			id := m.ID + m.Restored
-			if last, known := r.ids[name]; !known {
-				r.ids[name] = generation{id: id}
-			} else if last.id != id {
-				r.ids[name] = generation{id, time.Now()}
-			}
+			r.ids[name] = r.ids[name].after(m, time.Now())
 		}
 	}
 	record, machines := r.cached()

@@ -22,7 +22,7 @@ type Server struct {
 
 	// The keeper sets these.
 	Registered, Active bool
-	Outdated           bool // it was started for another model with the name
+	Outdated           bool // it was started for another model with the name, or with another configuration
 	Others             int  // active servers of its cluster on any machine
 }
 
