@@ -34,7 +34,7 @@ FILES = [
 
 def series(places, layout):
     place = np.arange(len(TIMES)) % 2
-    load = TIMES.hour + 30 * (TIMES.weekday < 5) + 10 * place
+    load = TIMES.hour + 30 * (TIMES.day_of_week < 5) + 10 * place
     return pd.DataFrame({"at": TIMES.strftime(layout), "place": np.array(places)[place], "load": load})
 
 
