@@ -3,7 +3,6 @@ package learn
 import (
 	"strings"
 
-	"github.com/jubatus/jubatus-go/internal/cell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -16,8 +15,8 @@ import (
 // bind the next run.
 const textDatesMark = " dates=text"
 
-// earlierTexts returns the columns that the model which this run replaces does not have as times, unless it has the mark.
-func (r *run) earlierTexts() (keys []string) {
+// replacedColumns returns those of the model that this run replaces, unless that has the mark.
+func (r *run) replacedColumns() []declared.Column {
 	earlier, err := modelfile.Describe(r.prefix + modelFile)
 	if err != nil || !isOwnID(earlier.ID) || strings.HasSuffix(earlier.ID, textDatesMark) {
 		return nil
@@ -25,12 +24,7 @@ func (r *run) earlierTexts() (keys []string) {
 
 	cfg, _ := config.Parse([]byte(earlier.Config)) // an invalid one has no columns
 	columns, _ := declared.All(cfg)
-	for _, c := range columns {
-		if c.Kind == cell.Category || c.Kind == cell.Text || c.Kind == cell.Ignored {
-			keys = append(keys, c.Key)
-		}
-	}
-	return keys
+	return columns
 }
 
 // datesMark returns the end of the id of the new model.

@@ -212,3 +212,15 @@ func TestReplacedModelKeepsItsTextDates(t *testing.T) {
 	learns("--dates dmy", true)
 	learns("", true)
 }
+
+func TestModelOfAnotherTableKeepsNoTextDates(t *testing.T) {
+	folder(t, map[string]string{
+		"dates.csv":  loads(60, germanTime),
+		"places.csv": repeat("at;load", 60, func(i int) string { return fmt.Sprint("place", i%3, ";", i%17) }),
+	})
+	for _, file := range []string{"places.csv", "dates.csv"} {
+		if p := resultOf(t, "", file, "--label", "load", "--linear", "--out", "m"); len(p.Warnings) > 0 {
+			t.Errorf("%s: %q", file, p.Warnings)
+		}
+	}
+}

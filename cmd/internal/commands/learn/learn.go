@@ -256,7 +256,7 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		KeepOrder: r.keepOrder, Progress: progress.Bars(r.diag)}
 	r.Undeclared = existing != nil || r.compare || r.config != "" && (!r.known.Declarable || r.Verbatim)
 	if !r.Undeclared {
-		r.EarlierTexts = r.earlierTexts()
+		r.Replaced = r.replacedColumns()
 	}
 	if err := r.checkZone(); err != nil {
 		return nil, err

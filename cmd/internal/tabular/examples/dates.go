@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
 // This file decides the notations of columns of times. A converter sends their values in ISO 8601, and a new model
@@ -20,7 +21,7 @@ type dateStats struct {
 	notation  cell.DateNotation // cell.ISOOnly if it is not known
 	stated    bool              // whether it is the user's
 	chosen    bool              // whether the user has named the column as one of times
-	inherited bool              // whether it is among Choices.EarlierTexts
+	inherited bool              // whether the replaced model has them as texts
 }
 
 // hasDates reports whether a column has times, of which some need a notation.
@@ -36,6 +37,8 @@ const fewCodes = 10
 
 // findNotations sets the dateStats of a table's columns.
 func findNotations(all []stats, t *table.Table, want Choices) {
+	earlierTexts := replacedTexts(want.Replaced, t.Names(), all)
+
 	var inferred []*dateStats
 	var evidence []*dates.Evidence
 	for i := range all {
@@ -54,7 +57,7 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 			s.dates.stated = s.dates.notation != cell.ISOOnly
 		}
 
-		s.dates.inherited = s.hasDates() && !s.dates.chosen && slices.Contains(want.EarlierTexts, name)
+		s.dates.inherited = s.hasDates() && !s.dates.chosen && earlierTexts[name]
 
 		// The consumers of a topic have different first rows, but must read all rows alike.
 		infers := !s.dates.stated && !s.dates.inherited && !want.Dates.None && !t.Endless
@@ -68,6 +71,23 @@ func findNotations(all []stats, t *table.Table, want Choices) {
 	for i, notation := range dates.Notations(evidence) {
 		inferred[i].notation = notation
 	}
+}
+
+// replacedTexts returns the columns that a replaced model has as texts or ignores, provided that it is a model of the same table.
+func replacedTexts(replaced []declared.Column, names []string, all []stats) map[string]bool {
+	isText := map[string]bool{}
+	for _, c := range replaced {
+		isText[c.Key] = c.Kind == cell.Category || c.Kind == cell.Text || c.Kind == cell.Ignored
+	}
+
+	for i, name := range names {
+		_, known := isText[name]
+		mayBeUndeclared := all[i].present == 0 || cell.Base(name) < len(name) || len(names) > manyColumns
+		if !known && !mayBeUndeclared {
+			return nil
+		}
+	}
+	return isText
 }
 
 // reread returns how to read the dates if a model has learned the column with a notation. Another file may prove another order.
@@ -107,7 +127,7 @@ func (s *schema) useDates() {
 	}
 }
 
-// HasOwnTextDates reports whether some dates are not learned as times, and none of them because of Choices.EarlierTexts.
+// HasOwnTextDates reports whether some dates are not learned as times, and none of them because of Choices.Replaced.
 func (s *schema) HasOwnTextDates() (has bool) {
 	for i := range s.stats {
 		if !s.stats[i].hasDates() || s.Columns[i].Use == AsTime {

@@ -65,7 +65,7 @@ func unreadDates(c *Column, s *stats, want Choices) string {
 	case c.Use == AsNumber && s.likeSerials() && dateName.MatchString(c.Name) && !want.Undeclared:
 		return fmt.Sprintf("the column %.40q is read as numbers. If they are Excel's dates, add --dates %s", c.Name, display.Quote(c.Name+"=excel"))
 	case s.dates.inherited:
-		return taken("So they were in the model that this run replaces, on which its servers may rely. To learn their times, add --dates dmy, mdy or ymd")
+		return taken("The model that this run replaces has them as texts, and so may its servers. To learn their times, add --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && want.Dates.None:
 		return taken("State their order with --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && s.dates.notation == cell.ISOOnly:

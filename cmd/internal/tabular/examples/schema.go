@@ -53,15 +53,17 @@ type Choices struct {
 	Decimal               string // "point", "comma" or empty
 	Zone                  string // of all times, NoZone, or empty to infer it for each column
 	Dates                 dates.Option
-	Time                  string   // a column that has times, whatever it looks like
-	EarlierTexts          []string // columns for which no notation is inferred, because the model that is replaced has none
-	Type                  string   // of the model, or empty
-	Server                string   // the type of the server or the model file; empty for a new model
-	kinds                 bool     // whether the model knows the kinds of columns, as in edition 2
-	guessing              bool     // whether it takes guessed kinds and weights, as in edition 3
-	continues             bool     // whether it has learned before
-	Strict                bool     // whether the first rows of an endless table must fit the model, like those of a file
-	Undeclared            bool     // whether its configuration cannot say which columns are rare
+	Time                  string // a column that has times, whatever it looks like
+	Type                  string // of the model, or empty
+	Server                string // the type of the server or the model file; empty for a new model
+	kinds                 bool   // whether the model knows the kinds of columns, as in edition 2
+	guessing              bool   // whether it takes guessed kinds and weights, as in edition 3
+	continues             bool   // whether it has learned before
+	Strict                bool   // whether the first rows of an endless table must fit the model, like those of a file
+	Undeclared            bool   // whether its configuration cannot say which columns are rare
+
+	// Replaced are the columns of a model that the new one replaces. No notation is inferred for its texts.
+	Replaced []declared.Column
 }
 
 // Supervised reports whether a type of model learns from labels.
