@@ -6,14 +6,10 @@
 package routes
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"errors"
-	"io/fs"
 	"log/slog"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -23,7 +19,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/catalog"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -52,7 +47,7 @@ type Table struct {
 
 	// Only Run uses these fields.
 	known    record
-	written  []byte // the content of File
+	written  []byte // the content of File, once the pending write has ended
 	awaiting bool   // whether a listed model has no configuration
 }
 
@@ -125,6 +120,11 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 	wake := make(chan struct{}, 1)
 	var watches sync.WaitGroup
 	defer watches.Wait()
+
+	unwritten := make(chan []byte, 1)
+	defer close(unwritten)
+	watches.Go(func() { t.write(unwritten) })
+
 	follow := func(changes <-chan struct{}) {
 		watches.Go(func() { wait.Each(ctx, changes, func() { wait.Wake(wake) }) })
 	}
@@ -139,7 +139,7 @@ func (t *Table) Run(ctx context.Context, pool *rpc.Pool, updated func(changed []
 		switch {
 		case session.Valid && t.read(ctx, !listed, time.Since(offline) < session.Timeout) == nil:
 			listed = true
-			t.save()
+			t.save(unwritten)
 		case !session.Valid || t.surveyed.Load() != nil:
 			listed, offline = false, time.Now()
 			t.survey(ctx, pool)
@@ -267,33 +267,4 @@ func (t *Table) reconnect(recent bool) {
 		}
 	}
 	t.surveyed.Store(next)
-}
-
-// load reads the file. A table also works without it.
-func (t *Table) load() {
-	if t.File == "" || t.written != nil {
-		return
-	}
-	text, err := os.ReadFile(t.File)
-	if err == nil {
-		err = json.Unmarshal(text, &t.known)
-	}
-	if t.written = text; err != nil && !errors.Is(err, fs.ErrNotExist) {
-		t.known = record{}
-		t.Log.Warn("the gateway's recorded routes cannot be read: " + err.Error())
-	}
-	t.Pairs.Set(t.known.Pairs)
-}
-
-// save writes the file if the record has changed. After a failure, as on a full disk, the next change
-// tries again.
-func (t *Table) save() {
-	text, _ := json.Marshal(t.known) // it has only strings and integers
-	if t.File == "" || bytes.Equal(text, t.written) {
-		return
-	}
-	t.written = text
-	if err := files.Replace(t.File, text); err != nil {
-		t.Log.Warn("the gateway's routes cannot be recorded: " + err.Error())
-	}
 }

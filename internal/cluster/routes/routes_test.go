@@ -4,13 +4,18 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	"github.com/jubatus/jubatus-go/internal/wire/outcome"
 )
@@ -73,4 +78,30 @@ func TestWantedModelExistsWithoutItsConfiguration(t *testing.T) {
 	if _, err := table.Models.Find([]byte("gone")); !errors.Is(err, outcome.NoModel) {
 		t.Errorf("a deleted model: %v", err)
 	}
+}
+
+func TestRoutesStayCurrentWhileTheDiskHangs(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		c, log := coordtest.NewFake().Open(), slog.New(slog.DiscardHandler)
+		defer c.Close()
+		view := coord.NewView(c, log)
+		defer view.Close()
+		table := &Table{View: view, Coordinator: c, File: filepath.Join(t.TempDir(), "routes"), Log: log}
+		resume := disktest.Hang(table.File)
+		stop := wait.Go(t.Context(), func(ctx context.Context) { table.Run(ctx, nil, func([]activity.Cluster) {}) })
+
+		for _, name := range []string{"first", "second", "third"} {
+			err := coord.CreateDirs(t.Context(), c, "/jubatus", "/jubatus/config", coord.ConfigTypePath("stat"), coord.ConfigPath("stat", name))
+			time.Sleep(period)
+			if _, missing := table.Models.Find([]byte(name)); err != nil || missing != nil {
+				t.Error(err, missing)
+			}
+		}
+
+		resume()
+		stop()
+		if text, err := os.ReadFile(table.File); !strings.Contains(string(text), "third") {
+			t.Errorf("the file has %s, %v", text, err)
+		}
+	})
 }
