@@ -138,7 +138,8 @@ func (a *Agent) Run(ctx context.Context) error {
 	}()
 	ctx, cancel := context.WithCancel(ctx)
 	joined := make(chan error, 1)
-	go func() { joined <- a.join(ctx) }()
+	adopted := len(a.running) > 0
+	go func() { joined <- a.join(ctx, adopted) }()
 
 	err = a.loop(ctx, joined)
 	cancel()

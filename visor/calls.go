@@ -312,8 +312,8 @@ func (a *Agent) await(ctx context.Context, ends []chan struct{}) error {
 }
 
 // join connects to the coordination service and keeps the agent registered
-// until ctx is done.
-func (a *Agent) join(ctx context.Context) error {
+// until ctx is done. adopted is whether servers of the previous agent still run.
+func (a *Agent) join(ctx context.Context, adopted bool) error {
 	c, err := a.Open(ctx)
 	if ctx.Err() != nil {
 		if err == nil {
@@ -326,9 +326,13 @@ func (a *Agent) join(ctx context.Context) error {
 	}
 
 	path := coord.SupervisorPath(a.identity())
-	if err := takeOver(ctx, c, path); err != nil {
-		a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)
+	// If the servers were killed too, their registrations are as stale. Scripts that wait for the agent then also outwait those.
+	if adopted {
+		if err := takeOver(ctx, c, path); err != nil {
+			a.Log.Debug("the registration of the previous agent stays until its session expires", "error", err)
+		}
 	}
+
 	a.coordinator.Store(&c)
 	a.view.Store(coord.NewView(c, a.Log))
 	var beside sync.WaitGroup

@@ -63,7 +63,13 @@ func TestReadyAgentOwnsItsRegistration(t *testing.T) {
 	killed, successor := tree.Open(), tree.Open()
 	defer killed.Close()
 
-	s := settings{Port: porttest.Reserve(t, 20)}
+	s := settings{Port: porttest.Reserve(t, 20), StateDir: t.TempDir()}
+	agent := startAgent(t, s)
+	first := remote(t, s)
+	first.start("a", 1)
+	served(t, first.child().Port)
+	hit(t, agent)
+
 	path := coord.SupervisorPath(coord.Identity{Host: "127.0.0.1", Port: s.Port})
 	if err := coord.Prepare(t.Context(), killed, "stat", "a"); err != nil {
 		t.Fatal(err)
