@@ -19,7 +19,8 @@ func (t *Table) load() {
 	if err == nil {
 		err = json.Unmarshal(text, &t.known)
 	}
-	if t.written = text; err != nil && !errors.Is(err, fs.ErrNotExist) {
+	t.written = text
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.known = record{}
 		t.Log.Warn("the gateway's recorded routes cannot be read: " + err.Error())
 	}

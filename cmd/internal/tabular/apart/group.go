@@ -16,9 +16,9 @@ const (
 
 	minLevels = 5 // the fewest different distances among the other numbers; flags and codes have fewer
 
-	tailLength  = 30   // how many of the other numbers show how heavy their tail is
-	minIndex    = 0.2  // the least tail index that is assumed, because rounded or bounded numbers seem to have none
-	minSurprise = 20.0 // a Pareto tail has such a gap at a given rank less than once in a million times
+	tailLength      = 30   // how many of the other numbers show how heavy their tail is
+	minIndex        = 0.2  // the least tail index that is assumed, because rounded or bounded numbers seem to have none
+	minSignificance = 20.0 // a Pareto tail has such a gap at a given rank less than once in a million times
 )
 
 // usualRange is the numbers of a column that are not in a group.
@@ -60,10 +60,10 @@ func isGroup(distances []float64, size int) bool {
 		return false
 	}
 
-	// In a Pareto tail, a gap of this ratio below so many numbers has the probability exp(-surprise).
-	surprise := float64(size) * math.Log(ratio) / max(tailIndex(others), minIndex)
+	// A heavy tail has gaps, too. This is the negative log probability that a Pareto distribution has one so wide at this rank.
+	significance := float64(size) * math.Log(ratio) / max(tailIndex(others), minIndex)
 	levels := len(slices.Compact(slices.Clone(others)))
-	return surprise >= minSurprise && levels >= minLevels
+	return significance >= minSignificance && levels >= minLevels
 }
 
 // tailIndex returns Hill's estimate for some descending distances. It is higher for heavier tails.

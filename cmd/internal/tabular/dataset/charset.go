@@ -87,4 +87,9 @@ func isJapanese(r rune) bool { return unicode.In(r, unicode.Han, unicode.Hiragan
 func isLineEnd(r rune) bool { return r == '\n' || r == '\r' }
 
 // isLeadByte reports whether a byte can begin a character of two bytes in Shift-JIS.
-func isLeadByte(b byte) bool { return 0x81 <= b && b <= 0x9f || 0xe0 <= b && b <= 0xfc }
+func isLeadByte(b byte) bool {
+	// The bytes between these ranges are half-width katakana, which stand alone.
+	belowKatakana := 0x81 <= b && b <= 0x9f
+	aboveKatakana := 0xe0 <= b && b <= 0xfc
+	return belowKatakana || aboveKatakana
+}

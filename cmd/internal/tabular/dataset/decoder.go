@@ -83,6 +83,14 @@ func (d *decoder) trustsUTF8() bool { return d.seenUTF8 || d.charset == western 
 // mayPass reports whether a text needs no call of convert, provided that it is valid UTF-8.
 func (d *decoder) mayPass(text []byte) bool { return d.trustsUTF8() || isASCII(text) }
 
+// passes reports whether a text needs no conversion. Japanese bytes can be valid UTF-8 by chance, so only ASCII is always safe.
+func (d *decoder) passes(text string) bool {
+	if d.trustsUTF8() {
+		return utf8.ValidString(text)
+	}
+	return isASCII(text)
+}
+
 // wholeWords returns a sample without its last word, which may be cut within a character.
 func wholeWords(text []byte) string {
 	return string(text[:bytes.LastIndexFunc(text, endsWord)+1])
@@ -90,7 +98,7 @@ func wholeWords(text []byte) string {
 
 // convert returns the text that has just been read from a line in UTF-8.
 func (d *decoder) convert(text string, line int) string {
-	if trusts := d.trustsUTF8(); trusts && utf8.ValidString(text) || !trusts && isASCII(text) {
+	if d.passes(text) {
 		return text
 	}
 	if d.reader == nil {

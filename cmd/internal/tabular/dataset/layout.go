@@ -122,8 +122,14 @@ func isHeaderBelow(all []record, width int, o Options) bool {
 			return false
 		}
 		header, rows := all[i].fields, all[i+1:]
-		return isProbableHeader(header, rows, o.Names) || namesNumbers(header, rows) && namesTexts(header, rows) ||
-			filled(all[0].fields) == 1 && width > 1 && isHeader(header, rows, nil)
+		if isProbableHeader(header, rows, o.Names) {
+			return true
+		}
+
+		// A single value above a wider table is probably a title, so less evidence of a header is enough.
+		belowTitle := filled(all[0].fields) == 1 && width > 1
+		namesAllColumns := namesNumbers(header, rows) && namesTexts(header, rows)
+		return namesAllColumns || belowTitle && isHeader(header, rows, nil)
 	})
 }
 

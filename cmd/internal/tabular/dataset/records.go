@@ -228,7 +228,9 @@ func (r *records) endsField(text string) bool {
 	if r.separator == ' ' {
 		return text == "" || text[0] == ' ' || text[0] == '\t'
 	}
-	for text != "" && text[0] != r.separator && (text[0] == ' ' || text[0] == '\t') {
+
+	isPadding := func(b byte) bool { return b == ' ' || b == '\t' && r.separator != '\t' }
+	for text != "" && isPadding(text[0]) {
 		text = text[1:]
 	}
 	return text == "" || text[0] == r.separator

@@ -74,8 +74,14 @@ func namesAnswers(header, fields []string, rows []record) bool {
 		}
 	}
 
-	inEnglish := unseen["Open-Ended Response"] > 0 || unseen["Response"] > 1 || unseen["Response"] == 1 && !hasValue
-	return inEnglish || ids.hasIDs(len(rows)) && !hasValue && (repeatsWord || completesHeader)
+	// A single "Response" beside ordinary values may be an answer itself.
+	loneResponse := unseen["Response"] == 1 && !hasValue
+	inEnglish := unseen["Open-Ended Response"] > 0 || unseen["Response"] > 1 || loneResponse
+
+	// In other languages, only the shape of the row shows it.
+	unlikeRespondents := ids.hasIDs(len(rows)) && !hasValue
+	hasCaptions := repeatsWord || completesHeader
+	return inEnglish || unlikeRespondents && hasCaptions
 }
 
 // contrast is how the fields of a row compare with the columns below them.
@@ -95,7 +101,8 @@ func contrastOf(fields []string, rows []record) (c contrast) {
 		field = strings.TrimSpace(field)
 		p := profileOf(rows, i, fields)
 		times := p.hasTimes(len(rows))
-		c.lacksKey = c.lacksKey || times || i == 0 && p.hasIDs(len(rows))
+		isKey := times || i == 0 && p.hasIDs(len(rows)) // A row of data would have its time or its id.
+		c.lacksKey = c.lacksKey || isKey
 
 		switch {
 		case saysNothing(field):
@@ -117,8 +124,9 @@ func contrastOf(fields []string, rows []record) (c contrast) {
 // showsSubheader reports whether a row without values is no data. follows is whether another such row precedes it.
 func (c contrast) showsSubheader(follows bool) bool {
 	different := len(slices.Compact(slices.Sorted(slices.Values(c.captions))))
+	namesOthers := c.questions > 0 || c.newTexts > 2 // A text in place of a time is not enough, because it may be a remark.
 	switch {
-	case c.questions > 1 || c.namesTimes && (c.questions > 0 || c.newTexts > 2):
+	case c.questions > 1, c.namesTimes && namesOthers:
 		return true
 	case c.newTexts > 0: // The row could be a name and the reasons why its numbers are missing.
 		return different > 3 || c.lacksKey && different > 1 || c.lacksKey && follows && different > 0
