@@ -156,7 +156,7 @@ func Open(ctx context.Context, r io.Reader, o Options) (*Reader, error) {
 		return d, d.openParquet(r, o)
 	case o.Format == XLSX || string(magic) == "PK\x03\x04":
 		d.format = XLSX
-		return d, d.openWorkbook(o)
+		return d, d.openWorkbook(r, o)
 	case o.Sheet != "":
 		return nil, errors.New("--sheet is for a workbook, which this file is not")
 	}

@@ -19,15 +19,13 @@ import (
 // columnar reads the rows of a Parquet file. Nested values have the names that they have in a datum.
 type columnar struct {
 	*Reader
-	rows    *parquet.GenericReader[any]
+	file    *parquet.File
+	groups  int // the row groups that have been opened
 	leaves  []leaf
 	keys    mapKeys // of the current row
 	vectors vectors // of the current row
 	fields  int     // in each row
-	buffer  [64]parquet.Row
-	ahead   []parquet.Row // the part of buffer that has not been returned
-	failed  error         // after these rows
-	values  []Value       // of the last row
+	values  []Value // of the last row
 	read    int
 	all     int64 // rows
 	size    int64 // of the file
@@ -36,8 +34,11 @@ type columnar struct {
 // leaf is a column of a Parquet file.
 type leaf struct {
 	nesting
-	convert converter
-	id      int32 // of its column, unless it is in a list or a map
+	chunk   chunk
+	convert converter // nil if the column is skipped
+	id      int32     // of its column, unless it is in a list or a map
+
+	elements []int32 // the columns of the first elements of a list that is in no other list or map
 }
 
 // seeker is a file that can be read in any order.
@@ -60,7 +61,7 @@ func (d *Reader) openParquet(r io.Reader, o Options) (err error) {
 	if err != nil {
 		return fmt.Errorf("not a Parquet file: %w", err)
 	}
-	c := &columnar{Reader: d, rows: parquet.NewGenericReader[any](file), keys: mapKeys{}, vectors: vectors{}, all: file.NumRows(), size: size}
+	c := &columnar{Reader: d, file: file, keys: mapKeys{}, vectors: vectors{}, all: file.NumRows(), size: size}
 	d.named, d.next, d.categorical = true, c.next, map[int32]bool{}
 	d.zones = map[int32]*time.Location{}
 	err = c.addLeaves(file, o)
@@ -128,28 +129,20 @@ func (c *columnar) next() (row Row, err error) {
 	if err := context.Cause(c.lines.input.ctx); err != nil {
 		return row, err
 	}
-	if len(c.ahead) == 0 && c.failed == nil {
-		n, err := c.rows.ReadRows(c.buffer[:])
-		if c.ahead = c.buffer[:n]; !errors.Is(err, io.EOF) {
-			c.failed = err
-		}
+	if err := c.seekRow(); err != nil {
+		return row, err
 	}
-	if len(c.ahead) == 0 && c.failed == nil {
-		return row, io.EOF
-	} else if len(c.ahead) == 0 {
-		return row, fmt.Errorf("row %d: %w", c.read+1, c.failed)
-	}
-	stored := c.ahead[0]
-	c.read, c.ahead, row.Values = c.read+1, c.ahead[1:], c.values[:0]
+
+	c.read++
+	row.Values = c.values[:0]
 	row.Line, c.lines.input.offset = c.read, int64(float64(c.size)*float64(c.read)/float64(max(c.all, 1)))+1
 	if clear(c.keys); c.fields > 0 {
 		row.Fields = make([]string, c.fields)
 	}
-	for column, values := range stored.Range {
-		if l := &c.leaves[column]; l.convert != nil {
-			if err := c.add(&row, l, values); err != nil {
-				return row, err
-			}
+
+	for i := range c.leaves {
+		if err := c.readLeaf(&row, &c.leaves[i]); err != nil {
+			return row, err
 		}
 	}
 	err = c.addVectors(&row)
@@ -157,32 +150,91 @@ func (c *columnar) next() (row Row, err error) {
 	return row, err
 }
 
-// add adds the values of a leaf to a row.
+// seekRow opens row groups until one has another row. It returns io.EOF after the last one.
+func (c *columnar) seekRow() error {
+	for {
+		for i := range c.leaves {
+			chunk := &c.leaves[i].chunk
+			if err := chunk.fill(); err != nil {
+				return atRow(c.read+1, err)
+			}
+			if len(chunk.ahead) > 0 {
+				return nil
+			}
+		}
+
+		if err := c.openGroup(); err != nil {
+			return err
+		}
+	}
+}
+
+// openGroup begins the next row group, or returns io.EOF.
+func (c *columnar) openGroup() error {
+	if c.groups == len(c.file.RowGroups()) {
+		return io.EOF
+	}
+
+	meta := &c.file.Metadata().RowGroups[c.groups]
+	for i, stored := range c.file.RowGroups()[c.groups].ColumnChunks() {
+		l := &c.leaves[i]
+		if l.exceedsColumns(stored, &meta.Columns[i].MetaData, meta.NumRows) {
+			return errColumns
+		}
+		l.chunk.open(stored)
+	}
+	c.groups++
+	return nil
+}
+
+func atRow(number int, err error) error { return fmt.Errorf("row %d: %w", number, err) }
+
+// readLeaf adds all values that a leaf has in a row.
+func (c *columnar) readLeaf(row *Row, l *leaf) error {
+	for begin := true; ; begin = false {
+		values, err := l.chunk.take(begin)
+		if err != nil {
+			return atRow(row.Line, err)
+		}
+
+		if l.convert != nil {
+			if err := c.add(row, l, values); err != nil {
+				return err
+			}
+		}
+
+		mayContinue := len(values) > 0 && len(l.chunk.ahead) == 0
+		if !mayContinue {
+			return nil
+		}
+	}
+}
+
+// add adds some values of a leaf to a row.
 func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 	for _, stored := range values {
 		if l.advance(stored.RepetitionLevel()); stored.IsNull() {
 			continue
 		}
-		name := l.name(c.keys)
 		if l.vector {
-			c.vectors.add(name, stored)
+			if err := c.vectors.add(l.name(c.keys), stored); err != nil {
+				return err
+			}
 			continue
 		}
 		v, ok := l.convert(stored)
 		switch {
 		case !ok:
-			c.notes.add(binaryValue, row.Line, name)
+			c.notes.add(binaryValue, row.Line, l.name(c.keys))
 			continue
 		case l.key:
-			c.keys[name] = v.field()
+			c.keys[l.name(c.keys)] = v.field()
 			continue
-		case v.Number-v.Number != 0:
+		case !v.isFinite():
 			continue
 		}
-		if v.Column = l.id; len(l.levels) > 0 {
-			if v.Column, err = c.column(name); err != nil {
-				return err
-			}
+		if v.Column, err = c.columnOf(l); err != nil {
+			return err
 		}
 		if int(v.Column) < len(row.Fields) {
 			row.Fields[v.Column] = v.field()
@@ -194,4 +246,26 @@ func (c *columnar) add(row *Row, l *leaf, values []parquet.Value) (err error) {
 		}
 	}
 	return nil
+}
+
+// columnOf returns the column of a leaf's current value. Those of a list are kept, because naming each number of an
+// embedding would take as long as reading it.
+func (c *columnar) columnOf(l *leaf) (int32, error) {
+	if len(l.levels) == 0 {
+		return l.id, nil
+	}
+	if len(l.levels) > 1 || l.levels[0].isMap {
+		return c.column(l.name(c.keys))
+	}
+
+	index := l.levels[0].index
+	if index < len(l.elements) {
+		return l.elements[index], nil
+	}
+
+	id, err := c.column(l.name(c.keys))
+	if err == nil && index == len(l.elements) {
+		l.elements = append(l.elements, id)
+	}
+	return id, err
 }

@@ -28,6 +28,9 @@ func (v scalar) field() string {
 	return v.Text
 }
 
+// isFinite reports whether a value is a text or a finite number.
+func (v scalar) isFinite() bool { return v.Number-v.Number == 0 }
+
 // converter converts a value that is not null. It returns false for bytes that it cannot read.
 type converter func(parquet.Value) (scalar, bool)
 

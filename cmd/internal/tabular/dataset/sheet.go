@@ -21,6 +21,12 @@ type sheet struct {
 // maxCells limits the cells that a sheet holds in memory, including empty ones before others.
 const maxCells = maxWorkbook / 16
 
+// maxSheetText limits the bytes of a sheet's values, with a separator for each field.
+const maxSheetText = maxWorkbook / 4
+
+var errSheet = fmt.Errorf("the sheet has more than %d cells, including empty ones before others, or more than %d MB of text; save it as CSV",
+	maxCells, maxSheetText>>20)
+
 type sheetCell struct {
 	text string
 	kind Kind // Number only if its text alone would be ambiguous
@@ -51,8 +57,8 @@ func (s *sheet) put(tag cellTag) (*sheetCell, error) {
 	row := &s.rows[tag.row-1]
 	more := max(tag.column-len(*row), 0)
 	s.cells, s.bytes, s.width = s.cells+more, s.bytes+len(tag.text), max(s.width, tag.column)
-	if s.cells > maxCells || s.bytes+len(s.rows)*s.width > maxWorkbook/4 {
-		return nil, errWorkbook
+	if s.cells > maxCells || s.bytes+len(s.rows)*s.width > maxSheetText {
+		return nil, errSheet
 	}
 	*row = append(*row, make([]sheetCell, more)...)
 	(*row)[tag.column-1] = sheetCell{text: tag.text}

@@ -74,7 +74,7 @@ type vector struct {
 type vectors map[string]*vector
 
 // add adds a value with a name such as features/indices[2].
-func (all vectors) add(name string, stored parquet.Value) {
+func (all vectors) add(name string, stored parquet.Value) error {
 	slash := strings.LastIndexByte(name, '/')
 	v := all[name[:slash]]
 	if v == nil {
@@ -92,6 +92,11 @@ func (all vectors) add(name string, stored parquet.Value) {
 	default:
 		v.values = append(v.values, stored.Double())
 	}
+
+	if !v.sparse && len(v.values) > maxColumns {
+		return errColumns
+	}
+	return nil
 }
 
 // fill makes a sparse vector dense unless it is too long. It reports whether the vector is valid.

@@ -3,7 +3,6 @@ package dataset
 import (
 	"bytes"
 	"encoding/xml"
-	"errors"
 	"fmt"
 	"io"
 	"maps"
@@ -14,27 +13,20 @@ import (
 	"github.com/xuri/excelize/v2"
 )
 
-// maxWorkbook limits the size of a workbook, with and without compression. It is read into memory.
-const maxWorkbook = 512 << 20
-
-var errWorkbook = fmt.Errorf("the workbook has more than %d MB; save it as CSV", maxWorkbook>>20)
-
 // openWorkbook reads a sheet of a workbook. The default is the first visible one that is not empty.
-func (d *Reader) openWorkbook(o Options) (err error) {
+func (d *Reader) openWorkbook(source io.Reader, o Options) (err error) {
 	defer recoverAs(&err)
-	content, err := io.ReadAll(io.LimitReader(d.lines.text, maxWorkbook+1))
+	content, err := d.readWorkbook(source)
 	if err != nil {
-		return fmt.Errorf("read: %w", err)
-	} else if len(content) > maxWorkbook {
-		return errWorkbook
+		return err
 	}
 	d.lines.input.pipe = nil // all rows have arrived
 	file, err := excelize.OpenReader(bytes.NewReader(content), excelize.Options{UnzipSizeLimit: maxWorkbook, UnzipXMLSizeLimit: maxWorkbook})
 	if err == nil && len(file.GetSheetList()) == 0 {
-		err = errors.New("it has no sheets")
+		err = errNoSheets
 	}
 	if err != nil {
-		return fmt.Errorf("the file is no workbook of Excel (%w); extract archives first", err)
+		return notWorkbook(err)
 	}
 	defer file.Close()
 	names := file.GetSheetList()

@@ -1,0 +1,111 @@
+package dataset
+
+import (
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/parquet-go/parquet-go"
+)
+
+// listFile returns a Parquet file with a list v, and a row group for each list of rows.
+func listFile(t *testing.T, element parquet.Node, groups ...[]parquet.Row) io.Reader {
+	t.Helper()
+	var b bytes.Buffer
+	list := parquet.List(parquet.Optional(parquet.Encoded(element, &parquet.RLEDictionary)))
+	w := parquet.NewWriter(&b, parquet.NewSchema("t", parquet.Group{"v": list}))
+	for _, rows := range groups {
+		_, err := w.WriteRows(rows)
+		if err := errors.Join(err, w.Flush()); err != nil {
+			t.Fatal(err)
+		}
+	}
+
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return bytes.NewReader(b.Bytes())
+}
+
+// listRow returns a row of such a file with n elements. All but the first are the same, and may be nil.
+func listRow(first, other any, n int) parquet.Row {
+	definition := 2
+	if other == nil {
+		definition = 1
+	}
+
+	row := slices.Repeat(parquet.Row{parquet.ValueOf(other).Level(1, definition, 0)}, n)
+	row[0] = parquet.ValueOf(first).Level(0, 2, 0)
+	return row
+}
+
+func TestALongListIsRefusedBeforeItIsDecoded(t *testing.T) {
+	file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, 0.0, maxColumns+1)})
+	d, err := Open(t.Context(), file, Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := d.Read(); !errors.Is(err, errColumns) || len(d.Names()) > 0 {
+		t.Errorf("got %v after %d columns", err, len(d.Names()))
+	}
+}
+
+func TestMissingElementsAreNoColumns(t *testing.T) {
+	for _, missing := range []any{nil, math.NaN()} {
+		file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, missing, maxColumns+1)})
+		expect(t, file, Options{}, "v[0]:1\n")
+	}
+}
+
+func TestListsAcrossBuffersAndRowGroups(t *testing.T) {
+	var rows []parquet.Row
+	var want strings.Builder
+	for _, n := range []int{chunkBuffer, 1, chunkBuffer - 1, 2*chunkBuffer + 1, 2} {
+		rows = append(rows, listRow("a", "b", n))
+		want.WriteString("v[0]=a")
+		for i := 1; i < n; i++ {
+			fmt.Fprintf(&want, " v[%d]=b", i)
+		}
+		want.WriteString("\n")
+	}
+
+	expect(t, listFile(t, parquet.String(), rows, rows), Options{}, strings.Repeat(want.String(), 2))
+}
+
+// The parts have sizes but no content, so extracting them would give another error.
+func TestALargeArchiveIsRefusedBeforeItIsExtracted(t *testing.T) {
+	for first, want := range map[string]error{"[Content_Types].xml": errWorkbook, "table.csv": errNoSheets} {
+		var b bytes.Buffer
+		w := zip.NewWriter(&b)
+		for _, name := range []string{first, "other"} {
+			if _, err := w.CreateRaw(&zip.FileHeader{Name: name, UncompressedSize64: maxWorkbook/2 + 1}); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if err := w.Close(); err != nil {
+			t.Fatal(err)
+		}
+
+		if _, err := render(&b, Options{}); !errors.Is(err, want) {
+			t.Errorf("%s: got %v, want %v", first, err, want)
+		}
+	}
+}
+
+func TestTheLimitOfCellsIsNamed(t *testing.T) {
+	book := sheetOf(t, []any{"x"})
+	if err := book.SetCellValue("Sheet1", "XFD9000", 1); err != nil {
+		t.Fatal(err)
+	}
+
+	if _, err := render(saved(t, book), Options{}); !errors.Is(err, errSheet) {
+		t.Errorf("got %v", err)
+	}
+}

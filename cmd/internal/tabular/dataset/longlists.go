@@ -1,0 +1,70 @@
+package dataset
+
+import (
+	"slices"
+
+	"github.com/parquet-go/parquet-go"
+	"github.com/parquet-go/parquet-go/format"
+)
+
+// This file finds the lists of a Parquet file that are too long before any of their pages is decoded. Where the metadata
+// prove nothing, a list is read until it reaches the limit.
+
+// exceedsColumns reports whether one of the rows in a chunk certainly has more than maxColumns columns.
+func (l *leaf) exceedsColumns(stored parquet.ColumnChunk, meta *format.ColumnMetaData, rows int64) bool {
+	hasStatistics := meta.Statistics.MaxValue != nil || meta.Statistics.Max != nil
+	if !hasStatistics || rows <= 0 || !l.isPlainList() {
+		return false
+	}
+
+	perRow := (meta.NumValues - meta.Statistics.NullCount) / rows
+	return perRow > maxColumns && l.usesAllValues(stored, meta)
+}
+
+// isPlainList reports whether the values of a row are read, and all have different names. The keys of a map and the indices
+// of a sparse vector may repeat.
+func (l *leaf) isPlainList() bool {
+	inMap := slices.ContainsFunc(l.levels, func(l level) bool { return l.isMap })
+	isList := len(l.levels) > 0 && !inMap && !l.vector
+	return isList && l.convert != nil
+}
+
+// usesAllValues reports whether a chunk certainly has no value that is skipped like a null, such as NaN or binary data.
+func (l *leaf) usesAllValues(stored parquet.ColumnChunk, meta *format.ColumnMetaData) bool {
+	switch stored.Type().Kind() {
+	case parquet.Boolean, parquet.Int32, parquet.Int64:
+		return true
+	}
+
+	dictionary := completeDictionary(stored, meta)
+	if dictionary == nil {
+		return false
+	}
+	for i := range int32(dictionary.Len()) {
+		if v, ok := l.convert(dictionary.Index(i)); !ok || !v.isFinite() {
+			return false
+		}
+	}
+	return true
+}
+
+// completeDictionary returns the dictionary of a chunk if that has all its values, and otherwise nil.
+func completeDictionary(stored parquet.ColumnChunk, meta *format.ColumnMetaData) parquet.Dictionary {
+	hasOwnValues := func(pages format.PageEncodingStats) bool {
+		hasIndexes := pages.Encoding == format.RLEDictionary || pages.Encoding == format.PlainDictionary
+		return pages.PageType != format.DictionaryPage && !hasIndexes
+	}
+	if len(meta.EncodingStats) == 0 || slices.ContainsFunc(meta.EncodingStats, hasOwnValues) {
+		return nil
+	}
+
+	pages := stored.Pages()
+	defer pages.Close()
+	inFile, ok := pages.(*parquet.FilePages)
+	if !ok {
+		return nil
+	}
+
+	dictionary, _ := inFile.ReadDictionary() // an error occurs again when the rows are read
+	return dictionary
+}
