@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/report"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
@@ -141,7 +142,10 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 	}
 	if request := r.Rows.FirstRequest; request != "" {
 		method := map[string]string{"classifier": "predict", "regression": "predict", "anomaly": "calc_score", "clustering": "get_nearest_cluster",
-			recommender: "recommend_from_id"}[p.Type]
+			recommender: "recommend_from_id", examples.NearestNeighbor: "neighbor_row_from_datum"}[p.Type]
+		if p.Type == examples.NearestNeighbor {
+			request = "[" + request + ", 10]"
+		}
 		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", display.Quote(addr+path+method), display.Quote(request))
 	}
 }

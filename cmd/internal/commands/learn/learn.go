@@ -53,8 +53,8 @@ table:
 The label decides what is trained: a classifier for texts and a few integers, and
 otherwise a regression. Every row is predicted before it is learned, so that all of
 them test the model. The result is a model file, its configuration and a picture of
-the learning curve. --type anomaly and --type clustering need no label, and a
-recommender needs --user and --item instead.
+the learning curve. --type anomaly and --type clustering need no label. A
+recommender needs --user and --item instead, and --type nearest_neighbor a column of ids.
 
 Ctrl-C ends the input, and keeps what was learned.
 
@@ -66,7 +66,8 @@ If the labels come later or never, --outcomes joins them from another topic or f
    jubatus learn views.csv --label clicked --outcomes clicks.csv --on id --within 10m --otherwise no`,
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` to predict: its name, or its number from 1"},
-			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering or recommender"},
+			&cli.StringFlag{Name: "type", Usage: "classifier, regression, anomaly, clustering, recommender or nearest_neighbor"},
+			&cli.StringFlag{Name: "id", Usage: "the `COLUMN` with the ids of the rows, for nearest_neighbor (default: id)"},
 			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users"},
 			&cli.StringFlag{Name: "item", Usage: "the `COLUMN` with their items"},
 			&cli.StringFlag{Name: "rating", Usage: "the `COLUMN` with their ratings of these (default: all are 1)"},
@@ -141,6 +142,9 @@ func action(c *cli.Context, names []string, called func(string) string) error {
 		r.Dates.None = true // Scripts use --zone none for earlier releases, which refuse notations, too.
 	}
 	if err := r.parseRatings(c); err != nil {
+		return err
+	}
+	if err := r.parseID(c); err != nil {
 		return err
 	}
 	if err := r.parseOutcomes(c, names); err != nil {
@@ -229,6 +233,9 @@ func (r *run) run(ctx context.Context, server connect.Server) (_ *report.Report,
 		if err := r.adopt(existing); err != nil {
 			return nil, err
 		}
+	}
+	if r.Type == examples.NearestNeighbor && r.topic != nil {
+		return nil, errNeighborsOfTopic
 	}
 	if existing != nil && r.topic != nil {
 		state, err := r.positionsOf(ctx, existing)
@@ -475,7 +482,8 @@ func (r *run) candidates(ctx context.Context, existing *estimator.Model) (_ []*t
 
 // keep saves a model of this process.
 func (r *run) keep(ctx context.Context, p *report.Report, t *training.Candidate) error {
-	if options := r.Rows.PredictOptions(); examples.Supervised(p.Type) && !t.Kinds && options != "" {
+	mayNeedOptions := examples.Supervised(p.Type) || p.Type == examples.NearestNeighbor
+	if options := r.Rows.PredictOptions(); mayNeedOptions && !t.Kinds && options != "" {
 		p.Warn(r.file, "the model has edition 1, which does not record how columns are used. For the same answers, predict needs"+options)
 	}
 	if err := r.save(ctx, p, t); err != nil || p.Type != "clustering" {

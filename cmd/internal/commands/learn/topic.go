@@ -76,6 +76,9 @@ func (t *trainer) Connect(ctx context.Context) (p kafka.Plan, err error) {
 	if err := t.adopt(t.model); err != nil {
 		return p, err
 	}
+	if t.Server == examples.NearestNeighbor {
+		return p, errNeighborsOfTopic
+	}
 	if t.known, err = t.model.Knowledge(ctx); err != nil {
 		return p, err
 	}

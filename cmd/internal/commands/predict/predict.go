@@ -53,9 +53,9 @@ FILE can be a Kafka topic of JSON or Avro, which is read to its present end. Wit
 		Flags: slices.Concat([]cli.Flag{
 			&cli.StringFlag{Name: "label", Aliases: []string{"l"}, Usage: "the `COLUMN` with the right answers, if the model does not name it"},
 			&cli.StringSliceFlag{Name: "text", Usage: "use a `COLUMN` as text: the label, or any for a model of edition 1; can be repeated"},
-			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`, for a model of edition 1; can be repeated"},
+			&cli.StringSliceFlag{Name: "ignore", Usage: "leave out a `COLUMN`, for nearest_neighbor or a model of edition 1; can be repeated"},
 			&cli.StringFlag{Name: "user", Usage: "the `COLUMN` with a recommender's users, if it is not the learned or the only one"},
-			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend"},
+			&cli.IntFlag{Name: "top", Value: 10, Usage: "how many items to recommend, or neighbors to list"},
 			&cli.BoolFlag{Name: "explain", Usage: "add a column with the reason for each alarm of an anomaly detector"},
 			thresholdFlag(),
 			&cli.BoolFlag{Name: "learn", Usage: "let an anomaly detector learn each row after scoring it; this changes a server, but no file"},
@@ -157,8 +157,8 @@ func predict(c *cli.Context, args []string) error {
 
 // knowledge returns what a model other than a recommender knows. It fails if that has no answers.
 func knowledge(ctx context.Context, c *cli.Context, m *estimator.Model) (*examples.Knowledge, error) {
-	if c.IsSet("user") || c.IsSet("top") {
-		return nil, errors.New("--user and --top are for a recommender")
+	if err := chooseTop(c, m); err != nil {
+		return nil, err
 	}
 	k, err := m.Knowledge(ctx)
 	if err == nil && (m.Type == "classifier" && len(k.Labels) == 0 || k.Kinds && k.Examples() == 0) {
@@ -285,7 +285,9 @@ func (p *prediction) write(batch []examples.Example, answers []estimator.Answer)
 
 // countBlank counts an example if the model can use none of its values.
 func (p *prediction) countBlank(x *examples.Example, a estimator.Answer) {
-	if x.Blank() || p.model.Type == "anomaly" && math.IsNaN(a.Value) {
+	noScore := p.model.Type == "anomaly" && math.IsNaN(a.Value)
+	noNeighbors := p.model.Type == examples.NearestNeighbor && len(a.Neighbors) == 0
+	if x.Blank() || noScore || noNeighbors {
 		p.firstBlank, p.blank = cmp.Or(p.firstBlank, x.Row.Line), p.blank+1
 	}
 }
@@ -300,6 +302,9 @@ func (p *prediction) blankWarnings() []string {
 
 // answerNames returns the names of the columns with the answers.
 func (p *prediction) answerNames() []string {
+	if p.model.Type == examples.NearestNeighbor {
+		return neighborNames(p.model.Top)
+	}
 	if p.model.Type == "classifier" && (p.known.Probabilities || p.known.LogOdds) {
 		return []string{"prediction", "probability"}
 	}
@@ -312,6 +317,8 @@ func (p *prediction) answerNames() []string {
 // answerValues returns the values of these columns.
 func (p *prediction) answerValues(a estimator.Answer) []any {
 	switch typ := p.model.Type; {
+	case typ == examples.NearestNeighbor:
+		return neighborValues(a.Neighbors, p.model.Top)
 	case p.model.Scoring.Explain && math.IsNaN(a.Value):
 		return []any{"", ""}
 	case p.model.Scoring.Explain:

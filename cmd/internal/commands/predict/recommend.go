@@ -21,6 +21,14 @@ import (
 // maxTop limits --top.
 const maxTop = 1000
 
+func parseTop(c *cli.Context) (int, error) {
+	top := c.Int("top")
+	if top < 1 || top > maxTop {
+		return 0, fmt.Errorf("--top must be from 1 to %d", maxTop)
+	}
+	return top, nil
+}
+
 // recommend writes the rows of a file with the best items for their users.
 func recommend(c *cli.Context, model client.Recommender, open func(context.Context, dataset.Options) (*table.Table, error), input dataset.Options) error {
 	name, answers, err := prepareItems(c.Context, c, model)
@@ -54,9 +62,9 @@ func recommend(c *cli.Context, model client.Recommender, open func(context.Conte
 
 // prepareItems checks a recommender, and returns the name of the column with the users, if it is known, and the names of the answers.
 func prepareItems(ctx context.Context, c *cli.Context, model client.Recommender) (user string, answers []string, err error) {
-	top := c.Int("top")
-	if top < 1 || top > maxTop {
-		return "", nil, fmt.Errorf("--top must be from 1 to %d", maxTop)
+	top, err := parseTop(c)
+	if err != nil {
+		return "", nil, err
 	}
 	if some, err := model.RecommendFromDatum(ctx, client.Datum{}, 1); err != nil || len(some) == 0 {
 		return "", nil, cmp.Or(err, estimator.ErrUntrained)

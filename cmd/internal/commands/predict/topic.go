@@ -153,7 +153,7 @@ func (a *answerer) Call(ctx context.Context, _ *positions.Request) ([][]byte, er
 		return nil, err
 	}
 	for i, answer := range answers {
-		if a.model.Type == "classifier" && answer == (estimator.Answer{}) { // it has been cleared
+		if a.model.Type == "classifier" && answer.IsEmpty() { // it has been cleared
 			return nil, estimator.ErrUntrained
 		}
 		a.countBlank(&batch[i], answer)

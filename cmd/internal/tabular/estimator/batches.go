@@ -8,6 +8,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/examples"
 	"github.com/jubatus/jubatus-go/learner/evaluation"
+	"github.com/jubatus/jubatus-go/rpc/client"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -57,12 +58,17 @@ func (m *Model) learning(spare []byte, batch []examples.Example) (method string,
 	return m.Encode(spare, Update{Examples: all, Count: len(batch), OneByOne: true})
 }
 
-// Answer is what a model says about an example: a label or a number.
+// Answer is what a model says about an example: a label, a number or neighbors.
 type Answer struct {
 	Label string  // of an anomaly detector: the reason for an alarm
 	Value float64 // of a classifier: the label's score
 	Share float64 // the softmax of that score, with the model's factor
+
+	Neighbors []client.RowScore // with their distances, the nearest first
 }
+
+// IsEmpty reports whether a classifier's answer is that of a model without labels.
+func (a Answer) IsEmpty() bool { return a.Label == "" && a.Value == 0 && a.Share == 0 }
 
 var errWrongNumber = errors.New("the server returned another number of answers than it was asked for")
 
@@ -74,6 +80,8 @@ func (m *Model) Answers(ctx context.Context, batch []examples.Example) ([]Answer
 		return m.scores(ctx, batch)
 	case "clustering":
 		return m.nearestClusters(ctx, batch)
+	case examples.NearestNeighbor:
+		return m.neighbors(ctx, batch)
 	case "regression":
 		method = "estimate"
 	}
@@ -127,5 +135,5 @@ func (b *bestLabel) read(d *mpack.Decoder) Answer {
 		return Answer{}
 	}
 	loss := evaluation.Loss(b.scaled, b.scaled[best], b.scaled[best], true)
-	return Answer{string(b.labels[best]), b.scores[best], math.Exp(-loss)}
+	return Answer{Label: string(b.labels[best]), Value: b.scores[best], Share: math.Exp(-loss)}
 }

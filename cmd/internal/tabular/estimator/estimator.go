@@ -42,7 +42,7 @@ func (t limited) Call(ctx context.Context, method string, params []byte, repeata
 }
 
 // Types are those of the models that files can train.
-var Types = []string{"classifier", "regression", "anomaly", "clustering", "recommender"}
+var Types = []string{"classifier", "regression", "anomaly", "clustering", "recommender", examples.NearestNeighbor}
 
 // Model is a model in this process, on a server, or on the
 // servers behind a proxy.
@@ -56,6 +56,7 @@ type Model struct {
 	times  map[string]*time.Location // the zones of the keys in which an anomaly detector looks for gaps; set by Knowledge
 
 	Scoring Scoring
+	Top     int // how many neighbors Answers asks for
 
 	servers  int  // that share the calls
 	anyOrder bool // whether the model ignores the order of a datum's keys

@@ -74,7 +74,7 @@ func (v vocabulary) Familiarity(r dataset.Reading) float64 {
 		return v.knownUsers(r.Values) + v.storedTexts(r)
 	case "anomaly":
 		return v.storedTexts(r) - v.strangeness(r.Values)
-	case "clustering":
+	case "clustering", examples.NearestNeighbor:
 		return v.storedTexts(r)
 	}
 	return v.knownFeatures(v.probe(r)) + v.storedTexts(r)

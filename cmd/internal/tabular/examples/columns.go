@@ -17,6 +17,7 @@ const (
 	asText   = "text"
 	AsTime   = "time"
 	asWeight = "weight"
+	asID     = "id"
 	leftOut  = "left out"
 	// asItComes is for a column that the first rows do not have.
 	asItComes = "as it comes"

@@ -23,6 +23,7 @@ type Truth struct {
 // Example is a row to learn from, or to test with.
 type Example struct {
 	Truth
+	ID         string // of a row for a nearest neighbor model
 	Datum      []byte // in MessagePack
 	Row        dataset.Row
 	Labeled    bool

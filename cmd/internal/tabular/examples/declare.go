@@ -123,7 +123,7 @@ func (s *schema) listKinds() {
 // PredictOptions returns those with which predict reads a file like the schema, if the model has no declarations.
 func (s *schema) PredictOptions() (text string) {
 	for _, c := range s.Columns {
-		if c.Use == leftOut {
+		if c.isWithheld() {
 			text += " --ignore " + display.Quote(c.Name)
 		} else if c.Use == asText && c.forced {
 			text += " --text " + display.Quote(c.Name)

@@ -31,6 +31,7 @@ const (
 	isNumber      // strings are read as numbers with a decimal point
 	isLabel
 	isWeight
+	isRowID
 	isDropped
 )
 
@@ -80,6 +81,8 @@ func (c *Converter) addTargets() {
 			t.role = isLabel
 		case t.Use == asWeight && c.learns:
 			t.role = isWeight
+		case t.Use == asID:
+			t.role = isRowID
 		case t.Use == leftOut || t.Use == asWeight:
 			t.role = isDropped
 		case c.Format().Sparse() || t.Use == AsTime || t.rare:
@@ -145,10 +148,13 @@ type entry struct {
 	isNumber bool
 }
 
-// entry returns what is sent for a value, if anything. It sets the label and the weight of an example.
+// entry returns what is sent for a value, if anything. It sets the label, the weight and the id of an example.
 func (c *Converter) entry(x *Example, t *target, v *dataset.Value) (e entry, ok bool) {
 	switch t.role {
 	case isDropped:
+		return e, false
+	case isRowID:
+		x.ID = Text(v)
 		return e, false
 	case isWeight:
 		weight, err := t.weigh(c.Table, x.Row.Line, v)

@@ -9,10 +9,13 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 )
 
+// isWithheld reports whether a column's use keeps its values out of the data.
+func (c *Column) isWithheld() bool { return c.Use == leftOut || c.Use == asID }
+
 // used reports whether there is a column besides the label that is not left out.
 func (s *schema) used() bool {
 	for i, c := range s.Columns {
-		if c.Use != leftOut && i != s.Label && i != s.weight {
+		if !c.isWithheld() && i != s.Label && i != s.weight {
 			return true
 		}
 	}
@@ -69,6 +72,8 @@ func (c *Column) whyUnused() string {
 	switch {
 	case c.Use == asWeight:
 		return fmt.Sprintf("%q is the weight", name)
+	case c.Use == asID:
+		return fmt.Sprintf("%q is the id", name)
 	case c.forced:
 		return fmt.Sprintf("%q is ignored", name)
 	case c.Why == rowNumber || c.Why == identifier:

@@ -48,6 +48,7 @@ const noLabel = -1
 // Choices are what the user says about columns, by name or number.
 type Choices struct {
 	Label, Weight         string
+	ID                    string // the column with the ids, for a nearest neighbor model
 	Text, Numbers, Ignore []string
 	Missing               []string
 	Decimal               string // "point", "comma" or empty
@@ -67,7 +68,9 @@ type Choices struct {
 }
 
 // Supervised reports whether a type of model learns from labels.
-func Supervised(typ string) bool { return typ != "anomaly" && typ != "clustering" }
+func Supervised(typ string) bool {
+	return typ != "anomaly" && typ != "clustering" && typ != NearestNeighbor
+}
 
 // emptySchema returns a schema that can find the columns of a table.
 func emptySchema(t *table.Table, want Choices) *schema {
@@ -89,6 +92,11 @@ func newSchema(t *table.Table, want Choices) (*schema, error) {
 	uses, err := s.chosenUses(t, want)
 	if err != nil {
 		return nil, err
+	}
+	if typ == NearestNeighbor {
+		if err := s.findID(t, want.ID, uses); err != nil {
+			return nil, err
+		}
 	}
 	if want.Time, err = s.findTime(t, want); err != nil {
 		return nil, err

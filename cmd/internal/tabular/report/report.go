@@ -23,7 +23,7 @@ type Report struct {
 	Columns []examples.Column `json:"columns"`
 	Sampled int               `json:"sampled,omitempty"` // the rows that Columns describe, if they are a sample
 	examples.Order
-	Skipped    int            `json:"skipped"`              // rows without a label
+	Skipped    int            `json:"skipped"`              // rows without a label or an id
 	Weightless int            `json:"weightless,omitempty"` // rows with the weight 0
 	Results    []methodResult `json:"results"`              // one, or one for each method, the best first
 	Files      []string       `json:"files"`
@@ -33,6 +33,7 @@ type Report struct {
 	Anomalies   *anomalies `json:"anomalies,omitempty"`
 	Clusters    []cluster  `json:"clusters,omitempty"`
 	Ranking     *ranking   `json:"ranking,omitempty"`
+	Stored      int        `json:"stored,omitempty"` // the rows that a nearest neighbor model has learned
 
 	trainer   *training.Trainer
 	out, diag io.Writer // for the result as text, and for warnings
@@ -87,6 +88,9 @@ func Begin(r *training.Trainer, o examples.Order, out, diag io.Writer) *Report {
 	return p
 }
 
+// modelNames describe the types whose names do not fit in a sentence.
+var modelNames = map[string]string{"anomaly": "an anomaly detector", examples.NearestNeighbor: "a nearest neighbor model"}
+
 // maxShown is how many columns are shown.
 const maxShown = 40
 
@@ -126,7 +130,7 @@ func (p *Report) describe(w io.Writer, r *training.Trainer) {
 	}
 	fmt.Fprintln(w)
 	if r.Rows.Reason == "" {
-		fmt.Fprintf(w, "This trains %s.\n", cmp.Or(map[string]string{"anomaly": "an anomaly detector"}[p.Type], "a "+p.Type))
+		fmt.Fprintf(w, "This trains %s.\n", cmp.Or(modelNames[p.Type], "a "+p.Type))
 	} else {
 		fmt.Fprintf(w, "%s %s, so this trains a %s.%s\n", display.Cut(p.Label, 40), r.Rows.Reason, p.Type, r.Rows.Advice)
 	}
@@ -168,8 +172,13 @@ func (p *Report) Conclude(candidates []*training.Candidate) {
 		p.Anomalies = &anomalies{Rows: best.Rows, Highest: best.Oddest}
 		p.Anomalies.write(p.out)
 	}
+	if p.Type == examples.NearestNeighbor {
+		p.Stored, p.Skipped = best.Rows, best.Skipped
+	}
 	if best.Model.Remote {
 		fmt.Fprintf(p.out, "\nThe server has learned %s rows.\n", display.Count(best.Rows))
+	} else if p.Stored > 0 {
+		fmt.Fprintf(p.out, "\nThe model has learned %s rows.\n", display.Count(p.Stored))
 	}
 }
 

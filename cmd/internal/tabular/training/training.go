@@ -50,7 +50,7 @@ type Candidate struct {
 	Sample                 apart.Sample // of the rows that an anomaly detector has learned
 	Learned                *score.Score // of every row before it was learned; nil for a model without labels
 	Tested                 *score.Score // of the test; nil if there is none
-	Skipped, Weightless    int          // rows without a label, and with the weight 0
+	Skipped, Weightless    int          // rows without a label or an id, and with the weight 0
 	Warnings, TestWarnings []string
 	Err                    error // why the method is not comparable
 }
@@ -100,6 +100,9 @@ func (r *Trainer) measure(ctx context.Context, c *Candidate, limit time.Duration
 	m := c.Model
 	step, end := r.Progress.Begin(strings.TrimSpace("learning "+c.Method), r.Rows.Estimate())
 	defer func() { end() }()
+	if m.Type == examples.NearestNeighbor {
+		return r.store(ctx, c, step)
+	}
 	if !examples.Supervised(m.Type) {
 		return c.observe(ctx, r.Rows, step)
 	}
