@@ -9,7 +9,7 @@ from collections import abc
 from typing import Any, Callable, Dict, Iterable, Iterator, List, Optional, Sequence
 
 from ..msgpack import _array_header, _raw_header, packb
-from . import _earlier, _forms, _values
+from . import _earlier, _forms, _values, _vectors
 from ._frames import Coded, Column, Frame
 from .datum import Datum
 from .types import TDatum, TFloat, TList, TString, TUserDef, check_type
@@ -106,6 +106,9 @@ def _text_pairs(start: bytes, values: List[str]) -> List[bytes]:
 def datum(row: Any) -> bytes:
     """Encodes anything that Datum.of takes."""
     if type(row) is not dict:
+        vector = _vectors.floats(row) if _vectors.is_array(row) else None
+        if vector:
+            return b"\x93\x90%b%b\x90" % (_array_header(len(vector)), _vectors.layout(None, len(vector)).encode(vector))
         named = None if isinstance(row, Datum) else _values.row(row)
         if named is None:
             return packb(Datum._to_send(row))
@@ -113,6 +116,7 @@ def datum(row: Any) -> bytes:
     texts: List[bytes] = []
     numbers: List[bytes] = []
     binaries: List[bytes] = []
+    further = 0  # pairs beyond len(numbers), in which a whole vector is one element
     for key, value in row.items():
         kind = type(value)
         try:
@@ -126,12 +130,18 @@ def datum(row: Any) -> bytes:
                 continue
         except (LookupError, UnicodeEncodeError):  # a new key, or a long or invalid text
             _pair_start(key)
-        if value is not None:
+        if value is None:
+            continue
+        vector = _vectors.floats(value) if type(key) is str else None
+        if vector:
+            numbers.append(_vectors.layout(key, len(vector)).encode(vector))
+            further += len(vector) - 1
+        else:
             other = Datum._to_send({key: value})
             texts += map(packb, other.string_values)
             numbers += map(packb, other.num_values)
             binaries += map(packb, other.binary_values)
-    return b"".join([b"\x93", _array_header(len(texts)), *texts, _array_header(len(numbers)), *numbers,
+    return b"".join([b"\x93", _array_header(len(texts)), *texts, _array_header(len(numbers) + further), *numbers,
                      _array_header(len(binaries)), *binaries])
 
 
@@ -144,16 +154,22 @@ def columns(names: Sequence[Any], table: Sequence[Column]) -> Iterator[bytes]:
             distinct = _text_pairs(_pair_start(name), values.texts) + [b""]
             texts.append(list(map(distinct.__getitem__, values.codes)))
             continue
+        if _vectors.is_array(next((value for value in values if value is not None), None)):
+            return _row_by_row(names, table)
         column = _Column(name, values)
         if column.kinds <= _NUMBERS:
             numbers.append(column)
             continue
         pairs = column.texts()
         if pairs is None:  # a column with nested or mixed values
-            return (datum(dict(zip(names, row))) for row in zip(*table))
+            return _row_by_row(names, table)
         texts.append(pairs)
     count = len(table[0])
     return map(b"\x93%b%b\x90".__mod__, zip(_lists(texts, count), _number_lists(numbers, count)))
+
+
+def _row_by_row(names: Sequence[Any], table: Sequence[Column]) -> Iterator[bytes]:
+    return (datum(dict(zip(names, row))) for row in zip(*table))
 
 
 class _Column:

@@ -6,10 +6,12 @@ import re
 from typing import Any, Callable, Iterator, Optional, Type, TypeVar
 
 from ..errors import InterfaceMismatch, RPCError, TimeoutError, TransportError, TypeMismatch, UnknownMethod
+from ..msgpack import _Packed
 from ..rpc import Address
 from ..rpc import Client as Connection
 from . import _chunks, _encoding, _forms, _outcomes, _results
 from .methods import _QUERIES, Methods
+from .types import TDatum as _TDatum
 from .types import TString as _TString
 from .types import TUserDef as _TUserDef
 from .types import check_types, int_types, string_types
@@ -119,6 +121,8 @@ class ConvertingClient(Client):
     def argument(kind: Any, value: Any) -> Any:
         if _encoding.is_table(kind):
             return _chunks.packed(list(_encoding.rows(kind, value)))
+        if type(kind) is _TDatum:
+            return _Packed([_encoding.datum(value)])
         return kind.convert(value)
 
 

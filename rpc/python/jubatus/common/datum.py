@@ -3,7 +3,7 @@
 from collections import abc
 from typing import Any, Callable, Iterator, List, Mapping, NamedTuple, Optional, Sequence, Tuple, Union
 
-from . import _earlier, _forms, _nested, _values
+from . import _earlier, _forms, _nested, _values, _vectors
 from .message_string_generator import MessageStringGenerator
 from .types import TDatum, TFloat, TList, TRaw, TString, TTuple, describe
 
@@ -127,6 +127,10 @@ class Datum:
             for name, element in value.items():
                 self._add("%s/%s" % (key, name), element, add_changed)
         elif isinstance(value, (list, tuple)):
+            vector = _vectors.floats(value)
+            if vector:
+                self.num_values.extend(zip(_vectors.layout(key, len(vector)).names, vector))
+                return
             _nested.warn_of_pairs(value, (str, bytes))
             for i, element in enumerate(value):
                 self._add("%s[%d]" % (key, i), element, add_changed, _values.element)
