@@ -45,18 +45,15 @@ class Layout:
 
     def __init__(self, key: Optional[str], size: int) -> None:
         self.names = [str(i) if key is None else "%s[%d]" % (key, i) for i in range(size)]
-
-    @functools.cached_property
-    def _starts(self) -> List[bytes]:
-        """What precedes the eight bytes of the number in each pair."""
-        return [b"\x92" + packb(name) + b"\xcb" for name in self.names]
-
-    @functools.cached_property
-    def _format(self) -> struct.Struct:
-        return struct.Struct(">" + "".join(["%dsd" % len(start) for start in self._starts]))
+        self._starts: List[bytes] = []  # what precedes the eight bytes of the number in each pair
+        self._format: Optional[struct.Struct] = None
 
     def encode(self, numbers: List[float]) -> bytes:
         """Returns the pairs of a vector, one after the other."""
+        if self._format is None:  # cached_property would take a lock, which the child of a fork could inherit
+            self._starts = [b"\x92" + packb(name) + b"\xcb" for name in self.names]
+            self._format = struct.Struct(">" + "".join(["%dsd" % len(start) for start in self._starts]))
+
         fields: List[Any] = [None] * (2 * len(numbers))
         fields[::2] = self._starts
         fields[1::2] = numbers
