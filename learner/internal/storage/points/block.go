@@ -175,8 +175,8 @@ func (b *block) distance2(factor float64, a *block, factorA float64, dense []int
 	return max(d2+offset*(offset*float64(b.n)+2*(u*a.sum-w*b.sum)), 0)
 }
 
-// dot returns the dot product of a and the start of b.
-func dot(a, b []int16) int64 {
+// dotGo returns the dot product of a and the start of b.
+func dotGo(a, b []int16) int64 {
 	var s, t int64
 	for len(a) >= 8 && len(b) >= 8 {
 		x, y := (*[8]int16)(a), (*[8]int16)(b)

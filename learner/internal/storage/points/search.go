@@ -4,6 +4,7 @@ import (
 	"math"
 
 	"github.com/jubatus/jubatus-go/learner/fv"
+	"github.com/jubatus/jubatus-go/learner/internal/base/preload"
 	"github.com/jubatus/jubatus-go/learner/internal/storage/cells"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
@@ -211,6 +212,15 @@ func (s *search) Consider(row uint32) bool {
 	}
 	return s.top.Add(round(s.row.distance2(q, s.dense), distanceBits), row)
 }
+
+// PreloadHeader implements cells.Preloader.
+func (s *search) PreloadHeader(row uint32) {
+	page := s.column.rows.pages[row/pageRows]
+	preload.List(page[row%pageRows:][:1])
+}
+
+// PreloadValues implements cells.Preloader.
+func (s *search) PreloadValues(row uint32) { preload.List(s.column.rows.at(int(row)).block.runs) }
 
 // Bound implements cells.Selection.
 func (s *search) Bound() float32 { return s.boundOf(math.Sqrt(lastOf(&s.top))) }

@@ -1,0 +1,5 @@
+//go:build !amd64
+
+package cells
+
+func differAll(counts []uint16, halves []half, other *half) { differAllGo(counts, halves, other) }
