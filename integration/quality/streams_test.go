@@ -191,7 +191,7 @@ func softmaxOf(label string, scores []client.LabelScore) float64 {
 	return 1 / total
 }
 
-func must(t *testing.T, err error) {
+func must(t testing.TB, err error) {
 	t.Helper()
 	if err != nil {
 		t.Fatal(err)
