@@ -16,13 +16,16 @@ import (
 // baseline is the engine with the method of that name, which compares each batch with the normal rate
 // of a keyword. Every server of a cluster processes all keywords.
 type baseline struct {
-	options  options   // stored is the number of batches in the history
-	series   []*series // in the order of their keywords
-	scanner  *scanner  // nil when the keywords have changed
-	now      float64   // the index of the present batch
-	found    []uint64  // the set of keywords in a document
-	relevant []int32   // by keyword, in documents that have not been counted yet
-	mixables []engine.Mixable
+	options   options   // stored is the number of batches in the history
+	series    []*series // in the order of their keywords; call current or catchUp before reading their batches
+	backlog   backlog
+	scanner   *scanner // nil when the keywords have changed
+	now       float64  // the index of the present batch
+	found     []uint64 // the set of keywords in a document
+	relevant  []int32  // by keyword, in documents that have not been counted yet
+	hits      []int    // the keywords in these documents
+	unsettled bool     // whether the present call has changed all series
+	mixables  []engine.Mixable
 }
 
 // maxIndex limits the indexes of batches to those that are exact.
@@ -89,6 +92,7 @@ func (b *baseline) search(name string) (at int, found bool) {
 func (b *baseline) addKeyword(k *keyword) (added bool, err error) {
 	at, found := b.search(k.name)
 	if !found {
+		b.closeBacklog()
 		b.series, b.scanner = slices.Insert(b.series, at, &series{keyword: k}), nil
 	}
 	return !found, nil
@@ -97,12 +101,14 @@ func (b *baseline) addKeyword(k *keyword) (added bool, err error) {
 func (b *baseline) removeKeyword(name string) (removed bool, err error) {
 	at, found := b.search(name)
 	if found {
+		b.closeBacklog()
 		b.series, b.scanner = slices.Delete(b.series, at, at+1), nil
 	}
 	return found, nil
 }
 
 func (b *baseline) clear() (bool, error) {
+	b.closeBacklog()
 	b.series, b.scanner, b.now = nil, nil, -maxIndex
 	return true, nil
 }
@@ -138,8 +144,9 @@ func (b *baseline) addDocuments(c *engine.Call) error {
 		b.scan(doc.text)
 	}
 	counted += b.count(index, n)
-	for _, s := range b.series {
-		s.settle()
+	if b.unsettled {
+		b.catchUp() // so that a query never computes the trends of a whole history
+		b.unsettled = false
 	}
 	c.Out = mpack.AppendInt(c.Out, counted)
 	return nil
@@ -151,7 +158,11 @@ func (b *baseline) scan(text []byte) {
 	b.scanner.scan(text, b.found)
 	for i, set := range b.found {
 		for ; set != 0; set &= set - 1 {
-			b.relevant[64*i+bits.TrailingZeros64(set)]++
+			k := 64*i + bits.TrailingZeros64(set)
+			if b.relevant[k] == 0 {
+				b.hits = append(b.hits, k)
+			}
+			b.relevant[k]++
 		}
 	}
 }
@@ -162,21 +173,52 @@ func (b *baseline) count(index float64, n int32) (counted int64) {
 	if n == 0 {
 		return 0
 	}
-	counted, opens := int64(n), len(b.series) > 0
+
+	inAll, opens := true, false
+	if !b.backlog.add(index, n, b.hits, b.relevant) {
+		inAll, opens = b.countInSeries(index, n)
+	}
+	for _, k := range b.hits {
+		b.relevant[k] = 0
+	}
+	b.hits = b.hits[:0]
+
+	if !inAll {
+		return 0
+	}
+	b.now = present(b.now, index, opens, &b.options)
+	return int64(n)
+}
+
+// countInSeries adds n documents to each series. It reports whether all of them have the batch now, and whether it is new to all.
+func (b *baseline) countInSeries(index float64, n int32) (inAll, opens bool) {
+	b.applyAll()
+
+	inAll = true
+	opened, highest := 0, int32(0)
 	for i, s := range b.series {
-		batch, opened := s.change(index, b.options.stored)
-		if opens = opens && opened; batch == nil {
-			counted = 0
-		} else if batch.own.all <= math.MaxInt32-n {
-			batch.own = count{batch.own.all + n, batch.own.relevant + b.relevant[i]}
-			s.oldest, s.since = min(s.oldest, index), min(s.since, index)
+		batch, isNew := s.change(index, b.options.stored)
+		if batch == nil {
+			inAll = false
+			continue
 		}
+		if isNew {
+			opened++
+		}
+		if batch.own.all <= math.MaxInt32-n {
+			s.add(batch, count{n, b.relevant[i]})
+		}
+		highest = max(highest, batch.own.all)
 	}
-	clear(b.relevant)
-	if counted > 0 {
-		b.now = present(b.now, index, opens, &b.options)
+
+	if opened > 0 {
+		b.backlog.batches = b.backlog.batches[:0] // a new batch can displace another one
 	}
-	return counted
+	if inAll {
+		b.backlog.admit(index, math.MaxInt32-highest)
+	}
+	b.unsettled = true
+	return inAll, opened > 0 && opened == len(b.series)
 }
 
 // present returns the present batch after a document. It goes back if the document is too early to be
@@ -205,11 +247,13 @@ func (b *baseline) result(out []byte, name string, index float64) ([]byte, error
 	if !found {
 		return out, fmt.Errorf("the keyword %.100q is not watched: add it with add_keyword", name)
 	}
-	return b.series[at].window(index, &b.options).append(out), nil
+	return b.current(at).window(index, &b.options).append(out), nil
 }
 
 // bursts appends {keyword: window} for the keywords that are in a burst in a batch.
 func (b *baseline) bursts(out []byte, index float64) []byte {
+	b.catchUp()
+
 	var bursting []*series
 	for _, s := range b.series {
 		if _, weight := s.at(index); weight > 0 {

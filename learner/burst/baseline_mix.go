@@ -27,6 +27,8 @@ func newCountsMixable(b *baseline) countsMixable {
 }
 
 func (b *baseline) diff() counts {
+	b.catchUp()
+
 	sent := counts{}
 	for _, s := range b.series {
 		at, _ := s.search(s.oldest)
@@ -41,6 +43,8 @@ func (b *baseline) diff() counts {
 }
 
 func (b *baseline) put(all counts) {
+	b.closeBacklog()
+
 	for _, s := range b.series {
 		if s.oldest = s.since; !s.mixing {
 			continue

@@ -12,6 +12,8 @@ import (
 // Pack implements engine.Engine: [interval, history, present batch, {keyword: [parameters, [trend, oldest
 // batch that is not mixed, [[index, own count, that of others]…]]]}].
 func (b *baseline) Pack(out []byte) []byte {
+	b.catchUp()
+
 	out = mpack.AppendFloat64(mpack.AppendArrayHeader(out, 4), b.options.interval)
 	out = mpack.AppendInt(mpack.AppendInt(out, int64(b.options.stored)), int64(b.now))
 	out = mpack.AppendMapHeader(out, len(b.series))
@@ -51,7 +53,11 @@ func (b *baseline) Unpack(r *mpack.Reader, from engine.Source) (commit func(), e
 			s.batches[i].own = s.batches[i].count()
 		}
 	}
-	return func() { b.series, b.scanner, b.now = all, nil, now }, nil
+	return func() {
+		b.closeBacklog()
+		b.series, b.scanner = all, nil
+		b.now = now
+	}, nil
 }
 
 var (

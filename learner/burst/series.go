@@ -41,7 +41,7 @@ func (s *series) search(index float64) (at int, found bool) {
 }
 
 // change returns a batch whose count is about to change, or nil if it is older than the history. opened
-// reports whether it is new. The caller must call settle when it has made all changes.
+// reports whether it is new. The caller must call settle before it reads a trend.
 func (s *series) change(index float64, history int) (b *tally, opened bool) {
 	at, found := s.search(index)
 	if !found {
@@ -56,6 +56,12 @@ func (s *series) change(index float64, history int) (b *tally, opened bool) {
 	}
 	s.settled = min(s.settled, at+1)
 	return &s.batches[at], !found
+}
+
+// add counts this server's documents in a batch that change has returned.
+func (s *series) add(b *tally, c count) {
+	b.own = count{b.own.all + c.all, b.own.relevant + c.relevant}
+	s.oldest, s.since = min(s.oldest, b.index), min(s.since, b.index)
 }
 
 // settle computes the trends that changes have affected.
