@@ -144,7 +144,7 @@ func (member appendSampled) list(b []byte, points []*online.Point) []byte {
 }
 
 func (c adaptive) members(member appendSampled) appendNearest {
-	return func(b []byte, cluster int, _ float64) []byte { return member.list(b, c.Model.local.Members()[cluster]) }
+	return func(b []byte, cluster int, _ float64) []byte { return member.list(b, c.Model.local.MembersOf(cluster)) }
 }
 
 func (c adaptive) coreMembers(member appendSampled) func(out []byte) ([]byte, error) {

@@ -145,4 +145,7 @@ func combined(parts []part) *online.Stream {
 func (m *streams) Status(set func(key, value string)) {
 	set("num_points", strconv.Itoa(m.local.Sample().Len()))
 	set("num_clusters", strconv.Itoa(m.local.Len()))
+	if n := m.local.IgnoredFeatures(); n > 0 {
+		set("ignored_features", strconv.Itoa(n))
+	}
 }

@@ -98,12 +98,12 @@ func (g *group) distance2(r *row) float64 {
 	return d2
 }
 
-// nearest returns the group nearest to a row, other than the one with the index except, and the
-// squared distance. It returns none and infinity if all these are empty.
-func (all groups) nearest(r *row, except int) (label int, d2 float64) {
+// nearest returns the group nearest to a row, and the squared distance. It returns none and infinity
+// if all are empty.
+func (all groups) nearest(r *row) (label int, d2 float64) {
 	label, d2 = none, math.Inf(1)
 	for i := range all {
-		if all[i].n == 0 || i == except {
+		if all[i].n == 0 {
 			continue
 		}
 		if d := all[i].distance2(r); d < d2 {

@@ -12,8 +12,13 @@ type problem struct {
 	space *space
 	rows  []row
 	k     int
-	limit float64 // of a row's squared distance
-	total float64 // the cost with one center
+	limit float64   // of a row's squared distance
+	total float64   // the cost with one center
+	mean  []float64 // the dense coordinates of that center
+
+	screen     screen
+	candidates []candidate // memory of open
+	sums       []float64   // likewise
 }
 
 // solution assigns each row to a group, or to none.
@@ -51,7 +56,10 @@ func newProblem(s *space, rows []row, k int) *problem {
 			labels[i] = none
 		}
 	}
-	p.total = p.evaluate(labels).cost
+	single := p.evaluate(labels)
+	p.total = single.cost
+	p.mean = single.groups[0].mean
+	p.screen.byCenter = make([]float64, k)
 	return p
 }
 
@@ -114,12 +122,18 @@ func (p *problem) starts() int {
 func (p *problem) improve(labels []int) *solution {
 	const maxPasses, tolerance = 30, 0.001
 	s := p.evaluate(labels)
-	for range maxPasses {
+	p.screen.setCenters(s.groups)
+	for pass := range maxPasses {
 		gain := 0.0
 		for i := range p.rows {
 			gain += p.move(s, i)
 		}
-		if s.cost -= gain; gain <= tolerance*p.significance(s.cost) {
+		if pass == 0 && gain == 0 {
+			return s // no row has moved
+		}
+
+		s.cost -= gain
+		if gain <= tolerance*p.significance(s.cost) {
 			break
 		}
 	}
@@ -136,12 +150,12 @@ func (p *problem) move(s *solution, i int) (gain float64) {
 		}
 		present = g.distance2(r) * g.n / (g.n - 1)
 	}
-	to, least := none, p.limit
-	for j := range s.groups {
-		if j == from {
+	to, least := none, min(p.limit, present)
+	for j, bound := range p.screen.boundCenters(r) {
+		g, cost := &s.groups[j], 0.0
+		if j == from || bound*g.n > least*(g.n+1) {
 			continue
 		}
-		g, cost := &s.groups[j], 0.0
 		if g.n > 0 {
 			cost = g.distance2(r) * g.n / (g.n + 1)
 		}
@@ -154,9 +168,11 @@ func (p *problem) move(s *solution, i int) (gain float64) {
 	}
 	if from != none {
 		s.groups[from].add(r, -1)
+		p.screen.setCenter(from, &s.groups[from])
 	}
 	if s.labels[i] = to; to != none {
 		s.groups[to].add(r, 1)
+		p.screen.setCenter(to, &s.groups[to])
 	}
 	return present - least
 }
@@ -173,10 +189,9 @@ func (p *problem) seed(random *rand.Rand) []int {
 // swap returns the labels after the least useful center of a solution has been replaced by a new one.
 func (p *problem) swap(s *solution, random *rand.Rand) []int {
 	others, otherCosts, losses := make([]int, len(p.rows)), make([]float64, len(p.rows)), make([]float64, p.k)
+	p.screen.setCenters(s.groups)
 	for i, label := range s.labels {
-		if others[i], otherCosts[i] = s.groups.nearest(&p.rows[i], label); otherCosts[i] >= p.limit {
-			others[i], otherCosts[i] = none, p.limit
-		}
+		others[i], otherCosts[i] = p.alternative(s, i)
 		if label != none {
 			losses[label] += otherCosts[i] - s.costs[i]
 		}
@@ -192,33 +207,16 @@ func (p *problem) swap(s *solution, random *rand.Rand) []int {
 	return labels
 }
 
-// open chooses a row as a further center, and gives its label to the rows for which that lowers the
-// cost. This is a step of greedy k-means++ (Arthur and Vassilvitskii, SODA 2007): it draws some
-// candidates in proportion to their costs, and takes the best one.
-func (p *problem) open(label int, labels []int, costs []float64, random *rand.Rand) {
-	sums, total := make([]float64, len(costs)), 0.0
-	for i, cost := range costs {
-		total += cost
-		sums[i] = total
-	}
-	center := &newGroups(p.space, 1)[0]
-	best, tried, most := make([]float64, len(costs)), make([]float64, len(costs)), 0.0
-	for range 2 + int(math.Log(float64(p.k))) {
-		at, _ := slices.BinarySearch(sums, (1-random.Float64())*total)
-		center.add(&p.rows[at], 1)
-		gain := 0.0
-		for i := range p.rows {
-			tried[i] = center.distance2(&p.rows[i])
-			gain += max(costs[i]-tried[i], 0)
+// alternative returns the nearest group other than that of a row, and the row's cost there. It is none if all are beyond the limit.
+func (p *problem) alternative(s *solution, i int) (label int, cost float64) {
+	label, cost = none, p.limit
+	for j, bound := range p.screen.boundCenters(&p.rows[i]) {
+		if bound >= cost || j == s.labels[i] || s.groups[j].n == 0 {
+			continue
 		}
-		center.add(&p.rows[at], -1)
-		if gain > most {
-			best, tried, most = tried, best, gain
+		if d2 := s.groups[j].distance2(&p.rows[i]); d2 < cost {
+			label, cost = j, d2
 		}
 	}
-	for i := range costs {
-		if most > 0 && best[i] < costs[i] {
-			labels[i], costs[i] = label, best[i]
-		}
-	}
+	return label, cost
 }

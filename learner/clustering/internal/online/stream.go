@@ -72,7 +72,7 @@ func (s *Stream) Add(p *Point) {
 // follow adds a point to its nearest cluster, or to one that is still empty.
 func (s *Stream) follow(e *entry) {
 	r := s.memory.placer.place(s.fit.space, e.Features)
-	label, d2 := s.groups.nearest(r, none)
+	label, d2 := s.groups.nearest(r)
 	novelty := 1.0
 	if !r.known && len(e.Features) > 0 {
 		novelty = maxNovelty
@@ -94,6 +94,9 @@ func (s *Stream) revise() {
 	recent := s.sample.entries[s.fit.points].stamp
 	s.sample.Trim(s.config)
 	p, earlier := s.problem(s.sample.entries)
+	if screenPays(p.rows, p.k) {
+		p.screen.addPanels(p.rows, p.mean)
+	}
 	labels := p.solve(slices.Clone(earlier), rand.New(rand.NewPCG(s.revision, s.sample.clock)))
 	// Recent points may have been in a cluster only because theirs did not exist yet.
 	renumber(labels, earlier, p.k, func(i int) int {
@@ -141,11 +144,20 @@ func (s *Stream) Len() int {
 	return n
 }
 
+// IgnoredFeatures returns how many features were too rare to get one of the limited coordinates in the last revision.
+func (s *Stream) IgnoredFeatures() int {
+	space := s.fit.space
+	if space == nil {
+		return 0
+	}
+	return len(space.axes) - len(space.blank) - space.sparse
+}
+
 // Nearest returns the cluster nearest to a point, and the distance from its center. There must be a
 // cluster. known reports whether the clustered points have any of the point's keys.
 func (s *Stream) Nearest(f Features, m *Memory) (cluster int, distance float64, known bool) {
 	r := m.placer.place(s.fit.space, f)
-	cluster, d2 := s.groups.nearest(r, none)
+	cluster, d2 := s.groups.nearest(r)
 	return cluster, math.Sqrt(d2 + r.rest2), r.known
 }
 
@@ -158,6 +170,21 @@ func (s *Stream) Members() [][]*Point {
 		all[cluster] = append(all[cluster], p)
 	}
 	return all
+}
+
+// MembersOf returns one of the lists of Members.
+func (s *Stream) MembersOf(cluster int) (members []*Point) {
+	var p placer
+	for _, e := range s.sample.entries {
+		r := p.place(s.fit.space, e.Features)
+		if e.label != none && s.groups[e.label].distance2(r) < s.groups[cluster].distance2(r) {
+			continue // this spares most points the search
+		}
+		if nearest, _ := s.groups.nearest(r); nearest == cluster {
+			members = append(members, e.Point)
+		}
+	}
+	return members
 }
 
 // Append appends [revision, sample, [label…]], with a label for each point of the last revision.
