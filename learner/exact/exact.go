@@ -60,7 +60,7 @@ func NewEdition(e edition.Edition, method string, env engine.Env) *Index {
 		x.vectors = func() vectors { return c }
 	} else {
 		x.table = rowtable.New(env.ID, rowtable.Points(x.metric))
-		x.vectors = func() vectors { return x.table.Points(0) }
+		x.vectors = func() vectors { return x.table.Points(0).Store() }
 	}
 	x.rows = x.table
 	if env.Cluster {

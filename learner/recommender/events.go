@@ -3,9 +3,20 @@ package recommender
 import (
 	"github.com/jubatus/jubatus-go/internal/wire/delivery"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 )
+
+// learning is the state of an event while the index processes it.
+type learning struct {
+	active bool
+	amends bool       // whether the timeline needs only the event's ratings
+	row    *fv.Vector // what the index has set
+}
+
+// Merges tells the similar.Index whether to set only the ratings of an event, or the user's whole row.
+func (u *users) Merges() bool { return u.learning.amends }
 
 // learn is update_row for the method "items".
 func (m *model) learn(c *call) error {
@@ -19,12 +30,20 @@ func (m *model) learn(c *call) error {
 	if err := u.checkRoom(event, budget); err != nil {
 		return err
 	}
-	if err := m.Index.Update(c.id, &c.vector); err != nil {
+
+	event.Owned = !m.StandsIn(c.id)
+	row, err := m.updateIndex(c, u.timeline.Amends(event))
+	if err != nil {
 		return err
 	}
+	if event.Owned {
+		originals, _ := u.originals.Row(c.id)
+		event.Originals = len(originals)
+	} else {
+		event.Withdrawn = u.originals.Zeros(c.id)
+	}
 
-	event.Withdrawn = u.originals.Zeros(c.id)
-	quality := u.timeline.Learn(event, u.itemsOf(c.id))
+	quality := u.timeline.Learn(event, row)
 	if quality != nil && !c.Call.Repeated() {
 		u.quality.Add(quality.Model, quality.Popular)
 	}
@@ -32,12 +51,22 @@ func (m *model) learn(c *call) error {
 	return nil
 }
 
+// updateIndex passes an event to the index and the original data. It returns the user's whole row, or nil if the timeline amends it.
+func (m *model) updateIndex(c *call, amends bool) (timeline.Row, error) {
+	u := m.users
+	u.learning = learning{active: true, amends: amends}
+	defer func() { u.learning = learning{} }()
+
+	if err := m.Index.Update(c.id, &c.vector); err != nil || amends {
+		return nil, err
+	}
+	return itemsIn(u.learning.row), nil
+}
+
 // eventOf returns the event in a call of update_row, whose arguments have been read.
 func (u *users) eventOf(c *call) timeline.Event {
-	e := timeline.Event{User: string(c.id)}
-	for item, rating := range itemsIn(&c.vector) {
-		e.Ratings = append(e.Ratings, timeline.Rating{Item: item, Value: rating})
-	}
+	c.ratings = u.ratingsIn(&c.vector, c.ratings)
+	e := timeline.Event{User: string(c.id), Ratings: c.ratings}
 
 	record := delivery.Read(c.Call.Args)
 	e.Source, e.Offset = record.Source, record.Offset

@@ -51,7 +51,9 @@ func (items) Convert(d *datum.Datum, v *fv.Vector) error {
 	if len(d.Binaries) > 0 {
 		return fmt.Errorf("the value of %.100q is binary, but items are named by strings or numbers", d.Binaries[0].Key)
 	}
-	all, lists := make([]rating, 0, n), listsOf(d)
+	const fewItems, shortName = 4, 64 // these fit on the stack
+	all := slices.Grow(make([]rating, 0, fewItems), n)
+	lists := listsOf(d)
 	for _, x := range d.Nums {
 		if !finite.Ok(x.Value) {
 			return finite.Check(fmt.Sprintf("the rating of %.100q", x.Key), x.Value)
@@ -70,7 +72,7 @@ func (items) Convert(d *datum.Datum, v *fv.Vector) error {
 		}
 	}
 	slices.SortFunc(all, compareRatings)
-	var name []byte
+	name := make([]byte, 0, shortName)
 	for i, r := range all {
 		if i == 0 || !bytes.Equal(r.item, all[i-1].item) {
 			name = append(append(name[:0], r.item...), itemSuffix...)

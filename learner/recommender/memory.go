@@ -71,7 +71,6 @@ func (u *users) shrink(budget int) {
 
 	if u.timeline.Retired() > budget/retiredShare {
 		u.originals.Compact()
-		u.Points().Compact()
 		u.timeline.Compacted()
 	}
 }

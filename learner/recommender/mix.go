@@ -109,13 +109,17 @@ func (u *users) Put(r *mpack.Reader) (ok bool, err error) {
 		return false, err
 	}
 	u.agreeOnTimeline(m)
-	ok, err = u.Index.Put(r) // which may have stored some rows even if it fails
 	if !u.timed() {
-		return ok, err
+		return u.Index.Put(r)
 	}
+
+	u.received = map[string][]timeline.Rating{}
+	defer func() { u.received = nil }()
+	ok, err = u.Index.Put(r) // which may have stored some rows even if it fails
 
 	u.timeline.Merge(m.summaries)
 	for _, id := range m.removed {
+		u.received[id] = u.ratingsAfterMix(id)
 		u.timeline.Remove(id) // a user who was cleared and has come back must not keep old counts
 	}
 	for _, id := range sortedSet(m.set, m.removed, slices.Collect(maps.Keys(m.histories))) {
@@ -123,6 +127,19 @@ func (u *users) Put(r *mpack.Reader) (ok bool, err error) {
 	}
 	u.shrink(unlimited)
 	return ok, err
+}
+
+// ratingsAfterMix returns those that the present MIX has brought for a user, or else a copy of those in the timeline.
+func (u *users) ratingsAfterMix(id string) []timeline.Rating {
+	ratings, replaced := u.received[id]
+	if replaced {
+		return ratings
+	}
+
+	for item, rating := range u.timeline.Values(u.timeline.User([]byte(id))) {
+		ratings = append(ratings, timeline.Rating{Item: u.timeline.Name(item), Value: rating})
+	}
+	return ratings
 }
 
 // adopt passes what a MIX has brought about a user to the timeline.
@@ -134,7 +151,7 @@ func (u *users) adopt(id string, histories []timeline.History) {
 		return
 	}
 
-	superseded := u.timeline.Adopt(id, u.itemsOf([]byte(id)), histories)
+	superseded := u.timeline.Adopt(id, timeline.RowOf(u.ratingsAfterMix(id)), histories)
 	if len(histories) > 0 && !superseded {
 		u.ahead[id] = true
 	}

@@ -2,7 +2,6 @@ package recommender
 
 import (
 	"github.com/jubatus/jubatus-go/learner/fv"
-	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 
@@ -18,7 +17,7 @@ type neighbors struct {
 const levels = 1000
 
 // find finds the neighbors of a user's items. self is the user's row, or -1.
-func (n *neighbors) find(rows *points.Column, user *fv.Vector, self int) {
+func (n *neighbors) find(rows matrix, user *fv.Vector, self int) {
 	n.matches, n.next = rows.Overlapping(n.matches[:0], user), n.next[:0]
 	clear(n.first[:])
 	for i, m := range n.matches {

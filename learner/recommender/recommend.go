@@ -64,11 +64,16 @@ var (
 
 func (r Recommender) hasItems() bool { return r.converter == items{} }
 
-// users returns the index of the method "items".
-func (r Recommender) users() *points.Column { return r.Model.users.Points() }
+// users returns the ratings of the method "items".
+func (r Recommender) users() matrix {
+	if u := r.Model.users; u.timed() {
+		return timedMatrix{u.timeline}
+	}
+	return untimedMatrix{r.Model.users.Points()}
+}
 
 // readUser sets the vector of a call to the items of the user with its id, and returns the user's
-// row, or -1 if there is none.
+// row in the matrix, or -1 if there is none.
 func (r Recommender) readUser(c *call) int {
 	c.vector.Call = c.Call
 	row, ok := r.Model.Rows.Find(c.id)
@@ -76,10 +81,11 @@ func (r Recommender) readUser(c *call) int {
 		return -1
 	}
 	if !r.Model.HasOriginal(c.id) || r.Model.StandsIn(c.id) { // another server owns the row
-		c.vector.Reset()
-		for item, x := range r.users().Values(row) {
-			c.vector.AppendString(r.users().Name(item), x)
-		}
+		points.ReadRow(r.Model.users.Points().Store(), row, &c.vector)
+	}
+
+	if u := r.Model.users; u.timed() {
+		return u.timeline.User(c.id)
 	}
 	return row
 }
@@ -131,7 +137,7 @@ func (r Recommender) recommendations(c *call, self int) (list []timeline.Recomme
 
 // featureRemover removes a feature from an index and from the original data.
 type featureRemover interface {
-	RemoveFeature(column *points.Column, name string) (found bool, err error)
+	RemoveFeature(column points.Store, name string) (found bool, err error)
 }
 
 // readItem reads the name of an item as the id of a call. Other methods fail before the journal gets it.
@@ -147,12 +153,7 @@ func (r Recommender) deleteItem(out []byte, c *call) ([]byte, error) {
 	u := r.Model.users
 	name := string(c.id) + itemSuffix
 	r.Model.Begin(c.Call)
-	found, err := u.originals.RemoveFeature(r.users(), name)
-	if u.timed() {
-		for _, id := range u.timeline.Takers(name) {
-			u.follow([]byte(id))
-		}
-	}
+	found, err := u.originals.RemoveFeature(u.Points().Store(), name)
 	return mpack.AppendBool(out, found), err
 }
 

@@ -88,6 +88,7 @@ type call struct {
 	id            []byte
 	datum         datum.Datum
 	vector, other fv.Vector
+	ratings       []timeline.Rating
 	cut           cut
 	filter        filter
 	search        similar.Search
@@ -228,13 +229,7 @@ func (r Recommender) ranking(out []byte, c *call, list []topk.Match) []byte {
 }
 
 // Update is that of the index. For the method "items", it is no event of the user.
-func (m model) Update(id []byte, v *fv.Vector) error {
-	err := m.Index.Update(id, v)
-	if err == nil && m.users != nil {
-		m.users.follow(id)
-	}
-	return err
-}
+func (m model) Update(id []byte, v *fv.Vector) error { return m.Index.Update(id, v) }
 
 // Clear implements vectors.Model.
 func (m *model) Clear() {

@@ -7,17 +7,17 @@ import (
 
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline/selection"
-	"github.com/jubatus/jubatus-go/learner/internal/storage/points"
 	"github.com/jubatus/jubatus-go/learner/storage/topk"
 )
 
 // taste derives a user's further items from the most similar users (user-based collaborative
-// filtering). It reads only the index, which all servers of a cluster have. Its memory is reusable.
+// filtering). It reads only the matrix, which all servers of a cluster have. Its memory is reusable.
 //
 // It fills in ratings. It also ranks items if there is no timeline, or until that has seen some events.
 type taste struct {
-	rows      *points.Column
+	rows      matrix
 	neighbors neighbors
+	row       []value  // of a neighbor
 	votes     []vote   // by item
 	voted     []uint32 // the items whose votes are not zero
 	evidence  int      // the votes for items that the user lacks, except for the first of each
@@ -43,7 +43,7 @@ const (
 const minEvidence = 4096
 
 // consult finds the neighbors of a user's items. self is the user's row, or -1.
-func (t *taste) consult(rows *points.Column, user *fv.Vector, self int) {
+func (t *taste) consult(rows matrix, user *fv.Vector, self int) {
 	for _, item := range t.voted {
 		t.votes[item] = vote{}
 	}
@@ -101,11 +101,12 @@ func (t *taste) recommend(size int, f filter) []recommendation {
 	t.neighbors.visit(func(n int) bool { return t.enough(n) && liked >= size }, func(m topk.Match) {
 		weight := m.Score * m.Score * m.Score
 		total += weight
-		for item, x := range t.rows.Values(m.Row) {
-			if x > 0 && t.votes[item].weight == 0 && admitted(item) {
+		t.row = t.rows.appendRow(t.row[:0], m.Row)
+		for _, v := range t.row {
+			if v.rating > 0 && t.votes[v.item].weight == 0 && admitted(v.item) {
 				liked++
 			}
-			t.cast(item, weight, x)
+			t.cast(v.item, weight, v.rating)
 		}
 	})
 	best := selection.New(size, t.compare, nil)
@@ -148,13 +149,14 @@ func (t *taste) complete(user *fv.Vector) {
 	mean, total := sum/n, 0.0
 	neighbors := t.neighbors.visit(t.enough, func(m topk.Match) {
 		sum, n = 0, 0
-		for _, x := range t.rows.Values(m.Row) {
-			note(x)
+		t.row = t.rows.appendRow(t.row[:0], m.Row)
+		for _, v := range t.row {
+			note(v.rating)
 		}
 		weight := m.Score * m.Score
 		total += weight
-		for item, x := range t.rows.Values(m.Row) {
-			t.cast(item, weight, x-sum/n)
+		for _, v := range t.row {
+			t.cast(v.item, weight, v.rating-sum/n)
 		}
 	})
 	prior := shrinkage * total / float64(neighbors)

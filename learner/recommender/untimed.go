@@ -6,7 +6,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 )
 
-// A model of the method "items" from before release 1.6.0 has no timeline. One would double its size and change the scale of
+// A model of the method "items" from before release 1.6.0 has no timeline. One would increase its size and change the scale of
 // its scores, so the model stays without, even after clear. It ranks by taste, has no evaluation, and drops no users.
 
 // timed reports whether the model has a timeline.
@@ -21,7 +21,7 @@ func (u *users) loadTimeline(stored *timeline.Stored, fromPeer bool) {
 		u.dropTimeline()
 		return
 	}
-	u.timeline = timeline.Load(u.Repeats, stored, u.rows, fromPeer)
+	u.setTimeline(timeline.Load(u.Repeats, stored, u.rows, fromPeer))
 }
 
 func (u *users) dropTimeline() {
@@ -31,6 +31,7 @@ func (u *users) dropTimeline() {
 			`The parameter "timeline": true converts it`)
 	}
 
+	u.Points().Reclaim()
 	u.timeline = nil
 	u.quality.Clear()
 	clear(u.ahead)
@@ -45,7 +46,7 @@ func (u *users) agreeOnTimeline(m message) {
 
 	switch {
 	case established && !u.timed():
-		u.timeline = timeline.Load(u.Repeats, nil, u.rows, true)
+		u.setTimeline(timeline.Load(u.Repeats, nil, u.rows, true))
 	case untimedPeer && !established && !u.needsTimeline():
 		u.dropTimeline()
 	}

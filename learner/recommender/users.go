@@ -1,6 +1,8 @@
 package recommender
 
 import (
+	"slices"
+
 	"github.com/jubatus/jubatus-go/internal/wire/itemsconfig"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/exact"
@@ -8,9 +10,10 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/methods/prequential"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline"
 	"github.com/jubatus/jubatus-go/learner/similar"
+	"github.com/jubatus/jubatus-go/learner/storage/sparse"
 )
 
-// users are the similar.Rows of the method "items": the index of "cosine", and a timeline that follows its rows.
+// users are the similar.Rows of the method "items": the index of "cosine", whose ratings are in a timeline if there is one.
 type users struct {
 	*exact.Index
 	itemsconfig.Options
@@ -24,6 +27,9 @@ type users struct {
 	// even without their rows, which the other owner's may have replaced.
 	ahead map[string]bool
 
+	learning learning
+	received map[string][]timeline.Rating // during a MIX, the rows that the index has accepted; otherwise nil
+
 	limit   uint64 // the bytes at which users are dropped, or 0
 	dropped uint64 // since the start or the last clear
 }
@@ -34,6 +40,7 @@ type originals interface {
 	featureRemover
 	Remove(id []byte) bool
 	Compact()
+	Row(id []byte) (sparse.Row, bool)
 	Zeros(id []byte) int
 }
 
@@ -42,13 +49,19 @@ func newUsers(x *similar.Index, options itemsconfig.Options, evaluates bool, env
 	u := &users{
 		Index: x.Rows.(*exact.Index), Options: options, env: env,
 		originals: x.Parts[len(x.Parts)-2].(originals),
-		timeline:  timeline.New(options.Repeats),
 		quality:   prequential.NewRankings(env),
 		evaluates: evaluates,
 		ahead:     map[string]bool{},
 	}
+	u.setTimeline(timeline.New(options.Repeats))
 	x.Rows = u
 	return u
+}
+
+// setTimeline moves the ratings from the index to a timeline of the same rows.
+func (u *users) setTimeline(t *timeline.Timeline) {
+	u.timeline = t
+	u.Points().Delegate(substitute{u})
 }
 
 // Remove implements similar.Rows.
@@ -63,7 +76,7 @@ func (u *users) Remove(id []byte) bool {
 func (u *users) Clear() {
 	u.Index.Clear()
 	if u.timed() {
-		u.timeline = timeline.New(u.Repeats)
+		u.setTimeline(timeline.New(u.Repeats))
 	}
 	u.quality.Clear()
 	clear(u.ahead)
@@ -73,7 +86,7 @@ func (u *users) Clear() {
 // itemsOf returns the items that the index has for a user, who must be there.
 func (u *users) itemsOf(id []byte) timeline.Row {
 	row, _ := u.Find(id)
-	column := u.Points()
+	column := u.Points().Store()
 	return func(yield func(string, float64) bool) {
 		for item, rating := range column.Values(row) {
 			if !yield(column.Name(item), rating) {
@@ -83,11 +96,18 @@ func (u *users) itemsOf(id []byte) timeline.Row {
 	}
 }
 
-// follow passes a row that has changed without an event to the timeline.
-func (u *users) follow(id []byte) {
-	if u.timed() {
-		u.timeline.Follow(string(id), u.itemsOf(id))
+// ratingsIn returns a copy of the items of a vector, in reused memory that may be nil. Known items share their names with the timeline.
+func (u *users) ratingsIn(v *fv.Vector, memory []timeline.Rating) []timeline.Rating {
+	ratings := slices.Grow(memory[:0], v.Len())[:v.Len()]
+	for i := range ratings {
+		ratings[i].Value = v.Value(i)
+		if item, known := u.timeline.Feature(v.Key(i)); known {
+			ratings[i].Item = u.timeline.Name(item)
+		} else {
+			ratings[i].Item = string(v.Key(i))
+		}
 	}
+	return ratings
 }
 
 // itemsIn returns the items of a vector.

@@ -14,7 +14,7 @@ import (
 // it. All nodes call it, after Index.Begin. An unlearner does not notice it.
 //
 // In a cluster, the original value becomes 0, which overrides the copy of a node that is away.
-func (p originalsPart) RemoveFeature(column *points.Column, name string) (found bool, err error) {
+func (p originalsPart) RemoveFeature(column points.Store, name string) (found bool, err error) {
 	var v fv.Vector
 	changed := map[string]bool{}
 	for _, key := range slices.Collect(p.IDs) {
@@ -53,7 +53,7 @@ func (p originalsPart) RemoveFeature(column *points.Column, name string) (found 
 }
 
 // without reports whether a row has a feature, and if so, sets v to its other features.
-func without(v *fv.Vector, column *points.Column, row int, name string) (has bool) {
+func without(v *fv.Vector, column points.Store, row int, name string) (has bool) {
 	for f := range column.Values(row) {
 		has = has || column.Name(f) == name
 	}

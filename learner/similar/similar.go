@@ -205,7 +205,7 @@ func (x *Index) Update(id []byte, v *fv.Vector) error {
 	if x.originals.Merge(id, v); standsIn {
 		x.originals.MarkRemoved(id, stoodIn)
 	}
-	if !x.merges {
+	if !x.setMerges() {
 		v = &x.vector
 		x.originals.Vector(id, v)
 	}
@@ -220,6 +220,17 @@ func (x *Index) Update(id []byte, v *fv.Vector) error {
 		x.unlearner.Touch(id)
 	}
 	return nil
+}
+
+// merger is implemented by Rows that decide for each call of Set whether it keeps the other features of the row.
+type merger interface{ Merges() bool }
+
+// setMerges reports whether the next call of Rows.Set needs only the features that change.
+func (x *Index) setMerges() bool {
+	if m, ok := x.Rows.(merger); ok {
+		return m.Merges()
+	}
+	return x.merges
 }
 
 // StandsIn reports whether a recorded ring assigns a row to other nodes. What this node has of its
@@ -239,7 +250,7 @@ func (x *Index) addShared(id []byte, v *fv.Vector) {
 	for i := range v.Len() {
 		has[string(v.Key(i))] = true
 	}
-	rows := x.values()
+	rows := x.values().Store()
 	for feature, value := range rows.Values(row) {
 		if name := rows.Name(feature); !has[name] {
 			v.AppendString(name, value)

@@ -34,8 +34,23 @@ func (c neighborsColumn) reader() vectorReader { return c.Reader() }
 
 type pointsColumn struct{ *points.Column }
 
-func (c pointsColumn) writer() vectorWriter { return c.Writer() }
-func (c pointsColumn) reader() vectorReader { return c.Reader() }
+func (c pointsColumn) Len() int             { return c.Store().Len() }
+func (c pointsColumn) Remove(row int)       { c.Store().Remove(row) }
+func (c pointsColumn) Pack(b []byte) []byte { return c.Store().Pack(b) }
+
+func (c pointsColumn) writer() vectorWriter {
+	if c.Delegated() {
+		return points.NewSubstituteWriter(c.Store())
+	}
+	return c.Writer()
+}
+
+func (c pointsColumn) reader() vectorReader {
+	if c.Delegated() {
+		return points.NewSubstituteReader(c.Store())
+	}
+	return c.Reader()
+}
 
 // newVectors returns an empty column of vectors.
 func (c Column) newVectors() vectorColumn {

@@ -75,6 +75,11 @@ func (s *Store) Merge(id []byte, v *fv.Vector) {
 	}
 	s.incoming = in
 	row, ok := s.rows[string(id)]
+	if insertable(row, in) {
+		s.insert(string(id), row, in)
+		return
+	}
+
 	merged, fresh := row.merge(in)
 	if !ok || fresh {
 		s.rows[string(id)] = merged

@@ -93,21 +93,30 @@ func (l Log) together(a, b Rating) bool {
 	return a.User == b.User && (l.Unordered != "" || a.Time == b.Time)
 }
 
-// Learner is a recommender that takes ratings.
+// Learner is a recommender that takes ratings. It must not keep the datum.
 type Learner interface {
 	UpdateRow(ctx context.Context, user string, ratings client.Datum) error
 }
 
 // Teach gives a recommender one event after the other. It calls step after each rating.
 func (l Log) Teach(ctx context.Context, to Learner, step func()) error {
+	single := []client.Datum{{}} // most events have one rating, and share this memory
 	for rest := l.Ratings; len(rest) > 0; {
 		n := 1
 		for n < len(rest) && l.together(rest[n-1], rest[n]) {
 			n++
 		}
 
+		data := single
+		if n == 1 {
+			clear(single[0])
+			single[0][rest[0].Item] = rest[0].Value
+		} else {
+			data = dataOf(rest[:n])
+		}
+
 		user := rest[0].User
-		for _, d := range dataOf(rest[:n]) {
+		for _, d := range data {
 			if err := to.UpdateRow(ctx, user, d); err != nil {
 				return fmt.Errorf("the user %q: %w", display.Cut(user, 40), err)
 			}

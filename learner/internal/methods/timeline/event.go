@@ -15,8 +15,12 @@ type Event struct {
 	Source string // the partition of a topic that has delivered the event, or ""
 	Offset uint64 // of its record there
 
-	Arrival   int64 // in a cluster, when this server first received it, in Unix nanoseconds
-	Withdrawn int   // how many items have the rating 0 in the user's original data afterwards
+	Arrival int64 // in a cluster, when this server first received it, in Unix nanoseconds
+
+	// These describe the user's original data on this server after the event.
+	Owned     bool // whether they are the whole row
+	Originals int  // if so, how many items they have, including those with the rating 0
+	Withdrawn int  // otherwise, how many items have the rating 0
 }
 
 // Rating is an item in an event.
@@ -34,7 +38,7 @@ type progress struct {
 
 	// These differ between servers.
 	secondhand bool   // whether the last event came with another server's history, and not as a call
-	withdrawn  uint32 // as in Event
+	withdrawn  uint32 // how many items had the rating 0 in the original data after the last event
 }
 
 // delivery is the latest record of a user in a partition.
@@ -94,13 +98,13 @@ func (p *progress) merge(other progress) {
 	}
 }
 
-// Learn records an event, after which the user has the items in a row. It first tries to predict a sample of the
-// events. For these it returns how well that went, and for the others nil.
+// Learn records an event, after which the user has the items in a row. The row may be nil if Amends holds. Learn first tries to
+// predict a sample of the events. For these it returns how well that went, and for the others nil.
 func (t *Timeline) Learn(e Event, row Row) (quality *Quality) {
 	p := t.find(e.User).progress
 	p.withdrawn = uint32(e.Withdrawn)
 	if p.contains(e) {
-		t.store(e.User, row, p, keepOr(t.now))
+		t.storeEvent(e, row, p, keepOr(t.now))
 		return nil
 	}
 
@@ -123,13 +127,30 @@ func (t *Timeline) Learn(e Event, row Row) (quality *Quality) {
 			t.retired += itemBytes(r.Item)
 		}
 	}
-	t.store(e.User, row, p, func(hash uint64, old stamp) stamp {
+	t.storeEvent(e, row, p, func(hash uint64, old stamp) stamp {
 		if old.count > 0 && !taken[hash] {
 			return old
 		}
 		return stamp{t.now, min(old.count, math.MaxUint32-1) + 1}
 	})
 	return quality
+}
+
+// storeEvent is like store for the arguments of Learn.
+func (t *Timeline) storeEvent(e Event, row Row, p progress, next restamp) {
+	t.change(e.User, p, func(number uint32) {
+		if row == nil {
+			t.amend(number, e.Ratings, next)
+		} else {
+			t.replaceRow(number, row, next)
+		}
+
+		u := &t.users.list[number]
+		u.original = e.Owned
+		if e.Owned {
+			u.withdrawn = uint32(e.Originals - len(u.entries))
+		}
+	})
 }
 
 // Follow gives a user the items in a row that has changed without an event, such as a copy from another owner. New items

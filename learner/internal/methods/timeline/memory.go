@@ -1,7 +1,7 @@
 package timeline
 
-// The size of a model is computed, not measured, so that a replay evicts the same users. These are the bytes in the
-// timeline, the index and the original data together, with the spare capacity of their lists.
+// The size of a model is computed, not measured, so that a replay evicts the same users. For the same reason, these
+// numbers must not change. They bound the bytes in the timeline, the index and the original data together.
 const (
 	perUser   = 600
 	perEntry  = 120
@@ -43,7 +43,7 @@ func (t *Timeline) retireIfUnused(number uint32) {
 	t.items.remove(number)
 }
 
-// Retired returns the estimated memory of the items that have lost their last user since Compacted. The index and the
+// Retired returns the estimated memory of the items that have lost their last user since Compacted. The
 // original data keep their names.
 func (t *Timeline) Retired() int { return t.retired }
 

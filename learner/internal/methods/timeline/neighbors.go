@@ -77,19 +77,18 @@ func (n *neighbor) share(own float32, other taker, hash uint64, recency float64)
 	n.overlap += recency
 }
 
-// closest returns up to n neighbors with a positive similarity, the highest first. They are valid until the next call.
-func (s *Search) closest(n int, similarity func(*neighbor, *user) float64) []match {
+// closest returns up to n neighbors with a positive similarity: those with the highest, in any order. They are valid until the next call.
+func (s *Search) closest(n int, similarity func(n *neighbor, user uint32) float64) []match {
 	best := selection.New(n, compareMatches, s.matches)
 	for i, number := range s.neighbors.numbers {
-		u := &s.users.list[number]
-		if len(u.entries) == 1 {
+		if len(s.users.list[number].entries) == 1 {
 			continue // nothing but the shared item
 		}
-		if x := similarity(&s.neighbors.list[i], u); x > 0 {
+		if x := similarity(&s.neighbors.list[i], number); x > 0 {
 			best.Add(match{i, x})
 		}
 	}
-	s.matches = best.Sorted()
+	s.matches = best.Unsorted()
 	preload(s.matches, func(m match) *entry { return &s.userOf(m).entries[0] })
 	return s.matches
 }
@@ -108,13 +107,13 @@ func (s *Search) userOf(m match) *user { return &s.users.list[s.neighbors.number
 
 // voteByTaste lets the users with the highest cosines vote for all their items, regardless of time.
 func (s *Search) voteByTaste(sampled bool) {
-	matches := s.closest(shortlist, func(n *neighbor, u *user) float64 { return n.product / u.norm })
+	matches := s.closest(shortlist, func(n *neighbor, user uint32) float64 { return n.product / s.norms[user] })
 	if sampled {
 		for i, m := range matches {
-			matches[i].similarity = s.cosine(s.userOf(m)) // meet may have missed some common items
+			matches[i].similarity = s.cosine(s.neighbors.numbers[m.index]) // meet may have missed some common items
 		}
-		slices.SortFunc(matches, compareMatches)
 	}
+	slices.SortFunc(matches, compareMatches)
 
 	evidence := 0
 	for i, m := range matches {
@@ -135,23 +134,27 @@ func (s *Search) voteByTaste(sampled bool) {
 }
 
 // cosine returns that of a neighbor and the searching user, times the norm of the latter.
-func (s *Search) cosine(u *user) float64 {
+func (s *Search) cosine(user uint32) float64 {
 	product := 0.0
-	for _, e := range latest(u.entries, maxRow) {
+	for _, e := range latest(s.users.list[user].entries, maxRow) {
 		if c := s.candidates.find(e.item); c != nil {
 			product += float64(c.rating) * float64(e.rating)
 		}
 	}
-	return product / u.norm
+	return product / s.norms[user]
 }
 
 // voteByInterest lets the users who had the user's latest items vote. A vote counts less if it is old, or far from the
 // shared item in the neighbor's history.
 func (s *Search) voteByInterest() {
 	const fresh = 100 // the age up to which votes count about alike
-	similarity := func(n *neighbor, u *user) float64 { return n.overlap * n.overlap / math.Sqrt(float64(len(u.entries))) }
+	similarity := func(n *neighbor, user uint32) float64 {
+		return n.overlap * n.overlap / math.Sqrt(float64(len(s.users.list[user].entries)))
+	}
 
-	for _, m := range s.closest(voters, similarity) {
+	matches := s.closest(voters, similarity)
+	slices.SortFunc(matches, compareMatches)
+	for _, m := range matches {
 		entries := s.userOf(m).entries
 		n := &s.neighbors.list[m.index]
 		at := s.locate(entries, n.met)

@@ -68,7 +68,7 @@ func (t *Timeline) followsTime(own []entry) bool {
 }
 
 // hasPast reports whether some entries are from several events.
-func hasPast(own []entry) bool { return len(own) > 0 && own[len(own)-1].step > 0 }
+func hasPast(own []entry) bool { return len(own) > 0 && own[len(own)-1].step != own[0].step }
 
 // isAway reports whether a user with some entries has had no event for a while.
 func (t *Timeline) isAway(own []entry) bool {
@@ -114,14 +114,18 @@ func (t *Timeline) burstOf(it *item) float64 {
 		return 0
 	}
 
-	absent := func(pause float64) float64 {
-		if events-pause < takes {
-			return 0
-		}
-		return math.Exp(logArrangements(events-pause, takes) - logArrangements(events, takes))
+	before := events - t.eventsSince(it.takers[len(it.takers)-1].time, events)
+	if before < takes {
+		return -0.5
 	}
-	pause := t.eventsSince(it.takers[len(it.takers)-1].time, events)
-	return (absent(pause) + absent(pause+1) - 1) / 2
+
+	// These are the chances that the item is absent during its pause, and also one event earlier.
+	absent := math.Exp(logArrangements(before, takes) - logArrangements(events, takes))
+	longer := 0.0
+	if before-1 >= takes {
+		longer = absent * (before - takes) / before
+	}
+	return (absent + longer - 1) / 2
 }
 
 // eventsSince estimates how many of all events came after a time. Before the last MIX, each tick of the clock has those of
@@ -152,29 +156,25 @@ func (t *Timeline) observeDrift(e Event, own []entry) {
 
 	next := e.Ratings[t.now%uint64(len(e.Ratings))]
 	number, known := t.items.numbers[next.Item]
-	repeated := slices.ContainsFunc(own, func(x entry) bool { return x.item == number })
-	if !known || repeated || next.Value <= 0 {
+	if !known || next.Value <= 0 || t.has(e.User, next.Item) {
 		return
 	}
 
 	// The items of one event are sorted by hash, so those at the ends of a history would often be the same ones.
 	lot := scramble(^t.now)
-	first, last := pick(own, 0, lot), pick(own, own[len(own)-1].step, lot)
+	first, last := pick(own, own[0].time, lot), pick(own, own[len(own)-1].time, lot)
 	if sign := t.driftOf(&t.items.list[number], first, last); sign != 0 {
 		t.order.drift += float64(sign) - t.order.drift/orderMemory
 		t.order.driftTests += 1 - t.order.driftTests/orderMemory
 	}
 }
 
-// pick returns one of the items of a step.
-func pick(entries []entry, step int32, lot uint64) uint32 {
-	var items []uint32
-	for _, e := range entries {
-		if e.step == step {
-			items = append(items, e.item)
-		}
-	}
-	return items[lot%uint64(len(items))]
+// pick returns one of the items with a time.
+func pick(entries []entry, time, lot uint64) uint32 {
+	compare := func(e entry, time uint64) int { return cmp.Compare(e.time, time) }
+	from, _ := slices.BinarySearchFunc(entries, time, compare)
+	to, _ := slices.BinarySearchFunc(entries, time+1, compare)
+	return entries[from+int(lot%uint64(to-from))].item
 }
 
 // driftOf returns 1 if the takers of an item had a user's last item nearer to it than the user's first, -1 in the
@@ -184,13 +184,18 @@ func (t *Timeline) driftOf(next *item, first, last uint32) int {
 	var toFirst, toLast float64
 	for _, x := range latest(next.takers, witnesses) {
 		entries := latest(t.users.list[x.user].entries, maxRow)
-		step := entries[t.locate(entries, moment{x.time, next.hash})].step
-		for _, e := range entries {
-			switch e.item {
-			case first:
-				toFirst += 1 / (1 + math.Abs(float64(e.step-step)))
-			case last:
-				toLast += 1 / (1 + math.Abs(float64(e.step-step)))
+		for i := range entries {
+			e := &entries[i]
+			if e.item != first && e.item != last {
+				continue
+			}
+
+			step := entries[t.locate(entries, moment{x.time, next.hash})].step
+			nearness := 1 / (1 + math.Abs(float64(e.step-step)))
+			if e.item == first {
+				toFirst += nearness
+			} else {
+				toLast += nearness
 			}
 		}
 	}

@@ -36,7 +36,7 @@ func (t *Timeline) samples() bool {
 // rehearse predicts an event, and teaches its items to the blends. It returns nil if none of them could be recommended.
 func (t *Timeline) rehearse(e Event) *Quality {
 	own := t.find(e.User).entries
-	wanted := t.wanted(e, own)
+	wanted := t.wanted(e)
 	if len(wanted) == 0 {
 		return nil
 	}
@@ -51,11 +51,8 @@ func (t *Timeline) rehearse(e Event) *Quality {
 	}
 	s := &t.search
 	s.gather(t, own, self, true)
-	s.score()
+	quality := s.judge(wanted)
 
-	recent := func(c *choice) float64 { return float64(s.candidates.find(c.item).recent) }
-	quality := &Quality{s.ndcg(utilityOf, wanted), s.ndcg(recent, wanted)}
-	s.teach(wanted)
 	firstBasket := len(own) == 0 && len(wanted) > 1
 	if firstBasket && s.timely {
 		t.rehearseBasket(wanted)
@@ -63,15 +60,23 @@ func (t *Timeline) rehearse(e Event) *Quality {
 	return quality
 }
 
-// wanted returns the items of an event that would have been good recommendations.
-func (t *Timeline) wanted(e Event, own []entry) []Rating {
-	excluded := map[string]bool{}
-	if !t.repeats {
-		for _, x := range own {
-			excluded[t.items.names[x.item]] = true
-		}
+// judge ranks the candidates, compares that with the wanted items, and teaches these.
+func (s *Search) judge(wanted []Rating) *Quality {
+	if !s.hasAny(s.gains(wanted)) {
+		return &Quality{}
 	}
-	return slices.DeleteFunc(slices.Clone(e.Ratings), func(r Rating) bool { return r.Value <= 0 || excluded[r.Item] })
+
+	s.scoreLeaders()
+	recent := func(c *choice) float64 { return float64(s.candidates.find(c.item).recent) }
+	quality := &Quality{s.ndcg(utilityOf, wanted), s.ndcg(recent, wanted)}
+	s.teach(wanted)
+	return quality
+}
+
+// wanted returns the items of an event that would have been good recommendations.
+func (t *Timeline) wanted(e Event) []Rating {
+	unwanted := func(r Rating) bool { return r.Value <= 0 || !t.repeats && t.has(e.User, r.Item) }
+	return slices.DeleteFunc(slices.Clone(e.Ratings), unwanted)
 }
 
 // rehearseBasket predicts some items of a new user from the others. Where each user comes only once, nothing else could
@@ -88,17 +93,9 @@ func (t *Timeline) rehearseBasket(basket []Rating) {
 		return
 	}
 
-	shown := func(yield func(string, float64) bool) {
-		for _, r := range basket[hidden:] {
-			if !yield(r.Item, r.Value) {
-				return
-			}
-		}
-	}
-
 	s := &t.search
-	s.gather(t, t.entriesOf(shown, noUser), noUser, true)
-	s.score()
+	s.gather(t, t.entriesOf(RowOf(basket[hidden:]), noUser), noUser, true)
+	s.scoreLeaders()
 	s.teach(basket[:hidden])
 }
 
@@ -126,7 +123,6 @@ func (s *Search) hasAny(gains map[uint32]float64) bool {
 // teach makes the wanted items among the choices more likely. Only the best choices take part: a blend that fits the
 // long tail orders the first ten worse.
 func (s *Search) teach(wanted []Rating) {
-	const contenders = 100
 	gains := s.gains(wanted)
 	if !s.hasAny(gains) {
 		return
@@ -159,22 +155,17 @@ func (s *Search) teach(wanted []Rating) {
 
 // ndcg returns the normalized discounted cumulative gain of the ten choices with the highest values.
 func (s *Search) ndcg(value func(*choice) float64, wanted []Rating) float64 {
-	const top = 10
 	discount := func(place int) float64 { return 1 / math.Log2(float64(place+2)) }
 
 	gains := s.gains(wanted)
-	if !s.hasAny(gains) {
-		return 0
-	}
-
 	got := 0.0
-	for place, c := range s.best(top, value, everyChoice) {
+	for place, c := range s.best(judged, value, everyChoice) {
 		got += gains[c.item] * discount(place)
 	}
 
 	most := 0.0
 	ideal := slices.SortedFunc(slices.Values(wanted), func(a, b Rating) int { return cmp.Compare(b.Value, a.Value) })
-	for place, r := range ideal[:min(top, len(ideal))] {
+	for place, r := range ideal[:min(judged, len(ideal))] {
 		most += r.Value * discount(place)
 	}
 	return got / most

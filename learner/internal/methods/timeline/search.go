@@ -3,6 +3,9 @@ package timeline
 import (
 	"math"
 	"slices"
+	"unsafe"
+
+	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 )
 
 // Search is reusable memory for scoring the items for one user. The zero value is ready to use.
@@ -16,13 +19,18 @@ type Search struct {
 	matches    []match
 	candidates scratch[candidate]
 	choices    []choice
+	active     []uint32 // memory of voteByTrend
+	screening  screening
 }
+
+// tally has votes by signal.
+type tally [trend + 1]float64
 
 // candidate is what a search has found out about an item.
 type candidate struct {
-	votes  [trend + 1]float64 // by signal
-	recent int32              // how many users took it in the latest events
-	listed bool               // whether the filter names it
+	votes  tally
+	recent int32 // how many users took it in the latest events
+	listed bool  // whether the filter names it
 
 	// These are 0 unless the user has the item.
 	rating float32
@@ -84,26 +92,51 @@ func (s *Search) voteByTrend() {
 		votesPerUser = 128
 		maxVotes     = 1 << 13
 	)
-	users, votes := 0, 0
-	s.activity.Descend(func(a active) bool {
-		entries := latest(s.users.list[a.user].entries, votesPerUser)
-		for _, e := range slices.Backward(entries) {
-			age := s.age(e.time)
-			if age >= recentEvents {
-				break
-			}
-			votes++
-			if e.rating > 0 {
-				c := s.candidates.at(e.item)
-				weight := 1 / (young + age*s.perTick)
-				c.votes[surge] += weight * weight * weight
-				c.votes[trend] += weight
-				c.recent++
+	votes := 0
+	for some := range slices.Chunk(s.recentUsers(), prefetch.Most) {
+		s.preloadLatest(some)
+		for _, number := range some {
+			votes += s.voteRecent(latest(s.users.list[number].entries, votesPerUser))
+			if votes >= maxVotes {
+				return
 			}
 		}
-		users++
-		return users < recentEvents && votes < maxVotes
+	}
+}
+
+// recentUsers returns those of the latest events, the latest first.
+func (s *Search) recentUsers() []uint32 {
+	s.active = s.active[:0]
+	s.activity.Descend(func(a active) bool {
+		s.active = append(s.active, a.user)
+		return len(s.active) < recentEvents && s.age(a.time) < recentEvents
 	})
+	return s.active
+}
+
+// preloadLatest brings the latest entry of some users into the cache.
+func (s *Search) preloadLatest(users []uint32) {
+	preload(users, func(number uint32) *entry { return unsafe.SliceData(latest(s.users.list[number].entries, 1)) })
+}
+
+// voteRecent lets the recent ones of some entries vote, and returns their number.
+func (s *Search) voteRecent(entries []entry) (votes int) {
+	for ; votes < len(entries); votes++ {
+		e := &entries[len(entries)-1-votes]
+		age := s.age(e.time)
+		if age >= recentEvents {
+			break
+		}
+
+		if e.rating > 0 {
+			c := s.candidates.at(e.item)
+			weight := 1 / (young + age*s.perTick)
+			c.votes[surge] += weight * weight * weight
+			c.votes[trend] += weight
+			c.recent++
+		}
+	}
+	return votes
 }
 
 func (t *Timeline) age(time uint64) float64 { return float64(int64(t.now - time)) }
@@ -126,19 +159,33 @@ func (s *Search) eligible(item uint32, c *candidate) bool {
 
 // score turns the eligible candidates into choices.
 func (s *Search) score() {
-	var totals [trend + 1]float64
 	s.choices = s.choices[:0]
 	for i, item := range s.candidates.numbers {
-		if c := &s.candidates.list[i]; s.eligible(item, c) {
+		if s.eligible(item, &s.candidates.list[i]) {
 			s.choices = append(s.choices, choice{item: item})
-			for signal, votes := range c.votes {
-				totals[signal] += max(votes, 0)
-			}
 		}
 	}
 
+	totals := s.totals()
+	s.scoreChoices(&totals)
+}
+
+// totals returns the positive votes for all eligible candidates.
+func (s *Search) totals() (sums tally) {
+	for i, item := range s.candidates.numbers {
+		if c := &s.candidates.list[i]; s.eligible(item, c) {
+			for signal, votes := range &c.votes {
+				sums[signal] += (votes + math.Abs(votes)) / 2 // several times as fast as max(votes, 0)
+			}
+		}
+	}
+	return sums
+}
+
+// scoreChoices sets the signals, utilities and probabilities of the choices.
+func (s *Search) scoreChoices(totals *tally) {
 	for i := range s.choices {
-		s.choices[i].signals = s.signalsOf(s.choices[i].item, &totals)
+		s.choices[i].signals = s.signalsOf(s.choices[i].item, totals)
 	}
 	if s.timely {
 		s.weigh(s.blended)
@@ -159,9 +206,11 @@ func (s *Search) blended(c *choice) float64 {
 	return s.blends[s.audience].weights.dot(v)
 }
 
+// rarity is the power of an item's popularity by which timeless divides its votes.
+const rarity = 0.2
+
 // timeless returns the utility of a choice if the order of events means nothing.
 func (s *Search) timeless(c *choice) float64 {
-	const rarity = 0.2 // the power of an item's popularity by which its votes are divided
 	if votes := s.candidates.find(c.item).votes[taste]; votes > 0 {
 		return math.Log(votes) - rarity*c.signals[popularity]
 	}
@@ -192,7 +241,7 @@ func (s *Search) weigh(utility func(*choice) float64) {
 const resolution = 2000
 
 // signalsOf returns those of a candidate, given the votes for all.
-func (s *Search) signalsOf(item uint32, totals *[trend + 1]float64) (v vector) {
+func (s *Search) signalsOf(item uint32, totals *tally) (v vector) {
 	it := &s.items.list[item]
 	v[popularity] = math.Log(float64(1 + it.likes))
 	if !s.allSignals {
@@ -207,7 +256,7 @@ func (s *Search) signalsOf(item uint32, totals *[trend + 1]float64) (v vector) {
 	}
 
 	v[pace] = math.Log(s.paceOf(it))
-	v[novelty] = -math.Log(young + s.age(it.takers[0].time)*s.perTick)
+	v[novelty] = -math.Log(s.ageOf(it))
 	if c.count > 0 {
 		v[owned] = 1
 		v[habit] = math.Log(float64(c.count))
@@ -216,11 +265,16 @@ func (s *Search) signalsOf(item uint32, totals *[trend + 1]float64) (v vector) {
 	return v
 }
 
+// ageOf returns about how many events ago an item's first taker came.
+func (s *Search) ageOf(it *item) float64 { return young + s.age(it.first)*s.perTick }
+
+// paceSample is the number of an item's latest takers that determine its pace.
+const paceSample = 32
+
 // paceOf estimates how many users like an item per event. It looks back as far as it takes to see some takers, so there is
 // no period to choose.
 func (s *Search) paceOf(it *item) float64 {
-	const sample, leastPeriod = 32, 300
-	takers := latest(it.takers, sample)
+	const leastPeriod = 300
 	liked := float64(1+it.likes) / float64(1+len(it.takers))
-	return liked * float64(len(takers)) / (leastPeriod + s.age(takers[0].time)*s.perTick)
+	return liked * float64(min(len(it.takers), paceSample)) / (leastPeriod + s.age(it.paced)*s.perTick)
 }

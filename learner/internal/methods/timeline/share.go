@@ -129,8 +129,10 @@ func Load(repeats bool, stored *Stored, rows iter.Seq2[string, Row], fromPeer bo
 	}
 	t.loading = false
 
-	for _, it := range t.items.list {
+	for i := range t.items.list {
+		it := &t.items.list[i]
 		slices.SortFunc(it.takers, t.compareTakers)
+		it.noteTimes()
 	}
 	return t
 }

@@ -53,6 +53,14 @@ func (t *Timeline) observeSorting(e Event) {
 
 // ascends reports whether a name sorts after the previous event's item, which is among some entries, as text or as a number.
 func (t *Timeline) ascends(entries []entry, name string) bool {
+	// The item is among the latest, unless it has been removed, or a MIX has brought later ones.
+	if n := len(entries); n > 0 {
+		at := t.locate(entries, moment{entries[n-1].time, t.sorting.item})
+		if t.items.list[entries[at].item].hash == t.sorting.item {
+			entries = entries[at:]
+		}
+	}
+
 	for _, e := range entries {
 		if t.items.list[e.item].hash == t.sorting.item {
 			previous := t.items.names[e.item]

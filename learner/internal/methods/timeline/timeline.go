@@ -1,7 +1,7 @@
 // Package timeline records in which order users took their items, and predicts the next ones from that.
 //
-// Time is a logical clock that counts updates, so a log gives the same model however fast it is learned. The rows of
-// the recommender decide which items a user has, and a timeline adds a time and a count to each. No result depends on
+// Time is a logical clock that counts updates, so a log gives the same model however fast it is learned. A timeline has
+// the ratings that the recommender searches and shares, with a time and a count for each. No result depends on
 // the order in which a server has stored users or items.
 package timeline
 
@@ -14,6 +14,8 @@ import (
 	"strings"
 
 	"github.com/google/btree"
+
+	"github.com/jubatus/jubatus-go/learner/internal/base/tight"
 )
 
 // Timeline has the histories of all users. Methods that change it need exclusive access; the others may be called
@@ -27,12 +29,16 @@ type Timeline struct {
 	activity *btree.BTreeG[active] // all users, the least recently active first
 	sorting  sorting
 
+	norms       []float64 // of the users' ratings; searches read many of them
+	bestsellers bestsellers
+
 	events  uint64 // of all users
 	bytes   int    // see Bytes
 	retired int    // see Retired
 
 	loading  bool      // whether the lists of takers are sorted later
 	incoming []float32 // memory of store: ratings by item, all 0 between calls
+	precise  []float64 // memory of store: the same in full precision, never reset
 	arrived  []uint32  // memory of store
 	search   Search    // memory of Learn
 }
@@ -42,9 +48,12 @@ type Row = iter.Seq2[string, float64]
 
 type user struct {
 	entries []entry // the oldest first
-	norm    float64 // of the ratings
 	hash    uint64  // of the id
 	progress
+
+	precise  []float64 // the ratings of the entries; may be nil if narrow has changed none
+	squares  squares
+	original bool // whether the ratings are known to be those of this server's original data
 }
 
 // entry is an item of a user.
@@ -52,7 +61,7 @@ type entry struct {
 	time   uint64 // when the user took it last; 0 in a model from before release 1.6.0
 	count  uint32 // how often the user took it
 	item   uint32
-	step   int32 // the rank of time among the user's different times
+	step   int32 // grows by 1 from each of the user's times to the next; only differences count
 	rating float32
 }
 
@@ -61,6 +70,18 @@ type item struct {
 	likes  int     // how many of their ratings are positive
 	takes  uint64  // the sum of their counts, where times are known
 	hash   uint64  // of the name
+
+	// These are the times of the first taker, and of the first of the latest paceSample. A search would otherwise wait
+	// for the list of each candidate.
+	first, paced uint64
+}
+
+// noteTimes must be called after the takers have changed.
+func (it *item) noteTimes() {
+	if len(it.takers) > 0 {
+		it.first = it.takers[0].time
+		it.paced = latest(it.takers, paceSample)[0].time
+	}
 }
 
 // taker is a user of an item.
@@ -86,10 +107,16 @@ type active struct {
 	user uint32
 }
 
+func earlier(a, b active) bool {
+	if a.time != b.time {
+		return a.time < b.time
+	}
+	return a.hash < b.hash || a.hash == b.hash && a.user < b.user
+}
+
 // New returns an empty timeline. With repeats, it also recommends the items that a user has.
 func New(repeats bool) *Timeline {
 	const degree = 32
-	earlier := func(a, b active) bool { return cmp.Or(a.compare(b.moment), cmp.Compare(a.user, b.user)) < 0 }
 	return &Timeline{Summary: Summary{blends: priors}, repeats: repeats, activity: btree.NewG(degree, earlier)}
 }
 
@@ -114,23 +141,15 @@ func (t *Timeline) Remove(id string) {
 	t.users.remove(number)
 }
 
-// Takers returns the ids of the users who have an item.
-func (t *Timeline) Takers(name string) (ids []string) {
-	if number, ok := t.items.numbers[name]; ok {
-		for _, x := range t.items.list[number].takers {
-			ids = append(ids, t.users.names[x.user])
-		}
+// find returns a user, which is empty for an unknown id. The caller must not change it.
+func (t *Timeline) find(id string) *user {
+	if number, ok := t.users.numbers[id]; ok {
+		return &t.users.list[number]
 	}
-	return ids
+	return &unknownUser
 }
 
-// find returns a copy of a user, which is empty for an unknown id.
-func (t *Timeline) find(id string) user {
-	if number, ok := t.users.numbers[id]; ok {
-		return t.users.list[number]
-	}
-	return user{}
-}
+var unknownUser user
 
 func (t *Timeline) activityOf(number uint32) active {
 	u := &t.users.list[number]
@@ -148,6 +167,11 @@ type restamp func(hash uint64, old stamp) stamp
 
 // store adds or replaces a user.
 func (t *Timeline) store(id string, row Row, p progress, next restamp) {
+	t.change(id, p, func(number uint32) { t.replaceRow(number, row, next) })
+}
+
+// change adds a user if necessary, sets the progress, and calls a function that changes the entries.
+func (t *Timeline) change(id string, p progress, edit func(number uint32)) {
 	number, known := t.users.numbers[id]
 	if known {
 		t.activity.Delete(t.activityOf(number))
@@ -155,13 +179,15 @@ func (t *Timeline) store(id string, row Row, p progress, next restamp) {
 	} else {
 		number = t.users.add(id, user{hash: hashOf(id)})
 	}
+	if int(number) == len(t.norms) {
+		t.norms = append(t.norms, 0)
+	}
 
 	u := &t.users.list[number]
-	t.receive(row)
-	t.replaceEntries(number, next)
 	t.events += p.events - u.events
 	u.progress = p
-	u.norm = rank(u.entries)
+	edit(number)
+	t.norms[number] = math.Sqrt(u.squares.value())
 	if n := len(u.entries); n > 0 {
 		u.latest = max(u.latest, u.entries[n-1].time)
 	}
@@ -169,6 +195,32 @@ func (t *Timeline) store(id string, row Row, p progress, next restamp) {
 	t.now = max(t.now, u.latest)
 	t.activity.ReplaceOrInsert(t.activityOf(number))
 	t.bytes += u.bytes(id)
+}
+
+// replaceRow gives a user the items in a row.
+func (t *Timeline) replaceRow(number uint32, row Row, next restamp) {
+	t.receive(row)
+	t.replaceEntries(number, next)
+
+	u := &t.users.list[number]
+	rank(u.entries)
+	u.squares = squaresOf(u.entries)
+	u.original = false
+	u.precise = nil
+	for i, e := range u.entries {
+		u.setPrecise(i, t.precise[e.item])
+	}
+}
+
+// addItem registers a new item, and returns its number.
+func (t *Timeline) addItem(name string) uint32 {
+	number := t.items.add(name, item{hash: hashOf(name)})
+	t.bytes += itemBytes(name)
+	if int(number) == len(t.incoming) {
+		t.incoming = append(t.incoming, 0)
+		t.precise = append(t.precise, 0)
+	}
+	return number
 }
 
 // receive puts a row into incoming and arrived, and registers its new items.
@@ -181,12 +233,9 @@ func (t *Timeline) receive(row Row) {
 
 		number, known := t.items.numbers[name]
 		if !known {
-			number = t.items.add(name, item{hash: hashOf(name)})
-			t.bytes += itemBytes(name)
+			number = t.addItem(name)
 		}
-		if int(number) == len(t.incoming) {
-			t.incoming = append(t.incoming, 0)
-		}
+		t.precise[number] = rating
 		t.incoming[number] = narrow(rating)
 		t.arrived = append(t.arrived, number)
 	}
@@ -228,15 +277,15 @@ func (t *Timeline) replaceEntries(number uint32, next restamp) {
 	}
 	slices.SortFunc(changed, t.compareEntries)
 	inOrder := len(kept) == 0 || len(changed) == 0 || kept[len(kept)-1].time < changed[0].time
-	kept = append(kept, changed...)
+	kept = append(tight.Grow(kept, len(changed)), changed...)
 	if !inOrder {
 		slices.SortFunc(kept, t.compareEntries)
 	}
 	u.entries = kept
 }
 
-// rank sets the steps of sorted entries, and returns the norm of their ratings.
-func rank(entries []entry) (norm float64) {
+// rank sets the steps of sorted entries.
+func rank(entries []entry) {
 	step := int32(0)
 	for i := range entries {
 		e := &entries[i]
@@ -244,9 +293,7 @@ func rank(entries []entry) (norm float64) {
 			step++
 		}
 		e.step = step
-		norm += float64(e.rating) * float64(e.rating)
 	}
-	return math.Sqrt(norm)
 }
 
 func (t *Timeline) compareEntries(a, b entry) int {
@@ -259,7 +306,10 @@ func (t *Timeline) compareEntries(a, b entry) int {
 // locate returns the index of the entry at a moment, or of one next to it. There must be entries.
 func (t *Timeline) locate(entries []entry, m moment) int {
 	at, _ := slices.BinarySearchFunc(entries[:len(entries)-1], m, func(e entry, m moment) int {
-		return moment{e.time, t.items.list[e.item].hash}.compare(m)
+		if e.time != m.time {
+			return cmp.Compare(e.time, m.time)
+		}
+		return cmp.Compare(t.items.list[e.item].hash, m.hash)
 	})
 	return at
 }
@@ -283,7 +333,9 @@ func (t *Timeline) link(user uint32, e entry) {
 		at, _ = slices.BinarySearchFunc(it.takers, x, t.compareTakers)
 	}
 
-	it.takers = slices.Insert(it.takers, at, x)
+	it.takers = tight.Insert(it.takers, at, x)
+	t.updateColumn(e.item, user, e.rating)
+	it.noteTimes()
 	if e.rating > 0 {
 		it.likes++
 	}
@@ -292,16 +344,13 @@ func (t *Timeline) link(user uint32, e entry) {
 	}
 }
 
-// unlink undoes link. It moves the shorter part of the list, because eviction removes the first takers.
+// unlink undoes link.
 func (t *Timeline) unlink(user uint32, e entry) {
 	it := &t.items.list[e.item]
 	at, _ := slices.BinarySearchFunc(it.takers, taker{time: e.time, user: user}, t.compareTakers)
-	if at < len(it.takers)/2 {
-		copy(it.takers[1:], it.takers[:at])
-		it.takers = it.takers[1:]
-	} else {
-		it.takers = slices.Delete(it.takers, at, at+1)
-	}
+	it.takers = tight.Delete(it.takers, at)
+	t.updateColumn(e.item, user, 0)
+	it.noteTimes()
 
 	// A former bestseller must not keep the memory of its long list.
 	const fewTakers = 16
@@ -316,10 +365,12 @@ func (t *Timeline) unlink(user uint32, e entry) {
 	}
 }
 
+// maxRating is the largest magnitude of an entry's rating, and the inverse of the smallest.
+const maxRating = 1e15
+
 // narrow converts a rating other than 0, so that products of ratings neither overflow nor vanish.
 func narrow(rating float64) float32 {
-	const limit = 1e15
-	return float32(math.Copysign(min(max(math.Abs(rating), 1/limit), limit), rating))
+	return float32(math.Copysign(min(max(math.Abs(rating), 1/maxRating), maxRating), rating))
 }
 
 // hashOf identifies a name in stored models, so it must never change.

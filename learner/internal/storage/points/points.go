@@ -25,6 +25,8 @@ type Column struct {
 	features features
 	rows     rows
 
+	substitute Store // nil unless it has the rows; see Delegate
+
 	index *index                // nil while there are few rows
 	fresh atomic.Pointer[scale] // the scale without an index, or nil if rows have changed since
 	next  *index                // an index that is being built, or nil

@@ -23,12 +23,54 @@ func (s *First[T]) Add(x T) {
 	}
 	s.list = append(s.list, x)
 	if len(s.list)/2 >= s.size {
-		s.list, s.cut = s.Sorted(), true
+		s.trim()
 	}
+}
+
+// Unsorted returns the first values in any order.
+func (s *First[T]) Unsorted() []T {
+	if len(s.list) > s.size {
+		s.trim()
+	}
+	return s.list
 }
 
 // Sorted returns the first values in their order.
 func (s *First[T]) Sorted() []T {
-	slices.SortFunc(s.list, s.compare)
-	return s.list[:min(len(s.list), s.size)]
+	slices.SortFunc(s.Unsorted(), s.compare)
+	return s.list
+}
+
+// trim keeps the first values in any order, except that the last of them comes last. This is quickselect.
+func (s *First[T]) trim() {
+	const short, maxRounds = 12, 32 // sorting the rest bounds the time for unlucky pivots
+	rest, last := s.list, s.size-1
+	for round := 0; round < maxRounds && len(rest) > short; round++ {
+		if n := s.partition(rest); last < n {
+			rest = rest[:n]
+		} else {
+			rest, last = rest[n:], last-n
+		}
+	}
+	slices.SortFunc(rest, s.compare)
+
+	s.list = s.list[:s.size]
+	s.cut = true
+}
+
+// partition reorders a list so that none of its first n values comes after any of the others. Neither part is empty.
+func (s *First[T]) partition(list []T) (n int) {
+	pivot := list[(len(list)-1)/2]
+	for i, j := 0, len(list)-1; ; i, j = i+1, j-1 {
+		for s.compare(list[i], pivot) < 0 {
+			i++
+		}
+		for s.compare(list[j], pivot) > 0 {
+			j--
+		}
+		if i >= j {
+			return j + 1
+		}
+		list[i], list[j] = list[j], list[i]
+	}
 }
