@@ -2,6 +2,7 @@ package integration
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/http"
 	"os"
@@ -13,7 +14,6 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
-	"github.com/jubatus/jubatus-go/internal/files"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -141,9 +141,15 @@ func TestFullDiskDeletesVersions(t *testing.T) {
 	}
 	versionWith(t, s.addr, 4)
 	before := historyOf(t, s.addr)
-	if free, _, err := files.Space(disk); err != nil || os.WriteFile(filepath.Join(disk, "other"), make([]byte, free+1), 0o600) == nil {
+
+	// A running server could notice the shortage during the write, and delete its versions before the disk is full.
+	signal(t, s, syscall.SIGSTOP)
+	err := os.WriteFile(filepath.Join(disk, "other"), make([]byte, 32<<20), 0o600)
+	signal(t, s, syscall.SIGCONT)
+	if !errors.Is(err, syscall.ENOSPC) {
 		t.Fatal("the disk is not full", err)
 	}
+
 	for range 10 {
 		train(strDatum("ignored", strings.Repeat("x", int(before[0].Size/10))))
 	}
