@@ -36,6 +36,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
+	"github.com/jubatus/jubatus-go/internal/idle"
 	"github.com/jubatus/jubatus-go/internal/waitlock"
 	"github.com/jubatus/jubatus-go/learner/changes"
 	"github.com/jubatus/jubatus-go/learner/config"
@@ -186,6 +187,7 @@ type mixer struct {
 	backlog   backlog
 	history   history
 	transfers *transfers
+	conns     connections
 	versions  atomic.Uint64 // how often what the nodes have in common has changed
 
 	roundLock waitlock.Mutex // held during a round; only one runs at a time in this process
@@ -214,6 +216,7 @@ func newMixer(s Settings, n Node) *mixer {
 	m.ctx, m.cancel = context.WithCancel(context.Background())
 	m.transfers = newTransfers()
 	m.transfers.watched = m.server.Watched
+	m.conns.newPool = m.newPool
 	return m
 }
 
@@ -230,6 +233,7 @@ func (m *mixer) Stop() {
 		m.cancel()
 		m.wg.Wait()
 		m.transfers.close()
+		m.conns.close()
 		m.roundLock.Lock() // waits for the current round and prevents others
 	})
 }
@@ -288,11 +292,12 @@ func (m *mixer) handleDoMix(round func(ctx context.Context) error) {
 	})
 }
 
-// newPool returns connections for one round of calls.
+// newPool returns a pool that replaces idle connections before other nodes close them.
 func (m *mixer) newPool() *rpc.Pool {
-	return rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{
-		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), Dial: m.Dial, TLS: m.Server.Certs().Client,
-	}})
+	client := rpc.ClientOptions{
+		Timeout: m.CallTimeout(), ConnectTimeout: m.CallTimeout(), Dial: m.Dial, TLS: m.Server.Certs().Client, Relay: true,
+	}
+	return rpc.NewPool(rpc.PoolOptions{Client: client, Expire: idle.Limit(tenureIdle, client.TLS)})
 }
 
 // integer reads and ignores the argument of methods that have an unused one.

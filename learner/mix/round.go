@@ -28,7 +28,7 @@ type rounds struct {
 	typ       string // of the cluster
 	mixables  []engine.Mixable
 	transfers *transfers
-	newPool   func() *rpc.Pool
+	conns     *connections
 	encoder   encoder
 	history   *history
 	log       *slog.Logger
@@ -138,17 +138,16 @@ func (r *rounds) collect(ctx context.Context, list []coord.Identity, described m
 const diffsAhead = 1
 
 // diffs yields the nodes' diffs, or why there is none, in the order of the nodes. All nodes
-// make their diffs at once, but send most of them one after another. The connections are new:
-// while the master waits for slow nodes, the others could close connections that are reused
-// as idle.
+// make their diffs at once, but send most of them one after another.
 func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described map[coord.Identity]changes.Diff) iter.Seq2[[]byte, error] {
 	return func(yield func([]byte, error) bool) {
 		ctx, cancel := context.WithCancel(ctx)
-		pool := r.newPool()
+		pool := r.conns.acquire()
+		answered := 0
 		var calls sync.WaitGroup
 		defer func() {
 			cancel()
-			pool.Close()
+			r.conns.release(pool, answered == len(nodes))
 			calls.Wait()
 		}()
 		type answer struct {
@@ -170,6 +169,7 @@ func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described ma
 			}
 			a := <-answers[i]
 			if a.err == nil {
+				answered++
 				a.diff, a.err = expand(a.diff)
 			}
 			if a.err == nil {
@@ -231,8 +231,7 @@ func newResult(e encoder, mixed *accumulator, origin []byte, compact, original b
 // distribute sends a mixed diff to all nodes, including those that did not
 // contribute: their models must stay up to date.
 func (r *rounds) distribute(ctx context.Context, list []coord.Identity, described map[coord.Identity]changes.Diff, sent result) {
-	pool := r.newPool()
-	defer pool.Close()
+	pool := r.conns.acquire()
 	errs := make([]error, len(list))
 	var calls sync.WaitGroup
 	for i, id := range list {
@@ -240,6 +239,8 @@ func (r *rounds) distribute(ctx context.Context, list []coord.Identity, describe
 		calls.Go(func() { errs[i] = r.putDiffTo(ctx, pool, id.Addr(), compact, sent) })
 	}
 	calls.Wait()
+	r.conns.release(pool, errors.Join(errs...) == nil)
+
 	var received []coord.Identity
 	for i, id := range list {
 		if errs[i] != nil {

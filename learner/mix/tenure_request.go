@@ -80,13 +80,14 @@ func (m *master) askKeeper(ctx context.Context, round bool) {
 	}
 	node := nodes[marked]
 
-	pool := m.newPool()
-	defer pool.Close()
+	pool := m.conns.acquire()
 	params := mpack.AppendBool(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), node.Name), round)
 	keeper := string(node.Data)
 	answer, err := m.server.Watched.Call(ctx, keeper, func(ctx context.Context) ([]byte, error) {
 		return pool.Call(ctx, keeper, 0, methodTenure, params)
 	})
+	m.conns.release(pool, err == nil)
+
 	if keeperEnded(answer, err) {
 		_ = m.Coordinator.Delete(ctx, m.lockPath()+"/"+node.Name) // otherwise, its session's end deletes it
 	}

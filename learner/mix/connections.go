@@ -1,0 +1,59 @@
+package mix
+
+import (
+	"sync"
+
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// connections keeps a pool from one round to the next, because a TLS handshake costs more than a small round.
+//
+// A pool has one user at a time. It is not reused after a failure: a later call could wait behind one that was
+// abandoned, or for the retransmissions of a connection that was cut.
+type connections struct {
+	newPool func() *rpc.Pool
+
+	mu     sync.Mutex
+	unused *rpc.Pool // may be nil
+	closed bool
+}
+
+// acquire returns a pool, which must be released.
+func (c *connections) acquire() *rpc.Pool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+
+	pool := c.unused
+	c.unused = nil
+	if pool == nil {
+		return c.newPool()
+	}
+	return pool
+}
+
+// release keeps a pool if all of its calls have succeeded, and closes it otherwise.
+func (c *connections) release(pool *rpc.Pool, succeeded bool) {
+	c.mu.Lock()
+	keep := succeeded && c.unused == nil && !c.closed
+	if keep {
+		c.unused = pool
+	}
+	c.mu.Unlock()
+
+	if !keep {
+		pool.Close()
+	}
+}
+
+// close closes the unused pool. Others are closed when they are released.
+func (c *connections) close() {
+	c.mu.Lock()
+	pool := c.unused
+	c.unused = nil
+	c.closed = true
+	c.mu.Unlock()
+
+	if pool != nil {
+		pool.Close()
+	}
+}
