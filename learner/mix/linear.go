@@ -46,7 +46,7 @@ func newLinear(s Settings, n Node) *linear {
 			m.Log.Info("failed to get ZooKeeper lock, waiting")
 		}
 	}
-	m.rounds = &rounds{n.Type, p.mixables, m.transfers, &m.conns, p.encoder, &m.history, n.Log, m.routine}
+	m.rounds = &rounds{n.Type, p.mixables, m.transfers, &m.conns, p.encoder, &m.history, n.Log, m.routine, n.Self, m.callSelf}
 	parts := member.Mixer{
 		Context: m.ctx, Presence: n.Presence, Replica: m.replica, Journal: p.journal,
 		Running: m.running.Load, Changed: m.changed, FinishUpdates: n.FinishUpdates,

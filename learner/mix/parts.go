@@ -211,15 +211,19 @@ func (t *transfers) start(x *transfer, s *service) {
 			s.long.Store(true)
 		}
 	}
-	t.mu.Lock()
-	inBackground := long && !t.closed
-	if inBackground {
-		t.wg.Go(run)
-	}
-	t.mu.Unlock()
-	if !inBackground {
+	if !long || !t.inBackground(run) {
 		run()
 	}
+}
+
+// inBackground starts a goroutine for which close waits. It returns false if it is too late for that.
+func (t *transfers) inBackground(run func()) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if !t.closed {
+		t.wg.Go(run)
+	}
+	return !t.closed
 }
 
 // answer appends the next part of a result, of at most the given size: [size of the whole

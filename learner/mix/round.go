@@ -33,7 +33,13 @@ type rounds struct {
 	history   *history
 	log       *slog.Logger
 	routine   func(text string) // logs what happens in every round
+
+	self     coord.Identity
+	callSelf func(ctx context.Context, method string, argument []byte) ([]byte, error)
 }
+
+// isAlone reports whether this node is the only one in a list. It then needs no connection.
+func (r *rounds) isAlone(nodes []coord.Identity) bool { return len(nodes) == 1 && nodes[0] == r.self }
 
 // filter selects the models whose diffs a round may use.
 type filter interface {
@@ -158,8 +164,13 @@ func (r *rounds) diffs(ctx context.Context, nodes []coord.Identity, described ma
 		for i, id := range nodes {
 			answers[i], turns[i] = make(chan answer, 1), make(chan struct{})
 			calls.Go(func() {
-				diff, err := r.getDiffFrom(ctx, pool, id.Addr(), turns[i])
-				answers[i] <- answer{diff, err}
+				var a answer
+				if r.isAlone(nodes) {
+					a.diff, a.err = r.callSelf(ctx, "get_diff", compactDiff)
+				} else {
+					a.diff, a.err = r.getDiffFrom(ctx, pool, id.Addr(), turns[i])
+				}
+				answers[i] <- a
 			})
 		}
 		next := 0
@@ -236,6 +247,10 @@ func (r *rounds) distribute(ctx context.Context, list []coord.Identity, describe
 	var calls sync.WaitGroup
 	for i, id := range list {
 		_, compact := described[id]
+		if compact && r.isAlone(list) {
+			_, errs[i] = r.callSelf(ctx, "put_diff", sent.compact)
+			continue
+		}
 		calls.Go(func() { errs[i] = r.putDiffTo(ctx, pool, id.Addr(), compact, sent) })
 	}
 	calls.Wait()

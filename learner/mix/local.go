@@ -1,0 +1,50 @@
+package mix
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/jubatus/jubatus-go/rpc"
+)
+
+// callLocal calls a service of this node without a connection. Its result must need no release.
+//
+// The service has a goroutine of its own, because it may wait for a disk that hangs, and the master must then be able
+// to give up its lock. As in a call by another node, the time limit ends when the service has the model.
+func (t *transfers) callLocal(ctx context.Context, method string, argument []byte, limit time.Duration) ([]byte, error) {
+	x := &transfer{working: make(chan struct{}), done: make(chan struct{})}
+	started := t.inBackground(func() {
+		defer close(x.done)
+		defer catch(&x.panicked)
+		x.result, x.err = t.services[method].do(argument, sync.OnceFunc(func() { close(x.working) }))
+	})
+	if !started {
+		return nil, rpc.ErrClosed
+	}
+
+	var timeout <-chan time.Time
+	if limit > 0 {
+		timeout = time.After(limit)
+	}
+	for working := x.working; ; {
+		select {
+		case <-x.done:
+			return x.result.bytes, cmp.Or(x.panicked, x.err)
+		case <-working:
+			working, timeout = nil, nil
+		case <-timeout:
+			return nil, rpc.ErrTimeout
+		case <-ctx.Done():
+			return nil, context.Cause(ctx)
+		}
+	}
+}
+
+// callSelf calls a service of this node, and gives up if the node withdraws meanwhile.
+func (m *mixer) callSelf(ctx context.Context, method string, argument []byte) ([]byte, error) {
+	return m.server.Watched.Call(ctx, m.Self.Addr(), func(ctx context.Context) ([]byte, error) {
+		return m.transfers.callLocal(ctx, method, argument, m.CallTimeout())
+	})
+}
