@@ -53,6 +53,8 @@ var modelSizes = []struct {
 	{"num_features", modelFeatures},
 	{"dropped_features", droppedFeatures},
 	{"dropped_values", droppedValues},
+	{"num_series", modelSeries},
+	{"dropped_points", droppedPoints},
 	{"predictions_waiting", predictionsWaiting},
 	{"predictions_expired", predictionsExpired},
 	{"predictions_displaced", predictionsDisplaced},
@@ -69,11 +71,13 @@ var (
 	modelLabels   = metrics.Gauge("jubatus_model_labels", "Labels in the model.")
 	modelFeatures = metrics.Gauge("jubatus_model_features", "Features for which the model has weights. If this never levels off, a key may contain an id.")
 	modelRows     = metrics.Gauge("jubatus_model_rows", "Rows in the model.")
+	modelSeries   = metrics.Gauge("jubatus_model_series", "Series that an anomaly detector follows.")
 	modelNodes    = metrics.Gauge("jubatus_model_nodes", "Nodes of the graph on this server.")
 	modelEdges    = metrics.Gauge("jubatus_model_edges", "Edges of the graph on this server.")
 
 	droppedFeatures = metrics.Counter("jubatus_model_dropped_features_total", "Features that the model has evicted to stay within --max_model.")
-	droppedValues   = metrics.Counter("jubatus_model_dropped_values_total", "New values that a large model has not admitted as features; get_status names the main column.")
+	droppedValues   = metrics.Counter("jubatus_model_dropped_values_total", "New values that a large model has not admitted as features; get_status names the main column. For an anomaly detector, keys and strings that it has not kept.")
+	droppedPoints   = metrics.Counter("jubatus_model_dropped_points_total", "Points of series that an anomaly detector does not follow, because it is full or they are too rare.")
 
 	predictionsWaiting   = metrics.Gauge("jubatus_predictions_waiting", "Answers of predict or choose that wait for their labels or rewards.")
 	predictionsExpired   = metrics.Counter("jubatus_predictions_expired_total", "Answers of predict or choose that got no label or reward within label_timeout or reward_timeout.")

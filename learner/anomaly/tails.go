@@ -31,6 +31,7 @@ type tailsEngine struct {
 	log      *slog.Logger
 	ids      idRange
 	latest   *outliers.List
+	memory   tailsMemory
 	calls    sync.Pool // of *tailsCall, for add and queries
 	silent   sync.Map  // by ID of a peer that has not answered: the time.Time until which it is not called
 }
@@ -51,7 +52,7 @@ func newTails(o fv.Options, env engine.Env) *tailsEngine {
 	}
 	m := newTailsModel(o, node)
 	return &tailsEngine{tailsModel: m, mixables: m.Mixables(), peers: env.Peers, now: env.Now, log: env.Log,
-		latest: outliers.New(tailsThreshold, env.Now)}
+		latest: outliers.New(tailsThreshold, env.Now), memory: newTailsMemory(m.Budget(), env.Log)}
 }
 
 // Handlers implements engine.Engine. As there are no rows, update and overwrite
@@ -62,7 +63,7 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		return err
 	}
 	learn := engine.Handle(func(out []byte, c *tailsCall) ([]byte, error) {
-		score, err := t.Learn(&c.datum, c.Call.Time(t.now), &c.scratch)
+		score, err := t.learn(c.Call, c, 0)
 		if err == nil {
 			t.latest.Add(c.Call, c.given, score, &c.datum, c.scratch.AppendReasons)
 		}
@@ -90,6 +91,14 @@ func (t *tailsEngine) Handlers() map[string]engine.Handler {
 		"get_example":   engine.Append0(t.appendExample),
 		"get_all_rows":  engine.Append0(func(out []byte) []byte { return mpack.AppendArrayHeader(out, 0) }),
 	})
+}
+
+// learn learns the only datum of a call; see tails.Detector.Resume. The model is locked.
+func (t *tailsEngine) learn(c *engine.Call, s *tailsCall, since float64) (float64, error) {
+	now := c.Time(t.now)
+	t.memory.limit(c)
+	defer t.memory.warn()
+	return t.Resume(&s.datum, now, since, &s.scratch)
 }
 
 // unlessReplayed returns an error of Learn, except that for a datum without values in a replay: the model lacks nothing.
@@ -134,7 +143,7 @@ func (t *tailsEngine) add(c *engine.Call) error {
 	}
 	if !learned {
 		c.Lock()
-		if score, err = t.Resume(&s.datum, c.Time(t.now), scoring.Read(c.Args).Since, &s.scratch); err != nil {
+		if score, err = t.learn(c, s, scoring.Read(c.Args).Since); err != nil {
 			return unlessReplayed(c, err)
 		}
 	}
@@ -256,17 +265,24 @@ func (t *tailsEngine) addBulk(c *engine.Call) error {
 		todo -= m
 		elements := start.Rest()
 		c.Lock()
-		for range m {
+		times := make([]time.Time, m)
+		for i := range times {
+			times[i] = c.Time(t.now)
+		}
+		t.memory.limit(c)
+
+		for _, now := range times {
 			if err := s.datum.Decode(&start); err != nil {
 				return err
 			}
 			s.id, ids = ids[0], ids[1:]
-			if score, err := t.Learn(&s.datum, c.Time(t.now), &s.scratch); err == nil {
+			if score, err := t.Learn(&s.datum, now, &s.scratch); err == nil {
 				t.record(c, s, score)
 			} else if refused == nil && !errors.Is(err, columns.ErrUnknown) { // nothing was to be learned or scored
 				refused = fmt.Errorf("%w; all data that fit their columns were learned", err)
 			}
 		}
+		t.memory.warn()
 		c.Part(elements[:len(elements)-start.Len()], m, n)
 		c.Unlock()
 	}
@@ -306,6 +322,7 @@ func (t *tailsEngine) Unpack(r *mpack.Reader, from engine.Source) (commit func()
 func (t *tailsEngine) Status(set func(key, value string)) {
 	set("storage", "tails")
 	t.tailsModel.Status(set)
+	t.memory.status(set)
 }
 
 // Mixables implements engine.Engine.

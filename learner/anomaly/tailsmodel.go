@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/finite"
 	"github.com/jubatus/jubatus-go/learner/fv"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/retention"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/tails"
 )
@@ -20,6 +21,7 @@ type tailsModel interface {
 	Mixables() []engine.Mixable
 	Status(set func(key, value string))
 	Clear()
+	Budget() retention.Budget
 	// appendColumns appends the answer of get_columns.
 	appendColumns(out []byte) ([]byte, error)
 	// appendExample appends that of get_example.

@@ -11,6 +11,7 @@ import (
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/internal/base/edition"
+	"github.com/jubatus/jubatus-go/learner/internal/base/retention"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -25,6 +26,7 @@ type Detector struct {
 	keys    *table[profile] // of numbers and strings; allData stands for all rows
 	values  *table[float64] // how many data had a string value
 	sample  sample
+	budget  retention.Budget
 	third   bool // whether it has at least edition 3
 	supplement
 
@@ -40,11 +42,17 @@ func NewDetector(node string, c *columns.Table) *Detector {
 		supplement: newSupplement(),
 		columns:    c,
 		third:      c.Edition >= edition.Third,
-		series:     newTable(maxSeries, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
-		keys:       newTable(maxKeys, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
+		series:     newTable(usualSeries, stream.updates, shared.Kind[stream]{Merge: mergeStreams, Append: appendStream, Read: readStream}),
+		keys:       newTable(usualKeys, profile.updates, shared.Kind[profile]{Merge: mergeProfiles, Append: appendProfile, Read: readProfile}),
 		values:     newValues(),
 		node:       uint64(hash(0, []byte(node), nil)),
 	}
+	m.budget = newBudget(m.series.index, m.keys.index, m.values.index, m.supplement.shares()...)
+
+	// A habit lasts as long as its series, which comes first in a MIX.
+	m.series.evicted = m.habits.remove
+	m.habits.Accept = func(id []byte, _ habit) bool { return m.series.Find(id) >= 0 }
+
 	// The replay of an earlier release's journal adds patterns that its MIX results lack.
 	m.keys.AssumeIncluded, m.values.AssumeIncluded = m.third, m.third
 	return m
@@ -101,6 +109,8 @@ func (m *Detector) Resume(d *datum.Datum, now time.Time, since float64, s *Scrat
 	if m.third && len(o.numbers)+len(o.elements)+len(o.strings) == 0 {
 		return 0, columns.ErrUnknown
 	}
+
+	m.budget.SetTime(now)
 	score, novel := m.novelty(o, s)
 	if novel {
 		m.keys.own(allData).novel++
@@ -110,6 +120,8 @@ func (m *Detector) Resume(d *datum.Datum, now time.Time, since float64, s *Scrat
 		m.completeReading(o, now)
 		o.since = since
 		score = max(score, m.learnPoints(o, s))
+	} else if o.timed { // it has more than maxPoints numbers, or none
+		m.series.index.Skip(len(o.numbers))
 	}
 	if o.isRow() {
 		score = max(score, m.learnRow(o, s))
@@ -197,6 +209,9 @@ func (m *Detector) Status(set func(key, value string)) {
 	set("num_values", strconv.Itoa(len(m.values.IDs())))
 	set("num_sampled", strconv.Itoa(len(m.sample.rows)))
 	set("num_data", strconv.FormatFloat(math.Round(m.rows()), 'f', 0, 64))
+	if m.supplemented() {
+		set("num_relations", strconv.Itoa(len(m.relations.IDs())))
+	}
 	if m.legacy {
 		set("legacy_model", "true")
 	}
@@ -236,9 +251,9 @@ func (m *Detector) samplePart() samplePart { return samplePart{&m.sample, m.scal
 // State implements engine.Stateful: what was updated last, and the scales in the sample,
 // which are updated from time to time.
 func (m *Detector) State(s *engine.State) {
-	s.Part(m.series.recent)
-	s.Part(m.keys.recent)
-	s.Part(m.values.recent)
+	s.Part(m.series.index)
+	s.Part(m.keys.index)
+	s.Part(m.values.index)
 	s.Float64(&m.rescale)
 	m.sample.state(s)
 	if m.third {

@@ -418,13 +418,13 @@ func TestUnusualRows(t *testing.T) {
 func TestSeriesAreLimited(t *testing.T) {
 	need.Sequential(t)
 	m, r := plain(t), seeded(1)
-	for i := range maxSeries * 3 / 2 {
+	for i := range usualSeries * 3 / 2 {
 		m.add(of("host", "web1", "n"+strconv.Itoa(i), 1))
 		if i%10 == 0 {
 			m.add(of("v", r.NormFloat64()))
 		}
 	}
-	if n, got := len(m.series.IDs()), m.score(of("v", 20)); n != maxSeries || got < Alarm {
+	if n, got := len(m.series.IDs()), m.score(of("v", 20)); n != usualSeries || got < Alarm {
 		t.Errorf("there are %d series, and a spike scores %.2f", n, got)
 	}
 	m.Clear()

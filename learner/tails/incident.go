@@ -103,7 +103,7 @@ func mostAlarms(series bool) float64 {
 // learnIncidents applies the effects of a row.
 func (m *Detector) learnIncidents(o *observation) {
 	for _, p := range o.progress {
-		if len(m.incidents) >= maxKeys { // those of keys that have disappeared never end
+		if len(m.incidents) >= usualKeys { // those of keys that have disappeared never end
 			clear(m.incidents)
 		}
 		if p.next.began == 0 {

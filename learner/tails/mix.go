@@ -123,9 +123,9 @@ func readRows(d *mpack.Decoder) []*row {
 // State implements engine.Stateful: what was updated last, and the scales in the sample,
 // which are updated from time to time.
 func (m *Model) State(s *engine.State) {
-	s.Part(m.series.recent)
-	s.Part(m.keys.recent)
-	s.Part(m.values.recent)
+	s.Part(m.series.index)
+	s.Part(m.keys.index)
+	s.Part(m.values.index)
 	s.Float64(&m.rescale)
 	m.sample.state(s)
 }

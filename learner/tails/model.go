@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/learner/datum"
+	"github.com/jubatus/jubatus-go/learner/internal/base/retention"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/internal/methods/gaussian"
 	"github.com/jubatus/jubatus-go/learner/shared"
@@ -26,36 +27,29 @@ type Model struct {
 	keys   *table[key]     // of numbers and strings; allData stands for all data that are no series
 	values *table[float64] // how many data had a string value
 	sample sample
+	budget retention.Budget
 
 	node    uint64  // makes the random numbers of nodes different
 	rescale float64 // the number of data from which the scales in the sample are outdated
 }
 
-// The largest numbers of series, keys and string values. Those that were not
-// updated for the longest time are forgotten.
-const (
-	maxSeries = 10_000
-	maxKeys   = 10_000
-	maxValues = 50_000
-)
-
 // allData is the row of Model.keys for all data. It is never forgotten.
 var allData = []byte{}
 
-func isAllData(id []byte) bool { return len(id) == 0 }
-
 // New returns an empty model. The nodes of a cluster must have different names.
 func New(node string) *Model {
-	return &Model{
-		series: newTable(maxSeries, shared.Kind[series]{Merge: mergeSeries, Append: appendSeries, Read: readSeries}),
-		keys:   newTable(maxKeys, shared.Kind[key]{Merge: mergeKeys, Append: appendKey, Read: readKey}),
+	m := &Model{
+		series: newTable(usualSeries, series.updates, shared.Kind[series]{Merge: mergeSeries, Append: appendSeries, Read: readSeries}),
+		keys:   newTable(usualKeys, key.updates, shared.Kind[key]{Merge: mergeKeys, Append: appendKey, Read: readKey}),
 		values: newValues(),
 		node:   uint64(hash(0, []byte(node), nil)),
 	}
+	m.budget = newBudget(m.series.index, m.keys.index, m.values.index)
+	return m
 }
 
 func newValues() *table[float64] {
-	return newTable(maxValues, shared.Kind[float64]{Merge: addCounts, Append: appendCount, Read: readCount})
+	return newTable(usualValues, countedUpdates, shared.Kind[float64]{Merge: addCounts, Append: appendCount, Read: readCount})
 }
 
 // Scratch is memory that later calls reuse.
@@ -86,6 +80,7 @@ func (m *Model) Score(d *datum.Datum, now time.Time, s *Scratch) float64 {
 // Learn learns a datum and returns the score that it had before. Its numbers must
 // be within finite.Limit.
 func (m *Model) Learn(d *datum.Datum, now time.Time, s *Scratch) float64 {
+	m.budget.SetTime(now)
 	if IsPoint(d) {
 		return m.learnSeries(s.id(hash(seriesKey, d.Nums[0].Key, nil)), d.Nums[0].Value, now)
 	}

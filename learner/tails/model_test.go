@@ -69,7 +69,7 @@ func TestLimits(t *testing.T) {
 	need.Sequential(t)
 	m, s := New("node"), &Scratch{}
 	big := &datum.Datum{}
-	for i := range 3 * maxKeys / 2 {
+	for i := range 3 * usualKeys / 2 {
 		big.AddNum("number"+strconv.Itoa(i), 1)
 		m.Learn(point("series"+strconv.Itoa(i), 1), start, s)
 	}
@@ -86,8 +86,10 @@ func TestLimits(t *testing.T) {
 			t.Fatalf("%d features", len(r.features))
 		}
 	}
+
+	// Only the keys recur, so only their table grows beyond its usual size.
 	got := fmt.Sprint(status(m))
-	want := fmt.Sprint(map[string]string{"num_series": "10000", "num_keys": "9999", "num_values": "50000", "num_sampled": "60", "num_data": "60"})
+	want := fmt.Sprint(map[string]string{"num_series": "10000", "num_keys": "15001", "num_values": "50000", "num_sampled": "60", "num_data": "60"})
 	if got != want {
 		t.Errorf("%s, want %s", got, want)
 	}

@@ -18,8 +18,8 @@ const (
 	maxWildcards = 3
 	// maxWords is how many words of a text count.
 	maxWords = 64
-	// maxPrefixes limits the beginnings of patterns that a detector remembers.
-	maxPrefixes = 20_000
+	// usualPrefixes is the usual number of beginnings of patterns that a detector remembers.
+	usualPrefixes = 20_000
 )
 
 // branch is a new word after a known beginning of a pattern. It has the beginnings without and with the word.
@@ -119,7 +119,7 @@ func (m *Detector) observePattern(key, text []byte, s *Scratch) {
 // learnBranches counts the new words of a datum's texts, and keeps their variable positions from being forgotten.
 func (m *Detector) learnBranches(o *observation, s *Scratch) {
 	for _, prefix := range o.wildcards {
-		m.prefixes.recent.Touch(s.id(prefix))
+		m.prefixes.index.Touch(s.id(prefix))
 	}
 	for _, b := range o.branches {
 		words := addCounts(m.wordsAfter(b.parent, s), 1)

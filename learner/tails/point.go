@@ -68,9 +68,12 @@ func (m *Detector) learnPoints(o *observation, s *Scratch) (score float64) {
 	for i := range o.numbers {
 		n := &o.numbers[i]
 		name := s.id(o.seriesOf(n))
-		p := arrival{&o.reading, n.value, m.series.update(name), &m.habits.none}
+		p := arrival{&o.reading, n.value, m.series.admit(name), &m.habits.none}
+		if p.stream == nil { // the number is still compared with all others under its key
+			continue
+		}
 		if m.supplemented() {
-			p.habit = m.habits.update(name)
+			p.habit = m.habits.change(name)
 		}
 
 		counts := true

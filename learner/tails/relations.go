@@ -12,7 +12,7 @@ import (
 // relation of the rows with these strings.
 
 const (
-	// maxRelations limits their number. Once it is reached, only one row in admission can replace the least recently updated one.
+	// maxRelations limits their number. Once it is reached, only one row in admission can replace one that is new or silent.
 	maxRelations = 64
 	admission    = 1000
 
@@ -98,7 +98,11 @@ func (m *Detector) learnRelations(o *observation, all float64, s *Scratch) {
 			continue
 		}
 
-		p := m.relations.update(s.id(c.name))
+		p := m.relations.admit(s.id(c.name))
+		if p == nil {
+			continue
+		}
+
 		seen, own := rowsSeen(p), &p[2]
 		own.count++
 		own.odd = *own.tail(lastRestart(p))

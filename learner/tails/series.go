@@ -151,8 +151,8 @@ func (m *Model) scoreSeries(id []byte, x float64, now time.Time) float64 {
 // learnSeries learns the next number of a series, and returns the score that it
 // had before.
 func (m *Model) learnSeries(id []byte, x float64, now time.Time) float64 {
-	own := m.series.own(id)
-	parts := m.series.Parts(m.series.Find(id))
+	parts := m.series.update(id)
+	own := &parts[2]
 	if l := latest(parts[0].levels, parts[1].levels, own.levels); l == nil {
 		own.levels = &levels{}
 	} else if l != own.levels {

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/base/retention"
 	"github.com/jubatus/jubatus-go/learner/internal/features/columns"
 	"github.com/jubatus/jubatus-go/learner/shared"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -13,7 +14,7 @@ import (
 
 // supplement is what edition 3 learns from release 1.6.0 on. It is stored and sent where earlier releases skip it.
 type supplement struct {
-	habits    *table[habit]    // by series
+	habits    *store[habit]    // by series
 	relations *table[relation] // by the name of their series, or allRows
 	prefixes  *table[float64]  // how many different words have followed the beginning of a pattern
 	incidents incidents        // of the rows that this node has learned
@@ -28,15 +29,23 @@ func (m *Detector) supplemented() bool { return m.third && !m.legacy }
 
 func newSupplement() supplement {
 	return supplement{
-		habits:    newTable(maxSeries, shared.Kind[habit]{Merge: mergeHabits, Append: appendHabit, Read: readHabit}),
-		relations: newTable(maxRelations, shared.Kind[relation]{Merge: mergeRelations, Append: appendRelation, Read: readRelation}),
-		prefixes:  newTable(maxPrefixes, shared.Kind[float64]{Merge: math.Max, Append: appendCount, Read: readCount}),
+		habits:    newStore(shared.Kind[habit]{Merge: mergeHabits, Append: appendHabit, Read: readHabit}),
+		relations: newTable(maxRelations, relation.updates, shared.Kind[relation]{Merge: mergeRelations, Append: appendRelation, Read: readRelation}),
+		prefixes:  newTable(usualPrefixes, countedUpdates, shared.Kind[float64]{Merge: math.Max, Append: appendCount, Read: readCount}),
 		incidents: incidents{},
 	}
 }
 
+// shares returns those of its tables. Rows without a relation of their own use that of all rows, and so are not lost.
+func (u *supplement) shares() []retention.Share {
+	return []retention.Share{
+		{Index: u.prefixes.index, Name: "beginnings of patterns", Ample: 8 << 10, Tight: 256},
+		{Index: u.relations.index},
+	}
+}
+
 func (u *supplement) clear() {
-	u.habits.clear()
+	u.habits.Clear()
 	u.relations.clear()
 	u.prefixes.clear()
 	clear(u.incidents)
@@ -44,7 +53,7 @@ func (u *supplement) clear() {
 
 // trailing is a table whose diff follows those that earlier releases know; see package mix.
 type trailing[V any] struct {
-	*table[V]
+	*store[V]
 	of *supplement
 }
 
@@ -53,7 +62,7 @@ func (trailing[V]) Trailing() {}
 
 // Put implements engine.Mixable.
 func (t trailing[V]) Put(r *mpack.Reader) (ok bool, err error) {
-	ok, err = t.table.Put(r)
+	ok, err = t.store.Put(r)
 	if len(t.IDs()) > 0 {
 		t.of.legacy = false
 	}
@@ -61,7 +70,7 @@ func (t trailing[V]) Put(r *mpack.Reader) (ok bool, err error) {
 }
 
 func (u *supplement) mixables() []engine.Mixable {
-	return []engine.Mixable{trailing[habit]{u.habits, u}, trailing[relation]{u.relations, u}, trailing[float64]{u.prefixes, u}}
+	return []engine.Mixable{trailing[habit]{u.habits, u}, trailing[relation]{u.relations.store, u}, trailing[float64]{u.prefixes.store, u}}
 }
 
 // state passes what was updated last. The states of earlier releases end before it.
@@ -69,9 +78,9 @@ func (u *supplement) state(s *engine.State) {
 	if s.Reading() && !s.More() {
 		return
 	}
-	s.Part(u.habits.recent)
-	s.Part(u.relations.recent)
-	s.Part(u.prefixes.recent)
+	s.Part(retention.New(usualSeries, nil)) // the format has an index of the habits, which need none
+	s.Part(u.relations.index)
+	s.Part(u.prefixes.index)
 }
 
 // examplePart is the part of a model with the example. The supplement is a fourth element of that datum.
