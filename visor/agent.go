@@ -67,7 +67,7 @@ func New(o Options) *Agent {
 		Options: o,
 		boot:    bootID(),
 		created: time.Now(),
-		plan:    plan{ports: newPorts(o.Port), grace: o.Grace, backoff: defaultBackoff},
+		plan:    plan{ports: newPorts(o.Port, o.maxChildren()), grace: o.Grace, backoff: defaultBackoff},
 		running: make(map[*child]*process),
 		waiting: make(map[*child][]chan struct{}),
 		calls:   make(chan func()),

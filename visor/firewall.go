@@ -17,7 +17,7 @@ func (a *Agent) reservePorts(ctx context.Context, check func(idle, used []int)) 
 		used := a.usedPorts()
 
 		var idle []int
-		for _, port := range firewall.ServerPorts(a.Port) {
+		for _, port := range firewall.ServerPorts(a.Port, a.plan.ports.capacity) {
 			if slices.Contains(used, port) {
 				continue
 			}

@@ -82,3 +82,11 @@ type Options struct {
 	Log        *slog.Logger
 	Overview   overview.Settings
 }
+
+// maxChildren returns the maximum number of processes of the agent.
+func (o *Options) maxChildren() int {
+	if o.Wanted == nil {
+		return wanted.DefaultMaxServers
+	}
+	return o.Wanted.Machine.Capacity()
+}

@@ -7,13 +7,10 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/cluster/supervised"
-	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 )
 
 const (
-	// maxChildren is the maximum number of processes of an agent.
-	maxChildren = wanted.MaxServers
-	// sparePorts is the number of ports after the first sixteen, in case other
+	// sparePorts is the number of ports after the regular ones, in case other
 	// processes use some of those.
 	sparePorts = 48
 	// maxCrashes is the maximum number of restarts of a child within
@@ -147,13 +144,13 @@ func (p *plan) start(program, name string, n int, usable func(port int) bool, wi
 		}
 	}
 	need := n - live
-	remaining := maxChildren - len(p.children) + failed
+	remaining := max(p.ports.capacity-len(p.children), 0) + failed
 	switch {
 	case need < 0:
 		return nil, refusedf("%d %s already running at this machine.", live, name)
 	case need > remaining:
 		return nil, &refusedError{lines: []string{
-			fmt.Sprintf("cannot spawn more than %d processes.", maxChildren),
+			fmt.Sprintf("cannot spawn more than %d processes.", p.ports.capacity),
 			fmt.Sprintf("currently remaining %d while %d requested.", remaining, need),
 		}}
 	}

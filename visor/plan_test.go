@@ -14,6 +14,8 @@ import (
 	_ "github.com/jubatus/jubatus-go/internal/testkit/seeded"
 )
 
+const maxChildren = 16
+
 var (
 	noon   = time.Date(2020, 1, 1, 12, 0, 0, 0, time.UTC)
 	after  = func(d time.Duration) time.Time { return noon.Add(d) }
@@ -29,7 +31,7 @@ type testPlan struct {
 }
 
 func newTestPlan() *testPlan {
-	return &testPlan{plan: plan{ports: newPorts(9198), grace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
+	return &testPlan{plan: plan{ports: newPorts(9198, maxChildren), grace: 10 * time.Second, backoff: defaultBackoff}, pid: 100}
 }
 
 func (p *testPlan) startN(program, name string, n int, at time.Time) error {
@@ -115,6 +117,16 @@ func TestStartIsATarget(t *testing.T) {
 	}
 }
 
+func TestCapacityBeyondTheSparePorts(t *testing.T) {
+	p := &testPlan{plan: plan{ports: newPorts(9198, 100)}}
+	if err := p.startN("jubastat", "a", 100, noon); err != nil || p.children[99].Port != 9298 {
+		t.Fatalf("%q, %v", p.states(), err)
+	}
+	if err := p.startN("jubastat", "b", 1, noon); !errors.As(err, new(*refusedError)) {
+		t.Errorf("one more: %v", err)
+	}
+}
+
 func TestPortsTakeTurns(t *testing.T) {
 	p := newTestPlan()
 	for i := range 40 {
@@ -158,7 +170,7 @@ func TestClustersKeepTheirPorts(t *testing.T) {
 }
 
 func TestPorts(t *testing.T) {
-	p := newPorts(9198)
+	p := newPorts(9198, maxChildren)
 	taken := map[int]bool{9199: true, 9201: true}
 	free := func(port int) bool { return !taken[port] }
 	var got []int
@@ -183,7 +195,7 @@ func TestPorts(t *testing.T) {
 	if _, ok := p.get(func(int) bool { return false }); ok {
 		t.Error("a port that is not usable")
 	}
-	if p := newPorts(65530); len(p.free) != 5 || len(p.spare) != 0 {
+	if p := newPorts(65530, maxChildren); len(p.free) != 5 || len(p.spare) != 0 {
 		t.Errorf("at the end of all ports: %v %v", p.free, p.spare)
 	}
 }

@@ -7,18 +7,19 @@ import (
 
 const maxPort = 65535
 
-// ports are the ports for children: the sixteen after the agent's own. Ports that
+// ports are the ports for children, which follow the agent's own. Ports that
 // were returned come last, so that other clusters do not get them soon. Spare ports replace
 // those that other processes use.
 type ports struct {
-	last   int // of the sixteen
-	free   []int
-	spare  []int
-	former []formerPort // at most one for each port
+	capacity int // the maximum number of children
+	last     int // of those that are not spare
+	free     []int
+	spare    []int
+	former   []formerPort // at most one for each port
 }
 
-func newPorts(agent int) ports {
-	p := ports{last: agent + maxChildren}
+func newPorts(agent, capacity int) ports {
+	p := ports{capacity: capacity, last: agent + capacity}
 	for port := agent + 1; port <= min(p.last+sparePorts, maxPort); port++ {
 		p.put(port)
 	}
@@ -26,7 +27,7 @@ func newPorts(agent int) ports {
 }
 
 func (p *ports) clone() ports {
-	return ports{p.last, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
+	return ports{p.capacity, p.last, slices.Clone(p.free), slices.Clone(p.spare), slices.Clone(p.former)}
 }
 
 // get returns the next port that is usable.
@@ -87,7 +88,7 @@ func (p *ports) has(port int) bool {
 
 // getFor returns a port for a cluster's server. It prefers those that the cluster has had, because
 // clients know them and state directories are named after them: the lowest one, but those of servers
-// that have left come last. It takes another cluster's only if none of the sixteen is unused.
+// that have left come last. It takes another cluster's only if no port but the spare ones is unused.
 func (p *ports) getFor(program, name string, usable func(port int) bool) (int, bool) {
 	byPort := slices.SortedFunc(slices.Values(p.former), func(a, b formerPort) int { return cmp.Compare(a.Port, b.Port) })
 	for _, left := range []bool{false, true} {

@@ -31,6 +31,7 @@ type Machine struct {
 	Advertised  bool `json:"advertised,omitempty"`   // Address is a name, or is translated by the network
 	GatewayPort int  `json:"gateway_port,omitempty"` // 0 for the default, negative for none
 	Joined      bool `json:"joined,omitempty"`       // another machine has founded the cluster; not recorded up to release 1.4.0
+	MaxServers  int  `json:"max_servers,omitempty"`  // 0 for the default
 }
 
 // DefaultGatewayPort is the port on which a machine serves all models.

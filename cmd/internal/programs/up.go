@@ -50,6 +50,7 @@ type Up struct {
 	Sources wanted.Files
 
 	ServerOptions []string // of all servers
+	MaxServers    int      // as in wanted.Machine
 	ListedPort    int      // by which "jubatus status" lists the machine
 
 	// Members is called when the members of the ensemble may have changed.
@@ -165,7 +166,7 @@ func (r *agent) extend(o *visor.Options) {
 	models.AdoptShared()
 	o.Wanted = &wanted.Keeper{
 		Machine: wanted.Machine{
-			Name: machine, Agent: self.Addr(),
+			Name: machine, Agent: self.Addr(), MaxServers: r.up.MaxServers,
 			Joined: r.up.Joined, Release: version.Program, Slot: r.Coordination.Slot,
 		},
 		Authority: r.certs.Cluster(), Removed: r.certs.Revoked, ReplaceAfter: r.up.ReplaceAfter, Log: r.logger,

@@ -83,9 +83,9 @@ func (c Checker) Check(ctx context.Context, agents []coord.Identity) []string {
 	return describe(slices.Concat(inbound, outbound))
 }
 
-// ServerPorts returns the ports that an agent with a port gives to its servers.
-func ServerPorts(agent int) (ports []int) {
-	for port := agent + 1; port <= min(agent+wanted.MaxServers, math.MaxUint16); port++ {
+// ServerPorts returns the ports that an agent with a port gives to a number of servers.
+func ServerPorts(agent, servers int) (ports []int) {
+	for port := agent + 1; port <= min(agent+servers, math.MaxUint16); port++ {
 		ports = append(ports, port)
 	}
 	return ports
@@ -103,7 +103,7 @@ func (c Checker) outbound(ctx context.Context, agent coord.Identity) []failure {
 	}
 
 	// An agent of a release before 1.7.0 does not listen on idle ports, so a refusal means nothing.
-	failures = c.dialAll(ctx, addresses(agent.Host, ServerPorts(agent.Port)))
+	failures = c.dialAll(ctx, addresses(agent.Host, ServerPorts(agent.Port, wanted.DefaultMaxServers)))
 	return slices.DeleteFunc(failures, func(f failure) bool { return f.Refused })
 }
 
@@ -117,8 +117,10 @@ func (c Checker) inbound(ctx context.Context, agents []coord.Identity, idle, use
 		if failures := c.dial(ctx, agent); failures != nil {
 			return failures
 		}
-		failures, _ := c.call(ctx, agent, methodDial, targets) // releases before 1.7.0 lack the method
-		return failures
+		return collect(slices.Collect(slices.Chunk(targets, maxAddresses)), func(chunk []coord.Identity) []failure {
+			failures, _ := c.call(ctx, agent, methodDial, chunk) // releases before 1.7.0 lack the method
+			return failures
+		})
 	})
 	if len(failures) == 0 {
 		return nil
@@ -209,12 +211,12 @@ func handler(method func(context.Context, []coord.Identity) []failure) rpc.Handl
 	}
 }
 
-// collect calls f concurrently for each address, and concatenates the results.
-func collect(list []coord.Identity, f func(coord.Identity) []failure) []failure {
+// collect calls f concurrently for each element, and concatenates the results.
+func collect[T any](list []T, f func(T) []failure) []failure {
 	results := make([][]failure, len(list))
 	var calls sync.WaitGroup
-	for i, id := range list {
-		calls.Go(func() { results[i] = f(id) })
+	for i, element := range list {
+		calls.Go(func() { results[i] = f(element) })
 	}
 	calls.Wait()
 	return slices.Concat(results...)

@@ -34,7 +34,7 @@ func (m *machine) reserve(_ context.Context, check func(idle, used []int)) {
 	m.reserved.Store(true)
 	defer m.reserved.Store(false)
 
-	idle := slices.DeleteFunc(ServerPorts(agentPort), func(port int) bool { return port == startingPort })
+	idle := slices.DeleteFunc(ServerPorts(agentPort, 100), func(port int) bool { return port == startingPort })
 	check(idle, []int{agentPort, startingPort})
 }
 
@@ -68,7 +68,7 @@ func TestCheck(t *testing.T) {
 		"open":              {},
 		"inbound, rejected": {rule{"b", 9199, 9214, false}, false, []string{"a cannot reach b:9199-9200,9202-9214 (connection refused)"}, 0},
 		"outbound, one":     {rule{"a", 9214, 9214, false}, false, []string{"b cannot reach a:9214 (connection refused)"}, 0},
-		"inbound, all":      {rule{"b", 1, 65535, true}, false, []string{"a cannot reach b:9198-9214 (timeout)"}, dialLimit},
+		"inbound, all":      {rule{"b", 1, 65535, true}, false, []string{"a cannot reach b:9198-9298 (timeout)"}, dialLimit},
 		"outbound, all":     {rule{"a", 1, 65535, true}, false, []string{"b cannot reach a:9198 (timeout)"}, dialLimit},
 		"earlier, open":     {earlier: true},
 		"earlier, dropped":  {rule{"a", 9199, 9214, true}, true, []string{"b cannot reach a:9199-9214 (timeout)"}, dialLimit},

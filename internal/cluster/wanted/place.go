@@ -20,6 +20,7 @@ const (
 // fleet is what is known about the machines.
 type fleet struct {
 	load         map[string]int           // of the connected ones: servers of all models
+	maxServers   map[string]int           // of the connected ones, as in Machine
 	leaving      map[string]bool          // connected ones that are being removed
 	degraded     map[string]bool          // connected ones with a withdrawn server
 	novices      map[string]bool          // connected ones that have joined lately
@@ -113,7 +114,7 @@ func place(m Model, f fleet, c census) map[string]int {
 		return slices.DeleteFunc(all, func(name string) bool { return f.leaving[name] })
 	}
 	emptiest := func() (string, bool) {
-		all := slices.DeleteFunc(ranked(), func(name string) bool { return load(name) >= MaxServers })
+		all := slices.DeleteFunc(ranked(), func(name string) bool { return load(name) >= cmp.Or(f.maxServers[name], DefaultMaxServers) })
 		if i := slices.IndexFunc(all, func(name string) bool { return !f.degraded[name] }); i >= 0 {
 			return all[i], true
 		}

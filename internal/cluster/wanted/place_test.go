@@ -25,7 +25,7 @@ func TestPlace(t *testing.T) {
 	}{
 		{name: "spread", model: Model{Servers: 4}, load: counts{"a": 5, "b": 0, "c": 1}, want: counts{"a": 1, "b": 2, "c": 1}},
 		{name: "emptiest machine", model: Model{Servers: 1}, load: counts{"a": 2, "b": 1}, want: counts{"b": 1}},
-		{name: "full machines", model: Model{Servers: 3}, load: counts{"a": MaxServers, "b": MaxServers - 1}, want: counts{"b": 1}},
+		{name: "full machines", model: Model{Servers: 3}, load: counts{"a": DefaultMaxServers, "b": DefaultMaxServers - 1}, want: counts{"b": 1}},
 		{name: "no machine", model: Model{Servers: 1}, want: counts{}},
 		{name: "shrinks by one", model: Model{Servers: 1, Machines: three}, load: counts{"a": 1, "b": 3, "c": 1}, servers: census{3, 3, nil},
 			want: counts{"a": 1, "c": 1}},
@@ -214,5 +214,17 @@ func TestReason(t *testing.T) {
 		if got := Reason("killed", output); got != want {
 			t.Errorf("got %q, want %q", got, want)
 		}
+	}
+}
+
+func TestEachMachineHasItsOwnCapacity(t *testing.T) {
+	machines := []Machine{{Name: "a"}, {Name: "b", MaxServers: 40}, {Name: "c", MaxServers: 2}}
+	p := &planner{Keeper: &Keeper{}}
+	got := place(Model{Servers: 100}, p.observe(Record{}, machines, time.Now()), census{})
+	if want := (counts{"a": 16, "b": 40, "c": 2}); !maps.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+	if room := (Record{}).Room(machines); room != 58 {
+		t.Errorf("there is room for %d servers", room)
 	}
 }

@@ -63,6 +63,7 @@ func (m Model) equal(other Model) bool {
 func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 	f := fleet{
 		load:         map[string]int{},
+		maxServers:   map[string]int{},
 		leaving:      map[string]bool{},
 		degraded:     map[string]bool{},
 		novices:      map[string]bool{},
@@ -74,6 +75,7 @@ func (p *planner) observe(r Record, machines []Machine, now time.Time) fleet {
 		if f.load[m.Name] = 0; now.Sub(m.Joined) < novice {
 			f.novices[m.Name] = true
 		}
+		f.maxServers[m.Name] = m.MaxServers
 		f.degraded[m.Name] = m.Degraded
 		if _, leaves := r.Leaving[m.Name]; leaves {
 			f.leaving[m.Name] = true

@@ -33,8 +33,8 @@ const (
 	// challengers when it changes the record, so only one without them is written in its version, which is 1.
 	version = 2
 
-	// MaxServers is how many servers a machine can run.
-	MaxServers = 16
+	// DefaultMaxServers is how many servers a machine can run without --max_servers.
+	DefaultMaxServers = 16
 )
 
 // Record has all wanted models.
@@ -176,7 +176,10 @@ func (r Record) Staying(all []Machine) []Machine {
 
 // Room returns the number of further servers that the machines can run. It is negative if they have too many.
 func (r Record) Room(all []Machine) int {
-	room := len(r.Staying(all)) * MaxServers
+	room := 0
+	for _, m := range r.Staying(all) {
+		room += m.Capacity()
+	}
 	for _, m := range r.Models {
 		room -= m.Servers
 	}
@@ -329,7 +332,21 @@ type Machine struct {
 	Release string `json:"release,omitempty"`
 	Slot    string `json:"slot,omitempty"` // that it offers to the ensemble
 
+	MaxServers int `json:"max_servers,omitempty"` // 0 for the default
+
 	Degraded bool `json:"-"` // whether one of its servers has withdrawn; see MachinesByHealth
+}
+
+// Capacity returns how many servers the machine can run.
+func (m Machine) Capacity() int { return cmp.Or(m.MaxServers, DefaultMaxServers) }
+
+// DescribeCapacity tells users what limits the number of servers on some machines.
+func DescribeCapacity(machines []Machine) string {
+	most := 0
+	for _, m := range machines {
+		most = max(most, m.Capacity())
+	}
+	return fmt.Sprintf("a machine runs at most %d. Add a machine, or raise jubatus up --max_servers", cmp.Or(most, DefaultMaxServers))
 }
 
 // Machines returns those that are connected, sorted by name.

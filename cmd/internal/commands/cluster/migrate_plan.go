@@ -71,17 +71,17 @@ func planMigration(deployments map[backup.Cluster]backup.Deployment, to destinat
 			plan.configure = append(plan.configure, c)
 		}
 	}
-	if err := plan.fit(max(to.record.Room(to.machines), 0)); err != nil {
+	if err := plan.fit(max(to.record.Room(to.machines), 0), to.machines); err != nil {
 		return plan, err
 	}
 	return plan, wanted.CheckReleases(to.machines)
 }
 
 // fit takes servers from the largest of the new models until there is room for all.
-func (m migration) fit(room int) error {
+func (m migration) fit(room int, machines []wanted.Machine) error {
 	if len(m.create) > room {
-		return fmt.Errorf("the backup has %d models, but there is room for %s: a machine runs at most %d",
-			len(m.create), backup.Count(room), wanted.MaxServers)
+		return fmt.Errorf("the backup has %d models, but there is room for %s: %s",
+			len(m.create), backup.Count(room), wanted.DescribeCapacity(machines))
 	}
 	servers := 0
 	for _, model := range m.create {

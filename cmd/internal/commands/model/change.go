@@ -67,7 +67,7 @@ func checkRoom(record wanted.Record, name string, n int, machines []wanted.Machi
 	case n < 1:
 		return errors.New("a model needs at least one server")
 	case n > room:
-		return fmt.Errorf("there is room for %s: a machine runs at most %d", backup.Count(max(room, 0)), wanted.MaxServers)
+		return fmt.Errorf("there is room for %s: %s", backup.Count(max(room, 0)), wanted.DescribeCapacity(machines))
 	}
 	return nil
 }

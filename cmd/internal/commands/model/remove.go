@@ -214,8 +214,8 @@ func checkStaying(record wanted.Record, connected []wanted.Machine, name string)
 	switch {
 	case len(others) == 0:
 		return errors.New("no other machine would be left: first add one, with the command that jubatus cert token prints")
-	case servers > len(others)*wanted.MaxServers:
-		return fmt.Errorf("the other machines have no room for %s: first add a machine, or use jubatus model scale", backup.Count(servers))
+	case record.Room(others) < 0:
+		return fmt.Errorf("the other machines have no room for %s: first add a machine, or use jubatus model scale or jubatus up --max_servers", backup.Count(servers))
 	}
 	return wanted.CheckReleases(connected)
 }

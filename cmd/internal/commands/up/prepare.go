@@ -178,6 +178,7 @@ func (r *run) prepare(ctx context.Context) (err error) {
 	r.machine.Port = cmp.Or(r.port, r.machine.Port)
 	r.machine.CoordPort = cmp.Or(r.coord, r.machine.CoordPort)
 	r.machine.GatewayPort = cmp.Or(r.gateway, r.machine.GatewayPort)
+	r.machine.MaxServers = cmp.Or(r.maxServers, r.machine.MaxServers)
 	var invitation *enroll.Invitation
 	if r.join != "" {
 		i, err := enroll.ParseInvitation(r.join)

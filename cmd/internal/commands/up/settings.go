@@ -12,6 +12,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/coordination"
 	"github.com/jubatus/jubatus-go/cmd/internal/programs"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
 	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/visor/enroll"
 )
@@ -26,6 +27,7 @@ type settings struct {
 	gateway            int
 	dir                string
 	voters             int
+	maxServers         int
 	daemon             bool
 	cluster            string // the list of machines
 	secretFile         string
@@ -70,6 +72,7 @@ func newSettings() *settings {
 		{ofProcess, &cli.StringFlag{Name: "secret_file", Usage: "`FILE` with a secret that lets any number of machines join; default: the value of " + secretVariable, Destination: &s.secretFile}},
 		{once, &cli.IntFlag{Name: "gateway_port", Usage: "`PORT` on which this machine serves all models; 0 for none", DefaultText: strconv.Itoa(coordination.DefaultGatewayPort), Destination: &s.gateway}},
 		{once, &cli.IntFlag{Name: "port", Usage: "`PORT` of the agent; servers get the next ones", DefaultText: strconv.Itoa(enroll.DefaultPort), Destination: &s.port}},
+		{once, &cli.IntFlag{Name: "max_servers", Usage: "the `NUMBER` of servers that this machine can run; other machines must reach as many ports after --port", DefaultText: strconv.Itoa(wanted.DefaultMaxServers), Destination: &s.maxServers}},
 		{once, &cli.IntFlag{Name: "coord_port", Usage: "`PORT` of the coordination service, which also uses the next one", DefaultText: strconv.Itoa(coordPort), Destination: &s.coord}},
 		{ofProcess, &cli.StringFlag{Name: "dir", Usage: "`DIR` for certificates and data; default: ~/.local/state/jubatus/up", Destination: &s.dir}},
 		{ofProcess, &cli.IntFlag{Name: "voters", Usage: "how many machines coordinate a new cluster: 3, 5 or 7", Value: 3, Destination: &s.voters}},

@@ -82,7 +82,7 @@ func (r *run) main(c *cli.Context) error {
 		Settings: r.agentSettings(), StateDir: filepath.Join(r.machine.Dir, "agent"),
 		Voters: r.voters, ReplaceAfter: r.replaceAfter, Lifetime: r.lifetime, Members: r.machine.SetMembers, Guide: r.started,
 		Secret: r.secret, Gateway: r.machine.Gateway(), Models: filepath.Join(r.machine.Dir, "models"), ServerOptions: r.serverOptions,
-		Sources: r.machine.Sources(), ListedPort: listedPort(r.machine),
+		Sources: r.machine.Sources(), ListedPort: listedPort(r.machine), MaxServers: r.machine.MaxServers,
 	}
 	if key, err := os.Stat(filepath.Join(r.machine.TLS(), cert.KeyFile)); err == nil { // renewals keep the key
 		up.Joined = key.ModTime()
@@ -103,6 +103,8 @@ func (r *run) check() (err error) {
 		return errors.New("--gateway_port must be from 0 to 65535")
 	case r.port < 0 || r.port > 65534 || r.coord < 0 || r.coord > 65534:
 		return errors.New("--port and --coord_port must be from 1 to 65534")
+	case r.maxServers < 0 || r.maxServers > 1000:
+		return errors.New("--max_servers must be from 1 to 1000")
 	case r.address != "" && r.advertise != "":
 		return errors.New("--advertise replaces --address: use one of them")
 	case r.agent.LogFormat != "text" && r.agent.LogFormat != "json":
