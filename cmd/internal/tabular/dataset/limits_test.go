@@ -12,6 +12,8 @@ import (
 	"testing"
 
 	"github.com/parquet-go/parquet-go"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // listFile returns a Parquet file with a list v, and a row group for each list of rows.
@@ -45,19 +47,23 @@ func listRow(first, other any, n int) parquet.Row {
 	return row
 }
 
-func TestALongListIsRefusedBeforeItIsDecoded(t *testing.T) {
-	file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, 0.0, maxColumns+1)})
-	d, err := Open(t.Context(), file, Options{})
-	if err != nil {
-		t.Fatal(err)
-	}
+func TestALongListIsRefusedEarly(t *testing.T) {
+	need.Sequential(t)
+	long, short := listRow(1.0, 0.0, maxColumns+1), listRow(1.0, 0.0, 1)
+	for proof, rows := range map[string][]parquet.Row{"statistics": {long}, "page": {long, short}} {
+		d, err := Open(t.Context(), listFile(t, parquet.Leaf(parquet.DoubleType), rows), Options{})
+		if err != nil {
+			t.Fatal(err)
+		}
 
-	if _, err := d.Read(); !errors.Is(err, errColumns) || len(d.Names()) > 0 {
-		t.Errorf("got %v after %d columns", err, len(d.Names()))
+		if _, err := d.Read(); !errors.Is(err, errColumns) || len(d.Names()) > 0 {
+			t.Errorf("%s: got %v after %d columns", proof, err, len(d.Names()))
+		}
 	}
 }
 
 func TestMissingElementsAreNoColumns(t *testing.T) {
+	need.Sequential(t)
 	for _, missing := range []any{nil, math.NaN()} {
 		file := listFile(t, parquet.Leaf(parquet.DoubleType), []parquet.Row{listRow(1.0, missing, maxColumns+1)})
 		expect(t, file, Options{}, "v[0]:1\n")

@@ -8,7 +8,7 @@ import (
 )
 
 // This file finds the lists of a Parquet file that are too long before any of their pages is decoded. Where the metadata
-// prove nothing, a list is read until it reaches the limit.
+// prove nothing, checkedChunk examines the pages.
 
 // exceedsColumns reports whether one of the rows in a chunk certainly has more than maxColumns columns.
 func (l *leaf) exceedsColumns(stored parquet.ColumnChunk, meta *format.ColumnMetaData, rows int64) bool {
@@ -41,7 +41,7 @@ func (l *leaf) usesAllValues(stored parquet.ColumnChunk, meta *format.ColumnMeta
 		return false
 	}
 	for i := range int32(dictionary.Len()) {
-		if v, ok := l.convert(dictionary.Index(i)); !ok || !v.isFinite() {
+		if !l.convert.uses(dictionary.Index(i)) {
 			return false
 		}
 	}

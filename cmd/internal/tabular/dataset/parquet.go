@@ -181,13 +181,22 @@ func (c *columnar) openGroup() error {
 		if l.exceedsColumns(stored, &meta.Columns[i].MetaData, meta.NumRows) {
 			return errColumns
 		}
+		if l.isPlainList() {
+			stored = checkedChunk{stored, l.convert}
+		}
 		l.chunk.open(stored)
 	}
 	c.groups++
 	return nil
 }
 
-func atRow(number int, err error) error { return fmt.Errorf("row %d: %w", number, err) }
+// atRow adds the number of a row to the error of a page. Too many columns may be in any of the page's rows.
+func atRow(number int, err error) error {
+	if errors.Is(err, errColumns) {
+		return err
+	}
+	return fmt.Errorf("row %d: %w", number, err)
+}
 
 // readLeaf adds all values that a leaf has in a row.
 func (c *columnar) readLeaf(row *Row, l *leaf) error {

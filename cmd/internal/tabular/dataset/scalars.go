@@ -34,6 +34,15 @@ func (v scalar) isFinite() bool { return v.Number-v.Number == 0 }
 // converter converts a value that is not null. It returns false for bytes that it cannot read.
 type converter func(parquet.Value) (scalar, bool)
 
+// uses reports whether a value of a list gets a column.
+func (convert converter) uses(stored parquet.Value) bool {
+	if stored.IsNull() {
+		return false
+	}
+	v, ok := convert(stored)
+	return ok && v.isFinite()
+}
+
 func number(x float64) (scalar, bool) { return scalar{Number: x, Kind: Number}, true }
 
 func text(s string) (scalar, bool) { return scalar{Text: s}, utf8.ValidString(s) }

@@ -1,0 +1,66 @@
+package dataset
+
+import (
+	"bytes"
+
+	"github.com/parquet-go/parquet-go"
+)
+
+// This file finds the lists of a Parquet file that are too long in its pages. Counting their elements needs no further
+// memory, whereas naming as many as the limit allows takes about 200 MB.
+
+// checkedChunk is the chunk of a plain list. Reading it fails at a page with a row of too many columns.
+type checkedChunk struct {
+	parquet.ColumnChunk
+	convert converter
+}
+
+func (c checkedChunk) Pages() parquet.Pages { return checkedPages{c.ColumnChunk.Pages(), c.convert} }
+
+type checkedPages struct {
+	parquet.Pages
+	convert converter
+}
+
+func (p checkedPages) ReadPage() (parquet.Page, error) {
+	page, err := p.Pages.ReadPage()
+	if err == nil && hasLongRow(page.RepetitionLevels()) && hasTooManyColumns(page.Values(), p.convert) {
+		parquet.Release(page)
+		return nil, errColumns
+	}
+	return page, err
+}
+
+// hasLongRow reports whether a row has more than maxColumns elements, including missing ones. Each row begins with the level 0.
+func hasLongRow(repetitions []byte) bool {
+	for further := range bytes.SplitSeq(repetitions, []byte{0}) {
+		if len(further) >= maxColumns {
+			return true
+		}
+	}
+	return false
+}
+
+// hasTooManyColumns is like hasLongRow without the missing elements.
+func hasTooManyColumns(values parquet.ValueReader, convert converter) bool {
+	var buffer [chunkBuffer]parquet.Value
+	columns := 0
+	for {
+		n, _ := values.ReadValues(buffer[:]) // an error occurs again when the rows are read
+		if n == 0 {
+			return false
+		}
+
+		for _, stored := range buffer[:n] {
+			if stored.RepetitionLevel() == 0 {
+				columns = 0
+			}
+			if convert.uses(stored) {
+				columns++
+			}
+			if columns > maxColumns {
+				return true
+			}
+		}
+	}
+}
