@@ -5,7 +5,6 @@ import (
 	"slices"
 	"unsafe"
 
-	"github.com/jubatus/jubatus-go/learner/internal/methods/timeline/selection"
 	"github.com/jubatus/jubatus-go/learner/storage/prefetch"
 )
 
@@ -28,12 +27,6 @@ type neighbor struct {
 	overlap float64 // the items that both like, weighted by how recently the searching user took them
 	met     moment  // when the neighbor took the latest of these
 	recency float64 // the weight of that item
-}
-
-// match is a neighbor with a similarity.
-type match struct {
-	index      int // in Search.neighbors
-	similarity float64
 }
 
 // meet finds the neighbors among the takers of the user's items. Of a long list, it visits the latest takers and an even
@@ -77,48 +70,50 @@ func (n *neighbor) share(own float32, other taker, hash uint64, recency float64)
 	n.overlap += recency
 }
 
-// closest returns up to n neighbors with a positive similarity: those with the highest, in any order. They are valid until the next call.
+// closest returns up to n neighbors with a positive similarity, the highest first. They are valid until the next call.
 func (s *Search) closest(n int, similarity func(n *neighbor, user uint32) float64) []match {
-	best := selection.New(n, compareMatches, s.matches)
+	s.unsorted = s.unsorted[:0]
 	for i, number := range s.neighbors.numbers {
 		if len(s.users.list[number].entries) == 1 {
 			continue // nothing but the shared item
 		}
 		if x := similarity(&s.neighbors.list[i], number); x > 0 {
-			best.Add(match{i, x})
+			s.unsorted = append(s.unsorted, match{i, x})
 		}
 	}
-	s.matches = best.Unsorted()
-	preload(s.matches, func(m match) *entry { return &s.userOf(m).entries[0] })
+
+	s.matches = bestMatches(s.matches, s.unsorted, n)
+	s.preloadEntries(s.matches)
 	return s.matches
 }
 
-func compareMatches(a, b match) int {
-	switch {
-	case a.similarity > b.similarity:
-		return -1
-	case a.similarity < b.similarity:
-		return 1
+// preloadEntries brings the latest entries of some neighbors into the cache.
+func (s *Search) preloadEntries(matches []match) {
+	const linesPerUser, entriesPerLine = 16, 2
+	var lines prefetch.Lines
+	for some := range slices.Chunk(matches, prefetch.Most/linesPerUser) {
+		for _, m := range some {
+			entries := latest(s.userOf(m).entries, linesPerUser*entriesPerLine)
+			for i := 0; i < len(entries); i += entriesPerLine {
+				lines.Add(unsafe.Pointer(&entries[i]))
+			}
+		}
+		lines.Load()
 	}
-	return a.index - b.index
 }
 
 func (s *Search) userOf(m match) *user { return &s.users.list[s.neighbors.numbers[m.index]] }
 
 // voteByTaste lets the users with the highest cosines vote for all their items, regardless of time.
-func (s *Search) voteByTaste(sampled bool) {
+func (s *Search) voteByTaste(own []entry, sampled bool) {
 	matches := s.closest(shortlist, func(n *neighbor, user uint32) float64 { return n.product / s.norms[user] })
 	if sampled {
-		for i, m := range matches {
-			matches[i].similarity = s.cosine(s.neighbors.numbers[m.index]) // meet may have missed some common items
-		}
+		matches = s.rankExactly(own, matches) // meet may have missed some common items
 	}
-	slices.SortFunc(matches, compareMatches)
 
 	evidence := 0
 	for i, m := range matches {
-		enough := i >= voters && evidence >= minEvidence
-		if enough || m.similarity <= 0 {
+		if i >= voters && evidence >= minEvidence {
 			return
 		}
 
@@ -133,13 +128,33 @@ func (s *Search) voteByTaste(sampled bool) {
 	}
 }
 
+// rankExactly sorts matches by their exact cosines, and keeps those for which these are positive.
+func (s *Search) rankExactly(own []entry, matches []match) []match {
+	if n := len(s.items.list); len(s.ratings) < n {
+		s.ratings = make([]float32, n+n/8)
+	}
+	for _, e := range own {
+		s.ratings[e.item] = e.rating
+	}
+
+	s.unsorted = s.unsorted[:0]
+	for _, m := range matches {
+		if x := s.cosine(s.neighbors.numbers[m.index]); x > 0 {
+			s.unsorted = append(s.unsorted, match{m.index, x})
+		}
+	}
+
+	for _, e := range own {
+		s.ratings[e.item] = 0
+	}
+	return bestMatches(matches, s.unsorted, len(matches))
+}
+
 // cosine returns that of a neighbor and the searching user, times the norm of the latter.
 func (s *Search) cosine(user uint32) float64 {
 	product := 0.0
 	for _, e := range latest(s.users.list[user].entries, maxRow) {
-		if c := s.candidates.find(e.item); c != nil {
-			product += float64(c.rating) * float64(e.rating)
-		}
+		product += float64(s.ratings[e.item]) * float64(e.rating)
 	}
 	return product / s.norms[user]
 }
@@ -152,9 +167,7 @@ func (s *Search) voteByInterest() {
 		return n.overlap * n.overlap / math.Sqrt(float64(len(s.users.list[user].entries)))
 	}
 
-	matches := s.closest(voters, similarity)
-	slices.SortFunc(matches, compareMatches)
-	for _, m := range matches {
+	for _, m := range s.closest(voters, similarity) {
 		entries := s.userOf(m).entries
 		n := &s.neighbors.list[m.index]
 		at := s.locate(entries, n.met)

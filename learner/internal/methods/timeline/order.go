@@ -120,7 +120,7 @@ func (t *Timeline) burstOf(it *item) float64 {
 	}
 
 	// These are the chances that the item is absent during its pause, and also one event earlier.
-	absent := math.Exp(logArrangements(before, takes) - logArrangements(events, takes))
+	absent := chanceWithin(before, events, takes)
 	longer := 0.0
 	if before-1 >= takes {
 		longer = absent * (before - takes) / before
@@ -137,6 +137,20 @@ func (t *Timeline) eventsSince(time uint64, all float64) float64 {
 	own := t.age(t.mixed)
 	perTick := (all - own) / float64(t.mixed-t.horizon.time)
 	return own + perTick*float64(t.mixed-time)
+}
+
+// chanceWithin returns the probability that k random ones of n events are all among a given part.
+func chanceWithin(part, n, k float64) float64 {
+	const few = 64 // factors, which cost less than the logarithms
+	if k > few {
+		return math.Exp(logArrangements(part, k) - logArrangements(n, k))
+	}
+
+	chance := 1.0
+	for i := 0.0; i < k; i++ {
+		chance *= (part - i) / (n - i)
+	}
+	return chance
 }
 
 // logArrangements returns the logarithm of n!/(n-k)!.

@@ -62,11 +62,16 @@ func (t *Timeline) rehearse(e Event) *Quality {
 
 // judge ranks the candidates, compares that with the wanted items, and teaches these.
 func (s *Search) judge(wanted []Rating) *Quality {
-	if !s.hasAny(s.gains(wanted)) {
+	gains := s.gains(wanted)
+	if !s.hasAny(gains) {
 		return &Quality{}
 	}
 
 	s.scoreLeaders()
+	if !slices.ContainsFunc(s.choices, func(c choice) bool { return gains[c.item] > 0 }) {
+		return &Quality{}
+	}
+
 	recent := func(c *choice) float64 { return float64(s.candidates.find(c.item).recent) }
 	quality := &Quality{s.ndcg(utilityOf, wanted), s.ndcg(recent, wanted)}
 	s.teach(wanted)

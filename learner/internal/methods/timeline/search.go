@@ -17,6 +17,8 @@ type Search struct {
 	allSignals bool // whether a blend is used or taught; otherwise taste and popularity suffice
 	neighbors  scratch[neighbor]
 	matches    []match
+	unsorted   []match
+	ratings    []float32 // the user's, by item; all 0 outside of rankExactly
 	candidates scratch[candidate]
 	choices    []choice
 	active     []uint32 // memory of voteByTrend
@@ -64,7 +66,7 @@ func (s *Search) gather(t *Timeline, own []entry, self uint32, rehearsal bool) {
 
 	if len(own) > 0 {
 		sampled := s.meet(own, self)
-		s.voteByTaste(sampled)
+		s.voteByTaste(own, sampled)
 		if s.allSignals {
 			s.voteByInterest()
 		}

@@ -27,17 +27,12 @@ func (s *First[T]) Add(x T) {
 	}
 }
 
-// Unsorted returns the first values in any order.
-func (s *First[T]) Unsorted() []T {
+// Sorted returns the first values in their order.
+func (s *First[T]) Sorted() []T {
 	if len(s.list) > s.size {
 		s.trim()
 	}
-	return s.list
-}
-
-// Sorted returns the first values in their order.
-func (s *First[T]) Sorted() []T {
-	slices.SortFunc(s.Unsorted(), s.compare)
+	slices.SortFunc(s.list, s.compare)
 	return s.list
 }
 
