@@ -17,7 +17,10 @@ type comparison struct {
 	norm     float64          // of the vector
 	products []float64        // by user; all 0 between comparisons
 	touched  []uint32         // the users whose products are not 0
-	best     leaders
+
+	sums   column  // the bestsellers' part of the products, divided by norm
+	best   leaders // the highest estimates
+	margin float64 // twice the largest error of an estimate
 }
 
 var comparisons = sync.Pool{New: func() any { return new(comparison) }}
@@ -33,7 +36,7 @@ func (t *Timeline) Overlapping(dst []topk.Match, v *fv.Vector) []topk.Match {
 	}
 
 	for _, user := range c.touched {
-		if cosine := c.estimate(user); cosine > roundingError {
+		if cosine := c.estimate(user, c.products[user]); cosine > roundingError {
 			dst = append(dst, topk.Match{Row: int(user), Score: cosine})
 		}
 	}
@@ -57,12 +60,21 @@ func (t *Timeline) Closest(dst []topk.Match, v *fv.Vector, n int) []topk.Match {
 			c.addTakers(item, c.ratings.list[i])
 		}
 	}
-	if len(common) > 0 {
-		c.addColumns(common)
-	}
 
 	roundings := len(common) + 4
-	matches := c.shortlist(dst[:0], n, 2*float64(roundings)*roundingError)
+	c.margin = 2 * float64(roundings) * roundingError
+	c.best.reset(n)
+	matches := dst[:0]
+	if len(common) > 0 {
+		c.sumColumns(common)
+		matches = c.shortlistAll(matches)
+	} else {
+		for _, user := range c.touched {
+			matches = c.shortlist(matches, user, c.products[user])
+		}
+	}
+
+	matches = slices.DeleteFunc(matches, func(m topk.Match) bool { return m.Score < c.least() })
 	for i, m := range matches {
 		matches[i].Score = c.exact(uint32(m.Row))
 	}
@@ -127,52 +139,75 @@ func (c *comparison) addTakers(item uint32, rating float64) {
 	}
 }
 
-// addColumns adds some bestsellers to the products, in single precision.
-func (c *comparison) addColumns(items []uint32) {
-	columns, terms := make([]column, len(items)), make([]layers.Term, len(items))
-	for i, item := range items {
-		columns[i] = c.columnOf(item)
-		terms[i].X = float32(*c.ratings.find(item) / c.norm)
-	}
+// sumColumns sets the sums for some bestsellers.
+func (c *comparison) sumColumns(items []uint32) {
+	blocks := len(c.users.list)/layers.Width + 1
+	c.sums = slices.Grow(c.sums[:0], blocks)[:blocks]
+	clear(c.sums)
 
-	var sums, zeros layers.Vec
-	for block := 0; block*layers.Width < len(c.users.list); block++ {
-		for i, column := range columns {
-			terms[i].Row = &zeros
-			if block < len(column) {
-				terms[i].Row = &column[block]
-			}
+	const atOnce = 8 // a processor reads only a few lists ahead
+	var columns [atOnce]column
+	var factors [atOnce]float32
+	terms := make([]layers.Term, 0, atOnce+1)
+	for some := range slices.Chunk(items, atOnce) {
+		for i, item := range some {
+			columns[i] = c.columnOf(item)
+			factors[i] = float32(*c.ratings.find(item) / c.norm)
 		}
 
-		layers.Combine(&sums, terms)
-		for i, sum := range &sums {
-			if sum != 0 {
-				c.add(uint32(block*layers.Width+i), float64(sum)*c.norm)
+		for block := range c.sums {
+			terms = append(terms[:0], layers.Term{Row: &c.sums[block], X: 1})
+			for i := range some {
+				if block < len(columns[i]) {
+					terms = append(terms, layers.Term{Row: &columns[i][block], X: factors[i]})
+				}
 			}
+			layers.Combine(&c.sums[block], terms)
 		}
 	}
 }
 
-// shortlist appends the touched users, except for those whose estimates are more than a margin below n positive ones.
-func (c *comparison) shortlist(dst []topk.Match, n int, margin float64) []topk.Match {
-	c.best.reset(n)
-	beaten := func(m topk.Match) bool { return c.best.last > margin && m.Score < c.best.last-margin }
-	for _, user := range c.touched {
-		if m := (topk.Match{Row: int(user), Score: c.estimate(user)}); !beaten(m) {
-			c.best.add(m.Score)
-			dst = append(dst, m)
-		}
+// least returns the estimate below which a user is certainly beaten by enough others with positive cosines.
+func (c *comparison) least() float64 {
+	if c.best.last > c.margin {
+		return c.best.last - c.margin
 	}
-	return slices.DeleteFunc(dst, beaten)
+	return math.Inf(-1)
 }
 
-// estimate returns the cosine of a user from the product.
-func (c *comparison) estimate(user uint32) float64 {
-	norm := c.norms[user]
-	if mayBeClamped := norm > maxRating/2 || norm < 1/(maxRating*roundingError); mayBeClamped {
+// shortlist appends a user who is not beaten so far.
+func (c *comparison) shortlist(dst []topk.Match, user uint32, product float64) []topk.Match {
+	cosine := c.estimate(user, product)
+	if cosine < c.least() {
+		return dst
+	}
+	c.best.add(cosine)
+	return append(dst, topk.Match{Row: int(user), Score: cosine})
+}
+
+// shortlistAll is shortlist for all users, with the sums added to their products.
+func (c *comparison) shortlistAll(dst []topk.Match) []topk.Match {
+	bar := math.Inf(-1)
+	for user, norm := range c.norms {
+		product := c.products[user] + c.norm*float64(c.sums[user/layers.Width][user%layers.Width])
+		promising := product >= bar*norm || mayBeClamped(norm)
+		if promising && product != 0 {
+			dst = c.shortlist(dst, uint32(user), product)
+			bar = c.least() * c.norm
+		}
+	}
+	return dst
+}
+
+// mayBeClamped reports whether the limits of narrow can affect the cosine of a user with a norm.
+func mayBeClamped(norm float64) bool { return norm > maxRating/2 || norm < 1/(maxRating*roundingError) }
+
+// estimate returns the cosine of a user from a product.
+func (c *comparison) estimate(user uint32, product float64) float64 {
+	if mayBeClamped(c.norms[user]) {
 		return c.exact(user)
 	}
-	return c.products[user] / (c.norm * norm)
+	return product / (c.norm * c.norms[user])
 }
 
 // exact returns the cosine of a user in full precision.
