@@ -69,3 +69,18 @@ func TestPredictRowByRowListsALastingFault(t *testing.T) {
 		t.Errorf("row by row, there are %d alarms, and the summary is %q", n, summary)
 	}
 }
+
+func TestWarningAboutDroppedPoints(t *testing.T) {
+	header := "at"
+	for i := range 101 {
+		header += fmt.Sprint(",load", i)
+	}
+	var rows []string
+	for day := range 10 {
+		rows = append(rows, fmt.Sprint("2024-05-", 10+day, strings.Repeat(fmt.Sprintf(",%d.5", day*day%7), 101)))
+	}
+	folder(t, map[string]string{"a.csv": csvOf(header, rows)})
+
+	_, _, stderr := execute("", "a.csv", "--type", "anomaly")
+	expect(t, stderr, "about 1,010 numbers were compared with other rows")
+}

@@ -6,6 +6,7 @@ import (
 	"strconv"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/cmd/internal/tabular/estimator"
 	"github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -38,4 +39,14 @@ func droppedUsers(before, after serverStatus) (warnings []string) {
 	}
 	return []string{fmt.Sprintf("the model is at its memory limit, and has dropped %s of its least recently active users. "+
 		"To keep more, raise the server's --max_model and --memory", display.Count(most))}
+}
+
+// droppedPoints returns a warning if an anomaly detector has not followed all series.
+func droppedPoints(ctx context.Context, model *estimator.Model) (warnings []string) {
+	status, err := model.DetectorStatus(ctx)
+	if err != nil || status.DroppedPoints == 0 {
+		return nil
+	}
+	return []string{fmt.Sprintf("so far, about %s numbers were compared with other rows, but not with their own series: these are rare, "+
+		"exceed the memory, or are more than 100 in a row. If a column has ids or irrelevant strings, use --ignore", display.Count(status.DroppedPoints))}
 }

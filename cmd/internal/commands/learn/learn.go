@@ -409,6 +409,9 @@ func (r *run) learn(ctx context.Context, existing *estimator.Model) (*report.Rep
 		return nil, err
 	}
 	best := candidates[0]
+	if p.Type == "anomaly" {
+		p.Warn(r.file, droppedPoints(ctx, best.Model)...)
+	}
 	if p.Conclude(candidates); r.addr == "" {
 		defer best.Model.Close()
 		err = r.keep(ctx, p, best)

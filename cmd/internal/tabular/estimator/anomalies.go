@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"strconv"
 	"strings"
 	"time"
 
@@ -35,6 +36,8 @@ func (s Scoring) Lowered() bool { return s.Threshold > 0 && s.Threshold < tails.
 type DetectorStatus struct {
 	Series bool // whether scores depend on the preceding rows
 	Legacy bool // whether it is from before release 1.6.0
+
+	DroppedPoints int // of series that it has not followed, on all servers together
 }
 
 // DetectorStatus returns what holds on any server of an anomaly detector.
@@ -47,6 +50,8 @@ func (m *Model) DetectorStatus(ctx context.Context) (s DetectorStatus, err error
 		if values["legacy_model"] == "true" {
 			s.Legacy = true
 		}
+		dropped, _ := strconv.Atoi(values["dropped_points"]) // only tails has the key
+		s.DroppedPoints += dropped
 	}
 	return s, err
 }
