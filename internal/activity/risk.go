@@ -9,6 +9,18 @@ type Risk struct {
 	Cost    string `json:"cost"` // one of the constants below
 	What    string `json:"what"`
 	Remedy  string `json:"remedy"`
+
+	// Consequence is set if the risk only follows from an absent machine or another fault, and ends with that.
+	Consequence bool `json:"consequence,omitempty"`
+}
+
+// Condition is the state of a wanted model that is not ready.
+type Condition struct {
+	Cluster
+	What   string   `json:"what"` // as in "jubatus model list"
+	Remedy string   `json:"remedy"`
+	Down   bool     `json:"down"`           // whether it is known to have no active server
+	Away   []string `json:"away,omitempty"` // the addresses of its servers that have stopped without leaving
 }
 
 // The kinds of costs.

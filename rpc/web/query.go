@@ -37,6 +37,9 @@ func visibleView(r *http.Request, encoded []byte) []byte {
 	_ = json.Unmarshal(encoded, &view) // this process has encoded it
 	view.Log = []cluster.Line{}
 	view.Problem, _, _ = strings.Cut(view.Problem, ": ") // the rest can be the last output of a crashed server
+	for i, c := range view.Conditions {
+		view.Conditions[i].What, _, _ = strings.Cut(c.What, ": ")
+	}
 	for _, p := range view.Processes {
 		for i := range p.Children {
 			p.Children[i].Reason = ""

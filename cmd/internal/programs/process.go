@@ -322,7 +322,7 @@ func (p *process) overview() overview.Settings {
 		s.Ensemble = p.location.Ensemble
 	}
 	if p.up != nil {
-		s.Problem, s.Versions = p.problem, p.versions
+		s.Conditions, s.Versions = p.conditions, p.versions
 		s.Risks = p.checkWarnings
 	}
 	return s

@@ -182,12 +182,12 @@ func (r *agent) extend(o *visor.Options) {
 	o.Resume = true
 }
 
-// problem returns why a wanted model is not ready, for the overview.
-func (p *process) problem(ctx context.Context, of activity.Cluster) string {
+// conditions returns why wanted models are not ready, for the overview.
+func (p *process) conditions(ctx context.Context, of activity.Cluster) []activity.Condition {
 	if c := p.up.coordinator.Load(); c != nil {
-		return diagnosis.Problem(ctx, *c, fleet.Network{Certs: p.certs}, of)
+		return diagnosis.Conditions(ctx, *c, fleet.Network{Certs: p.certs}, of)
 	}
-	return ""
+	return nil
 }
 
 // report reports the state of the process to the one that started it as a daemon, or

@@ -41,6 +41,8 @@ type Settings struct {
 	Risks func(context.Context) []activity.Risk
 	// Versions returns those of a model in ascending order. It may take seconds, and may be nil.
 	Versions func(context.Context, activity.Cluster) []versions.Version
+	// Conditions is like Problem for all models, given the selected one. It takes precedence, and may be nil.
+	Conditions func(context.Context, activity.Cluster) []activity.Condition
 }
 
 // Logger returns the logger that the process must use. It sets s.Log if that is

@@ -19,6 +19,8 @@ type View struct {
 	// Risks are the warnings of "jubatus cluster check", for all models. Other programs than "jubatus up" know
 	// only those about clocks and open files.
 	Risks []activity.Risk `json:"risks,omitempty"`
+	// Conditions has the Problem of every model that has one, with its remedy.
+	Conditions []activity.Condition `json:"conditions,omitempty"`
 }
 
 // The states of a process.

@@ -40,17 +40,18 @@ type watch struct {
 	members []activity.Process
 	turn    int
 
-	mu        sync.Mutex
-	state     *state // changed by run only
-	clusters  []activity.Cluster
-	ensemble  *activity.Ensemble
-	problem   string
-	risks     []activity.Risk
-	faults    []activity.Risk // according to the latest answers
-	now       float64
-	full      []byte // the current view as JSON; nil until it is needed
-	listeners map[*Listener]struct{}
-	used      time.Time // when there was a listener last
+	mu         sync.Mutex
+	state      *state // changed by run only
+	clusters   []activity.Cluster
+	ensemble   *activity.Ensemble
+	problem    string
+	conditions []activity.Condition
+	risks      []activity.Risk
+	faults     []activity.Risk // according to the latest answers
+	now        float64
+	full       []byte // the current view as JSON; nil until it is needed
+	listeners  map[*Listener]struct{}
+	used       time.Time // when there was a listener last
 }
 
 // Listener receives the views of a cluster.
@@ -265,10 +266,9 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 	for first := true; ctx.Err() == nil; first = false {
 		next := time.After(ensemblePeriod)
 		var problem string
+		var conditions []activity.Condition
 		var asking sync.WaitGroup
-		if w.node.Problem != nil {
-			asking.Go(func() { problem = w.node.Problem(ctx, w.cluster) })
-		}
+		asking.Go(func() { problem, conditions = w.diagnose(ctx) })
 		var risks []activity.Risk
 		if w.node.Risks != nil {
 			asking.Go(func() { risks = w.node.Risks(ctx) })
@@ -278,6 +278,7 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 		w.mu.Lock()
 		w.ensemble, w.problem = e, problem
 		w.risks = risks
+		w.conditions = conditions
 		w.mu.Unlock()
 		if first {
 			close(known)
@@ -286,11 +287,28 @@ func (w *watch) watchEnsemble(ctx context.Context, known chan struct{}) {
 	}
 }
 
+// diagnose returns the problem of the watched cluster, and the conditions of all.
+func (w *watch) diagnose(ctx context.Context) (problem string, conditions []activity.Condition) {
+	if w.node.Conditions != nil {
+		conditions = w.node.Conditions(ctx, w.cluster)
+	} else if w.node.Problem != nil {
+		problem = w.node.Problem(ctx, w.cluster)
+	}
+
+	for _, c := range conditions {
+		if c.Cluster == w.cluster {
+			problem = c.What
+		}
+	}
+	return problem, conditions
+}
+
 // encode completes a view and encodes it. The caller holds the lock.
 func (w *watch) encode(v *View) []byte {
 	v.Now, v.Self = round(w.now, 3), w.node.Addr()
 	v.Cluster, v.Clusters, v.Ensemble, v.Problem = w.cluster, w.clusters, w.ensemble, w.problem
 	v.Risks = activity.Distinct(w.faults, w.risks)
+	v.Conditions = w.conditions
 	text, _ := json.Marshal(v) // it has only text and finite numbers
 	return slices.Clip(text)
 }

@@ -228,8 +228,8 @@ type sessionless struct{ coord.Coordinator }
 
 func (sessionless) Session() (s coord.Session) { return s }
 
-func TestProblemWithoutASession(t *testing.T) {
-	if got := Problem(t.Context(), sessionless{}, hanging{}, activity.Cluster{Type: "stat", Name: "x"}); !strings.Contains(got, "does not answer") {
+func TestConditionsWithoutASession(t *testing.T) {
+	if got := Conditions(t.Context(), sessionless{}, hanging{}, activity.Cluster{Type: "stat", Name: "x"})[0].What; !strings.Contains(got, "does not answer") {
 		t.Errorf("got %q", got)
 	}
 }

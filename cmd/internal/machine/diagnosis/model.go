@@ -2,15 +2,12 @@ package diagnosis
 
 import (
 	"cmp"
-	"context"
 	"fmt"
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/cluster/wanted"
@@ -26,24 +23,30 @@ const Ready = "ready"
 
 // State returns Ready, or a few words on what the model waits for or why it refuses calls.
 func (o Observation) State() string {
-	if state, _ := o.Pending(); state != "" {
-		return o.explain(state)
+	state, _ := o.stateWithRemedy()
+	return state
+}
+
+func (o Observation) stateWithRemedy() (state, remedy string) {
+	if state, remedy := o.Pending(); state != "" {
+		return o.explain(state), remedy
 	}
 	for _, s := range o.registered {
 		addr := s.Identity.Addr()
-		if what, _ := o.diagnoseServer(s); what != "" && o.answers[addr].asked() {
-			return what
+		if what, remedy := o.diagnoseServer(s); what != "" && o.answers[addr].asked() {
+			return what, remedy
 		}
 	}
 	for _, addr := range o.excused() {
-		if what, _ := o.diagnoseExcused(addr); what != "" {
-			return what
+		if what, remedy := o.diagnoseExcused(addr); what != "" {
+			return what, remedy
 		}
 	}
 	if away := o.away(); len(away) > 0 {
-		return "waiting for the server at " + o.manifest.Roster[away[0]].Address
+		_, remedy := o.diagnoseAway(away[0])
+		return "waiting for the server at " + o.manifest.Roster[away[0]].Address, remedy
 	}
-	return Ready
+	return Ready, ""
 }
 
 // Pending returns how a model's servers differ from those that are wanted, and what to do if that
@@ -163,21 +166,3 @@ func (o Observation) Stuck() bool {
 
 // Active returns the servers that proxies call.
 func (o Observation) Active() []coord.Identity { return o.actives }
-
-// Problem returns the state of a wanted model, or "" if that is Ready or takes too long to read.
-func Problem(ctx context.Context, c coord.Coordinator, network Network, of activity.Cluster) string {
-	if of.Name == "" {
-		return ""
-	}
-	if !c.Session().Valid {
-		return "the coordination service does not answer; see jubatus cluster check"
-	}
-	ctx, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
-	defer cancel()
-	all, err := Observe(ctx, c, network, of.Name)
-	all = slices.DeleteFunc(all, func(o Observation) bool { return o.Name != of.Name })
-	if err != nil || len(all) != 1 || all[0].Model.Type != of.Type || all[0].State() == Ready {
-		return ""
-	}
-	return activity.Visible(all[0].State(), 300)
-}

@@ -42,7 +42,11 @@ func Risks(ctx context.Context, c coord.Coordinator, survey *member.Survey, prob
 	}
 
 	losses := assess(clusters, votersOf(survey), len(connected))
-	return activity.Distinct(activity.Faults(probes.readings), faults, losses), nil
+	risks := activity.Distinct(activity.Faults(probes.readings), faults, losses)
+	for i, risk := range risks {
+		risks[i].Consequence = slices.Contains([]string{restoreMachines, restoreWithdrawn, awaitReturn}, risk.Remedy)
+	}
+	return risks, nil
 }
 
 // voter is a voting member of the coordination service.
@@ -117,8 +121,13 @@ func coordinationRisk(voters []voter) (risk activity.Risk, found bool) {
 		What:   losing(needed) + " would stop the coordination service, and with it MIX and all changes of models",
 		Remedy: "join machines until three of them vote; jubatus cluster members lists the voters",
 	}
-	if running < len(voters) {
+	switch {
+	case running < len(voters):
 		risk.Remedy = restoreMachines
+	case running >= 3 && len(votes) == 1:
+		risk.Remedy = "all nodes share this machine, which is enough for a trial. In production, run each on a machine of its own"
+	case running >= 3:
+		risk.Remedy = "run each voter on a machine of its own; jubatus cluster members lists the voters"
 	}
 	return risk, true
 }

@@ -92,3 +92,17 @@ func TestOnlySeveralMachinesHaveRisks(t *testing.T) {
 		t.Errorf("two machines: %+v", got)
 	}
 }
+
+func TestRemediesFitTheVoters(t *testing.T) {
+	a, b := voter{"a", true}, voter{"b", true}
+	for remedy, voters := range map[string][]voter{
+		"join machines":      {a, b},
+		"enough for a trial": {a, a, a},
+		"run each voter":     {a, a, b},
+		"start the machines": {a, a, {host: "a"}},
+	} {
+		if got, _ := coordinationRisk(voters); !strings.Contains(got.Remedy, remedy) {
+			t.Errorf("%v: %s", voters, got.Remedy)
+		}
+	}
+}
