@@ -115,5 +115,5 @@ func useDemoPage(t *testing.T, page, text string, pids []int) {
 	}
 	p.says(t, ".health", "1 of 3 servers away")
 	evaluate[bool](t, p, "(location.hash = 'cluster', true)")
-	p.says(t, "h1", victim[1]+" does not answer")
+	p.says(t, ".sub", victim[1]+" does not answer")
 }

@@ -59,7 +59,7 @@ func pageOfCluster(t testing.TB) {
 	proxys.says(t, ".facts", "Features")
 	kill(t, killed.process)
 	took := poll.Until(t, "the page names the server that was killed", func() bool {
-		return strings.Contains(p.text(t, "h1"), killed.addr+" does not answer")
+		return strings.Contains(p.text(t, ".sub"), killed.addr+" does not answer")
 	})
 	goal.Time(t, "the page names a killed server", took, 2*time.Second)
 	proxys.says(t, ".health", "1 of 3 servers away")

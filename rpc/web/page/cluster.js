@@ -1,15 +1,14 @@
 // The view Cluster: what each server has learned and not shared yet, who took part
 // in each MIX, the coordination and the log.
-import {h, choice} from './draw.js';
+import {h} from './draw.js';
 import {risks} from './risks.js';
 import {server} from './server.js';
-import {health} from './health.js';
+import {health, withAbsent} from './health.js';
+import {log} from './log.js';
 import {lane, speed, select, selected} from './lanes.js';
 import {clock, inWords, milliseconds, plural, size, span, whole} from './words.js';
 
 const most = 12; // servers, before those that are alike are left out
-const kinds = ['Without MIX', 'All', 'Warnings'];
-let kind = kinds[0];
 
 // odd reports whether something about a server is worth a look.
 const odd = (p, now) => p.state === 'away' || !p.active || p.away?.some(([, to]) => now - to < 600) || now - p.since < 60;
@@ -18,7 +17,7 @@ function row(p, c, lanes) {
   const away = p.state === 'away', shares = p.kind === 'server' && lanes.shared;
   const none = () => h('span', {class: 'r dim', role: 'cell'}, '–');
   return h('div', {class: 'tr', role: 'row', key: p.addr},
-    h('span', {role: 'rowheader', class: 'who'}, p.addr, away ? h('small', {class: 'isbad'}, `no answer for ${span(c.now - p.since)}`)
+    h('span', {role: 'rowheader', class: 'who'}, p.addr, away ? h('small', {class: 'isbad'}, p.since ? `no answer for ${span(c.now - p.since)}` : 'server, away')
       : h('small', null, p.kind, p.addr === c.self && ', this page', p.kind === 'server' && !p.active && lanes.shared && ', not ready')),
     away ? none() : h('span', {class: 'r', role: 'cell'}, whole(p.calls), h('small', {class: 'only'}, 'calls/s')),
     away || !p.calls ? none() : h('span', {class: 'r', role: 'cell'}, milliseconds(p.p50), h('small', null, `p99 ${milliseconds(p.p99)}`)),
@@ -88,14 +87,6 @@ function coordination(c) {
     h('ul', {class: 'co'}, rows, others));
 }
 
-function log(c) {
-  const shown = c.log.filter(l => (kind === 'All' ? true : kind === 'Warnings' ? l.level !== 'INFO' && l.level !== 'DEBUG' : !l.routine)).slice(-30).reverse();
-  return h('section', null, h('div', {class: 'head'}, h('h2', null, 'Log'), choice('Lines', kinds, kind, one => { kind = one; })),
-    shown.length ? h('ol', {class: 'log', tabindex: 0, 'aria-label': 'Log, newest first'}, shown.map(l => h('li', {class: l.level === 'INFO' || l.level === 'DEBUG' ? '' : 'w'},
-      h('span', null, clock(l.at)), h('span', {class: 'cut'}, l.addr), h('span', {class: 'cut'}, l.text))))
-      : h('p', {class: 'dim after'}, kind === 'Warnings' ? 'No warnings.' : 'Nothing yet.'));
-}
-
 // disconnected is the headline when the process of this page is away. The pages of
 // the others still show the cluster.
 function disconnected(c) {
@@ -108,10 +99,10 @@ function disconnected(c) {
 }
 
 export function view() {
-  const c = server.cluster;
-  if (!c) return null;
+  if (!server.cluster) return null;
+  const c = {...server.cluster, processes: withAbsent(server.cluster)};
   const {title, text} = server.lost ? disconnected(c) : health(c);
   return [h('h1', {'aria-live': 'assertive'}, title), h('p', {class: 'sub'}, text), risks(c),
     c.processes.some(p => p.kind !== 'agent') ? table(c) : null,
-    h('div', {class: 'low'}, coordination(c), log(c))];
+    h('div', {class: 'low'}, coordination(c), log(c.log))];
 }

@@ -10,46 +10,79 @@ export function names(processes) {
   return p => unique && p.kind === 'server' ? host(p.addr) : p.addr;
 }
 
-// health returns whether something is wrong, and the words for it.
-export function health({now, processes, ensemble, type, name, problem, risks}) {
-  const servers = processes.filter(p => p.kind === 'server'), call = names(processes);
-  const away = servers.filter(p => p.state === 'away'), others = processes.filter(p => p.kind !== 'server' && p.state === 'away');
-  const members = ensemble?.members || [], silent = members.filter(m => m.state === 'away');
-  const status = away.length ? `${away.length} of ${servers.length} servers away`
-    : ['No servers', '1 server, well'][servers.length] || `${servers.length} servers, all well`;
-  if (away.length) return {bad: true, status, title: `${and(away.map(call))} ${away.length > 1 ? 'do' : 'does'} not answer`, text: missing(away, servers.length)};
-  if (silent.length && members.length - silent.length < ensemble.needed) {
-    return {
-      bad: true, status: 'Coordination is away', title: 'Nothing is shared',
-      text: `Servers still answer; MIX waits for ${inWords(ensemble.needed)} of ${inWords(members.length)}.`,
-    };
+// conditionOf returns why the selected model is not ready, if "jubatus up" knows a reason.
+export const conditionOf = ({conditions, type, name}) => conditions?.find(c => c.type === type && c.name === name);
+
+// faultOf returns a fault that concerns the selected model.
+export function faultOf({risks, type, name}) {
+  const relevant = risk => !risk.name || risk.type === type && risk.name === name;
+  return risks?.find(risk => risk.cost === 'fault' && relevant(risk));
+}
+
+// withAbsent returns the processes, including the model's servers that have stopped and are expected back.
+export function withAbsent(cluster) {
+  const unlisted = (conditionOf(cluster)?.away ?? []).filter(addr => !cluster.processes.some(p => p.addr === addr));
+  const absent = unlisted.map(addr => ({addr, kind: 'server', state: 'away', since: 0, unshared: 0, samples: []}));
+  return [...cluster.processes, ...absent].sort((a, b) => (a.addr < b.addr ? -1 : 1));
+}
+
+// health returns what clients notice, and the words for it. Its level is well, warm or bad.
+export function health(cluster) {
+  const {now, ensemble, name} = cluster, processes = withAbsent(cluster);
+  const servers = processes.filter(p => p.kind === 'server'), answering = servers.filter(p => p.state !== 'away' && p.active);
+  const found = trouble({...cluster, processes}, answering.length);
+
+  const expected = servers.length > 0 || conditionOf(cluster);
+  if (expected && !answering.length) {
+    return {level: 'bad', status: 'Does not answer', title: 'The model does not answer', text: found?.text ?? 'No server is ready; see the log.'};
   }
+  if (found) return {level: 'warm', title: servers.length ? 'The model answers, but needs attention' : 'Needs attention', ...found};
+
+  const well = {level: 'well', status: ['No servers', '1 server, well'][servers.length] || `${servers.length} servers, all well`};
+  if (!servers.length) return {...well, title: 'No servers yet', text: name ? `Start one with --name ${name}.` : 'Start one, and it appears here.'};
+  if (servers.length === 1 && !ensemble) return {...well, title: 'One server, on its own', text: 'It has no others to share with, so there is no MIX.'};
+  return {...well, title: 'All well', text: [sharing(servers, now), ...notes(servers, silentMembers(ensemble), now, names(processes))].join(' ')};
+}
+
+const silentMembers = ensemble => (ensemble?.members || []).filter(m => m.state === 'away');
+
+const noAnswer = list => `${and(list)} ${list.length > 1 ? 'do' : 'does'} not answer.`;
+
+// trouble describes the worst that is wrong, if anything. Conditions and faults have a list of their own, with their remedies.
+function trouble(cluster, answering) {
+  const {processes, ensemble, type, problem} = cluster, listed = conditionOf(cluster) || faultOf(cluster);
+  const servers = processes.filter(p => p.kind === 'server');
+  const away = servers.filter(p => p.state === 'away'), others = processes.filter(p => p.kind !== 'server' && p.state === 'away');
+  const members = ensemble?.members || [], silent = silentMembers(ensemble);
+  const lacksMajority = silent.length > 0 && members.length - silent.length < ensemble.needed;
+  const unshared = lacksMajority && `Nothing is shared until ${inWords(ensemble.needed)} of the ${inWords(members.length)} members of the coordination run.`;
+
+  if (away.length) {
+    const remedy = !listed && `Start ${away.length > 1 ? 'them' : 'it'} again, or check the network.`;
+    const sentences = [noAnswer(away.map(names(processes))), ...missing(away, answering, type), unshared, remedy];
+    return {status: `${away.length} of ${servers.length} servers away`, text: sentences.filter(Boolean).join(' ')};
+  }
+  if (lacksMajority) return {status: 'Coordination is away', text: unshared};
   if (others.length) {
     return {
-      bad: true, status: `${others.length === 1 ? `A${others[0].kind === 'agent' ? 'n agent' : ' proxy'}` : others.length} away`,
-      title: `${and(others.map(p => `The ${p.kind} ${p.addr}`))} ${others.length > 1 ? 'do' : 'does'} not answer`,
-      text: `Since ${clock(others[0].since)}. The servers go on.`,
+      status: `${others.length === 1 ? `A${others[0].kind === 'agent' ? 'n agent' : ' proxy'}` : others.length} away`,
+      text: `${upper(noAnswer(others.map(p => `the ${p.kind} ${p.addr}`)))} Since ${clock(others[0].since)}.`,
     };
   }
-  if (problem) return {bad: true, status: 'Not ready', title: 'Not ready', text: problem};
-  if (ensemble?.problem) {
-    return {bad: true, status: 'Check coordination', title: 'Coordination needs attention', text: `See "jubatus cluster check": ${ensemble.problem}`};
-  }
-  const relevant = risk => !risk.name || risk.type === type && risk.name === name;
-  const fault = risks?.find(risk => risk.cost === 'fault' && relevant(risk));
-  if (fault) return {bad: true, status: 'Needs attention', title: 'Needs attention', text: fault.what};
-  if (!servers.length) return {status, title: 'No servers yet', text: name ? `Start one with --name ${name}.` : 'Start one, and it appears here.'};
-  if (servers.length === 1 && !ensemble) return {status, title: 'One server, on its own', text: 'It has no others to share with, so there is no MIX.'};
-  return {status, title: 'All well', text: [sharing(servers, now), ...notes(servers, silent, now, call)].join(' ')};
+  if (listed) return {status: 'Needs attention', text: `${upper(plural(answering, 'server', inWords))} ${answering === 1 ? 'answers' : 'answer'}.`};
+  if (problem) return {status: 'Needs attention', text: problem};
+  return ensemble?.problem ? {status: 'Check coordination', text: `See "jubatus cluster check": ${ensemble.problem}`} : null;
 }
 
 // missing says since when servers are away, who steps in, and what may be lost.
-function missing(away, all) {
-  const left = all - away.length, lost = away.reduce((sum, p) => sum + p.unshared, 0), one = away.length === 1;
-  const rest = left === 0 ? 'No server is left.' : left === 1 ? `The other one answers in ${one ? 'its' : 'their'} place.`
-    : `The other ${inWords(left)} answer in ${one ? 'its' : 'their'} place.`;
-  const loss = lost ? ` What ${one ? 'it' : 'they'} had learned since the last MIX, from ${plural(lost, 'example')}, is lost if ${one ? 'it has' : 'they have'} crashed.` : '';
-  return `Since ${clock(Math.min(...away.map(p => p.since)))}. ${rest}${loss}`;
+function missing(away, left, type) {
+  const lost = away.reduce((sum, p) => sum + p.unshared, 0), one = away.length === 1;
+  const since = Math.min(...away.map(p => p.since));
+  let rest = `The other ${left === 1 ? 'one answers' : `${inWords(left)} answer`} in ${one ? 'its' : 'their'} place.`;
+  if (type === 'stat') rest = `No other server has ${one ? 'its' : 'their'} keys.`;
+  if (left === 0) rest = 'No other server is ready.';
+  const loss = lost && `What ${one ? 'it' : 'they'} had learned since the last MIX, from ${plural(lost, 'example')}, is missing meanwhile.`;
+  return [since && `Since ${clock(since)}.`, rest, loss];
 }
 
 function sharing(servers, now) {

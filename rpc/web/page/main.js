@@ -36,27 +36,27 @@ function clusterChoice() {
   const mine = name || server.about?.cluster || server.about?.service || '';
   if (all.length < 2) return mine && h('span', {key: 'name'}, mine);
   const option = c => h('option', {value: `?${new URLSearchParams(c)}`, selected: c.type === type && c.name === name},
-    all.some(o => o.type !== c.type) ? `${c.type} ${c.name}` : c.name);
+    all.some(o => o.type !== c.type) ? `${c.name} (${c.type})` : c.name);
   return h('select', {'aria-label': 'Cluster', onchange: e => { location.search = e.target.value; }}, all.map(option));
 }
 
 // status is the line at the right: whether all is well.
 function status() {
-  if (server.lost) return [true, `No answer since ${clock(server.lost)}, trying again`];
-  if (!server.cluster || current() === 'models') return [false, ''];
-  const {bad, status} = health(server.cluster);
-  return [bad, status];
+  if (server.lost) return ['bad', `No answer since ${clock(server.lost)}, trying again`];
+  if (!server.cluster || current() === 'models') return ['well', ''];
+  const {level, status} = health(server.cluster);
+  return [level, status];
 }
 
 function paint() {
-  const name = current(), [bad, text] = status();
+  const name = current(), [level, text] = status();
   document.title = `${server.cluster?.name || server.about?.cluster || server.about?.service || location.host} · Jubatus`;
   document.body.classList.toggle('lost', server.lost > 0);
   draw(frame, [
-    h('div', {class: 'brand'}, h('a', {href: server.about?.models ? './' : `#${offered()[0]}`}, logo, 'Jubatus'), clusterChoice()),
+    h('div', {class: 'brand'}, h('a', {href: server.about?.models ? './' : `#${offered()[0]}`}, logo, h('span', null, 'Jubatus')), clusterChoice()),
     h('nav', {class: 'tabs', 'aria-label': 'Views'}, offered().map(one =>
       h('a', {href: `#${one}`, 'aria-current': one === name && 'page'}, views[one][0]))),
-    h('a', {class: 'health', href: '#cluster', hidden: !text}, h('i', {class: bad ? 'dot bad' : 'dot'}), h('span', {role: 'status'}, text)),
+    h('a', {class: 'health', href: '#cluster', hidden: !text}, h('i', {class: `dot ${level}`}), h('span', {role: 'status'}, text)),
   ]);
   if (ready()) {
     if (shown !== name) {

@@ -8,7 +8,7 @@ export const server = {
   lost: 0,       // since when the process does not answer, in Unix seconds; 0 if it does
 };
 
-const keep = {samples: 180, rounds: 180, log: 200};
+const keep = {samples: 180, rounds: 180, log: 2000};
 const patience = 3; // seconds without an event
 
 export const method = name => server.about?.methods.find(m => m.name === name);
