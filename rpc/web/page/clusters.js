@@ -1,7 +1,7 @@
 // The view Model of a clustering: its points, by the two numbers or times that separate the clusters best.
 import {h} from './draw.js';
 import {ask} from './server.js';
-import {first, percent, plural, short} from './words.js';
+import {first, percent, plural, valueText} from './words.js';
 
 const most = 2000; // points in the picture
 const sum = (list, value) => list.reduce((total, one) => total + value(one), 0);
@@ -17,7 +17,7 @@ function numbers(point, times) {
   }
 }
 
-const written = (a, x) => (a.time ? new Date(x).toISOString().slice(0, 16).replace('T', ' ') : short(x));
+const written = (a, x) => (a.time ? new Date(x).toISOString().slice(0, 16).replace('T', ' ') : valueText(x));
 
 function mean(members, key) {
   const known = members.filter(m => has(m, key));

@@ -5,7 +5,9 @@ import {percent, plural, short} from './words.js';
 export function measured(status) {
   const found = /^learn (accuracy|rmse)=(\S+) baseline=(\S+) learned=(\d+) tested=(\d+)(?: |$)/.exec(status.last_loaded_id);
   if (!found) return null;
-  const [value, baseline, learned, tested] = found.slice(2).map(Number), file = status.last_loaded_path.split('/').pop();
+  const [value, baseline, learned, tested] = found.slice(2).map(Number);
+  const isPath = /[./]/.test(status.last_loaded_path); // the servers of a cluster get only the content of a file
+  const file = isPath ? status.last_loaded_path.split('/').pop() : 'the model’s file';
   const how = tested ? `on ${plural(tested, 'test row')}, after learning ${plural(learned, 'row')}` : `on ${plural(learned, 'row')}, each answered before it was learned`;
   const [title, other] = found[1] === 'rmse' ? [`Off by ${short(value)} (RMSE)`, `The mean is off by ${short(baseline)}.`]
     : [`${(100 * value).toFixed(1)} % right`, `The most common label is right for ${percent(baseline)}.`];

@@ -3,6 +3,7 @@
 import {h, changed} from './draw.js';
 import {server, method, ask, evaluation} from './server.js';
 import {baselines, earnings, popularity, recent, size} from './baselines.js';
+import {counts, labelCounts, sinceStart, statusCounts} from './counts.js';
 import {curve} from './curve.js';
 import {past, recall, before, shiftTime, versionAt, rollback, legend} from './history.js';
 import {matrix} from './matrix.js';
@@ -41,6 +42,7 @@ async function refresh() {
     const next = await evaluation(data === undefined);
     if (next !== undefined) data = next;
     problem = '';
+    await countModel();
   } catch (e) {
     [problem, learned] = [e.message, now]; // try again
   }
@@ -51,9 +53,15 @@ async function refresh() {
 async function describe() {
   facts = {...facts, method: JSON.parse(await ask('get_config')).method};
   changed();
-  const status = Object.values(await ask('get_status')); // fails through a proxy while a server is away
-  facts = {...facts, file: measured(status[0]), features: Math.max(...status.map(s => Number(s.num_features ?? NaN)))};
-  changed();
+}
+
+// countModel gets the sizes of the model.
+async function countModel() {
+  if (!method('get_evaluation')) return;
+  const labels = await labelCounts();
+  facts = {...facts, ...labels};
+  const status = Object.values(await ask('get_status'));
+  facts = {...facts, ...statusCounts(status), file: measured(status[0])};
 }
 
 export function enter() {
@@ -68,16 +76,16 @@ const dot = () => h('span', {class: 'thin'}, '\u2009');
 const kinds = {
   classifier: {
     title: d => [`${Math.round(100 * recent(d).right / (size(recent(d)) || 1))}`, dot(), '% right'], count: d => d.examples,
-    text: n => `of the last ${whole(n)} examples. The server answers each one before it sees the label.`,
+    text: n => `of the last ${whole(n)} tested examples. The server answers each one before it sees the label.`,
     value: p => p.right / p.examples, write: percent, top: 1,
   },
   regression: {
     title: d => `Off by ${short(recent(d).mae)}`, count: d => d.examples,
-    text: n => `on average over the last ${whole(n)} examples. The server answers each one before it sees the number.`,
+    text: n => `on average over the last ${whole(n)} tested examples. The server answers each one before it sees the number.`,
     value: p => p.mae, write: short,
   },
   recommender: {
-    title: d => `nDCG ${short(recent(d).ndcg)}`, count: d => d.examples, counted: 'Tested',
+    title: d => `nDCG ${short(recent(d).ndcg)}`, count: d => d.examples,
     text: n => `of the first ten items, for the last ${whole(n)} tested updates. The server recommends before it learns them; 1 is perfect.`,
     value: p => p.ndcg, write: short,
   },
@@ -88,12 +96,8 @@ const kinds = {
   },
 };
 
-function lead(kind) {
-  const list = [['Method', facts.method], [kind.counted ?? 'Learned', whole(kind.count(data))], ['Labels', data.labels && whole(data.labels.length)],
-    ['Features', facts.features > 0 && whole(facts.features)]];
-  return h('div', {class: 'lead'},
-    h('div', null, h('h1', null, kind.title(data)), h('p', {class: 'sub'}, kind.text(size(recent(data))))),
-    h('dl', {class: 'facts'}, list.filter(([, value]) => value).map(([name, value]) => h('div', null, h('dt', null, name), h('dd', null, value)))));
+function lead(title, text, count) {
+  return h('div', {class: 'lead'}, h('div', null, h('h1', null, title), h('p', {class: 'sub'}, text)), counts(facts, count));
 }
 
 // push shows how much parts of the data spoke for the answer and for the truth.
@@ -141,19 +145,21 @@ export function view() {
 // quality shows the server's own figures or, until it has enough, those of its model file.
 function quality() {
   const kind = kinds[server.about.service], count = data ? kind.count(data) : 0, {file} = facts;
-  if (count < enough && file) return [h('h1', null, file.title), h('p', {class: 'sub'}, file.text)];
+  if (count < enough && file) return lead(file.title, file.text, count);
   if (kind === kinds.recommender && facts.method && facts.method !== 'items') return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'Only the method items is evaluated.')];
   if (!data) return [h('h1', null, 'No figures'), h('p', {class: 'sub'}, 'The configuration turns evaluation off.')];
   const unit = data.rewards === undefined ? 'example' : 'reward';
   if (count < enough) {
-    return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `${unit === 'reward' ? 'Register' : 'Teach'} ${enough} ${unit}s first.${count ? ` So far, there ${count === 1 ? 'is' : 'are'} ${plural(count, unit)}.` : ''}`)];
+    const needed = {bandit: 'rewards', recommender: 'tested updates'}[server.about.service] ?? 'tested examples';
+    const how = kind === kinds.recommender ? ' Only some updates are tested.' : '';
+    return lead('Too early to tell', `Its quality is shown from ${enough} ${needed} on, counted ${sinceStart()}.${how}`, count);
   }
   if (size(recent(data)) < enough / 2) {
-    return [h('h1', null, 'Too early to tell'), h('p', {class: 'sub'}, `The model has learned ${plural(count, unit)}, but could not answer them beforehand. Teach it some more.`)];
+    return lead('Too early to tell', `The model has learned ${plural(count, unit)} ${sinceStart()}, but has answered too few of them beforehand. Teach it some more.`, 0);
   }
   const shifted = shiftTime(data.curve), drifted = before(data.curve), named = versionAt(shifted) ?? drifted;
   const plot = curve(data.curve, {...kind, ...past, named, guess: recent(data).baselines?.most_frequent_accuracy, unit: `${unit}s`});
-  return [lead(kind), baselines(server.about.service, recent(data).baselines, enough),
+  return [lead(kind.title(data), kind.text(size(recent(data))), count), baselines(server.about.service, recent(data).baselines, enough),
     kind === kinds.bandit && earnings(data.baselines, enough),
     popularity(recent(data)), plot, plot && legend(kind, enough), shifts(shifted), drifts(drifted),
     file && h('p', {class: 'read'}, `At first: ${file.title}, ${file.text}`),

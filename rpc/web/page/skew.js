@@ -16,7 +16,8 @@ async function refresh() {
 
   if (hasColumns === undefined) {
     const config = JSON.parse(await ask('get_config'));
-    hasColumns = config.edition >= 2 && (server.about.service !== 'bandit' || config.method === 'adaptive');
+    const lacksColumns = server.about.service === 'bandit' ? config.method !== 'adaptive' : config.method === 'items';
+    hasColumns = config.edition >= 2 && !lacksColumns;
   }
   if (!hasColumns) return;
 

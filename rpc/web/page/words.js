@@ -50,5 +50,8 @@ export const and = list => list.length < 2 ? list.join('') : `${list.slice(0, -1
 // first returns the start of a long text.
 export const first = (text, n) => text.length > n ? `${text.slice(0, n - 1).trimEnd()}…` : text;
 
+// valueText writes a value of a datum. Digits are not grouped, because a number may be a year or a code.
+export const valueText = x => (typeof x !== 'number' || Number.isInteger(x) ? String(x) : short(x).replaceAll(',', ''));
+
 // textOf writes a datum.
-export const textOf = datum => Object.entries(datum).map(([key, value]) => (typeof value === 'string' && Object.keys(datum).length === 1 ? value : `${key}: ${typeof value === 'number' ? short(value) : value}`)).join(', ');
+export const textOf = datum => Object.entries(datum).map(([key, value]) => (typeof value === 'string' && Object.keys(datum).length === 1 ? value : `${key}: ${valueText(value)}`)).join(', ');
