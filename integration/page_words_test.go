@@ -28,20 +28,30 @@ func TestPageSentences(t *testing.T) {
 	tests := []struct{ module, names, expression, want string }{
 		{"health", "health", cluster + `say(three())`, "All well | Three servers share one model, 9 seconds old. | 3 servers, all well"},
 		{"health", "health", cluster + `say(three({state: 'away', since: 957, unshared: 213}))`,
-			"10.0.0.13 does not answer | Since HH:MM:SS. The other two answer in its place. " +
-				"What it had learned since the last MIX, from 213 examples, is lost if it has crashed. | 1 of 3 servers away"},
+			"The model answers, but needs attention | 10.0.0.13 does not answer. Since HH:MM:SS. The other two answer in its place. " +
+				"What it had learned since the last MIX, from 213 examples, is missing meanwhile. Start it again, or check the network. | 1 of 3 servers away"},
+		{"health", "health", cluster + `say([server('10.0.0.11:9199', {active: false})])`, "The model does not answer | No server is ready"},
+		{"health", "health", `return health({processes: [], type: 'stat', name: 'x', conditions: [{type: 'stat', name: 'x'}]}).title`, "The model does not answer"},
 		{"health", "health", cluster + `say(three({away: [[900, 910]]}))`, "10.0.0.13 was away for 10 seconds at HH:MM and has caught up."},
 		{"health", "health", cluster + `say(three({active: false}))`, "10.0.0.13 is getting the model from another server."},
 		{"health", "health", cluster + `say(three(), members('follows', 'away', 'away'))`,
-			"Nothing is shared | Servers still answer; MIX waits for two of three. | Coordination is away"},
+			"needs attention | Nothing is shared until two of the three members of the coordination run. | Coordination is away"},
 		{"health", "health", cluster + `say(three(), members('leads', 'follows', 'away'))`, "m2 does not take part in the coordination."},
 		{"health", "health", cluster + `say([server('127.0.0.1:9199')], null)`, "One server, on its own"},
 		{"health", "health", cluster + `say([server('127.0.0.1:9191'), server('127.0.0.1:9192', {state: 'away'})])`, "127.0.0.1:9192 does not answer"},
 		{"health", "health", cluster + `say(three(), {...well, problem: 'm2 is catching up'})`,
-			`Coordination needs attention | See "jubatus cluster check": m2 is catching up`},
-		{"health", "health", `return health({processes: [], type: 'stat', name: 'x', risks: [{cost: 'coordination', what: 'two voters'},
-			{cost: 'fault', type: 'stat', name: 'y', what: 'a disk'}, {cost: 'fault', type: 'stat', name: 'x', what: 'a link'}]}).text`, "a link"},
+			`needs attention | See "jubatus cluster check": m2 is catching up`},
+		{"health", "faultOf", `return faultOf({type: 'stat', name: 'x', risks: [{cost: 'coordination', what: 'two voters'},
+			{cost: 'fault', type: 'stat', name: 'y', what: 'a disk'}, {cost: 'fault', type: 'stat', name: 'x', what: 'a link'}]}).what`, "a link"},
 		{"health", "health", cluster + `say([])`, "No servers yet | Start one with --name x. | No servers"},
+
+		{"risks", "causes", `return JSON.stringify(causes(['x', 'y'].map((name, i) =>
+			({type: 'stat', name, cost: 'fault', what: 'stat/' + name + ': the disk of 10.0.0.1:920' + i + ' hangs', remedy: 'repair it'}))))`,
+			`[{"what":"the disk of 10.0.0.1 hangs","remedy":"repair it","models":["x","y"]}]`},
+		{"log", "fold", `return JSON.stringify(fold(['unhealthy rtt=1 peer=a', 'started', 'unhealthy peer=a rtt=2'].map((text, at) =>
+			({level: 'WARN', text, at}))).map(group => group.map(line => line.at)))`, `[[2,0],[1]]`},
+		{"typed", "literal", `return JSON.stringify(['38.25', '38,25', '0x10', '007', '1e999', ''].map(literal))`, `[38.25,"38,25","0x10","007","1e999",""]`},
+		{"words", "textOf", `return textOf({year: 2005, load: 0.12345})`, "year: 2005, load: 0.123"},
 
 		{"why", "spread", `return JSON.stringify([...spread('I see it. Is it ice?', 'text', [
 			{key: 'text$it.@space#bin/bin', value: 1}, {key: 'text$I@space#bin/bin', value: 2}, {key: 'other$see@space#bin/bin', value: 3}])])`, `[["it",1],["I",2]]`},

@@ -145,6 +145,7 @@ func (s *site) routes() http.Handler {
 
 	mux.HandleFunc("GET /{$}", s.home)
 	mux.HandleFunc("GET /page/{file}", s.pageFile)
+	mux.HandleFunc("POST /page/dropped", s.dropped)
 	if s.Overview != nil {
 		mux.HandleFunc("GET /cluster", s.cluster)
 		mux.HandleFunc("GET /evaluation", s.evaluation)

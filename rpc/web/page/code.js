@@ -9,6 +9,7 @@ let language = languages[0], copied = '';
 
 // json writes a value as people do, with spaces.
 export function json(value) {
+  if (JSON.isRawJSON?.(value)) return value.rawJSON;
   if (Array.isArray(value)) return `[${value.map(json).join(', ')}]`;
   if (value && typeof value === 'object') return `{${Object.entries(value).map(([k, v]) => `${JSON.stringify(k)}: ${json(v)}`).join(', ')}}`;
   return JSON.stringify(value);

@@ -3,6 +3,7 @@
 // ask. Engines that are not here get a form for each method.
 import {model} from './columns.js';
 import {server, method} from './server.js';
+import {literal} from './typed.js';
 
 const id = {say: 'Keep as', hint: 'an id of your own, such as row 1'};
 
@@ -27,7 +28,7 @@ const rows = 10; // to ask for
 function argument(type, datum, said) {
   if (type === 'datum') return datum;
   if (type === 'string') return said;
-  if (type === 'double') return Number(said);
+  if (type === 'double') return literal(said);
   if (type.startsWith('[')) return [argument(type.slice(1, -1), datum, said)];
   const members = server.about.structs[type];
   return members ? Object.fromEntries(members.map(m => [m.name, argument(m.type, datum, said)])) : rows;

@@ -4,6 +4,7 @@ import {h, changed} from './draw.js';
 import {server, call, method} from './server.js';
 import {body} from './engines.js';
 import {program, json} from './code.js';
+import {literal} from './typed.js';
 import {first, short} from './words.js';
 
 // Methods that delete things have no form: the page asks for no password.
@@ -27,6 +28,9 @@ const sample = type => samples[type] ?? (type.startsWith('[') ? '[]' : type.star
 
 const typedIn = leaf => given[leaf.path] ?? sample(leaf.type);
 
+// exactly keeps the digits of a number that JavaScript would round, if the browser can.
+const exactly = (key, value, context) => (typeof value === 'number' && Math.abs(value) > Number.MAX_SAFE_INTEGER ? JSON.rawJSON?.(context.source) ?? value : value);
+
 // read returns the value of a type from what was typed.
 function read(type, path, deep = 0) {
   const inner = type.startsWith('[') && !deep ? type.slice(1, -1) : type, members = server.about.structs[inner];
@@ -36,10 +40,10 @@ function read(type, path, deep = 0) {
   }
   const text = given[path] ?? sample(type);
   if (type === 'string') return text;
-  if (type === 'bool') return text === 'true';
-  if (simple(type)) return Number(text);
+  if (type === 'bool') return ['true', 'false'].includes(text) ? text === 'true' : text;
+  if (simple(type)) return literal(text);
   try {
-    return JSON.parse(text);
+    return JSON.parse(text, exactly);
   } catch {
     throw new Error(`${path} is not JSON: ${text}`);
   }

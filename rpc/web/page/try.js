@@ -9,26 +9,29 @@ import {program} from './code.js';
 import {reasons, marked, unknown, unknownKeys} from './why.js';
 import {sets} from './sets.js';
 import {model, describe, fields, unlearned} from './columns.js';
+import {dropped, sent} from './typed.js';
+import {aboutUser, askAboutUser} from './user.js';
 import * as form from './form.js';
-import {first} from './words.js';
+import {first, whole} from './words.js';
 
 const pause = 150; // milliseconds after the last key
+const shortForm = 2; // fields that leave room for the answer on a phone
 const text = () => ({name: 'text', value: '', type: 'text', long: true});
 
 const box = {fields: [text()], said: '', problem: '', busy: false};
 let labels = null;  // how often each was taught, if the engine has labels
 let answered = null; // {datum, result}: the latest answer
 let before = null;  // {datum, result, said}: the answer just before teaching
+let drops = new Map(); // why the model does not use the values of some fields, by name
+let refused = false;   // whether the latest query has failed
 let words = new Map(), speaksFor = '';
 let taught = [], allTaught = false, started = false, timer, request;
 
-// A number would round a long id.
-const isLongId = text => /^\s*-?\d{16,}\s*$/.test(text);
+const isNumber = f => f.type === 'number' || typeof sent(f) === 'number';
 
-const isNumber = f => f.type === 'number' || !f.type && f.value.trim() !== '' && Number.isFinite(Number(f.value)) && !isLongId(f.value);
+const filled = () => box.fields.filter(f => f.name && f.value.trim() !== '');
 
-const datum = () => Object.fromEntries(box.fields.filter(f => f.name && f.value.trim() !== '')
-  .map(f => [f.name, isNumber(f) ? Number(f.value) : f.value]));
+const datum = () => Object.fromEntries(filled().map(f => [f.name, sent(f)]));
 
 const same = (a, b) => JSON.stringify(a) === JSON.stringify(b);
 
@@ -77,10 +80,13 @@ async function query() {
   const {signal} = request = new AbortController(), data = datum(), {ask: name, after} = engine();
   if (!Object.keys(data).length) {
     answered = null;
+    refused = false;
+    drops = new Map();
     words = new Map();
     return changed();
   }
   try {
+    drops = await dropped(filled(), signal);
     const result = after && !await ask(after) ? null : await ask(name, body(name, values(name, data, '')), signal);
     const prediction = labels && model.method === 'adaptive' ? await ask('predict', data, signal) : null;
     const detects = name === 'calc_score', reasons = detects ? await outlierReasons(data, signal) : [];
@@ -90,8 +96,9 @@ async function query() {
     if (labels) await explain(data, result[0], signal);
   } catch (e) {
     if (unknownKeys(e)) [answered, box.problem] = [{datum: data, unknown: unknownKeys(e)}, ''];
-    else if (!signal.aborted) box.problem = e.message;
+    else if (!signal.aborted) [answered, box.problem] = [null, e.message];
   }
+  if (!signal.aborted) refused = !answered;
   changed();
 }
 
@@ -121,6 +128,7 @@ async function teach(e) {
     taught.unshift({fields: box.fields.map(f => ({...f})), said});
     await countLabels();
     if (model.columns.length) await describe();
+    await askAboutUser();
     await query();
     if (same(data, datum())) before = {result: old?.unknown ? undefined : old?.result, said};
     // Behind a proxy, another server may have answered. It learns of this with a MIX.
@@ -180,14 +188,17 @@ function area(f) {
 function line(f, i) {
   const kind = isNumber(f) ? 'number' : 'text';
   return h('div', {class: 'line', key: 'line'},
-    h('input', {class: 'name', 'aria-label': `Name of field ${i + 1}`, placeholder: 'name', value: f.name, oninput: e => { f.name = e.target.value; typed(); }}),
+    h('input', {class: 'name', 'aria-label': `Name of field ${i + 1}`, placeholder: 'name', title: f.name, value: f.name, oninput: e => { f.name = e.target.value; typed(); }}),
     h('input', {
       class: 'value', 'aria-label': f.name || `Value of field ${i + 1}`, placeholder: 'text or number', value: f.value, onkeydown: keys,
-      inputmode: f.type === 'number' ? 'decimal' : null, oninput: e => { f.value = e.target.value; typed(); },
+      oninput: e => { f.value = e.target.value; typed(); },
     }),
     h('select', {'aria-label': `Type of field ${i + 1}`, value: kind, onchange: e => { f.type = e.target.value; typed(); }},
-      ['text', 'number'].map(one => h('option', {value: one, selected: one === kind}, one))));
+      ['text', 'number'].map(one => h('option', {value: one, selected: one === kind}, one))),
+    drop(f));
 }
+
+const drop = f => drops.get(f.name) && h('small', {class: 'dropped iswarm', role: 'status'}, drops.get(f.name));
 
 function addField() {
   box.fields.push({name: '', value: '', type: ''});
@@ -200,7 +211,7 @@ function composer() {
   return h('form', {class: 'composer', onsubmit: teach},
     h('div', {class: 'field'},
       h('div', {class: 'key'}, field ? field.name : 'data', h('button', {type: 'button', onclick: addField}, 'Add a field')),
-      field && area(field),
+      field && [area(field), drop(field)],
       box.fields.map((f, i) => (f === field ? null : line(f, i))),
       h('p', {class: 'dim hint'}, marks && speaksFor ? `Underlined words speak for ${speaksFor}.` : '')),
     h('div', {class: 'say'},
@@ -216,14 +227,15 @@ const pick = label => { box.said = label; document.getElementById('said').focus(
 // reply is the right side: the answer, or what to do first.
 function reply() {
   const {ask: name} = engine();
+  if (refused) return h('h1', null, 'No answer');
   if (answered && (!labels || answered.result[0].length)) {
     return answer(method(name).result.type, answered.result, {unknown: answered.unknown, prediction: answered.prediction, reasons: answered.reasons, before: before?.result, taught: before?.said, pick, method: model.method, proxy: server.about.kind === 'proxy'});
   }
   const known = Object.entries(labels || {}).sort((a, b) => b[1] - a[1]);
   if (labels && !known.length) return firstRun();
   return [h('h1', null, 'Write something'), h('p', {class: 'sub'}, 'The server answers while you write.'),
-    known.length ? [h('div', {class: 'head next'}, h('h2', null, 'Labels'), h('span', {class: 'dim'}, 'examples')),
-      h('ul', {class: 'known'}, known.slice(0, 8).map(([label, n]) => h('li', null, h('button', {type: 'button', class: 'cut', onclick: () => pick(label)}, label), h('span', {class: 'dim'}, n)))),
+    known.length ? [h('div', {class: 'head next'}, h('h2', null, 'Labels'), h('span', {class: 'dim'}, 'examples learned')),
+      h('ul', {class: 'known'}, known.slice(0, 8).map(([label, n]) => h('li', null, h('button', {type: 'button', class: 'cut', onclick: () => pick(label)}, label), h('span', {class: 'dim'}, whole(n))))),
       known.length > 8 && h('p', {class: 'dim more'}, `${known.length - 8} more`)] : null];
 }
 
@@ -259,8 +271,8 @@ export function view() {
   if (!engine()) return form.view();
   if (!started) start();
   if (method('get_labels') && !labels && !box.problem) return null;
-  return h('div', {class: 'pair'},
+  return [model.method === 'items' && aboutUser(), h('div', {class: box.fields.length > shortForm ? 'pair long' : 'pair'},
     h('section', {'aria-label': 'Data'}, composer(), h('p', {class: 'problem', role: 'alert'}, box.problem)),
     h('section', {class: 'answer', 'aria-label': 'Answer'}, reply()),
-    program(calls()), history());
+    program(calls()), history())];
 }
