@@ -119,7 +119,7 @@ function mistakes() {
       return h('div', {class: 'miss'},
         h('button', {type: 'button', 'aria-expanded': String(open), onclick: () => { opened = open ? 0 : m.at; changed(); }},
           h('span', {class: open ? 'open' : 'cut'}, first(text.trim(), open ? 400 : 120)),
-          h('small', null, `said ${said}, was ${was}`)),
+          h('small', null, `said ${said || 'nothing'}, was ${was}`)),
         open && m.features?.length ? push(m, number ? 'made it larger' : `speaks for ${said}`, number ? 'made it smaller' : `speaks for ${was}`) : null);
     }));
 }

@@ -15,6 +15,7 @@ import * as form from './form.js';
 import {first, whole} from './words.js';
 
 const pause = 150; // milliseconds after the last key
+const shortName = 24; // characters that fit one line
 const shortForm = 2; // fields that leave room for the answer on a phone
 const text = () => ({name: 'text', value: '', type: 'text', long: true});
 
@@ -60,7 +61,7 @@ async function start() {
   changed();
   // With a keyboard, begin to type at once. On a phone, that would cover the page.
   if (!matchMedia('(pointer: coarse)').matches && document.activeElement === document.body) {
-    setTimeout(() => document.querySelector('.composer textarea')?.focus());
+    setTimeout(() => document.querySelector('.composer textarea.text')?.focus());
   }
 }
 
@@ -118,7 +119,7 @@ async function teach(e) {
   e?.preventDefault();
   const {teach: name, say} = engine(), data = datum(), said = box.said.trim();
   if (box.busy || server.lost) return;
-  if (!Object.keys(data).length) return missing('.composer textarea, .composer .value', 'Write something first.');
+  if (!Object.keys(data).length) return missing('.composer textarea.text, .composer .value', 'Write something first.');
   if (say && !said) return missing('#said', `Say what this is, then press Teach.`);
   box.busy = true;
   try {
@@ -187,8 +188,9 @@ function area(f) {
 // line is a further field, with a name and a text or a number.
 function line(f, i) {
   const kind = isNumber(f) ? 'number' : 'text';
+  f.wraps ??= f.name.length > shortName; // decided once, because another element would lose the focus
   return h('div', {class: 'line', key: 'line'},
-    h('input', {class: 'name', 'aria-label': `Name of field ${i + 1}`, placeholder: 'name', title: f.name, value: f.name, oninput: e => { f.name = e.target.value; typed(); }}),
+    h(f.wraps ? 'textarea' : 'input', {class: 'name', 'aria-label': `Name of field ${i + 1}`, placeholder: 'name', value: f.name, oninput: e => { f.name = e.target.value; typed(); }}),
     h('input', {
       class: 'value', 'aria-label': f.name || `Value of field ${i + 1}`, placeholder: 'text or number', value: f.value, onkeydown: keys,
       oninput: e => { f.value = e.target.value; typed(); },
