@@ -12,7 +12,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
 
@@ -107,16 +106,6 @@ func BenchmarkGoalClusterAtRest(b *testing.B) {
 	})
 	goal.Figure("percent of a core for a machine whose ten models each get an update a second", busy)
 	goal.AtMost(b, "MB that a machine writes in an hour for each of them", written/float64(len(models)), 40)
-}
-
-// startThree starts a cluster of three machines on loopback, which all coordinate.
-func startThree(b *testing.B) []*single {
-	all := []*single{startSingle(b), joinSingle(b, "127.0.0.2"), joinSingle(b, "127.0.0.3")}
-	poll.Until(b, "the cluster is complete", func() bool {
-		code, _, _ := result(b, "", "jubatus", "cluster", "check")
-		return code == 0
-	})
-	return all
 }
 
 // smallRow returns five numbers and ten categories in JSON.

@@ -36,6 +36,16 @@ func startSingle(t testing.TB, options ...string) *single {
 	return startSingleAt(t, "127.0.0.1", options...)
 }
 
+// startThree starts a cluster of three machines on loopback, which all coordinate.
+func startThree(t testing.TB) []*single {
+	all := []*single{startSingle(t), joinSingle(t, "127.0.0.2"), joinSingle(t, "127.0.0.3")}
+	poll.Until(t, "the cluster is complete", func() bool {
+		code, _, _ := result(t, "", "jubatus", "cluster", "check")
+		return code == 0
+	})
+	return all
+}
+
 func startSingleAt(t testing.TB, host string, options ...string) *single {
 	t.Helper()
 	port := porttest.Reserve(t, 20)

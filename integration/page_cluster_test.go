@@ -54,8 +54,6 @@ func pageOfCluster(t testing.TB) {
 	proxys.says(t, ".health", "3 servers, all well")
 	evaluate[bool](t, proxys, "(location.hash = 'model', true)")
 	proxys.says(t, "h1", "% right")
-	// The number of features is from get_status, which needs all servers. The browser
-	// would print that call's failure if it overlapped with the kill.
 	proxys.says(t, ".facts", "Features")
 	kill(t, killed.process)
 	took := poll.Until(t, "the page names the server that was killed", func() bool {

@@ -13,7 +13,6 @@ import (
 
 	"github.com/jubatus/jubatus-go/docs"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	tables "github.com/jubatus/jubatus-go/learner/service"
 )
 
 // Someone who uses only a keyboard teaches two labels, and sees the answer
@@ -133,28 +132,6 @@ func TestPageExamples(t *testing.T) {
 		p.says(t, ".sets", "Languages")
 		evaluate[bool](t, p, "(document.querySelectorAll('.sets button')["+string(rune('0'+i))+"].click(), true)")
 		p.says(t, "h1", "Looks like "+want)
-	}
-}
-
-// The page of every engine has a way to call it.
-func TestPageOfEachEngine(t *testing.T) {
-	need.System(t)
-	t.Parallel()
-	browser := browse(t)
-	for _, s := range tables.Services() {
-		configs, err := filepath.Glob("../docs/examples/" + s.Type + "/*.json")
-		if err != nil || len(configs) == 0 {
-			t.Fatal(s.Type, " has no example, ", err)
-		}
-		config, err := os.ReadFile(configs[0])
-		if err != nil {
-			t.Fatal(err)
-		}
-		server := serve(t, "juba"+s.Type, string(config))
-		p := open(t, browser, "http://"+server.addr+"/", "dark", 1280, 900)
-		p.says(t, "h1", "")
-		p.says(t, ".composer .btn", "")
-		p.says(t, "pre", server.addr+"/v1/")
 	}
 }
 

@@ -1,0 +1,358 @@
+package integration
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	cdp "github.com/chromedp/cdproto/network"
+	"github.com/chromedp/chromedp"
+
+	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	tables "github.com/jubatus/jubatus-go/learner/service"
+)
+
+// pageCase is a model, and what its page must say.
+type pageCase struct {
+	columns bool                              // whether it declares that weights have decimal commas
+	update  func(i int) (method, body string) // for i below updates
+	updates int                               // pageUpdates by default
+	typed   [][2]string                       // selectors and values in the view Try
+	try     []pageFact
+	model   []pageFact
+}
+
+// pageFact is a call by HTTP, and a JavaScript expression that turns its result r into a part of the page's text.
+type pageFact struct{ method, body, text string }
+
+const (
+	pageUpdates = 60
+	weightField = "input[aria-label=weight_of_the_parcel_in_kilograms]"
+	heavyParcel = `{"weight_of_the_parcel_in_kilograms": "38,25"}`
+	longName    = "a_name_that_is_far_wider_than_the_screen_of_any_phone_"
+)
+
+func parcel(i int) string {
+	return fmt.Sprintf(`{"weight_of_the_parcel_in_kilograms": %d.25}`, i*7%pageUpdates)
+}
+
+var (
+	typedWeight = [][2]string{{weightField, "38,25"}}
+	testedCount = pageFact{"get_evaluation", "", "`Tested ${r.examples} since`"}
+)
+
+var pageCases = map[string]pageCase{
+	"classifier": {
+		columns: true, typed: typedWeight,
+		update: func(i int) (string, string) {
+			return "train", fmt.Sprintf(`["%s%v", %s]`, longName, i*7%pageUpdates > 15, parcel(i))
+		},
+		try:   []pageFact{{"predict", heavyParcel, "`Looks like ${r.label}`"}},
+		model: []pageFact{testedCount, {"get_labels", "", "`Examples learned ${Object.values(r).reduce((a, b) => a + b)} Labels 2`"}},
+	},
+	"regression": {
+		columns: true, typed: typedWeight,
+		update: func(i int) (string, string) { return "train", fmt.Sprintf(`[%d, %s]`, i*7%pageUpdates, parcel(i)) },
+		try:    []pageFact{{"estimate", "[" + heavyParcel + "]", "`About ${short(r[0])} `"}},
+		model:  []pageFact{testedCount},
+	},
+	"recommender": {
+		typed: [][2]string{{"#user", "user29"}},
+		update: func(i int) (string, string) {
+			return "update_row", fmt.Sprintf(`["user%d", {"%s%d": 1}]`, i/2, longName, i%3)
+		},
+		try: []pageFact{
+			{"decode_row", `"user29"`, "`2 items of this user rating ${Object.entries(r).flat().join(' ')}`"},
+			{"recommend_from_id", `["user29", 1]`, "`Recommended for this user ${r[0].id}`"},
+		},
+		model: []pageFact{{"get_all_rows", "", "`Users ${r.length}`"}},
+	},
+	"nearest_neighbor": {
+		columns: true, typed: typedWeight,
+		update: func(i int) (string, string) { return "set_row", fmt.Sprintf(`["%s%d", %s]`, longName, i, parcel(i)) },
+		try:    []pageFact{{"similar_row_from_datum", "[" + heavyParcel + ", 1]", "`Most like ${r[0].id} `"}},
+	},
+	"anomaly": {
+		updates: 300, columns: true, typed: [][2]string{{weightField, "9.000.000,5"}},
+		update: func(i int) (string, string) {
+			if i == 299 {
+				return "add", strings.Replace(heavyParcel, "38", "90000", 1)
+			}
+			return "add", parcel(i)
+		},
+		try:   []pageFact{{"calc_score", strings.Replace(heavyParcel, "38,25", "9.000.000,5", 1), "r >= 3 && 'This is unlike the others'"}},
+		model: []pageFact{{"get_anomalies", "", "Object.values(r)[0].reasons[0].text"}},
+	},
+	"clustering": {
+		columns: true, typed: typedWeight,
+		update: func(i int) (string, string) { return "push", fmt.Sprintf(`["%d", %s]`, i, parcel(i)) },
+		try:    []pageFact{{"get_nearest_cluster", heavyParcel, "`cluster ${r.cluster} Its distance from the center is ${short(r.distance)}.`"}},
+		model:  []pageFact{{"get_k_center", "", "`${r.length} clusters`"}},
+	},
+	"weight": {
+		columns: true, typed: typedWeight,
+		update: func(i int) (string, string) { return "update", parcel(i) },
+		try:    []pageFact{{"calc_weight", heavyParcel, "`${r[0].key} ${score(r[0].value)}`"}},
+	},
+	"stat": {
+		typed:  [][2]string{{"#method", "sum"}, {"#in-key", "load"}},
+		update: func(i int) (string, string) { return "push", fmt.Sprintf(`["load", %d]`, i) },
+		try:    []pageFact{{"sum", `"load"`, "short(r)"}},
+	},
+	"graph": {
+		typed: [][2]string{{"#method", "get_node"}, {"#in-node_id", "hub"}},
+		update: func(i int) (string, string) {
+			return "create_edge", fmt.Sprintf(`["hub", {"source": "hub", "target": "node%d"}]`, i)
+		},
+		try: []pageFact{{"get_node", `"hub"`, "r.out_edges.join(', ')"}},
+	},
+	"burst": {
+		typed:  [][2]string{{"#method", "get_all_keywords"}},
+		update: func(i int) (string, string) { return "add_keyword", fmt.Sprintf(`["%s%d", 2, 1]`, longName, i) },
+		try:    []pageFact{{"get_all_keywords", "", "r.at(-1).keyword"}},
+	},
+	"bandit": {
+		typed: [][2]string{{"#method", "get_arms"}},
+		update: func(i int) (string, string) {
+			if i < 2 {
+				return "register_arm", fmt.Sprintf(`"%s%d"`, longName, i)
+			}
+			return "train", fmt.Sprintf(`[["%s%d", %d, {}]]`, longName, i%2, i%2)
+		},
+		try:   []pageFact{{"get_arms", "", "`\"trials\": ${Object.values(r)[0].trials}`"}},
+		model: []pageFact{{"get_evaluation", "", "`Rewards ${r.rewards} since`"}, {"get_arms", "", "`${Object.values(r)[0].trials} trials`"}},
+	},
+}
+
+// Each view of every engine fits a desktop and a phone, and has the answers and counts of HTTP.
+func TestPageOfEachEngine(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	browser := browse(t)
+
+	for _, table := range tables.Services() {
+		t.Run(table.Type, func(t *testing.T) {
+			c := pageCases[table.Type]
+			s := serve(t, "juba"+table.Type, c.config(table.Type))
+			m := pageModel{pageCase: c, single: &single{gateway: s.addr}, path: "/v1/"}
+			m.teach(t)
+			m.visit(t, m.open(t, browser), "One server")
+		})
+	}
+	t.Run("cluster", func(t *testing.T) { pagesOfCluster(t, browser) })
+}
+
+// pagesOfCluster visits four models with a token, and one of them again after a machine has stopped.
+func pagesOfCluster(t *testing.T, browser context.Context) {
+	machines := startThree(t)
+	writer, asker := machines[0].remoteHeaders(t, "write"), machines[0].remoteHeaders(t, "query")
+
+	models := map[string]pageModel{}
+	for _, typ := range []string{"classifier", "recommender", "nearest_neighbor", "anomaly"} {
+		c, name := pageCases[typ], "parcels_of_the_"+typ
+		says(t, 0, "answers", "model", "create", name, "--type", typ, "--config", writeFile(t, "config.json", c.config(typ)))
+		models[typ] = pageModel{c, machines[0], "/v1/" + name + "/", "?type=" + typ + "&name=" + name, writer}
+		models[typ].teach(t)
+	}
+	for typ, m := range models {
+		t.Run(typ, func(t *testing.T) {
+			m.awaitMix(t)
+			m.visit(t, m.open(t, browser), "All well")
+		})
+	}
+
+	t.Run("the role query", func(t *testing.T) {
+		m := models["recommender"]
+		m.headers = asker
+		p := m.open(t, browser)
+		p.fill(t, "#user", "user29")
+		p.says(t, ".user", "own items need the role read")
+		p.says(t, ".user", "Recommended for this user")
+	})
+
+	if err := machines[2].Process.Signal(os.Interrupt); err != nil {
+		t.Fatal(err)
+	}
+	machines[2].exit(t)
+	m := models["classifier"]
+	p := m.open(t, browser)
+	m.visit(t, p, "The model answers, but needs attention")
+	p.says(t, ".tbl", "127.0.0.3:")
+	poll.Until(t, "one cause is named for all models", func() bool {
+		text := p.text(t, ".risks")
+		return strings.Count(text, "Waiting for the machine") == 1 && strings.Count(text, "parcels_of_the_") == len(models)
+	})
+
+	m.query = ""
+	p = m.open(t, browser)
+	p.says(t, ".known", "answers, but needs attention")
+	p.expectNoOverflow(t, "models")
+}
+
+// remoteHeaders returns those of a client behind a reverse proxy, with a new token.
+func (s *single) remoteHeaders(t *testing.T, role string) []string {
+	token := strings.TrimSpace(says(t, 0, "", "token", "add", "--role", role))
+	headers := []string{"X-Forwarded-For", "192.0.2.1", "Authorization", "Bearer " + token}
+	s.answers(t, "/", "", http.StatusUnauthorized, "token", headers[:2]...)
+	poll.Until(t, "the token is valid", func() bool {
+		status, _ := s.request("/", "", headers...)
+		return status == http.StatusOK
+	})
+	return headers
+}
+
+func (c pageCase) config(typ string) string {
+	starter, _ := docs.Starter(typ)
+	if !c.columns {
+		return string(starter)
+	}
+	const columns = `{"columns": {"weight_of_the_parcel_in_kilograms": {"kind": "number", "notation": "1.234,5"}},`
+	return strings.Replace(string(starter), "{", columns, 1)
+}
+
+// pageModel is a running model.
+type pageModel struct {
+	pageCase
+	*single
+	path, query string // before a method, and after the address of the page
+	headers     []string
+}
+
+func (m pageModel) call(t *testing.T, method, body string) string {
+	t.Helper()
+	status, text := m.request(m.path+method, body, m.headers...)
+	if status != http.StatusOK {
+		t.Fatalf("%s %s: %s", method, body, text)
+	}
+	return text
+}
+
+func (m pageModel) teach(t *testing.T) {
+	for i := range cmp.Or(m.updates, pageUpdates) {
+		method, body := m.update(i)
+		m.call(t, method, body)
+	}
+}
+
+// awaitMix waits until all servers have the same model.
+func (m pageModel) awaitMix(t *testing.T) {
+	poll.Until(t, "all updates are shared", func() bool {
+		return strings.Count(m.call(t, "get_status", ""), `"linear_mixer.count":"0"`) == 3
+	})
+}
+
+func (m pageModel) open(t *testing.T, browser context.Context) *tab {
+	headers := cdp.Headers{}
+	for pair := range slices.Chunk(m.headers, 2) {
+		headers[pair[0]] = pair[1]
+	}
+
+	p := open(t, browser, "about:blank", "dark", 390, 800)
+	_, err := chromedp.Call(p.ctx, cdp.SetExtraHTTPHeaders, cdp.SetExtraHTTPHeadersParams{Headers: headers})
+	if err := cmp.Or(err, chromedp.Do(p.ctx, chromedp.Navigate("http://"+m.gateway+"/"+m.query))); err != nil {
+		t.Fatal(err)
+	}
+	return p
+}
+
+// visit checks the views Try, Model and Cluster, in that order.
+func (m pageModel) visit(t *testing.T, p *tab, headline string) {
+	for _, field := range m.typed {
+		p.fill(t, field[0], field[1])
+	}
+	evaluate[bool](t, p, "(document.querySelector('#method')?.form.requestSubmit(), true)")
+	m.expect(t, p, m.try)
+	p.says(t, ".code", m.gateway+m.path)
+	p.expectNoOverflow(t, "try")
+
+	if offered := strings.Contains(p.text(t, "nav"), "Model"); offered != (m.model != nil) {
+		t.Errorf("the views are %q", p.text(t, "nav"))
+	}
+	if m.model != nil {
+		evaluate[bool](t, p, "(location.hash = 'model', true)")
+		m.expect(t, p, m.model)
+		p.expectNoOverflow(t, "model")
+	}
+
+	evaluate[bool](t, p, "(location.hash = 'cluster', true)")
+	p.says(t, "h1", headline)
+	p.expectNoOverflow(t, "cluster")
+}
+
+func (m pageModel) expect(t *testing.T, p *tab, facts []pageFact) {
+	for _, f := range facts {
+		const expression = "import('/page/words.js').then(({short, score}) => { const r = %s; return %s; })"
+		want := evaluate[string](t, p, fmt.Sprintf(expression, m.call(t, f.method, f.body), f.text))
+		poll.Until(t, "the page says "+want, func() bool {
+			return strings.Contains(strings.Join(strings.Fields(p.text(t, "main")), " "), want)
+		})
+	}
+}
+
+// fill waits for a field, and replaces its value.
+func (p *tab) fill(t *testing.T, selector, value string) {
+	arguments, _ := json.Marshal([]string{selector, value}) // it has only texts
+	poll.Until(t, "the page has "+selector, func() bool {
+		return evaluate[bool](t, p, `(([selector, value]) => {
+			const field = document.querySelector(selector);
+			if (!field) return false;
+			field.value = value;
+			field.focus();
+			return ['input', 'change'].every(name => field.dispatchEvent(new Event(name)));
+		})(`+string(arguments)+")")
+	})
+}
+
+// expectNoOverflow checks the present view on a desktop, and then on a phone.
+func (p *tab) expectNoOverflow(t *testing.T, view string) {
+	for _, width := range []int64{1280, 390} {
+		if err := chromedp.Do(p.ctx, chromedp.EmulateViewport(width, 800)); err != nil {
+			t.Fatal(err)
+		}
+		faults := evaluate[string](t, p, `(async () => {
+			await dispatchEvent(new Event('resize')); // which a browser sends only with its next frame
+			const all = selector => [...document.querySelectorAll(selector)];
+			const box = element => element.getBoundingClientRect();
+			const {scrollWidth, clientWidth} = document.documentElement;
+			return [
+				...all('body *').filter(e => scrollWidth > clientWidth && box(e).left + e.scrollWidth > clientWidth).slice(-3),
+				...all('.brand > *').filter(e => all('.health:not([hidden])').some(status => box(e).right > box(status).left)),
+				...all('.reason').filter(e => box(e).width < 200),
+				...all('.name, .known .cut').filter(e => innerWidth < 400 && e.scrollWidth > e.clientWidth),
+			].map(e => e.outerHTML.slice(0, 150)).join('\n');
+		})()`)
+		if faults != "" {
+			t.Errorf("in the view %s, at %d pixels, these do not fit:\n%s", view, width, faults)
+		}
+	}
+}
+
+// On a phone, the answer stays in sight at the end of a long form, and a dropped value is marked.
+func TestPageOfALongForm(t *testing.T) {
+	need.System(t)
+	t.Parallel()
+	row := map[string]any{}
+	for i := range 20 {
+		row[fmt.Sprint("x", 10+i)] = i
+	}
+	s := taughtServer(t, "regression", []any{"train", [][]any{{1, row}, {2, row}}})
+	p := open(t, browse(t), "http://"+s.addr+"/", "light", 390, 800)
+
+	p.fill(t, "input[aria-label=x24]", "38,25")
+	p.says(t, ".line:focus-within .dropped", "cannot read it as a number")
+	const inSight = `(box => scrollY > 400 && box.top >= 0 && box.bottom < 100)(document.querySelector('.answer h1').getBoundingClientRect())`
+	if !evaluate[bool](t, p, inSight) {
+		t.Error("the answer is out of sight")
+	}
+
+	p.fill(t, "input[aria-label=x24]", "38.25")
+	poll.Until(t, "the mark is gone", func() bool { return p.text(t, ".dropped") == "" })
+}
