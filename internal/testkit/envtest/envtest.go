@@ -67,4 +67,7 @@ func configuresProgram(name string) bool {
 }
 
 // testVariables configure tests, although their names do not begin with JUBATUS_TEST_.
-var testVariables = []string{"JUBATUS_IMPLICIT_PYTHON", "JUBATUS_QUALITY", "JUBATUS_RIVER_PYTHON", "JUBATUS_TAKE_PICTURES", "JUBATUS_TORTURE", "JUBATUS_VW_PYTHON"}
+var testVariables = []string{
+	"JUBATUS_FAISS_PYTHON", "JUBATUS_IMPLICIT_PYTHON", "JUBATUS_QUALITY", "JUBATUS_RIVER_PYTHON",
+	"JUBATUS_TAKE_PICTURES", "JUBATUS_TORTURE", "JUBATUS_VW_PYTHON",
+}
