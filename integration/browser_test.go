@@ -94,6 +94,13 @@ func open(t testing.TB, browser context.Context, url, theme string, width, heigh
 	return p
 }
 
+// tolerate ignores that the server refuses the calls whose URL ends in some way.
+func (p *tab) tolerate(suffix string) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.refused = suffix
+}
+
 func (p *tab) console() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()

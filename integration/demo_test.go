@@ -110,6 +110,7 @@ func useDemoPage(t *testing.T, page, text string, pids []int) {
 	if victim == nil {
 		t.Fatal(text)
 	}
+	p.tolerate("/get_status") // which needs all servers, and may overlap with the kill
 	if err := syscall.Kill(pids[2], syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}

@@ -55,6 +55,7 @@ func pageOfCluster(t testing.TB) {
 	evaluate[bool](t, proxys, "(location.hash = 'model', true)")
 	proxys.says(t, "h1", "% right")
 	proxys.says(t, ".facts", "Features")
+	proxys.tolerate("/get_status") // which needs all servers, and may overlap with the kill
 	kill(t, killed.process)
 	took := poll.Until(t, "the page names the server that was killed", func() bool {
 		return strings.Contains(p.text(t, ".sub"), killed.addr+" does not answer")

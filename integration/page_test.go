@@ -70,9 +70,7 @@ func TestPageOfUnknownData(t *testing.T) {
 			t.Fatal("the examples were refused")
 		}
 		p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
-		p.mu.Lock()
-		p.refused = "/v1/explain"
-		p.mu.Unlock()
+		p.tolerate("/v1/explain")
 		p.says(t, "h1", test.first)
 		p.tabTo(t, test.field)
 		p.press(t, "lunch")

@@ -17,6 +17,7 @@ import {clock, first, percent, plural, short, textOf, whole} from './words.js';
 
 const every = 5000;  // milliseconds between requests, at least
 const settle = 2000; // until the server's answer has all that was learned
+const session = 15;  // seconds for which a dead server may stay registered
 const enough = 20;   // examples before anything is said
 
 // contents returns the module that shows what this engine has learned, if there is one.
@@ -30,7 +31,7 @@ let state = '', learned = 0, asked = 0;
 // refresh asks again if the servers have learned something since. It is called with
 // every event of the cluster, so that a page costs little while nothing happens.
 async function refresh() {
-  const now = Date.now(), next = String(server.cluster?.processes.map(p => [p.addr, p.version, p.unshared]));
+  const now = Date.now(), next = String(server.cluster?.processes.map(p => [p.addr, p.state, p.version, p.unshared])) + mayFail();
   if (next !== state) [state, learned] = [next, now];
   if (server.lost || now - asked < every) return;
   const idle = asked > learned + settle;
@@ -55,11 +56,18 @@ async function describe() {
   changed();
 }
 
+// mayFail reports whether a proxy may still call a server that has died. It then refuses get_status.
+function mayFail() {
+  const {now, processes} = server.cluster ?? {processes: []};
+  return server.about.kind === 'proxy' && processes.some(p => p.kind === 'server' && p.state === 'away' && now - p.since < session);
+}
+
 // countModel gets the sizes of the model.
 async function countModel() {
   if (!method('get_evaluation')) return;
   const labels = await labelCounts();
   facts = {...facts, ...labels};
+  if (mayFail()) return;
   const status = Object.values(await ask('get_status'));
   facts = {...facts, ...statusCounts(status), file: measured(status[0])};
 }
