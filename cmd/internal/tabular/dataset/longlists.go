@@ -51,6 +51,7 @@ func (l *leaf) usesAllValues(stored parquet.ColumnChunk, meta *format.ColumnMeta
 // completeDictionary returns the dictionary of a chunk if that has all its values, and otherwise nil.
 func completeDictionary(stored parquet.ColumnChunk, meta *format.ColumnMetaData) parquet.Dictionary {
 	hasOwnValues := func(pages format.PageEncodingStats) bool {
+		//lint:ignore SA1019 files of earlier writers have this encoding
 		hasIndexes := pages.Encoding == format.RLEDictionary || pages.Encoding == format.PlainDictionary
 		return pages.PageType != format.DictionaryPage && !hasIndexes
 	}

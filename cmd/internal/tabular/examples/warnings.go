@@ -78,7 +78,9 @@ func (s *schema) storedAsStrings() (all []string) {
 // guessedMarks returns warnings about the decimal marks that had to be guessed.
 func (s *schema) guessedMarks() (all []string) {
 	for i, stats := range s.stats {
-		if column := &s.Columns[i]; stats.ambiguous != "" && stats.isNumber() && !column.isWithheld() && column.Use != asText && len(all) < display.MaxWarnings {
+		column := &s.Columns[i]
+		readAsNumber := stats.isNumber() && !column.isWithheld() && column.Use != asText
+		if stats.ambiguous != "" && readAsNumber && len(all) < display.MaxWarnings {
 			x, _ := column.spelling.Number([]byte(stats.ambiguous))
 			all = append(all, fmt.Sprintf("%s in the column %q is read as %s. --decimal point or --decimal comma decides", stats.ambiguous, display.Cut(column.Name, 40), display.Number(x)))
 		}

@@ -29,8 +29,8 @@ def floats(value: Any) -> Optional[List[float]]:
     if not all(map(_is_number, kinds)):
         return None
 
-    numbers = list(value if kinds == {float} else map(float, value))
-    has_long_integers = int in kinds and max(map(abs, numbers)) >= _EXACT
+    numbers: List[float] = list(value if kinds == {float} else map(float, value))
+    has_long_integers = int in kinds and max(map(math.fabs, numbers)) >= _EXACT
     return None if has_long_integers or math.isnan(sum(numbers)) else numbers
 
 
