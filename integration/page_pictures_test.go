@@ -81,6 +81,7 @@ func TestPagePictures(t *testing.T) {
 	<-learned
 	p = open(t, browser, page+"#model", "light", 1280, 1120)
 	p.says(t, "h1", "% right")
+	poll.Until(t, "the last examples are shared", func() bool { return strings.Count(p.text(t, ".facts"), "11,314") == 2 })
 	p.picture(t, "model")
 
 	p = open(t, browser, page, "light", 1280, 900)

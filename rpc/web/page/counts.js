@@ -34,8 +34,10 @@ export function statusCounts(statuses) {
  * @param {number} evaluated
  */
 export function counts(facts, evaluated) {
+  const servers = server.cluster?.processes.filter(p => p.kind === 'server' && p.state === 'up') ?? [];
+  const pending = servers.length > 1 && servers.some(p => p.unshared > 0) && 'more after the next MIX';
   const sizes = [
-    ['Examples learned', facts.learned],
+    ['Examples learned', facts.learned, pending],
     ['Users', facts.method === 'items' && facts.rows],
     ['Labels', facts.labels],
     ['Features', facts.features],
