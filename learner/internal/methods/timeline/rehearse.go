@@ -17,9 +17,8 @@ type Quality struct {
 func (t *Timeline) samples() bool {
 	const longestInterval = 128
 	rehearsalsPerLevel := uint64(8)
-	usesBlends := t.repeats || t.order.itemsChange() || t.order.usersChange()
-	if usesBlends {
-		rehearsalsPerLevel = 48
+	if t.repeats || t.order.itemsChange() || t.order.usersChange() {
+		rehearsalsPerLevel = 48 // the blends are in use
 
 		// A server of a cluster lacks the others' latest events, and makes up for that with blends that settle sooner.
 		const earlyRehearsals = 1024
@@ -28,15 +27,8 @@ func (t *Timeline) samples() bool {
 		}
 	}
 
-	level := min(t.rehearsals/rehearsalsPerLevel, longestInterval-1)
-
-	// Without blends, rehearsals only serve the evaluation, whose short window is full by then.
-	const window, sparseInterval = 500, 512
-	if !usesBlends && t.rehearsals >= window {
-		level = sparseInterval - 1
-	}
-
 	// A server of a cluster gets only some of the events, but must learn as fast as a single one.
+	level := min(t.rehearsals/rehearsalsPerLevel, longestInterval-1)
 	interval := 1 + uint64(float64(level)/t.eventsPerTick())
 	return scramble(t.now)%interval == 0
 }
