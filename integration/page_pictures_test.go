@@ -55,6 +55,9 @@ func TestPagePictures(t *testing.T) {
 	first.run(t, "jubactl", append(append([]string{"-c", "start", "-s", "jubaclassifier", "-N", "3", "-S", "16"}, group...), location...)...)
 	page := "http://" + first.ip + ":9199/"
 	poll.Until(t, "the first server answers", func() bool { return post(t.Context(), page+"v1/get_labels", nil) })
+	browser := browse(t)
+	p := open(t, browser, page+"#cluster", "light", 1280, 900)
+	p.says(t, ".sub", "Three servers share one model")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var load sync.WaitGroup
@@ -66,14 +69,15 @@ func TestPagePictures(t *testing.T) {
 		defer close(learned)
 		began := time.Now()
 		for label, text := range documents(t, files, "train.dat", examples) {
-			post(ctx, "http://"+first.ip+":9190/v1/newsgroups/train", []any{label, map[string]string{"text": letter(text)}})
+			if !post(ctx, "http://"+first.ip+":9190/v1/newsgroups/train", []any{label, map[string]string{"text": letter(text)}}) {
+				t.Error("an example was refused")
+				return
+			}
 			time.Sleep(17 * time.Millisecond)
 		}
 		t.Logf("%d examples in %v", examples, time.Since(began).Round(time.Second))
 	})
 
-	browser := browse(t)
-	p := open(t, browser, page+"#cluster", "light", 1280, 900)
 	p.says(t, "h1", "All well")
 	time.Sleep(lanes) // which is how much of the past they show
 	p.picture(t, "cluster")
