@@ -17,7 +17,7 @@ export function table(data) {
   }
   const rows = data.labels.map(l => {
     const r = recent.get(l.label) || {examples: 0, right: 0};
-    return {label: l.label, count: l.examples, recent: r.examples, right: r.examples ? r.right / r.examples : 1, taken: taken.get(l.label) || new Map()};
+    return {label: l.label, recent: r.examples, right: r.examples ? r.right / r.examples : 1, taken: taken.get(l.label) || new Map()};
   });
   const worst = [...rows].sort((a, b) => a.right - b.right), shown = new Set(worst.slice(0, most));
   return {rows: rows.filter(r => shown.has(r)).sort((a, b) => (a.label < b.label ? -1 : 1)), worst, all: rows.length};
@@ -47,15 +47,15 @@ export function matrix(data) {
       h('i', {class: seen && i !== j ? 'hit' : '', style: {'--w': seen && i !== j ? (0.15 + 0.85 * one / strongest).toFixed(2) : null}}));
   };
   return h('section', null,
-    h('div', {class: 'head'}, h('h2', null, 'Labels'), h('span', {class: 'dim'}, all > most ? `the ${most} worst of ${whole(all)}` : `last ${whole(Math.min(5000, data.last_5000.examples))} examples`)),
+    h('div', {class: 'head'}, h('h2', null, 'Labels'), h('span', {class: 'dim'}, all > most ? `the ${most} worst of ${whole(all)}` : `last ${whole(data.last_5000.examples)} tested examples`)),
     h('ul', {class: 'few'}, worst.slice(0, 6).map(r => h('li', null,
       h('span', null, r.label, h('small', null, top(r)[1] ? `${plural(top(r)[1], 'time')} ${top(r)[0]}` : 'no mistakes')),
-      h('span', {class: 'r dim'}, whole(r.count)), h('span', {class: 'r'}, percent(r.right))))),
+      h('span', {class: 'r dim'}, whole(r.recent)), h('span', {class: 'r'}, percent(r.right))))),
     h('table', {class: 'mx', role: 'grid', tabindex: 0, 'aria-label': 'Labels and answers. Arrow keys choose a cell.', 'aria-describedby': 'cell', onkeydown: move, onpointermove: point, onclick: point},
       h('thead', null, h('tr', null, h('th', {class: 'n'}, h('span', {class: 'hide'}, 'Number')), h('th', {class: 'name'}, h('span', {class: 'hide'}, 'Label')), h('th', {class: 'r'}, 'count'), h('th', {class: 'r wide'}, 'right'),
         names.map((n, j) => h('th', {class: n === said ? 'c on' : 'c'}, j + 1)))),
       h('tbody', null, rows.map((r, i) => h('tr', null, h('td', {class: 'dim'}, i + 1), h('th', {scope: 'row', class: r.label === was || r.label === said ? 'name cut on' : 'name cut'}, r.label),
-        h('td', {class: 'r'}, whole(r.count)), h('td', {class: 'r wide'}, r.recent ? percent(r.right) : '–'), names.map((_, j) => cell(r, i, j)))))),
+        h('td', {class: 'r'}, whole(r.recent)), h('td', {class: 'r wide'}, r.recent ? percent(r.right) : '–'), names.map((_, j) => cell(r, i, j)))))),
     h('p', {class: 'read wideonly'}, h('span', {id: 'cell', 'aria-live': 'polite'}, sentence(rows, was, said)), h('span', {class: 'dim'}, 'Rows: what it was. Columns: the answer.')));
 }
 
