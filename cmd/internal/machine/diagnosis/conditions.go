@@ -21,9 +21,9 @@ func Conditions(ctx context.Context, c coord.Coordinator, network Network, selec
 		}}
 	}
 
-	ctx, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
+	reading, cancel := context.WithTimeout(ctx, statusLimit+time.Second)
 	defer cancel()
-	all, err := Observe(ctx, c, nil, "")
+	all, err := Observe(reading, c, nil, "")
 	if err != nil {
 		return nil
 	}
