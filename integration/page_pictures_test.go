@@ -86,6 +86,13 @@ func TestPagePictures(t *testing.T) {
 	p = open(t, browser, page+"#model", "light", 1280, 1120)
 	p.says(t, "h1", "% right")
 	poll.Until(t, "the last examples are shared", func() bool { return strings.Count(p.text(t, ".facts"), "11,314") == 2 })
+	// The open mistake must not show a person's address.
+	evaluate[bool](t, p, `(async () => {
+		for (const button of [...document.querySelectorAll('.miss button')].slice(1)) {
+			if (/@|From:/.test(document.querySelector('.miss:has(.open)').innerText)) await button.click();
+		}
+		return true;
+	})()`)
 	p.picture(t, "model")
 
 	p = open(t, browser, page, "light", 1280, 900)
