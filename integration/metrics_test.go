@@ -59,6 +59,7 @@ func startMonitored(t *testing.T) *monitored {
 		{"bandit", "epsilon_greedy.json", "/v1/register_arm", `"arm"`},
 		{"bandit", "epsilon_greedy.json", "/v1/register_reward", `["player", "arm", 1]`},
 		{"graph", "graph_wo_index.json", "/v1/create_node", ``},
+		{"anomaly", "tails.json", "/v1/add", `{"load": 1}`},
 		{"recommender", "items.json", "/v1/update_row", `["row", {"x": 1}]`},
 	} {
 		program := "juba" + s.engine
