@@ -378,3 +378,19 @@ func TestFileBecomesVersion(t *testing.T) {
 		})
 	}
 }
+
+// A load that follows another at once is not taken for a late copy of that.
+func TestRepeatedLoad(t *testing.T) {
+	withModel(t, "classifier", nil, func(s *schedule, l *ledgertest.Ledger) {
+		_, err := s.call("main")("save", "empty")
+		s.check(err)
+		for range 4 {
+			s.update(l, 1)
+			_, err := s.call("main")("load", "empty")
+			s.check(err)
+			if lacking := s.lacks(l); len(lacking) != l.Len() {
+				s.t.Fatalf("of %d updates, only %v are gone", l.Len(), lacking)
+			}
+		}
+	})
+}

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -30,6 +31,8 @@ type replacer struct {
 	*node
 	follower  *follower
 	committer *committer
+
+	loaded *atomic.Uint64 // the epoch in which this server has last handled a call of load
 }
 
 // Methods implements Protocol.
@@ -91,7 +94,7 @@ func (r replacer) Clear(ctx context.Context, alone func() error) error {
 }
 
 // LoadSaved implements Protocol.
-func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) error {
+func (r replacer) LoadSaved(ctx context.Context, id string, relayed bool, alone func() error) error {
 	if done, err := r.follower.ifLegacy(alone); done {
 		return err
 	}
@@ -99,16 +102,25 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 	if err != nil {
 		return err
 	}
+
 	cause := "load " + id
+	late := false
 	// The lock keeps servers from mixing or adopting before all have loaded their files.
 	err = r.Master.Lead(ctx, func(ctx context.Context) error {
 		now, err := r.Member.Read(ctx)
 		if err != nil {
 			return err
 		}
+		defer func() { r.loaded.Store(r.Member.Cached().Epoch.Number) }()
+
 		if now.Epoch.Number != before && now.Epoch.Cause == cause {
 			return r.announce(ctx, false)
 		}
+		late = relayed && membership.IsLateLoad(now.Epoch, cause, r.loaded.Load(), time.Now())
+		if late {
+			return r.announce(ctx, false)
+		}
+
 		marker := NewName()
 		files, err := r.stageAll(ctx, marker, id)
 		if err == nil {
@@ -129,7 +141,9 @@ func (r replacer) LoadSaved(ctx context.Context, id string, alone func() error) 
 	if err := r.announce(ctx, true); err != nil {
 		return err
 	}
-	r.keep(ctx, "load", before)
+	if !late { // a late call does not know the replaced epoch
+		r.keep(ctx, "load", before)
+	}
 	return nil
 }
 

@@ -152,7 +152,7 @@ func (s *Server) Attach(m Mixer, floor FloorOptions) {
 	s.Protocol, s.Status, s.Floor = Unmanaged{}, newStatus(n), &Floor{n: n, options: floor}
 	if s.Member.Epochs {
 		f, c := &follower{node: n}, &committer{node: n, run: NewName()}
-		s.Protocol = managed{f, replacer{n, f, c}, c}
+		s.Protocol = managed{f, replacer{n, f, c, new(atomic.Uint64)}, c}
 	}
 }
 

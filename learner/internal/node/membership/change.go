@@ -110,6 +110,17 @@ func (r Replacement) Begin(now manifest.Manifest, registered manifest.Servers) (
 	return now.Begin(r.Epoch, r.Disk, registered, r.At), nil
 }
 
+// IsLateLoad reports whether a call of load that a proxy has sent to all servers needs no epoch, because another server
+// has begun one just before it arrived. A second epoch would displace the replaced model before that is a version.
+//
+// handled is the epoch in which this server has last handled such a call. The server that has begun the present epoch
+// has handled one in it, so a client that repeats the call gets another load from that server.
+func IsLateLoad(present manifest.Epoch, cause string, handled uint64, now time.Time) bool {
+	const longestDelay = 2 * time.Second
+	recent := now.Sub(present.Began()).Abs() < longestDelay
+	return recent && present.Cause == cause && present.Number != handled
+}
+
 // Awaited returns the servers for which a replacement still waits before it answers: those of the
 // waiting ones that have neither entered the epoch nor lost their sessions.
 func Awaited(waiting, entered, registered manifest.Servers) manifest.Servers {
