@@ -21,7 +21,6 @@ import (
 	"github.com/jubatus/jubatus-go/learner/internal/node/positioned"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 	"github.com/jubatus/jubatus-go/learner/saves"
-	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
@@ -138,27 +137,12 @@ func (n *Node) system(id string) modelfile.System {
 
 // load handles the method load, which replaces the model with a saved one. If
 // it fails, the model is unchanged.
-func (n *Node) load(c *engine.Call) error { return n.loadFor(c, false) }
-
-// bindRelayedLoad gives the calls of load that a proxy has sent to all servers a handler of their own.
-func (n *Node) bindRelayedLoad() {
-	m, _ := n.service.Method("load") // every service has it
-	direct := *n.handlers[m.Name]
-	relayed := n.handler(m, func(c *engine.Call) error { return n.loadFor(c, true) })
-	*n.handlers[m.Name] = func(ctx context.Context, req *rpc.Request, out []byte) ([]byte, error) {
-		if req.Relayed() {
-			return relayed(ctx, req, out)
-		}
-		return direct(ctx, req, out)
-	}
-}
-
-func (n *Node) loadFor(c *engine.Call, relayed bool) error {
+func (n *Node) load(c *engine.Call) error {
 	id, err := c.Args.String()
 	if err != nil {
 		return err
 	}
-	if err = n.protocol().LoadSaved(c.Context, id, relayed, func() error { return n.loadSaved(c.Context, id) }); err == nil {
+	if err = n.protocol().LoadSaved(c.Context, id, func() error { return n.loadSaved(c.Context, id) }); err == nil {
 		c.Out = mpack.AppendBool(c.Out, true)
 	}
 	return err

@@ -93,7 +93,7 @@ func (n *Node) bindMethods() error {
 		m, _ := n.service.Method(name)
 		*n.handlers[name] = n.handler(m, h)
 	}
-	n.bindRelayedLoad()
+	*n.handlers["load"] = member.MarkRelayed(*n.handlers["load"])
 	n.bindPositions()
 	n.bindLateLabels()
 	n.bindSkew()
