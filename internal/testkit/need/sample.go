@@ -1,0 +1,22 @@
+package need
+
+import "testing"
+
+// Exhaustive reports whether tests run with all their seeds, cases and sizes. A plain go test runs a sample of them.
+func Exhaustive() bool { return All() || Torturing() }
+
+// Sample returns few in a plain go test, and all in an exhaustive run.
+func Sample[T any](few, all T) T {
+	if Exhaustive() {
+		return all
+	}
+	return few
+}
+
+// Extra skips a test or a case that a plain go test has no time for. Unlike with CI, it also runs with -short.
+func Extra(t testing.TB) {
+	t.Helper()
+	if !Exhaustive() {
+		t.Skip("takes long; runs with JUBATUS_TEST_ALL=1")
+	}
+}
