@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -87,20 +88,10 @@ func anomalyConfig(method string) string {
 `, method, nested)
 }
 
-// rows returns all ids, in order.
-func (c engineClient) rows() (ids []string) {
-	c.t.Helper()
-	for _, id := range c.do("get_all_rows").(goldentest.List) {
-		ids = append(ids, id.(string))
-	}
-	slices.Sort(ids)
-	return ids
-}
-
-func (c engineClient) scores(list []goldentest.Value) (scores []float64) {
-	c.t.Helper()
+func scoresOf(c harness.Client, list []goldentest.Value) (scores []float64) {
+	c.T.Helper()
 	for _, d := range list {
-		scores = append(scores, c.do("calc_score", d).(float64))
+		scores = append(scores, c.Do("calc_score", d).(float64))
 	}
 	return scores
 }
@@ -113,46 +104,46 @@ func TestOddFlowers(t *testing.T) {
 	known, unknown := list[:120], list[120:]
 	for _, method := range []string{"lof", "light_lof"} {
 		t.Run(method, func(t *testing.T) {
-			s := serve(t, "jubaanomaly", anomalyConfig(method))
-			c := s.client(t, "")
+			s := harness.Serve(t, "jubaanomaly", anomalyConfig(method))
+			c := s.Client(t, "")
 			for i, d := range known {
-				if got := c.do("add", d).(goldentest.List); got[0] != fmt.Sprint(i) {
+				if got := c.Do("add", d).(goldentest.List); got[0] != fmt.Sprint(i) {
 					t.Fatalf("flower %d has the id %v", i, got[0])
 				}
 			}
-			usual, odd := c.scores(unknown), c.scores(oddities())
+			usual, odd := scoresOf(c, unknown), scoresOf(c, oddities())
 			t.Logf("flowers score %.2f at most, what is none %.2f at least", slices.Max(usual), slices.Min(odd))
 			if slices.Max(usual) > 2 || slices.Min(odd) < slices.Max(usual)*1.2 {
 				t.Errorf("flowers score %.2f, what is none %.2f", usual, odd)
 			}
 			// Adding them does not make flowers outliers.
 			for _, d := range oddities() {
-				if score := c.do("add", d).(goldentest.List)[1].(float64); score < slices.Max(usual) {
+				if score := c.Do("add", d).(goldentest.List)[1].(float64); score < slices.Max(usual) {
 					t.Errorf("added, %s scores %v", goldentest.Show(d), score)
 				}
 			}
-			usual = c.scores(unknown)
+			usual = scoresOf(c, unknown)
 			if slices.Max(usual) > 2 {
 				t.Errorf("then flowers score %.2f", usual)
 			}
 
-			c.do("save", "flowers")
-			s.stop(t)
-			models, err := os.ReadDir(s.dir)
+			c.Do("save", "flowers")
+			s.Stop(t)
+			models, err := os.ReadDir(s.ModelDir)
 			if err != nil || len(models) != 1 {
 				t.Fatalf("saved: %v, %v", models, err)
 			}
-			again := serve(t, "jubaanomaly", anomalyConfig(method), "-m", s.dir+"/"+models[0].Name())
-			c = again.client(t, "")
-			for i, score := range c.scores(unknown) {
+			again := harness.Serve(t, "jubaanomaly", anomalyConfig(method), "-m", s.ModelDir+"/"+models[0].Name())
+			c = again.Client(t, "")
+			for i, score := range scoresOf(c, unknown) {
 				if math.Abs(score-usual[i]) > 1e-12 {
 					t.Errorf("after a restart flower %d scores %v, before %v", i, score, usual[i])
 				}
 			}
-			if id := c.do("add", known[0]).(goldentest.List)[0]; id != fmt.Sprint(len(known)+len(oddities())) {
+			if id := c.Do("add", known[0]).(goldentest.List)[0]; id != fmt.Sprint(len(known)+len(oddities())) {
 				t.Errorf("after a restart the next id is %v", id)
 			}
-			again.stop(t)
+			again.Stop(t)
 		})
 	}
 }
@@ -166,50 +157,50 @@ func TestOddFlowersCluster(t *testing.T) {
 	list := flowers(t)
 	for _, method := range []string{"lof", "light_lof"} {
 		t.Run(method, func(t *testing.T) {
-			s := embedded(t)
-			g := &group{name: "flowers", location: s.location}
-			config := writeFile(t, "config.json", anomalyConfig(method))
-			var clients []engineClient
+			s := harness.StartEmbedded(t)
+			g := &harness.Group{Name: "flowers", Location: s.Location}
+			config := harness.WriteFile(t, "config.json", anomalyConfig(method))
+			var clients []harness.Client
 			for range 3 {
-				server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
-				g.servers = append(g.servers, server)
-				clients = append(clients, server.client(t, g.name))
+				server := g.Start(t, "jubaanomaly", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
+				g.Servers = append(g.Servers, server)
+				clients = append(clients, server.Client(t, g.Name))
 			}
-			for _, server := range g.servers {
-				server.active(t)
+			for _, server := range g.Servers {
+				server.Active(t)
 			}
-			ring := coordtest.Ring(t, s.tree(t), coord.RingPath("anomaly", g.name))
-			proxy := g.start(t, "jubaanomaly_proxy", porttest.Addr(t))
-			through := proxy.client(t, g.name)
+			ring := coordtest.Ring(t, s.Tree(t), coord.RingPath("anomaly", g.Name))
+			proxy := g.Start(t, "jubaanomaly_proxy", porttest.Addr(t))
+			through := proxy.Client(t, g.Name)
 
 			var ids []string
 			add := func(list []goldentest.Value) {
 				t.Helper()
 				for _, d := range list {
-					ids = append(ids, through.do("add", d).(goldentest.List)[0].(string))
+					ids = append(ids, through.Do("add", d).(goldentest.List)[0].(string))
 				}
 			}
 			add(list[:60])
 			for i, c := range clients {
 				var want []string
 				for _, id := range ids {
-					if slices.Contains(ring.Successors(nil, []byte(id), 2), g.servers[i].id(t)) {
+					if slices.Contains(ring.Successors(nil, []byte(id), 2), g.Servers[i].ID(t)) {
 						want = append(want, id)
 					}
 				}
 				slices.Sort(want)
-				if got := c.rows(); !slices.Equal(got, want) {
+				if got := c.Rows(); !slices.Equal(got, want) {
 					t.Errorf("server %d has the flowers %v, the ring gives it %v", i, got, want)
 				}
 			}
-			g.servers[0].mix(t)
+			g.Servers[0].Mix(t)
 			all := slices.Sorted(slices.Values(ids))
-			want := clients[0].scores(list[60:70])
+			want := scoresOf(clients[0], list[60:70])
 			for i, c := range append(clients, through) {
-				if got := c.rows(); !slices.Equal(got, all) {
+				if got := c.Rows(); !slices.Equal(got, all) {
 					t.Errorf("after the mix, %d: %d flowers of %d", i, len(got), len(all))
 				}
-				for j, score := range c.scores(list[60:70]) {
+				for j, score := range scoresOf(c, list[60:70]) {
 					if math.Abs(score-want[j]) > 1e-9 {
 						t.Errorf("after the mix, %d: flower %d scores %v, not %v", i, j, score, want[j])
 					}
@@ -217,24 +208,24 @@ func TestOddFlowersCluster(t *testing.T) {
 			}
 
 			add(list[60:120])
-			kill(t, g.servers[0].process)
-			left := append(clients[1].rows(), clients[2].rows()...)
+			harness.Kill(t, g.Servers[0].Program)
+			left := append(clients[1].Rows(), clients[2].Rows()...)
 			for _, id := range ids {
 				if !slices.Contains(left, id) {
 					t.Errorf("flower %s was lost with the server", id)
 				}
 			}
 			poll.Until(t, "the others have shared their flowers", func() bool {
-				g.servers[1].mix(t)
-				return len(clients[1].rows()) == len(ids) && len(clients[2].rows()) == len(ids)
+				g.Servers[1].Mix(t)
+				return len(clients[1].Rows()) == len(ids) && len(clients[2].Rows()) == len(ids)
 			})
 			poll.Until(t, "the proxy has removed the killed server", func() bool {
-				_, err := through.try("add", list[120])
+				_, err := through.Try("add", list[120])
 				return err == nil
 			})
 			// Statistics that were computed from only some of the flowers are
 			// less accurate than those of a server with all flowers.
-			usual, odd := clients[1].scores(list[120:]), clients[2].scores(oddities())
+			usual, odd := scoresOf(clients[1], list[120:]), scoresOf(clients[2], oddities())
 			if average(odd) < 1.1*average(usual) {
 				t.Errorf("flowers score %.2f, what is none %.2f", usual, odd)
 			}
@@ -253,18 +244,18 @@ func TestSeriesInCluster(t *testing.T) {
 
 func seriesInCluster(t *testing.T, text string) {
 	t.Parallel()
-	s := embedded(t)
-	g := &group{name: "series", location: s.location}
-	config := writeFile(t, "config.json", text)
+	s := harness.StartEmbedded(t)
+	g := &harness.Group{Name: "series", Location: s.Location}
+	config := harness.WriteFile(t, "config.json", text)
 	for range 3 {
-		server := g.start(t, "jubaanomaly", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config)
-		g.servers = append(g.servers, server)
+		server := g.Start(t, "jubaanomaly", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config)
+		g.Servers = append(g.Servers, server)
 	}
-	for _, server := range g.servers {
-		server.active(t)
+	for _, server := range g.Servers {
+		server.Active(t)
 	}
-	through := g.start(t, "jubaanomaly_proxy", porttest.Addr(t)).client(t, g.name)
-	one := serve(t, "jubaanomaly", text).client(t, "")
+	through := g.Start(t, "jubaanomaly_proxy", porttest.Addr(t)).Client(t, g.Name)
+	one := harness.Serve(t, "jubaanomaly", text).Client(t, "")
 	rng := rand.New(rand.NewPCG(1, 2))
 	for i := range 1000 {
 		value := rng.NormFloat64()
@@ -272,8 +263,8 @@ func seriesInCluster(t *testing.T, text string) {
 			value = 20
 		}
 		d := goldentest.List{goldentest.List{}, goldentest.List{goldentest.List{"x", value}}, goldentest.List{}}
-		got := through.do("add", d).(goldentest.List)[1].(float64)
-		want := one.do("add", d).(goldentest.List)[1].(float64)
+		got := through.Do("add", d).(goldentest.List)[1].(float64)
+		want := one.Do("add", d).(goldentest.List)[1].(float64)
 		if math.Abs(got-want) > 1e-9 || i == 900 && got < 3 {
 			t.Fatalf("point %d scores %v, with one server %v", i, got, want)
 		}

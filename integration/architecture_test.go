@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -56,7 +57,7 @@ func TestLayers(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	layers := map[string]string{} // by folder
-	for _, row := range layerRows.FindAllStringSubmatch(read(t, "docs/architecture.md"), -1) {
+	for _, row := range layerRows.FindAllStringSubmatch(harness.ReadFile(t, "docs/architecture.md"), -1) {
 		for _, span := range codeSpans.FindAllStringSubmatch(row[2], -1) {
 			layers[span[1]] = row[1]
 		}
@@ -91,7 +92,7 @@ func TestLibrariesOfCommands(t *testing.T) {
 	t.Parallel()
 	for _, library := range []string{"cmd/internal/tabular", "cmd/internal/machine"} {
 		list := exec.CommandContext(t.Context(), "go", "list", "-deps", "./"+library+"/...")
-		list.Dir = ".."
+		list.Dir = harness.Path(".")
 		out, err := list.Output()
 		if err != nil {
 			t.Fatal(err)
@@ -122,7 +123,7 @@ func TestGroupsOfLearner(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
 	groups, allowed := map[string]string{}, map[string][]string{} // by folder, and by group
-	for _, row := range groupRows.FindAllStringSubmatch(read(t, "docs/architecture.md"), -1) {
+	for _, row := range groupRows.FindAllStringSubmatch(harness.ReadFile(t, "docs/architecture.md"), -1) {
 		allowed[row[1]] = append(strings.Split(strings.TrimSpace(row[3]), ", "), row[1])
 		for _, span := range codeSpans.FindAllStringSubmatch(row[2], -1) {
 			groups[path.Join("learner", span[1])] = row[1]
@@ -154,7 +155,7 @@ func TestGroupsOfLearner(t *testing.T) {
 			}
 		}
 	}
-	_, comment, _ := strings.Cut(read(t, "learner/options.go"), "# Packages")
+	_, comment, _ := strings.Cut(harness.ReadFile(t, "learner/options.go"), "# Packages")
 	comment, _, _ = strings.Cut(comment, "# Locks")
 	names := slices.Collect(maps.Keys(imports))
 	for folder := range groups {
@@ -175,7 +176,7 @@ var groupRows = regexp.MustCompile("(?m)^\\| (\\w+) \\|[^|\n]+\\| (`[^|\n]+)\\|(
 func ownPackages(t *testing.T, field string) map[string][]string {
 	t.Helper()
 	list := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.ImportPath}}{{range ."+field+"}} {{.}}{{end}}", "./...")
-	list.Dir = ".."
+	list.Dir = harness.Path(".")
 	out, err := list.Output()
 	if err != nil {
 		t.Fatal(err)

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -28,7 +29,7 @@ func forArm64(t *testing.T, command string, args ...string) {
 	}
 	need.Tools(t, "qemu-aarch64")
 	cmd := exec.CommandContext(t.Context(), "go", append([]string{command, "-gcflags=all=-l -dwarf=false", "-ldflags=-w"}, args...)...)
-	cmd.Dir = ".."
+	cmd.Dir = harness.Path(".")
 	cmd.Env = append(os.Environ(), "GOARCH=arm64", "CGO_ENABLED=0")
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
@@ -50,15 +51,15 @@ func TestArm64OpensOurData(t *testing.T) {
 	var examples []goclient.Example
 	var queries []goclient.Datum
 	for range 1000 {
-		c, d := newClick(random), goclient.Datum{}
-		for name, value := range c.columns {
+		c, d := harness.NewClick(random), goclient.Datum{}
+		for name, value := range c.Columns {
 			d[name] = value
 		}
-		examples = append(examples, goclient.Example{Label: strconv.FormatBool(c.clicked), Data: d})
+		examples = append(examples, goclient.Example{Label: strconv.FormatBool(c.Clicked), Data: d})
 		queries = append(queries, d)
 	}
-	classify := func(s *server) [][]goclient.LabelScore {
-		c := goclient.Dial(s.addr)
+	classify := func(s *harness.Server) [][]goclient.LabelScore {
+		c := goclient.Dial(s.Addr)
 		defer c.Close()
 		var scores [][]goclient.LabelScore
 		poll.Until(t, "the server is ready", func() bool {
@@ -68,8 +69,8 @@ func TestArm64OpensOurData(t *testing.T) {
 		})
 		return scores
 	}
-	own := serve(t, "jubaclassifier", recommended("classifier"), "--state", state)
-	c := goclient.Dial(own.addr)
+	own := harness.Serve(t, "jubaclassifier", harness.RecommendedConfig("classifier"), "--state", state)
+	c := goclient.Dial(own.Addr)
 	defer c.Close()
 	if _, err := c.Classifier("").Train(t.Context(), examples[:500]...); err != nil {
 		t.Fatal(err)
@@ -86,21 +87,21 @@ func TestArm64OpensOurData(t *testing.T) {
 	if err := own.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	own.exit(t)
+	own.Exit(t)
 
 	for _, test := range []struct {
 		want [][]goclient.LabelScore
 		args []string
 	}{
 		{half, []string{"-m", slices.Collect(maps.Values(saved))[0]}},
-		{whole, []string{"-f", writeFile(t, "config.json", recommended("classifier")), "--state", state}},
+		{whole, []string{"-f", harness.WriteFile(t, "config.json", harness.RecommendedConfig("classifier")), "--state", state}},
 	} {
-		s := &server{addr: porttest.Addr(t), process: &process{done: make(chan struct{})}}
-		_, port, _ := strings.Cut(s.addr, ":")
+		s := &harness.Server{Addr: porttest.Addr(t), Program: &harness.Program{Done: make(chan struct{})}}
+		_, port, _ := strings.Cut(s.Addr, ":")
 		s.Cmd = exec.Command("qemu-aarch64", append([]string{program, "jubaclassifier", "-b", "127.0.0.1", "-p", port}, test.args...)...)
-		s.Env, s.Stdout, s.Stderr = environment(t), &s.out, &s.out
-		s.start(t)
-		s.await(t)
+		s.Env, s.Stdout, s.Stderr = harness.Environment(t), &s.Out, &s.Out
+		s.Launch(t)
+		s.Await(t)
 		worst := 0.0
 		for i, scores := range classify(s) {
 			for j, want := range test.want[i] {

@@ -3,6 +3,7 @@ package integration
 import (
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -10,7 +11,7 @@ import (
 func TestPythonArrowTypes(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	if out, err := currentPython(t, "python/arrow_types.py").CombinedOutput(); err != nil {
+	if out, err := harness.CurrentPython(t, "python/arrow_types.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/access"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -54,7 +55,7 @@ func TestAuditCoversAllCommands(t *testing.T) {
 		known = append(known, c.command)
 	}
 
-	headings := regexp.MustCompile(`(?m)^### jubatus (.+)`).FindAllStringSubmatch(read(t, "docs/options.md"), -1)
+	headings := regexp.MustCompile(`(?m)^### jubatus (.+)`).FindAllStringSubmatch(harness.ReadFile(t, "docs/options.md"), -1)
 	if len(headings) == 0 {
 		t.Fatal("the reference lists no subcommands")
 	}
@@ -70,16 +71,16 @@ func TestAuditOfCommands(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
 	path := filepath.Join(dir, "audit")
-	s := startSingle(t, "--audit", path)
+	s := harness.StartLocalMachine(t, "--audit", path)
 
 	for _, c := range auditedCommands {
 		if c.command == "cluster load" {
-			s.answers(t, "/v1/pay/train", twoExamples, 200, "2")
-			says(t, 0, "", "cluster", "backup", filepath.Join(dir, "backup"))
-			s.answers(t, "/v1/pay/clear", "[]", 200, "true")
+			s.Answers(t, "/v1/pay/train", harness.TwoExamples, 200, "2")
+			harness.ExpectOutput(t, 0, "", "cluster", "backup", filepath.Join(dir, "backup"))
+			s.Answers(t, "/v1/pay/clear", "[]", 200, "true")
 		}
 
-		says(t, c.code, "", strings.Fields(c.command+" "+strings.ReplaceAll(c.arguments, "DIR", dir))...)
+		harness.ExpectOutput(t, c.code, "", strings.Fields(c.command+" "+strings.ReplaceAll(c.arguments, "DIR", dir))...)
 		poll.Until(t, c.command+" is audited", func() bool {
 			return slices.ContainsFunc(auditEvents(t, path), func(e access.Event) bool {
 				sameCommand := strings.HasPrefix(e.Method, c.command) && e.Subject == strings.ReplaceAll(c.subject, "DIR", dir)

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
@@ -20,7 +21,7 @@ func BenchmarkGoalBanditShared(b *testing.B) {
 	for _, name := range tabletest.BanditTables {
 		rows := tabletest.Labeled(b, name)
 		rand.New(rand.NewPCG(1, 0)).Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
-		one, three := meanReward(b, alone.addr, "", rows), meanReward(b, g.proxy.addr, g.name, rows)
+		one, three := meanReward(b, alone.Addr, "", rows), meanReward(b, g.Proxy.Addr, g.Name, rows)
 		fmt.Printf("\n%s: one server %.3f, three servers %.3f\n", name, one, three)
 		lost += (one - three) / float64(len(tabletest.BanditTables))
 	}
@@ -76,13 +77,13 @@ func (c *crashing) Choose(pulls []visittest.Pull) {
 func BenchmarkGoalBanditOverTime(b *testing.B) {
 	const visitors, runs = 30_000, 10 // the clicks of one run vary by several percent
 	alone, g := startStarters(b, "bandit")
-	g.servers[2].stop(b) // a server with a state directory takes its place
+	g.Servers[2].Stop(b) // a server with a state directory takes its place
 	addr := porttest.Addr(b)
-	options := []string{"-n", g.name, "-d", b.TempDir(), "--state", b.TempDir()}
-	victim := g.start(b, "jubabandit", addr, options...)
+	options := []string{"-n", g.Name, "-d", b.TempDir(), "--state", b.TempDir()}
+	victim := g.Start(b, "jubabandit", addr, options...)
 	crash := func() {
-		kill(b, victim.process)
-		victim = g.start(b, "jubabandit", addr, options...)
+		harness.Kill(b, victim.Program)
+		victim = g.Start(b, "jubabandit", addr, options...)
 	}
 	served := func(addr, name string) visittest.Served {
 		c := goclient.Dial(addr)
@@ -96,10 +97,10 @@ func BenchmarkGoalBanditOverTime(b *testing.B) {
 	for _, situation := range []visittest.Situation{visittest.BestFalls, visittest.BetterAdded, visittest.AllFall} {
 		var one, three float64
 		for seed := range uint64(runs) {
-			single := served(alone.addr, "")
+			single := served(alone.Addr, "")
 			one += situation.Run(&single, seed, visitors).Chosen
-			victim.active(b)
-			cluster := crashing{served(g.proxy.addr, g.name), time.Tick(50 * time.Millisecond), 20, crash}
+			victim.Active(b)
+			cluster := crashing{served(g.Proxy.Addr, g.Name), time.Tick(50 * time.Millisecond), 20, crash}
 			three += situation.Run(&cluster, seed, visitors).Chosen
 		}
 		goal.Share(b, "clicks that three servers lose when "+situation.Name, 1-three/one, 0.05)

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -24,24 +25,24 @@ const (
 // campaign shows designs to simulated visitors and reports the rewards. The
 // visitors are the same in every test.
 type campaign struct {
-	engineClient
+	harness.Client
 	random *rand.Rand
 }
 
-func newCampaign(c engineClient) campaign { return campaign{c, rand.New(rand.NewPCG(1, 2))} }
+func newCampaign(c harness.Client) campaign { return campaign{c, rand.New(rand.NewPCG(1, 2))} }
 
 // show shows n visitors of a country the designs that the server chooses, and
 // returns how many of them saw the best one.
 func (c campaign) show(country string, n int) (best int) {
-	c.t.Helper()
+	c.T.Helper()
 	for range n {
-		design := c.do("select_arm", country).(string)
+		design := c.Do("select_arm", country).(string)
 		reward := 0.0
 		if c.random.Float64() < designs[design] {
 			reward = 1
 		}
-		if ok := c.do("register_reward", country, design, reward); ok != true {
-			c.t.Fatalf("the reward for %s was answered %v", design, ok)
+		if ok := c.Do("register_reward", country, design, reward); ok != true {
+			c.T.Fatalf("the reward for %s was answered %v", design, ok)
 		}
 		if design == bestDesign {
 			best++
@@ -50,12 +51,12 @@ func (c campaign) show(country string, n int) (best int) {
 	return best
 }
 
-// tried returns how often each design was shown in a country, and how often
+// designsTried returns how often each design was shown in a country, and how often
 // visitors bought.
-func (c engineClient) tried(country string) (shown map[string]int64, all int64, bought float64) {
-	c.t.Helper()
+func designsTried(c harness.Client, country string) (shown map[string]int64, all int64, bought float64) {
+	c.T.Helper()
 	shown = map[string]int64{}
-	for _, e := range c.do("get_arm_info", country).(goldentest.Map) {
+	for _, e := range c.Do("get_arm_info", country).(goldentest.Map) {
 		info := e.Value.(goldentest.List)
 		shown[e.Key.(string)] = info[0].(int64)
 		all += info[0].(int64)
@@ -67,7 +68,7 @@ func (c engineClient) tried(country string) (shown map[string]int64, all int64, 
 // seeded returns a documented configuration with a seed, if the method has one.
 func seeded(t testing.TB, method string) string {
 	t.Helper()
-	text, err := os.ReadFile("../docs/examples/bandit/" + method + ".json")
+	text, err := os.ReadFile(harness.Path("docs/examples/bandit/" + method + ".json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -84,23 +85,23 @@ func TestShop(t *testing.T) {
 	for _, method := range []string{"epsilon_greedy", "epsilon_decreasing", "ucb1", "ts", "softmax", "exp3"} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
-			s := serve(t, "jubabandit", seeded(t, method))
-			c := newCampaign(s.client(t, ""))
-			if _, err := c.try("select_arm", "jp"); err == nil || !strings.Contains(err.Error(), "arm is not registered") {
+			s := harness.Serve(t, "jubabandit", seeded(t, method))
+			c := newCampaign(s.Client(t, ""))
+			if _, err := c.Try("select_arm", "jp"); err == nil || !strings.Contains(err.Error(), "arm is not registered") {
 				t.Errorf("select_arm without arms: %v", err)
 			}
 			for _, design := range slices.Sorted(maps.Keys(designs)) {
-				c.do("register_arm", design)
+				c.Do("register_arm", design)
 			}
 			c.show("jp", visitors)
-			before, all, _ := c.tried("jp")
+			before, all, _ := designsTried(c.Client, "jp")
 			if all != visitors {
 				t.Errorf("%d trials, want %d", all, visitors)
 			}
-			c.do("save", "shop")
-			c.do("clear")
-			c.do("load", "shop")
-			if after, _, _ := c.tried("jp"); fmt.Sprint(after) != fmt.Sprint(before) {
+			c.Do("save", "shop")
+			c.Do("clear")
+			c.Do("load", "shop")
+			if after, _, _ := designsTried(c.Client, "jp"); fmt.Sprint(after) != fmt.Sprint(before) {
 				t.Errorf("after load %v, want %v", after, before)
 			}
 			share := float64(c.show("jp", 300)) / 300
@@ -108,7 +109,7 @@ func TestShop(t *testing.T) {
 			if share < 0.6 {
 				t.Errorf("%.2f of the last visitors got the best design", share)
 			}
-			s.stop(t)
+			s.Stop(t)
 		})
 	}
 }
@@ -118,10 +119,10 @@ func TestShop(t *testing.T) {
 // continues from there.
 func TestShopCluster(t *testing.T) {
 	t.Parallel()
-	g := startEngines(t, embedded(t), "bandit", seeded(t, "ts"), 3, true)
-	c := newCampaign(g.proxy.client(t, g.name))
+	g := harness.StartEngines(t, harness.StartEmbedded(t), "bandit", seeded(t, "ts"), 3, true)
+	c := newCampaign(g.Proxy.Client(t, g.Name))
 	for _, design := range slices.Sorted(maps.Keys(designs)) {
-		if ok := c.do("register_arm", design); ok != true {
+		if ok := c.Do("register_arm", design); ok != true {
 			t.Fatalf("register_arm(%s) is %v", design, ok)
 		}
 	}
@@ -134,9 +135,9 @@ func TestShopCluster(t *testing.T) {
 		c.show(country, each)
 	}
 	homes := map[string]int{} // which server has a country
-	for i, s := range g.servers {
+	for i, s := range g.Servers {
 		for _, country := range countries {
-			if _, all, _ := s.client(t, g.name).tried(country); all > 0 {
+			if _, all, _ := designsTried(s.Client(t, g.Name), country); all > 0 {
 				if _, twice := homes[country]; twice || all != each {
 					t.Errorf("%s: %d trials at %d", country, all, i)
 				}
@@ -149,7 +150,7 @@ func TestShopCluster(t *testing.T) {
 	// Visitors continue to arrive during repeated mixes.
 	mixed := make(chan error, 1)
 	go func() {
-		client := g.servers[0].dial(t)
+		client := g.Servers[0].Dial(t)
 		var err error
 		for range 20 {
 			if _, err = client.CallArgs(t.Context(), "do_mix"); err != nil {
@@ -164,21 +165,21 @@ func TestShopCluster(t *testing.T) {
 	if err := <-mixed; err != nil {
 		t.Fatal(err)
 	}
-	g.servers[0].mix(t)
+	g.Servers[0].Mix(t)
 	for _, country := range countries {
-		_, _, bought := c.tried(country)
-		for i, s := range g.servers {
-			if _, all, b := s.client(t, g.name).tried(country); all != 2*each || b != bought {
+		_, _, bought := designsTried(c.Client, country)
+		for i, s := range g.Servers {
+			if _, all, b := designsTried(s.Client(t, g.Name), country); all != 2*each || b != bought {
 				t.Errorf("%s at %d: %d trials and %v bought, want %d and %v", country, i, all, b, 2*each, bought)
 			}
 		}
 	}
 
 	const victim = "country0"
-	kill(t, g.servers[homes[victim]].process)
+	harness.Kill(t, g.Servers[homes[victim]].Program)
 	best := 0
 	poll.Until(t, "another server continues", func() bool {
-		_, err := c.try("select_arm", victim)
+		_, err := c.Try("select_arm", victim)
 		return err == nil
 	})
 	for range 3 {

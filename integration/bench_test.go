@@ -12,22 +12,10 @@ import (
 
 	"github.com/vmihailenco/msgpack/v5"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
-
-// arow is the configuration of the benchmarks, with one string rule.
-func arow(stringRule string) string {
-	return `{
-  "method": "AROW",
-  "parameter": {"regularization_weight": 1.0},
-  "converter": {
-    "string_rules": [{"key": "*", ` + stringRule + `}],
-    "num_rules": [{"key": "*", "type": "num"}]
-  }
-}
-`
-}
 
 const (
 	wholeString = `"type": "str", "sample_weight": "bin", "global_weight": "bin"`
@@ -97,12 +85,12 @@ func BenchmarkServer(b *testing.B) {
 			random := rand.New(rand.NewPCG(1, 2))
 			train, classify := w.requests(random)
 			for b.Loop() {
-				s := serve(b, "jubaclassifier", arow(w.rule), "-t", "0", "-c", "2")
+				s := harness.Serve(b, "jubaclassifier", harness.AROWConfig(w.rule), "-t", "0", "-c", "2")
 				w.measure(b, s, "train", train)
-				resident := memory(b, s.Process.Pid)
+				resident := harness.Memory(b, s.Process.Pid)
 				w.measure(b, s, "classify", classify)
 				b.ReportMetric(float64(resident)/1e6, "MB-resident")
-				s.stop(b)
+				s.Stop(b)
 			}
 			b.ReportMetric(0, "ns/op") // is the client's
 		})
@@ -128,15 +116,15 @@ func (w *workload) requests(random *rand.Rand) (train, classify [][]byte) {
 	return train, classify
 }
 
-func (w *workload) measure(b *testing.B, s *server, name string, requests [][]byte) {
+func (w *workload) measure(b *testing.B, s *harness.Server, name string, requests [][]byte) {
 	b.Helper()
-	conn, err := net.Dial("tcp", s.addr)
+	conn, err := net.Dial("tcp", s.Addr)
 	if err != nil {
 		b.Fatal(err)
 	}
 	defer conn.Close()
 	data := float64(w.perCall * len(requests))
-	before, began := cpu(b, s.Process.Pid), time.Now()
+	before, began := harness.CPU(b, s.Process.Pid), time.Now()
 	if w.pipelined {
 		err = sendAhead(conn, requests)
 	} else {
@@ -145,9 +133,9 @@ func (w *workload) measure(b *testing.B, s *server, name string, requests [][]by
 	if err != nil {
 		b.Fatal(err)
 	}
-	took, used := time.Since(began), cpu(b, s.Process.Pid).since(before)
-	b.ReportMetric(float64(used.total().Microseconds())/data, "µs-cpu/"+name)
-	b.ReportMetric(float64(used.system.Microseconds())/data, "µs-kernel/"+name)
+	took, used := time.Since(began), harness.CPU(b, s.Process.Pid).Since(before)
+	b.ReportMetric(float64(used.Total().Microseconds())/data, "µs-cpu/"+name)
+	b.ReportMetric(float64(used.System.Microseconds())/data, "µs-kernel/"+name)
 	b.ReportMetric(float64(took.Microseconds())/data, "µs-wall/"+name)
 }
 

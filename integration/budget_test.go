@@ -1,21 +1,15 @@
 package integration
 
 import (
-	"bytes"
-	"context"
-	"errors"
 	"fmt"
 	"net"
-	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
-	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -53,17 +47,17 @@ func TestBudgets(t *testing.T) {
 func BenchmarkGoalBudgets(b *testing.B) { budgets(b) }
 
 func budgets(t testing.TB) {
-	s := &server{addr: porttest.Addr(t), dir: t.TempDir()}
-	_, port, _ := strings.Cut(s.addr, ":")
-	s.process = launchInGroup(t, 512<<20, "jubaclassifier",
-		"-f", writeFile(t, "config.json", greedy), "-b", "127.0.0.1", "-p", port, "-d", s.dir, "-t", "60")
-	s.await(t)
-	train := request("train", listOf(pair("spam", strDatum("text", "buy now")), pair("ham", strDatum("text", "see you"))))
-	if err := callRaw(s.addr, train, timeout); err != nil {
+	s := &harness.Server{Addr: porttest.Addr(t), ModelDir: t.TempDir()}
+	_, port, _ := strings.Cut(s.Addr, ":")
+	s.Program = harness.LaunchInCgroup(t, 512<<20, "jubaclassifier",
+		"-f", harness.WriteFile(t, "config.json", greedy), "-b", "127.0.0.1", "-p", port, "-d", s.ModelDir, "-t", "60")
+	s.Await(t)
+	train := harness.Request("train", harness.ListOf(harness.Example("spam", harness.StrDatum("text", "buy now")), harness.Example("ham", harness.StrDatum("text", "see you"))))
+	if err := harness.CallRaw(s.Addr, train, harness.Timeout); err != nil {
 		t.Fatal(err)
 	}
 
-	longKey := request("train", listOf(pair("spam", numDatum(strings.Repeat("x", 50<<20)))))
+	longKey := harness.Request("train", harness.ListOf(harness.Example("spam", harness.NumDatum(strings.Repeat("x", 50<<20)))))
 	for _, attack := range []struct {
 		name string
 		run  func(t testing.TB)
@@ -71,21 +65,21 @@ func budgets(t testing.TB) {
 		{"nothing", func(testing.TB) { time.Sleep(time.Second) }},
 		{"unfinished requests", func(t testing.TB) {
 			const size = 591 << 20 / 8
-			hold(t, s.addr, 8, 3*time.Second, append(mpack.AppendRawHeader([]byte("\x94\x00\x01\xa5train\x92\xa0"), 2*size), make([]byte, size)...))
+			hold(t, s.Addr, 8, 3*time.Second, append(mpack.AppendRawHeader([]byte("\x94\x00\x01\xa5train\x92\xa0"), 2*size), make([]byte, size)...))
 		}},
 		{"medium unfinished requests", func(t testing.TB) {
 			const size = 1 << 20
-			hold(t, s.addr, 600, 3*time.Second, append(mpack.AppendRawHeader([]byte("\x94\x00\x01\xa5train\x92\xa0"), 2*size), make([]byte, size)...))
+			hold(t, s.Addr, 600, 3*time.Second, append(mpack.AppendRawHeader([]byte("\x94\x00\x01\xa5train\x92\xa0"), 2*size), make([]byte, size)...))
 		}},
 		{"long keys", func(t testing.TB) {
 			for range 5 {
-				refused(t, s.addr, longKey, "max_features", "--memory")
+				refused(t, s.Addr, longKey, "max_features", "--memory")
 			}
 		}},
 		{"slow expressions", func(t testing.TB) {
-			slow := request("classify", listOf(strDatum("slow", strings.Repeat("a", 60))))
+			slow := harness.Request("classify", harness.ListOf(harness.StrDatum("slow", strings.Repeat("a", 60))))
 			for range 6 {
-				conn := connect(t, s.addr)
+				conn := connect(t, s.Addr)
 				if _, err := conn.Write(slow); err != nil {
 					t.Error(err)
 				}
@@ -93,7 +87,7 @@ func budgets(t testing.TB) {
 			}
 			var calls sync.WaitGroup
 			for range 3 {
-				calls.Go(func() { refused(t, s.addr, slow, "regular expression takes too long") })
+				calls.Go(func() { refused(t, s.Addr, slow, "regular expression takes too long") })
 			}
 			calls.Wait()
 		}},
@@ -101,7 +95,7 @@ func budgets(t testing.TB) {
 			var calls sync.WaitGroup
 			for i := range 40 {
 				calls.Go(func() {
-					if err := callRaw(s.addr, request("save", mpack.AppendRaw(nil, fmt.Sprint(i%20))), timeout); err != nil {
+					if err := harness.CallRaw(s.Addr, harness.Request("save", mpack.AppendRaw(nil, fmt.Sprint(i%20))), harness.Timeout); err != nil {
 						t.Error(err)
 					}
 				})
@@ -114,7 +108,7 @@ func budgets(t testing.TB) {
 				names = append(names, fmt.Sprint("c", i))
 			}
 			for range 3 {
-				refused(t, s.addr, request("classify", listOf(numDatum(names...))), "max_features")
+				refused(t, s.Addr, harness.Request("classify", harness.ListOf(harness.NumDatum(names...))), "max_features")
 			}
 		}},
 		{"long n-grams", func(t testing.TB) {
@@ -123,35 +117,35 @@ func budgets(t testing.TB) {
 				text = fmt.Append(text, i)
 			}
 			for range 3 {
-				refused(t, s.addr, request("classify", listOf(strDatum("long", string(text)))), "max_features")
+				refused(t, s.Addr, harness.Request("classify", harness.ListOf(harness.StrDatum("long", string(text)))), "max_features")
 			}
 		}},
 		{"labels", func(t testing.TB) {
 			began := time.Now()
 			var examples [][]byte
 			for i := range 20000 {
-				examples = append(examples, pair(fmt.Sprint("label", i), strDatum("text", "common")))
+				examples = append(examples, harness.Example(fmt.Sprint("label", i), harness.StrDatum("text", "common")))
 			}
-			if err := callRaw(s.addr, request("train", listOf(examples...)), time.Minute); err != nil {
+			if err := harness.CallRaw(s.Addr, harness.Request("train", harness.ListOf(examples...)), time.Minute); err != nil {
 				t.Error(err)
 			}
 			t.Logf("20,000 labels took %v", time.Since(began))
-			if err := callRaw(s.addr, request("clear", nil), timeout); err != nil {
+			if err := harness.CallRaw(s.Addr, harness.Request("clear", nil), harness.Timeout); err != nil {
 				t.Error(err)
 			}
 		}},
 		{"large replies", func(t testing.TB) {
 			var examples [][]byte
 			for i := range 5000 {
-				examples = append(examples, pair(fmt.Sprint("label", i), strDatum("text", "common")))
+				examples = append(examples, harness.Example(fmt.Sprint("label", i), harness.StrDatum("text", "common")))
 			}
-			if err := callRaw(s.addr, request("train", listOf(examples...)), time.Minute); err != nil {
+			if err := harness.CallRaw(s.Addr, harness.Request("train", harness.ListOf(examples...)), time.Minute); err != nil {
 				t.Error(err)
 			}
-			refused(t, s.addr, request("classify", listOf(slices.Repeat([][]byte{strDatum("text", "common")}, 3000)...)), "--memory")
+			refused(t, s.Addr, harness.Request("classify", harness.ListOf(slices.Repeat([][]byte{harness.StrDatum("text", "common")}, 3000)...)), "--memory")
 		}},
 	} {
-		stop, began := meter(t, s, "classify", listOf(strDatum("text", "buy"))), time.Now()
+		stop, began := harness.Meter(t, s, "classify", harness.ListOf(harness.StrDatum("text", "buy"))), time.Now()
 		attack.run(t)
 		for goal.Measuring(t) && time.Since(began) < 2*time.Second {
 			attack.run(t)
@@ -159,19 +153,19 @@ func budgets(t testing.TB) {
 		took := stop()
 		goal.Time(t, "p99 of calls beside "+attack.name, took[len(took)*99/100], 50*time.Millisecond)
 	}
-	s.stop(t)
+	s.Stop(t)
 }
 
 // A model that has reached its limit answers, and learns again after data were deleted.
 func TestModelLimit(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubarecommender", `{"method": "inverted_index", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`, "--max_model", "48MB")
+	s := harness.Serve(t, "jubarecommender", `{"method": "inverted_index", "converter": {"num_rules": [{"key": "*", "type": "num"}]}}`, "--max_model", "48MB")
 	update := func(i int) error {
 		var names []string
 		for j := range 1000 {
 			names = append(names, fmt.Sprint("feature", i, "-", j))
 		}
-		return callRaw(s.addr, append(append([]byte("\x94\x00\x01\xaaupdate_row\x93\xa0"), mpack.AppendRaw(nil, fmt.Sprint(i))...), numDatum(names...)...), timeout)
+		return harness.CallRaw(s.Addr, append(append([]byte("\x94\x00\x01\xaaupdate_row\x93\xa0"), mpack.AppendRaw(nil, fmt.Sprint(i))...), harness.NumDatum(names...)...), harness.Timeout)
 	}
 	rows := 0
 	for began := time.Now(); ; rows++ {
@@ -182,75 +176,18 @@ func TestModelLimit(t *testing.T) {
 			}
 			break
 		}
-		if time.Since(began) > timeout {
+		if time.Since(began) > harness.Timeout {
 			t.Fatalf("no limit after %d rows", rows)
 		}
 	}
-	t.Logf("%d rows, %d MB", rows, memory(t, s.Process.Pid)>>20)
-	if err := callRaw(s.addr, request("get_all_rows", nil), timeout); err != nil {
+	t.Logf("%d rows, %d MB", rows, harness.Memory(t, s.Process.Pid)>>20)
+	if err := harness.CallRaw(s.Addr, harness.Request("get_all_rows", nil), harness.Timeout); err != nil {
 		t.Errorf("a query: %v", err)
 	}
-	if err := callRaw(s.addr, request("clear", nil), timeout); err != nil {
+	if err := harness.CallRaw(s.Addr, harness.Request("clear", nil), harness.Timeout); err != nil {
 		t.Errorf("deleting everything: %v", err)
 	}
 	poll.Until(t, "the server learns again", func() bool { return update(0) == nil })
-}
-
-// groups counts the control groups.
-var groups atomic.Int32
-
-// launchInGroup starts the program in a control group with a limited memory. Without the
-// permission for that, the limit is an option.
-func launchInGroup(t testing.TB, limit int, name string, args ...string) *process {
-	t.Helper()
-	need.Tools(t, "sh")
-	group, file := filepath.Join("/sys/fs/cgroup/memory", fmt.Sprint("jubatus-test-", os.Getpid(), "-", groups.Add(1))), "memory.limit_in_bytes"
-	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
-		group, file = strings.Replace(group, "/memory", "", 1), "memory.max"
-	}
-	err := os.Mkdir(group, 0o755)
-	if err == nil {
-		t.Cleanup(func() {
-			if err := os.Remove(group); err != nil {
-				t.Error(err)
-			}
-		})
-		err = os.WriteFile(filepath.Join(group, file), fmt.Append(nil, limit), 0o644)
-	}
-	if err != nil {
-		t.Logf("without a control group: %v", err)
-		return launch(t, name, append(args, "--memory", fmt.Sprint(limit/10*9))...)
-	}
-	p := &process{done: make(chan struct{})}
-	p.Cmd = exec.Command("sh", append([]string{"-c", `echo $$ > "$0" && exec "$@"`, filepath.Join(group, "cgroup.procs"), binary(t), name}, args...)...)
-	p.Dir, p.Stdout, p.Stderr = t.TempDir(), &p.out, &p.out
-	p.start(t)
-	return p
-}
-
-// meter makes a call every 2 ms, none of which may fail. stop returns their durations, sorted.
-func meter(t testing.TB, s *server, method string, arg []byte) (stop func() []time.Duration) {
-	c, params := s.dial(t), listOf(mpack.AppendRaw(nil, ""), arg)
-	ctx, cancel := context.WithCancel(t.Context())
-	var took []time.Duration
-	var calling sync.WaitGroup
-	t.Cleanup(calling.Wait)
-	calling.Go(func() {
-		for ; ctx.Err() == nil || len(took) == 0; time.Sleep(2 * time.Millisecond) {
-			began := time.Now()
-			_, err := c.Call(t.Context(), method, params)
-			if took = append(took, time.Since(began)); err != nil {
-				t.Errorf("%s: %v", method, err)
-				return
-			}
-		}
-	})
-	return func() []time.Duration {
-		cancel()
-		calling.Wait()
-		slices.Sort(took)
-		return took
-	}
 }
 
 func connect(t testing.TB, addr string) net.Conn {
@@ -285,70 +222,8 @@ func hold(t testing.TB, addr string, connections int, wait time.Duration, b []by
 // refused demands that a call fails with an error that contains one of the texts.
 func refused(t testing.TB, addr string, request []byte, texts ...string) {
 	t.Helper()
-	err := callRaw(addr, request, time.Minute)
+	err := harness.CallRaw(addr, request, time.Minute)
 	if err == nil || !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(err.Error(), text) }) {
 		t.Errorf("error %.300v, want one with %q", err, texts)
 	}
-}
-
-// callRaw sends a request over a connection of its own and returns the error of the call.
-// It copies nothing, so that this process does not disturb the measurement.
-func callRaw(addr string, request []byte, limit time.Duration) error {
-	conn, err := net.DialTimeout("tcp", addr, limit)
-	if err != nil {
-		return err
-	}
-	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(limit)); err != nil {
-		return err
-	}
-	if _, err := conn.Write(request); err != nil {
-		return err
-	}
-	head := make([]byte, 1024)
-	n, err := conn.Read(head)
-	if err != nil {
-		return err
-	}
-	reply := mpack.NewReader(head[:n])
-	d := mpack.Decode(&reply)
-	d.Array()
-	d.Uint64()
-	d.Uint64()
-	if d.Err() != nil || reply.SkipNil() {
-		return d.Err()
-	}
-	return errors.New(d.String())
-}
-
-// request returns a request for a method of a standalone server, with an argument unless
-// that is nil.
-func request(method string, arg []byte) []byte {
-	head := mpack.AppendRaw([]byte("\x94\x00\x01"), method)
-	if arg == nil {
-		return append(head, 0x91, 0xa0)
-	}
-	return append(append(head, 0x92, 0xa0), arg...)
-}
-
-func listOf(elements ...[]byte) []byte {
-	return append(mpack.AppendArrayHeader(nil, len(elements)), bytes.Join(elements, nil)...)
-}
-
-// pair returns an example to learn.
-func pair(label string, datum []byte) []byte {
-	return listOf(mpack.AppendRaw(nil, label), datum)
-}
-
-func strDatum(key, value string) []byte {
-	return listOf(listOf(listOf(mpack.AppendRaw(nil, key), mpack.AppendRaw(nil, value))), listOf(), listOf())
-}
-
-// numDatum returns a datum in which numbers with these names are 1.
-func numDatum(names ...string) []byte {
-	var nums [][]byte
-	for _, name := range names {
-		nums = append(nums, listOf(mpack.AppendRaw(nil, name), mpack.AppendFloat64(nil, 1)))
-	}
-	return listOf(listOf(), listOf(nums...), listOf())
 }

@@ -1,60 +1,39 @@
 package integration
 
 import (
-	"slices"
-	"strings"
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
-	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
-
-// awaitCheck waits until jubatus cluster check ends with an exit code and prints all texts.
-func (s *service) awaitCheck(t *testing.T, want int, texts ...string) {
-	t.Helper()
-	poll.Until(t, "check prints "+strings.Join(texts, " and "), func() bool {
-		code, stdout, stderr := result(t, "", "jubatus", slices.Concat([]string{"cluster", "check"}, s.location)...)
-		t.Log(stdout, stderr)
-		return code == want && !slices.ContainsFunc(texts, func(text string) bool { return !strings.Contains(stdout, text) })
-	})
-}
-
-// refuses runs jubatus cluster, which must fail with a reason.
-func (s *service) refuses(t *testing.T, reason string, args ...string) {
-	t.Helper()
-	code, _, stderr := result(t, "", "jubatus", slices.Concat([]string{"cluster"}, args, s.location)...)
-	if code != 1 || !strings.Contains(stderr, reason) {
-		t.Errorf("jubatus cluster %v: exit code %d, %s", args, code, stderr)
-	}
-}
 
 // A server that leaves is no problem. One that pauses is away until it is forgotten.
 func TestForgetServer(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	s := embedded(t)
-	g := startEngines(t, s, "classifier", savedClassifier.config, 3, false, "--state", "state")
-	cluster, stays, leaves, pauses := "classifier/"+g.name, g.servers[0], g.servers[1], g.servers[2]
-	c := g.proxy.client(t, g.name)
+	s := harness.StartEmbedded(t)
+	g := harness.StartEngines(t, s, "classifier", savedClassifier.config, 3, false, "--state", "state")
+	cluster, stays, leaves, pauses := "classifier/"+g.Name, g.Servers[0], g.Servers[1], g.Servers[2]
+	c := g.Proxy.Client(t, g.Name)
 	savedClassifier.learn(c, 0)
-	stays.mix(t)
+	stays.Mix(t)
 	before := savedClassifier.answers(c)
-	leaves.stop(t)
-	s.awaitCheck(t, 0, "nothing is wrong")
+	leaves.Stop(t)
+	s.AwaitCheck(t, 0, "nothing is wrong")
 
-	s.refuses(t, "is registered", "forget", cluster, pauses.addr)
-	s.refuses(t, "is active", "forget", "--accept_loss", cluster)
-	s.refuses(t, "usage", "forget", cluster)
-	s.refuses(t, "usage", "forget", cluster, pauses.addr, "--accept_loss")
-	s.refuses(t, "there is no cluster", "forget", "classifier/other", pauses.addr)
-	if err := pauses.Process.Signal(syscall.SIGINT); err != nil || pauses.exit(t) != 0 {
+	s.Refuses(t, "is registered", "forget", cluster, pauses.Addr)
+	s.Refuses(t, "is active", "forget", "--accept_loss", cluster)
+	s.Refuses(t, "usage", "forget", cluster)
+	s.Refuses(t, "usage", "forget", cluster, pauses.Addr, "--accept_loss")
+	s.Refuses(t, "there is no cluster", "forget", "classifier/other", pauses.Addr)
+	if err := pauses.Process.Signal(syscall.SIGINT); err != nil || pauses.Exit(t) != 0 {
 		t.Fatalf("the server did not stop properly: %v", err)
 	}
-	s.awaitCheck(t, 1, pauses.addr+", is away", "jubatus cluster forget "+cluster+" ")
-	s.tool(t, "forget", cluster, pauses.addr)
-	s.awaitCheck(t, 0, "nothing is wrong")
+	s.AwaitCheck(t, 1, pauses.Addr+", is away", "jubatus cluster forget "+cluster+" ")
+	s.Tool(t, "forget", cluster, pauses.Addr)
+	s.AwaitCheck(t, 0, "nothing is wrong")
 	equal(t, "classifier", before, savedClassifier.answers(c))
 }
 
@@ -62,16 +41,16 @@ func TestForgetServer(t *testing.T) {
 func TestAcceptLossWithoutRestart(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	s := embedded(t)
-	g := startEngines(t, s, "classifier", savedClassifier.config, 1, false, append([]string{"--state", "state"}, expiring...)...)
-	cluster, lost := "classifier/"+g.name, g.servers[0]
-	savedClassifier.learn(lost.client(t, g.name), 0)
-	kill(t, lost.process)
+	s := harness.StartEmbedded(t)
+	g := harness.StartEngines(t, s, "classifier", savedClassifier.config, 1, false, append([]string{"--state", "state"}, expiring...)...)
+	cluster, lost := "classifier/"+g.Name, g.Servers[0]
+	savedClassifier.learn(lost.Client(t, g.Name), 0)
+	harness.Kill(t, lost.Program)
 
-	next := g.start(t, "jubaclassifier", porttest.Addr(t), "-n", g.name, "--state", "state")
-	s.awaitCheck(t, 1, lost.addr+", is away", next.addr+" does not serve", "jubatus cluster forget --accept_loss "+cluster)
-	s.tool(t, "forget", cluster, "--accept_loss")
-	next.active(t)
-	s.awaitCheck(t, 0, "nothing is wrong")
-	savedClassifier.learn(next.client(t, g.name), 0)
+	next := g.Start(t, "jubaclassifier", porttest.Addr(t), "-n", g.Name, "--state", "state")
+	s.AwaitCheck(t, 1, lost.Addr+", is away", next.Addr+" does not serve", "jubatus cluster forget --accept_loss "+cluster)
+	s.Tool(t, "forget", cluster, "--accept_loss")
+	next.Active(t)
+	s.AwaitCheck(t, 0, "nothing is wrong")
+	savedClassifier.learn(next.Client(t, g.Name), 0)
 }

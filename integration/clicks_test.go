@@ -8,7 +8,6 @@ import (
 	"fmt"
 	"io"
 	"maps"
-	"math"
 	"math/rand/v2"
 	"net"
 	"net/http"
@@ -21,16 +20,16 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
-	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
 // This file measures the CPU time of the recommended classifier on a table like a click log.
 
-const clickRows, clickColumns = 300_000, len(click{}.numbers) + len(click{}.categories)
+const clickRows, clickColumns = 300_000, len(harness.Click{}.Numbers) + len(harness.Click{}.Categories)
 
 // learn --linear takes at most 1.5 times as long as Vowpal Wabbit for a million rows, and no more CPU time.
 func BenchmarkGoalClicksLearn(b *testing.B) {
@@ -65,11 +64,11 @@ table = table.astype({name: "category" for name in table if name.startswith("c")
 began = time.process_time()
 lightgbm.train({"objective": "binary", "num_threads": 1, "verbose": -1}, lightgbm.Dataset(table, labels))
 print(time.process_time() - began)`
-	for _, columns := range []int{len(click{}.numbers), clickColumns} {
+	for _, columns := range []int{len(harness.Click{}.Numbers), clickColumns} {
 		table, _ := clickFiles(b, 100_000, columns)
 		var ratios []float64
 		for range 3 {
-			own := costOf(b, binary(b), "learn", table, "--label", "clicked", "--out", filepath.Join(b.TempDir(), "clicks")).cpu
+			own := costOf(b, harness.Binary(b), "learn", table, "--label", "clicked", "--out", filepath.Join(b.TempDir(), "clicks")).cpu
 			out, err := exec.Command(python, "-c", train, table).Output()
 			peer, invalid := strconv.ParseFloat(strings.TrimSpace(string(out)), 64)
 			if err := errors.Join(err, invalid); err != nil {
@@ -85,11 +84,11 @@ print(time.process_time() - began)`
 func BenchmarkGoalClicksHTTP(b *testing.B) {
 	table, _ := clickFiles(b, clickRows, clickColumns)
 	_, model := learnClicks(b, table)
-	s := &server{addr: porttest.Addr(b)}
-	_, port, _ := strings.Cut(s.addr, ":")
-	s.process = launch(b, "jubaclassifier", "-m", model, "-b", "127.0.0.1", "-p", port)
-	s.await(b)
-	defer s.stop(b)
+	s := &harness.Server{Addr: porttest.Addr(b)}
+	_, port, _ := strings.Cut(s.Addr, ":")
+	s.Program = harness.Launch(b, "jubaclassifier", "-m", model, "-b", "127.0.0.1", "-p", port)
+	s.Await(b)
+	defer s.Stop(b)
 	random := rand.New(rand.NewPCG(3, 4))
 	for _, test := range []struct {
 		what  string
@@ -98,14 +97,14 @@ func BenchmarkGoalClicksHTTP(b *testing.B) {
 	}{{"one datum", 1, 1.6}, {"100 data", 100, 1.3}} {
 		data, encoded := make([]map[string]any, test.data), make([][]byte, test.data)
 		for i := range data {
-			c := newClick(random)
-			data[i], encoded[i] = maps.Collect(c.columns), c.encode()
+			c := harness.NewClick(random)
+			data[i], encoded[i] = maps.Collect(c.Columns), c.Encode()
 		}
 		body, err := json.Marshal(data)
 		if err != nil {
 			b.Fatal(err)
 		}
-		byHTTP, byRPC := httpExchange(s.addr, "/v1/classify", body), rpcExchange(request("classify", listOf(encoded...)))
+		byHTTP, byRPC := httpExchange(s.Addr, "/v1/classify", body), rpcExchange(harness.Request("classify", harness.ListOf(encoded...)))
 		var ratios []float64
 		for range 7 {
 			ratios = append(ratios, costOfCall(b, s, byHTTP)/costOfCall(b, s, byRPC))
@@ -114,58 +113,12 @@ func BenchmarkGoalClicksHTTP(b *testing.B) {
 	}
 }
 
-// click is a row with numbers, and categories of which few are frequent and many are rare.
-type click struct {
-	numbers    [13]float64
-	categories [26]int
-	clicked    bool
-}
-
-func newClick(random *rand.Rand) (c click) {
-	for i := range c.numbers {
-		c.numbers[i] = math.Round(1000*random.NormFloat64()) / 1000
-	}
-	for i := range c.categories {
-		c.categories[i] = int(math.Mod(math.Pow(1-random.Float64(), -2), 10000))
-	}
-	score := c.numbers[0] + random.NormFloat64()
-	c.clicked = score > 1 || score > 0 && c.categories[0] == 1
-	return c
-}
-
-// columns yields the names and values of the row, without its label.
-func (c click) columns(yield func(string, any) bool) {
-	for i, x := range c.numbers {
-		if !yield(fmt.Sprint("n", i), x) {
-			return
-		}
-	}
-	for i, n := range c.categories {
-		if !yield(fmt.Sprint("c", i), fmt.Sprint("v", n)) {
-			return
-		}
-	}
-}
-
-// encode returns the row as a datum in MessagePack.
-func (c click) encode() []byte {
-	var e datum.Encoder
-	for name, value := range c.columns {
-		if x, ok := value.(float64); ok {
-			e.AddNum([]byte(name), x)
-		} else {
-			datum.AddString(&e, []byte(name), value.(string))
-		}
-	}
-	return e.Append(nil)
-}
-
 // clickFiles writes the same rows as CSV and in the format of Vowpal Wabbit, and returns the paths.
 // They have the first columns, which are the numbers and then the categories.
 func clickFiles(b *testing.B, rows, columns int) (table, examples string) {
 	var csv, vw strings.Builder
 	used := map[string]bool{}
-	for name := range (click{}).columns {
+	for name := range (harness.Click{}).Columns {
 		if len(used) < columns {
 			used[name] = true
 			csv.WriteString(name + ",")
@@ -174,12 +127,12 @@ func clickFiles(b *testing.B, rows, columns int) (table, examples string) {
 	csv.WriteString("clicked\n")
 	random := rand.New(rand.NewPCG(1, 2))
 	for range rows {
-		c, label, sign := newClick(random), "no", "-1"
-		if c.clicked {
+		c, label, sign := harness.NewClick(random), "no", "-1"
+		if c.Clicked {
 			label, sign = "yes", "1"
 		}
 		vw.WriteString(sign + " |")
-		for name, value := range c.columns {
+		for name, value := range c.Columns {
 			if !used[name] {
 				break
 			}
@@ -193,13 +146,13 @@ func clickFiles(b *testing.B, rows, columns int) (table, examples string) {
 		csv.WriteString(label + "\n")
 		vw.WriteString("\n")
 	}
-	return writeFile(b, "clicks.csv", csv.String()), writeFile(b, "clicks.vw", vw.String())
+	return harness.WriteFile(b, "clicks.csv", csv.String()), harness.WriteFile(b, "clicks.vw", vw.String())
 }
 
 // learnClicks learns a linear model from a table. It returns its cost and the model's path.
 func learnClicks(b *testing.B, table string) (took cost, model string) {
 	out := filepath.Join(b.TempDir(), "clicks")
-	return costOf(b, binary(b), "learn", table, "--label", "clicked", "--linear", "--out", out), out + ".jubatus"
+	return costOf(b, harness.Binary(b), "learn", table, "--label", "clicked", "--linear", "--out", out), out + ".jubatus"
 }
 
 // cost is the time that a program has taken.
@@ -224,10 +177,10 @@ func costOfCommand(b *testing.B, command *exec.Cmd) cost {
 type exchange func(conn net.Conn, r *bufio.Reader) error
 
 // costOfCall returns the server's CPU seconds for a call while four clients call it for a second.
-func costOfCall(b *testing.B, s *server, call exchange) float64 {
-	before := cpu(b, s.Process.Pid)
-	calls := repeatCall(b, s.addr, call, 4, time.Second)
-	return cpu(b, s.Process.Pid).since(before).total().Seconds() / float64(calls)
+func costOfCall(b *testing.B, s *harness.Server, call exchange) float64 {
+	before := harness.CPU(b, s.Process.Pid)
+	calls := repeatCall(b, s.Addr, call, 4, time.Second)
+	return harness.CPU(b, s.Process.Pid).Since(before).Total().Seconds() / float64(calls)
 }
 
 // repeatCall makes a call again and again on some connections, and returns how often it has succeeded.
@@ -243,7 +196,7 @@ func repeatCall(b *testing.B, addr string, call exchange, connections int, d tim
 				return
 			}
 			defer conn.Close()
-			conn.SetDeadline(end.Add(timeout))
+			conn.SetDeadline(end.Add(harness.Timeout))
 			for r := bufio.NewReaderSize(conn, 64<<10); time.Now().Before(end); calls.Add(1) {
 				if err := call(conn, r); err != nil {
 					b.Error(err)

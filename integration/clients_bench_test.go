@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -23,8 +24,8 @@ import (
 // This file compares clients with the default classifier, on the rows of clicks_test.go.
 
 // serveClicks starts a classifier with a journal, as jubatus serve does.
-func serveClicks(b *testing.B) *server {
-	return serve(b, "jubaclassifier", recommended("classifier"), "--state", filepath.Join(b.TempDir(), "state"))
+func serveClicks(b *testing.B) *harness.Server {
+	return harness.Serve(b, "jubaclassifier", harness.RecommendedConfig("classifier"), "--state", filepath.Join(b.TempDir(), "state"))
 }
 
 // clickLines writes the lines of JSON for calls with 100 rows each.
@@ -34,17 +35,17 @@ func clickLines(b *testing.B, rows int, labeled bool) string {
 	for range rows / 100 {
 		batch := make([]any, 100)
 		for i := range batch {
-			c := newClick(random)
-			batch[i] = maps.Collect(c.columns)
+			c := harness.NewClick(random)
+			batch[i] = maps.Collect(c.Columns)
 			if labeled {
-				batch[i] = []any{map[bool]string{true: "yes", false: "no"}[c.clicked], batch[i]}
+				batch[i] = []any{map[bool]string{true: "yes", false: "no"}[c.Clicked], batch[i]}
 			}
 		}
 		if err := json.NewEncoder(&text).Encode(batch); err != nil {
 			b.Fatal(err)
 		}
 	}
-	return writeFile(b, "calls.json", text.String())
+	return harness.WriteFile(b, "calls.json", text.String())
 }
 
 // The commands need less CPU time than the server that they call.
@@ -56,10 +57,10 @@ func BenchmarkGoalCommands(b *testing.B) {
 		name, input string
 		args        []string
 	}{
-		{"call train -", clickLines(b, rows, true), []string{"call", s.addr, "", "train", "-"}},
-		{"call classify -", clickLines(b, rows, false), []string{"call", s.addr, "", "classify", "-"}},
-		{"learn --server", os.DevNull, []string{"learn", table, "--label", "clicked", "--server", s.addr, "--out", filepath.Join(b.TempDir(), "clicks")}},
-		{"predict", os.DevNull, []string{"predict", s.addr, table}},
+		{"call train -", clickLines(b, rows, true), []string{"call", s.Addr, "", "train", "-"}},
+		{"call classify -", clickLines(b, rows, false), []string{"call", s.Addr, "", "classify", "-"}},
+		{"learn --server", os.DevNull, []string{"learn", table, "--label", "clicked", "--server", s.Addr, "--out", filepath.Join(b.TempDir(), "clicks")}},
+		{"predict", os.DevNull, []string{"predict", s.Addr, table}},
 	} {
 		var ratios []float64
 		for range 3 {
@@ -67,11 +68,11 @@ func BenchmarkGoalCommands(b *testing.B) {
 			if err != nil {
 				b.Fatal(err)
 			}
-			command := exec.Command(binary(b), way.args...)
+			command := exec.Command(harness.Binary(b), way.args...)
 			command.Stdin = in
-			before := cpu(b, s.Process.Pid)
+			before := harness.CPU(b, s.Process.Pid)
 			own := costOfCommand(b, command).cpu
-			ratios = append(ratios, float64(own)/float64(cpu(b, s.Process.Pid).since(before).total()))
+			ratios = append(ratios, float64(own)/float64(harness.CPU(b, s.Process.Pid).Since(before).Total()))
 			in.Close()
 		}
 		goal.Median(b, "CPU time of "+way.name+" / its server", ratios, 1)
@@ -84,7 +85,7 @@ func BenchmarkGoalPython(b *testing.B) {
 	table, _ := clickFiles(b, 20_000, clickColumns)
 	for _, what := range []string{"time", "memory"} {
 		b.Run(what, func(b *testing.B) {
-			command := currentPython(b, "python/cost.py", s.addr, table, what)
+			command := harness.CurrentPython(b, "python/cost.py", s.Addr, table, what)
 			command.Stderr = os.Stderr
 			out, err := command.Output()
 			if err != nil {
@@ -106,14 +107,14 @@ func BenchmarkGoalClassifyWhileTraining(b *testing.B) {
 	s, random := serveClicks(b), rand.New(rand.NewPCG(1, 2))
 	examples := make([][]byte, 50_000)
 	for i := range examples {
-		c := newClick(random)
-		examples[i] = append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), fmt.Sprint(c.clicked)), c.encode()...)
+		c := harness.NewClick(random)
+		examples[i] = append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), fmt.Sprint(c.Clicked)), c.Encode()...)
 	}
 	params := func(list ...[]byte) []byte {
-		return append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""), listOf(list...)...)
+		return append(mpack.AppendRaw(mpack.AppendArrayHeader(nil, 2), ""), harness.ListOf(list...)...)
 	}
 	train := func(ctx context.Context, batch int) {
-		trainer := s.dial(b)
+		trainer := s.Dial(b)
 		for i := 0; ctx.Err() == nil; i = (i + batch) % len(examples) {
 			if _, err := trainer.Call(b.Context(), "train", params(examples[i:i+batch]...)); err != nil {
 				b.Error(err)
@@ -122,10 +123,10 @@ func BenchmarkGoalClassifyWhileTraining(b *testing.B) {
 		}
 	}
 	measure := func(situation string) {
-		asker := s.dial(b)
+		asker := s.Dial(b)
 		took := make([]time.Duration, 5000)
 		for i := range took {
-			query := params(newClick(random).encode())
+			query := params(harness.NewClick(random).Encode())
 			time.Sleep(time.Duration(random.Int64N(int64(2 * time.Millisecond))))
 			began := time.Now()
 			if _, err := asker.Call(b.Context(), "classify", query); err != nil {

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
@@ -18,35 +19,35 @@ import (
 // latencies of classify at a quarter of its rate. Every server and proxy may use only a tenth of a
 // processor, so that they are the bottleneck, and not the machine that they share.
 func BenchmarkCluster(b *testing.B) {
-	g := &group{name: "test", location: []string{"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(b, 2))}}
-	g.start(b, "jubastat_proxy", porttest.Addr(b), "--coord_dir", b.TempDir()) // hosts the coordination
-	g.location = append(g.location, "--coord_slot", "none")
+	g := &harness.Group{Name: "test", Location: []string{"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(b, 2))}}
+	g.Start(b, "jubastat_proxy", porttest.Addr(b), "--coord_dir", b.TempDir()) // hosts the coordination
+	g.Location = append(g.Location, "--coord_slot", "none")
 	var proxies []string
 	for range 4 {
-		proxies = append(proxies, g.limited(b, "jubaclassifier_proxy").addr)
+		proxies = append(proxies, startLimited(b, g, "jubaclassifier_proxy").Addr)
 	}
-	config := writeFile(b, "config.json", arow(`"type": "space", "sample_weight": "bin", "global_weight": "bin"`))
+	config := harness.WriteFile(b, "config.json", harness.AROWConfig(`"type": "space", "sample_weight": "bin", "global_weight": "bin"`))
 	for range 8 {
-		g.servers = append(g.servers, g.limited(b, "jubaclassifier", "-n", g.name, "-d", b.TempDir(), "-f", config, "--state", "none"))
+		g.Servers = append(g.Servers, startLimited(b, g, "jubaclassifier", "-n", g.Name, "-d", b.TempDir(), "-f", config, "--state", "none"))
 	}
-	for _, s := range g.servers {
-		s.active(b)
+	for _, s := range g.Servers {
+		s.Active(b)
 	}
 	for _, servers := range []int{8, 4, 2, 1} {
-		for _, s := range g.servers[servers:] {
-			s.stop(b)
+		for _, s := range g.Servers[servers:] {
+			s.Stop(b)
 		}
-		g.servers = g.servers[:servers]
+		g.Servers = g.Servers[:servers]
 		for n := 1; n <= min(servers, len(proxies)); n *= 2 {
 			b.Run(fmt.Sprintf("servers=%d/proxies=%d", servers, n), func(b *testing.B) {
 				for b.Loop() {
-					if _, err := callOnce(b.Context(), proxies[0], "clear", g.name); err != nil {
+					if _, err := harness.CallOnce(b.Context(), proxies[0], "clear", g.Name); err != nil {
 						b.Fatal(err)
 					}
-					train := makeCalls(b, proxies[:n], g.name, "train", 0)
-					mix(b, g.servers[0].addr)
-					classify := makeCalls(b, proxies[:n], g.name, "classify", 0)
-					calm := makeCalls(b, proxies[:n], g.name, "classify", classify.Rate/4)
+					train := makeCalls(b, proxies[:n], g.Name, "train", 0)
+					mix(b, g.Servers[0].Addr)
+					classify := makeCalls(b, proxies[:n], g.Name, "classify", 0)
+					calm := makeCalls(b, proxies[:n], g.Name, "classify", classify.Rate/4)
 					b.ReportMetric(train.Rate, "train/s")
 					b.ReportMetric(classify.Rate, "classify/s")
 					b.ReportMetric(1e3*calm.P50, "p50-ms")
@@ -71,8 +72,8 @@ func mix(b *testing.B, server string) {
 	}
 }
 
-// limited starts a process of the group that may use a tenth of a processor: 10 of every 100 ms.
-func (g *group) limited(b *testing.B, program string, options ...string) *server {
+// startLimited starts a process of the group that may use a tenth of a processor: 10 of every 100 ms.
+func startLimited(b *testing.B, g *harness.Group, program string, options ...string) *harness.Server {
 	b.Helper()
 	dir, settings := "/sys/fs/cgroup/cpu", [][2]string{{"cpu.cfs_period_us", "100000"}, {"cpu.cfs_quota_us", "10000"}}
 	if _, err := os.Stat("/sys/fs/cgroup/cgroup.controllers"); err == nil {
@@ -88,7 +89,7 @@ func (g *group) limited(b *testing.B, program string, options ...string) *server
 			b.Error(err)
 		}
 	})
-	s := g.start(b, program, addr, options...)
+	s := g.Start(b, program, addr, options...)
 	for _, x := range append(settings, [2]string{"cgroup.procs", strconv.Itoa(s.Process.Pid)}) {
 		if err := os.WriteFile(filepath.Join(dir, x[0]), []byte(x[1]), 0o644); err != nil {
 			b.Skipf("processor time cannot be limited: %v", err)
@@ -121,7 +122,7 @@ func makeCalls(b *testing.B, proxies []string, name, method string, rate float64
 	}
 	results := make(chan result)
 	for _, proxy := range proxies {
-		cmd := exec.CommandContext(b.Context(), binary(b), append(options[:len(options):len(options)], proxy, name)...)
+		cmd := exec.CommandContext(b.Context(), harness.Binary(b), append(options[:len(options):len(options)], proxy, name)...)
 		go func() {
 			var r result
 			out, err := cmd.Output()

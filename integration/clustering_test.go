@@ -14,6 +14,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -234,8 +235,8 @@ func TestBlobs(t *testing.T) {
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			places, centers := c.places(t)
-			s := serve(t, "jubaclustering", placesConfig(c.config))
-			client := &placesClient{t: t, c: s.dial(t)}
+			s := harness.Serve(t, "jubaclustering", placesConfig(c.config))
+			client := &placesClient{t: t, c: s.Dial(t)}
 			client.push(places, 7)
 			if got := client.centers(); !near(centers, got) {
 				t.Fatalf("centers %v, want %v", got, centers)
@@ -250,17 +251,17 @@ func TestBlobs(t *testing.T) {
 			}
 
 			client.call("save", mpack.AppendRaw(nil, "blobs"))
-			s.stop(t)
-			models, err := os.ReadDir(s.dir)
+			s.Stop(t)
+			models, err := os.ReadDir(s.ModelDir)
 			if err != nil || len(models) != 1 {
 				t.Fatalf("saved: %v, %v", models, err)
 			}
-			again := serve(t, "jubaclustering", placesConfig(c.config), "-m", filepath.Join(s.dir, models[0].Name()))
-			client = &placesClient{t: t, c: again.dial(t)}
+			again := harness.Serve(t, "jubaclustering", placesConfig(c.config), "-m", filepath.Join(s.ModelDir, models[0].Name()))
+			client = &placesClient{t: t, c: again.Dial(t)}
 			if got := client.centers(); !near(centers, got) {
 				t.Errorf("after a restart centers %v, want %v", got, centers)
 			}
-			again.stop(t)
+			again.Stop(t)
 		})
 	}
 }
@@ -299,13 +300,13 @@ func TestMoonsAndCircles(t *testing.T) {
 	for _, file := range []string{"noisy_moons.dat", "noisy_circles.dat"} {
 		t.Run(file, func(t *testing.T) {
 			places := recordedPlaces(t, file)
-			s := serve(t, "jubaclustering", placesConfig(`"method": "dbscan", "parameter": {"eps": 0.3, "min_core_point": 5},
+			s := harness.Serve(t, "jubaclustering", placesConfig(`"method": "dbscan", "parameter": {"eps": 0.3, "min_core_point": 5},
 				"compressor_method": "simple", "compressor_parameter": {"bucket_size": 300}`))
-			client := &placesClient{t: t, c: s.dial(t)}
+			client := &placesClient{t: t, c: s.Dial(t)}
 			client.push(places, 10)
 			// The last one completes the bucket, but is not part of it.
 			grouped(t, places, client.clusters(), len(places)-3)
-			s.stop(t)
+			s.Stop(t)
 		})
 	}
 }
@@ -316,19 +317,19 @@ func TestMoonsAndCircles(t *testing.T) {
 func TestBlobsCluster(t *testing.T) {
 	t.Parallel()
 	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
-	g := &group{name: "blobs", location: []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}}
-	config := writeFile(t, "config.json", placesConfig(`"method": "kmeans", "parameter": {"k": 3, "seed": 0}`+keepAll))
+	g := &harness.Group{Name: "blobs", Location: []string{"--cluster", ensemble, "--coord_dir", filepath.Join(t.TempDir(), "coord")}}
+	config := harness.WriteFile(t, "config.json", placesConfig(`"method": "kmeans", "parameter": {"k": 3, "seed": 0}`+keepAll))
 	var clients []*placesClient
 	for range 3 {
-		s := g.start(t, "jubaclustering", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
-		g.servers = append(g.servers, s)
-		clients = append(clients, &placesClient{t: t, c: s.dial(t), name: g.name})
+		s := g.Start(t, "jubaclustering", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
+		g.Servers = append(g.Servers, s)
+		clients = append(clients, &placesClient{t: t, c: s.Dial(t), name: g.Name})
 	}
-	for _, s := range g.servers {
-		s.active(t)
+	for _, s := range g.Servers {
+		s.Active(t)
 	}
-	proxy := g.start(t, "jubaclustering_proxy", porttest.Addr(t))
-	through := &placesClient{t: t, c: proxy.dial(t), name: g.name}
+	proxy := g.Start(t, "jubaclustering_proxy", porttest.Addr(t))
+	through := &placesClient{t: t, c: proxy.Dial(t), name: g.Name}
 
 	places, centers := threeBlobs(300, 0.1)
 	through.push(places, 1)
@@ -344,7 +345,7 @@ func TestBlobsCluster(t *testing.T) {
 	// Bad initial centers may lead to a bad result. Every MIX chooses new ones.
 	good := false
 	for range 5 {
-		g.servers[0].mix(t)
+		g.Servers[0].Mix(t)
 		good = true
 		for _, c := range clients {
 			good = good && near(centers, c.centers())
@@ -378,9 +379,9 @@ func TestBlobsCluster(t *testing.T) {
 			t.Errorf("server %d is at revision %x after clear", i, n)
 		}
 	}
-	for _, s := range g.servers {
-		if strings.Contains(s.out.String(), "ERROR") {
-			t.Errorf("%s said:\n%s", s.addr, s.out.String())
+	for _, s := range g.Servers {
+		if strings.Contains(s.Out.String(), "ERROR") {
+			t.Errorf("%s said:\n%s", s.Addr, s.Out.String())
 		}
 	}
 }
@@ -389,15 +390,15 @@ func TestBlobsCluster(t *testing.T) {
 func TestClusteringDocument(t *testing.T) {
 	t.Parallel()
 	need.Tools(t, "bash")
-	text, err := os.ReadFile("../docs/engines/clustering.md")
+	text, err := os.ReadFile(harness.Path("docs/engines/clustering.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	config, err := os.ReadFile("../docs/examples/clustering/kmeans_small.json")
+	config, err := os.ReadFile(harness.Path("docs/examples/clustering/kmeans_small.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := serve(t, "jubaclustering", string(config))
+	s := harness.Serve(t, "jubaclustering", string(config))
 	calls := 0
 	for _, block := range regexp.MustCompile("(?s)```console\n(.*?)```").FindAllStringSubmatch(string(text), -1) {
 		for _, step := range strings.Split(block[1], "$ ")[1:] {
@@ -407,7 +408,7 @@ func TestClusteringDocument(t *testing.T) {
 				continue
 			}
 			calls++
-			out, err := exec.CommandContext(t.Context(), "bash", "-c", binary(t)+" call "+s.addr+" "+arguments).CombinedOutput()
+			out, err := exec.CommandContext(t.Context(), "bash", "-c", harness.Binary(t)+" call "+s.Addr+" "+arguments).CombinedOutput()
 			if err != nil || string(out) != want {
 				t.Errorf("%s: %v, %s, want %s", command, err, out, want)
 			}
@@ -416,5 +417,5 @@ func TestClusteringDocument(t *testing.T) {
 	if calls < 7 {
 		t.Errorf("the document has %d calls", calls)
 	}
-	s.stop(t)
+	s.Stop(t)
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -13,7 +14,7 @@ import (
 func TestCompletion(t *testing.T) {
 	need.Tools(t, "bash")
 	t.Parallel()
-	_, script, _ := result(t, "", "jubatus", "completion", "bash")
+	_, script, _ := harness.RunProgram(t, "", "jubatus", "completion", "bash")
 	for _, test := range []struct{ typed, want string }{
 		{"jubatus jubacl", "jubaclassifier jubaclustering jubaclassifier_proxy jubaclustering_proxy"},
 		{"jubatus jubaclassifier --interval_", "--interval_sec --interval_count"},
@@ -37,7 +38,7 @@ func TestCompletion(t *testing.T) {
 		"zsh":  "compdef _jubatus jubatus jubaanomaly ",
 		"fish": "complete -c jubaclassifier -l interval_sec -s 's' -r -d 'mix interval by seconds'\n",
 	} {
-		code, script, _ := result(t, "", "jubatus", "completion", shell)
+		code, script, _ := harness.RunProgram(t, "", "jubatus", "completion", shell)
 		if code != 0 || !strings.Contains(script, want) {
 			t.Errorf("the script for %s, exit code %d, lacks %q", shell, code, want)
 		}
@@ -50,7 +51,7 @@ func TestCompletion(t *testing.T) {
 			t.Errorf("%s: %v\n%s", shell, err, out)
 		}
 	}
-	if code, _, stderr := result(t, "", "jubatus", "completion", "tcsh"); code != 1 || !strings.Contains(stderr, "bash, zsh or fish") {
+	if code, _, stderr := harness.RunProgram(t, "", "jubatus", "completion", "tcsh"); code != 1 || !strings.Contains(stderr, "bash, zsh or fish") {
 		t.Errorf("tcsh: exit code %d, %q", code, stderr)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -32,8 +33,8 @@ func buildImage(t *testing.T) *containers {
 	}
 	c := &containers{dir: dir, secret: rand.Text()}
 	c.env = append(os.Environ(), "CGO_ENABLED=0",
-		"CONTAINERS_STORAGE_CONF="+writeFile(t, "storage.conf", fmt.Sprintf("[storage]\ndriver = 'vfs'\ngraphroot = '%s/graph'\nrunroot = '%[1]s/run'\n", dir)),
-		"CONTAINERS_CONF="+writeFile(t, "containers.conf", fmt.Sprintf(`
+		"CONTAINERS_STORAGE_CONF="+harness.WriteFile(t, "storage.conf", fmt.Sprintf("[storage]\ndriver = 'vfs'\ngraphroot = '%s/graph'\nrunroot = '%[1]s/run'\n", dir)),
+		"CONTAINERS_CONF="+harness.WriteFile(t, "containers.conf", fmt.Sprintf(`
 			[containers]
 			default_ulimits = []
 			log_driver = 'k8s-file'
@@ -56,9 +57,9 @@ func buildImage(t *testing.T) *containers {
 		c.run(t, "rm", "-rf", dir)
 	})
 	c.run(t, "mkdir", "-p", dir+"/build/out/data")
-	c.run(t, "go", "build", "-C", "..", "-trimpath", "-ldflags=-w", "-o", dir+"/build/out/jubatus", "./cmd/jubatus")
-	_, last, _ := strings.Cut(read(t, "docs/deploy/Containerfile"), "\nFROM scratch")
-	c.run(t, "buildah", "build", "--build-context", "build="+dir+"/build", "--tag", "jubatus", "--file", writeFile(t, "Containerfile", "FROM scratch"+last), dir+"/build")
+	c.run(t, "go", "build", "-C", harness.Path("."), "-trimpath", "-ldflags=-w", "-o", dir+"/build/out/jubatus", "./cmd/jubatus")
+	_, last, _ := strings.Cut(harness.ReadFile(t, "docs/deploy/Containerfile"), "\nFROM scratch")
+	c.run(t, "buildah", "build", "--build-context", "build="+dir+"/build", "--tag", "jubatus", "--file", harness.WriteFile(t, "Containerfile", "FROM scratch"+last), dir+"/build")
 	c.run(t, "podman", "network", "create", "--internal", "--subnet", "10.89.7.0/24", "jubatus")
 	return c
 }
@@ -115,14 +116,14 @@ func TestContainers(t *testing.T) {
 	if os.Geteuid() != 0 {
 		need.Missing(t, "containers with memory limits need root")
 	}
-	if !aloneInOwnNetwork(t) {
+	if !harness.AloneInOwnNetwork(t) {
 		return
 	}
 	c := buildImage(t)
 	c.create(t, 10)
 	c.run(t, "podman", "exec", nodes[0], "jubatus", "model", "create", "mail", "--type", "classifier")
 	c.awaitModel(t)
-	if out := c.call(nodes[0], strings.NewReader(strings.Repeat("["+twoExamples+"]\n", 100)), "train", "-"); out != strings.Repeat("2\n", 100) {
+	if out := c.call(nodes[0], strings.NewReader(strings.Repeat("["+harness.TwoExamples+"]\n", 100)), "train", "-"); out != strings.Repeat("2\n", 100) {
 		t.Fatal(out)
 	}
 

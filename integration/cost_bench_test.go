@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -18,13 +19,13 @@ import (
 // A small call costs three machines, with their gateways and etcd, little more than it costs one server.
 func BenchmarkGoalClusterCall(b *testing.B) {
 	const connections, turns = 32, 7
-	alone := &server{addr: porttest.Addr(b)}
-	_, port, _ := strings.Cut(alone.addr, ":")
-	alone.process = launch(b, "jubatus", "serve", "classifier", "--port", port)
-	alone.await(b)
-	defer alone.stop(b)
-	cluster := startThree(b)
-	says(b, 0, "answers", "model", "create", "m", "--type", "classifier", "--servers", "3")
+	alone := &harness.Server{Addr: porttest.Addr(b)}
+	_, port, _ := strings.Cut(alone.Addr, ":")
+	alone.Program = harness.Launch(b, "jubatus", "serve", "classifier", "--port", port)
+	alone.Await(b)
+	defer alone.Stop(b)
+	cluster := harness.StartLocalCluster(b)
+	harness.ExpectOutput(b, 0, "answers", "model", "create", "m", "--type", "classifier", "--servers", "3")
 
 	// measure returns the CPU seconds for each call, and the calls in a second.
 	measure := func(addr, path, body string, pids []int) (cost, rate float64) {
@@ -43,11 +44,11 @@ func BenchmarkGoalClusterCall(b *testing.B) {
 				body = fmt.Sprintf("[%s]", smallRow(random))
 			} else { // with both labels, there is something to learn
 				seed := smallExamples(random, 300)
-				cluster[0].answers(b, "/v1/m/train", seed, http.StatusOK, "300")
-				(&single{gateway: alone.addr}).answers(b, "/v1/train", seed, http.StatusOK, "300")
+				cluster[0].Answers(b, "/v1/m/train", seed, http.StatusOK, "300")
+				(&harness.LocalMachine{Gateway: alone.Addr}).Answers(b, "/v1/train", seed, http.StatusOK, "300")
 			}
-			own, ownRate := measure(alone.addr, "/v1/"+method, body, []int{alone.Process.Pid})
-			shared, sharedRate := measure(cluster[0].gateway, "/v1/m/"+method, body, processesOf(b, cluster))
+			own, ownRate := measure(alone.Addr, "/v1/"+method, body, []int{alone.Process.Pid})
+			shared, sharedRate := measure(cluster[0].Gateway, "/v1/m/"+method, body, processesOf(b, cluster))
 			ratios = append(ratios, shared/own)
 			ownRates, sharedRates = append(ownRates, ownRate), append(sharedRates, sharedRate)
 		}
@@ -61,11 +62,11 @@ func BenchmarkGoalClusterCall(b *testing.B) {
 // Idle models cost little CPU time, and a trickle of updates writes little.
 func BenchmarkGoalClusterAtRest(b *testing.B) {
 	const settling, resting, trickling = 10 * time.Second, 20 * time.Second, 2 * time.Minute
-	cluster := startThree(b)
+	cluster := harness.StartLocalCluster(b)
 	models := strings.Fields("m0 m1 m2 m3 m4 m5 m6 m7 m8 m9")
 	create := func() {
 		for _, name := range models {
-			says(b, 0, "answers", "model", "create", name, "--type", "classifier", "--servers", "3")
+			harness.ExpectOutput(b, 0, "answers", "model", "create", name, "--type", "classifier", "--servers", "3")
 		}
 	}
 
@@ -91,7 +92,7 @@ func BenchmarkGoalClusterAtRest(b *testing.B) {
 		goal.Figure("percent of a core for a machine without models", empty)
 		goal.Figure("the same with ten idle models", idle)
 		for _, name := range models {
-			says(b, 0, "", "model", "delete", name, "--yes")
+			harness.ExpectOutput(b, 0, "", "model", "delete", name, "--yes")
 		}
 	}
 	goal.Median(b, "CPU time of a machine with ten idle models / without", ratios, 2)
@@ -101,7 +102,7 @@ func BenchmarkGoalClusterAtRest(b *testing.B) {
 	random := rand.New(rand.NewPCG(7, 8))
 	busy, written := during(trickling, func() {
 		for _, name := range models {
-			cluster[0].answers(b, "/v1/"+name+"/train", smallExamples(random, 1), http.StatusOK, "1")
+			cluster[0].Answers(b, "/v1/"+name+"/train", smallExamples(random, 1), http.StatusOK, "1")
 		}
 	})
 	goal.Figure("percent of a core for a machine whose ten models each get an update a second", busy)
@@ -131,9 +132,9 @@ func smallExamples(random *rand.Rand, n int) string {
 }
 
 // processesOf returns the agents of some machines, and all processes that descend from them.
-func processesOf(b *testing.B, machines []*single) (pids []int) {
+func processesOf(b *testing.B, machines []*harness.LocalMachine) (pids []int) {
 	children := map[int][]int{}
-	for _, pid := range allProcesses(b) {
+	for _, pid := range harness.AllProcesses(b) {
 		parent := int(procField(pid, "status", "PPid"))
 		children[parent] = append(children[parent], pid)
 	}
@@ -154,7 +155,7 @@ type usage struct {
 
 func usageOf(b *testing.B, pids []int) (u usage) {
 	for _, pid := range pids {
-		u.cpu += cpu(b, pid).total()
+		u.cpu += harness.CPU(b, pid).Total()
 		u.written += procField(pid, "io", "write_bytes")
 	}
 	return u
@@ -166,4 +167,28 @@ func procField(pid int, file, name string) (n int64) {
 	_, rest, _ := strings.Cut(string(text), "\n"+name+":")
 	_, _ = fmt.Sscan(rest, &n)
 	return n
+}
+
+// BenchmarkGoalIdleMachine measures the memory of a machine with ten empty models.
+func BenchmarkGoalIdleMachine(b *testing.B) {
+	s := harness.StartLocalMachine(b)
+	for _, typ := range strings.Fields("anomaly bandit burst classifier clustering graph nearest_neighbor recommender regression stat") {
+		harness.ExpectOutput(b, 0, "answers", "model", "create", typ, "--type", typ, "--servers", "1")
+	}
+	time.Sleep(30 * time.Second)
+	kB, n := 0, 0
+	for _, pid := range harness.AllProcesses(b) {
+		status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", pid)) // the process may have ended
+		if pid != s.Process.Pid && !strings.Contains(string(status), fmt.Sprintf("\nPPid:\t%d\n", s.Process.Pid)) {
+			continue
+		}
+		text, err := os.ReadFile(fmt.Sprintf("/proc/%d/smaps_rollup", pid))
+		_, rest, _ := strings.Cut(string(text), "\nPss:")
+		var own int
+		if _, failed := fmt.Sscan(rest, &own); err != nil || failed != nil {
+			b.Fatal(err, failed)
+		}
+		kB, n = kB+own, n+1
+	}
+	goal.Share(b, fmt.Sprintf("the PSS of %d processes, %d MB, as a share of 400 MB", n, kB>>10), float64(kB>>10)/400, 1)
 }

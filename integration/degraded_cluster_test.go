@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
@@ -18,15 +19,15 @@ import (
 // degradable is a cluster of three machines, each with one server of each model.
 type degradable struct {
 	testing.TB
-	machines    []*machine
-	application *machine                 // has the files of clients
+	machines    []*harness.Machine
+	application *harness.Machine         // has the files of clients
 	clients     map[string]printedClient // by model
 	servers     map[seat]*goclient.Client
 }
 
 // seat identifies a server.
 type seat struct {
-	machine *machine
+	machine *harness.Machine
 	model   string
 }
 
@@ -37,22 +38,22 @@ var degradableModels = []string{"classifier", "recommender"}
 func onDegradable(t testing.TB, scenario func(*degradable)) {
 	need.Shell(t)
 	need.Tools(t, "sh", "curl", "iptables", "strace")
-	if !aloneInOwnNetwork(t) {
+	if !harness.AloneInOwnNetwork(t) {
 		return
 	}
 
-	x := startNetwork(t, 4)
+	x := harness.StartNetwork(t, 4)
 	d := &degradable{
-		TB: t, machines: x.machines[:3], application: x.machines[3],
+		TB: t, machines: x.Machines[:3], application: x.Machines[3],
 		clients: map[string]printedClient{}, servers: map[seat]*goclient.Client{},
 	}
 	var join []string
 	for _, m := range d.machines {
-		join = m.up(t, append(join, survivorOptions...)...)
+		join = m.Up(t, append(join, survivorOptions...)...)
 	}
 
 	for _, model := range degradableModels {
-		d.machines[0].run(t, "jubatus", "model", "create", model, "--type", model, "--servers", "3")
+		d.machines[0].Run(t, "jubatus", "model", "create", model, "--type", model, "--servers", "3")
 		d.clients[model] = printClient(t, d.machines[0], d.application, model)
 		d.dialServers(model)
 	}
@@ -70,7 +71,7 @@ func (d *degradable) dialServers(model string) {
 
 	for id := range statuses {
 		host, port, _ := strings.Cut(id, "_")
-		i := slices.IndexFunc(d.machines, func(m *machine) bool { return m.ip == host })
+		i := slices.IndexFunc(d.machines, func(m *harness.Machine) bool { return m.IP == host })
 		direct := d.clients[model]
 		direct.addresses = host + ":" + port
 		d.servers[seat{d.machines[i], model}] = direct.dial(d.TB)
@@ -103,14 +104,14 @@ func (d *degradable) withdrawal(s seat) (cause string, err error) {
 // awaitWithdrawn waits until exactly the servers of a fault's victim have withdrawn.
 func (d *degradable) awaitWithdrawn(fault degradation) {
 	d.Helper()
-	until(d.TB, func() string {
+	harness.Until(d.TB, func() string {
 		for s := range d.servers {
 			want := s.machine == fault.victim
 			if want && s.model == fault.mayMiss {
 				continue
 			}
 			if cause, err := d.withdrawal(s); err != nil || (cause != "") != want {
-				return fmt.Sprintf("withdrawn is %t for the %s on %s; got %q, %v", want, s.model, s.machine.ip, cause, err)
+				return fmt.Sprintf("withdrawn is %t for the %s on %s; got %q, %v", want, s.model, s.machine.IP, cause, err)
 			}
 		}
 		return ""
@@ -121,8 +122,8 @@ func (d *degradable) awaitWithdrawn(fault degradation) {
 func (d *degradable) awaitHealth() {
 	d.Helper()
 	d.awaitWithdrawn(degradation{})
-	until(d.TB, func() string {
-		out, _ := d.machines[0].command(d.Context(), "jubatus", "cluster", "check").CombinedOutput()
+	harness.Until(d.TB, func() string {
+		out, _ := d.machines[0].Command(d.Context(), "jubatus", "cluster", "check").CombinedOutput()
 		if string(out) != "nothing is wrong\n" {
 			return "a healthy cluster; check prints " + string(out)
 		}
@@ -131,17 +132,17 @@ func (d *degradable) awaitHealth() {
 }
 
 // labels returns the counts that a machine's classifier has.
-func (d *degradable) labels(m *machine) (map[string]uint64, error) {
+func (d *degradable) labels(m *harness.Machine) (map[string]uint64, error) {
 	ctx, cancel := d.limited()
 	defer cancel()
 	return d.servers[seat{m, "classifier"}].Classifier("classifier").GetLabels(ctx)
 }
 
 // share trains a new label on one of the machines besides the victim, and returns how long it takes to reach the other.
-func (d *degradable) share(victim *machine, label string) time.Duration {
+func (d *degradable) share(victim *harness.Machine, label string) time.Duration {
 	d.Helper()
-	healthy := slices.DeleteFunc(slices.Clone(d.machines), func(m *machine) bool { return m == victim })
-	ctx, cancel := context.WithTimeout(d.Context(), timeout)
+	healthy := slices.DeleteFunc(slices.Clone(d.machines), func(m *harness.Machine) bool { return m == victim })
+	ctx, cancel := context.WithTimeout(d.Context(), harness.Timeout)
 	defer cancel()
 
 	source := d.servers[seat{healthy[0], "classifier"}].Classifier("classifier")
@@ -157,7 +158,7 @@ func (d *degradable) share(victim *machine, label string) time.Duration {
 // degradation is a fault that leaves a machine its sessions.
 type degradation struct {
 	name    string
-	victim  *machine // whose servers must withdraw
+	victim  *harness.Machine // whose servers must withdraw
 	begin   func() (repair func())
 	mayMiss string // a model whose servers may never meet the fault
 }
@@ -166,8 +167,8 @@ type degradation struct {
 // The faults that also affect etcd spare its leader, so that no session ends for that reason.
 func (d *degradable) degradations() []degradation {
 	leader := d.leader()
-	followers := slices.DeleteFunc(slices.Clone(d.machines), func(m *machine) bool { return m == leader })
-	slices.SortFunc(followers, func(a, b *machine) int { return strings.Compare(a.certifiedName(d.TB), b.certifiedName(d.TB)) })
+	followers := slices.DeleteFunc(slices.Clone(d.machines), func(m *harness.Machine) bool { return m == leader })
+	slices.SortFunc(followers, func(a, b *harness.Machine) int { return strings.Compare(a.CertifiedName(d.TB), b.CertifiedName(d.TB)) })
 	lesser, greater := followers[0], followers[1]
 
 	return []degradation{
@@ -179,20 +180,20 @@ func (d *degradable) degradations() []degradation {
 }
 
 // leader returns the machine that has the leader of etcd.
-func (d *degradable) leader() (leader *machine) {
+func (d *degradable) leader() (leader *harness.Machine) {
 	poll.Until(d.TB, "etcd has a leader", func() bool {
 		var members []struct {
 			Slot   string
 			Leader bool
 		}
-		out, err := d.machines[0].command(d.Context(), "jubactl", "-c", "members", "--format", "json").Output()
+		out, err := d.machines[0].Command(d.Context(), "jubactl", "-c", "members", "--format", "json").Output()
 		if err != nil || json.Unmarshal(out, &members) != nil {
 			return false
 		}
 
 		for _, member := range members {
 			for _, m := range d.machines {
-				if member.Leader && member.Slot == m.ip+":2379" {
+				if member.Leader && member.Slot == m.IP+":2379" {
 					leader = m
 				}
 			}
@@ -202,37 +203,37 @@ func (d *degradable) leader() (leader *machine) {
 	return leader
 }
 
-func (d *degradable) breakLink(a, b *machine) (repair func()) {
-	return d.dropPackets(a, "INPUT -s "+b.ip, "OUTPUT -d "+b.ip)
+func (d *degradable) breakLink(a, b *harness.Machine) (repair func()) {
+	return d.dropPackets(a, "INPUT -s "+b.IP, "OUTPUT -d "+b.IP)
 }
 
 // closePorts blocks calls to servers between a machine and the others. The test itself still reaches them.
-func (d *degradable) closePorts(m *machine) (repair func()) {
+func (d *degradable) closePorts(m *harness.Machine) (repair func()) {
 	const toServers = " -p tcp --dport 9199:9214"
-	return d.dropPackets(m, "INPUT -i "+m.cable+" ! -s "+outside+toServers, "OUTPUT -o "+m.cable+toServers)
+	return d.dropPackets(m, "INPUT -i "+m.Cable+" ! -s "+harness.OutsideIP+toServers, "OUTPUT -o "+m.Cable+toServers)
 }
 
 // dropPackets adds rules to a machine's firewall. Each is a chain of iptables with conditions.
-func (d *degradable) dropPackets(m *machine, rules ...string) (repair func()) {
+func (d *degradable) dropPackets(m *harness.Machine, rules ...string) (repair func()) {
 	for _, rule := range rules {
-		m.run(d.TB, "iptables", strings.Fields("-A "+rule+" -j DROP")...)
+		m.Run(d.TB, "iptables", strings.Fields("-A "+rule+" -j DROP")...)
 	}
-	return func() { m.run(d.TB, "iptables", "-F") }
+	return func() { m.Run(d.TB, "iptables", "-F") }
 }
 
 // hangDisk holds the system calls with which a machine's processes write journals and flush files.
-func (d *degradable) hangDisk(m *machine) (repair func()) {
+func (d *degradable) hangDisk(m *harness.Machine) (repair func()) {
 	const calls = "pwrite64,fsync,fdatasync"
 	args := []string{"-f", "-qq", "-o", "/dev/null", "-e", "trace=" + calls, "-e", "inject=" + calls + ":delay_enter=1000s"}
-	for _, pid := range m.processes(d.TB) {
+	for _, pid := range m.Processes(d.TB) {
 		args = append(args, "-p", strconv.Itoa(pid))
 	}
 
-	tracer := m.start(d.TB, "strace", args...)
+	tracer := m.Start(d.TB, "strace", args...)
 	return func() {
 		if err := tracer.Process.Kill(); err != nil { // the kernel then resumes the calls
 			d.Fatal("strace has ended early: ", err)
 		}
-		<-tracer.done
+		<-tracer.Done
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -24,7 +25,7 @@ func TestDegradedMachines(t *testing.T) {
 		defer w.stop()
 
 		for _, fault := range d.degradations() {
-			t.Log(time.Now().Format(time.StampMilli), fault.name, "on", fault.victim.ip)
+			t.Log(time.Now().Format(time.StampMilli), fault.name, "on", fault.victim.IP)
 			repair := fault.begin()
 			d.awaitWithdrawn(fault)
 
@@ -194,14 +195,14 @@ func (w *watchedLoad) readAllRows() {
 }
 
 // awaitLabels waits until a machine's classifier counts each acknowledged example once.
-func (w *watchedLoad) awaitLabels(m *machine) {
+func (w *watchedLoad) awaitLabels(m *harness.Machine) {
 	w.Helper()
 	want := w.acknowledged("classifier")
-	until(w.TB, func() string {
+	harness.Until(w.TB, func() string {
 		labels, err := w.labels(m)
 		for _, label := range want {
 			if labels[label] != 1 {
-				return fmt.Sprintf("%s counts %s once; got %d, %v", m.ip, label, labels[label], err)
+				return fmt.Sprintf("%s counts %s once; got %d, %v", m.IP, label, labels[label], err)
 			}
 		}
 		return ""

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -46,7 +47,7 @@ func TestDelays(t *testing.T) {
 func BenchmarkGoalDelays(b *testing.B) { delays(b) }
 
 func delays(t testing.TB) {
-	s := serve(t, "jubaclassifier", patient)
+	s := harness.Serve(t, "jubaclassifier", patient)
 	slow := classifyText("slow", strings.Repeat("a", 46))
 	letters := make([]byte, 1_000_000)
 	for i := range letters {
@@ -56,14 +57,14 @@ func delays(t testing.TB) {
 	request := append([]byte("\x94\x00\x01\xa8classify"), slow...)
 	call := func(params []byte) func(ctx context.Context) {
 		return func(ctx context.Context) {
-			c := rpc.NewClient(s.addr, rpc.ClientOptions{})
+			c := rpc.NewClient(s.Addr, rpc.ClientOptions{})
 			defer c.Close()
 			for ctx.Err() == nil {
 				c.Call(ctx, "classify", params) //nolint:errcheck // most take too long
 			}
 		}
 	}
-	quick := s.dial(t)
+	quick := s.Dial(t)
 	if _, err := quick.CallArgs(t.Context(), "train", "", []any{[]any{"x", []any{[]any{[]any{"text", "x y"}}, []any{}, []any{}}}}); err != nil {
 		t.Fatal(err)
 	}
@@ -79,7 +80,7 @@ func delays(t testing.TB) {
 		{"slow regular expressions", call(slow)},
 		{"clients that close their connections", func(ctx context.Context) {
 			for ctx.Err() == nil {
-				if nc, err := net.Dial("tcp", s.addr); err == nil {
+				if nc, err := net.Dial("tcp", s.Addr); err == nil {
 					nc.Write(request) //nolint:errcheck // then there is one call less
 					nc.Close()
 				}
@@ -107,9 +108,9 @@ func delays(t testing.TB) {
 		goal.Time(t, "p99 of calls beside "+load.name, took[len(took)*99/100], 50*time.Millisecond)
 		ended := time.Now()
 		poll.Until(t, "the calls end", func() bool {
-			before := cpu(t, s.Process.Pid)
+			before := harness.CPU(t, s.Process.Pid)
 			time.Sleep(200 * time.Millisecond)
-			return cpu(t, s.Process.Pid).since(before).total() < 50*time.Millisecond
+			return harness.CPU(t, s.Process.Pid).Since(before).Total() < 50*time.Millisecond
 		})
 		t.Logf("the calls ended within %v", time.Since(ended))
 	}

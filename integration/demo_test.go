@@ -12,6 +12,7 @@ import (
 
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -20,7 +21,7 @@ import (
 func TestDemo(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	demo := exec.CommandContext(t.Context(), binary(t), "demo", "--keep")
+	demo := exec.CommandContext(t.Context(), harness.Binary(t), "demo", "--keep")
 	demo.Env = append(demo.Environ(), "TMPDIR="+t.TempDir(), "ETCDCTL_ENDPOINTS=127.0.0.1:1")
 	out, err := demo.CombinedOutput()
 	text := string(out)
@@ -75,12 +76,12 @@ func TestDemoInterrupted(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	dir := t.TempDir()
-	setenv(t, "TMPDIR="+dir)
-	demo := launch(t, "jubatus", "demo")
-	poll.Until(t, "the cluster runs", func() bool { return strings.Contains(demo.out.String(), "supervisors") })
-	signal(t, &server{process: demo}, syscall.SIGINT)
-	demo.exit(t)
-	text := demo.out.String()
+	harness.Setenv(t, "TMPDIR="+dir)
+	demo := harness.Launch(t, "jubatus", "demo")
+	poll.Until(t, "the cluster runs", func() bool { return strings.Contains(demo.Out.String(), "supervisors") })
+	harness.Signal(t, &harness.Server{Program: demo}, syscall.SIGINT)
+	demo.Exit(t)
+	text := demo.Out.String()
 	for _, port := range regexp.MustCompile(`127.0.0.1[:_](\d+)`).FindAllStringSubmatch(text, -1) {
 		if !portIsFree("127.0.0.1:" + port[1]) {
 			t.Errorf("a process is left at %s", port[0])
@@ -93,28 +94,28 @@ func TestDemoInterrupted(t *testing.T) {
 
 // useDemoPage acts as someone who has never seen the page, teaches it a label, and sees which server was killed.
 func useDemoPage(t *testing.T, page, text string, pids []int) {
-	p := open(t, browse(t), page, "light", 1280, 900)
-	p.says(t, ".health", "3 servers, all well")
-	p.says(t, ".known", "weather")
-	p.press(t, "the parrot sails the sea") // without a click: the box has the focus
-	p.says(t, "h1", "Looks like ")
-	p.says(t, ".answer .sub", "Probability: ")
-	p.tabTo(t, "#said")
-	p.press(t, "pirates"+kb.Enter)
-	p.says(t, "h1", "Looks like pirates")
+	p := harness.OpenTab(t, harness.StartBrowser(t), page, "light", 1280, 900)
+	p.Says(t, ".health", "3 servers, all well")
+	p.Says(t, ".known", "weather")
+	p.Press(t, "the parrot sails the sea") // without a click: the box has the focus
+	p.Says(t, "h1", "Looks like ")
+	p.Says(t, ".answer .sub", "Probability: ")
+	p.TabTo(t, "#said")
+	p.Press(t, "pirates"+kb.Enter)
+	p.Says(t, "h1", "Looks like pirates")
 
-	evaluate[bool](t, p, "(location.hash = 'model', true)")
-	p.says(t, "h1", "% right")
+	harness.Evaluate[bool](t, p, "(location.hash = 'model', true)")
+	p.Says(t, "h1", "% right")
 
 	victim := regexp.MustCompile(`(\S+)   kill -9 ` + strconv.Itoa(pids[2])).FindStringSubmatch(text)
 	if victim == nil {
 		t.Fatal(text)
 	}
-	p.tolerate("/get_status") // which needs all servers, and may overlap with the kill
+	p.Tolerate("/get_status") // which needs all servers, and may overlap with the kill
 	if err := syscall.Kill(pids[2], syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	p.says(t, ".health", "1 of 3 servers away")
-	evaluate[bool](t, p, "(location.hash = 'cluster', true)")
-	p.says(t, ".sub", victim[1]+" does not answer")
+	p.Says(t, ".health", "1 of 3 servers away")
+	harness.Evaluate[bool](t, p, "(location.hash = 'cluster', true)")
+	p.Says(t, ".sub", victim[1]+" does not answer")
 }

@@ -5,11 +5,12 @@ import (
 	"io/fs"
 	"os"
 	"path"
-	"path/filepath"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 )
 
 var (
@@ -26,7 +27,7 @@ var (
 func TestDocumentationLinks(t *testing.T) {
 	t.Parallel()
 	for _, page := range allPages(t) {
-		text := codeBlocks.ReplaceAllString(read(t, page), "")
+		text := codeBlocks.ReplaceAllString(harness.ReadFile(t, page), "")
 		links := append(linkTargets.FindAllStringSubmatch(text, -1), pictureTargets.FindAllStringSubmatch(text, -1)...)
 		for _, link := range links {
 			if strings.Contains(link[1], "://") {
@@ -39,7 +40,7 @@ func TestDocumentationLinks(t *testing.T) {
 			}
 			if !exists(t, target) {
 				t.Errorf("%s: the link %s leads to no file", page, link[1])
-			} else if heading != "" && !slices.Contains(anchors(read(t, target)), heading) {
+			} else if heading != "" && !slices.Contains(anchors(harness.ReadFile(t, target)), heading) {
 				t.Errorf("%s: the link %s leads to no heading", page, link[1])
 			}
 		}
@@ -54,7 +55,7 @@ func TestDocumentationLinks(t *testing.T) {
 // The README stays short. Words are counted as by wc.
 func TestReadmeIsShort(t *testing.T) {
 	t.Parallel()
-	if n := len(strings.Fields(read(t, "README.md"))); n > 700 {
+	if n := len(strings.Fields(harness.ReadFile(t, "README.md"))); n > 700 {
 		t.Errorf("the README has %d words, want at most 700", n)
 	}
 }
@@ -63,7 +64,7 @@ func TestReadmeIsShort(t *testing.T) {
 func allPages(t *testing.T) []string {
 	t.Helper()
 	pages := []string{"README.md", "CHANGELOG.md", "CONTRIBUTING.md", "integration/compat/testdata/README.md"}
-	err := fs.WalkDir(os.DirFS(".."), "docs", func(name string, _ fs.DirEntry, err error) error {
+	err := fs.WalkDir(os.DirFS(harness.Path(".")), "docs", func(name string, _ fs.DirEntry, err error) error {
 		if path.Ext(name) == ".md" {
 			pages = append(pages, name)
 		}
@@ -75,18 +76,9 @@ func allPages(t *testing.T) []string {
 	return pages
 }
 
-func read(t testing.TB, name string) string {
-	t.Helper()
-	text, err := os.ReadFile(filepath.Join("..", name))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return string(text)
-}
-
 func exists(t *testing.T, name string) bool {
 	t.Helper()
-	_, err := os.Stat(filepath.Join("..", name))
+	_, err := os.Stat(harness.Path(name))
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		t.Fatal(err)
 	}

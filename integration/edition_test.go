@@ -25,7 +25,7 @@ func TestSameAnswerByEveryWay(t *testing.T) {
 	ctx, r := t.Context(), rand.New(rand.NewPCG(1, 2))
 	// A MIX that overlaps with training could change the network after the model was saved.
 	g := startQuietGroup(t, `{"edition": 2, "method": "adaptive", "columns": {"shop": "category", "id": "ignored"}}`, 1)
-	server, proxy := typed.Dial(g.servers[0].addr), typed.Dial(g.proxy.addr)
+	server, proxy := typed.Dial(g.Servers[0].Addr), typed.Dial(g.Proxy.Addr)
 	defer server.Close()
 	defer proxy.Close()
 	examples := make([]typed.Example, 200)
@@ -34,14 +34,14 @@ func TestSameAnswerByEveryWay(t *testing.T) {
 		examples[i] = typed.Example{Label: fmt.Sprint(x*y > 0),
 			Data: typed.Datum{"x": x, "y": y, "shop": fmt.Sprint(i % 3), "tags": []string{"a", "b", "c"}[i%2:]}}
 	}
-	if _, err := server.Classifier(g.name).Train(ctx, examples...); err != nil {
+	if _, err := server.Classifier(g.Name).Train(ctx, examples...); err != nil {
 		t.Fatal(err)
 	}
-	paths, err := server.Classifier(g.name).Save(ctx, "all")
+	paths, err := server.Classifier(g.Name).Save(ctx, "all")
 	if err != nil {
 		t.Fatal(err)
 	}
-	local, err := inprocess.Open(inprocess.Config{Type: "classifier", Model: paths[g.servers[0].id(t).String()]})
+	local, err := inprocess.Open(inprocess.Config{Type: "classifier", Model: paths[g.Servers[0].ID(t).String()]})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -59,20 +59,20 @@ func TestSameAnswerByEveryWay(t *testing.T) {
 		}
 	}
 	poll.Until(t, "the proxy has the server", func() bool {
-		_, err := proxy.Classifier(g.name).GetLabels(ctx)
+		_, err := proxy.Classifier(g.Name).GetLabels(ctx)
 		return err == nil
 	})
 	row := typed.Datum{"x": "1.50", "y": -1, "shop": 2, "tags": []string{"C", "b"}, "id": "k1", "note": "new"}
 	for way, c := range map[string]*typed.Client{"server by RPC": server, "proxy by RPC": proxy} {
-		got, err := c.Classifier(g.name).Classify(ctx, row)
+		got, err := c.Classifier(g.Name).Classify(ctx, row)
 		check(way, got, err)
 	}
 	body, err := json.Marshal(map[string]any(row))
 	if err != nil {
 		t.Fatal(err)
 	}
-	for way, addr := range map[string]string{"server by HTTP": g.servers[0].addr, "proxy by HTTP": g.proxy.addr} {
-		answer, err := http.Post("http://"+addr+"/v1/"+g.name+"/classify", "application/json", bytes.NewReader(body))
+	for way, addr := range map[string]string{"server by HTTP": g.Servers[0].Addr, "proxy by HTTP": g.Proxy.Addr} {
+		answer, err := http.Post("http://"+addr+"/v1/"+g.Name+"/classify", "application/json", bytes.NewReader(body))
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -21,15 +22,15 @@ func BenchmarkGoalClicksTrain(b *testing.B) {
 	for range 1500 {
 		var examples [][]byte
 		for range 100 {
-			c := newClick(random)
-			examples = append(examples, listOf(mpack.AppendRaw(nil, fmt.Sprint(c.clicked)), c.encode()))
+			c := harness.NewClick(random)
+			examples = append(examples, harness.ListOf(mpack.AppendRaw(nil, fmt.Sprint(c.Clicked)), c.Encode()))
 		}
-		clicks = append(clicks, listOf([]byte{0xa0}, listOf(examples...)))
+		clicks = append(clicks, harness.ListOf([]byte{0xa0}, harness.ListOf(examples...)))
 	}
 	compareEditions(b, "100 clicks, without the network", true, clicks, 0.4)
 	compareEditions(b, "100 clicks, with the network", false, clicks, 0.6)
-	for label, text := range documents(b, newsFiles(b), "train.dat", newsTrained) {
-		texts = append(texts, labeled(label, text))
+	for label, text := range harness.Documents(b, harness.NewsFiles(b), "train.dat", harness.NewsTrained) {
+		texts = append(texts, harness.Labeled(label, text))
 	}
 	compareEditions(b, "a text of 20 Newsgroups", false, texts, 1)
 }
@@ -37,17 +38,17 @@ func BenchmarkGoalClicksTrain(b *testing.B) {
 // compareEditions trains a server of each edition in turns, because the machine's speed varies.
 func compareEditions(b *testing.B, what string, linear bool, calls [][]byte, limit float64) {
 	const turns = 15
-	var servers [2]*server
+	var servers [2]*harness.Server
 	for i := range servers {
 		config := fmt.Sprintf(`{"edition":%d,"method":"adaptive","parameter":{"linear":%v}}`, 2+i, linear)
-		servers[i] = serve(b, "jubaclassifier", config, "--state", b.TempDir())
-		defer servers[i].stop(b)
+		servers[i] = harness.Serve(b, "jubaclassifier", config, "--state", b.TempDir())
+		defer servers[i].Stop(b)
 	}
 	var ratios []float64
 	for turn := range turns {
 		var took [2]float64
 		for i, s := range servers {
-			c, before := s.dial(b), runTime(b, s.Process.Pid)
+			c, before := s.Dial(b), runTime(b, s.Process.Pid)
 			for _, params := range calls[turn*len(calls)/turns : (turn+1)*len(calls)/turns] {
 				if _, err := c.Call(b.Context(), "train", params); err != nil {
 					b.Fatal(err)

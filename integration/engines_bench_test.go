@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -18,7 +19,7 @@ import (
 func BenchmarkSmallEngines(b *testing.B) {
 	random := rand.New(rand.NewPCG(1, 2))
 	example := func(path string) string {
-		text, err := os.ReadFile("../docs/examples/" + path)
+		text, err := os.ReadFile(harness.Path("docs/examples/" + path))
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -52,24 +53,24 @@ func BenchmarkSmallEngines(b *testing.B) {
 				requests[i] = w.params(mpack.AppendRaw([]byte{0x94, 0, 1}, w.method), i)
 			}
 			for b.Loop() {
-				s := serve(b, w.program, w.config, "-t", "0")
-				client := s.client(b, "")
+				s := harness.Serve(b, w.program, w.config, "-t", "0")
+				client := s.Client(b, "")
 				for _, call := range w.before {
-					client.do(call[0].(string), call[1:]...)
+					client.Do(call[0].(string), call[1:]...)
 				}
-				conn, err := net.Dial("tcp", s.addr)
+				conn, err := net.Dial("tcp", s.Addr)
 				if err != nil {
 					b.Fatal(err)
 				}
-				before, began := cpu(b, s.Process.Pid), time.Now()
+				before, began := harness.CPU(b, s.Process.Pid), time.Now()
 				if err := sendAhead(conn, requests); err != nil {
 					b.Fatal(err)
 				}
-				used := cpu(b, s.Process.Pid).since(before)
-				b.ReportMetric(float64(used.total().Microseconds())/float64(w.calls), "µs-cpu/call")
+				used := harness.CPU(b, s.Process.Pid).Since(before)
+				b.ReportMetric(float64(used.Total().Microseconds())/float64(w.calls), "µs-cpu/call")
 				b.ReportMetric(float64(time.Since(began).Microseconds())/float64(w.calls), "µs-wall/call")
 				conn.Close()
-				s.stop(b)
+				s.Stop(b)
 			}
 			b.ReportMetric(0, "ns/op") // is the client's
 		})

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -23,27 +24,27 @@ func BenchmarkGoalHealing(b *testing.B) { heal(b) }
 
 func heal(t testing.TB) {
 	onSite(t, 3, func(x *site) {
-		x.scenario("deleted", func(t testing.TB) { x.deleted(t, x.machines[1]) })
-		x.scenario("full disk", func(t testing.TB) { x.fullDisk(t, x.machines[2]) })
+		x.scenario("deleted", func(t testing.TB) { x.deleted(t, x.Machines[1]) })
+		x.scenario("full disk", func(t testing.TB) { x.fullDisk(t, x.Machines[2]) })
 		for i, d := range damages {
-			x.scenario("damaged "+d.name, func(t testing.TB) { x.damaged(t, x.machines[i%2], d) })
+			x.scenario("damaged "+d.name, func(t testing.TB) { x.damaged(t, x.Machines[i%2], d) })
 		}
 	})
 }
 
 // deleted deletes a slot's folder before the machine is killed.
-func (x *site) deleted(t testing.TB, m *machine) {
+func (x *site) deleted(t testing.TB, m *harness.Machine) {
 	// Standbys may write to it at the same time.
-	poll.Until(t, "the folder is deleted", func() bool { return os.RemoveAll(m.folder()) == nil })
+	poll.Until(t, "the folder is deleted", func() bool { return os.RemoveAll(m.Folder()) == nil })
 	x.crash(t, m)
 	x.restart(t, m)
 }
 
 // fullDisk moves a slot to a small disk and fills that while the slot is in
 // use, and again before the machine starts.
-func (x *site) fullDisk(t testing.TB, m *machine) {
+func (x *site) fullDisk(t testing.TB, m *harness.Machine) {
 	x.crash(t, m)
-	disk := filepath.Dir(m.folder())
+	disk := filepath.Dir(m.Folder())
 	if err := os.RemoveAll(disk); err != nil {
 		t.Fatal(err)
 	}
@@ -61,7 +62,7 @@ func (x *site) fullDisk(t testing.TB, m *machine) {
 	x.restart(t, m)
 	ballast := filepath.Join(disk, "ballast")
 	for _, running := range []bool{true, false} {
-		before := strings.Count(m.logs(), "the disk is full")
+		before := strings.Count(m.Logs(), "the disk is full")
 		if running {
 			fill(t, ballast) // the next write to the ensemble fails
 		} else {
@@ -69,12 +70,12 @@ func (x *site) fullDisk(t testing.TB, m *machine) {
 			fill(t, ballast)
 			x.boot(m)
 		}
-		poll.Until(t, "the log has the cause", func() bool { return strings.Count(m.logs(), "the disk is full") > before })
+		poll.Until(t, "the log has the cause", func() bool { return strings.Count(m.Logs(), "the disk is full") > before })
 		began := time.Now()
 		if err := os.Remove(ballast); err != nil {
 			t.Fatal(err)
 		}
-		x.vote(t, began, x.machines...)
+		x.vote(t, began, x.Machines...)
 		if !running {
 			x.back(t, m)
 		}
@@ -126,9 +127,9 @@ var damages = func() (all []damage) {
 }()
 
 // damaged damages a slot's file while its machine is down.
-func (x *site) damaged(t testing.TB, m *machine, d damage) {
+func (x *site) damaged(t testing.TB, m *harness.Machine, d damage) {
 	x.crash(t, m)
-	files, err := filepath.Glob(filepath.Join(m.folder(), d.pattern))
+	files, err := filepath.Glob(filepath.Join(m.Folder(), d.pattern))
 	if err != nil || len(files) == 0 {
 		t.Fatal("no file of this kind; ", err)
 	}
@@ -146,9 +147,9 @@ func (x *site) damaged(t testing.TB, m *machine, d damage) {
 			t.Fatal(err, closed)
 		}
 	}
-	before := strings.Count(m.logs(), "the coordination data is damaged")
+	before := strings.Count(m.Logs(), "the coordination data is damaged")
 	x.restart(t, m)
-	if n := strings.Count(m.logs(), "the coordination data is damaged") - before; n != 1 {
+	if n := strings.Count(m.Logs(), "the coordination data is damaged") - before; n != 1 {
 		t.Errorf("the log has %d times that the data is damaged", n)
 	}
 }

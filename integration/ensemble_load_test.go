@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -75,7 +76,7 @@ func startLoad(t testing.TB) *load {
 	l := &load{t: t, stop: stop, drawn: make(map[string]bool)}
 	l.begin(false)
 	for i := range loadConnections {
-		l.wg.Go(func() { l.run(ctx, i, proxyPort, l.learn) })
+		l.wg.Go(func() { l.run(ctx, i, harness.ProxyPort, l.learn) })
 	}
 	l.wg.Go(func() { l.run(ctx, 0, graphProxyPort, l.draw) })
 	t.Cleanup(l.end)
@@ -89,30 +90,30 @@ func (l *load) end() {
 }
 
 // use lets clients call the proxies of a machine.
-func (l *load) use(m *machine) {
+func (l *load) use(m *harness.Machine) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	life, end := context.WithCancel(context.Background())
-	l.homes = append(l.homes, home{m.ip, life, end})
+	l.homes = append(l.homes, home{m.IP, life, end})
 }
 
 // abandon makes clients use other machines, before the processes of one are
 // killed.
-func (l *load) abandon(m *machine) {
+func (l *load) abandon(m *harness.Machine) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.homes = slices.DeleteFunc(l.homes, func(h home) bool {
-		if h.ip == m.ip {
+		if h.ip == m.IP {
 			h.end()
 		}
-		return h.ip == m.ip
+		return h.ip == m.IP
 	})
 }
 
 // disconnect abandons a machine and disconnects it from the network.
-func (l *load) disconnect(m *machine) {
+func (l *load) disconnect(m *harness.Machine) {
 	l.abandon(m)
-	run(l.t, "ip", "link", "set", m.port, "down")
+	harness.RunTool(l.t, "ip", "link", "set", m.Port, "down")
 }
 
 // home returns a machine for a connection, if there is any.
@@ -138,7 +139,7 @@ func (l *load) run(ctx context.Context, i, port int, call func(context.Context, 
 		addr := fmt.Sprintf("%s:%d", at.ip, port)
 		life, cancel := context.WithCancel(at.life)
 		unlink := context.AfterFunc(ctx, cancel)
-		c, err := rpc.Dial(life, addr, timeout)
+		c, err := rpc.Dial(life, addr, harness.Timeout)
 		if err == nil {
 			for ; life.Err() == nil && err == nil; n++ {
 				<-tick.C
@@ -268,7 +269,7 @@ func (l *load) shared(t testing.TB, servers func() []string) {
 	l.gate.RLock()
 	phases := l.phases[:len(l.phases)-1]
 	l.gate.RUnlock()
-	until(t, func() string { return strings.Join(differences(t.Context(), phases, servers()), "\n") })
+	harness.Until(t, func() string { return strings.Join(differences(t.Context(), phases, servers()), "\n") })
 	l.trained.Store(true)
 }
 
@@ -278,7 +279,7 @@ func differences(ctx context.Context, phases []*phase, servers []string) (wrong 
 	if len(servers) == 0 {
 		return []string{"there are no servers"}
 	}
-	if _, err := callOnce(ctx, servers[0], "do_mix"); err != nil {
+	if _, err := harness.CallOnce(ctx, servers[0], "do_mix"); err != nil {
 		return []string{fmt.Sprintf("%s: do_mix: %v", servers[0], err)}
 	}
 	var first map[string]int64
@@ -308,7 +309,7 @@ func differences(ctx context.Context, phases []*phase, servers []string) (wrong 
 
 // labels returns how often a server has learned each label.
 func labels(ctx context.Context, addr string) (map[string]int64, error) {
-	answer, err := callOnce(ctx, addr, "get_labels", "tutorial")
+	answer, err := harness.CallOnce(ctx, addr, "get_labels", "tutorial")
 	if err != nil {
 		return nil, err
 	}
@@ -321,14 +322,4 @@ func labels(ctx context.Context, addr string) (map[string]int64, error) {
 		counts[entry.Key.(string)] = entry.Value.(int64)
 	}
 	return counts, nil
-}
-
-// callOnce calls a server over a connection of its own.
-func callOnce(ctx context.Context, addr, method string, args ...any) ([]byte, error) {
-	c, err := rpc.Dial(ctx, addr, timeout)
-	if err != nil {
-		return nil, err
-	}
-	defer c.Close()
-	return c.CallArgs(ctx, method, args...)
 }

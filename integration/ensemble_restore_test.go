@@ -29,9 +29,9 @@ func newAddresses(t testing.TB) {
 		} {
 			x.scenario(fmt.Sprint("round ", round+1), func(t testing.TB) {
 				x.halt(t)
-				x.move(t, addresses...)
-				x.list(x.machines...)
-				x.resume(t, x.boot(x.machines...), x.machines...)
+				x.Move(t, addresses...)
+				x.list(x.Machines...)
+				x.resume(t, x.boot(x.Machines...), x.Machines...)
 			})
 		}
 	})
@@ -57,34 +57,34 @@ func restoring(t testing.TB) {
 // issued in between must not be issued again.
 func (x *site) restored(t testing.TB) {
 	file := filepath.Join(t.TempDir(), "backup")
-	x.machines[1].run(t, "jubatus", append([]string{"cluster", "backup", file}, x.location...)...)
+	x.Machines[1].Run(t, "jubatus", append([]string{"cluster", "backup", file}, x.Location...)...)
 	x.verify(t)
 	x.halt(t)
-	for _, m := range x.machines {
-		if err := os.RemoveAll(filepath.Join(m.dir, "jubatus")); err != nil {
+	for _, m := range x.Machines {
+		if err := os.RemoveAll(filepath.Join(m.Dir, "jubatus")); err != nil {
 			t.Fatal(err)
 		}
 	}
-	x.vote(t, x.boot(x.machines...), x.machines...) // in an empty ensemble
+	x.vote(t, x.boot(x.Machines...), x.Machines...) // in an empty ensemble
 
 	began := time.Now()
-	x.machines[1].run(t, "jubatus", append([]string{"cluster", "restore", file}, x.location...)...)
-	if code, list, stderr := x.tool(t, "jubaconfig", "-c", "list"); code != 0 || list == "" {
+	x.Machines[1].Run(t, "jubatus", append([]string{"cluster", "restore", file}, x.Location...)...)
+	if code, list, stderr := x.Tool(t, "jubaconfig", "-c", "list"); code != 0 || list == "" {
 		t.Errorf("right after the restore, there are no configurations: code %d, %s", code, stderr)
 	}
-	x.resume(t, began, x.machines...)
+	x.resume(t, began, x.Machines...)
 }
 
 // recovered destroys all machines but the first, which continues alone.
 func (x *site) recovered(t testing.TB) {
-	left, lost := x.machines[0], slices.Clone(x.machines[1:])
+	left, lost := x.Machines[0], slices.Clone(x.Machines[1:])
 	x.destroy(t, lost...)
 	var destroyed []string
 	for _, m := range lost {
-		destroyed = append(destroyed, m.ip)
+		destroyed = append(destroyed, m.IP)
 	}
 	began := time.Now()
-	left.run(t, "jubatus", append([]string{"cluster", "recover", "--destroyed", strings.Join(destroyed, ",")}, x.location...)...)
+	left.Run(t, "jubatus", append([]string{"cluster", "recover", "--destroyed", strings.Join(destroyed, ",")}, x.Location...)...)
 	x.list(left)
 	x.resume(t, began, left)
 }
@@ -92,11 +92,11 @@ func (x *site) recovered(t testing.TB) {
 // halt kills all processes. What servers have learned is lost.
 func (x *site) halt(t testing.TB) {
 	t.Helper()
-	for _, m := range x.machines {
+	for _, m := range x.Machines {
 		x.load.abandon(m)
 	}
 	x.load.forget()
-	for _, m := range x.machines {
-		m.kill(t)
+	for _, m := range x.Machines {
+		m.Kill(t)
 	}
 }

@@ -4,14 +4,13 @@ import (
 	"fmt"
 	"maps"
 	"net"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	ensemble "github.com/jubatus/jubatus-go/coord/member"
-
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -22,19 +21,19 @@ const healing = 15 * time.Second
 // site is a cluster under load. Each machine has an agent, which runs a server,
 // proxies, and a slot of the ensemble if it is in the list.
 type site struct {
-	*installation
+	*harness.Installation
 	t    testing.TB // processes run until it ends, and not only a subtest
 	load *load
 	keep string // the configurations, as listed
 
-	agents map[*machine]*process // the current ones
+	agents map[*harness.Machine]*harness.Program // the current ones
 	broken bool
 }
 
 // onSite runs a test with a site, in a network of its own. Such tests do not run in
 // parallel, because the processes of one site keep a processor busy.
 func onSite(t testing.TB, machines int, test func(x *site)) {
-	if aloneInOwnNetwork(t) {
+	if harness.AloneInOwnNetwork(t) {
 		test(startSite(t, machines))
 	}
 }
@@ -42,12 +41,12 @@ func onSite(t testing.TB, machines int, test func(x *site)) {
 // startSite starts machines that found an ensemble, with servers under load.
 func startSite(t testing.TB, machines int) *site {
 	t.Helper()
-	x := &site{installation: &installation{network: startNetwork(t, machines)}, t: t, agents: make(map[*machine]*process)}
-	x.list(x.machines...)
+	x := &site{Installation: &harness.Installation{Network: harness.StartNetwork(t, machines)}, t: t, agents: make(map[*harness.Machine]*harness.Program)}
+	x.list(x.Machines...)
 	x.load = startLoad(t)
-	x.vote(t, x.boot(x.machines...), x.machines...)
-	x.configure(t)
-	x.must(t, "jubaconfig", "-c", "write", "-f", writeFile(t, "graph.json", graphConfig), "-t", "graph", "-n", "ids")
+	x.vote(t, x.boot(x.Machines...), x.Machines...)
+	x.Configure(t)
+	x.Must(t, "jubaconfig", "-c", "write", "-f", harness.WriteFile(t, "graph.json", harness.GraphConfig), "-t", "graph", "-n", "ids")
 	x.keep = x.configurations(t)
 	x.serve(t)
 	poll.Until(t, "ids are issued", func() bool { return x.load.ids() > 0 })
@@ -68,33 +67,33 @@ func (x *site) scenario(name string, f func(t testing.TB)) {
 }
 
 // list makes machines' addresses the list that processes are started with.
-func (x *site) list(machines ...*machine) {
+func (x *site) list(machines ...*harness.Machine) {
 	var slots []string
 	for _, m := range machines {
-		slots = append(slots, m.ip)
+		slots = append(slots, m.IP)
 	}
-	x.location = []string{"--cluster", strings.Join(slots, ",")}
+	x.Location = []string{"--cluster", strings.Join(slots, ",")}
 }
 
 // timeouts are options of every process that has them.
 var timeouts = []string{"-Z", "3", "-I", "3"}
 
 // boot starts the agents and proxies of machines, and returns when it began.
-func (x *site) boot(machines ...*machine) (began time.Time) {
+func (x *site) boot(machines ...*harness.Machine) (began time.Time) {
 	began = time.Now()
 	for _, m := range machines {
-		x.agents[m] = m.start(x.t, "jubavisor", x.location...)
-		m.start(x.t, "jubaclassifier_proxy", slices.Concat([]string{"-p", fmt.Sprint(proxyPort)}, timeouts, x.location)...)
-		m.start(x.t, "jubagraph_proxy", slices.Concat([]string{"-p", fmt.Sprint(graphProxyPort)}, timeouts, x.location)...)
+		x.agents[m] = m.Start(x.t, "jubavisor", x.Location...)
+		m.Start(x.t, "jubaclassifier_proxy", slices.Concat([]string{"-p", fmt.Sprint(harness.ProxyPort)}, timeouts, x.Location)...)
+		m.Start(x.t, "jubagraph_proxy", slices.Concat([]string{"-p", fmt.Sprint(graphProxyPort)}, timeouts, x.Location)...)
 	}
 	return began
 }
 
 // registered waits until the agents of machines are registered.
-func (x *site) registered(t testing.TB, machines ...*machine) {
+func (x *site) registered(t testing.TB, machines ...*harness.Machine) {
 	t.Helper()
 	for _, m := range machines {
-		poll.Until(t, m.ip+" has an agent", func() bool { return strings.Contains(x.agents[m].out.String(), "supervisor created: ") })
+		poll.Until(t, m.IP+" has an agent", func() bool { return strings.Contains(x.agents[m].Out.String(), "supervisor created: ") })
 	}
 }
 
@@ -102,19 +101,19 @@ func (x *site) registered(t testing.TB, machines ...*machine) {
 // all proxies.
 func (x *site) serve(t testing.TB) {
 	t.Helper()
-	x.registered(t, x.machines...)
-	until(t, func() string {
-		s, err := x.status(t)
-		if err == nil && len(s.Visors) == len(x.machines) && len(s.Proxies) == len(x.machines) {
+	x.registered(t, x.Machines...)
+	harness.Until(t, func() string {
+		s, err := x.Status(t)
+		if err == nil && len(s.Visors) == len(x.Machines) && len(s.Proxies) == len(x.Machines) {
 			return ""
 		}
-		return fmt.Sprintf("%d agents and proxies, not %+v; %v", len(x.machines), s, err)
+		return fmt.Sprintf("%d agents and proxies, not %+v; %v", len(x.Machines), s, err)
 	})
-	options := []string{"-c", "start", "-N", fmt.Sprint(len(x.machines)), "-S", "1", "-Z", "3", "-R", "3"}
-	x.ctl(t, options...)
-	x.await(t, len(x.machines))
-	x.must(t, "jubactl", append(options, "-s", "jubagraph", "-t", "graph", "-n", "ids")...)
-	for _, m := range x.machines {
+	options := []string{"-c", "start", "-N", fmt.Sprint(len(x.Machines)), "-S", "1", "-Z", "3", "-R", "3"}
+	x.Ctl(t, options...)
+	x.Await(t, len(x.Machines))
+	x.Must(t, "jubactl", append(options, "-s", "jubagraph", "-t", "graph", "-n", "ids")...)
+	for _, m := range x.Machines {
 		x.load.abandon(m)
 		x.load.use(m)
 	}
@@ -124,7 +123,7 @@ func (x *site) serve(t testing.TB) {
 // servers returns the addresses of the active servers.
 func (x *site) servers(t testing.TB) (addrs []string) {
 	t.Helper()
-	s, err := x.status(t)
+	s, err := x.Status(t)
 	if err != nil {
 		t.Log(err)
 	}
@@ -132,23 +131,6 @@ func (x *site) servers(t testing.TB) (addrs []string) {
 		addrs = append(addrs, strings.Replace(id, "_", ":", 1))
 	}
 	return addrs
-}
-
-// until waits until nothing is missing.
-func until(t testing.TB, missing func() string) {
-	t.Helper()
-	began := time.Now()
-	for {
-		asked := time.Now()
-		what := missing()
-		if what == "" {
-			return
-		}
-		if time.Since(began) > timeout {
-			t.Fatalf("not within %v: %s", timeout, what)
-		}
-		poll.Pause(t, time.Since(began), time.Since(asked))
-	}
 }
 
 // beginLossy begins a phase in which servers may be lost. All servers have what
@@ -166,38 +148,38 @@ func (x *site) shared(t testing.TB) {
 }
 
 // crash kills all processes of a machine in the middle of their work.
-func (x *site) crash(t testing.TB, m *machine) {
+func (x *site) crash(t testing.TB, m *harness.Machine) {
 	t.Helper()
 	x.beginLossy(t)
 	x.load.abandon(m)
-	m.kill(t)
+	m.Kill(t)
 	x.load.more(t) // until proxies have detected it
 	x.load.begin(false)
 }
 
 // restart starts a machine again, waits until it works as before, and demands
 // that nothing was lost.
-func (x *site) restart(t testing.TB, m *machine) {
+func (x *site) restart(t testing.TB, m *harness.Machine) {
 	t.Helper()
-	x.vote(t, x.boot(m), x.machines...)
+	x.vote(t, x.boot(m), x.Machines...)
 	x.back(t, m)
 	x.verify(t)
 }
 
 // back waits until the agent of a machine has started its servers again, and
 // lets clients call its proxies.
-func (x *site) back(t testing.TB, m *machine) {
+func (x *site) back(t testing.TB, m *harness.Machine) {
 	t.Helper()
-	until(t, func() string {
-		for _, port := range []int{proxyPort, graphProxyPort} {
-			c, err := net.Dial("tcp", net.JoinHostPort(m.ip, fmt.Sprint(port)))
+	harness.Until(t, func() string {
+		for _, port := range []int{harness.ProxyPort, graphProxyPort} {
+			c, err := net.Dial("tcp", net.JoinHostPort(m.IP, fmt.Sprint(port)))
 			if err != nil {
 				return err.Error()
 			}
 			c.Close()
 		}
-		if addrs := x.servers(t); len(addrs) != len(x.machines) {
-			return fmt.Sprintf("%d active servers, not %s", len(x.machines), addrs)
+		if addrs := x.servers(t); len(addrs) != len(x.Machines) {
+			return fmt.Sprintf("%d active servers, not %s", len(x.Machines), addrs)
 		}
 		return ""
 	})
@@ -215,7 +197,7 @@ func (x *site) settle(t testing.TB) {
 
 // resume waits until exactly these machines' slots vote, starts servers on all
 // machines, and demands that nothing was lost.
-func (x *site) resume(t testing.TB, since time.Time, machines ...*machine) {
+func (x *site) resume(t testing.TB, since time.Time, machines ...*harness.Machine) {
 	t.Helper()
 	x.vote(t, since, machines...)
 	x.serve(t)
@@ -238,40 +220,26 @@ func (x *site) verify(t testing.TB) {
 // configurations returns all configurations that the ensemble has.
 func (x *site) configurations(t testing.TB) string {
 	t.Helper()
-	return x.must(t, "jubaconfig", "-c", "list") +
-		x.must(t, "jubaconfig", "-c", "read", "-t", "classifier", "-n", "tutorial") +
-		x.must(t, "jubaconfig", "-c", "read", "-t", "graph", "-n", "ids")
-}
-
-// folder returns the directory of a machine's slot.
-func (m *machine) folder() string {
-	return filepath.Join(m.dir, "jubatus", "coord", m.ip+"_2379")
-}
-
-// logs returns the logs of all processes of the machine.
-func (m *machine) logs() string {
-	var all strings.Builder
-	for _, p := range m.started {
-		all.WriteString(p.out.String())
-	}
-	return all.String()
+	return x.Must(t, "jubaconfig", "-c", "list") +
+		x.Must(t, "jubaconfig", "-c", "read", "-t", "classifier", "-n", "tutorial") +
+		x.Must(t, "jubaconfig", "-c", "read", "-t", "graph", "-n", "ids")
 }
 
 // vote waits until exactly these machines' slots have a voter each, and reports
 // how long that took from a moment on.
-func (x *site) vote(t testing.TB, since time.Time, machines ...*machine) {
+func (x *site) vote(t testing.TB, since time.Time, machines ...*harness.Machine) {
 	t.Helper()
 	var want []string
 	for _, m := range machines {
-		want = append(want, m.ip+":2379")
+		want = append(want, m.IP+":2379")
 	}
 	slices.Sort(want)
 	var history []string // what the slots answered, and when
 	var answers map[string]*ensemble.Answer
 	for !votes(answers, want) {
 		after := time.Since(since).Round(time.Millisecond)
-		if after > timeout {
-			t.Fatalf("not within %v: exactly the slots %s vote:\n%s", timeout, want, strings.Join(history, "\n"))
+		if after > harness.Timeout {
+			t.Fatalf("not within %v: exactly the slots %s vote:\n%s", harness.Timeout, want, strings.Join(history, "\n"))
 		}
 		answers = ensemble.Ask(t.Context(), nil, want)
 		if now := describe(answers); len(history) == 0 || !strings.HasSuffix(history[len(history)-1], now) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -15,12 +16,12 @@ const tortureRounds = 60
 // An ensemble survives all kinds of faults and changes in random order.
 func TestTorture(t *testing.T) {
 	need.Torture(t)
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	x := startSite(t, 3)
 	random := rand.New(rand.NewPCG(1, 1))
-	anyOf := func() *machine { return x.machines[random.IntN(len(x.machines))] }
+	anyOf := func() *harness.Machine { return x.Machines[random.IntN(len(x.Machines))] }
 	events := []struct {
 		name   string
 		happen func(t testing.TB)
@@ -35,7 +36,7 @@ func TestTorture(t *testing.T) {
 		{"damaged", func(t testing.TB) { x.damaged(t, anyOf(), damages[random.IntN(len(damages))]) }},
 		{"replaced", func(t testing.TB) {
 			x.replace(t, anyOf())
-			x.resume(t, time.Now(), x.machines...)
+			x.resume(t, time.Now(), x.Machines...)
 		}},
 		{"grown and shrunk", func(t testing.TB) {
 			x.grow(t, 2)
@@ -43,10 +44,10 @@ func TestTorture(t *testing.T) {
 		}},
 		{"moved", func(t testing.TB) {
 			x.halt(t)
-			ips := []string{x.machines[2].ip, x.address(), x.machines[0].ip}
-			x.move(t, ips...)
-			x.list(x.machines...)
-			x.resume(t, x.boot(x.machines...), x.machines...)
+			ips := []string{x.Machines[2].IP, x.Address(), x.Machines[0].IP}
+			x.Move(t, ips...)
+			x.list(x.Machines...)
+			x.resume(t, x.boot(x.Machines...), x.Machines...)
 		}},
 		{"restored", x.restored},
 		{"recovered", func(t testing.TB) {
@@ -62,18 +63,18 @@ func TestTorture(t *testing.T) {
 
 // cutOff disconnects a machine until its sessions have expired, and connects it
 // again.
-func (x *site) cutOff(t testing.TB, m *machine) {
+func (x *site) cutOff(t testing.TB, m *harness.Machine) {
 	t.Helper()
 	x.beginLossy(t)
 	x.load.disconnect(m)
-	until(t, func() string {
-		if addrs := x.servers(t); len(addrs) != len(x.machines)-1 {
-			return fmt.Sprintf("%d active servers, not %s", len(x.machines)-1, addrs)
+	harness.Until(t, func() string {
+		if addrs := x.servers(t); len(addrs) != len(x.Machines)-1 {
+			return fmt.Sprintf("%d active servers, not %s", len(x.Machines)-1, addrs)
 		}
 		return ""
 	})
-	run(t, "ip", "link", "set", m.port, "up")
-	x.vote(t, time.Now(), x.machines...)
+	harness.RunTool(t, "ip", "link", "set", m.Port, "up")
+	x.vote(t, time.Now(), x.Machines...)
 	x.back(t, m)
 	x.verify(t)
 }
@@ -81,9 +82,9 @@ func (x *site) cutOff(t testing.TB, m *machine) {
 // shrink removes the slots of the first machines, and then those.
 func (x *site) shrink(t testing.TB, n int) {
 	t.Helper()
-	gone := slices.Clone(x.machines[:n])
+	gone := slices.Clone(x.Machines[:n])
 	x.cluster(t, "remove", gone...)
 	x.destroy(t, gone...)
-	x.list(x.machines...)
-	x.resume(t, time.Now(), x.machines...)
+	x.list(x.Machines...)
+	x.resume(t, time.Now(), x.Machines...)
 }

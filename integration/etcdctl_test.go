@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -21,7 +22,7 @@ import (
 // keyKinds returns a pattern for each key in the tables of docs/etcd.md.
 func keyKinds(t *testing.T) (kinds []*regexp.Regexp) {
 	placeholder := regexp.MustCompile(`[A-Z][A-Z0-9]+`)
-	for _, row := range regexp.MustCompile("(?m)^\\| `(/[^`]+)`").FindAllStringSubmatch(read(t, "docs/etcd.md"), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(/[^`]+)`").FindAllStringSubmatch(harness.ReadFile(t, "docs/etcd.md"), -1) {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(row[1]), "PATH", ".+")
 		kinds = append(kinds, regexp.MustCompile("^"+placeholder.ReplaceAllString(pattern, "[^/]+")+"$"))
 	}
@@ -32,13 +33,13 @@ func keyKinds(t *testing.T) (kinds []*regexp.Regexp) {
 // All scripts have the same directory.
 func operatorShell(t *testing.T) func(script string, args ...string) (string, error) {
 	dir := t.TempDir()
-	export := regexp.MustCompile(`(?m)^export .*\n`).FindString(says(t, 0, "export", "cert", "show"))
+	export := regexp.MustCompile(`(?m)^export .*\n`).FindString(harness.ExpectOutput(t, 0, "export", "cert", "show"))
 	return func(script string, args ...string) (string, error) {
-		ctx, cancel := context.WithTimeout(t.Context(), timeout)
+		ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, "sh", append([]string{"-ec", export + script, "sh"}, args...)...)
 		cmd.Dir = dir
-		cmd.Env = append(environment(t), "no_proxy=*", "PATH="+filepath.Dir(binary(t))+":"+os.Getenv("PATH"))
+		cmd.Env = append(harness.Environment(t), "no_proxy=*", "PATH="+filepath.Dir(harness.Binary(t))+":"+os.Getenv("PATH"))
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}
@@ -52,19 +53,19 @@ func TestEtcdctl(t *testing.T) {
 		need.Missing(t, "the loopback addresses of Linux")
 	}
 	t.Parallel()
-	machines := []*single{startSingle(t)}
-	machines = append(machines, joinSingle(t, "127.0.0.2"), joinSingle(t, "127.0.0.3"))
-	poll.Until(t, "three members vote", func() bool { return strings.Count(says(t, 0, "", "machine", "list"), " voter") == 3 })
-	s, arow := machines[0], writeFile(t, "arow.json", arowWords)
-	says(t, 0, "with 3 servers", "model", "create", "mail", "--type", "classifier")
-	says(t, 0, "learns from", "model", "try", "mail", "--config", arow)
-	says(t, 0, "answers", "model", "create", "news", "--type", "classifier", "--servers", "1")
-	says(t, 0, "answers", "model", "create", "links", "--type", "graph", "--servers", "1")
-	says(t, 0, "", "token", "add", "--role", "admin", "--name", "kept")
-	says(t, 0, "", "token", "add", "--role", "admin", "--name", "removed")
-	says(t, 0, "", "token", "remove", "removed")
-	s.answers(t, "/v1/mail/train", twoExamples, http.StatusOK, "2")
-	s.answers(t, "/v1/links/create_node", "[]", http.StatusOK, `"1"`)
+	machines := []*harness.LocalMachine{harness.StartLocalMachine(t)}
+	machines = append(machines, harness.JoinLocalMachine(t, "127.0.0.2"), harness.JoinLocalMachine(t, "127.0.0.3"))
+	poll.Until(t, "three members vote", func() bool { return strings.Count(harness.ExpectOutput(t, 0, "", "machine", "list"), " voter") == 3 })
+	s, arow := machines[0], harness.WriteFile(t, "arow.json", harness.ClusterConfig)
+	harness.ExpectOutput(t, 0, "with 3 servers", "model", "create", "mail", "--type", "classifier")
+	harness.ExpectOutput(t, 0, "learns from", "model", "try", "mail", "--config", arow)
+	harness.ExpectOutput(t, 0, "answers", "model", "create", "news", "--type", "classifier", "--servers", "1")
+	harness.ExpectOutput(t, 0, "answers", "model", "create", "links", "--type", "graph", "--servers", "1")
+	harness.ExpectOutput(t, 0, "", "token", "add", "--role", "admin", "--name", "kept")
+	harness.ExpectOutput(t, 0, "", "token", "add", "--role", "admin", "--name", "removed")
+	harness.ExpectOutput(t, 0, "", "token", "remove", "removed")
+	s.Answers(t, "/v1/mail/train", harness.TwoExamples, http.StatusOK, "2")
+	s.Answers(t, "/v1/links/create_node", "[]", http.StatusOK, `"1"`)
 
 	shell := operatorShell(t)
 	must := func(script string, args ...string) string {
@@ -79,7 +80,7 @@ func TestEtcdctl(t *testing.T) {
 		t.Helper()
 		poll.Until(t, "check says "+part, func() bool { out, _ := shell("jubatus cluster check"); return strings.Contains(out, part) })
 	}
-	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(read(t, "docs/etcd.md"), -1)
+	blocks := regexp.MustCompile("(?s)```sh\n(.*?)```").FindAllStringSubmatch(harness.ReadFile(t, "docs/etcd.md"), -1)
 	inspect, restore, force := blocks[0][1], blocks[2][1], blocks[3][1]
 	if out := must(inspect); !strings.Contains(out, "etcd_server_has_leader 1") || strings.Count(out, "is healthy") != 3 {
 		t.Errorf("the metrics or a member are missing:\n%.3000s", out)
@@ -98,7 +99,7 @@ func TestEtcdctl(t *testing.T) {
 		t.Errorf("only %d of %d kinds of keys exist", len(examples), len(kinds))
 	}
 	for _, key := range examples {
-		edits = append(edits, []string{"put", key, "garbage"}, []string{"put", key, ""}, []string{"put", key, arowWords}, []string{"del", "--prefix", key})
+		edits = append(edits, []string{"put", key, "garbage"}, []string{"put", key, ""}, []string{"put", key, harness.ClusterConfig}, []string{"del", "--prefix", key})
 		if strings.Contains(key, "/nodes/") {
 			must(`etcdctl del "$1"`, key) // which restarts the server
 		} else {
@@ -118,37 +119,31 @@ func TestEtcdctl(t *testing.T) {
 
 	restartAll(t, machines)
 	checkSays("nothing is wrong")
-	s.answers(t, "/v1/mail/get_labels", "", http.StatusOK, `{"ham":1,"spam":1}`)
-	s.answers(t, "/v1/links/get_node", `"1"`, http.StatusOK, "property")
+	s.Answers(t, "/v1/mail/get_labels", "", http.StatusOK, `{"ham":1,"spam":1}`)
+	s.Answers(t, "/v1/links/get_node", `"1"`, http.StatusOK, "property")
 
 	// The snapshot has the earlier configuration of news, with which a restart would empty it.
-	says(t, 0, "new configuration", "model", "update", "news", "--config", arow, "--yes")
-	s.answers(t, "/v1/news/train", twoExamples, http.StatusOK, "2")
+	harness.ExpectOutput(t, 0, "new configuration", "model", "update", "news", "--config", arow, "--yes")
+	s.Answers(t, "/v1/news/train", harness.TwoExamples, http.StatusOK, "2")
 	must(restore)
 	checkSays("jubatus model update news --config")
-	says(t, 0, "keeps what it has learned", "model", "update", "news", "--config", arow)
+	harness.ExpectOutput(t, 0, "keeps what it has learned", "model", "update", "news", "--config", arow)
 	checkSays("nothing is wrong")
-	s.answers(t, "/v1/news/get_labels", "", http.StatusOK, `{"ham":1,"spam":1}`)
-}
-
-// joinSingle adds a machine to the test's cluster.
-func joinSingle(t testing.TB, host string) *single {
-	invitation := regexp.MustCompile(`--join (\S+)`).FindStringSubmatch(says(t, 0, "--join", "cert", "token"))[1]
-	return startSingleAt(t, host, "--dir", t.TempDir(), "--join", invitation)
+	s.Answers(t, "/v1/news/get_labels", "", http.StatusOK, `{"ham":1,"spam":1}`)
 }
 
 // restartAll stops some machines, and starts them again when none runs.
-func restartAll(t *testing.T, machines []*single) {
+func restartAll(t *testing.T, machines []*harness.LocalMachine) {
 	for _, m := range machines {
 		if err := m.Process.Signal(os.Interrupt); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, m := range machines {
-		m.exit(t)
+		m.Exit(t)
 	}
 	for _, m := range machines {
-		m.start(t)
+		m.Start(t)
 	}
 }
 
@@ -157,23 +152,23 @@ func TestEtcdctlOnOwnEtcd(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	s := ownEtcd(t)
-	setenv(t, "JUBATUS_ETCD_USER=jubatus:secret")
-	g := startEngines(t, s, "graph", savedGraph.config, 1, true)
-	server, tree := g.servers[0], s.tree(t)
-	c := g.proxy.client(t, g.name)
+	harness.Setenv(t, "JUBATUS_ETCD_USER=jubatus:secret")
+	g := harness.StartEngines(t, s, "graph", savedGraph.config, 1, true)
+	server, tree := g.Servers[0], s.Tree(t)
+	c := g.Proxy.Client(t, g.Name)
 	savedGraph.learn(c, 0)
 	savedGraph.learn(c, 1)
-	server.mix(t)
+	server.Mix(t)
 	learned := savedGraph.answers(c)
 
 	etcdctl := func(args ...string) {
 		t.Helper()
-		run(t, "etcdctl", append([]string{"--endpoints", s.location[1], "--user", "root:admin"}, args...)...)
+		harness.RunTool(t, "etcdctl", append([]string{"--endpoints", s.Location[1], "--user", "root:admin"}, args...)...)
 	}
-	own := coord.NodePath("graph", g.name, server.id(t))
+	own := coord.NodePath("graph", g.Name, server.ID(t))
 	for _, key := range []string{
-		own, coord.ActivePath("graph", g.name, server.id(t)), coord.RingPath("graph", g.name) + "/" + coord.VirtualNodes(server.id(t))[0],
-		coord.ProxyPath("graph", g.proxy.id(t)), coord.IDPath("graph", g.name), coord.ConfigPath("graph", g.name),
+		own, coord.ActivePath("graph", g.Name, server.ID(t)), coord.RingPath("graph", g.Name) + "/" + coord.VirtualNodes(server.ID(t))[0],
+		coord.ProxyPath("graph", g.Proxy.ID(t)), coord.IDPath("graph", g.Name), coord.ConfigPath("graph", g.Name),
 	} {
 		before, err := tree.Get(t.Context(), key)
 		if err != nil {
@@ -191,17 +186,17 @@ func TestEtcdctlOnOwnEtcd(t *testing.T) {
 			})
 		}
 	}
-	lock := coord.MasterLockPath("graph", g.name)
-	for _, key := range []string{lock + "/wlock_0000000000", "/.jubatus/sequence" + lock, coord.FloorPath("graph", g.name)} {
+	lock := coord.MasterLockPath("graph", g.Name)
+	for _, key := range []string{lock + "/wlock_0000000000", "/.jubatus/sequence" + lock, coord.FloorPath("graph", g.Name)} {
 		etcdctl("put", key, "garbage")
-		s.awaitCheck(t, 1, "etcdctl del "+key)
+		s.AwaitCheck(t, 1, "etcdctl del "+key)
 		etcdctl("del", key)
-		s.awaitCheck(t, 0, "nothing is wrong")
+		s.AwaitCheck(t, 0, "nothing is wrong")
 	}
 	etcdctl("del", "--prefix", coord.Root)
-	server.exit(t)
-	server = g.start(t, "jubagraph", server.addr, "-n", g.name, "-d", t.TempDir())
-	server.active(t)
-	s.awaitCheck(t, 0, "nothing is wrong")
-	equal(t, "graph", learned, savedGraph.answers(server.client(t, g.name)))
+	server.Exit(t)
+	server = g.Start(t, "jubagraph", server.Addr, "-n", g.Name, "-d", t.TempDir())
+	server.Active(t)
+	s.AwaitCheck(t, 0, "nothing is wrong")
+	equal(t, "graph", learned, savedGraph.answers(server.Client(t, g.Name)))
 }

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	jubatus "github.com/jubatus/jubatus-go/rpc/client"
 )
 
@@ -15,14 +16,14 @@ import (
 // returns the sum of all servers' evaluations.
 func TestEvaluationOfCluster(t *testing.T) {
 	t.Parallel()
-	g := startGroup(t, embedded(t).location, clusterConfig, 3, "--interval_sec", "0", "--interval_count", "0")
+	g := harness.StartGroup(t, harness.StartEmbedded(t).Location, harness.ClusterConfig, 3, "--interval_sec", "0", "--interval_count", "0")
 	dial := func(addr string) jubatus.Classifier {
 		t.Helper()
 		c := jubatus.Dial(addr)
 		t.Cleanup(c.Close)
-		return c.Classifier(g.name)
+		return c.Classifier(g.Name)
 	}
-	proxy := dial(g.proxy.addr)
+	proxy := dial(g.Proxy.Addr)
 	const n = 60
 	right := uint64(0)
 	issuers := map[string]int{}
@@ -50,13 +51,13 @@ func TestEvaluationOfCluster(t *testing.T) {
 		t.Fatal(err)
 	}
 	var sum jubatus.ClassifierWindow
-	for _, s := range g.servers {
-		own, err := dial(s.addr).GetEvaluation(t.Context())
+	for _, s := range g.Servers {
+		own, err := dial(s.Addr).GetEvaluation(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if want := issuers[s.id(t).String()]; own.Examples != uint64(want) {
-			t.Errorf("%s got %d labels and made %d predictions", s.addr, own.Examples, want)
+		if want := issuers[s.ID(t).String()]; own.Examples != uint64(want) {
+			t.Errorf("%s got %d labels and made %d predictions", s.Addr, own.Examples, want)
 		}
 		sum.LogLoss += own.LogLoss * float64(own.Examples) / n
 	}
@@ -66,7 +67,7 @@ func TestEvaluationOfCluster(t *testing.T) {
 
 	// HTTP returns the same, and each server returns the sum.
 	for _, url := range []string{
-		g.proxy.addr + "/v1/" + g.name + "/get_evaluation", g.proxy.addr + "/evaluation", g.servers[2].addr + "/evaluation",
+		g.Proxy.Addr + "/v1/" + g.Name + "/get_evaluation", g.Proxy.Addr + "/evaluation", g.Servers[2].Addr + "/evaluation",
 	} {
 		if got, want := overHTTP(t, url), fmt.Sprintf(`{"examples":%d,"right":%d,`, n, right); !strings.HasPrefix(got, want) {
 			t.Errorf("%s: %s, want %s", url, got, want)
@@ -91,8 +92,8 @@ func overHTTP(t *testing.T, url string) string {
 
 func TestEvaluationIsOff(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubaclassifier", strings.Replace(clusterConfig, "{", `{"evaluate": false, `, 1))
-	if got := overHTTP(t, s.addr+"/evaluation"); strings.TrimSpace(got) != "null" {
+	s := harness.Serve(t, "jubaclassifier", strings.Replace(harness.ClusterConfig, "{", `{"evaluate": false, `, 1))
+	if got := overHTTP(t, s.Addr+"/evaluation"); strings.TrimSpace(got) != "null" {
 		t.Errorf("got %s", got)
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -21,26 +22,26 @@ func TestEverythingStopsAtOnce(t *testing.T) {
 func BenchmarkGoalEverythingStopsAtOnce(b *testing.B) { everythingStops(b) }
 
 func everythingStops(t testing.TB) {
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	x := install(t, coordinations["cluster"])
-	x.configure(t)
-	x.ctl(t, "-c", "start", "-N", "6")
-	x.await(t, 6)
-	clients := startTraffic(t, x.proxies()[0], "tutorial", 2)
+	x.Configure(t)
+	x.Ctl(t, "-c", "start", "-N", "6")
+	x.Await(t, 6)
+	clients := startTraffic(t, x.Proxies()[0], "tutorial", 2)
 	clients.more(t, 50) // there is something to share
 	clients.end()
 	begin := time.Now()
-	for _, m := range x.machines {
-		for _, pid := range m.processes(t) {
+	for _, m := range x.Machines {
+		for _, pid := range m.Processes(t) {
 			if err := syscall.Kill(pid, syscall.SIGTERM); err != nil {
 				t.Error(err)
 			}
 		}
 	}
-	for _, m := range x.machines {
-		poll.Until(t, "no process runs at "+m.ip, func() bool { return len(m.processes(t)) == 0 })
+	for _, m := range x.Machines {
+		poll.Until(t, "no process runs at "+m.IP, func() bool { return len(m.Processes(t)) == 0 })
 	}
 	goal.Time(t, "all processes of three machines stop at once", time.Since(begin), 10*time.Second)
 }

@@ -10,17 +10,18 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	tables "github.com/jubatus/jubatus-go/learner/service"
 )
 
-const examples = "../docs/examples"
+var examples = harness.Path("docs/examples")
 
 // Every sample configuration is valid for the server named by its folder. Each
 // server has one for every method that it lists in the error for a misspelled
 // method.
 func TestExamples(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.NoRace(t, harness.LongScenario)
 	t.Parallel()
 	folders, err := os.ReadDir(examples)
 	if err != nil {
@@ -47,15 +48,12 @@ func TestExamples(t *testing.T) {
 					t.Errorf("%s is no configuration", f.Name())
 					continue
 				}
-				path, err := filepath.Abs(filepath.Join(examples, s.Type, f.Name()))
-				if err != nil {
-					t.Fatal(err)
-				}
+				path := filepath.Join(examples, s.Type, f.Name())
 				method, other := readMethod(t, path)
 				shown[method], misspelled = true, other
 				t.Run(strings.TrimSuffix(f.Name(), ".json"), func(t *testing.T) {
 					t.Parallel()
-					code, stdout, stderr := result(t, "", "juba"+s.Type, "--configpath", path, "--config_test")
+					code, stdout, stderr := harness.RunProgram(t, "", "juba"+s.Type, "--configpath", path, "--config_test")
 					if code != 0 || !strings.Contains(stdout+stderr, "Configuration OK") {
 						t.Errorf("exit code %d\n%s%s", code, stdout, stderr)
 					}
@@ -64,7 +62,7 @@ func TestExamples(t *testing.T) {
 			if shown[""] || s.Type == "burst" {
 				return // there is no method to choose, or any name will do
 			}
-			code, _, stderr := result(t, "", "juba"+s.Type, "--configpath", writeFile(t, "config.json", misspelled), "--config_test")
+			code, _, stderr := harness.RunProgram(t, "", "juba"+s.Type, "--configpath", harness.WriteFile(t, "config.json", misspelled), "--config_test")
 			supported := regexp.MustCompile(`(?m)Supported: (.*)$`).FindStringSubmatch(stderr)
 			if code != 1 || supported == nil {
 				t.Fatalf("with a misspelled method: exit code %d\n%s", code, stderr)

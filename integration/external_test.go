@@ -14,6 +14,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -21,15 +22,15 @@ import (
 
 // ownEtcd starts an etcd server with authentication, and a user that may only use the keys of Jubatus.
 // The test's processes get its password.
-func ownEtcd(t *testing.T) *service {
+func ownEtcd(t *testing.T) *harness.Service {
 	need.Tools(t, "etcd", "etcdctl")
 	addr, peer := porttest.Addr(t), "http://"+porttest.Addr(t)
-	server := &process{done: make(chan struct{})}
+	server := &harness.Program{Done: make(chan struct{})}
 	server.Cmd = exec.Command("etcd", "--data-dir", filepath.Join(t.TempDir(), "etcd"), "--bcrypt-cost", "4",
 		"--listen-client-urls", "http://"+addr, "--advertise-client-urls", "http://"+addr,
 		"--listen-peer-urls", peer, "--initial-advertise-peer-urls", peer, "--initial-cluster", "default="+peer)
-	server.Stdout, server.Stderr = &server.out, &server.out
-	server.start(t)
+	server.Stdout, server.Stderr = &server.Out, &server.Out
+	server.Launch(t)
 	etcdctl := func(args ...string) *exec.Cmd {
 		return exec.Command("etcdctl", append([]string{"--endpoints", addr}, args...)...)
 	}
@@ -44,10 +45,10 @@ func ownEtcd(t *testing.T) *service {
 			t.Fatalf("etcdctl %v: %v\n%s", args, err, out)
 		}
 	}
-	return &service{
-		location: []string{"--cluster", addr, "--coord_slot", "none"},
-		open: func(ctx context.Context) (coord.Coordinator, error) {
-			return etcd.Open(ctx, etcd.Config{Endpoints: []string{addr}, User: "jubatus", Password: "secret", Logger: silence()})
+	return &harness.Service{
+		Location: []string{"--cluster", addr, "--coord_slot", "none"},
+		Open: func(ctx context.Context) (coord.Coordinator, error) {
+			return etcd.Open(ctx, etcd.Config{Endpoints: []string{addr}, User: "jubatus", Password: "secret", Logger: harness.SilentLog()})
 		},
 	}
 }
@@ -56,24 +57,24 @@ func TestOwnEtcdWithPassword(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	s := ownEtcd(t)
-	s.awaitCheck(t, 1, "JUBATUS_ETCD_USER")
-	setenv(t, "JUBATUS_ETCD_USER=jubatus:secret")
-	g := startEngines(t, s, "graph", savedGraph.config, 2, true)
-	c := g.proxy.client(t, g.name)
+	s.AwaitCheck(t, 1, "JUBATUS_ETCD_USER")
+	harness.Setenv(t, "JUBATUS_ETCD_USER=jubatus:secret")
+	g := harness.StartEngines(t, s, "graph", savedGraph.config, 2, true)
+	c := g.Proxy.Client(t, g.Name)
 	savedGraph.learn(c, 0)
 	savedGraph.learn(c, 1)
-	g.servers[0].mix(t)
+	g.Servers[0].Mix(t)
 	before := savedGraph.answers(c)
-	s.awaitCheck(t, 0, "nothing is wrong")
+	s.AwaitCheck(t, 0, "nothing is wrong")
 	file := filepath.Join(t.TempDir(), "backup.tar")
-	s.tool(t, "backup", file)
-	c.do("clear")
-	s.tool(t, "load", file)
+	s.Tool(t, "backup", file)
+	c.Do("clear")
+	s.Tool(t, "load", file)
 	equal(t, "graph", before, savedGraph.answers(c))
 
-	setenv(t)
-	hosted := embeddedAfter(t, func(location []string) { (&service{location: location}).tool(t, "restore", file) })
-	if config, err := coord.ReadConfig(t.Context(), hosted.tree(t), "graph", g.name); string(config) != savedGraph.config {
+	harness.Setenv(t)
+	hosted := harness.StartEmbeddedAfter(t, func(location []string) { (&harness.Service{Location: location}).Tool(t, "restore", file) })
+	if config, err := coord.ReadConfig(t.Context(), hosted.Tree(t), "graph", g.Name); string(config) != savedGraph.config {
 		t.Errorf("the restored configuration is %q, %v", config, err)
 	}
 }
@@ -88,15 +89,15 @@ func TestUnwritableMemberDirectory(t *testing.T) {
 	if err := os.Symlink("/sys", dir); err != nil {
 		t.Fatal(err)
 	}
-	s := &server{addr: porttest.Addr(t)}
-	_, port, _ := strings.Cut(s.addr, ":")
-	s.process = launch(t, "jubastat_proxy", "-b", "127.0.0.1", "-p", port, "-Z", seconds(timeout),
+	s := &harness.Server{Addr: porttest.Addr(t)}
+	_, port, _ := strings.Cut(s.Addr, ":")
+	s.Program = harness.Launch(t, "jubastat_proxy", "-b", "127.0.0.1", "-p", port, "-Z", harness.Seconds(harness.Timeout),
 		"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), "--coord_dir", dir)
 	reported := regexp.MustCompile("ERROR .*" + regexp.QuoteMeta(dir))
-	poll.Until(t, "an error names the directory", func() bool { return reported.MatchString(s.out.String()) })
+	poll.Until(t, "an error names the directory", func() bool { return reported.MatchString(s.Out.String()) })
 	if err := errors.Join(os.Symlink(t.TempDir(), dir+".new"), os.Rename(dir+".new", dir)); err != nil {
 		t.Fatal(err)
 	}
-	poll.Until(t, "the proxy has registered", func() bool { return strings.Contains(s.out.String(), "RPC server startup") })
-	s.stop(t)
+	poll.Until(t, "the proxy has registered", func() bool { return strings.Contains(s.Out.String(), "RPC server startup") })
+	s.Stop(t)
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -32,7 +33,7 @@ func startMeasured(t testing.TB, addr string, clients int) *measured {
 	x := &measured{stop: stop}
 	t.Cleanup(x.end)
 	for range clients {
-		c, err := rpc.Dial(t.Context(), addr, timeout)
+		c, err := rpc.Dial(t.Context(), addr, harness.Timeout)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -80,15 +81,15 @@ func TestFaultsUnderLoad(t *testing.T) {
 func BenchmarkGoalFaultsUnderLoad(b *testing.B) { faultsUnderLoad(b) }
 
 func faultsUnderLoad(t testing.TB) {
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
-	x := startTrio(t)
-	x.works(t, []int{0, 1, 2})
-	proxy := &server{addr: x.machines[0].ip + ":9190"}
+	x := harness.StartTrio(t)
+	x.Works(t, []int{0, 1, 2})
+	proxy := &harness.Server{Addr: x.Machines[0].IP + ":9190"}
 	signal := func(s syscall.Signal) func() {
 		return func() {
-			for _, pid := range x.machines[1].running(t, "jubaclassifier") {
+			for _, pid := range x.Machines[1].Running(t, "jubaclassifier") {
 				if err := syscall.Kill(pid, s); err != nil {
 					t.Error(err)
 				}
@@ -100,10 +101,10 @@ func faultsUnderLoad(t testing.TB) {
 		begin, end func()
 	}{
 		{"frozen", signal(syscall.SIGSTOP), signal(syscall.SIGCONT)},
-		{"disconnected", func() { x.cut(t, 1) }, func() { x.mend(t, 1) }},
+		{"disconnected", func() { x.Cut(t, 1) }, func() { x.Mend(t, 1) }},
 		{"killed", signal(syscall.SIGKILL), func() {}},
 	} {
-		m := startMeasured(t, proxy.addr, 8)
+		m := startMeasured(t, proxy.Addr, 8)
 		time.Sleep(500 * time.Millisecond)
 		fault.begin()
 		time.Sleep(4 * time.Second)
@@ -114,7 +115,7 @@ func faultsUnderLoad(t testing.TB) {
 			return
 		}
 		poll.Until(t, "all servers are healthy", func() bool {
-			return strings.Contains(proxy.get(t, "/metrics"), `jubatus_proxy_backends{condition="healthy"} 3`)
+			return strings.Contains(proxy.Get(t, "/metrics"), `jubatus_proxy_backends{condition="healthy"} 3`)
 		})
 	}
 }

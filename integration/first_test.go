@@ -7,13 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The first configuration on the page of each engine works with texts, numbers,
 // and both.
 func TestFirstExamplesLearn(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.NoRace(t, harness.LongScenario)
 	t.Parallel()
 	tests := []struct {
 		engine, config, name string
@@ -90,28 +91,15 @@ func TestFirstExamplesLearn(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			s := serve(t, "juba"+test.engine, string(config))
+			s := harness.Serve(t, "juba"+test.engine, string(config))
 			for _, call := range test.teach {
-				s.command(t, call...)
+				s.Command(t, call...)
 			}
-			if got := test.answer(s.command(t, test.ask...)); got != test.want {
+			if got := test.answer(s.Command(t, test.ask...)); got != test.want {
 				t.Errorf("%q: %s, want %s", test.ask, got, test.want)
 			}
 		})
 	}
-}
-
-// command calls a method from the shell.
-func (s *server) command(t *testing.T, call ...string) (answer any) {
-	t.Helper()
-	code, stdout, stderr := result(t, "", "jubatus", append([]string{"call", s.addr, ""}, call...)...)
-	if code != 0 {
-		t.Fatalf("%q: exit code %d: %s", call, code, stderr)
-	}
-	if err := json.Unmarshal([]byte(stdout), &answer); err != nil {
-		t.Fatalf("%q: %s: %v", call, stdout, err)
-	}
-	return answer
 }
 
 // topLabels returns the label with the highest score for each datum.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -20,17 +21,17 @@ import (
 func TestFullCluster(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	location, config := embedded(t).location, writeFile(t, "config.json", `{"method": "adaptive"}`)
-	start := func(s *server) {
-		_, port, _ := strings.Cut(s.addr, ":")
-		s.process = launchInGroup(t, 128<<20, "jubaclassifier", longTimeout(append([]string{
-			"-n", "full", "-f", config, "-b", "127.0.0.1", "-p", port, "-d", s.dir, "--state", filepath.Join(s.dir, "state")}, location...))...)
-		s.await(t)
-		s.active(t)
+	location, config := harness.StartEmbedded(t).Location, harness.WriteFile(t, "config.json", `{"method": "adaptive"}`)
+	start := func(s *harness.Server) {
+		_, port, _ := strings.Cut(s.Addr, ":")
+		s.Program = harness.LaunchInCgroup(t, 128<<20, "jubaclassifier", harness.LongTimeout(append([]string{
+			"-n", "full", "-f", config, "-b", "127.0.0.1", "-p", port, "-d", s.ModelDir, "--state", filepath.Join(s.ModelDir, "state")}, location...))...)
+		s.Await(t)
+		s.Active(t)
 	}
-	var servers []*server
+	var servers []*harness.Server
 	for range 3 {
-		s := &server{addr: porttest.Addr(t), dir: t.TempDir()}
+		s := &harness.Server{Addr: porttest.Addr(t), ModelDir: t.TempDir()}
 		start(s)
 		servers = append(servers, s)
 	}
@@ -43,9 +44,9 @@ func TestFullCluster(t *testing.T) {
 	t.Logf("%d examples", learned.Load())
 	complete := func() {
 		for _, s := range servers {
-			c := s.dial(t)
-			poll.Until(t, "all examples are on "+s.addr, func() bool {
-				reply, err := c.Call(t.Context(), "get_labels", listOf(mpack.AppendRaw(nil, "")))
+			c := s.Dial(t)
+			poll.Until(t, "all examples are on "+s.Addr, func() bool {
+				reply, err := c.Call(t.Context(), "get_labels", harness.ListOf(mpack.AppendRaw(nil, "")))
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -60,31 +61,31 @@ func TestFullCluster(t *testing.T) {
 		}
 	}
 	complete()
-	kill(t, servers[0].process)
+	harness.Kill(t, servers[0].Program)
 	start(servers[0])
 	complete()
 	for _, s := range servers {
-		s.stop(t)
+		s.Stop(t)
 	}
 }
 
 // trainUntilFull trains a server with new words until its model is full, and returns the number of examples.
-func trainUntilFull(t testing.TB, s *server) (learned uint64) {
+func trainUntilFull(t testing.TB, s *harness.Server) (learned uint64) {
 	for progress := time.Now(); ; {
 		examples := make([][]byte, 50)
 		for i := range examples {
 			var words []byte
 			for j := range 40 {
-				words = fmt.Appendf(words, "w%sx%dy%d ", s.addr[len(s.addr)-5:], learned+uint64(i), j)
+				words = fmt.Appendf(words, "w%sx%dy%d ", s.Addr[len(s.Addr)-5:], learned+uint64(i), j)
 			}
-			examples[i] = pair(fmt.Sprint(i%2), strDatum("text", string(words)))
+			examples[i] = harness.Example(fmt.Sprint(i%2), harness.StrDatum("text", string(words)))
 		}
-		switch err := callRaw(s.addr, request("train", listOf(examples...)), timeout); {
+		switch err := harness.CallRaw(s.Addr, harness.Request("train", harness.ListOf(examples...)), harness.Timeout); {
 		case err == nil:
 			learned, progress = learned+uint64(len(examples)), time.Now()
 		case strings.Contains(err.Error(), "data must be deleted"):
 			return learned
-		case strings.Contains(err.Error(), "after the next MIX") && time.Since(progress) < timeout:
+		case strings.Contains(err.Error(), "after the next MIX") && time.Since(progress) < harness.Timeout:
 			time.Sleep(50 * time.Millisecond)
 		default:
 			t.Errorf("after %d examples: %v", learned, err)

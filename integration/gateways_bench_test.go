@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -19,8 +20,8 @@ import (
 // No query fails or pauses for long when one of a client's three gateways is killed or freezes. The gateways are
 // proxies, which have the same code but a process of their own.
 func BenchmarkGoalGatewayFailover(b *testing.B) {
-	g := startGroup(b, embedded(b).location, recommended("classifier"), 1)
-	second := g.start(b, "jubaclassifier_proxy", porttest.Addr(b))
+	g := harness.StartGroup(b, harness.StartEmbedded(b).Location, harness.RecommendedConfig("classifier"), 1)
+	second := g.Start(b, "jubaclassifier_proxy", porttest.Addr(b))
 
 	for _, fault := range []struct {
 		name   string
@@ -30,13 +31,13 @@ func BenchmarkGoalGatewayFailover(b *testing.B) {
 		{"killed", syscall.SIGKILL, 200 * time.Millisecond},
 		{"frozen", syscall.SIGSTOP, 2 * time.Second},
 	} {
-		victim := g.start(b, "jubaclassifier_proxy", porttest.Addr(b))
-		list := strings.Join([]string{victim.addr, second.addr, g.proxy.addr}, ",")
-		stopPython := queryFromPython(b, list, g.name)
-		stopGo := queryFromGo(b, list, g.name)
+		victim := g.Start(b, "jubaclassifier_proxy", porttest.Addr(b))
+		list := strings.Join([]string{victim.Addr, second.Addr, g.Proxy.Addr}, ",")
+		stopPython := queryFromPython(b, list, g.Name)
+		stopGo := queryFromGo(b, list, g.Name)
 
 		time.Sleep(time.Second)
-		signal(b, victim, fault.signal)
+		harness.Signal(b, victim, fault.signal)
 		time.Sleep(5 * time.Second)
 
 		goal.Time(b, "the longest query from Go with a "+fault.name+" gateway", stopGo(), fault.limit)
@@ -71,8 +72,8 @@ func queryFromGo(b *testing.B, gateways, name string) (stop func() time.Duration
 
 // queryFromPython is like queryFromGo.
 func queryFromPython(b *testing.B, gateways, name string) (stop func() time.Duration) {
-	var out lockedBuffer
-	cmd := python(b.Context(), b, "python/pauses.py", gateways, name)
+	var out harness.LockedBuffer
+	cmd := harness.Python(b.Context(), b, "python/pauses.py", gateways, name)
 	cmd.Stdout, cmd.Stderr = &out, &out
 	input, err := cmd.StdinPipe()
 	if err != nil {

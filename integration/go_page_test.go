@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -19,11 +20,11 @@ var blocks = regexp.MustCompile("(?s)```(sh|go|text)\n(.*?)```")
 func TestGoPage(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	page, err := os.ReadFile("../docs/go.md")
+	page, err := os.ReadFile(harness.Path("docs/go.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := &server{dir: t.TempDir()}
+	s := &harness.Server{ModelDir: t.TempDir()}
 	output, programs := "", 0
 	for _, block := range blocks.FindAllStringSubmatch(string(page), -1) {
 		switch kind, text := block[1], block[2]; kind {
@@ -32,12 +33,12 @@ func TestGoPage(t *testing.T) {
 			if name == "go" {
 				continue // the module is local
 			}
-			s.addr = porttest.Addr(t)
-			_, port, _ := strings.Cut(s.addr, ":")
-			s.process = launchIn(t, s.dir, name, longTimeout(append(strings.Fields(args), "-b", "127.0.0.1", "-p", port, "-d", s.dir))...)
-			s.await(t)
+			s.Addr = porttest.Addr(t)
+			_, port, _ := strings.Cut(s.Addr, ":")
+			s.Program = harness.LaunchIn(t, s.ModelDir, name, harness.LongTimeout(append(strings.Fields(args), "-b", "127.0.0.1", "-p", port, "-d", s.ModelDir))...)
+			s.Await(t)
 		case "go":
-			output = goRun(t, s.dir, strings.ReplaceAll(text, "localhost:9199", s.addr))
+			output = goRun(t, s.ModelDir, strings.ReplaceAll(text, "localhost:9199", s.Addr))
 			programs++
 		case "text":
 			if output != text {
@@ -59,7 +60,7 @@ func goRun(t *testing.T, dir, program string) string {
 	}
 	executable := strings.TrimSuffix(source, ".go")
 	build := exec.CommandContext(t.Context(), "go", "build", "-o", executable, source)
-	build.Dir = ".."
+	build.Dir = harness.Path(".")
 	if out, err := build.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s\n%s", err, out, program)
 	}

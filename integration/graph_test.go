@@ -13,11 +13,14 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
 )
+
+const karateMembers = 34
 
 // karate contains the friendships of the 34 members of Zachary's karate club
 // (1977): for each member, the friends with larger numbers.
@@ -28,11 +31,6 @@ var karate = map[int][]int{
 	24: {26, 28, 30, 33, 34}, 25: {26, 28, 32}, 26: {32}, 27: {30, 34}, 28: {34}, 29: {32, 34}, 30: {33, 34},
 	31: {33, 34}, 32: {33, 34}, 33: {34},
 }
-
-const (
-	karateMembers = 34
-	graphConfig   = `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.85, "landmark_num": 5}}`
-)
 
 // karateRank is the PageRank of some members with damping factor 0.85,
 // normalized so that the sum of all is 1.
@@ -197,8 +195,8 @@ func (c *club) connected(t testing.TB, s society) {
 // killed and another one has loaded its model.
 func TestGraph(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubagraph", graphConfig)
-	client := society{s.dial(t), ""}
+	s := harness.Serve(t, "jubagraph", harness.GraphConfig)
+	client := society{s.Dial(t), ""}
 	c := found(t, client)
 	for range 60 {
 		client.do(t, "update_index")
@@ -215,61 +213,61 @@ func TestGraph(t *testing.T) {
 	}
 	check(client)
 	client.do(t, "save", "club")
-	kill(t, s.process)
+	harness.Kill(t, s.Program)
 
-	dir := s.dir
-	s = serve(t, "jubagraph", graphConfig)
+	dir := s.ModelDir
+	s = harness.Serve(t, "jubagraph", harness.GraphConfig)
 	names, err := filepath.Glob(filepath.Join(dir, "*_graph_club.jubatus"))
 	if err != nil || len(names) != 1 {
 		t.Fatal(names, err)
 	}
-	if err := os.Rename(names[0], filepath.Join(s.dir, strings.Replace(s.addr, ":", "_", 1)+"_graph_club.jubatus")); err != nil {
+	if err := os.Rename(names[0], filepath.Join(s.ModelDir, strings.Replace(s.Addr, ":", "_", 1)+"_graph_club.jubatus")); err != nil {
 		t.Fatal(err)
 	}
-	client = society{s.dial(t), ""}
+	client = society{s.Dial(t), ""}
 	client.do(t, "load", "club")
 	check(client)
 	if got, want := client.do(t, "create_node"), fmt.Sprint(karateMembers+len(c.edges)); got != want {
 		t.Errorf("the next node is %v, want %s", got, want)
 	}
-	s.stop(t)
+	s.Stop(t)
 }
 
 // startSociety starts n graph servers and a proxy that mix only on request.
 // Each server has one thread.
-func startSociety(t *testing.T, location []string, n int) (g *group, join func()) {
+func startSociety(t *testing.T, location []string, n int) (g *harness.Group, join func()) {
 	t.Helper()
-	g = &group{name: "club", location: location}
-	path := writeFile(t, "config.json", graphConfig)
+	g = &harness.Group{Name: "club", Location: location}
+	path := harness.WriteFile(t, "config.json", harness.GraphConfig)
 	join = func() {
 		t.Helper()
-		g.servers = append(g.servers, g.start(t, "jubagraph", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(),
+		g.Servers = append(g.Servers, g.Start(t, "jubagraph", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(),
 			"-f", path, "-s", "0", "-i", "0", "-c", "1"))
 	}
 	for range n {
 		join()
 	}
-	g.proxy = g.start(t, "jubagraph_proxy", porttest.Addr(t))
-	for _, s := range g.servers {
-		s.active(t)
+	g.Proxy = g.Start(t, "jubagraph_proxy", porttest.Addr(t))
+	for _, s := range g.Servers {
+		s.Active(t)
 	}
 	return g, join
 }
 
-// members returns clients of all servers.
-func (g *group) members(t testing.TB) (all []society) {
+// societiesOf returns clients of all servers.
+func societiesOf(t testing.TB, g *harness.Group) (all []society) {
 	t.Helper()
-	for _, s := range g.servers {
-		all = append(all, society{s.dial(t), g.name})
+	for _, s := range g.Servers {
+		all = append(all, society{s.Dial(t), g.Name})
 	}
 	return all
 }
 
-// ringed waits until n servers are on the ring.
-func (g *group) ringed(t testing.TB, c coord.Coordinator, n int) {
+// awaitRing waits until n servers are on the ring.
+func awaitRing(t testing.TB, g *harness.Group, c coord.Coordinator, n int) {
 	t.Helper()
 	poll.Until(t, fmt.Sprintf("%d servers are on the ring", n), func() bool {
-		names, err := c.Children(t.Context(), coord.RingPath("graph", g.name))
+		names, err := c.Children(t.Context(), coord.RingPath("graph", g.Name))
 		return err == nil && len(names) == 8*n
 	})
 }
@@ -280,16 +278,16 @@ func (g *group) ringed(t testing.TB, c coord.Coordinator, n int) {
 // changed. A new server takes its place.
 func TestGraphCluster(t *testing.T) {
 	t.Parallel()
-	service := embedded(t)
-	tree := service.tree(t)
-	g, join := startSociety(t, service.location, 3)
-	proxy := society{g.proxy.dial(t), g.name}
-	c := found(t, proxy, society{g.proxy.dial(t), g.name}, society{g.proxy.dial(t), g.name}, society{g.proxy.dial(t), g.name})
+	service := harness.StartEmbedded(t)
+	tree := service.Tree(t)
+	g, join := startSociety(t, service.Location, 3)
+	proxy := society{g.Proxy.Dial(t), g.Name}
+	c := found(t, proxy, society{g.Proxy.Dial(t), g.Name}, society{g.Proxy.Dial(t), g.Name}, society{g.Proxy.Dial(t), g.Name})
 	c.there(t, proxy)
 	if _, err := proxy.try(t, "update_index"); err == nil || !strings.Contains(err.Error(), "manual mix is available only in standalone mode.") {
 		t.Errorf("update_index: %v", err)
 	}
-	for i, s := range g.members(t) {
+	for i, s := range societiesOf(t, g) {
 		var status goldentest.Map
 		status, _ = s.do(t, "get_status").(goldentest.Map)[0].Value.(goldentest.Map)
 		// The number depends on the ring.
@@ -297,11 +295,11 @@ func TestGraphCluster(t *testing.T) {
 	}
 
 	for range 6 {
-		g.servers[0].mix(t)
+		g.Servers[0].Mix(t)
 	}
 	same := func() {
 		t.Helper()
-		all := g.members(t)
+		all := societiesOf(t, g)
 		sum := 0.0
 		for i := 1; i <= karateMembers; i++ {
 			want := all[0].rank(t, c.ids[i])
@@ -321,12 +319,12 @@ func TestGraphCluster(t *testing.T) {
 	}
 	same()
 
-	kill(t, g.servers[1].process)
-	g.servers = slices.Delete(g.servers, 1, 2)
+	harness.Kill(t, g.Servers[1].Program)
+	g.Servers = slices.Delete(g.Servers, 1, 2)
 	c.there(t, proxy)
 	c.connected(t, proxy)
 	proxy.rank(t, c.ids[34])
-	g.ringed(t, tree, 2)
+	awaitRing(t, g, tree, 2)
 	c.there(t, proxy)
 	// Everything is on both servers now.
 	for i := 1; i <= karateMembers; i++ {
@@ -342,18 +340,18 @@ func TestGraphCluster(t *testing.T) {
 		t.Error("a node that was removed is there")
 	}
 	c.there(t, proxy)
-	for _, s := range g.members(t) {
+	for _, s := range societiesOf(t, g) {
 		c.there(t, s) // they have adopted what they lacked
 	}
 
 	join()
-	g.servers[2].active(t)
-	g.ringed(t, tree, 3)
+	g.Servers[2].Active(t)
+	awaitRing(t, g, tree, 3)
 	c.there(t, proxy)
-	g.servers[0].mix(t)
+	g.Servers[0].Mix(t)
 	same()
-	for _, s := range g.servers {
-		s.stop(t)
+	for _, s := range g.Servers {
+		s.Stop(t)
 	}
 }
 
@@ -361,13 +359,13 @@ func TestGraphCluster(t *testing.T) {
 // server, although they share them through MIX.
 func TestGraphClusterOfTwo(t *testing.T) {
 	t.Parallel()
-	g, _ := startSociety(t, embedded(t).location, 2)
-	proxy := society{g.proxy.dial(t), g.name}
-	c := found(t, proxy, society{g.proxy.dial(t), g.name})
+	g, _ := startSociety(t, harness.StartEmbedded(t).Location, 2)
+	proxy := society{g.Proxy.Dial(t), g.Name}
+	c := found(t, proxy, society{g.Proxy.Dial(t), g.Name})
 	for range 60 {
-		g.servers[1].mix(t)
+		g.Servers[1].Mix(t)
 	}
-	for _, s := range append(g.members(t), proxy) {
+	for _, s := range append(societiesOf(t, g), proxy) {
 		for i, want := range karateRank {
 			if got := s.rank(t, c.ids[i]) / karateMembers; math.Abs(got-want) > 1e-7 {
 				t.Errorf("PageRank of member %d: %.8f, want %.8f", i, got, want)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 )
@@ -50,8 +51,8 @@ func BenchmarkGoalHostileConnections(b *testing.B) { hostileConnections(b) }
 
 func hostileConnections(t testing.TB) {
 	const connections = 200
-	s := serve(t, "jubaclassifier", linear, "-t", "0")
-	c := s.dial(t)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig, "-t", "0")
+	c := s.Dial(t)
 	example := []any{"A", []any{[]any{[]any{"k", "v"}}, []any{}, []any{}}}
 	train := func() {
 		if _, err := c.CallArgs(t.Context(), "train", "", []any{example}); err != nil {
@@ -59,7 +60,7 @@ func hostileConnections(t testing.TB) {
 		}
 	}
 	train()
-	before := memory(t, s.Process.Pid)
+	before := harness.Memory(t, s.Process.Pid)
 
 	errs := make(chan error, connections)
 	release := make(chan struct{})
@@ -67,7 +68,7 @@ func hostileConnections(t testing.TB) {
 	for i := range connections {
 		sent.Add(1)
 		ended.Go(func() {
-			errs <- attack(s.addr, i, &sent, release)
+			errs <- attack(s.Addr, i, &sent, release)
 		})
 	}
 	sent.Wait()
@@ -77,7 +78,7 @@ func hostileConnections(t testing.TB) {
 		train()
 		slowest = max(slowest, time.Since(began))
 	}
-	during := memory(t, s.Process.Pid)
+	during := harness.Memory(t, s.Process.Pid)
 	close(release)
 	ended.Wait()
 	close(errs)
@@ -92,7 +93,7 @@ func hostileConnections(t testing.TB) {
 		t.Errorf("hostile connections cost %d MiB", grown>>20)
 	}
 	goal.Time(t, "the slowest call beside 200 hostile connections", slowest, 5*time.Second)
-	s.stop(t)
+	s.Stop(t)
 }
 
 // attack sends one kind of garbage and holds the connection until released.
@@ -105,7 +106,7 @@ func attack(addr string, i int, sent *sync.WaitGroup, release <-chan struct{}) e
 		return fmt.Errorf("%s: %w", a.name, err)
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(2 * timeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(2 * harness.Timeout)); err != nil {
 		return err
 	}
 	if a.name == "never reads" {
@@ -139,13 +140,13 @@ func attack(addr string, i int, sent *sync.WaitGroup, release <-chan struct{}) e
 // Requests that arrive byte by byte are served.
 func TestSlowRequest(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubaclassifier", linear)
-	conn, err := net.Dial("tcp", s.addr)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	conn, err := net.Dial("tcp", s.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(harness.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	for _, b := range []byte{0x94, 0, 7, 0xaa, 'g', 'e', 't', '_', 'l', 'a', 'b', 'e', 'l', 's', 0x91, 0xa0} {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -18,10 +19,10 @@ func TestUndoWrongExamples(t *testing.T) {
 	dir := t.TempDir()
 	state := filepath.Join(dir, "state")
 	const config = `{"method": "adaptive"}`
-	s := serve(t, "jubaclassifier", config, "--state", state)
+	s := harness.Serve(t, "jubaclassifier", config, "--state", state)
 	run := func(stdin string, args ...string) string {
 		t.Helper()
-		code, stdout, stderr := result(t, stdin, "jubatus", args...)
+		code, stdout, stderr := harness.RunProgram(t, stdin, "jubatus", args...)
 		if code != 0 {
 			t.Fatalf("%q: code %d, %s", args, code, stderr)
 		}
@@ -29,11 +30,11 @@ func TestUndoWrongExamples(t *testing.T) {
 	}
 	train := func(times int, examples string) {
 		t.Helper()
-		run(strings.Repeat("["+examples+"]\n", times), "call", s.addr, "", "train", "-")
+		run(strings.Repeat("["+examples+"]\n", times), "call", s.Addr, "", "train", "-")
 	}
-	ask := func(s *server) string {
+	ask := func(s *harness.Server) string {
 		t.Helper()
-		return run("", "call", s.addr, "", "classify", `{"text": "cheap pills"}`)
+		return run("", "call", s.Addr, "", "classify", `{"text": "cheap pills"}`)
 	}
 	train(20, `[["ham", {"text": "see you at lunch"}], ["spam", {"text": "cheap pills"}]]`)
 	good := ask(s)
@@ -48,9 +49,9 @@ func TestUndoWrongExamples(t *testing.T) {
 	if number != "21" || !strings.Contains(rest, `train  [{"label":"ham","data":{"text":"cheap pills"}}]`+"\n") {
 		t.Fatalf("the first wrong example: %.200s", first)
 	}
-	_, port, _ := strings.Cut(s.addr, ":")
-	run("", "journal", "--until", number, "--output", filepath.Join(s.dir, "127.0.0.1_"+port+"_classifier_good.jubatus"), state)
-	run("", "call", s.addr, "", "load", `"good"`)
+	_, port, _ := strings.Cut(s.Addr, ":")
+	run("", "journal", "--until", number, "--output", filepath.Join(s.ModelDir, "127.0.0.1_"+port+"_classifier_good.jubatus"), state)
+	run("", "call", s.Addr, "", "load", `"good"`)
 	if got := ask(s); got != good {
 		t.Errorf("after loading the model file: %s, want %s", got, good)
 	}
@@ -59,9 +60,9 @@ func TestUndoWrongExamples(t *testing.T) {
 	if err := s.Process.Signal(syscall.SIGKILL); err != nil {
 		t.Fatal(err)
 	}
-	<-s.done
+	<-s.Done
 	run("", "journal", state)
-	if got := ask(serve(t, "jubaclassifier", config, "--state", filepath.Join(dir, "good"))); got != good {
+	if got := ask(harness.Serve(t, "jubaclassifier", config, "--state", filepath.Join(dir, "good"))); got != good {
 		t.Errorf("with the new state directory: %s, want %s", got, good)
 	}
 }
@@ -72,8 +73,8 @@ func TestCheckpointProcess(t *testing.T) {
 	const config = `{"method": "PA", "converter": {
 		"string_rules": [{"key": "text", "type": "space", "sample_weight": "bin", "global_weight": "idf"}]}}`
 	state := filepath.Join(t.TempDir(), "state")
-	s := serve(t, "jubaclassifier", config, "--state", state)
-	c := s.dial(t)
+	s := harness.Serve(t, "jubaclassifier", config, "--state", state)
+	c := s.Dial(t)
 	learn := func(key, text string) {
 		t.Helper()
 		example := []any{"a", []any{[]any{[]any{key, text}}}}
@@ -98,20 +99,20 @@ func TestCheckpointProcess(t *testing.T) {
 		return list
 	}
 	poll.Within(t, 5*time.Minute, "there is a new checkpoint", func() bool { return len(checkpoints()) == 2 })
-	if out := s.out.String(); strings.Contains(out, "calls wait") {
+	if out := s.Out.String(); strings.Contains(out, "calls wait") {
 		t.Error("the model was copied")
 	}
-	classify := func(s *server) string {
+	classify := func(s *harness.Server) string {
 		t.Helper()
-		_, stdout, stderr := result(t, "", "jubatus", "call", s.addr, "", "classify", `{"text": "red word1 word99999"}`)
+		_, stdout, stderr := harness.RunProgram(t, "", "jubatus", "call", s.Addr, "", "classify", `{"text": "red word1 word99999"}`)
 		return stdout + stderr
 	}
 	want := classify(s)
 	if err := s.Process.Kill(); err != nil {
 		t.Fatal(err)
 	}
-	<-s.done
-	again, got := serve(t, "jubaclassifier", config, "--state", state), ""
+	<-s.Done
+	again, got := harness.Serve(t, "jubaclassifier", config, "--state", state), ""
 	poll.Within(t, 5*time.Minute, "the model is restored", func() bool {
 		got = classify(again)
 		return !strings.Contains(got, "is restoring its model")

@@ -18,6 +18,7 @@ import (
 	"github.com/twmb/franz-go/pkg/kgo"
 	"github.com/twmb/franz-go/pkg/kmsg"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -32,7 +33,7 @@ func loopbackKeyStore(t *testing.T) (keyStore, ca string) {
 		t.Fatal(err)
 	}
 	certificate := string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: s.Certificate().Raw}))
-	return writeFile(t, "keys.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))+certificate), writeFile(t, "ca.crt", certificate)
+	return harness.WriteFile(t, "keys.pem", string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: key}))+certificate), harness.WriteFile(t, "ca.crt", certificate)
 }
 
 // adTraffic writes views, and up to ten seconds later their clicks. Each view has a column for its block, so that repeated
@@ -76,30 +77,30 @@ func TestApacheKafka(t *testing.T) {
 	keyStore, ca := loopbackKeyStore(t)
 	c, brokers := kafkatest.Apache(t, 3, kafkatest.Security{KeyStore: keyStore, Users: map[string]string{"ads": "password"}})
 	traffic := adTraffic{views: c.NamedTopic(t, "views", 6), clicks: c.NamedTopic(t, "clicks", 4), random: rand.New(rand.NewPCG(1, 2)), due: map[int][]*kgo.Record{}}
-	s := startSingle(t)
-	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "3")
+	s := harness.StartLocalMachine(t)
+	harness.ExpectOutput(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "3")
 	learn := func(password string) []string {
 		return append(strings.Fields("learn --label clicked --outcomes clicks --on id --within 40s --otherwise no --name m --kafka_sasl scram-sha-512 --kafka_user ads"),
-			"kafka://"+brokers[0].SecureAddr+","+brokers[1].SecureAddr+"/views", "--server", s.gateway, "--kafka_ca", ca, "--kafka_password_file", writeFile(t, "password", password))
+			"kafka://"+brokers[0].SecureAddr+","+brokers[1].SecureAddr+"/views", "--server", s.Gateway, "--kafka_ca", ca, "--kafka_password_file", harness.WriteFile(t, "password", password))
 	}
-	says(t, 1, "SASL_AUTHENTICATION_FAILED", learn("wrong")...)
-	says(t, 1, "TOPIC_AUTHORIZATION_FAILED", learn("password")...)
+	harness.ExpectOutput(t, 1, "SASL_AUTHENTICATION_FAILED", learn("wrong")...)
+	harness.ExpectOutput(t, 1, "TOPIC_AUTHORIZATION_FAILED", learn("password")...)
 	c.Allow(t, "ads", kmsg.ACLResourceTypeTopic, "views")
 	c.Allow(t, "ads", kmsg.ACLResourceTypeTopic, "clicks")
 	poll.Until(t, "only the group is not permitted", func() bool {
-		_, _, diag := result(t, "", "jubatus", learn("password")...)
+		_, _, diag := harness.RunProgram(t, "", "jubatus", learn("password")...)
 		return strings.Contains(diag, "GROUP_AUTHORIZATION_FAILED")
 	})
 	c.Allow(t, "ads", kmsg.ACLResourceTypeGroup, "jubatus-learn-m")
 	time.Sleep(time.Second) // until all brokers know that
-	consumers := []*process{launch(t, "jubatus", learn("password")...), launch(t, "jubatus", learn("password")...)}
+	consumers := []*harness.Program{harness.Launch(t, "jubatus", learn("password")...), harness.Launch(t, "jubatus", learn("password")...)}
 
 	faults := map[int]func(){
 		45: func() { brokers[0].Kill(t) },
 		55: func() { consumers[0].Process.Kill() },
 		58: func() { brokers[0].Restart(t) },
-		62: func() { consumers = append(consumers, launch(t, "jubatus", learn("password")...)) },
-		72: func() { s.killBusiestServer(t) },
+		62: func() { consumers = append(consumers, harness.Launch(t, "jubatus", learn("password")...)) },
+		72: func() { killBusiestServer(t, s) },
 	}
 	for n, began := 0, time.Now(); n <= 72; n++ {
 		time.Sleep(time.Until(began.Add(time.Duration(n) * time.Second)))
@@ -112,26 +113,26 @@ func TestApacheKafka(t *testing.T) {
 	poll.Within(t, 3*time.Minute, "all views are learned", func() bool {
 		time.Sleep(time.Second)
 		var columns []struct{ Count int }
-		_, text := s.request("/v1/m/get_columns", "")
-		_, counts := s.request("/v1/m/get_labels", "")
+		_, text := s.Request("/v1/m/get_columns", "")
+		_, counts := s.Request("/v1/m/get_labels", "")
 		return json.Unmarshal([]byte(text), &columns) == nil && json.Unmarshal([]byte(counts), &labels) == nil &&
 			len(columns) == 1+adViews/adBlock && !slices.ContainsFunc(columns, func(c struct{ Count int }) bool { return c.Count < adBlock })
 	})
-	predicted, truth := s.predictedRate(t), float64(traffic.clicked)/adViews
+	predicted, truth := predictedRate(t, s), float64(traffic.clicked)/adViews
 	t.Logf("learned %v of %d views with %d clicks; the rate is %.4f, and predicted as %.4f", labels, adViews, traffic.clicked, truth, predicted)
 	if labels["yes"] < traffic.clicked || labels["no"] < adViews-traffic.clicked || labels["yes"]+labels["no"] > adViews+adViews/20 || math.Abs(predicted/truth-1) > 0.05 {
 		t.Error("views are lost or repeated, or the rate is wrong")
 	}
 	for _, consumer := range consumers[1:] {
-		(&server{process: consumer}).stop(t)
-		t.Log(consumer.out.String())
+		(&harness.Server{Program: consumer}).Stop(t)
+		t.Log(consumer.Out.String())
 	}
 }
 
 // killBusiestServer kills the server of m that has had the most updates. Its agent starts it again.
-func (s *single) killBusiestServer(t *testing.T) {
+func killBusiestServer(t *testing.T, s *harness.LocalMachine) {
 	var status map[string]map[string]string
-	if _, text := s.request("/v1/m/get_status", ""); json.Unmarshal([]byte(text), &status) != nil {
+	if _, text := s.Request("/v1/m/get_status", ""); json.Unmarshal([]byte(text), &status) != nil {
 		t.Fatal(text)
 	}
 	pid, most := 0, -1
@@ -147,13 +148,13 @@ func (s *single) killBusiestServer(t *testing.T) {
 }
 
 // predictedRate returns the mean probability of a click over all ads, in the last block.
-func (s *single) predictedRate(t *testing.T) (mean float64) {
+func predictedRate(t *testing.T, s *harness.LocalMachine) (mean float64) {
 	for ad := range ads {
 		var scores [][]struct {
 			Label string
 			Score float64
 		}
-		_, text := s.request("/v1/m/classify", fmt.Sprintf(`[{"ad": "a%d", "block%d": "x"}]`, ad, adViews/adBlock-1))
+		_, text := s.Request("/v1/m/classify", fmt.Sprintf(`[{"ad": "a%d", "block%d": "x"}]`, ad, adViews/adBlock-1))
 		if err := json.Unmarshal([]byte(text), &scores); err != nil {
 			t.Fatal(text)
 		}

@@ -15,6 +15,7 @@ import (
 
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -29,9 +30,9 @@ func BenchmarkGoalKafka(b *testing.B) {
 	write := func() {
 		var values []string
 		for range chunk {
-			row := newClick(random)
-			object := maps.Collect(row.columns)
-			object["clicked"] = strconv.FormatBool(row.clicked)
+			row := harness.NewClick(random)
+			object := maps.Collect(row.Columns)
+			object["clicked"] = strconv.FormatBool(row.Clicked)
 			text, _ := json.Marshal(object) // it has only strings and finite numbers
 			values = append(values, string(text))
 		}
@@ -40,31 +41,31 @@ func BenchmarkGoalKafka(b *testing.B) {
 	for range clickRows / chunk {
 		write()
 	}
-	s := serve(b, "jubaclassifier", recommended("classifier"), "--state", filepath.Join(b.TempDir(), "state"))
-	consumer := consume(b, topic, "learn", "--label", "clicked", "--server", s.addr)
+	s := harness.Serve(b, "jubaclassifier", harness.RecommendedConfig("classifier"), "--state", filepath.Join(b.TempDir(), "state"))
+	consumer := harness.Consume(b, topic, "learn", "--label", "clicked", "--server", s.Addr)
 	poll.Within(b, 5*time.Minute, "all is learned", func() bool {
 		time.Sleep(200 * time.Millisecond)
 		return c.Committed(b, topic.Name) == clickRows
 	})
-	own, servers := cpu(b, consumer.Process.Pid).total()/clickRows, cpu(b, s.Process.Pid).total()/clickRows
+	own, servers := harness.CPU(b, consumer.Process.Pid).Total()/clickRows, harness.CPU(b, s.Process.Pid).Total()/clickRows
 	goal.Figure("consumer's CPU time for a click record, in µs", float64(own)/1000)
 	goal.Share(b, "the same as a share of the server's", float64(own)/float64(servers), max(0.33, float64(10*time.Microsecond)/float64(servers)))
 
-	s.stop(b)
+	s.Stop(b)
 	write()
-	consumer.awaitOutput(b, "paused")
+	consumer.AwaitOutput(b, "paused")
 	time.Sleep(3 * time.Second)
-	before := memory(b, consumer.Process.Pid)
+	before := harness.Memory(b, consumer.Process.Pid)
 	for range 10 {
 		write()
 		time.Sleep(3 * time.Second)
 	}
 	goal.Figure("consumer's resident MB", float64(before)/(1<<20))
-	goal.Share(b, "growth of its memory in 30 s without a server", float64(memory(b, consumer.Process.Pid))/float64(before)-1, 0.1)
+	goal.Share(b, "growth of its memory in 30 s without a server", float64(harness.Memory(b, consumer.Process.Pid))/float64(before)-1, 0.1)
 }
 
 // peakMegabytes returns the most resident memory that a process has had, including its program.
-func peakMegabytes(b *testing.B, s *server) float64 {
+func peakMegabytes(b *testing.B, s *harness.Server) float64 {
 	status, _ := os.ReadFile(fmt.Sprintf("/proc/%d/status", s.Process.Pid))
 	peak := regexp.MustCompile(`VmHWM:\s+(\d+)`).FindSubmatch(status)
 	if peak == nil {
@@ -75,9 +76,9 @@ func peakMegabytes(b *testing.B, s *server) float64 {
 }
 
 // learnAll returns a consumer that has committed n records of a topic.
-func learnAll(b *testing.B, c *kafkatest.Cluster, topic *kafkatest.Topic, n int, options ...string) *server {
-	s := serve(b, "jubaclassifier", recommended("classifier"))
-	consumer := consume(b, topic, append([]string{"learn", "--label", "clicked", "--server", s.addr}, options...)...)
+func learnAll(b *testing.B, c *kafkatest.Cluster, topic *kafkatest.Topic, n int, options ...string) *harness.Server {
+	s := harness.Serve(b, "jubaclassifier", harness.RecommendedConfig("classifier"))
+	consumer := harness.Consume(b, topic, append([]string{"learn", "--label", "clicked", "--server", s.Addr}, options...)...)
 	poll.Within(b, 5*time.Minute, "all is learned", func() bool {
 		time.Sleep(200 * time.Millisecond)
 		return c.Committed(b, topic.Name) == n
@@ -126,14 +127,14 @@ func BenchmarkGoalTopicJoin(b *testing.B) {
 	for _, topic := range []*kafkatest.Topic{labeled, views} {
 		random := rand.New(rand.NewPCG(1, 2))
 		writeAll(b, topic, 4, clickRows, first, func(i int) []byte {
-			row := newClick(random)
-			object := maps.Collect(row.columns)
+			row := harness.NewClick(random)
+			object := maps.Collect(row.Columns)
 			if topic == labeled {
-				object["clicked"] = strconv.FormatBool(row.clicked)
+				object["clicked"] = strconv.FormatBool(row.Clicked)
 			} else {
 				object["id"] = fmt.Sprint("view-", i)
 			}
-			if topic == views && row.clicked {
+			if topic == views && row.Clicked {
 				clicked = append(clicked, i)
 			}
 			text, _ := json.Marshal(object) // it has only strings and finite numbers
@@ -141,8 +142,8 @@ func BenchmarkGoalTopicJoin(b *testing.B) {
 		})
 	}
 	writeAll(b, clicks, 4, len(clicked), first.Add(time.Minute), func(i int) []byte { return fmt.Appendf(nil, `{"id":"view-%d"}`, clicked[i]) })
-	plain := cpu(b, learnAll(b, c, labeled, clickRows).Process.Pid).total()
-	joined := cpu(b, learnAll(b, c, views, clickRows, "--outcomes", clicks.Name, "--on", "id", "--within", "10m", "--otherwise", "no").Process.Pid).total()
+	plain := harness.CPU(b, learnAll(b, c, labeled, clickRows).Process.Pid).Total()
+	joined := harness.CPU(b, learnAll(b, c, views, clickRows, "--outcomes", clicks.Name, "--on", "id", "--within", "10m", "--otherwise", "no").Process.Pid).Total()
 	goal.Figure("consumer's CPU time for a joined event, in µs", float64(joined/clickRows)/1000)
 	goal.AtMost(b, "the same over that for a labeled record", float64(joined)/float64(plain), 2)
 }

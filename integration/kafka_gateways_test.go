@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -16,14 +17,14 @@ import (
 func TestKafkaGatewaysFail(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	g := startGroup(t, embedded(t).location, clusterConfig, 2)
-	frozen := g.start(t, "jubaclassifier_proxy", porttest.Addr(t))
-	killed := g.start(t, "jubaclassifier_proxy", porttest.Addr(t))
-	gateways := strings.Join([]string{frozen.addr, killed.addr, g.proxy.addr}, ",")
+	g := harness.StartGroup(t, harness.StartEmbedded(t).Location, harness.ClusterConfig, 2)
+	frozen := g.Start(t, "jubaclassifier_proxy", porttest.Addr(t))
+	killed := g.Start(t, "jubaclassifier_proxy", porttest.Addr(t))
+	gateways := strings.Join([]string{frozen.Addr, killed.Addr, g.Proxy.Addr}, ",")
 
 	brokers := kafkatest.Start(t)
-	s := &clickStream{cluster: brokers, topic: brokers.Topic(t, 4), labels: map[string]int{}, server: g.servers[0]}
-	consume(t, s.topic, "learn", "--label", "y", "--server", gateways, "--name", g.name)
+	s := &clickStream{cluster: brokers, topic: brokers.Topic(t, 4), labels: map[string]int{}, server: g.Servers[0]}
+	harness.Consume(t, s.topic, "learn", "--label", "y", "--server", gateways, "--name", g.Name)
 	committed := func() int { return brokers.Committed(t, s.topic.Name) }
 	progress := func() {
 		before := s.written
@@ -31,13 +32,13 @@ func TestKafkaGatewaysFail(t *testing.T) {
 	}
 
 	progress()
-	signal(t, frozen, syscall.SIGSTOP)
+	harness.Signal(t, frozen, syscall.SIGSTOP)
 	progress()
-	signal(t, frozen, syscall.SIGCONT)
-	signal(t, killed, syscall.SIGKILL)
+	harness.Signal(t, frozen, syscall.SIGCONT)
+	harness.Signal(t, killed, syscall.SIGKILL)
 	progress()
 
 	poll.Until(t, "all records are committed", func() bool { return committed() == s.written })
-	s.server.mix(t)
+	s.server.Mix(t)
 	s.check(t)
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kgo"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -37,7 +38,7 @@ func writeLabeled(t *testing.T, topic *kafkatest.Topic, n int, label string, at 
 }
 
 // awaitCounts waits until a path of get_labels has exactly some counts.
-func (s *single) awaitCounts(t *testing.T, path string, want map[string]int) {
+func awaitCounts(t *testing.T, s *harness.LocalMachine, path string, want map[string]int) {
 	t.Helper()
 	var got map[string]int
 	defer func() {
@@ -47,7 +48,7 @@ func (s *single) awaitCounts(t *testing.T, path string, want map[string]int) {
 	}()
 	poll.Until(t, fmt.Sprint("the counts are ", want), func() bool {
 		got = nil
-		_, text := s.request(path, "")
+		_, text := s.Request(path, "")
 		return json.Unmarshal([]byte(text), &got) == nil && cmp.Equal(got, want)
 	})
 }
@@ -57,55 +58,55 @@ func TestKafkaPositionsInACluster(t *testing.T) {
 	need.System(t)
 	t.Parallel()
 	const labels = "/v1/m/get_labels"
-	s, topic := startSingle(t), kafkatest.Start(t).Topic(t, 3)
-	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "2")
-	learn := func(more ...string) *process {
-		return launch(t, "jubatus", append([]string{"learn", topic.URL, "--label", "y", "--server", s.gateway, "--name", "m"}, more...)...)
+	s, topic := harness.StartLocalMachine(t), kafkatest.Start(t).Topic(t, 3)
+	harness.ExpectOutput(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "2")
+	learn := func(more ...string) *harness.Program {
+		return harness.Launch(t, "jubatus", append([]string{"learn", topic.URL, "--label", "y", "--server", s.Gateway, "--name", "m"}, more...)...)
 	}
 	noon := time.Date(2026, 5, 31, 12, 0, 0, 0, time.UTC)
 	first := learn()
 	writeLabeled(t, topic, 600, "old", noon.Add(-time.Hour))
-	s.awaitCounts(t, labels, map[string]int{"old": 600})
+	awaitCounts(t, s, labels, map[string]int{"old": 600})
 	file, archive := filepath.Join(t.TempDir(), "m.jubatus"), filepath.Join(t.TempDir(), "backup.tar")
-	says(t, 0, "", "model", "export", "m", file)
+	harness.ExpectOutput(t, 0, "", "model", "export", "m", file)
 
 	writeLabeled(t, topic, 300, "bad", noon.Add(time.Minute))
 	writeLabeled(t, topic, 900, "good", noon.Add(time.Hour))
-	s.awaitCounts(t, labels, map[string]int{"old": 600, "bad": 300, "good": 900})
+	awaitCounts(t, s, labels, map[string]int{"old": 600, "bad": 300, "good": 900})
 	second := learn("--exclude", "2026-05-31T12:00Z..2026-05-31T12:30Z")
-	second.awaitOutput(t, "reading the partitions")
-	(&server{process: first}).stop(t)
-	says(t, 0, "--exclude", "model", "rollback", "m", "--to", file, "--yes")
+	second.AwaitOutput(t, "reading the partitions")
+	(&harness.Server{Program: first}).Stop(t)
+	harness.ExpectOutput(t, 0, "--exclude", "model", "rollback", "m", "--to", file, "--yes")
 	want := map[string]int{"old": 600, "good": 900}
-	s.awaitCounts(t, labels, want)
+	awaitCounts(t, s, labels, want)
 
-	says(t, 0, "", "cluster", "backup", archive)
-	says(t, 0, "learns from", "model", "try", "m", "--config", writeFile(t, "new.json", clusterConfig))
+	harness.ExpectOutput(t, 0, "", "cluster", "backup", archive)
+	harness.ExpectOutput(t, 0, "learns from", "model", "try", "m", "--config", harness.WriteFile(t, "new.json", harness.ClusterConfig))
 	writeLabeled(t, topic, 30, "tried", noon.Add(2*time.Hour))
 	want["tried"] = 30
-	s.awaitCounts(t, labels, want)
-	says(t, 0, "answers for m now", "model", "promote", "m", "--yes")
+	awaitCounts(t, s, labels, want)
+	harness.ExpectOutput(t, 0, "answers for m now", "model", "promote", "m", "--yes")
 	writeLabeled(t, topic, 60, "promoted", noon.Add(3*time.Hour))
-	s.awaitCounts(t, labels, map[string]int{"tried": 30, "promoted": 60})
-	says(t, 0, "", "model", "try", "m", "--stop", "--yes")
+	awaitCounts(t, s, labels, map[string]int{"tried": 30, "promoted": 60})
+	harness.ExpectOutput(t, 0, "", "model", "try", "m", "--stop", "--yes")
 
-	says(t, 0, "", "model", "rollback", "m", "--to", archive, "--yes")
+	harness.ExpectOutput(t, 0, "", "model", "rollback", "m", "--to", archive, "--yes")
 	want["promoted"] = 60
-	s.awaitCounts(t, labels, want)
+	awaitCounts(t, s, labels, want)
 
 	writeLabeled(t, topic, 90, "skipped", noon.Add(3*time.Hour))
 	want["skipped"] = 90
-	s.awaitCounts(t, labels, want)
+	awaitCounts(t, s, labels, want)
 	for i, skip := range []string{"--skip_records", "--skip_records=false"} {
-		says(t, 0, "is back", "model", "rollback", "m", "--to", "last", "--yes", skip)
+		harness.ExpectOutput(t, 0, "is back", "model", "rollback", "m", "--to", "last", "--yes", skip)
 		writeLabeled(t, topic, 3, "later", noon.Add(3*time.Hour))
-		s.awaitCounts(t, labels, map[string]int{"old": 600, "good": 900, "later": 3 * (i + 1)})
+		awaitCounts(t, s, labels, map[string]int{"old": 600, "good": 900, "later": 3 * (i + 1)})
 	}
 
-	says(t, 0, "true", "call", s.gateway, "m", "clear")
+	harness.ExpectOutput(t, 0, "true", "call", s.Gateway, "m", "clear")
 	writeLabeled(t, topic, 3, "cleared", noon.Add(4*time.Hour))
-	s.awaitCounts(t, labels, map[string]int{"cleared": 3})
-	if log := second.out.String(); strings.Contains(log, "another model") {
+	awaitCounts(t, s, labels, map[string]int{"cleared": 3})
+	if log := second.Out.String(); strings.Contains(log, "another model") {
 		t.Errorf("the consumer has changed its group:\n%s", log)
 	}
 }
@@ -114,30 +115,30 @@ func TestKafkaPositionsInACluster(t *testing.T) {
 func TestKafkaPositionsOnZooKeeper(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	g, topic := startGroup(t, external(t).location, clusterConfig, 2), kafkatest.Start(t).Topic(t, 3)
-	learn := func(group string) *server {
-		s := &server{process: launch(t, "jubatus", "learn", topic.URL, "--label", "y", "--server", g.proxy.addr, "--name", g.name, "--group", topic.Name+group)}
-		s.awaitOutput(t, "reading the partitions")
+	g, topic := harness.StartGroup(t, harness.StartZooKeeper(t).Location, harness.ClusterConfig, 2), kafkatest.Start(t).Topic(t, 3)
+	learn := func(group string) *harness.Server {
+		s := &harness.Server{Program: harness.Launch(t, "jubatus", "learn", topic.URL, "--label", "y", "--server", g.Proxy.Addr, "--name", g.Name, "--group", topic.Name+group)}
+		s.AwaitOutput(t, "reading the partitions")
 		return s
 	}
-	gateway, path := &single{gateway: g.proxy.addr}, "/v1/"+g.name+"/get_labels"
+	gateway, path := &harness.LocalMachine{Gateway: g.Proxy.Addr}, "/v1/"+g.Name+"/get_labels"
 	writeLabeled(t, topic, 600, "a", time.Now())
 	first := learn("-first")
-	gateway.awaitCounts(t, path, map[string]int{"a": 600})
-	first.stop(t)
-	g.servers[0].mix(t)
-	g.server(t, porttest.Addr(t)).active(t)
-	g.servers[0].stop(t)
-	g.servers[1].stop(t)
+	awaitCounts(t, gateway, path, map[string]int{"a": 600})
+	first.Stop(t)
+	g.Servers[0].Mix(t)
+	g.Server(t, porttest.Addr(t)).Active(t)
+	g.Servers[0].Stop(t)
+	g.Servers[1].Stop(t)
 	writeLabeled(t, topic, 30, "b", time.Now())
 	learn("-second")
-	gateway.awaitCounts(t, path, map[string]int{"a": 600, "b": 30})
+	awaitCounts(t, gateway, path, map[string]int{"a": 600, "b": 30})
 }
 
 // For each type, a consumer continues where the model file from the topic ends.
 func TestKafkaContinuesAModelFile(t *testing.T) {
-	need.NoRace(t, longScenario)
-	binary(t)
+	need.NoRace(t, harness.LongScenario)
+	harness.Binary(t)
 	t.Parallel()
 	rows := func(n int) (all []string) {
 		for i := range n {
@@ -153,13 +154,13 @@ func TestKafkaContinuesAModelFile(t *testing.T) {
 			c, out := kafkatest.Start(t), filepath.Join(t.TempDir(), "m")
 			topic := c.Topic(t, 2)
 			topic.Write(t, rows(100)...)
-			says(t, 0, "", slices.Concat([]string{"learn", topic.URL, "--out", out}, options)...)
+			harness.ExpectOutput(t, 0, "", slices.Concat([]string{"learn", topic.URL, "--out", out}, options)...)
 			topic.Write(t, rows(20)...)
-			s := serve(t, "juba"+typ, recommended(typ), "--model_file", out+".jubatus")
-			consumer := consume(t, topic, slices.Concat([]string{"learn", "--server", s.addr}, options)...)
+			s := harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ), "--model_file", out+".jubatus")
+			consumer := harness.Consume(t, topic, slices.Concat([]string{"learn", "--server", s.Addr}, options)...)
 			poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == 120 })
-			consumer.stop(t)
-			consumer.awaitOutput(t, "stopped: 20 processed")
+			consumer.Stop(t)
+			consumer.AwaitOutput(t, "stopped: 20 processed")
 		})
 	}
 }
@@ -170,11 +171,11 @@ func TestKafkaPassesUnratedRecords(t *testing.T) {
 	t.Parallel()
 	c := kafkatest.Start(t)
 	topic := c.Topic(t, 1)
-	s := serve(t, "jubarecommender", recommended("recommender"))
+	s := harness.Serve(t, "jubarecommender", harness.RecommendedConfig("recommender"))
 	consumeUntil := func(offset int) {
-		consumer := consume(t, topic, "learn", "--server", s.addr, "--user", "u", "--item", "i", "--rating", "r")
+		consumer := harness.Consume(t, topic, "learn", "--server", s.Addr, "--user", "u", "--item", "i", "--rating", "r")
 		poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == offset })
-		consumer.stop(t)
+		consumer.Stop(t)
 	}
 
 	topic.Write(t, `{"u": "a", "i": "x", "r": 5}`)
@@ -196,26 +197,26 @@ func TestKafkaNamesTheRecordsOfRatings(t *testing.T) {
 	topic := c.Topic(t, 1)
 	topic.Write(t, slices.Repeat([]string{`{"u": "ann", "i": "tea"}`}, records)...)
 
-	s := serve(t, "jubarecommender", read(t, "docs/examples/recommender/items_repeats.json"))
-	consumer := consume(t, topic, "learn", "--server", s.addr, "--user", "u", "--item", "i")
+	s := harness.Serve(t, "jubarecommender", harness.ReadFile(t, "docs/examples/recommender/items_repeats.json"))
+	consumer := harness.Consume(t, topic, "learn", "--server", s.Addr, "--user", "u", "--item", "i")
 	poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == records })
-	consumer.stop(t)
+	consumer.Stop(t)
 
 	// Deliver all records again, and one more.
-	model := s.client(t, "")
-	state, err := positions.ReadState(goldentest.Append(nil, model.do(positions.Get.Name)))
+	model := s.Client(t, "")
+	state, err := positions.ReadState(goldentest.Append(nil, model.Do(positions.Get.Name)))
 	if err != nil {
 		t.Fatal(err)
 	}
 	tea := goldentest.List{goldentest.List{}, goldentest.List{goldentest.List{"tea", 1.0}}}
 	for source := range state.Positions {
 		for offset := int64(1); offset <= records+1 && !positions.IsNote(source); offset++ {
-			model.do("update_row", "ann", tea, goldentest.List{"jubatus:record", source, offset})
+			model.Do("update_row", "ann", tea, goldentest.List{"jubatus:record", source, offset})
 		}
 	}
 
 	// A new model tests each event that it counts.
-	if got, want := s.get(t, "/v1/get_evaluation"), fmt.Sprintf(`{"examples":%d,`, records+1); !strings.HasPrefix(got, want) {
+	if got, want := s.Get(t, "/v1/get_evaluation"), fmt.Sprintf(`{"examples":%d,`, records+1); !strings.HasPrefix(got, want) {
 		t.Errorf("the evaluation begins with %.40s, want %s", got, want)
 	}
 }
@@ -227,18 +228,18 @@ func TestKafkaPage(t *testing.T) {
 	need.Tools(t, "kcat")
 	t.Parallel()
 	c := kafkatest.Start(t)
-	page := strings.NewReplacer("localhost:9092", c.Addr, "views", c.Topic(t, 3).Name, "clicks", c.Topic(t, 2).Name, "\\\n", "").Replace(read(t, "docs/kafka.md"))
-	blocks := consoles.FindAllStringSubmatch(page, -1)
-	s := session{bin: linked(t), dir: t.TempDir()}
+	page := strings.NewReplacer("localhost:9092", c.Addr, "views", c.Topic(t, 3).Name, "clicks", c.Topic(t, 2).Name, "\\\n", "").Replace(harness.ReadFile(t, "docs/kafka.md"))
+	blocks := harness.Consoles.FindAllStringSubmatch(page, -1)
+	s := harness.Shell{Bin: harness.ShellLinks(t), Dir: t.TempDir()}
 	for _, command := range regexp.MustCompile(`(?m)^\$ (.*)`).FindAllStringSubmatch(blocks[0][1], -1) {
 		if background, is := strings.CutSuffix(command[1], " &"); is {
-			launch(t, "jubatus", strings.Fields(strings.ReplaceAll(background, "localhost:9199", s.server.addr))[1:]...)
-		} else if out := s.enter(t, command[1]); out != "" {
+			harness.Launch(t, "jubatus", strings.Fields(strings.ReplaceAll(background, "localhost:9199", s.Server.Addr))[1:]...)
+		} else if out := s.Enter(t, command[1]); out != "" {
 			t.Errorf("%s says %s", command[1], out)
 		}
 	}
 	command, want, _ := strings.Cut(strings.TrimPrefix(blocks[1][1], "$ "), "\n")
-	poll.Until(t, command+" says "+want, func() bool { return s.enter(t, command)+"\n" == want })
+	poll.Until(t, command+" says "+want, func() bool { return s.Enter(t, command)+"\n" == want })
 }
 
 // avroProducer writes views with the serializer of confluent-kafka, which registers their schema. From the 100th on, they have
@@ -306,22 +307,22 @@ func TestKafkaAvro(t *testing.T) {
 	if out, err := producer.CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	s := serve(t, "jubaclassifier", recommended("classifier"))
-	learn := []string{"learn", views.URL, "--label", "clicked", "--server", s.addr, "--group", views.Name}
-	says(t, 1, "needs --schema_registry", learn...)
-	launch(t, "jubatus", append(learn, "--schema_registry", registry)...)
+	s := harness.Serve(t, "jubaclassifier", harness.RecommendedConfig("classifier"))
+	learn := []string{"learn", views.URL, "--label", "clicked", "--server", s.Addr, "--group", views.Name}
+	harness.ExpectOutput(t, 1, "needs --schema_registry", learn...)
+	harness.Launch(t, "jubatus", append(learn, "--schema_registry", registry)...)
 	poll.Until(t, "all is committed", func() bool { return c.Committed(t, views.Name) == 200 })
 	var columns []struct {
 		Key, Kind string
 		Count     int
 	}
-	if err := json.Unmarshal([]byte(s.get(t, "/v1/get_columns")), &columns); err != nil {
+	if err := json.Unmarshal([]byte(s.Get(t, "/v1/get_columns")), &columns); err != nil {
 		t.Fatal(err)
 	}
 	if got := fmt.Sprint(labelsAt(t, s), columns); got != "map[no:150 yes:50] [{at time 200} {price number 200} {tags set 100} {user/city category 100}]" {
 		t.Errorf("learned %s", got)
 	}
-	launch(t, "jubatus", "predict", s.addr, views.URL, "--to", scores.Name, "--schema_registry", registry)
+	harness.Launch(t, "jubatus", "predict", s.Addr, views.URL, "--to", scores.Name, "--schema_registry", registry)
 	if answer := scores.Read(t, 200)[0].Value; !json.Valid(answer) || !strings.Contains(string(answer), `"prediction":`) {
 		t.Errorf("an answer is %s", answer)
 	}

@@ -18,7 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/twmb/franz-go/pkg/kfake"
 
-	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -42,25 +42,8 @@ func kcat(t *testing.T, c *kafkatest.Cluster, input []string, args ...string) []
 	return strings.FieldsFunc(string(out), func(r rune) bool { return r == '\n' })
 }
 
-// consume starts a command with a topic, in a group that has the topic's name.
-func consume(t testing.TB, topic *kafkatest.Topic, args ...string) *server {
-	s := &server{addr: porttest.Addr(t)}
-	s.process = launch(t, "jubatus", append(args, topic.URL, "--group", topic.Name, "--port", s.addr)...)
-	return s
-}
-
-func (p *process) awaitOutput(t testing.TB, text string) {
-	t.Helper()
-	poll.Until(t, "the output has "+text, func() bool { return strings.Contains(p.out.String(), text) })
-}
-
-func recommended(typ string) string {
-	config, _ := docs.Starter(typ)
-	return string(config)
-}
-
-func labelsAt(t *testing.T, s *server) (labels map[string]int) {
-	if err := json.Unmarshal([]byte(s.get(t, "/v1/get_labels")), &labels); err != nil {
+func labelsAt(t *testing.T, s *harness.Server) (labels map[string]int) {
+	if err := json.Unmarshal([]byte(s.Get(t, "/v1/get_labels")), &labels); err != nil {
 		t.Fatal(err)
 	}
 	return labels
@@ -71,18 +54,18 @@ func labelsAt(t *testing.T, s *server) (labels map[string]int) {
 type clickStream struct {
 	cluster *kafkatest.Cluster
 	topic   *kafkatest.Topic
-	server  *server
+	server  *harness.Server
 	labels  map[string]int
 	written int
 }
 
 func newClickStream(t *testing.T, c *kafkatest.Cluster) *clickStream {
 	return &clickStream{cluster: c, topic: c.Topic(t, 4), labels: map[string]int{},
-		server: serve(t, "jubaclassifier", clusterConfig, "--state", filepath.Join(t.TempDir(), "state"))}
+		server: harness.Serve(t, "jubaclassifier", harness.ClusterConfig, "--state", filepath.Join(t.TempDir(), "state"))}
 }
 
-func (s *clickStream) learner(t *testing.T) *server {
-	return consume(t, s.topic, "learn", "--label", "y", "--server", s.server.addr)
+func (s *clickStream) learner(t *testing.T) *harness.Server {
+	return harness.Consume(t, s.topic, "learn", "--label", "y", "--server", s.server.Addr)
 }
 
 func (s *clickStream) write(t *testing.T, n int) {
@@ -111,7 +94,7 @@ func (s *clickStream) check(t *testing.T) {
 }
 
 // freeze stops the server, and gives the consumer a call that it cannot complete.
-func (s *clickStream) freeze(t *testing.T, consumer *server) {
+func (s *clickStream) freeze(t *testing.T, consumer *harness.Server) {
 	s.write(t, 40)
 	s.check(t)
 	if err := s.server.Process.Signal(syscall.SIGSTOP); err != nil {
@@ -119,59 +102,59 @@ func (s *clickStream) freeze(t *testing.T, consumer *server) {
 	}
 	s.write(t, 4*kafkaBatch)
 	poll.Until(t, "the consumer sees the records", func() bool {
-		return strings.Contains(consumer.get(t, "/metrics"), fmt.Sprintf("%q} %d\n", s.topic.Name, kafkaBatch))
+		return strings.Contains(consumer.Get(t, "/metrics"), fmt.Sprintf("%q} %d\n", s.topic.Name, kafkaBatch))
 	})
 }
 
 func TestKafkaRebalanceUnderLoad(t *testing.T) {
-	binary(t)
+	harness.Binary(t)
 	t.Parallel()
 	s := newClickStream(t, kafkatest.Start(t))
-	reads := func(c *server) func() bool {
-		return func() bool { return strings.Contains(c.out.String(), "reading the partitions") }
+	reads := func(c *harness.Server) func() bool {
+		return func() bool { return strings.Contains(c.Out.String(), "reading the partitions") }
 	}
 	first := s.learner(t)
 	s.writeUntil(t, "the first consumer reads", reads(first))
 	second := s.learner(t)
 	s.writeUntil(t, "the second consumer reads", reads(second))
 	s.write(t, 4*kafkaBatch)
-	first.stop(t)
-	s.writeUntil(t, "it reads all", func() bool { return strings.Contains(second.out.String(), "[0 1 2 3]") })
+	first.Stop(t)
+	s.writeUntil(t, "it reads all", func() bool { return strings.Contains(second.Out.String(), "[0 1 2 3]") })
 	s.check(t)
-	if second.stop(t); strings.Contains(first.out.String()+second.out.String(), "WARN") {
+	if second.Stop(t); strings.Contains(first.Out.String()+second.Out.String(), "WARN") {
 		t.Error("a log has warnings")
 	}
 }
 
 func TestKafkaConsumerIsKilled(t *testing.T) {
-	binary(t)
+	harness.Binary(t)
 	t.Parallel()
 	s := newClickStream(t, kafkatest.Start(t))
 	first := s.learner(t)
 	s.freeze(t, first)
 	first.Process.Kill()
-	first.exit(t)
+	first.Exit(t)
 	s.server.Process.Signal(syscall.SIGCONT)
 	s.learner(t)
 	s.check(t)
 }
 
 func TestKafkaServerIsKilled(t *testing.T) {
-	binary(t)
+	harness.Binary(t)
 	t.Parallel()
 	s := newClickStream(t, kafkatest.Start(t))
 	c := s.learner(t)
 	s.freeze(t, c)
 	s.server.Process.Kill()
-	s.server.exit(t)
-	c.awaitOutput(t, "paused")
-	s.server.process = launch(t, "jubaclassifier", s.server.Args[1:]...)
+	s.server.Exit(t)
+	c.AwaitOutput(t, "paused")
+	s.server.Program = harness.Launch(t, "jubaclassifier", s.server.Args[1:]...)
 	s.check(t)
-	c.stop(t)
+	c.Stop(t)
 }
 
 func TestKafkaBrokerRestarts(t *testing.T) {
-	binary(t)
+	harness.Binary(t)
 	t.Parallel()
 	_, text, _ := net.SplitHostPort(porttest.Addr(t))
 	port, _ := strconv.Atoi(text)
@@ -181,21 +164,21 @@ func TestKafkaBrokerRestarts(t *testing.T) {
 	s.freeze(t, c)
 	s.cluster.Fake.Close()
 	s.server.Process.Signal(syscall.SIGCONT)
-	c.awaitOutput(t, "the brokers do not answer")
+	c.AwaitOutput(t, "the brokers do not answer")
 	s.cluster = kafkatest.Imitate(t, options...)
 	s.write(t, 40)
 	s.check(t)
-	c.stop(t)
+	c.Stop(t)
 }
 
 // A server that is full pauses the consumer.
 func TestKafkaServerIsFull(t *testing.T) {
-	need.NoRace(t, longScenario)
-	binary(t)
+	need.NoRace(t, harness.LongScenario)
+	harness.Binary(t)
 	t.Parallel()
 	c := kafkatest.Start(t)
-	topic, s := c.Topic(t, 1), serve(t, "jubaclassifier", clusterConfig, "--max_model", "32MB")
-	consumer, n := consume(t, topic, "learn", "--label", "y", "--server", s.addr), 0
+	topic, s := c.Topic(t, 1), harness.Serve(t, "jubaclassifier", harness.ClusterConfig, "--max_model", "32MB")
+	consumer, n := harness.Consume(t, topic, "learn", "--label", "y", "--server", s.Addr), 0
 	poll.Until(t, "the consumer pauses", func() bool {
 		if c.Committed(t, topic.Name) == n {
 			for range 10 {
@@ -203,17 +186,17 @@ func TestKafkaServerIsFull(t *testing.T) {
 				topic.Write(t, fmt.Sprintf(`{"y": "y%d", "%s": [%s1]}`, n%2, strings.Repeat("k", 200)+strconv.Itoa(n), strings.Repeat("1,", 1000)))
 			}
 		}
-		return strings.Contains(consumer.out.String(), "(--max_model)")
+		return strings.Contains(consumer.Out.String(), "(--max_model)")
 	})
-	if consumer.stop(t); c.Committed(t, topic.Name) == n || !strings.Contains(consumer.out.String(), " 0 rejected, up to 0 repeated") {
+	if consumer.Stop(t); c.Committed(t, topic.Name) == n || !strings.Contains(consumer.Out.String(), " 0 rejected, up to 0 repeated") {
 		t.Errorf("%d of %d records are committed", c.Committed(t, topic.Name), n)
 	}
 }
 
 // For each type, a topic teaches a server or a model file what a file does, and gets the same answers.
 func TestKafkaIsLikeAFile(t *testing.T) {
-	need.NoRace(t, longScenario)
-	binary(t)
+	need.NoRace(t, harness.LongScenario)
+	harness.Binary(t)
 	need.Tools(t, "kcat")
 	t.Parallel()
 	random := rand.New(rand.NewPCG(1, 2))
@@ -243,13 +226,13 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 				asking = options[:2]
 			}
 			run := func(args ...string) string {
-				code, out, diag := result(t, "", "jubatus", args...)
+				code, out, diag := harness.RunProgram(t, "", "jubatus", args...)
 				if code != 0 {
 					t.Fatalf("%q: %s", args, diag)
 				}
 				return out
 			}
-			file, asked := writeFile(t, "clicks.jsonl", strings.Join(rows, "\n")), writeFile(t, "visits.jsonl", strings.Join(questions, "\n"))
+			file, asked := harness.WriteFile(t, "clicks.jsonl", strings.Join(rows, "\n")), harness.WriteFile(t, "visits.jsonl", strings.Join(questions, "\n"))
 			answers := func(model, input string) map[string]map[string]any {
 				return byID(t, strings.Split(strings.TrimSpace(run(append([]string{"predict", model, input, "--format", "json"}, asking...)...)), "\n"))
 			}
@@ -260,14 +243,14 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 				t.Errorf("model files (-file +topic):\n%s", diff)
 			}
 
-			byFile, byTopic := serve(t, "juba"+typ, recommended(typ)), serve(t, "juba"+typ, recommended(typ))
-			run(append([]string{"learn", file, "--server", byFile.addr}, options...)...)
-			learner := consume(t, clicks, append([]string{"learn", "--server", byTopic.addr}, options...)...)
+			byFile, byTopic := harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ)), harness.Serve(t, "juba"+typ, harness.RecommendedConfig(typ))
+			run(append([]string{"learn", file, "--server", byFile.Addr}, options...)...)
+			learner := harness.Consume(t, clicks, append([]string{"learn", "--server", byTopic.Addr}, options...)...)
 			poll.Until(t, "all is learned", func() bool { return c.Committed(t, clicks.Name) == len(rows) })
-			learner.stop(t)
-			predictor := consume(t, visits, append([]string{"predict", byTopic.addr, "--to", scores.Name}, asking...)...)
+			learner.Stop(t)
+			predictor := harness.Consume(t, visits, append([]string{"predict", byTopic.Addr, "--to", scores.Name}, asking...)...)
 			poll.Until(t, "all is answered", func() bool { return c.Committed(t, visits.Name) == len(questions)+1 })
-			predictor.stop(t)
+			predictor.Stop(t)
 			var values []string
 			for _, line := range kcat(t, c, nil, "-C", "-e", "-K", "|", "-t", scores.Name) {
 				key, value, _ := strings.Cut(line, "|")
@@ -275,7 +258,7 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 					t.Errorf("the answer %s has another key than its input", line)
 				}
 			}
-			if diff := cmp.Diff(answers(byFile.addr, asked), byID(t, values)); diff != "" || len(values) != len(questions) {
+			if diff := cmp.Diff(answers(byFile.Addr, asked), byID(t, values)); diff != "" || len(values) != len(questions) {
 				t.Errorf("%d answers of servers (-file +topic):\n%s", len(values), diff)
 			}
 		})
@@ -284,12 +267,12 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 
 // A consumer that answers uses the columns that its model learns later.
 func TestKafkaFollowsTheModel(t *testing.T) {
-	binary(t)
+	harness.Binary(t)
 	t.Parallel()
-	c, s := kafkatest.Start(t), serve(t, "jubaclassifier", recommended("classifier"))
+	c, s := kafkatest.Start(t), harness.Serve(t, "jubaclassifier", harness.RecommendedConfig("classifier"))
 	visits, scores := c.Topic(t, 1), c.Topic(t, 1)
-	s.post(t, "/v1/train", `[["old", {"x": 1}]]`)
-	consume(t, visits, "predict", s.addr, "--to", scores.Name)
+	s.Post(t, "/v1/train", `[["old", {"x": 1}]]`)
+	harness.Consume(t, visits, "predict", s.Addr, "--to", scores.Name)
 	asked := 0
 	answers := func(label string) bool {
 		visits.Write(t, `{"word": "rare"}`)
@@ -299,7 +282,7 @@ func TestKafkaFollowsTheModel(t *testing.T) {
 	if !answers("old") {
 		t.Fatal("the first answer is wrong")
 	}
-	s.post(t, "/v1/train", "["+strings.Repeat(`["new", {"word": "rare"}], ["old", {"word": "usual"}], ["old", {"x": 1}], `, 50)+`["old", {"x": 1}]]`)
+	s.Post(t, "/v1/train", "["+strings.Repeat(`["new", {"word": "rare"}], ["old", {"word": "usual"}], ["old", {"x": 1}], `, 50)+`["old", {"x": 1}]]`)
 	poll.Until(t, "the answer depends on the new column", func() bool {
 		time.Sleep(200 * time.Millisecond)
 		return answers("new")
@@ -321,34 +304,34 @@ func byID(t *testing.T, objects []string) map[string]map[string]any {
 
 // A vector of the wrong length makes a server stop in the middle of a call.
 func TestKafkaRefusedRecordRepeatsNothing(t *testing.T) {
-	binary(t)
+	harness.Binary(t)
 	t.Parallel()
-	c, s := kafkatest.Start(t), serve(t, "jubaclassifier", recommended("classifier"))
+	c, s := kafkatest.Start(t), harness.Serve(t, "jubaclassifier", harness.RecommendedConfig("classifier"))
 	topic := c.Topic(t, 1)
 	vectors := func(n, length int) []string {
 		return slices.Repeat([]string{`{"y": "a", "v": [` + strings.Repeat("1, ", length-1) + "2]}"}, n)
 	}
 	topic.Write(t, slices.Concat(vectors(100, 40), vectors(1, 33), vectors(100, 40))...)
-	consumer := consume(t, topic, "learn", "--label", "y", "--type", "classifier", "--server", s.addr)
+	consumer := harness.Consume(t, topic, "learn", "--label", "y", "--type", "classifier", "--server", s.Addr)
 	poll.Until(t, "all is committed", func() bool { return c.Committed(t, topic.Name) == 201 })
-	if consumer.stop(t); labelsAt(t, s)["a"] != 200 || !strings.Contains(consumer.out.String(), "200 processed, 1 rejected, up to 0 repeated") {
+	if consumer.Stop(t); labelsAt(t, s)["a"] != 200 || !strings.Contains(consumer.Out.String(), "200 processed, 1 rejected, up to 0 repeated") {
 		t.Errorf("the labels are %v", labelsAt(t, s))
 	}
 }
 
 // Records of 10 MB are learned, answered and rejected like small ones. No first record stops a consumer.
 func TestKafkaUnusualRecords(t *testing.T) {
-	need.NoRace(t, longScenario)
-	binary(t)
+	need.NoRace(t, harness.LongScenario)
+	harness.Binary(t)
 	need.Tools(t, "kcat")
 	t.Parallel()
 	c := kafkatest.Start(t)
 	topic := func() *kafkatest.Topic { return c.LimitedTopic(t, 1, 20<<20) }
 	clicks, rejected, visits, scores := topic(), topic(), topic(), topic()
-	s := serve(t, "jubaclassifier", `{"edition": 3, "method": "adaptive", "columns": {"w": "weight"}}`)
-	predictor := consume(t, visits, "predict", s.addr, "--to", scores.Name)
-	predictor.awaitOutput(t, "has not learned anything yet")
-	learner := consume(t, clicks, "learn", "--label", "y", "--ignore", "late", "--server", s.addr, "--rejected", rejected.Name)
+	s := harness.Serve(t, "jubaclassifier", `{"edition": 3, "method": "adaptive", "columns": {"w": "weight"}}`)
+	predictor := harness.Consume(t, visits, "predict", s.Addr, "--to", scores.Name)
+	predictor.AwaitOutput(t, "has not learned anything yet")
+	learner := harness.Consume(t, clicks, "learn", "--label", "y", "--ignore", "late", "--server", s.Addr, "--rejected", rejected.Name)
 	large := `{"x": 1, "text": "` + strings.Repeat("a", 10<<20) + `"`
 	bad := []string{`{"x": 1}`, `{"y": "a", "w": -1}`, large}
 	for i, value := range bad {
@@ -358,15 +341,15 @@ func TestKafkaUnusualRecords(t *testing.T) {
 	if n := c.Committed(t, clicks.Name); n != 0 {
 		t.Errorf("%d records are committed before any was used", n)
 	}
-	kcat(t, c, nil, "-P", "-t", clicks.Name, writeFile(t, "record", large+`, "y": "a"}`))
+	kcat(t, c, nil, "-P", "-t", clicks.Name, harness.WriteFile(t, "record", large+`, "y": "a"}`))
 	clicks.Write(t, `{"y": "b", "x": 2, "late": 1}`, `{"y": "c", "x": 3, "w": 0}`)
 	poll.Until(t, "all is committed", func() bool { return c.Committed(t, clicks.Name) == 6 })
-	learner.stop(t)
+	learner.Stop(t)
 	if labels := labelsAt(t, s); !maps.Equal(labels, map[string]int{"a": 1, "b": 1}) {
 		t.Errorf("the labels are %v", labels)
 	}
-	if got := kcat(t, c, nil, "-C", "-e", "-t", rejected.Name); !slices.Equal(got, bad) || strings.Contains(s.get(t, "/v1/get_columns"), "late") {
-		t.Errorf("rejected %.50q, and learned %.1000s", got, s.get(t, "/v1/get_columns"))
+	if got := kcat(t, c, nil, "-C", "-e", "-t", rejected.Name); !slices.Equal(got, bad) || strings.Contains(s.Get(t, "/v1/get_columns"), "late") {
+		t.Errorf("rejected %.50q, and learned %.1000s", got, s.Get(t, "/v1/get_columns"))
 	}
 	visits.Write(t, large+"}")
 	if got := kcat(t, c, nil, "-C", "-c", "1", "-t", scores.Name); !strings.HasPrefix(got[0], large+`,"prediction":`) {

@@ -7,17 +7,17 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
-	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
 // countingEngine is a type of server whose models show how often each call was counted.
 type countingEngine struct {
 	name, typ, config string
-	prepare           func(engineClient) // may be nil
+	prepare           func(harness.Client) // may be nil
 	update            func(random *rand.Rand, id string) update
-	counts            func(engineClient) map[string]int // of a server
-	divided           bool                              // each server has other counts
+	counts            func(harness.Client) map[string]int // of a server
+	divided           bool                                // each server has other counts
 }
 
 // update is a call that changes a model.
@@ -50,9 +50,9 @@ func countingBandit(assumeUnrewarded bool) countingEngine {
 		e.name = "bandit unrewarded"
 	}
 	e.config = fmt.Sprintf(`{"method": "epsilon_greedy", "parameter": {"assume_unrewarded": %v, "epsilon": 0.5}}`, assumeUnrewarded)
-	e.prepare = func(c engineClient) {
+	e.prepare = func(c harness.Client) {
 		for _, arm := range killedArms {
-			c.do("register_arm", arm)
+			c.Do("register_arm", arm)
 		}
 	}
 	trial := func(player, arm string) string { return "a trial of " + player + " with " + arm }
@@ -77,10 +77,10 @@ func countingBandit(assumeUnrewarded bool) countingEngine {
 			return []string{reward(player, arm), trial(player, arm)}
 		}}
 	}
-	e.counts = func(c engineClient) map[string]int {
+	e.counts = func(c harness.Client) map[string]int {
 		all := map[string]int{}
 		for _, player := range killedPlayers {
-			for _, e := range c.do("get_arm_info", player).(goldentest.Map) {
+			for _, e := range c.Do("get_arm_info", player).(goldentest.Map) {
 				arm, info := e.Key.(string), e.Value.(goldentest.List)
 				all[trial(player, arm)] = int(info[0].(int64))
 				all[reward(player, arm)] = int(info[1].(float64))
@@ -96,13 +96,13 @@ func countingBandit(assumeUnrewarded bool) countingEngine {
 var countingWeight = countingEngine{
 	name: "weight", typ: "weight", config: `{"converter": ` + countedWords + `}`,
 	update: func(_ *rand.Rand, id string) update {
-		return update{"update", goldentest.List{textDatum("a " + id)}, func(goldentest.Value) []string {
+		return update{"update", goldentest.List{harness.TextDatum("a " + id)}, func(goldentest.Value) []string {
 			return []string{"documents", "a", id}
 		}}
 	},
-	counts: func(c engineClient) map[string]int {
+	counts: func(c harness.Client) map[string]int {
 		all := map[string]int{}
-		addWords(all, c.model()[0])
+		addWords(all, c.Model()[0])
 		return all
 	},
 }
@@ -114,21 +114,21 @@ var countingClassifier = countingEngine{
 		var names []string
 		for i := range 1 + random.IntN(3) {
 			label, word := fmt.Sprint("label", random.IntN(3)), fmt.Sprint(id, "e", i)
-			examples = append(examples, goldentest.List{label, textDatum(label + " " + word)})
+			examples = append(examples, goldentest.List{label, harness.TextDatum(label + " " + word)})
 			names = append(names, "documents", "label "+label, label, word)
 		}
 		return update{"train", goldentest.List{examples}, func(goldentest.Value) []string { return names }}
 	},
-	counts: func(c engineClient) map[string]int {
+	counts: func(c harness.Client) map[string]int {
 		all := map[string]int{}
 		addLabels(all, c)
-		addWords(all, c.model()[1])
+		addWords(all, c.Model()[1])
 		return all
 	},
 }
 
-func addLabels(all map[string]int, c engineClient) {
-	for _, e := range c.do("get_labels").(goldentest.Map) {
+func addLabels(all map[string]int, c harness.Client) {
+	for _, e := range c.Do("get_labels").(goldentest.Map) {
 		all["label "+e.Key.(string)] = int(e.Value.(int64))
 	}
 }
@@ -137,14 +137,14 @@ func addLabels(all map[string]int, c engineClient) {
 // examples with each label.
 func countingLabels(t *testing.T, config string) countingEngine {
 	t.Helper()
-	e := countingEngine{name: config, typ: "classifier", config: read(t, "docs/examples/classifier/"+config+".json")}
+	e := countingEngine{name: config, typ: "classifier", config: harness.ReadFile(t, "docs/examples/classifier/"+config+".json")}
 	e.update = func(random *rand.Rand, id string) update {
 		u := countingClassifier.update(random, id)
 		names := slices.DeleteFunc(u.counted(nil), func(name string) bool { return !strings.HasPrefix(name, "label ") })
 		u.counted = func(goldentest.Value) []string { return names }
 		return u
 	}
-	e.counts = func(c engineClient) map[string]int {
+	e.counts = func(c harness.Client) map[string]int {
 		all := map[string]int{}
 		addLabels(all, c)
 		return all
@@ -165,34 +165,15 @@ func addWords(all map[string]int, converter goldentest.Value) {
 	}
 }
 
-// model saves the server's model and returns it.
-func (c engineClient) model() goldentest.List {
-	c.t.Helper()
-	path := c.do("save", "counts").(goldentest.Map)[0].Value.(string)
-	f, err := modelfile.Read(path)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	r, err := f.Model()
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	model, err := goldentest.DecodeNext(&r)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return model.(goldentest.List)
-}
-
 // Each key has a single value, on the server that received it.
 var countingStat = countingEngine{
 	name: "stat", typ: "stat", config: `{"window_size": 1000000}`, divided: true,
 	update: func(_ *rand.Rand, id string) update {
 		return update{"push", goldentest.List{id, 1.0}, func(goldentest.Value) []string { return []string{id} }}
 	},
-	counts: func(c engineClient) map[string]int {
+	counts: func(c harness.Client) map[string]int {
 		all := map[string]int{}
-		for _, e := range c.model()[2].(goldentest.Map) {
+		for _, e := range c.Model()[2].(goldentest.Map) {
 			all[e.Key.(string)] = int(e.Value.(goldentest.List)[0].(int64))
 		}
 		return all

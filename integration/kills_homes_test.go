@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -44,7 +45,7 @@ type storingEngine struct {
 	// change makes a random call. No other call has stored the number n.
 	change func(w *storingClient, n int)
 	// read returns the values that a server has under a key, by name.
-	read func(c engineClient, key string) map[string]string
+	read func(c harness.Client, key string) map[string]string
 }
 
 func (e storingEngine) test(t *testing.T, seed uint64) {
@@ -57,13 +58,13 @@ func (e storingEngine) test(t *testing.T, seed uint64) {
 		}
 		e.change(w, 1+n*killedClients+i)
 	})
-	servers, entries := map[coord.Identity]engineClient{}, map[string]coord.Identity{}
-	for _, s := range k.servers {
-		id, err := coord.ParseIdentity(strings.Replace(s.addr, ":", "_", 1))
+	servers, entries := map[coord.Identity]harness.Client{}, map[string]coord.Identity{}
+	for _, s := range k.Servers {
+		id, err := coord.ParseIdentity(strings.Replace(s.Addr, ":", "_", 1))
 		if err != nil {
 			t.Fatal(err)
 		}
-		servers[id] = s.client(t, k.group.name)
+		servers[id] = s.Client(t, k.Group.Name)
 		for _, hash := range coord.VirtualNodes(id) {
 			entries[hash] = id
 		}
@@ -99,11 +100,11 @@ func (e storingEngine) test(t *testing.T, seed uint64) {
 
 // logCalls logs what the servers' journals have about a key.
 func (k *killed) logCalls(t *testing.T, key string) {
-	for i, s := range k.servers {
-		_, out, _ := result(t, "", "jubatus", "journal", "--from", "1", filepath.Join(k.files, fmt.Sprint("state", i)))
+	for i, s := range k.Servers {
+		_, out, _ := harness.RunProgram(t, "", "jubatus", "journal", "--from", "1", filepath.Join(k.files, fmt.Sprint("state", i)))
 		for line := range strings.Lines(out) {
 			if strings.Contains(line, `"`+key+`"`) {
-				t.Log(s.addr, line)
+				t.Log(s.Addr, line)
 			}
 		}
 	}
@@ -124,8 +125,8 @@ type storingClient struct {
 
 // call makes a call through the proxy, and reports whether it was answered.
 func (w *storingClient) call(method string, args ...goldentest.Value) (goldentest.Value, bool) {
-	params := goldentest.Append(nil, append(goldentest.List{w.k.group.name}, args...))
-	reply, err := w.pool.Call(w.ctx, w.k.proxy.addr, uint64(w.number), method, params)
+	params := goldentest.Append(nil, append(goldentest.List{w.k.Group.Name}, args...))
+	reply, err := w.pool.Call(w.ctx, w.k.Proxy.Addr, uint64(w.number), method, params)
 	if err != nil {
 		time.Sleep(50 * time.Millisecond) // so that most values are certain
 		return nil, false
@@ -174,13 +175,13 @@ func changeRow(w *storingClient, n int) {
 	w.stored(id, "index", "found", ok)
 }
 
-func readRow(c engineClient, id string) map[string]string {
+func readRow(c harness.Client, id string) map[string]string {
 	values := map[string]string{}
-	for _, v := range c.do("decode_row", id).(goldentest.List)[1].(goldentest.List) {
+	for _, v := range c.Do("decode_row", id).(goldentest.List)[1].(goldentest.List) {
 		pair := v.(goldentest.List)
 		values[pair[0].(string)] = fmt.Sprint(pair[1])
 	}
-	if slices.Contains(c.do("get_all_rows").(goldentest.List), goldentest.Value(id)) {
+	if slices.Contains(c.Do("get_all_rows").(goldentest.List), goldentest.Value(id)) {
 		values["index"] = "found"
 	}
 	return values
@@ -223,8 +224,8 @@ func changeGraph(w *storingClient, n int) {
 	}
 }
 
-func readNode(c engineClient, id string) map[string]string {
-	answer, err := c.try("get_node", id, true) // without asking other servers
+func readNode(c harness.Client, id string) map[string]string {
+	answer, err := c.Try("get_node", id, true) // without asking other servers
 	if err != nil {
 		return nil
 	}

@@ -16,6 +16,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -30,7 +31,7 @@ func TestTortureKills(t *testing.T) {
 	t.Parallel()
 	torture := need.Torturing()
 	if !torture {
-		need.NoRace(t, longScenario)
+		need.NoRace(t, harness.LongScenario)
 	}
 	for i, s := range countingEngines(t, torture) {
 		for seed := range killSeeds() {
@@ -90,7 +91,7 @@ func (x *tally) check(t *testing.T, who string, got map[string]int) {
 
 // killed is a cluster whose processes are killed and started again.
 type killed struct {
-	*group
+	*harness.Group
 	countingEngine
 	random  *rand.Rand
 	files   string   // directory of all files
@@ -108,16 +109,16 @@ func newKilled(t *testing.T, s countingEngine, seed uint64) *killed {
 	random := rand.New(rand.NewPCG(seed, 1))
 	k := &killed{
 		countingEngine: s, random: random, files: dir,
-		options: []string{"-f", writeFile(t, "config.json", s.config), "-s", "1", "-i", fmt.Sprint(10 + random.IntN(200))},
+		options: []string{"-f", harness.WriteFile(t, "config.json", s.config), "-s", "1", "-i", fmt.Sprint(10 + random.IntN(200))},
 		tally:   tally{least: map[string]int{}, most: map[string]int{}},
 	}
-	k.group = &group{name: "test", location: []string{
-		"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), "--coord_dir", filepath.Join(dir, "coord"), "-Z", seconds(sessionTimeout),
+	k.Group = &harness.Group{Name: "test", Location: []string{
+		"--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), "--coord_dir", filepath.Join(dir, "coord"), "-Z", harness.Seconds(sessionTimeout),
 	}}
 	for range proxyNumber {
-		k.servers = append(k.servers, &server{addr: porttest.Addr(t)})
+		k.Servers = append(k.Servers, &harness.Server{Addr: porttest.Addr(t)})
 	}
-	k.proxy = &server{addr: porttest.Addr(t)}
+	k.Proxy = &harness.Server{Addr: porttest.Addr(t)}
 	t.Cleanup(func() { // after all others were killed, and before the files are deleted
 		poll.Until(t, "the coordination service has ended", func() bool { return len(k.coordination(t)) == 0 })
 	})
@@ -125,26 +126,26 @@ func newKilled(t *testing.T, s countingEngine, seed uint64) *killed {
 }
 
 // process returns a server or the proxy.
-func (k *killed) process(i int) *server {
+func (k *killed) process(i int) *harness.Server {
 	if i == proxyNumber {
-		return k.proxy
+		return k.Proxy
 	}
-	return k.servers[i]
+	return k.Servers[i]
 }
 
 // begin starts a process without waiting for it.
 func (k *killed) begin(t *testing.T, i int) {
 	t.Helper()
 	s := k.process(i)
-	host, port, _ := strings.Cut(s.addr, ":")
-	args := append([]string{"-b", host, "-p", port}, k.location...)
+	host, port, _ := strings.Cut(s.Addr, ":")
+	args := append([]string{"-b", host, "-p", port}, k.Location...)
 	if i == proxyNumber {
-		s.process = launch(t, "juba"+k.typ+"_proxy", longTimeout(args)...)
+		s.Program = harness.Launch(t, "juba"+k.typ+"_proxy", harness.LongTimeout(args)...)
 		return
 	}
-	s.dir = k.files
-	args = append(args, "-n", k.group.name, "-d", s.dir, "--state", filepath.Join(k.files, fmt.Sprint("state", i)))
-	s.process = launch(t, "juba"+k.typ, longTimeout(append(args, k.options...))...)
+	s.ModelDir = k.files
+	args = append(args, "-n", k.Group.Name, "-d", s.ModelDir, "--state", filepath.Join(k.files, fmt.Sprint("state", i)))
+	s.Program = harness.Launch(t, "juba"+k.typ, harness.LongTimeout(append(args, k.options...))...)
 }
 
 // ready waits until all processes run and all servers are active.
@@ -163,19 +164,19 @@ func (k *killed) ready(t *testing.T) {
 // killed while it started, runs starts it again, as an agent would.
 func (k *killed) runs(t *testing.T, i int) bool {
 	t.Helper()
-	p, ready := k.process(i).process, "active created: "
+	p, ready := k.process(i).Program, "active created: "
 	if i == proxyNumber {
 		ready = "start listening at port"
 	}
 	select {
-	case <-p.done:
-		if out := p.out.String(); !strings.Contains(out, "no session") && !strings.Contains(out, "cannot connect zk") {
+	case <-p.Done:
+		if out := p.Out.String(); !strings.Contains(out, "no session") && !strings.Contains(out, "cannot connect zk") {
 			t.Fatalf("a process has ended:\n%s", out)
 		}
 		k.begin(t, i)
 		return false
 	default:
-		return strings.Contains(p.out.String(), ready)
+		return strings.Contains(p.Out.String(), ready)
 	}
 }
 
@@ -194,10 +195,10 @@ func (k *killed) run(t *testing.T, call func(pool *rpc.Pool, client int, random 
 		k.begin(t, i)
 	}
 	k.ready(t)
-	proxy := k.proxy.client(t, k.group.name)
+	proxy := k.Proxy.Client(t, k.Group.Name)
 	poll.Until(t, "the proxy calls all servers", func() bool {
-		all, err := proxy.try("get_status")
-		return err == nil && len(all.(goldentest.Map)) == len(k.servers)
+		all, err := proxy.Try("get_status")
+		return err == nil && len(all.(goldentest.Map)) == len(k.Servers)
 	})
 	if k.prepare != nil {
 		k.prepare(proxy)
@@ -207,7 +208,7 @@ func (k *killed) run(t *testing.T, call func(pool *rpc.Pool, client int, random 
 	var clients sync.WaitGroup
 	defer clients.Wait()
 	defer stop()
-	pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: timeout}, Conns: killedClients})
+	pool := rpc.NewPool(rpc.PoolOptions{Client: rpc.ClientOptions{Timeout: harness.Timeout}, Conns: killedClients})
 	defer pool.Close()
 	for i := range killedClients {
 		random := rand.New(rand.NewPCG(k.random.Uint64(), 0))
@@ -244,13 +245,13 @@ func (k *killed) disturb(t *testing.T) {
 	}
 	victims := k.random.Perm(proxyNumber + 1)[:1+k.random.IntN(proxyNumber+1)]
 	for _, i := range victims {
-		p := k.process(i).process
+		p := k.process(i).Program
 		if k.random.IntN(4) == 0 { // while it stops, or afterwards
 			p.Process.Signal(syscall.SIGTERM) //nolint:errcheck // it may have ended
 			time.Sleep(k.pause(time.Second))
 		}
 		p.Process.Kill() //nolint:errcheck // it may have ended
-		<-p.done
+		<-p.Done
 	}
 	time.Sleep(k.pause(500 * time.Millisecond))
 	for _, i := range victims {
@@ -271,7 +272,7 @@ func (k *killed) coordination(t testing.TB) (pids []int) {
 	}
 	for _, path := range paths {
 		args, err := os.ReadFile(path)
-		if err != nil || !strings.Contains(string(args), "\x00"+k.location[1]+"\x00for\x00") {
+		if err != nil || !strings.Contains(string(args), "\x00"+k.Location[1]+"\x00for\x00") {
 			continue
 		}
 		if pid, err := strconv.Atoi(strings.Split(path, "/")[2]); err == nil {
@@ -283,8 +284,8 @@ func (k *killed) coordination(t testing.TB) (pids []int) {
 
 // call makes a call through the proxy and records it.
 func (k *killed) call(t *testing.T, pool *rpc.Pool, conn uint64, u update) {
-	params := goldentest.Append(nil, append(goldentest.List{k.group.name}, u.args...))
-	reply, err := pool.Call(t.Context(), k.proxy.addr, conn, u.method, params)
+	params := goldentest.Append(nil, append(goldentest.List{k.Group.Name}, u.args...))
+	reply, err := pool.Call(t.Context(), k.Proxy.Addr, conn, u.method, params)
 	if err != nil {
 		if mayBeExecuted(err) {
 			k.tally.add(u.counted(nil), false)
@@ -314,11 +315,11 @@ func mayBeExecuted(err error) bool {
 func (k *killed) share(t *testing.T) {
 	t.Helper()
 	poll.Until(t, "all servers share what they have learned", func() bool {
-		if answer, err := k.servers[0].client(t, k.group.name).c.CallArgs(t.Context(), "do_mix"); err != nil || answer[0] != 0xc3 {
+		if answer, err := k.Servers[0].Client(t, k.Group.Name).RPC.CallArgs(t.Context(), "do_mix"); err != nil || answer[0] != 0xc3 {
 			return false
 		}
-		for _, s := range k.servers {
-			status := s.client(t, k.group.name).status()
+		for _, s := range k.Servers {
+			status := s.Client(t, k.Group.Name).Status()
 			if status.Get("linear_mixer.count") != "0" || status.Get("linear_mixer.is_obsolete") != "0" {
 				return false
 			}
@@ -331,8 +332,8 @@ func (k *killed) share(t *testing.T) {
 func (k *killed) check(t *testing.T) {
 	t.Helper()
 	all := map[string]int{}
-	for i, s := range k.servers {
-		counts := k.counts(s.client(t, k.group.name))
+	for i, s := range k.Servers {
+		counts := k.counts(s.Client(t, k.Group.Name))
 		if !k.divided {
 			k.tally.check(t, fmt.Sprint("server ", i), counts)
 		}

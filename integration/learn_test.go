@@ -2,22 +2,17 @@ package integration
 
 import (
 	"archive/tar"
-	"bufio"
 	"compress/gzip"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/jubatus/jubatus-go/docs"
-	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -35,7 +30,7 @@ type learnedFigures struct {
 // learnFile runs "jubatus learn" in a new folder.
 func learnFile(t *testing.T, args ...string) learned {
 	t.Helper()
-	code, stdout, stderr := result(t, "", "jubatus", append([]string{"learn", "--format", "json"}, args...)...)
+	code, stdout, stderr := harness.RunProgram(t, "", "jubatus", append([]string{"learn", "--format", "json"}, args...)...)
 	var l learned
 	if err := json.Unmarshal([]byte(stdout), &l); err != nil || code != 0 || stderr != "" {
 		t.Fatalf("%q: code %d, %v\n%s%s", args, code, err, stdout, stderr)
@@ -45,7 +40,7 @@ func learnFile(t *testing.T, args ...string) learned {
 
 // Real tables need nothing but the label.
 func TestLearnRealData(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.NoRace(t, harness.LongScenario)
 	t.Parallel()
 	for _, test := range []struct {
 		file, typ string
@@ -107,7 +102,7 @@ func dataFile(t *testing.T, name string) string {
 			if err != nil {
 				t.Fatal(err)
 			}
-			return writeFile(t, name, string(text))
+			return harness.WriteFile(t, name, string(text))
 		}
 	}
 }
@@ -115,18 +110,18 @@ func dataFile(t *testing.T, name string) string {
 // A server and a cluster learn the same way, and answer the request that is shown.
 func TestLearnOnServers(t *testing.T) {
 	t.Parallel()
-	path := writeFile(t, "iris.csv", string(docs.Iris))
-	s := serve(t, "jubaclassifier", `{"method": "adaptive"}`)
-	l := learnFile(t, path, "--label", "species", "--server", s.addr, "--test", "30%")
+	path := harness.WriteFile(t, "iris.csv", string(docs.Iris))
+	s := harness.Serve(t, "jubaclassifier", `{"method": "adaptive"}`)
+	l := learnFile(t, path, "--label", "species", "--server", s.Addr, "--test", "30%")
 	if r := l.Results[0]; r.Test.Accuracy < 0.9 || r.Learned.Examples != 105 {
 		t.Errorf("%+v", l)
 	}
-	if labels := s.command(t, "get_labels").(map[string]any); len(labels) != 3 {
+	if labels := s.Command(t, "get_labels").(map[string]any); len(labels) != 3 {
 		t.Errorf("the server has the labels %v", labels)
 	}
 
-	g := startGroup(t, embedded(t).location, `{"method": "adaptive"}`, 2)
-	l = learnFile(t, path, "--label", "species", "--server", g.proxy.addr, "--name", g.name)
+	g := harness.StartGroup(t, harness.StartEmbedded(t).Location, `{"method": "adaptive"}`, 2)
+	l = learnFile(t, path, "--label", "species", "--server", g.Proxy.Addr, "--name", g.Name)
 	if r := l.Results[0]; r.Learned.Examples != 150 || r.Learned.Accuracy < 0.5 {
 		t.Errorf("%+v", l)
 	}
@@ -135,46 +130,9 @@ func TestLearnOnServers(t *testing.T) {
 		{"", "is a proxy without servers of a cluster named \"\"; --name sets the name"},
 		{"nothing", "cluster named \"nothing\""},
 	} {
-		code, _, stderr := result(t, "", "jubatus", "learn", path, "--label", "species", "--server", g.proxy.addr, "--name", test.name)
+		code, _, stderr := harness.RunProgram(t, "", "jubatus", "learn", path, "--label", "species", "--server", g.Proxy.Addr, "--name", test.name)
 		if code != 1 || !strings.Contains(stderr, test.want) {
 			t.Errorf("name %q: code %d, %s", test.name, code, stderr)
-		}
-	}
-}
-
-// Ten times the rows take at most twelve times the CPU time, and predict needs little memory for a file of 1 GB.
-func BenchmarkGoalFiles(b *testing.B) {
-	dir := b.TempDir()
-	run := func(args ...string) (cpu time.Duration, peak int64) {
-		command := exec.Command(binary(b), args...)
-		command.Dir = dir
-		if err := command.Run(); err != nil {
-			b.Fatalf("%q: %v", args, err)
-		}
-		return command.ProcessState.UserTime() + command.ProcessState.SystemTime(), int64(command.ProcessState.SysUsage().(*syscall.Rusage).Maxrss) << 10
-	}
-	table := func(name string, rows int) {
-		f, err := os.Create(filepath.Join(dir, name))
-		if err != nil {
-			b.Fatal(err)
-		}
-		w := bufio.NewWriter(f)
-		fmt.Fprintln(w, "x,y,color,note,label")
-		for i := range rows {
-			fmt.Fprintf(w, "%d,%d,c%d,%s,%t\n", i*7%101, i*13%89, i%5, strings.Repeat("x", 480), i*7%101 > 50)
-		}
-		if err := errors.Join(w.Flush(), f.Close()); err != nil {
-			b.Fatal(err)
-		}
-	}
-	table("small.csv", 200_000)
-	table("large.csv", 2_000_000)
-	for _, command := range [][]string{{"learn", "--label", "label", "--out", "model"}, {"predict", "model.jubatus"}} {
-		small, _ := run(append(command, "small.csv")...)
-		large, peak := run(append(command, "large.csv")...)
-		goal.Time(b, command[0]+": CPU time for ten times the rows", large, 12*small)
-		if command[0] == "predict" {
-			goal.Share(b, "predict: memory for a file of 1 GB, as a share of 100 MB", float64(peak)/100e6, 1)
 		}
 	}
 }

@@ -11,13 +11,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
-	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
-
-const clusterConfig = `{"method":"AROW","parameter":{"regularization_weight":1.0},"converter":{"num_rules":[{"key":"*","type":"num"}]}}`
 
 // traffic is a set of clients that continuously train and classify through a
 // proxy.
@@ -49,7 +47,7 @@ func startCalls(t testing.TB, proxy, name string, connections int, trains func(c
 	x := &traffic{stop: stop}
 	t.Cleanup(x.end)
 	for i := range connections {
-		c, err := rpc.Dial(t.Context(), proxy, timeout)
+		c, err := rpc.Dial(t.Context(), proxy, harness.Timeout)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -96,7 +94,7 @@ func (x *traffic) moreAnalyzed(t testing.TB, n int64) {
 
 // verify ends the calls of all clients and demands that none has failed and
 // none is lost. It makes the given servers mix.
-func verify(t testing.TB, clients []*traffic, proxy, name string, mixing ...*server) {
+func verify(t testing.TB, clients []*traffic, proxy, name string, mixing ...*harness.Server) {
 	t.Helper()
 	var learned, analyzed int64
 	for _, x := range clients {
@@ -108,47 +106,23 @@ func verify(t testing.TB, clients []*traffic, proxy, name string, mixing ...*ser
 	}
 	t.Logf("%d updates and %d analyses", learned, analyzed)
 	for _, s := range mixing {
-		s.mix(t)
+		s.Mix(t)
 	}
-	c, err := rpc.Dial(t.Context(), proxy, timeout)
+	c, err := rpc.Dial(t.Context(), proxy, harness.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer c.Close()
 	// Servers receive each other's data with the next MIX.
 	got := int64(-1)
-	deadline := time.Now().Add(timeout)
+	deadline := time.Now().Add(harness.Timeout)
 	for got != learned && time.Now().Before(deadline) {
-		got, err = labelSum(t.Context(), c, name)
+		got, err = harness.LabelSum(t.Context(), c, name)
 		time.Sleep(50 * time.Millisecond)
 	}
 	if got != learned || err != nil {
 		t.Errorf("the cluster has learned %d data, acknowledged were %d; %v", got, learned, err)
 	}
-}
-
-// labelSum returns the number of data that a server of the cluster has learned.
-func labelSum(ctx context.Context, c *rpc.Client, name string) (sum int64, err error) {
-	result, err := c.CallArgs(ctx, "get_labels", name)
-	if err != nil {
-		return 0, err
-	}
-	r := mpack.NewReader(result)
-	n, err := r.MapHeader()
-	if err != nil {
-		return 0, err
-	}
-	for range n {
-		if err := r.Skip(); err != nil {
-			return 0, err
-		}
-		count, err := r.Int64()
-		if err != nil {
-			return 0, err
-		}
-		sum += count
-	}
-	return sum, nil
 }
 
 // Servers can be restarted one after the other without affecting clients that
@@ -160,28 +134,28 @@ func TestRestartUnderTraffic(t *testing.T) {
 	common := []string{"--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"), "-b", "127.0.0.1"}
 	// This process hosts the ensemble while servers stop and start.
 	_, keeperPort, _ := strings.Cut(porttest.Addr(t), ":")
-	launch(t, "jubastat_proxy", append(common, "-p", keeperPort)...)
-	config := writeFile(t, "config.json", clusterConfig)
+	harness.Launch(t, "jubastat_proxy", append(common, "-p", keeperPort)...)
+	config := harness.WriteFile(t, "config.json", harness.ClusterConfig)
 
-	startServer := func(addr string) *server {
+	startServer := func(addr string) *harness.Server {
 		_, port, _ := strings.Cut(addr, ":")
-		s := &server{addr: addr}
-		s.process = launch(t, "jubaclassifier", append(common, "-n", "test", "-p", port, "-f", config, "-d", dir, "-s", "1", "-i", "200")...)
-		s.await(t)
+		s := &harness.Server{Addr: addr}
+		s.Program = harness.Launch(t, "jubaclassifier", append(common, "-n", "test", "-p", port, "-f", config, "-d", dir, "-s", "1", "-i", "200")...)
+		s.Await(t)
 		poll.Until(t, "the server is active", func() bool {
-			return strings.Contains(s.out.String(), "active created: ")
+			return strings.Contains(s.Out.String(), "active created: ")
 		})
 		return s
 	}
-	var servers []*server
+	var servers []*harness.Server
 	for range 3 {
 		servers = append(servers, startServer(porttest.Addr(t)))
 	}
 	proxy := porttest.Addr(t)
 	_, port, _ := strings.Cut(proxy, ":")
-	p := &server{addr: proxy}
-	p.process = launch(t, "jubaclassifier_proxy", append(common, "-p", port)...)
-	p.await(t)
+	p := &harness.Server{Addr: proxy}
+	p.Program = harness.Launch(t, "jubaclassifier_proxy", append(common, "-p", port)...)
+	p.Await(t)
 
 	x := startTraffic(t, proxy, "test", 4)
 	x.more(t, 100)
@@ -190,12 +164,12 @@ func TestRestartUnderTraffic(t *testing.T) {
 		if err := s.Process.Signal(syscall.SIGTERM); err != nil {
 			t.Fatal(err)
 		}
-		if code := s.exit(t); code != 0 {
+		if code := s.Exit(t); code != 0 {
 			t.Errorf("exit code %d", code)
 		}
 		t.Logf("left within %v", time.Since(begin))
 		x.more(t, 100)
-		servers[i] = startServer(s.addr)
+		servers[i] = startServer(s.Addr)
 		x.more(t, 100)
 	}
 	verify(t, []*traffic{x}, proxy, "test")

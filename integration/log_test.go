@@ -8,6 +8,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -17,14 +18,14 @@ import (
 func TestLogFile(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	s := &server{addr: porttest.Addr(t)}
-	_, port, _ := strings.Cut(s.addr, ":")
-	p := launchIn(t, dir, "jubaclassifier", "-f", writeFile(t, "config.json", linear), "-b", "127.0.0.1", "-p", port,
+	s := &harness.Server{Addr: porttest.Addr(t)}
+	_, port, _ := strings.Cut(s.Addr, ":")
+	p := harness.LaunchIn(t, dir, "jubaclassifier", "-f", harness.WriteFile(t, "config.json", harness.LinearConfig), "-b", "127.0.0.1", "-p", port,
 		"--log_file", "server.log", "--log_format", "json", "--daemon")
-	if code := p.exit(t); code != 0 || p.out.String() != "" {
-		t.Fatalf("exit code %d, %q", code, &p.out)
+	if code := p.Exit(t); code != 0 || p.Out.String() != "" {
+		t.Fatalf("exit code %d, %q", code, &p.Out)
 	}
-	pid := s.awaitDaemon(t)
+	pid := s.AwaitDaemon(t)
 	messages := func(name string) string {
 		text, err := os.ReadFile(filepath.Join(dir, name))
 		if err != nil {

@@ -5,12 +5,12 @@ import (
 	"encoding/json"
 	"math/rand/v2"
 	"slices"
-	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -25,8 +25,8 @@ type everyEngine struct {
 	gateway atomic.Pointer[rpc.Client]
 }
 
-func (x *everyEngine) use(m *machine) {
-	c := rpc.NewClient(m.ip+":9197", rpc.ClientOptions{Timeout: timeout})
+func (x *everyEngine) use(m *harness.Machine) {
+	c := rpc.NewClient(m.IP+":9197", rpc.ClientOptions{Timeout: harness.Timeout})
 	x.t.Cleanup(func() { c.Close() })
 	x.gateway.Store(c)
 }
@@ -71,13 +71,13 @@ func (x *everyEngine) run() (stop func()) {
 }
 
 // complete demands that the models count all updates so far, after a backup has made their servers mix.
-func (x *everyEngine) complete(m *machine) {
+func (x *everyEngine) complete(m *harness.Machine) {
 	x.t.Helper()
 	var counts []int
 	for _, l := range x.ledgers {
 		counts = append(counts, l.Len())
 	}
-	m.run(x.t, "jubatus", "cluster", "backup", "all.tar")
+	m.Run(x.t, "jubatus", "cluster", "backup", "all.tar")
 	for i, l := range x.ledgers {
 		if wrong, err := l.Wrong(x.call(l), 0, counts[i]); len(wrong) > 0 || err != nil || counts[i] == 0 {
 			x.t.Fatalf("%s: of %d updates, %v do not count once: %v", l.Type, counts[i], wrong, err)
@@ -86,72 +86,64 @@ func (x *everyEngine) complete(m *machine) {
 	}
 }
 
-// refuses runs a command that must fail with a text.
-func (m *machine) refuses(t *testing.T, text string, args ...string) {
-	t.Helper()
-	if out, err := m.command(t.Context(), "jubatus", args...).CombinedOutput(); err == nil || !strings.Contains(string(out), text) {
-		t.Fatalf("%s: %v, want an error with %q:\n%s", args, err, text, out)
-	}
-}
-
 // All machines are replaced under load, and nothing is lost. A backup then restores every model in one step.
 func TestMachinesAreReplaced(t *testing.T) {
 	need.System(t)
-	if !aloneInOwnNetwork(t) {
+	if !harness.AloneInOwnNetwork(t) {
 		return
 	}
-	x := startNetwork(t, 3)
-	options := []string{"--certificate_lifetime=2160h", "--replace_after=10m", "--plain=" + outside + "/32=write"}
-	old := slices.Clone(x.machines)
-	join := old[0].up(t, options...)
-	old[0].refuses(t, "no other machine would be left", "machine", "remove", "--yes", old[0].ip)
+	x := harness.StartNetwork(t, 3)
+	options := []string{"--certificate_lifetime=2160h", "--replace_after=10m", "--plain=" + harness.OutsideIP + "/32=write"}
+	old := slices.Clone(x.Machines)
+	join := old[0].Up(t, options...)
+	old[0].Refuses(t, "no other machine would be left", "machine", "remove", "--yes", old[0].IP)
 	for _, m := range old[1:] {
-		join = m.up(t, append(join, options...)...)
+		join = m.Up(t, append(join, options...)...)
 	}
 	load := &everyEngine{t: t}
 	for _, e := range ledgertest.Engines {
 		load.ledgers = append(load.ledgers, &ledgertest.Ledger{Engine: e})
-		old[0].run(t, "jubatus", "model", "create", e.Type, "--type", e.Type, "--servers", "2", "--config", writeFile(t, "c.json", e.Config))
+		old[0].Run(t, "jubatus", "model", "create", e.Type, "--type", e.Type, "--servers", "2", "--config", harness.WriteFile(t, "c.json", e.Config))
 	}
-	old[0].refuses(t, "is running", "machine", "remove", "--yes", "--gone", old[1].ip)
+	old[0].Refuses(t, "is running", "machine", "remove", "--yes", "--gone", old[1].IP)
 	load.use(old[2])
 	stop := load.run()
 
-	var fresh []*machine
+	var fresh []*harness.Machine
 	for i, leaving := range old {
-		m := x.add(t)
-		join = m.up(t, append(join, options...)...)
+		m := x.Add(t)
+		join = m.Up(t, append(join, options...)...)
 		fresh = append(fresh, m)
 		load.use(m)
-		from := []*machine{leaving, m, fresh[0]}[i]
-		from.run(t, "jubatus", "machine", "remove", "--yes", leaving.ip)
-		leaving.kill(t)
-		m.run(t, "jubatus", "cluster", "check")
+		from := []*harness.Machine{leaving, m, fresh[0]}[i]
+		from.Run(t, "jubatus", "machine", "remove", "--yes", leaving.IP)
+		leaving.Kill(t)
+		m.Run(t, "jubatus", "cluster", "check")
 		load.complete(m)
 	}
 	stop()
 	load.complete(fresh[0])
 	var listed []struct{ Address, State, Member string }
-	if out := fresh[1].run(t, "jubatus", "machine", "list", "--format", "json"); json.Unmarshal([]byte(out), &listed) != nil || len(listed) != 3 {
+	if out := fresh[1].Run(t, "jubatus", "machine", "list", "--format", "json"); json.Unmarshal([]byte(out), &listed) != nil || len(listed) != 3 {
 		t.Fatal(out)
 	}
 	for i, m := range listed {
-		if m.Address != fresh[i].ip || m.State != "running" || m.Member != "voter" {
-			t.Errorf("the machine %s is listed as %v", fresh[i].ip, m)
+		if m.Address != fresh[i].IP || m.State != "running" || m.Member != "voter" {
+			t.Errorf("the machine %s is listed as %v", fresh[i].IP, m)
 		}
 	}
 
 	for _, m := range fresh {
-		m.kill(t)
+		m.Kill(t)
 	}
-	last := x.add(t)
-	next := x.add(t)
-	next.up(t, append(last.up(t, options...), options...)...)
+	last := x.Add(t)
+	next := x.Add(t)
+	next.Up(t, append(last.Up(t, options...), options...)...)
 	load.use(next)
-	poll.Until(t, "the new cluster is complete", func() bool { return last.command(t.Context(), "jubatus", "cluster", "check").Run() == nil })
-	last.run(t, "jubatus", "cluster", "restore", fresh[0].dir+"/all.tar")
+	poll.Until(t, "the new cluster is complete", func() bool { return last.Command(t.Context(), "jubatus", "cluster", "check").Run() == nil })
+	last.Run(t, "jubatus", "cluster", "restore", fresh[0].Dir+"/all.tar")
 	load.complete(last)
-	if out := last.run(t, "jubatus", "machine", "list", "--format", "json"); json.Unmarshal([]byte(out), &listed) != nil || len(listed) != 2 {
+	if out := last.Run(t, "jubatus", "machine", "list", "--format", "json"); json.Unmarshal([]byte(out), &listed) != nil || len(listed) != 2 {
 		t.Errorf("the new cluster does not list its two machines only: %s", out)
 	}
 }

@@ -3,7 +3,6 @@ package integration
 import (
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/url"
 	"os"
@@ -14,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
@@ -31,26 +31,26 @@ var (
 // monitored are processes of a cluster and standalone servers that together have all
 // figures.
 type monitored struct {
-	agent      *server
-	cluster    *group
-	standalone []*server
+	agent      *harness.Server
+	cluster    *harness.Group
+	standalone []*harness.Server
 }
 
 func startMonitored(t *testing.T) *monitored {
 	t.Helper()
 	ensemble, dir := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), t.TempDir()
-	m := &monitored{agent: &server{addr: agentAddr(t)}}
-	_, port, _ := strings.Cut(m.agent.addr, ":")
-	m.agent.process = launch(t, "jubavisor", "--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"),
+	m := &monitored{agent: &harness.Server{Addr: harness.AgentAddr(t)}}
+	_, port, _ := strings.Cut(m.agent.Addr, ":")
+	m.agent.Program = harness.Launch(t, "jubavisor", "--cluster", ensemble, "--coord_dir", filepath.Join(dir, "coord"),
 		"--state_dir", dir, "-b", "127.0.0.1", "-p", port)
 	poll.Until(t, "the agent has founded the coordination service", func() bool {
-		return strings.Contains(m.agent.out.String(), "supervisor created: ")
+		return strings.Contains(m.agent.Out.String(), "supervisor created: ")
 	})
-	m.cluster = startGroup(t, []string{"--cluster", ensemble, "--coord_slot", "none"}, clusterConfig, 3)
+	m.cluster = harness.StartGroup(t, []string{"--cluster", ensemble, "--coord_slot", "none"}, harness.ClusterConfig, 3)
 	for range 10 {
-		m.cluster.proxy.post(t, "/v1/test/train", `[["a", {"x": 1}], ["b", {"x": -1}]]`)
+		m.cluster.Proxy.Post(t, "/v1/test/train", `[["a", {"x": 1}], ["b", {"x": -1}]]`)
 	}
-	m.cluster.servers[0].post(t, "/v1/save", `"monitored"`)
+	m.cluster.Servers[0].Post(t, "/v1/save", `"monitored"`)
 	certificates := certtest.New(t).Issue(t, "standalone", cert.Node)
 	for _, s := range []struct{ engine, config, path, body string }{
 		{"classifier", "adaptive.json", "/v1/train", `[["a", {"x": 1}], ["b", {"x": 2}]]`},
@@ -63,55 +63,27 @@ func startMonitored(t *testing.T) *monitored {
 		{"recommender", "items.json", "/v1/update_row", `["row", {"x": 1}]`},
 	} {
 		program := "juba" + s.engine
-		i := slices.IndexFunc(m.standalone, func(other *server) bool { return other.Args[0] == program })
+		i := slices.IndexFunc(m.standalone, func(other *harness.Server) bool { return other.Args[0] == program })
 		if i < 0 {
 			i = len(m.standalone)
-			m.standalone = append(m.standalone, serve(t, program, read(t, "docs/examples/"+s.engine+"/"+s.config),
+			m.standalone = append(m.standalone, harness.Serve(t, program, harness.ReadFile(t, "docs/examples/"+s.engine+"/"+s.config),
 				"--tls", certificates, "--state", filepath.Join(t.TempDir(), "state")))
 		}
-		m.standalone[i].post(t, s.path, s.body)
+		m.standalone[i].Post(t, s.path, s.body)
 	}
 	poll.Until(t, "all servers have mixed", func() bool {
-		return !slices.ContainsFunc(m.cluster.servers, func(s *server) bool {
-			return !strings.Contains(s.get(t, "/metrics"), "\njubatus_mix_last_timestamp_seconds ")
+		return !slices.ContainsFunc(m.cluster.Servers, func(s *harness.Server) bool {
+			return !strings.Contains(s.Get(t, "/metrics"), "\njubatus_mix_last_timestamp_seconds ")
 		})
 	})
 	return m
-}
-
-// post makes a call over HTTP.
-func (s *server) post(t testing.TB, path, body string) {
-	t.Helper()
-	answer, err := http.Post("http://"+s.addr+path, "application/json", strings.NewReader(body))
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	if text, err := io.ReadAll(answer.Body); answer.StatusCode != http.StatusOK || err != nil {
-		t.Fatalf("%s %s: %s %s (%v)", path, body, answer.Status, text, err)
-	}
-}
-
-// get returns a page.
-func (s *server) get(t testing.TB, path string) string {
-	t.Helper()
-	answer, err := http.Get("http://" + s.addr + path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer answer.Body.Close()
-	text, err := io.ReadAll(answer.Body)
-	if answer.StatusCode != http.StatusOK || err != nil {
-		t.Fatalf("%s: %s %s (%v)", path, answer.Status, text, err)
-	}
-	return string(text)
 }
 
 // promtool runs a command on files of docs/monitoring.
 func promtool(t *testing.T, stdin string, args ...string) {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "promtool", args...)
-	cmd.Dir = filepath.Join("..", "docs", "monitoring")
+	cmd.Dir = harness.Path("docs/monitoring")
 	cmd.Stdin = strings.NewReader(stdin)
 	if out, err := cmd.CombinedOutput(); err != nil || strings.Contains(string(out), " no help text") {
 		t.Errorf("promtool %s: %v\n%s", strings.Join(args, " "), err, out)
@@ -123,28 +95,28 @@ func TestMonitoring(t *testing.T) {
 	need.CI(t)
 	t.Parallel()
 	m := startMonitored(t)
-	clustered := append(slices.Clone(m.cluster.servers), m.cluster.proxy, m.agent)
+	clustered := append(slices.Clone(m.cluster.Servers), m.cluster.Proxy, m.agent)
 
 	brokers := kafkatest.Start(t)
-	consumer := consume(t, brokers.Topic(t, 1), "learn", "--label", "y", "--server", serve(t, "jubaclassifier", clusterConfig).addr,
+	consumer := harness.Consume(t, brokers.Topic(t, 1), "learn", "--label", "y", "--server", harness.Serve(t, "jubaclassifier", harness.ClusterConfig).Addr,
 		"--outcomes", brokers.Topic(t, 1).Name, "--on", "id", "--within", "1m", "--otherwise", "no")
-	consumer.await(t)
-	poll.Until(t, "the consumer knows its lag", func() bool { return strings.Contains(consumer.get(t, "/metrics"), "\njubatus_kafka_lag_records{") })
+	consumer.Await(t)
+	poll.Until(t, "the consumer knows its lag", func() bool { return strings.Contains(consumer.Get(t, "/metrics"), "\njubatus_kafka_lag_records{") })
 
-	machine := startSingle(t)
-	says(t, 0, "jbt_", "token", "add", "--expires", "720h")
-	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier")
-	says(t, 0, "learns from", "model", "try", "m", "--config", writeFile(t, "config.json", clusterConfig))
+	machine := harness.StartLocalMachine(t)
+	harness.ExpectOutput(t, 0, "jbt_", "token", "add", "--expires", "720h")
+	harness.ExpectOutput(t, 0, "m answers", "model", "create", "m", "--type", "classifier")
+	harness.ExpectOutput(t, 0, "learns from", "model", "try", "m", "--config", harness.WriteFile(t, "config.json", harness.ClusterConfig))
 
 	names := make(map[string]bool)
-	for _, s := range slices.Concat(m.standalone, clustered, []*server{consumer, skewedServer(t, "classifier"), {addr: machine.gateway}, {addr: machine.agent}}, newFleet(t, countingStat.typ, countingStat.config).servers) {
-		text := s.get(t, "/metrics")
+	for _, s := range slices.Concat(m.standalone, clustered, []*harness.Server{consumer, harness.SkewedServer(t, "classifier"), {Addr: machine.Gateway}, {Addr: machine.Agent}}, newFleet(t, countingStat.typ, countingStat.config).Servers) {
+		text := s.Get(t, "/metrics")
 		promtool(t, text, "check", "metrics")
 		for _, name := range samples.FindAllString(text, -1) {
 			names[name] = true
 		}
 	}
-	page := read(t, "docs/monitoring/metrics.md")
+	page := harness.ReadFile(t, "docs/monitoring/metrics.md")
 	for name := range names {
 		name = regexp.MustCompile("_(bucket|sum|count)$").ReplaceAllString(name, "")
 		if strings.HasPrefix(name, "jubatus_") && !strings.Contains(page, "`"+name+"`") {
@@ -152,15 +124,15 @@ func TestMonitoring(t *testing.T) {
 		}
 	}
 	for _, file := range []string{"metrics.md", "alerts.yml", "alerts_test.yml", "dashboard.json"} {
-		for _, name := range metricNames.FindAllString(read(t, "docs/monitoring/"+file), -1) {
+		for _, name := range metricNames.FindAllString(harness.ReadFile(t, "docs/monitoring/"+file), -1) {
 			if !names[name] && !names[name+"_bucket"] {
 				t.Errorf("%s mentions %s, which no process has", file, name)
 			}
 		}
 	}
 
-	p := startPrometheus(t, m.agent.addr, m.cluster.servers[0].addr)
-	poll.Until(t, "Prometheus asks all processes", func() bool { return len(p.query(t, "up == 1")) == len(clustered) })
+	p := startPrometheus(t, m.agent.Addr, m.cluster.Servers[0].Addr)
+	poll.Until(t, "Prometheus asks all processes", func() bool { return len(queryPrometheus(t, p, "up == 1")) == len(clustered) })
 	for _, want := range []struct {
 		query string
 		n     int
@@ -172,46 +144,46 @@ func TestMonitoring(t *testing.T) {
 		{`jubatus_ensemble_hosting_failed{kind="agent"} == 0`, 1},
 		{`sum(jubatus_examples_total) == 20`, 1},
 	} {
-		poll.Until(t, want.query, func() bool { return len(p.query(t, want.query)) == want.n })
+		poll.Until(t, want.query, func() bool { return len(queryPrometheus(t, p, want.query)) == want.n })
 	}
 	variables := strings.NewReplacer("$type", ".*", "$cluster", ".*", "$__rate_interval", "1m")
 	for _, expression := range dashboardExpressions(t) {
-		p.query(t, variables.Replace(expression))
+		queryPrometheus(t, p, variables.Replace(expression))
 	}
 }
 
 // startPrometheus starts Prometheus with the documented configuration, except for the
 // addresses at which it looks for the others, and shorter intervals.
-func startPrometheus(t *testing.T, agent, other string) *server {
+func startPrometheus(t *testing.T, agent, other string) *harness.Server {
 	t.Helper()
 	dir := t.TempDir()
 	config := strings.NewReplacer("127.0.0.1:9198", agent, "127.0.0.1:9199", other, "15s", "1s").
-		Replace(read(t, "docs/monitoring/prometheus.yml"))
-	for name, text := range map[string]string{"prometheus.yml": config, "alerts.yml": read(t, "docs/monitoring/alerts.yml")} {
+		Replace(harness.ReadFile(t, "docs/monitoring/prometheus.yml"))
+	for name, text := range map[string]string{"prometheus.yml": config, "alerts.yml": harness.ReadFile(t, "docs/monitoring/alerts.yml")} {
 		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	p := &process{done: make(chan struct{})}
-	s := &server{process: p, addr: porttest.Addr(t)}
-	p.Cmd = exec.Command("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+s.addr)
-	p.Dir, p.Stdout, p.Stderr = dir, &p.out, &p.out
+	p := &harness.Program{Done: make(chan struct{})}
+	s := &harness.Server{Program: p, Addr: porttest.Addr(t)}
+	p.Cmd = exec.Command("prometheus", "--config.file=prometheus.yml", "--storage.tsdb.path=data", "--web.listen-address="+s.Addr)
+	p.Dir, p.Stdout, p.Stderr = dir, &p.Out, &p.Out
 	if err := p.Start(); err != nil {
 		t.Fatal(err)
 	}
 	go func() {
-		defer close(p.done)
+		defer close(p.Done)
 		_ = p.Wait() // it is killed
 	}()
 	t.Cleanup(func() {
 		_ = p.Process.Kill() // fails if the process has ended
-		if <-p.done; t.Failed() {
-			t.Log(p.out.String())
+		if <-p.Done; t.Failed() {
+			t.Log(p.Out.String())
 		}
 	})
-	s.await(t)
+	s.Await(t)
 	poll.Until(t, "Prometheus is ready", func() bool {
-		answer, err := http.Get("http://" + s.addr + "/-/ready")
+		answer, err := http.Get("http://" + s.Addr + "/-/ready")
 		if err != nil {
 			return false
 		}
@@ -221,13 +193,13 @@ func startPrometheus(t *testing.T, agent, other string) *server {
 	return s
 }
 
-// query returns the results of a query in Prometheus.
-func (s *server) query(t testing.TB, expression string) []json.RawMessage {
+// queryPrometheus returns the results of a query in Prometheus.
+func queryPrometheus(t testing.TB, s *harness.Server, expression string) []json.RawMessage {
 	t.Helper()
 	var answer struct {
 		Data struct{ Result []json.RawMessage }
 	}
-	text := s.get(t, "/api/v1/query?query="+url.QueryEscape(expression))
+	text := s.Get(t, "/api/v1/query?query="+url.QueryEscape(expression))
 	if err := json.Unmarshal([]byte(text), &answer); err != nil {
 		t.Fatalf("%s: %v", text, err)
 	}
@@ -243,7 +215,7 @@ func dashboardExpressions(t *testing.T) (all []string) {
 			Targets []struct{ Expr string }
 		}
 	}
-	if err := json.Unmarshal([]byte(read(t, "docs/monitoring/dashboard.json")), &dashboard); err != nil {
+	if err := json.Unmarshal([]byte(harness.ReadFile(t, "docs/monitoring/dashboard.json")), &dashboard); err != nil {
 		t.Fatal(err)
 	}
 	for _, panel := range dashboard.Panels {
@@ -264,7 +236,7 @@ func TestAlerts(t *testing.T) {
 	promtool(t, "", "check", "config", "prometheus.yml")
 	promtool(t, "", "check", "rules", "alerts.yml")
 	promtool(t, "", "test", "rules", "alerts_test.yml")
-	tests, rules := read(t, "docs/monitoring/alerts_test.yml"), read(t, "docs/monitoring/alerts.yml")
+	tests, rules := harness.ReadFile(t, "docs/monitoring/alerts_test.yml"), harness.ReadFile(t, "docs/monitoring/alerts.yml")
 	for _, alert := range alertNames.FindAllStringSubmatch(rules, -1) {
 		if !strings.Contains(tests, `alertname="`+alert[1]+`"`) {
 			t.Errorf("no test makes %s fire", alert[1])

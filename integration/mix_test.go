@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -25,28 +26,28 @@ func BenchmarkGoalMixOfManyServers(b *testing.B) { mixOfManyServers(b) }
 
 func mixOfManyServers(t testing.TB) {
 	const servers = 32
-	files := newsFiles(t)
-	g := &group{name: "test", location: embedded(t).location}
-	config := writeFile(t, "config.json", arow(`"type": "space", "sample_weight": "bin", "global_weight": "bin"`))
+	files := harness.NewsFiles(t)
+	g := &harness.Group{Name: "test", Location: harness.StartEmbedded(t).Location}
+	config := harness.WriteFile(t, "config.json", harness.AROWConfig(`"type": "space", "sample_weight": "bin", "global_weight": "bin"`))
 	clients := make([]*rpc.Client, servers)
 	for i := range clients {
-		s := g.start(t, "jubaclassifier", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", "30")
-		g.servers, clients[i] = append(g.servers, s), s.dial(t)
+		s := g.Start(t, "jubaclassifier", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0", "-Z", "30")
+		g.Servers, clients[i] = append(g.Servers, s), s.Dial(t)
 	}
-	for _, s := range g.servers {
-		s.active(t)
+	for _, s := range g.Servers {
+		s.Active(t)
 	}
 
 	learned := 0
-	for label, text := range documents(t, files, "train.dat", 1000) {
-		if _, err := clients[learned%servers].Call(t.Context(), "train", renamed(t, g.name, labeled(label, text))); err != nil {
+	for label, text := range harness.Documents(t, files, "train.dat", 1000) {
+		if _, err := clients[learned%servers].Call(t.Context(), "train", harness.WithClusterName(t, g.Name, harness.Labeled(label, text))); err != nil {
 			t.Fatal(err)
 		}
 		learned++
 	}
 	used := func() (sum time.Duration) {
-		for _, s := range g.servers {
-			sum += cpu(t, s.Process.Pid).total()
+		for _, s := range g.Servers {
+			sum += harness.CPU(t, s.Process.Pid).Total()
 		}
 		return sum
 	}
@@ -59,17 +60,17 @@ func mixOfManyServers(t testing.TB) {
 	t.Logf("%d servers with %d documents mixed in %v and used %v of processor time", servers, learned, took.Round(time.Millisecond), used()-before)
 	goal.Time(t, "a MIX of 32 servers on one machine", took, 15*time.Second)
 
-	g.same(t)
-	version := g.servers[0].client(t, g.name).status().Get("model_version")
-	for i, s := range g.servers {
-		if v := s.client(t, g.name).status().Get("model_version"); v != version {
+	g.Same(t)
+	version := g.Servers[0].Client(t, g.Name).Status().Get("model_version")
+	for i, s := range g.Servers {
+		if v := s.Client(t, g.Name).Status().Get("model_version"); v != version {
 			t.Errorf("server %d has version %v of the model, the first %v", i, v, version)
 		}
 	}
-	for _, text := range documents(t, files, "test.dat", 20) {
+	for _, text := range harness.Documents(t, files, "test.dat", 20) {
 		var first goldentest.Value
 		for i, c := range clients {
-			answer, err := c.Call(t.Context(), "classify", renamed(t, g.name, unlabeled(text)))
+			answer, err := c.Call(t.Context(), "classify", harness.WithClusterName(t, g.Name, harness.Unlabeled(text)))
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -34,14 +35,14 @@ func awaitModel(t testing.TB, list func() ([]byte, error), hosts ...string) {
 	})
 }
 
-func (m *machine) awaitModel(t testing.TB, on ...*machine) {
+func awaitModelOn(t testing.TB, m *harness.Machine, on ...*harness.Machine) {
 	t.Helper()
 	var hosts []string
 	for _, other := range on {
-		hosts = append(hosts, other.ip)
+		hosts = append(hosts, other.IP)
 	}
 	awaitModel(t, func() ([]byte, error) {
-		return m.command(t.Context(), "jubatus", "model", "list", "--format", "json").Output()
+		return m.Command(t.Context(), "jubatus", "model", "list", "--format", "json").Output()
 	}, hosts...)
 }
 
@@ -52,23 +53,23 @@ func TestModelOnMachines(t *testing.T) {
 	need.Shell(t)
 	need.Tools(t, "sh", "python3")
 	t.Parallel()
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
-	x := startNetwork(t, 3)
-	a, b, c := x.machines[0], x.machines[1], x.machines[2]
+	x := harness.StartNetwork(t, 3)
+	a, b, c := x.Machines[0], x.Machines[1], x.Machines[2]
 	const lasting = "--certificate_lifetime=1h"
 	var join []string
-	for _, m := range x.machines {
-		join = m.up(t, append(join, lasting)...)
+	for _, m := range x.Machines {
+		join = m.Up(t, append(join, lasting)...)
 	}
-	a.run(t, "jubatus", "model", "create", "films", "--type", "recommender")
-	script := b.run(t, "jubatus", "client", "films")
-	client := x.add(t)
-	if out := client.run(t, "sh", "-ec", script); strings.Count(out, "edition") != 2 {
+	a.Run(t, "jubatus", "model", "create", "films", "--type", "recommender")
+	script := b.Run(t, "jubatus", "client", "films")
+	client := x.Add(t)
+	if out := client.Run(t, "sh", "-ec", script); strings.Count(out, "edition") != 2 {
 		t.Fatalf("%s\nprints\n%s", script, out)
 	}
-	a.awaitModel(t, a, b, c)
+	awaitModelOn(t, a, a, b, c)
 
 	const rows = 60
 	var updates, ids string
@@ -77,12 +78,12 @@ func TestModelOnMachines(t *testing.T) {
 		ids += fmt.Sprintf(`"user%d"`+"\n", i)
 	}
 	_, token, _ := strings.Cut(script, "JUBATUS_TOKEN=")
-	send := func(to *machine, method, lines string) string {
-		host := to.ip
+	send := func(to *harness.Machine, method, lines string) string {
+		host := to.IP
 		if strings.Contains(host, ":") {
 			host = "[" + host + "]"
 		}
-		out, _ := client.command(t.Context(), "curl", "--silent", "--show-error", "--cacert", "jubatus-tls/ca.crt", // the output has the error
+		out, _ := client.Command(t.Context(), "curl", "--silent", "--show-error", "--cacert", "jubatus-tls/ca.crt", // the output has the error
 			"--oauth2-bearer", strings.Fields(token)[0], "--header", "Content-Type: application/x-ndjson",
 			"--data-binary", lines, "https://"+host+":9197/v1/films/"+method).CombinedOutput()
 		return string(out)
@@ -90,9 +91,9 @@ func TestModelOnMachines(t *testing.T) {
 	if out := send(b, "update_row", updates); out != strings.Repeat("true\n", rows) {
 		t.Fatal(out)
 	}
-	complete := func(m *machine) {
+	complete := func(m *harness.Machine) {
 		t.Helper()
-		poll.Until(t, m.ip+" answers with all rows", func() bool {
+		poll.Until(t, m.IP+" answers with all rows", func() bool {
 			out := send(m, "decode_row", ids)
 			if strings.Contains(out, "{}") {
 				t.Fatal("rows are missing:\n", out)
@@ -101,34 +102,34 @@ func TestModelOnMachines(t *testing.T) {
 		})
 	}
 	poll.Until(t, "three machines vote, and can admit others", func() bool {
-		return len(a.voters(t)) == 3 && b.hasKey() && c.hasKey()
+		return len(a.Voters(t)) == 3 && b.HasKey() && c.HasKey()
 	})
 
-	a.kill(t)
-	d := x.add(t)
-	d.up(t, append(join, lasting)...)
-	b.awaitModel(t, b, c, d)
+	a.Kill(t)
+	d := x.Add(t)
+	d.Up(t, append(join, lasting)...)
+	awaitModelOn(t, b, b, c, d)
 	complete(d)
 	poll.Until(t, "the lost server is forgotten", func() bool {
-		return b.command(t.Context(), "jubatus", "cluster", "backup", "all.tar").Run() == nil
+		return b.Command(t.Context(), "jubatus", "cluster", "backup", "all.tar").Run() == nil
 	})
 	poll.Until(t, "the new machine votes", func() bool {
-		voters := strings.Join(b.voters(t), " ")
-		return strings.Contains(voters, d.ip) && !strings.Contains(voters, a.ip)
+		voters := strings.Join(b.Voters(t), " ")
+		return strings.Contains(voters, d.IP) && !strings.Contains(voters, a.IP)
 	})
 
 	if _, err := os.Stat("/proc/net/if_inet6"); err != nil {
 		need.Missing(t, "the kernel has no IPv6")
 	}
-	for i, m := range []*machine{b, c, d, client} {
-		m.kill(t)
-		m.ip = fmt.Sprint("fd00::", i+1)
-		m.run(t, "ip", "addr", "flush", "dev", m.cable, "scope", "global")
-		m.run(t, "ip", "addr", "add", m.ip+"/64", "dev", m.cable, "nodad")
+	for i, m := range []*harness.Machine{b, c, d, client} {
+		m.Kill(t)
+		m.IP = fmt.Sprint("fd00::", i+1)
+		m.Run(t, "ip", "addr", "flush", "dev", m.Cable, "scope", "global")
+		m.Run(t, "ip", "addr", "add", m.IP+"/64", "dev", m.Cable, "nodad")
 	}
-	for _, m := range []*machine{b, c, d} {
-		m.startUp(t, lasting, "--cluster=fd00::1,fd00::2,fd00::3")
+	for _, m := range []*harness.Machine{b, c, d} {
+		m.StartUp(t, lasting, "--cluster=fd00::1,fd00::2,fd00::3")
 	}
-	b.awaitModel(t, b, c, d)
+	awaitModelOn(t, b, b, c, d)
 	complete(c)
 }

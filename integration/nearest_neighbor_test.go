@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -178,8 +179,8 @@ func names(list []player) (names []string) {
 func TestPlayers(t *testing.T) {
 	t.Parallel()
 	list := players(t)
-	s := serve(t, "jubanearest_neighbor", playersConfig)
-	c := &rowsClient{t: t, c: s.dial(t)}
+	s := harness.Serve(t, "jubanearest_neighbor", playersConfig)
+	c := &rowsClient{t: t, c: s.Dial(t)}
 	c.set(list)
 	if got := c.ids(); !slices.Equal(got, names(list)) {
 		t.Fatalf("rows are %q", got)
@@ -206,19 +207,19 @@ func TestPlayers(t *testing.T) {
 	}
 
 	c.call("save", mpack.AppendRaw(nil, "season"))
-	s.stop(t)
-	models, err := os.ReadDir(s.dir)
+	s.Stop(t)
+	models, err := os.ReadDir(s.ModelDir)
 	if err != nil || len(models) != 1 {
 		t.Fatalf("saved: %v, %v", models, err)
 	}
-	again := serve(t, "jubanearest_neighbor", playersConfig, "-m", s.dir+"/"+models[0].Name())
-	c = &rowsClient{t: t, c: again.dial(t)}
+	again := harness.Serve(t, "jubanearest_neighbor", playersConfig, "-m", s.ModelDir+"/"+models[0].Name())
+	c = &rowsClient{t: t, c: again.Dial(t)}
 	for i, p := range list {
 		if got := c.call("similar_row_from_id", mpack.AppendRaw(nil, p.name), []byte{near}); string(got) != string(answers[i]) {
 			t.Errorf("similar to %s after a restart: %x, before %x", p.name, got, answers[i])
 		}
 	}
-	again.stop(t)
+	again.Stop(t)
 }
 
 // Two servers behind a proxy: each receives the rows that the ring assigns to
@@ -229,29 +230,29 @@ func TestPlayersCluster(t *testing.T) {
 	list := players(t)
 	for _, mixer := range []string{"linear_mixer", "broadcast_mixer"} {
 		t.Run(mixer, func(t *testing.T) {
-			s := embedded(t)
-			g := &group{name: "players", location: s.location}
-			config := writeFile(t, "config.json", playersConfig)
+			s := harness.StartEmbedded(t)
+			g := &harness.Group{Name: "players", Location: s.Location}
+			config := harness.WriteFile(t, "config.json", playersConfig)
 			var clients []*rowsClient
 			for range 2 {
-				server := g.start(t, "jubanearest_neighbor", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-x", mixer, "-s", "0", "-i", "0")
-				g.servers = append(g.servers, server)
-				clients = append(clients, &rowsClient{t: t, c: server.dial(t), name: g.name})
+				server := g.Start(t, "jubanearest_neighbor", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config, "-x", mixer, "-s", "0", "-i", "0")
+				g.Servers = append(g.Servers, server)
+				clients = append(clients, &rowsClient{t: t, c: server.Dial(t), name: g.Name})
 			}
-			for _, server := range g.servers {
-				server.active(t)
+			for _, server := range g.Servers {
+				server.Active(t)
 			}
-			tree := s.tree(t)
-			ring := coordtest.Ring(t, tree, coord.RingPath("nearest_neighbor", g.name))
-			proxy := g.start(t, "jubanearest_neighbor_proxy", porttest.Addr(t))
-			through := &rowsClient{t: t, c: proxy.dial(t), name: g.name}
+			tree := s.Tree(t)
+			ring := coordtest.Ring(t, tree, coord.RingPath("nearest_neighbor", g.Name))
+			proxy := g.Start(t, "jubanearest_neighbor_proxy", porttest.Addr(t))
+			through := &rowsClient{t: t, c: proxy.Dial(t), name: g.Name}
 			check := func(list []player) {
 				t.Helper()
 				through.set(list)
 				for i, c := range clients {
 					var want []string
 					for _, p := range list {
-						if ring.Successors(nil, []byte(p.name), 1)[0] == g.servers[i].id(t) {
+						if ring.Successors(nil, []byte(p.name), 1)[0] == g.Servers[i].ID(t) {
 							want = append(want, p.name)
 						}
 					}
@@ -260,7 +261,7 @@ func TestPlayersCluster(t *testing.T) {
 						t.Errorf("server %d holds %d rows, the ring gives it %d", i, len(got), len(want))
 					}
 				}
-				g.servers[0].mix(t)
+				g.Servers[0].Mix(t)
 				for i, c := range append(clients, through) {
 					if got := c.ids(); !slices.Equal(got, names(list)) {
 						t.Errorf("after the mix, %d: %d rows of %d", i, len(got), len(list))
@@ -288,8 +289,8 @@ func TestPlayersCluster(t *testing.T) {
 				}
 			}
 			check(list[:30])
-			if strings.Contains(g.servers[0].out.String(), "ERROR") {
-				t.Errorf("the first server said:\n%s", g.servers[0].out.String())
+			if strings.Contains(g.Servers[0].Out.String(), "ERROR") {
+				t.Errorf("the first server said:\n%s", g.Servers[0].Out.String())
 			}
 		})
 	}

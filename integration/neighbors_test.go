@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -27,7 +28,7 @@ func shuffled(list []sample) []sample {
 // pictures reads images of digits in random order, as binary values.
 func pictures(t testing.TB) (list []sample) {
 	t.Helper()
-	files, err := untar(need.Data(t, "mnist_jpg_1000.tar.gz"))
+	files, err := harness.Untar(need.Data(t, "mnist_jpg_1000.tar.gz"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,7 +71,7 @@ func guess(t testing.TB, c *rpc.Client, name string, list []sample) (labels []st
 		if err != nil {
 			t.Fatal(err)
 		}
-		labels = append(labels, best(t, result))
+		labels = append(labels, harness.BestLabel(t, result))
 	}
 	return labels
 }
@@ -112,18 +113,18 @@ func TestNeighborsCluster(t *testing.T) {
 	training, tests := list[:300], list[300:400]
 	for method, sensitivity := range map[string]string{"euclid_lsh": "0.1", "cosine": "10.0"} {
 		t.Run(method, func(t *testing.T) {
-			g := startGroup(t, embedded(t).location, neighborConfig(method, sensitivity, imageConverter), 2, "-s", "0", "-i", "0")
-			proxy := g.proxy.dial(t)
-			learn(t, proxy, g.name, training)
-			g.servers[0].mix(t)
-			first := guess(t, g.servers[0].dial(t), g.name, tests)
+			g := harness.StartGroup(t, harness.StartEmbedded(t).Location, neighborConfig(method, sensitivity, imageConverter), 2, "-s", "0", "-i", "0")
+			proxy := g.Proxy.Dial(t)
+			learn(t, proxy, g.Name, training)
+			g.Servers[0].Mix(t)
+			first := guess(t, g.Servers[0].Dial(t), g.Name, tests)
 			share := shareRight(tests, first)
 			t.Logf("%.3f of %d right", share, len(tests))
 			if share < 0.7 {
 				t.Errorf("%.3f right, want at least 0.70", share)
 			}
-			for name, c := range map[string]*rpc.Client{"the second server": g.servers[1].dial(t), "the proxy": proxy} {
-				if other := guess(t, c, g.name, tests); !slices.Equal(other, first) {
+			for name, c := range map[string]*rpc.Client{"the second server": g.Servers[1].Dial(t), "the proxy": proxy} {
+				if other := guess(t, c, g.Name, tests); !slices.Equal(other, first) {
 					t.Errorf("%s answers otherwise than the first server", name)
 				}
 			}
@@ -131,8 +132,8 @@ func TestNeighborsCluster(t *testing.T) {
 			for _, s := range training {
 				want[s.label]++
 			}
-			for i, s := range g.servers {
-				result, err := s.dial(t).CallArgs(t.Context(), "get_labels", g.name)
+			for i, s := range g.Servers {
+				result, err := s.Dial(t).CallArgs(t.Context(), "get_labels", g.Name)
 				if err != nil {
 					t.Fatal(err)
 				}

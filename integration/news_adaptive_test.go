@@ -3,6 +3,7 @@ package integration
 import (
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -19,25 +20,25 @@ func TestTwentyNewsgroupsAdaptive(t *testing.T) {
 func BenchmarkGoalTwentyNewsgroupsAdaptive(b *testing.B) { twentyNewsgroupsAdaptive(b) }
 
 func twentyNewsgroupsAdaptive(t testing.TB) {
-	files := newsFiles(t)
-	config := read(t, "docs/examples/classifier/adaptive.json")
-	s := serve(t, "jubaclassifier", config)
-	before := cpu(t, s.Process.Pid)
-	learnNews(t, s.dial(t), files, "")
-	one := newsAccuracy(t, s.dial(t), files, "")
-	used := cpu(t, s.Process.Pid).since(before)
-	t.Logf("one server: %.4f right; CPU %v, resident %d MiB", one, used.total(), memory(t, s.Process.Pid)>>20)
+	files := harness.NewsFiles(t)
+	config := harness.ReadFile(t, "docs/examples/classifier/adaptive.json")
+	s := harness.Serve(t, "jubaclassifier", config)
+	before := harness.CPU(t, s.Process.Pid)
+	learnNews(t, s.Dial(t), files, "")
+	one := newsAccuracy(t, s.Dial(t), files, "")
+	used := harness.CPU(t, s.Process.Pid).Since(before)
+	t.Logf("one server: %.4f right; CPU %v, resident %d MiB", one, used.Total(), harness.Memory(t, s.Process.Pid)>>20)
 	if one < 0.84 {
 		t.Errorf("%.4f right, want at least 0.84", one)
 	}
-	goal.Time(t, "CPU time for 20 Newsgroups with adaptive", used.total(), newsCPU)
+	goal.Time(t, "CPU time for 20 Newsgroups with adaptive", used.Total(), harness.NewsCPU)
 }
 
 // learnNews trains a server, or a cluster through its proxy, with 20 Newsgroups.
 func learnNews(t testing.TB, c *rpc.Client, files map[string][]byte, cluster string) {
 	t.Helper()
-	for label, text := range documents(t, files, "train.dat", newsTrained) {
-		if _, err := c.Call(t.Context(), "train", renamed(t, cluster, labeled(label, text))); err != nil {
+	for label, text := range harness.Documents(t, files, "train.dat", harness.NewsTrained) {
+		if _, err := c.Call(t.Context(), "train", harness.WithClusterName(t, cluster, harness.Labeled(label, text))); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -47,13 +48,13 @@ func learnNews(t testing.TB, c *rpc.Client, files map[string][]byte, cluster str
 func newsAccuracy(t testing.TB, c *rpc.Client, files map[string][]byte, cluster string) float64 {
 	t.Helper()
 	right, total := 0, 0
-	for label, text := range documents(t, files, "test.dat", newsTested) {
-		result, err := c.Call(t.Context(), "classify", renamed(t, cluster, unlabeled(text)))
+	for label, text := range harness.Documents(t, files, "test.dat", harness.NewsTested) {
+		result, err := c.Call(t.Context(), "classify", harness.WithClusterName(t, cluster, harness.Unlabeled(text)))
 		if err != nil {
 			t.Fatal(err)
 		}
 		total++
-		if best(t, result) == label {
+		if harness.BestLabel(t, result) == label {
 			right++
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -18,11 +19,11 @@ func TestOpenAPIClient(t *testing.T) {
 	need.System(t) // it builds a code generator
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.CopyFS(dir, os.DirFS("testdata/openapi")); err != nil {
+	if err := os.CopyFS(dir, os.DirFS(harness.Path("integration/testdata/openapi"))); err != nil {
 		t.Fatal(err)
 	}
-	s := serve(t, "jubaclassifier", linear)
-	r, err := http.Get("http://" + s.addr + "/openapi.json")
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	r, err := http.Get("http://" + s.Addr + "/openapi.json")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,7 +47,7 @@ func TestOpenAPIClient(t *testing.T) {
 		return string(out)
 	}
 	run("github.com/ogen-go/ogen/cmd/ogen@v1.25.0", "--target", "api", "--package", "api", "openapi.json")
-	if got := run(".", "http://"+s.addr); got != "ham\n" {
+	if got := run(".", "http://"+s.Addr); got != "ham\n" {
 		t.Errorf("lunch is %s", got)
 	}
 }

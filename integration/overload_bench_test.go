@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
@@ -58,8 +59,8 @@ type scanningModel struct {
 func (d *degradable) createScanningModel() scanningModel {
 	const name, batches, batchSize = "scanning", 50, 1000
 	first := d.machines[0]
-	config := writeFile(d.TB, "config.json", scanningConfig)
-	first.run(d.TB, "jubatus", "model", "create", name, "--type", "classifier", "--config", config, "--servers", "3")
+	config := harness.WriteFile(d.TB, "config.json", scanningConfig)
+	first.Run(d.TB, "jubatus", "model", "create", name, "--type", "classifier", "--config", config, "--servers", "3")
 	d.clients[name] = printClient(d.TB, first, d.application, name)
 	d.dialServers(name)
 	model := scanningModel{d.clients[name].dial(d.TB).Classifier(name), d.Context()}
@@ -70,7 +71,7 @@ func (d *degradable) createScanningModel() scanningModel {
 		}
 	}
 	for _, m := range d.machines {
-		poll.Until(d.TB, m.ip+" has all examples", func() bool {
+		poll.Until(d.TB, m.IP+" has all examples", func() bool {
 			labels, _ := d.servers[seat{m, name}].Classifier(name).GetLabels(d.Context())
 			return labels["0"]+labels["1"] == batches*batchSize
 		})
@@ -144,8 +145,8 @@ func (m scanningModel) openLoop(rate float64) float64 {
 // residentMemory returns the bytes of all processes of the cluster.
 func (d *degradable) residentMemory() (bytes float64) {
 	for _, m := range d.machines {
-		for _, pid := range m.processes(d.TB) {
-			bytes += float64(memory(d.TB, pid))
+		for _, pid := range m.Processes(d.TB) {
+			bytes += float64(harness.Memory(d.TB, pid))
 		}
 	}
 	return bytes
@@ -161,7 +162,7 @@ func (d *degradable) peakMemory(during time.Duration) (bytes float64) {
 // loggedWithdrawals counts in the logs, because a server may have returned before it answers a call for its status.
 func (d *degradable) loggedWithdrawals() (n float64) {
 	for _, m := range d.machines {
-		log, err := os.ReadFile(filepath.Join(m.home(), "log"))
+		log, err := os.ReadFile(filepath.Join(m.Home(), "log"))
 		if err != nil {
 			d.Fatal(err)
 		}

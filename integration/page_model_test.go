@@ -8,12 +8,12 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // learnedServer starts a server with the model that "jubatus learn" makes of three separate groups of rows.
-func learnedServer(t *testing.T, typ string, options ...string) *server {
+func learnedServer(t *testing.T, typ string, options ...string) *harness.Server {
 	t.Helper()
 	rows := "noise,width,<i>height</i>,kind\n"
 	for i := range 300 {
@@ -21,35 +21,22 @@ func learnedServer(t *testing.T, typ string, options ...string) *server {
 		rows += fmt.Sprintf("%d,%.1f,%.1f,%c\n", i*31%17, float64(group*40+i*7919%101/10), float64(group%2*30+i*104729%89/10), 'a'+group)
 	}
 	out := filepath.Join(t.TempDir(), "shapes")
-	args := append([]string{"learn", writeFile(t, "shapes.csv", rows), "--type", typ, "--out", out}, options...)
-	if code, _, stderr := result(t, "", "jubatus", args...); code != 0 {
+	args := append([]string{"learn", harness.WriteFile(t, "shapes.csv", rows), "--type", typ, "--out", out}, options...)
+	if code, _, stderr := harness.RunProgram(t, "", "jubatus", args...); code != 0 {
 		t.Fatal(stderr)
 	}
-	return serve(t, "juba"+typ, "{}", "--model_file", out+".jubatus")
-}
-
-// taughtServer starts a server with a starter configuration and makes calls, each a method and its arguments.
-func taughtServer(t *testing.T, typ string, calls ...[]any) *server {
-	t.Helper()
-	config, _ := docs.Starter(typ)
-	s := serve(t, "juba"+typ, strings.Replace(string(config), `"assume_unrewarded": true`, `"assume_unrewarded": false`, 1))
-	for _, call := range calls {
-		if !post(t.Context(), fmt.Sprint("http://", s.addr, "/v1/", call[0]), call[1]) {
-			t.Fatal(call[0], " was refused")
-		}
-	}
-	return s
+	return harness.Serve(t, "juba"+typ, "{}", "--model_file", out+".jubatus")
 }
 
 // The view Model shows what each kind of model has learned, accessibly and with users' text as text.
 func TestPageShowsTheModel(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	checker, err := os.ReadFile(filepath.Join(nodeClient(t), "node_modules/axe-core/axe.min.js"))
+	checker, err := os.ReadFile(filepath.Join(harness.NodeClient(t), "node_modules/axe-core/axe.min.js"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	browser := browse(t)
+	browser := harness.StartBrowser(t)
 	var readings []any
 	for i := range 300 {
 		readings = append(readings, map[string]any{"cpu": 20 + i*7%11, "host": "<i>web1</i>"})
@@ -63,37 +50,37 @@ func TestPageShowsTheModel(t *testing.T) {
 		return []any{"train", slices.Repeat([][]any{{head, map[string]any{"shop": "a"}}}, n)}
 	}
 	for name, test := range map[string]struct {
-		server *server
+		server *harness.Server
 		says   []string
 	}{
 		"classifier": {learnedServer(t, "classifier", "--label", "kind", "--test", "10%"),
 			[]string{"100.0 % right", "shapes.jubatus on 30 test rows, after learning 270 rows", "most common label is right for 33 %"}},
 		"regression": {learnedServer(t, "regression", "--label", "width"),
 			[]string{"(RMSE)", "on 300 rows, each answered before it was learned", "The mean is off by 32.8."}},
-		"skew":       {skewedServer(t, "classifier"), []string{"<i>price</i>: " + skewOfPrices}},
-		"first-call": {taughtServer(t, "classifier", examples(300, "fine")), []string{"Too early to tell", "has learned 300 examples"}},
-		"backfill": {taughtServer(t, "classifier", examples(300, "fine"), examples(400, "fine"), examples(100, "fraud")),
+		"skew":       {harness.SkewedServer(t, "classifier"), []string{"<i>price</i>: " + harness.SkewOfPrices}},
+		"first-call": {harness.TaughtServer(t, "classifier", examples(300, "fine")), []string{"Too early to tell", "has learned 300 examples"}},
+		"backfill": {harness.TaughtServer(t, "classifier", examples(300, "fine"), examples(400, "fine"), examples(100, "fraud")),
 			[]string{"does not beat the most frequent label or the previous label", "the most frequent label 80", "shares of the labels jumped"}},
-		"step": {taughtServer(t, "regression", examples(100, 10), examples(100, 30)),
+		"step": {harness.TaughtServer(t, "regression", examples(100, 10), examples(100, 30)),
 			[]string{"does not beat the mean or the previous value", "on the last 100 examples", "the mean 20"}},
 		"clusters": {learnedServer(t, "clustering", "--ignore", "noise"),
 			[]string{"3 clusters", "width: 0 to 90", "<i>height</i>: 0 to 38", "33 % of the points"}},
-		"times": {taughtServer(t, "clustering", []any{"push", visits}),
+		"times": {harness.TaughtServer(t, "clustering", []any{"push", visits}),
 			[]string{"3 clusters", "at: 2024-01-01 00:00 to 2024-09-01 00:00", "at: 2024-05-01 00:00, plan: p1"}},
-		"no-clusters": {taughtServer(t, "clustering"), []string{"No clusters yet"}},
-		"anomalies": {taughtServer(t, "anomaly", []any{"add_bulk", readings}, []any{"add", map[string]any{"cpu": 95, "host": "<i>web1</i>"}}),
+		"no-clusters": {harness.TaughtServer(t, "clustering"), []string{"No clusters yet"}},
+		"anomalies": {harness.TaughtServer(t, "anomaly", []any{"add_bulk", readings}, []any{"add", map[string]any{"cpu": 95, "host": "<i>web1</i>"}}),
 			[]string{"Latest anomalies", "Scores from 3 are anomalies", "host: <i>web1</i>, cpu: 95", "id 300", "cpu is 95, far from its mean"}},
-		"arms": {taughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"register_arm", "<i>blue</i>"}, []any{"register_arm", "green"},
+		"arms": {harness.TaughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"register_arm", "<i>blue</i>"}, []any{"register_arm", "green"},
 			[]any{"train", [][]any{{"red", 0, map[string]any{}}, {"<i>blue</i>", 1, map[string]any{}}, {"<i>blue</i>", 0, map[string]any{}}}}),
 			[]string{"3 arms, led by <i>blue</i>", "0.500", "2 trials"}},
-		"logged": {taughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"train", slices.Repeat([][]any{{"red", 2, map[string]any{}}}, 100)}),
+		"logged": {harness.TaughtServer(t, "bandit", []any{"register_arm", "red"}, []any{"train", slices.Repeat([][]any{{"red", 2, map[string]any{}}}, 100)}),
 			[]string{"includes 100 logged choices, which have earned 2"}},
 	} {
-		p := open(t, browser, "http://"+test.server.addr+"/#model", "light", 1280, 900)
+		p := harness.OpenTab(t, browser, "http://"+test.server.Addr+"/#model", "light", 1280, 900)
 		for _, text := range test.says {
-			p.says(t, "main", text)
+			p.Says(t, "main", text)
 		}
-		evaluate[bool](t, p, string(checker)+"; true")
+		harness.Evaluate[bool](t, p, string(checker)+"; true")
 		if found := violations(t, p); len(found) > 0 {
 			t.Errorf("%s: %s", name, strings.Join(found, "\n"))
 		}

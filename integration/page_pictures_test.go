@@ -1,11 +1,8 @@
 package integration
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
 	"fmt"
-	"net/http"
 	"os"
 	"regexp"
 	"strings"
@@ -17,6 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 	"github.com/chromedp/chromedp/kb"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -31,45 +29,45 @@ func TestPagePictures(t *testing.T) {
 		t.Skip(picturesVariable + "=1 takes the pictures of the web page for the documentation")
 	}
 	archive := need.Data(t, "20news-bydate.tar.gz")
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
-	files, err := untar(archive)
+	files, err := harness.Untar(archive)
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := startNetwork(t, 3)
-	first := n.machines[0]
+	n := harness.StartNetwork(t, 3)
+	first := n.Machines[0]
 	var slots []string
-	for _, m := range n.machines {
-		slots = append(slots, m.ip)
+	for _, m := range n.Machines {
+		slots = append(slots, m.IP)
 	}
 	location := []string{"--cluster", strings.Join(slots, ",")}
-	for _, m := range n.machines {
-		m.start(t, "jubavisor", location...)
+	for _, m := range n.Machines {
+		m.Start(t, "jubavisor", location...)
 	}
-	first.start(t, "jubaclassifier_proxy", append([]string{"-p", "9190"}, location...)...)
-	config := writeFile(t, "config.json", read(t, "docs/examples/classifier/adaptive.json"))
+	first.Start(t, "jubaclassifier_proxy", append([]string{"-p", "9190"}, location...)...)
+	config := harness.WriteFile(t, "config.json", harness.ReadFile(t, "docs/examples/classifier/adaptive.json"))
 	group := []string{"-t", "classifier", "-n", "newsgroups"}
-	first.run(t, "jubaconfig", append(append([]string{"-c", "write", "-f", config}, group...), location...)...)
-	first.run(t, "jubactl", append(append([]string{"-c", "start", "-s", "jubaclassifier", "-N", "3", "-S", "16"}, group...), location...)...)
-	page := "http://" + first.ip + ":9199/"
-	poll.Until(t, "the first server answers", func() bool { return post(t.Context(), page+"v1/get_labels", nil) })
-	browser := browse(t)
-	p := open(t, browser, page+"#cluster", "light", 1280, 900)
-	p.says(t, ".sub", "Three servers share one model")
+	first.Run(t, "jubaconfig", append(append([]string{"-c", "write", "-f", config}, group...), location...)...)
+	first.Run(t, "jubactl", append(append([]string{"-c", "start", "-s", "jubaclassifier", "-N", "3", "-S", "16"}, group...), location...)...)
+	page := "http://" + first.IP + ":9199/"
+	poll.Until(t, "the first server answers", func() bool { return harness.PostJSON(t.Context(), page+"v1/get_labels", nil) })
+	browser := harness.StartBrowser(t)
+	p := harness.OpenTab(t, browser, page+"#cluster", "light", 1280, 900)
+	p.Says(t, ".sub", "Three servers share one model")
 
 	ctx, stop := context.WithCancel(t.Context())
 	var load sync.WaitGroup
 	defer load.Wait()
 	defer stop()
-	const examples, lanes = newsTrained, 185 * time.Second
+	const examples, lanes = harness.NewsTrained, 185 * time.Second
 	learned := make(chan struct{})
 	load.Go(func() {
 		defer close(learned)
 		began := time.Now()
-		for label, text := range documents(t, files, "train.dat", examples) {
-			if !post(ctx, "http://"+first.ip+":9190/v1/newsgroups/train", []any{label, map[string]string{"text": letter(text)}}) {
+		for label, text := range harness.Documents(t, files, "train.dat", examples) {
+			if !harness.PostJSON(ctx, "http://"+first.IP+":9190/v1/newsgroups/train", []any{label, map[string]string{"text": letter(text)}}) {
 				t.Error("an example was refused")
 				return
 			}
@@ -78,73 +76,56 @@ func TestPagePictures(t *testing.T) {
 		t.Logf("%d examples in %v", examples, time.Since(began).Round(time.Second))
 	})
 
-	p.says(t, "h1", "All well")
+	p.Says(t, "h1", "All well")
 	time.Sleep(lanes) // which is how much of the past they show
-	p.picture(t, "cluster")
+	takePicture(t, p, "cluster")
 
 	<-learned
-	p = open(t, browser, page+"#model", "light", 1280, 1120)
-	p.says(t, "h1", "% right")
-	poll.Until(t, "the last examples are shared", func() bool { return strings.Count(p.text(t, ".facts"), "11,314") == 2 })
+	p = harness.OpenTab(t, browser, page+"#model", "light", 1280, 1120)
+	p.Says(t, "h1", "% right")
+	poll.Until(t, "the last examples are shared", func() bool { return strings.Count(p.Text(t, ".facts"), "11,314") == 2 })
 	// The open mistake must not show a person's address.
-	evaluate[bool](t, p, `(async () => {
+	harness.Evaluate[bool](t, p, `(async () => {
 		for (const button of [...document.querySelectorAll('.miss button')].slice(1)) {
 			if (/@|From:/.test(document.querySelector('.miss:has(.open)').innerText)) await button.click();
 		}
 		return true;
 	})()`)
-	p.picture(t, "model")
+	takePicture(t, p, "model")
 
-	p = open(t, browser, page, "light", 1280, 900)
-	p.says(t, "h1", "Write something")
-	p.tabTo(t, "textarea")
-	p.press(t, "Which telescope do I need to see the rings of Saturn from my garden?")
-	p.says(t, "h1", "Looks like")
-	p.tabTo(t, "#said")
-	p.press(t, "sci.space"+kb.Enter)
-	p.says(t, "h1", "Looks like sci.space")
-	p.says(t, ".hint", "Underlined words speak for sci.space.")
-	evaluate[bool](t, p, "(document.querySelector('textarea').focus(), true)")
-	p.picture(t, "try")
+	p = harness.OpenTab(t, browser, page, "light", 1280, 900)
+	p.Says(t, "h1", "Write something")
+	p.TabTo(t, "textarea")
+	p.Press(t, "Which telescope do I need to see the rings of Saturn from my garden?")
+	p.Says(t, "h1", "Looks like")
+	p.TabTo(t, "#said")
+	p.Press(t, "sci.space"+kb.Enter)
+	p.Says(t, "h1", "Looks like sci.space")
+	p.Says(t, ".hint", "Underlined words speak for sci.space.")
+	harness.Evaluate[bool](t, p, "(document.querySelector('textarea').focus(), true)")
+	takePicture(t, p, "try")
 }
 
-// picture writes what the page shows, in both themes.
-func (p *tab) picture(t testing.TB, name string) {
+// takePicture writes what the page shows, in both themes.
+func takePicture(t testing.TB, p *harness.Tab, name string) {
 	t.Helper()
-	evaluate[bool](t, p, `(document.documentElement.style.setProperty('--sans', 'Inter, system-ui'), true)`)
+	harness.Evaluate[bool](t, p, `(document.documentElement.style.setProperty('--sans', 'Inter, system-ui'), true)`)
 	for _, theme := range []string{"light", "dark"} {
-		_, err := chromedp.Call(p.ctx, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
+		_, err := chromedp.Call(p.Context, emulation.SetEmulatedMedia, emulation.SetEmulatedMediaParams{
 			Features: []*emulation.MediaFeature{{Name: "prefers-color-scheme", Value: theme}},
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
 		time.Sleep(500 * time.Millisecond) // the bars move
-		image, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
+		image, err := chromedp.Run(p.Context, chromedp.CaptureScreenshot())
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := os.WriteFile(fmt.Sprintf("../docs/pictures/page-%s-%s.png", name, theme), image, 0o644); err != nil {
+		if err := os.WriteFile(harness.Path(fmt.Sprintf("docs/pictures/page-%s-%s.png", name, theme)), image, 0o644); err != nil {
 			t.Fatal(err)
 		}
 	}
-}
-
-// post sends JSON, and reports whether the answer is a result.
-func post(ctx context.Context, url string, value any) bool {
-	var body []byte
-	if value != nil {
-		body, _ = json.Marshal(value) // it has only texts
-	}
-	r, err := http.NewRequestWithContext(ctx, http.MethodPost, url, bytes.NewReader(body))
-	if err != nil {
-		return false
-	}
-	answer, err := http.DefaultClient.Do(r)
-	if err != nil {
-		return false
-	}
-	return answer.Body.Close() == nil && answer.StatusCode == http.StatusOK
 }
 
 var (

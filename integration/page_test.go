@@ -12,6 +12,7 @@ import (
 	"github.com/chromedp/chromedp/kb"
 
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -19,44 +20,44 @@ import (
 // change while typing.
 func TestPageByKeyboard(t *testing.T) {
 	t.Parallel()
-	browser := browse(t)
-	s := serve(t, "jubaclassifier", read(t, "docs/examples/classifier/arow.json"))
-	p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
-	p.says(t, "h1", "Nothing learned yet")
+	browser := harness.StartBrowser(t)
+	s := harness.Serve(t, "jubaclassifier", harness.ReadFile(t, "docs/examples/classifier/arow.json"))
+	p := harness.OpenTab(t, browser, "http://"+s.Addr+"/", "light", 1280, 900)
+	p.Says(t, "h1", "Nothing learned yet")
 	teach := func(text, label string) {
-		p.tabTo(t, "textarea")
-		p.press(t, text)
-		p.tabTo(t, "#said")
-		p.press(t, label+kb.Enter)
+		p.TabTo(t, "textarea")
+		p.Press(t, text)
+		p.TabTo(t, "#said")
+		p.Press(t, label+kb.Enter)
 	}
 	teach("cheap pills", "spam")
-	p.says(t, "h1", "It has learned one label: spam")
-	if err := chromedp.Do(p.ctx, chromedp.Reload()); err != nil { // also without what the page remembers
+	p.Says(t, "h1", "It has learned one label: spam")
+	if err := chromedp.Do(p.Context, chromedp.Reload()); err != nil { // also without what the page remembers
 		t.Fatal(err)
 	}
-	p.says(t, "h1", "Write something")
+	p.Says(t, "h1", "Write something")
 	teach("see you at lunch", "ham")
-	p.says(t, "h1", "Looks like ham")
-	p.says(t, ".taught", "see you at lunch")
+	p.Says(t, "h1", "Looks like ham")
+	p.Says(t, ".taught", "see you at lunch")
 
-	p.tabTo(t, "textarea")
-	p.press(t, "a", chromedp.KeyModifiers(chromedp.ModifierCtrl)) // selects all
-	p.press(t, "pills")
-	p.says(t, "h1", "Looks like spam")
-	p.says(t, ".back mark", "pills")
-	p.press(t, " xyz")
-	p.says(t, "pre", `'[{"text": "pills xyz"}]'`)
+	p.TabTo(t, "textarea")
+	p.Press(t, "a", chromedp.KeyModifiers(chromedp.ModifierCtrl)) // selects all
+	p.Press(t, "pills")
+	p.Says(t, "h1", "Looks like spam")
+	p.Says(t, ".back mark", "pills")
+	p.Press(t, " xyz")
+	p.Says(t, "pre", `'[{"text": "pills xyz"}]'`)
 
-	p.tabTo(t, `nav a[href="#cluster"]`)
-	p.press(t, kb.Enter)
-	p.says(t, "nav [aria-current]", "Cluster")
+	p.TabTo(t, `nav a[href="#cluster"]`)
+	p.Press(t, kb.Enter)
+	p.Says(t, "nav [aria-current]", "Cluster")
 }
 
 // The page says when a model of edition 2 knows no field, or no word.
 func TestPageOfUnknownData(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	browser := browse(t)
+	browser := harness.StartBrowser(t)
 	for _, test := range []struct {
 		typ                string
 		examples           [][]any
@@ -65,16 +66,16 @@ func TestPageOfUnknownData(t *testing.T) {
 		{"regression", [][]any{{0, map[string]any{"x": 1}}}, "About", ".line .name", "None of these fields"},
 		{"classifier", [][]any{{"a", map[string]any{"text": "red"}}, {"b", map[string]any{"text": "blue"}}}, "Write something", "textarea", "None of these values"},
 	} {
-		s := serve(t, "juba"+test.typ, `{"edition": 2, "method": "adaptive"}`)
-		if !post(t.Context(), "http://"+s.addr+"/v1/train", test.examples) {
+		s := harness.Serve(t, "juba"+test.typ, `{"edition": 2, "method": "adaptive"}`)
+		if !harness.PostJSON(t.Context(), "http://"+s.Addr+"/v1/train", test.examples) {
 			t.Fatal("the examples were refused")
 		}
-		p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
-		p.tolerate("/v1/explain")
-		p.says(t, "h1", test.first)
-		p.tabTo(t, test.field)
-		p.press(t, "lunch")
-		p.says(t, ".answer .sub", test.want)
+		p := harness.OpenTab(t, browser, "http://"+s.Addr+"/", "light", 1280, 900)
+		p.Tolerate("/v1/explain")
+		p.Says(t, "h1", test.first)
+		p.TabTo(t, test.field)
+		p.Press(t, "lunch")
+		p.Says(t, ".answer .sub", test.want)
 	}
 }
 
@@ -82,7 +83,7 @@ func TestPageOfUnknownData(t *testing.T) {
 func TestPageKnowsTheModel(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	browser := browse(t)
+	browser := harness.StartBrowser(t)
 	var readings, examples []any
 	for i := range 200 { // the middle of their range is unusual
 		readings = append(readings, map[string]any{"load": cmp.Or(map[int]int{50: 1000}[i], 20+i*7%11), "host": "web1", "day": "2024-05-01"})
@@ -100,21 +101,21 @@ func TestPageKnowsTheModel(t *testing.T) {
 		{"recommender", "update_row", []any{"ann", map[string]any{"alien": 5, "dune": 4}}, "alien=1", []string{"Recommended dune"}, "No user has these items"},
 	} {
 		config, _ := docs.Starter(test.typ)
-		s := serve(t, "juba"+test.typ, string(config))
-		if !post(t.Context(), "http://"+s.addr+"/v1/"+test.method, test.data) {
+		s := harness.Serve(t, "juba"+test.typ, string(config))
+		if !harness.PostJSON(t.Context(), "http://"+s.Addr+"/v1/"+test.method, test.data) {
 			t.Fatal("the data were refused")
 		}
-		p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
+		p := harness.OpenTab(t, browser, "http://"+s.Addr+"/", "light", 1280, 900)
 		for _, text := range test.says {
-			p.says(t, ".answer", text)
+			p.Says(t, ".answer", text)
 		}
 		const fields = `[...document.querySelectorAll('.line')].map(l => l.children[0].value + '=' + l.children[1].value).join(' ')`
-		if got := evaluate[string](t, p, fields); got != test.fields {
+		if got := harness.Evaluate[string](t, p, fields); got != test.fields {
 			t.Errorf("%s: the fields are %s, want %s", test.typ, got, test.fields)
 		}
-		p.tabTo(t, ".line .name")
-		p.press(t, "other")
-		p.says(t, ".answer", test.unknown)
+		p.TabTo(t, ".line .name")
+		p.Press(t, "other")
+		p.Says(t, ".answer", test.unknown)
 	}
 }
 
@@ -123,13 +124,13 @@ func TestPageKnowsTheModel(t *testing.T) {
 func TestPageExamples(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	browser := browse(t)
+	browser := harness.StartBrowser(t)
 	for i, want := range []string{"Dutch", "versicolor", "cat"} {
-		s := serve(t, "jubaclassifier", read(t, "docs/examples/classifier/arow.json"))
-		p := open(t, browser, "http://"+s.addr+"/", "light", 390, 800)
-		p.says(t, ".sets", "Languages")
-		evaluate[bool](t, p, "(document.querySelectorAll('.sets button')["+string(rune('0'+i))+"].click(), true)")
-		p.says(t, "h1", "Looks like "+want)
+		s := harness.Serve(t, "jubaclassifier", harness.ReadFile(t, "docs/examples/classifier/arow.json"))
+		p := harness.OpenTab(t, browser, "http://"+s.Addr+"/", "light", 390, 800)
+		p.Says(t, ".sets", "Languages")
+		harness.Evaluate[bool](t, p, "(document.querySelectorAll('.sets button')["+string(rune('0'+i))+"].click(), true)")
+		p.Says(t, "h1", "Looks like "+want)
 	}
 }
 
@@ -138,16 +139,16 @@ func TestPageExamples(t *testing.T) {
 func TestPageAccessibility(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	checker, err := os.ReadFile(filepath.Join(nodeClient(t), "node_modules/axe-core/axe.min.js"))
+	checker, err := os.ReadFile(filepath.Join(harness.NodeClient(t), "node_modules/axe-core/axe.min.js"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	browser := browse(t)
-	s := serve(t, "jubaclassifier", read(t, "docs/examples/classifier/arow.json"))
+	browser := harness.StartBrowser(t)
+	s := harness.Serve(t, "jubaclassifier", harness.ReadFile(t, "docs/examples/classifier/arow.json"))
 	for _, theme := range []string{"light", "dark"} {
 		for _, width := range []int64{1280, 390} {
-			p := open(t, browser, "http://"+s.addr+"/", theme, width, 900)
-			evaluate[bool](t, p, string(checker)+"; true")
+			p := harness.OpenTab(t, browser, "http://"+s.Addr+"/", theme, width, 900)
+			harness.Evaluate[bool](t, p, string(checker)+"; true")
 			check := func(state string) {
 				t.Helper()
 				for _, v := range violations(t, p) {
@@ -156,26 +157,26 @@ func TestPageAccessibility(t *testing.T) {
 			}
 			show := func(view, selector, text string) {
 				t.Helper()
-				evaluate[bool](t, p, "(location.hash = '"+view+"', true)")
-				p.says(t, selector, text)
+				harness.Evaluate[bool](t, p, "(location.hash = '"+view+"', true)")
+				p.Says(t, selector, text)
 				check(view)
 			}
 			if theme == "light" && width == 1280 {
-				p.says(t, "h1", "Nothing learned yet")
+				p.Says(t, "h1", "Nothing learned yet")
 				check("first start")
-				evaluate[bool](t, p, "(document.querySelector('.sets button').click(), true)")
+				harness.Evaluate[bool](t, p, "(document.querySelector('.sets button').click(), true)")
 			} else {
-				p.says(t, "h1", "Write something")
+				p.Says(t, "h1", "Write something")
 				check("empty")
-				evaluate[bool](t, p, `(() => {
+				harness.Evaluate[bool](t, p, `(() => {
 					const text = document.querySelector('textarea');
 					text.value = 'De trein naar het dorp is er.';
 					text.dispatchEvent(new Event('input'));
 					return true;
 				})()`)
 			}
-			p.says(t, "h1", "Looks like Dutch")
-			p.says(t, ".hint", "Underlined words speak for Dutch.")
+			p.Says(t, "h1", "Looks like Dutch")
+			p.Says(t, ".hint", "Underlined words speak for Dutch.")
 			check("answer")
 			show("model", "h1", "% right")
 			show("cluster", "h1", "One server")
@@ -184,9 +185,9 @@ func TestPageAccessibility(t *testing.T) {
 }
 
 // violations lists what axe-core finds.
-func violations(t testing.TB, p *tab) (found []string) {
+func violations(t testing.TB, p *harness.Tab) (found []string) {
 	t.Helper()
-	text := evaluate[string](t, p, "axe.run().then(r => JSON.stringify(r.violations))")
+	text := harness.Evaluate[string](t, p, "axe.run().then(r => JSON.stringify(r.violations))")
 	var all []struct {
 		ID, Help string
 		Nodes    []struct{ HTML, FailureSummary string }

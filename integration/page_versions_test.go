@@ -6,12 +6,12 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/chromedp/chromedp"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -19,22 +19,22 @@ import (
 // back to the time before a drift. With -artifacts, the test leaves pictures.
 func TestPageShowsVersions(t *testing.T) {
 	t.Parallel()
-	browser := browse(t)
-	s := startSingle(t)
-	says(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "1", "--keep_every", "1s")
-	url := "http://" + s.gateway + "/?type=classifier&name=m#model"
-	s.teach(t, 20, "spam", "ham") // an empty model has no answers
-	s.teach(t, 580, "spam", "ham")
-	p := open(t, browser, url, "light", 1280, 900)
-	p.says(t, "h1", "% right")
+	browser := harness.StartBrowser(t)
+	s := harness.StartLocalMachine(t)
+	harness.ExpectOutput(t, 0, "m answers", "model", "create", "m", "--type", "classifier", "--servers", "1", "--keep_every", "1s")
+	url := "http://" + s.Gateway + "/?type=classifier&name=m#model"
+	s.Teach(t, 20, "spam", "ham") // an empty model has no answers
+	s.Teach(t, 580, "spam", "ham")
+	p := harness.OpenTab(t, browser, url, "light", 1280, 900)
+	p.Says(t, "h1", "% right")
 
-	says(t, 0, "", "model", "try", "m", "--config", writeFile(t, "arow.json",
+	harness.ExpectOutput(t, 0, "", "model", "try", "m", "--config", harness.WriteFile(t, "arow.json",
 		`{"method": "AROW", "parameter": {"regularization_weight": 1.0}, "converter": "auto"}`))
 	var good int // a version that has no flipped label
 	poll.Until(t, "there is a version", func() bool {
-		s.teach(t, 50, "spam", "ham")
+		s.Teach(t, 50, "spam", "ham")
 		var versions []struct{ Version, Examples int }
-		if err := json.Unmarshal([]byte(says(t, 0, "[", "model", "history", "m", "--format", "json")), &versions); err != nil {
+		if err := json.Unmarshal([]byte(harness.ExpectOutput(t, 0, "[", "model", "history", "m", "--format", "json")), &versions); err != nil {
 			t.Fatal(err)
 		}
 		for _, v := range versions {
@@ -44,28 +44,21 @@ func TestPageShowsVersions(t *testing.T) {
 		}
 		return good > 0
 	})
-	s.teach(t, 600, "spam", "ham")
-	s.teach(t, 600, "ham", "spam")
+	s.Teach(t, 600, "spam", "ham")
+	s.Teach(t, 600, "ham", "spam")
 
 	var want int
-	poll.Until(t, "the drift is found", func() bool { want = s.versionBeforeDrift(t); return want > 0 })
+	poll.Until(t, "the drift is found", func() bool { want = versionBeforeDrift(t, s); return want > 0 })
 	if want < good {
 		t.Errorf("the last version before the drift is %d, want at least %d", want, good)
 	}
 	showsVersions(t, p, want, "light")
-	showsVersions(t, open(t, browser, url, "dark", 1280, 900), want, "dark")
-	showsVersions(t, open(t, browser, url, "light", 390, 900), want, "phone")
-}
-
-// teach trains the model m with n examples of two alternating labels.
-func (s *single) teach(t testing.TB, n int, pills, lunch string) {
-	t.Helper()
-	pair := fmt.Sprintf(`[%q, {"text": "cheap pills"}], [%q, {"text": "see you at lunch"}]`, pills, lunch)
-	s.answers(t, "/v1/m/train", "["+strings.Repeat(pair+",", n/2-1)+pair+"]", http.StatusOK, fmt.Sprint(n))
+	showsVersions(t, harness.OpenTab(t, browser, url, "dark", 1280, 900), want, "dark")
+	showsVersions(t, harness.OpenTab(t, browser, url, "light", 390, 900), want, "phone")
 }
 
 // versionBeforeDrift returns the last version of m before its last drift, or 0.
-func (s *single) versionBeforeDrift(t testing.TB) (version int) {
+func versionBeforeDrift(t testing.TB, s *harness.LocalMachine) (version int) {
 	t.Helper()
 	var found struct {
 		Curve    []struct{ Until, Drifts float64 }
@@ -75,7 +68,7 @@ func (s *single) versionBeforeDrift(t testing.TB) (version int) {
 		}
 	}
 	for _, path := range []string{"/evaluation", "/history"} {
-		status, text := s.request(path+"?type=classifier&name=m", "")
+		status, text := s.Request(path+"?type=classifier&name=m", "")
 		if err := json.Unmarshal([]byte(text), &found); status != http.StatusOK || err != nil {
 			t.Fatalf("%s: %d %.300s, %v", path, status, text, err)
 		}
@@ -91,12 +84,12 @@ func (s *single) versionBeforeDrift(t testing.TB) (version int) {
 }
 
 // showsVersions checks the curve of m, which has a challenger and a drift after a version.
-func showsVersions(t *testing.T, p *tab, version int, picture string) {
+func showsVersions(t *testing.T, p *harness.Tab, version int, picture string) {
 	t.Helper()
 	command := fmt.Sprint("jubatus model rollback m --to ", version)
-	poll.Until(t, "the page says "+command, func() bool { return p.text(t, ".changed code") == command })
-	p.says(t, ".legend .challenger", "% right over the last 500 examples")
-	if got, want := p.text(t, ".plot .named"), fmt.Sprint("v", version); got != want {
+	poll.Until(t, "the page says "+command, func() bool { return p.Text(t, ".changed code") == command })
+	p.Says(t, ".legend .challenger", "% right over the last 500 examples")
+	if got, want := p.Text(t, ".plot .named"), fmt.Sprint("v", version); got != want {
 		t.Errorf("%s: the curve marks %q, want %s", picture, got, want)
 	}
 	for what, expression := range map[string]string{
@@ -106,7 +99,7 @@ func showsVersions(t *testing.T, p *tab, version int, picture string) {
 		"no labels overlap":                 `labels.every((l, i) => !i || labels[i - 1].right <= l.left)`,
 		"the page does not scroll sideways": `document.documentElement.scrollWidth <= document.documentElement.clientWidth`,
 	} {
-		if !evaluate[bool](t, p, `(() => {
+		if !harness.Evaluate[bool](t, p, `(() => {
 			const box = selector => document.querySelector('.plot ' + selector).getBoundingClientRect();
 			const labels = [...document.querySelectorAll('.plot .version')].map(l => l.getBoundingClientRect());
 			return `+expression+`;
@@ -114,7 +107,7 @@ func showsVersions(t *testing.T, p *tab, version int, picture string) {
 			t.Errorf("%s: it is not true that %s", picture, what)
 		}
 	}
-	image, err := chromedp.Run(p.ctx, chromedp.CaptureScreenshot())
+	image, err := chromedp.Run(p.Context, chromedp.CaptureScreenshot())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,6 @@ package integration
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
@@ -15,6 +14,7 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	tables "github.com/jubatus/jubatus-go/learner/service"
@@ -136,13 +136,13 @@ var pageCases = map[string]pageCase{
 func TestPageOfEachEngine(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	browser := browse(t)
+	browser := harness.StartBrowser(t)
 
 	for _, table := range tables.Services() {
 		t.Run(table.Type, func(t *testing.T) {
 			c := pageCases[table.Type]
-			s := serve(t, "juba"+table.Type, c.config(table.Type))
-			m := pageModel{pageCase: c, single: &single{gateway: s.addr}, path: "/v1/"}
+			s := harness.Serve(t, "juba"+table.Type, c.config(table.Type))
+			m := pageModel{pageCase: c, LocalMachine: &harness.LocalMachine{Gateway: s.Addr}, path: "/v1/"}
 			m.teach(t)
 			m.visit(t, m.open(t, browser), "One server")
 		})
@@ -152,13 +152,13 @@ func TestPageOfEachEngine(t *testing.T) {
 
 // pagesOfCluster visits four models with a token, and one of them again after a machine has stopped.
 func pagesOfCluster(t *testing.T, browser context.Context) {
-	machines := startThree(t)
-	writer, asker := machines[0].remoteHeaders(t, "write"), machines[0].remoteHeaders(t, "query")
+	machines := harness.StartLocalCluster(t)
+	writer, asker := remoteHeaders(t, machines[0], "write"), remoteHeaders(t, machines[0], "query")
 
 	models := map[string]pageModel{}
 	for _, typ := range []string{"classifier", "recommender", "nearest_neighbor", "anomaly"} {
 		c, name := pageCases[typ], "parcels_of_the_"+typ
-		says(t, 0, "answers", "model", "create", name, "--type", typ, "--config", writeFile(t, "config.json", c.config(typ)))
+		harness.ExpectOutput(t, 0, "answers", "model", "create", name, "--type", typ, "--config", harness.WriteFile(t, "config.json", c.config(typ)))
 		models[typ] = pageModel{c, machines[0], "/v1/" + name + "/", "?type=" + typ + "&name=" + name, writer}
 		models[typ].teach(t)
 	}
@@ -173,37 +173,37 @@ func pagesOfCluster(t *testing.T, browser context.Context) {
 		m := models["recommender"]
 		m.headers = asker
 		p := m.open(t, browser)
-		p.fill(t, "#user", "user29")
-		p.says(t, ".user", "own items need the role read")
-		p.says(t, ".user", "Recommended for this user")
+		p.Fill(t, "#user", "user29")
+		p.Says(t, ".user", "own items need the role read")
+		p.Says(t, ".user", "Recommended for this user")
 	})
 
 	if err := machines[2].Process.Signal(os.Interrupt); err != nil {
 		t.Fatal(err)
 	}
-	machines[2].exit(t)
+	machines[2].Exit(t)
 	m := models["classifier"]
 	p := m.open(t, browser)
 	m.visit(t, p, "The model answers, but needs attention")
-	p.says(t, ".tbl", "127.0.0.3:")
+	p.Says(t, ".tbl", "127.0.0.3:")
 	poll.Until(t, "one cause is named for all models", func() bool {
-		text := p.text(t, ".risks")
+		text := p.Text(t, ".risks")
 		return strings.Count(text, "Waiting for the machine") == 1 && strings.Count(text, "parcels_of_the_") == len(models)
 	})
 
 	m.query = ""
 	p = m.open(t, browser)
-	p.says(t, ".known", "answers, but needs attention")
-	p.expectNoOverflow(t, "models")
+	p.Says(t, ".known", "answers, but needs attention")
+	expectNoOverflow(t, p, "models")
 }
 
 // remoteHeaders returns those of a client behind a reverse proxy, with a new token.
-func (s *single) remoteHeaders(t *testing.T, role string) []string {
-	token := strings.TrimSpace(says(t, 0, "", "token", "add", "--role", role))
+func remoteHeaders(t *testing.T, s *harness.LocalMachine, role string) []string {
+	token := strings.TrimSpace(harness.ExpectOutput(t, 0, "", "token", "add", "--role", role))
 	headers := []string{"X-Forwarded-For", "192.0.2.1", "Authorization", "Bearer " + token}
-	s.answers(t, "/", "", http.StatusUnauthorized, "token", headers[:2]...)
+	s.Answers(t, "/", "", http.StatusUnauthorized, "token", headers[:2]...)
 	poll.Until(t, "the token is valid", func() bool {
-		status, _ := s.request("/", "", headers...)
+		status, _ := s.Request("/", "", headers...)
 		return status == http.StatusOK
 	})
 	return headers
@@ -221,14 +221,14 @@ func (c pageCase) config(typ string) string {
 // pageModel is a running model.
 type pageModel struct {
 	pageCase
-	*single
+	*harness.LocalMachine
 	path, query string // before a method, and after the address of the page
 	headers     []string
 }
 
 func (m pageModel) call(t *testing.T, method, body string) string {
 	t.Helper()
-	status, text := m.request(m.path+method, body, m.headers...)
+	status, text := m.Request(m.path+method, body, m.headers...)
 	if status != http.StatusOK {
 		t.Fatalf("%s %s: %s", method, body, text)
 	}
@@ -249,75 +249,61 @@ func (m pageModel) awaitMix(t *testing.T) {
 	})
 }
 
-func (m pageModel) open(t *testing.T, browser context.Context) *tab {
+func (m pageModel) open(t *testing.T, browser context.Context) *harness.Tab {
 	headers := cdp.Headers{}
 	for pair := range slices.Chunk(m.headers, 2) {
 		headers[pair[0]] = pair[1]
 	}
 
-	p := open(t, browser, "about:blank", "dark", 390, 800)
-	_, err := chromedp.Call(p.ctx, cdp.SetExtraHTTPHeaders, cdp.SetExtraHTTPHeadersParams{Headers: headers})
-	if err := cmp.Or(err, chromedp.Do(p.ctx, chromedp.Navigate("http://"+m.gateway+"/"+m.query))); err != nil {
+	p := harness.OpenTab(t, browser, "about:blank", "dark", 390, 800)
+	_, err := chromedp.Call(p.Context, cdp.SetExtraHTTPHeaders, cdp.SetExtraHTTPHeadersParams{Headers: headers})
+	if err := cmp.Or(err, chromedp.Do(p.Context, chromedp.Navigate("http://"+m.Gateway+"/"+m.query))); err != nil {
 		t.Fatal(err)
 	}
 	return p
 }
 
 // visit checks the views Try, Model and Cluster, in that order.
-func (m pageModel) visit(t *testing.T, p *tab, headline string) {
+func (m pageModel) visit(t *testing.T, p *harness.Tab, headline string) {
 	for _, field := range m.typed {
-		p.fill(t, field[0], field[1])
+		p.Fill(t, field[0], field[1])
 	}
-	evaluate[bool](t, p, "(document.querySelector('#method')?.form.requestSubmit(), true)")
+	harness.Evaluate[bool](t, p, "(document.querySelector('#method')?.form.requestSubmit(), true)")
 	m.expect(t, p, m.try)
-	p.says(t, ".code", m.gateway+m.path)
-	p.expectNoOverflow(t, "try")
+	p.Says(t, ".code", m.Gateway+m.path)
+	expectNoOverflow(t, p, "try")
 
-	if offered := strings.Contains(p.text(t, "nav"), "Model"); offered != (m.model != nil) {
-		t.Errorf("the views are %q", p.text(t, "nav"))
+	if offered := strings.Contains(p.Text(t, "nav"), "Model"); offered != (m.model != nil) {
+		t.Errorf("the views are %q", p.Text(t, "nav"))
 	}
 	if m.model != nil {
-		evaluate[bool](t, p, "(location.hash = 'model', true)")
+		harness.Evaluate[bool](t, p, "(location.hash = 'model', true)")
 		m.expect(t, p, m.model)
-		p.expectNoOverflow(t, "model")
+		expectNoOverflow(t, p, "model")
 	}
 
-	evaluate[bool](t, p, "(location.hash = 'cluster', true)")
-	p.says(t, "h1", headline)
-	p.expectNoOverflow(t, "cluster")
+	harness.Evaluate[bool](t, p, "(location.hash = 'cluster', true)")
+	p.Says(t, "h1", headline)
+	expectNoOverflow(t, p, "cluster")
 }
 
-func (m pageModel) expect(t *testing.T, p *tab, facts []pageFact) {
+func (m pageModel) expect(t *testing.T, p *harness.Tab, facts []pageFact) {
 	for _, f := range facts {
 		const expression = "import('/page/words.js').then(({short, score}) => { const r = %s; return %s; })"
-		want := evaluate[string](t, p, fmt.Sprintf(expression, m.call(t, f.method, f.body), f.text))
+		want := harness.Evaluate[string](t, p, fmt.Sprintf(expression, m.call(t, f.method, f.body), f.text))
 		poll.Until(t, "the page says "+want, func() bool {
-			return strings.Contains(strings.Join(strings.Fields(p.text(t, "main")), " "), want)
+			return strings.Contains(strings.Join(strings.Fields(p.Text(t, "main")), " "), want)
 		})
 	}
 }
 
-// fill waits for a field, and replaces its value.
-func (p *tab) fill(t *testing.T, selector, value string) {
-	arguments, _ := json.Marshal([]string{selector, value}) // it has only texts
-	poll.Until(t, "the page has "+selector, func() bool {
-		return evaluate[bool](t, p, `(([selector, value]) => {
-			const field = document.querySelector(selector);
-			if (!field) return false;
-			field.value = value;
-			field.focus();
-			return ['input', 'change'].every(name => field.dispatchEvent(new Event(name)));
-		})(`+string(arguments)+")")
-	})
-}
-
 // expectNoOverflow checks the present view on a desktop, and then on a phone.
-func (p *tab) expectNoOverflow(t *testing.T, view string) {
+func expectNoOverflow(t *testing.T, p *harness.Tab, view string) {
 	for _, width := range []int64{1280, 390} {
-		if err := chromedp.Do(p.ctx, chromedp.EmulateViewport(width, 800)); err != nil {
+		if err := chromedp.Do(p.Context, chromedp.EmulateViewport(width, 800)); err != nil {
 			t.Fatal(err)
 		}
-		faults := evaluate[string](t, p, `(async () => {
+		faults := harness.Evaluate[string](t, p, `(async () => {
 			await dispatchEvent(new Event('resize')); // which a browser sends only with its next frame
 			const all = selector => [...document.querySelectorAll(selector)];
 			const box = element => element.getBoundingClientRect();
@@ -343,16 +329,16 @@ func TestPageOfALongForm(t *testing.T) {
 	for i := range 20 {
 		row[fmt.Sprint("x", 10+i)] = i
 	}
-	s := taughtServer(t, "regression", []any{"train", [][]any{{1, row}, {2, row}}})
-	p := open(t, browse(t), "http://"+s.addr+"/", "light", 390, 800)
+	s := harness.TaughtServer(t, "regression", []any{"train", [][]any{{1, row}, {2, row}}})
+	p := harness.OpenTab(t, harness.StartBrowser(t), "http://"+s.Addr+"/", "light", 390, 800)
 
-	p.fill(t, "input[aria-label=x24]", "38,25")
-	p.says(t, ".line:focus-within .dropped", "cannot read it as a number")
+	p.Fill(t, "input[aria-label=x24]", "38,25")
+	p.Says(t, ".line:focus-within .dropped", "cannot read it as a number")
 	const inSight = `(box => scrollY > 400 && box.top >= 0 && box.bottom < 100)(document.querySelector('.answer h1').getBoundingClientRect())`
-	if !evaluate[bool](t, p, inSight) {
+	if !harness.Evaluate[bool](t, p, inSight) {
 		t.Error("the answer is out of sight")
 	}
 
-	p.fill(t, "input[aria-label=x24]", "38.25")
-	poll.Until(t, "the mark is gone", func() bool { return p.text(t, ".dropped") == "" })
+	p.Fill(t, "input[aria-label=x24]", "38.25")
+	poll.Until(t, "the mark is gone", func() bool { return p.Text(t, ".dropped") == "" })
 }

@@ -4,6 +4,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 )
 
 var clocks = regexp.MustCompile(`\d\d:\d\d(?::\d\d)?`)
@@ -12,9 +14,9 @@ var clocks = regexp.MustCompile(`\d\d:\d\d(?::\d\d)?`)
 // for an answer.
 func TestPageSentences(t *testing.T) {
 	t.Parallel()
-	browser := browse(t)
-	s := serve(t, "jubaclassifier", linear)
-	p := open(t, browser, "http://"+s.addr+"/", "light", 1280, 900)
+	browser := harness.StartBrowser(t)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	p := harness.OpenTab(t, browser, "http://"+s.Addr+"/", "light", 1280, 900)
 	const cluster = `
 		const server = (addr, rest) => ({addr, kind: 'server', state: 'up', since: 0, active: true, away: [], unshared: 0, mixed: 991, children: [], ...rest});
 		const three = change => [server('10.0.0.11:9199'), server('10.0.0.12:9199'), server('10.0.0.13:9199', change)];
@@ -63,7 +65,7 @@ func TestPageSentences(t *testing.T) {
 			`[[400,0,false,1,false],[700,0.42857142857142855,false,2,true],[900,1,false,3,false]]`},
 	}
 	for _, test := range tests {
-		got := evaluate[string](t, p, "import('/page/"+test.module+".js').then(({"+test.names+"}) => { "+test.expression+" })")
+		got := harness.Evaluate[string](t, p, "import('/page/"+test.module+".js').then(({"+test.names+"}) => { "+test.expression+" })")
 		got = clocks.ReplaceAllStringFunc(got, func(clock string) string { return "HH:MM:SS"[:len(clock)] })
 		if !strings.Contains(got, test.want) {
 			t.Errorf("%s\nis    %s\nwant  %s", test.expression[strings.LastIndex(test.expression, "return"):], got, test.want)

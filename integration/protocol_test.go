@@ -10,22 +10,24 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 )
 
 // The conversation in docs/protocol.md is correct to the byte.
 func TestDocumentedConversation(t *testing.T) {
 	t.Parallel()
-	text, err := os.ReadFile("../docs/protocol.md")
+	text, err := os.ReadFile(harness.Path("docs/protocol.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := serve(t, "jubaclassifier", linear)
-	conn, err := net.Dial("tcp", s.addr)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	conn, err := net.Dial("tcp", s.Addr)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(timeout)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(harness.Timeout)); err != nil {
 		t.Fatal(err)
 	}
 	lines := regexp.MustCompile(`(?m)^    ([→←]) (.*)$`).FindAllStringSubmatch(string(text), -1)

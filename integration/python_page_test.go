@@ -2,35 +2,33 @@ package integration
 
 import (
 	"os"
-	"regexp"
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
-
-var snippets = regexp.MustCompile("(?ms)^```(\\w*)\n(.*?)^```$")
 
 // Every program on the client's page prints what the page shows, except for
 // another port.
 func TestPythonPage(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.NoRace(t, harness.LongScenario)
 	t.Parallel()
 	need.Shell(t)
 	need.Tools(t, "python3")
-	page, err := os.ReadFile("../docs/python.md")
+	page, err := os.ReadFile(harness.Path("docs/python.md"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := session{bin: linked(t)}
-	all := snippets.FindAllStringSubmatch(string(page), -1)
+	s := harness.Shell{Bin: harness.ShellLinks(t)}
+	all := harness.Snippets.FindAllStringSubmatch(string(page), -1)
 	for i, block := range all {
 		switch block[1] {
 		case "console":
-			s.play(t, block[0])
+			s.Play(t, block[0])
 		case "python":
-			_, port, _ := strings.Cut(s.server.addr, ":")
-			cmd := python(t.Context(), t, "-W", "error", "-c", strings.ReplaceAll(block[2], "9199", port))
+			_, port, _ := strings.Cut(s.Server.Addr, ":")
+			cmd := harness.Python(t.Context(), t, "-W", "error", "-c", strings.ReplaceAll(block[2], "9199", port))
 			out, err := cmd.CombinedOutput()
 			if want := all[i+1][2]; err != nil || string(out) != want {
 				t.Errorf("%s\nprints\n%s\nwant\n%s\n%v", block[2], out, want, err)

@@ -7,36 +7,22 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"os/exec"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-// python returns a command that runs python3 with the client.
-func python(ctx context.Context, t testing.TB, args ...string) *exec.Cmd {
-	t.Helper()
-	need.Tools(t, "python3", "sh") // the client starts earlier programs with sh
-	client, err := filepath.Abs("../rpc/python")
-	if err != nil {
-		t.Fatal(err)
-	}
-	cmd := exec.CommandContext(ctx, "python3", args...)
-	cmd.Env = append(os.Environ(), "PYTHONPATH="+client, "PYTHONDONTWRITEBYTECODE=1", "JUBATUS_PROGRAM="+binary(t))
-	return cmd
-}
-
 // The client's own tests pass.
 func TestPythonClient(t *testing.T) {
 	t.Parallel()
-	out, err := python(t.Context(), t, "-W", "error", "-m", "unittest", "discover", "-s", "../rpc/python/tests").CombinedOutput()
+	out, err := harness.Python(t.Context(), t, "-W", "error", "-m", "unittest", "discover", "-s", harness.Path("rpc/python/tests")).CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -46,7 +32,7 @@ func TestPythonClient(t *testing.T) {
 // by the client.
 func TestPythonServices(t *testing.T) {
 	t.Parallel()
-	out, err := python(t.Context(), t, "-W", "error", "python/services.py").CombinedOutput()
+	out, err := harness.Python(t.Context(), t, "-W", "error", "python/services.py").CombinedOutput()
 	if err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -55,16 +41,16 @@ func TestPythonServices(t *testing.T) {
 // A local server ends with its owner, and only then.
 func TestPythonOwner(t *testing.T) {
 	t.Parallel()
-	if out, err := python(t.Context(), t, "-W", "error", "python/owner.py").CombinedOutput(); err != nil {
+	if out, err := harness.Python(t.Context(), t, "-W", "error", "python/owner.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
 
 // The client takes the data of pandas and numpy, and its estimators work in scikit-learn.
 func TestPythonTables(t *testing.T) {
-	need.NoRace(t, longScenario)
+	need.NoRace(t, harness.LongScenario)
 	t.Parallel()
-	cmd := python(t.Context(), t, "python/tables.py")
+	cmd := harness.Python(t.Context(), t, "python/tables.py")
 	for _, path := range []string{cmd.Path, "/usr/bin/python3"} {
 		if exec.Command(path, "-c", "import pandas, sklearn").Run() == nil {
 			cmd.Path, cmd.Args[0] = path, path
@@ -77,20 +63,12 @@ func TestPythonTables(t *testing.T) {
 	need.Missing(t, "Python needs pandas and scikit-learn (Debian: apt install python3-pandas python3-sklearn)")
 }
 
-// currentPython is like python with the current releases of pandas, Polars, Arrow, scikit-learn and msgpack.
-func currentPython(t testing.TB, args ...string) *exec.Cmd {
-	t.Helper()
-	cmd := python(t.Context(), t, args...)
-	cmd.Env = append(cmd.Env, "PYTHONPATH="+need.File(t, "rpc/python")+":"+need.Downloaded(t, "python-tables-1"))
-	return cmd
-}
-
 // The client's tests also pass with these packages, none of which they then skip.
 func TestPythonCurrentPackages(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	for _, args := range [][]string{{"python/tables.py"}, {"-m", "unittest", "discover", "-s", "../rpc/python/tests"}} {
-		if out, err := currentPython(t, args...).CombinedOutput(); err != nil || strings.Contains(string(out), "skipped=") {
+	for _, args := range [][]string{{"python/tables.py"}, {"-m", "unittest", "discover", "-s", harness.Path("rpc/python/tests")}} {
+		if out, err := harness.CurrentPython(t, args...).CombinedOutput(); err != nil || strings.Contains(string(out), "skipped=") {
 			t.Errorf("%v\n%s", err, out)
 		}
 	}
@@ -100,7 +78,7 @@ func TestPythonCurrentPackages(t *testing.T) {
 func TestPythonEstimators(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	if out, err := currentPython(t, "-m", "unittest", "python/shared.py", "python/model_files.py", "python/zones.py", "python/dates.py").CombinedOutput(); err != nil {
+	if out, err := harness.CurrentPython(t, "-m", "unittest", "python/shared.py", "python/model_files.py", "python/zones.py", "python/dates.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -108,10 +86,10 @@ func TestPythonEstimators(t *testing.T) {
 // A table that needs several calls is learned like one call, and an error says how much of it was learned.
 func TestPythonLargeTables(t *testing.T) {
 	need.Long(t)
-	need.NoRace(t, longScenario)
+	need.NoRace(t, harness.LongScenario)
 	t.Parallel()
-	g := startEngines(t, embedded(t), "classifier", clusterConfig, 1, false)
-	if out, err := python(t.Context(), t, "-W", "error", "python/large.py", g.proxy.addr, g.name).CombinedOutput(); err != nil {
+	g := harness.StartEngines(t, harness.StartEmbedded(t), "classifier", harness.ClusterConfig, 1, false)
+	if out, err := harness.Python(t.Context(), t, "-W", "error", "python/large.py", g.Proxy.Addr, g.Name).CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
 }
@@ -119,10 +97,10 @@ func TestPythonLargeTables(t *testing.T) {
 // A process that forks while a thread is in a call, or while its own server runs, does not hang.
 func TestPythonFork(t *testing.T) {
 	t.Parallel()
-	ctx, cancel := context.WithTimeout(t.Context(), timeout)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 	defer cancel()
-	cmd := python(ctx, t, "python/fork.py")
-	cmd.WaitDelay = timeout
+	cmd := harness.Python(ctx, t, "python/fork.py")
+	cmd.WaitDelay = harness.Timeout
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
@@ -136,9 +114,9 @@ func TestPythonTutorial(t *testing.T) {
 		t.Skip("the server does the same in TestTwentyNewsgroups")
 	}
 	archive := need.Data(t, "20news-bydate.tar.gz")
-	s := serve(t, "jubaclassifier", tutorial)
-	_, port, _ := strings.Cut(s.addr, ":")
-	out, err := python(t.Context(), t, "python/tutorial.py", port, archive).CombinedOutput()
+	s := harness.Serve(t, "jubaclassifier", harness.TutorialConfig)
+	_, port, _ := strings.Cut(s.Addr, ":")
+	out, err := harness.Python(t.Context(), t, "python/tutorial.py", port, archive).CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -148,26 +126,26 @@ func TestPythonTutorial(t *testing.T) {
 	if err != nil || accuracy < 0.70 {
 		t.Errorf("accuracy %v, want at least 0.70: %v\n%s", accuracy, err, out)
 	}
-	s.stop(t)
+	s.Stop(t)
 }
 
 // Every recorded conversation gets the same answers through the Python client.
 func TestPythonGolden(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	for _, s := range originals(t) {
+	for _, s := range harness.OriginalServices(t) {
 		t.Run(s.Type, func(t *testing.T) {
 			t.Parallel()
 			client := converse(t, s.Type)
-			for _, path := range goldentest.Glob(t, golden+"/"+s.Type+"-*.json") {
+			for _, path := range goldentest.Glob(t, harness.GoldenDir+"/"+s.Type+"-*.json") {
 				recorded := goldentest.Read(t, path)
 				if race.Enabled && !strings.HasSuffix(recorded.Name, "-default") {
 					continue // the server's part is tested with the detector elsewhere
 				}
 				recorded.Calls = recorded.Comparable()
-				server := serve(t, "juba"+s.Type, string(recorded.Config))
-				goldentest.Replay(t, recorded.Calls, client.with(server.addr, ""), goldentest.Options{Tolerance: tolerance})
-				server.stop(t)
+				server := harness.Serve(t, "juba"+s.Type, string(recorded.Config))
+				goldentest.Replay(t, recorded.Calls, client.with(server.Addr, ""), goldentest.Options{Tolerance: harness.GoldenTolerance})
+				server.Stop(t)
 				if t.Failed() {
 					t.Fatal(recorded.Name)
 				}
@@ -183,18 +161,18 @@ func TestPythonGolden(t *testing.T) {
 func TestPythonGoldenProxy(t *testing.T) {
 	need.System(t)
 	t.Parallel()
-	ensembles := [2]*service{embedded(t), embedded(t)}
-	for _, s := range originals(t) {
+	ensembles := [2]*harness.Service{harness.StartEmbedded(t), harness.StartEmbedded(t)}
+	for _, s := range harness.OriginalServices(t) {
 		t.Run(s.Type, func(t *testing.T) {
 			t.Parallel()
-			recorded := goldentest.Read(t, golden+"/"+s.Type+"-default.json")
-			var groups [2]*group
+			recorded := goldentest.Read(t, harness.GoldenDir+"/"+s.Type+"-default.json")
+			var groups [2]*harness.Group
 			for i, ensemble := range ensembles {
-				groups[i] = startEngines(t, ensemble, s.Type, string(recorded.Config), 1, s.Ring)
+				groups[i] = harness.StartEngines(t, ensemble, s.Type, string(recorded.Config), 1, s.Ring)
 			}
 			client := converse(t, s.Type)
-			wire := caller(t.Context(), groups[0].proxy.dial(t), groups[0].name)
-			python := client.with(groups[1].proxy.addr, groups[1].name)
+			wire := harness.GoldenCaller(t.Context(), groups[0].Proxy.Dial(t), groups[0].Name)
+			python := client.with(groups[1].Proxy.Addr, groups[1].Name)
 			for i, c := range recorded.Calls {
 				method, params := strings.TrimPrefix(c.Method, "!"), goldentest.Append(nil, c.Params)
 				want, wantErr := wire(method, params)
@@ -221,7 +199,7 @@ func sameAnswer(c *goldentest.Call, want, got []byte, wantErr, gotErr error) err
 	}
 	a, wantErr := goldentest.Decode(want)
 	b, gotErr := goldentest.Decode(got)
-	return errors.Join(wantErr, gotErr, goldentest.Compare(a, b, c.Order, tolerance))
+	return errors.Join(wantErr, gotErr, goldentest.Compare(a, b, c.Order, harness.GoldenTolerance))
 }
 
 // conversation is a Python process that makes recorded calls.
@@ -229,7 +207,7 @@ type conversation struct {
 	process *exec.Cmd
 	calls   io.WriteCloser
 	answers *bufio.Reader
-	stderr  lockedBuffer
+	stderr  harness.LockedBuffer
 	all     int
 	typed   int // calls of methods that the client has, with arguments that it accepts
 	good    int // calls that were answered without an error
@@ -237,7 +215,7 @@ type conversation struct {
 
 func converse(t testing.TB, typ string) *conversation {
 	t.Helper()
-	c := &conversation{process: python(t.Context(), t, "python/replay.py", typ)}
+	c := &conversation{process: harness.Python(t.Context(), t, "python/replay.py", typ)}
 	c.process.Stderr = &c.stderr
 	calls, inErr := c.process.StdinPipe()
 	answers, outErr := c.process.StdoutPipe()

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -27,23 +28,11 @@ import (
 // markedValue is in an ignored column and in a learned one of each row.
 const markedValue = "confidential"
 
-// markedUpdates has the method that learns a ROW with the number N, and its body, for each engine with columns.
-var markedUpdates = map[string]struct{ method, body string }{
-	"anomaly":          {"add", `ROW`},
-	"bandit":           {"train", `[["a", N, ROW]]`},
-	"classifier":       {"train", `[["N", ROW]]`},
-	"clustering":       {"push", `[["N", ROW]]`},
-	"nearest_neighbor": {"set_row", `["N", ROW]`},
-	"recommender":      {"update_row", `["N", ROW]`},
-	"regression":       {"train", `[[N, ROW]]`},
-	"weight":           {"update", `ROW`},
-}
-
 // No method or route of a gateway, a server or an agent shows a value of a row to the role query.
 func TestQueryRoleGetsNoRows(t *testing.T) {
 	need.CI(t)
 	t.Parallel()
-	s := startSingle(t)
+	s := harness.StartLocalMachine(t)
 	reader := newRoleHolder(t, "read")
 	querier := newRoleHolder(t, "query")
 
@@ -51,9 +40,9 @@ func TestQueryRoleGetsNoRows(t *testing.T) {
 		if _, ok := table.Method("get_columns"); !ok {
 			continue
 		}
-		server := s.learnMarkedRows(t, table.Type)
+		server := learnMarkedRows(t, s, table.Type)
 
-		for _, addr := range []string{s.gateway, server} {
+		for _, addr := range []string{s.Gateway, server} {
 			// The reader comes first, so that caches have its answers.
 			if !strings.Contains(reader.routes(t, addr, table.Type)+reader.methods(t, addr, table), markedValue) {
 				t.Errorf("%s at %s: the role read does not see the value", table.Type, addr)
@@ -62,15 +51,15 @@ func TestQueryRoleGetsNoRows(t *testing.T) {
 			expectUnmarked(t, querier.methods(t, addr, table))
 		}
 	}
-	expectUnmarked(t, querier.routes(t, s.agent, "classifier"))
+	expectUnmarked(t, querier.routes(t, s.Agent, "classifier"))
 
-	if _, view := querier.request(t, "GET", s.gateway+"/cluster", ""); !strings.Contains(view, `"log":[]`) {
+	if _, view := querier.request(t, "GET", s.Gateway+"/cluster", ""); !strings.Contains(view, `"log":[]`) {
 		t.Errorf("the role query sees the log: %.500s", view)
 	}
 
-	predict := []string{"predict", s.gateway, writeFile(t, "rows.csv", "price\n3\n"), "--name", "regression", "--tls"}
-	want := says(t, 0, "prediction", append(predict, reader.dir)...)
-	says(t, 0, regexp.MustCompile(`(?m)^3,.+`).FindAllString(want, 1)[0], append(predict, querier.dir)...)
+	predict := []string{"predict", s.Gateway, harness.WriteFile(t, "rows.csv", "price\n3\n"), "--name", "regression", "--tls"}
+	want := harness.ExpectOutput(t, 0, "prediction", append(predict, reader.dir)...)
+	harness.ExpectOutput(t, 0, regexp.MustCompile(`(?m)^3,.+`).FindAllString(want, 1)[0], append(predict, querier.dir)...)
 }
 
 func expectUnmarked(t *testing.T, answers string) {
@@ -83,7 +72,7 @@ func expectUnmarked(t *testing.T, answers string) {
 }
 
 // learnMarkedRows creates and trains a model that is named after its type. It returns the address of its server.
-func (s *single) learnMarkedRows(t *testing.T, typ string) string {
+func learnMarkedRows(t *testing.T, s *harness.LocalMachine, typ string) string {
 	t.Helper()
 	starter, _ := docs.Starter(typ)
 	if typ == "recommender" { // its default method has no columns
@@ -98,19 +87,19 @@ func (s *single) learnMarkedRows(t *testing.T, typ string) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	says(t, 0, "answers", "model", "create", typ, "--type", typ, "--config", writeFile(t, typ+".json", string(text)))
+	harness.ExpectOutput(t, 0, "answers", "model", "create", typ, "--type", typ, "--config", harness.WriteFile(t, typ+".json", string(text)))
 
 	if typ == "bandit" {
-		s.answers(t, "/v1/bandit/register_arm", `"a"`, 200, "true")
+		s.Answers(t, "/v1/bandit/register_arm", `"a"`, 200, "true")
 	}
-	update := markedUpdates[typ]
+	update := harness.MarkedUpdates[typ]
 	for n := range 40 {
 		row := fmt.Sprintf(`{"price": %d, "account": "%s-%[1]d", "town": %[2]q}`, n, markedValue)
-		body := strings.NewReplacer("ROW", row, "N", fmt.Sprint(n*n)).Replace(update.body)
-		s.answers(t, "/v1/"+typ+"/"+update.method, body, 200, "")
+		body := strings.NewReplacer("ROW", row, "N", fmt.Sprint(n*n)).Replace(update.Body)
+		s.Answers(t, "/v1/"+typ+"/"+update.Method, body, 200, "")
 	}
 
-	_, status := s.request("/v1/"+typ+"/get_status", "")
+	_, status := s.Request("/v1/"+typ+"/get_status", "")
 	return strings.Replace(regexp.MustCompile(`127.0.0.1_\d+`).FindString(status), "_", ":", 1)
 }
 
@@ -126,7 +115,7 @@ type roleHolder struct {
 func newRoleHolder(t *testing.T, role string) roleHolder {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), role)
-	says(t, 0, "can use", "cert", "issue", "--role", role, "--name", role, dir)
+	harness.ExpectOutput(t, 0, "can use", "cert", "issue", "--role", role, "--name", role, dir)
 	pair, err := tls.LoadX509KeyPair(filepath.Join(dir, cert.CertFile), filepath.Join(dir, cert.KeyFile))
 	if err != nil {
 		t.Fatal(err)
@@ -139,7 +128,7 @@ func newRoleHolder(t *testing.T, role string) roleHolder {
 
 	web := &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
 	t.Cleanup(web.CloseIdleConnections)
-	token := strings.TrimSpace(says(t, 0, "jbt_", "token", "add", "--role", role))
+	token := strings.TrimSpace(harness.ExpectOutput(t, 0, "jbt_", "token", "add", "--role", role))
 	return roleHolder{role: role, dir: dir, tls: mutual, token: token, web: web}
 }
 
@@ -172,7 +161,7 @@ func (h roleHolder) routes(t *testing.T, addr, model string) string {
 	})
 
 	var paths []string
-	for line := range strings.Lines(read(t, "integration/compat/testdata/routes.txt")) {
+	for line := range strings.Lines(harness.ReadFile(t, "integration/compat/testdata/routes.txt")) {
 		if _, path, ok := strings.Cut(line, " GET "); ok && !strings.HasPrefix(path, "/v1/") {
 			paths = append(paths, strings.NewReplacer("{$}", "", "{file}", "main.js", "\n", "").Replace(path))
 		}

@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/kafkatest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -19,9 +20,9 @@ import (
 func TestJavaRecipe(t *testing.T) {
 	need.Torture(t)
 	need.Tools(t, "java", "mvn")
-	s := startSingle(t)
+	s := harness.StartLocalMachine(t)
 
-	out := followRecipe(t, strings.ReplaceAll(read(t, "docs/java.md"), "localhost:9197", s.gateway))
+	out := followRecipe(t, strings.ReplaceAll(harness.ReadFile(t, "docs/java.md"), "localhost:9197", s.Gateway))
 	if !strings.Contains(out, "lunch is ham\n") {
 		t.Errorf("the recipe prints:\n%s", out)
 	}
@@ -38,15 +39,15 @@ func TestSparkRecipe(t *testing.T) {
 	need.Torture(t)
 	need.Tools(t, "java", "python3")
 	packages := need.File(t, "rpc/python") + ":" + need.Downloaded(t, "pyspark-4.3.0")
-	s := startSingle(t)
+	s := harness.StartLocalMachine(t)
 	brokers := kafkatest.Start(t)
 	brokers.NamedTopic(t, "orders", 2)
 
-	_, section, _ := strings.Cut(read(t, "docs/python.md"), "\n## Spark\n")
+	_, section, _ := strings.Cut(harness.ReadFile(t, "docs/python.md"), "\n## Spark\n")
 	section, _, _ = strings.Cut(section, "\n## ")
-	section = strings.NewReplacer("localhost:9197", s.gateway, "localhost:9092", brokers.Addr).Replace(section)
+	section = strings.NewReplacer("localhost:9197", s.Gateway, "localhost:9092", brokers.Addr).Replace(section)
 	out := followRecipe(t, section, "PYTHONPATH="+packages, "PYTHONDONTWRITEBYTECODE=1", "SPARK_LOCAL_IP=127.0.0.1",
-		"PYSPARK_SUBMIT_ARGS=--conf spark.jars.ivySettings="+writeFile(t, "ivy.xml", onlyMavenCentral)+" pyspark-shell")
+		"PYSPARK_SUBMIT_ARGS=--conf spark.jars.ivySettings="+harness.WriteFile(t, "ivy.xml", onlyMavenCentral)+" pyspark-shell")
 
 	score := regexp.MustCompile(`(\d+) of 4000 are right`).FindStringSubmatch(out)
 	if score == nil {
@@ -58,7 +59,7 @@ func TestSparkRecipe(t *testing.T) {
 	}
 
 	poll.Until(t, "each row is learned once from Parquet and once from the topic", func() bool {
-		_, labels := s.request("/v1/orders/get_labels", "")
+		_, labels := s.Request("/v1/orders/get_labels", "")
 		return strings.Contains(labels, `{"no":4800,"yes":3200}`)
 	})
 }
@@ -78,7 +79,7 @@ func followRecipe(t *testing.T, text string, env ...string) string {
 	}
 
 	script := "exec >output 2>&1\n"
-	for _, block := range snippets.FindAllStringSubmatch(text, -1) {
+	for _, block := range harness.Snippets.FindAllStringSubmatch(text, -1) {
 		if block[1] == "sh" {
 			script += block[2]
 		}
@@ -86,7 +87,7 @@ func followRecipe(t *testing.T, text string, env ...string) string {
 
 	shell := exec.CommandContext(t.Context(), "bash", "-ec", script)
 	shell.Dir = dir
-	shell.Env = append(environment(t), "PATH="+linked(t)+":"+os.Getenv("PATH"))
+	shell.Env = append(harness.Environment(t), "PATH="+harness.ShellLinks(t)+":"+os.Getenv("PATH"))
 	shell.Env = append(shell.Env, env...)
 	shell.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if err := shell.Start(); err != nil {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
@@ -87,21 +88,21 @@ func BenchmarkGoalRecommenderOverTime(b *testing.B) {
 		b.Run(name, func(b *testing.B) {
 			log := read(b)
 			alone, g := startStarters(b, "recommender")
-			g.servers[2].stop(b) // a server with a state directory takes its place
+			g.Servers[2].Stop(b) // a server with a state directory takes its place
 			addr := porttest.Addr(b)
-			options := []string{"-n", g.name, "-d", b.TempDir(), "--state", b.TempDir()}
-			victim := g.start(b, "jubarecommender", addr, options...)
-			victim.active(b)
+			options := []string{"-n", g.Name, "-d", b.TempDir(), "--state", b.TempDir()}
+			victim := g.Start(b, "jubarecommender", addr, options...)
+			victim.Active(b)
 
-			one := rankingGain(b, alone.addr, "", log, func(int) {})
+			one := rankingGain(b, alone.Addr, "", log, func(int) {})
 			pace := time.Tick(10 * time.Millisecond)
-			three := rankingGain(b, g.proxy.addr, g.name, log, func(i int) {
+			three := rankingGain(b, g.Proxy.Addr, g.Name, log, func(i int) {
 				<-pace
 				switch i {
 				case len(log) * 6 / 10:
-					kill(b, victim.process)
+					harness.Kill(b, victim.Program)
 				case len(log) * 7 / 10:
-					g.start(b, "jubarecommender", addr, options...)
+					g.Start(b, "jubarecommender", addr, options...)
 				}
 			})
 			goal.Share(b, "nDCG that three recommenders lose on "+name, 1-three/one, 0.05)

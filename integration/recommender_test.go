@@ -8,6 +8,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -85,8 +86,8 @@ func TestRecommendPlayers(t *testing.T) {
 	t.Parallel()
 	list := players(t)
 	config := recommenderConfig("inverted_index_euclid", "{}")
-	s := serve(t, "jubarecommender", config)
-	c := &rowsClient{t: t, c: s.dial(t)}
+	s := harness.Serve(t, "jubarecommender", config)
+	c := &rowsClient{t: t, c: s.Dial(t)}
 	c.recommend(list)
 	if got := c.ids(); !slices.Equal(got, names(list)) {
 		t.Fatalf("rows are %q", got)
@@ -123,13 +124,13 @@ func TestRecommendPlayers(t *testing.T) {
 		t.Errorf("completed %d numbers", len(mean))
 	}
 	c.call("save", mpack.AppendRaw(nil, "season"))
-	s.stop(t)
-	models, err := os.ReadDir(s.dir)
+	s.Stop(t)
+	models, err := os.ReadDir(s.ModelDir)
 	if err != nil || len(models) != 1 {
 		t.Fatalf("saved: %v, %v", models, err)
 	}
-	again := serve(t, "jubarecommender", config, "-m", s.dir+"/"+models[0].Name())
-	c = &rowsClient{t: t, c: again.dial(t)}
+	again := harness.Serve(t, "jubarecommender", config, "-m", s.ModelDir+"/"+models[0].Name())
+	c = &rowsClient{t: t, c: again.Dial(t)}
 	for i, p := range list {
 		if got := ask(p.name); string(got) != string(answers[i]) {
 			t.Errorf("similar to %s after a restart: %x, before %x", p.name, got, answers[i])
@@ -141,7 +142,7 @@ func TestRecommendPlayers(t *testing.T) {
 	if got := c.ids(); !slices.Equal(got, names(list[1:])) {
 		t.Errorf("%d rows after one was cleared", len(got))
 	}
-	again.stop(t)
+	again.Stop(t)
 }
 
 // Two servers behind a proxy: every row is on both servers. After a MIX, each
@@ -157,20 +158,20 @@ func TestRecommendPlayersCluster(t *testing.T) {
 		{"nearest_neighbor_recommender", `{"method": "lsh", "parameter": {"hash_num": 256}}`},
 	} {
 		t.Run(m.method, func(t *testing.T) {
-			s := embedded(t)
-			g := &group{name: "players", location: s.location}
-			config := writeFile(t, "config.json", recommenderConfig(m.method, m.parameter))
+			s := harness.StartEmbedded(t)
+			g := &harness.Group{Name: "players", Location: s.Location}
+			config := harness.WriteFile(t, "config.json", recommenderConfig(m.method, m.parameter))
 			var clients []*rowsClient
 			for range 2 {
-				server := g.start(t, "jubarecommender", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
-				g.servers = append(g.servers, server)
-				clients = append(clients, &rowsClient{t: t, c: server.dial(t), name: g.name})
+				server := g.Start(t, "jubarecommender", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
+				g.Servers = append(g.Servers, server)
+				clients = append(clients, &rowsClient{t: t, c: server.Dial(t), name: g.Name})
 			}
-			for _, server := range g.servers {
-				server.active(t)
+			for _, server := range g.Servers {
+				server.Active(t)
 			}
-			proxy := g.start(t, "jubarecommender_proxy", porttest.Addr(t))
-			through := &rowsClient{t: t, c: proxy.dial(t), name: g.name}
+			proxy := g.Start(t, "jubarecommender_proxy", porttest.Addr(t))
+			through := &rowsClient{t: t, c: proxy.Dial(t), name: g.Name}
 			through.recommend(list)
 			check := func(clients []*rowsClient) {
 				t.Helper()
@@ -187,7 +188,7 @@ func TestRecommendPlayersCluster(t *testing.T) {
 				}
 			}
 			check(append(clients, through))
-			g.servers[0].mix(t)
+			g.Servers[0].Mix(t)
 			check(append(clients, through))
 
 			// After a MIX, all servers have rows that only one has received.
@@ -195,15 +196,15 @@ func TestRecommendPlayersCluster(t *testing.T) {
 			if ids, _ := clients[0].similar(&list[0], 2); slices.Contains(ids, "new") {
 				t.Errorf("known before the mix: %q", ids)
 			}
-			g.servers[0].mix(t)
+			g.Servers[0].Mix(t)
 			if ids, _ := clients[0].similar(&list[0], 2); !slices.Contains(ids, "new") {
 				t.Errorf("not known after the mix: %q", ids)
 			}
 
-			kill(t, g.servers[0].process)
+			harness.Kill(t, g.Servers[0].Program)
 			poll.Until(t, "the proxy has removed the killed server", func() bool {
-				_, err := through.c.CallArgs(t.Context(), "get_all_rows", g.name)
-				_, err2 := through.c.CallArgs(t.Context(), "decode_row", g.name, list[0].name)
+				_, err := through.c.CallArgs(t.Context(), "get_all_rows", g.Name)
+				_, err2 := through.c.CallArgs(t.Context(), "decode_row", g.Name, list[0].name)
 				return err == nil && err2 == nil
 			})
 			for i := range list {

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -144,7 +145,7 @@ func deviation(list []wine, estimates []float64) float64 {
 // regressionConfig returns the documentation's example of a method.
 func regressionConfig(t testing.TB, method string) string {
 	t.Helper()
-	text, err := os.ReadFile("../docs/examples/regression/" + method + ".json")
+	text, err := os.ReadFile(harness.Path("docs/examples/regression/" + method + ".json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -170,19 +171,19 @@ func TestWines(t *testing.T) {
 				// Ratings are noisy, so no single wine may change much.
 				config = strings.Replace(config, `"regularization_weight": 1.0`, `"regularization_weight": 0.01`, 1)
 			}
-			s := serve(t, "jubaregression", config)
-			c := &taster{t: t, c: s.dial(t)}
+			s := harness.Serve(t, "jubaregression", config)
+			c := &taster{t: t, c: s.Dial(t)}
 			if got := c.estimate(tested[:1]); got[0] != 0 {
 				t.Errorf("%v before all learning", got[0])
 			}
-			before := cpu(t, s.Process.Pid)
+			before := harness.CPU(t, s.Process.Pid)
 			c.train(list[:winesTrained])
-			trained := cpu(t, s.Process.Pid)
+			trained := harness.CPU(t, s.Process.Pid)
 			estimates := c.estimate(tested)
-			predicted := cpu(t, s.Process.Pid)
+			predicted := harness.CPU(t, s.Process.Pid)
 			off := deviation(tested, estimates)
 			t.Logf("off by %.4f; server CPU %v for %d to learn, %v for %d to estimate", off,
-				trained.since(before).total(), winesTrained, predicted.since(trained).total(), len(tested))
+				trained.Since(before).Total(), winesTrained, predicted.Since(trained).Total(), len(tested))
 			if off > test.limit {
 				t.Errorf("off by %.4f, want at most %.2f", off, test.limit)
 			}
@@ -198,7 +199,7 @@ func TestWines(t *testing.T) {
 			if again := c.estimate(tested); !slices.Equal(again, estimates) {
 				t.Error("the loaded model estimates otherwise")
 			}
-			s.stop(t)
+			s.Stop(t)
 		})
 	}
 }
@@ -219,24 +220,24 @@ func TestWinesCluster(t *testing.T) {
 		{"arow", 0.85, 1}, {"nn_euclid_lsh", 0.75, 0.97},
 	} {
 		t.Run(test.method, func(t *testing.T) {
-			g := &group{name: "wines", location: embedded(t).location}
-			config := writeFile(t, "config.json", regressionConfig(t, test.method))
+			g := &harness.Group{Name: "wines", Location: harness.StartEmbedded(t).Location}
+			config := harness.WriteFile(t, "config.json", regressionConfig(t, test.method))
 			var clients []*taster
 			for range 2 {
-				s := g.start(t, "jubaregression", porttest.Addr(t), "-n", g.name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
-				g.servers = append(g.servers, s)
-				clients = append(clients, &taster{t: t, c: s.dial(t), name: g.name})
+				s := g.Start(t, "jubaregression", porttest.Addr(t), "-n", g.Name, "-d", t.TempDir(), "-f", config, "-s", "0", "-i", "0")
+				g.Servers = append(g.Servers, s)
+				clients = append(clients, &taster{t: t, c: s.Dial(t), name: g.Name})
 			}
-			for _, s := range g.servers {
-				s.active(t)
+			for _, s := range g.Servers {
+				s.Active(t)
 			}
-			proxy := g.start(t, "jubaregression_proxy", porttest.Addr(t))
-			through := &taster{t: t, c: proxy.dial(t), name: g.name}
+			proxy := g.Start(t, "jubaregression_proxy", porttest.Addr(t))
+			through := &taster{t: t, c: proxy.Dial(t), name: g.Name}
 			through.train(list[:winesTrained])
 			if a, b := clients[0].estimate(tested), clients[1].estimate(tested); slices.Equal(a, b) {
 				t.Error("both have the same model before a MIX")
 			}
-			g.servers[0].mix(t)
+			g.Servers[0].Mix(t)
 			first := clients[0].estimate(tested)
 			off := deviation(tested, first)
 			t.Logf("off by %.4f", off)
@@ -266,16 +267,12 @@ func TestRegressionExamples(t *testing.T) {
 
 func examplesAccepted(t *testing.T, engine string, least int) {
 	t.Helper()
-	paths, err := filepath.Glob(fmt.Sprintf("../docs/examples/%s/*.json", engine))
+	paths, err := filepath.Glob(harness.Path(fmt.Sprintf("docs/examples/%s/*.json", engine)))
 	if err != nil || len(paths) < least {
 		t.Fatalf("%d examples, %v", len(paths), err)
 	}
 	for _, path := range paths {
-		path, err := filepath.Abs(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		code, stdout, stderr := result(t, "", "juba"+engine, "-f", path, "-T")
+		code, stdout, stderr := harness.RunProgram(t, "", "juba"+engine, "-f", path, "-T")
 		if code != 0 || !strings.Contains(stdout+stderr, "Configuration OK") {
 			t.Errorf("%s: code %d, %s%s", path, code, stdout, stderr)
 		}

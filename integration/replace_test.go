@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
@@ -19,16 +20,16 @@ import (
 
 // fleet is a cluster of any type whose servers have state directories and come and go.
 type fleet struct {
-	group
+	harness.Group
 	typ, config string
 }
 
 func newFleet(t testing.TB, typ, config string) *fleet {
-	f := &fleet{group{name: "test", location: embedded(t).location}, typ, writeFile(t, "config.json", config)}
-	f.proxy = f.start(t, "juba"+typ+"_proxy", porttest.Addr(t))
+	f := &fleet{harness.Group{Name: "test", Location: harness.StartEmbedded(t).Location}, typ, harness.WriteFile(t, "config.json", config)}
+	f.Proxy = f.Start(t, "juba"+typ+"_proxy", porttest.Addr(t))
 	f.grow(t)
 	poll.Until(t, "the proxy finds the server", func() bool {
-		_, err := f.proxy.client(t, f.name).try("get_config")
+		_, err := f.Proxy.Client(t, f.Name).Try("get_config")
 		return err == nil
 	})
 	return f
@@ -38,25 +39,25 @@ func newFleet(t testing.TB, typ, config string) *fleet {
 func (f *fleet) grow(t testing.TB) {
 	t.Helper()
 	dir := t.TempDir()
-	s := f.start(t, "juba"+f.typ, porttest.Addr(t), "-n", f.name, "-f", f.config, "-d", dir, "--state", filepath.Join(dir, "state"))
-	s.dir, f.servers = dir, append(f.servers, s)
-	s.active(t)
+	s := f.Start(t, "juba"+f.typ, porttest.Addr(t), "-n", f.Name, "-f", f.config, "-d", dir, "--state", filepath.Join(dir, "state"))
+	s.ModelDir, f.Servers = dir, append(f.Servers, s)
+	s.Active(t)
 }
 
 // shrink stops the oldest server and destroys its disk.
 func (f *fleet) shrink(t testing.TB) {
 	t.Helper()
-	s := f.servers[0]
-	f.servers = f.servers[1:]
-	s.stop(t)
-	if err := os.RemoveAll(s.dir); err != nil {
+	s := f.Servers[0]
+	f.Servers = f.Servers[1:]
+	s.Stop(t)
+	if err := os.RemoveAll(s.ModelDir); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func (f *fleet) tool(t testing.TB, command, file string) {
 	t.Helper()
-	if code, out, diag := result(t, "", "jubatus", "cluster", command, f.location[0], f.location[1], file); code != 0 {
+	if code, out, diag := harness.RunProgram(t, "", "jubatus", "cluster", command, f.Location[0], f.Location[1], file); code != 0 {
 		t.Fatalf("cluster %s: exit code %d\n%s%s", command, code, out, diag)
 	}
 }
@@ -65,23 +66,23 @@ func (f *fleet) tool(t testing.TB, command, file string) {
 type markingEngine struct {
 	typ, config string
 	// write makes an update. It returns what has needs to find it.
-	write func(c engineClient, id string) (mark goldentest.Value, err error)
-	has   func(c engineClient, mark goldentest.Value) (bool, error)
+	write func(c harness.Client, id string) (mark goldentest.Value, err error)
+	has   func(c harness.Client, mark goldentest.Value) (bool, error)
 	mixed bool // whether other servers have the update only after a MIX
 }
 
 // calling returns a write that is one call.
-func calling(method string, args func(id string) goldentest.List) func(engineClient, string) (goldentest.Value, error) {
-	return func(c engineClient, id string) (goldentest.Value, error) {
-		_, err := c.try(method, args(id)...)
+func calling(method string, args func(id string) goldentest.List) func(harness.Client, string) (goldentest.Value, error) {
+	return func(c harness.Client, id string) (goldentest.Value, error) {
+		_, err := c.Try(method, args(id)...)
 		return id, err
 	}
 }
 
 // mentioning returns a has that looks for the mark anywhere in the result of a call.
-func mentioning(method string, args ...goldentest.Value) func(engineClient, goldentest.Value) (bool, error) {
-	return func(c engineClient, mark goldentest.Value) (bool, error) {
-		answer, err := c.try(method, args...)
+func mentioning(method string, args ...goldentest.Value) func(harness.Client, goldentest.Value) (bool, error) {
+	return func(c harness.Client, mark goldentest.Value) (bool, error) {
+		answer, err := c.Try(method, args...)
 		return mentions(answer, mark) == 1, err
 	}
 }
@@ -113,7 +114,7 @@ const plainNumbers = `"converter": {"num_rules": [{"key": "*", "type": "num"}]}`
 var markingRecommender = markingEngine{
 	typ: "recommender", config: `{"method": "inverted_index", ` + plainNumbers + `}`,
 	write: calling("update_row", func(id string) goldentest.List { return goldentest.List{id, oneNumber(id, 1)} }),
-	has:   func(c engineClient, id goldentest.Value) (bool, error) { return mentioning("decode_row", id)(c, id) },
+	has:   func(c harness.Client, id goldentest.Value) (bool, error) { return mentioning("decode_row", id)(c, id) },
 }
 
 var markingBandit = markingEngine{
@@ -127,19 +128,19 @@ func markingEngines() []markingEngine {
 	row := func(id string) list { return list{id, oneNumber("x", rand.Float64())} }
 	return []markingEngine{markingRecommender, markingBandit, {
 		typ: "graph", config: `{"method": "graph_wo_index", "parameter": {"damping_factor": 0.9, "landmark_num": 5}}`,
-		write: func(c engineClient, id string) (goldentest.Value, error) {
+		write: func(c harness.Client, id string) (goldentest.Value, error) {
 			property := goldentest.Map{{Key: "id", Value: id}}
-			node, err := c.try("create_node")
+			node, err := c.Try("create_node")
 			if err == nil {
-				_, err = c.try("update_node", node, property)
+				_, err = c.Try("update_node", node, property)
 			}
 			if err != nil {
 				return nil, err
 			}
-			edge, err := c.try("create_edge", node, list{property, node, node})
+			edge, err := c.Try("create_edge", node, list{property, node, node})
 			return list{id, node, edge}, err
 		},
-		has: func(c engineClient, mark goldentest.Value) (bool, error) {
+		has: func(c harness.Client, mark goldentest.Value) (bool, error) {
 			m := mark.(list)
 			if has, err := mentioning("get_node", m[1])(c, m[0]); !has {
 				return false, err
@@ -149,8 +150,8 @@ func markingEngines() []markingEngine {
 	}, {
 		typ: "stat", config: `{"window_size": 100000}`,
 		write: calling("push", func(id string) list { return list{id, 1.0} }),
-		has: func(c engineClient, id goldentest.Value) (bool, error) {
-			sum, err := c.try("sum", id)
+		has: func(c harness.Client, id goldentest.Value) (bool, error) {
+			sum, err := c.Try("sum", id)
 			return sum == 1.0, err
 		},
 	}, {
@@ -171,15 +172,15 @@ func markingEngines() []markingEngine {
 	}, {
 		typ: "regression", mixed: true, config: `{"method": "PA", "parameter": {"sensitivity": 0.1}, ` + plainNumbers + `}`,
 		write: calling("train", func(id string) list { return list{list{list{1.0, oneNumber(id, 1)}}} }),
-		has: func(c engineClient, id goldentest.Value) (bool, error) {
-			values, err := c.try("estimate", list{oneNumber(id.(string), 1)})
+		has: func(c harness.Client, id goldentest.Value) (bool, error) {
+			values, err := c.Try("estimate", list{oneNumber(id.(string), 1)})
 			return err == nil && values.(list)[0] != 0.0, err
 		},
 	}, {
 		typ: "weight", mixed: true, config: countingWeight.config,
-		write: calling("update", func(id string) list { return list{textDatum(id)} }),
-		has: func(c engineClient, id goldentest.Value) (bool, error) {
-			weights, err := c.try("calc_weight", textDatum(id.(string)+" unseen"))
+		write: calling("update", func(id string) list { return list{harness.TextDatum(id)} }),
+		has: func(c harness.Client, id goldentest.Value) (bool, error) {
+			weights, err := c.Try("calc_weight", harness.TextDatum(id.(string)+" unseen"))
 			return err == nil && weights.(list)[0].(list)[1] != weights.(list)[1].(list)[1], err
 		},
 	}, {
@@ -217,10 +218,10 @@ func TestServersAreReplaced(t *testing.T) {
 			}
 			load.await(t)
 			load.end()
-			f.servers[0].mix(t)
+			f.Servers[0].Mix(t)
 			for _, mark := range load.marks {
 				if has, err := e.has(load.client, mark); !has {
-					t.Fatalf("%v of %d updates is missing: %v\n%s", mark, len(load.marks), err, f.servers[0].out.String())
+					t.Fatalf("%v of %d updates is missing: %v\n%s", mark, len(load.marks), err, f.Servers[0].Out.String())
 				}
 			}
 		})
@@ -229,7 +230,7 @@ func TestServersAreReplaced(t *testing.T) {
 
 // marking is a client that writes and reads through the proxy.
 type marking struct {
-	client engineClient
+	client harness.Client
 	end    func()
 
 	mu    sync.Mutex // held during its calls
@@ -237,7 +238,7 @@ type marking struct {
 }
 
 func startMarking(t *testing.T, f *fleet, e markingEngine) *marking {
-	x := &marking{client: f.proxy.client(t, f.name)}
+	x := &marking{client: f.Proxy.Client(t, f.Name)}
 	step := func() {
 		mark, err := e.write(x.client, fmt.Sprint("id", len(x.marks)))
 		if err != nil {
@@ -298,7 +299,7 @@ func BenchmarkGoalRegisterArm(b *testing.B) {
 	f := newFleet(b, markingBandit.typ, markingBandit.config)
 	f.grow(b)
 	f.grow(b)
-	register := func(c engineClient, from int) (took []time.Duration) {
+	register := func(c harness.Client, from int) (took []time.Duration) {
 		for i := range 100 {
 			began := time.Now()
 			if _, err := markingBandit.write(c, fmt.Sprint("arm", from+i)); err != nil {
@@ -308,13 +309,13 @@ func BenchmarkGoalRegisterArm(b *testing.B) {
 		}
 		return took
 	}
-	took := register(f.proxy.client(b, f.name), 0)
+	took := register(f.Proxy.Client(b, f.Name), 0)
 	slices.Sort(took)
 	goal.Time(b, "register_arm on three servers, 95th percentile", took[94], 50*time.Millisecond)
 	began := time.Now()
 	var clients sync.WaitGroup
 	for i := range 16 {
-		c := f.proxy.client(b, f.name)
+		c := f.Proxy.Client(b, f.Name)
 		clients.Go(func() { register(c, 100*(1+i)) })
 	}
 	clients.Wait()
@@ -325,18 +326,18 @@ func BenchmarkGoalRegisterArm(b *testing.B) {
 func BenchmarkGoalHandover(b *testing.B) {
 	move := func(rows int) (time.Duration, int) {
 		f := newFleet(b, markingRecommender.typ, markingRecommender.config)
-		c := f.servers[0].client(b, f.name)
+		c := f.Servers[0].Client(b, f.Name)
 		for i := range rows {
-			c.do("update_row", fmt.Sprint("row", i), oneNumber(fmt.Sprint("f", i%100), float64(i)))
+			c.Do("update_row", fmt.Sprint("row", i), oneNumber(fmt.Sprint("f", i%100), float64(i)))
 		}
-		f.servers[0].mix(b)
+		f.Servers[0].Mix(b)
 		began := time.Now()
 		f.grow(b)
 		took := time.Since(began)
-		if has, err := mentioning("decode_row", fmt.Sprint("row", rows-1))(f.servers[1].client(b, f.name), "f99"); !has {
+		if has, err := mentioning("decode_row", fmt.Sprint("row", rows-1))(f.Servers[1].Client(b, f.Name), "f99"); !has {
 			b.Fatalf("the last row has not moved: %v", err)
 		}
-		return took, memory(b, f.servers[1].Process.Pid)
+		return took, harness.Memory(b, f.Servers[1].Process.Pid)
 	}
 	small, smallMemory := move(10_000)
 	large, largeMemory := move(100_000)

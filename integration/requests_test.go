@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -28,7 +29,7 @@ func BenchmarkGoalRequests(b *testing.B) {
 		for i := range names {
 			names[i] = strconv.FormatInt(int64(i), 36)
 		}
-		return numDatum(names...)
+		return harness.NumDatum(names...)
 	}
 	words := func(n int) string {
 		var text []byte
@@ -38,32 +39,32 @@ func BenchmarkGoalRequests(b *testing.B) {
 		return string(text)
 	}
 	empties := slices.Concat([]byte{0x93}, mpack.AppendArrayHeader(nil, 3e6), bytes.Repeat([]byte("\x92\xa0\xa0"), 3e6), []byte{0x90, 0x90})
-	_, config, _ := result(b, "", "jubatus", "config", "classifier")
+	_, config, _ := harness.RunProgram(b, "", "jubatus", "config", "classifier")
 	for _, r := range []struct {
 		name    string
 		data    []byte // by RPC
 		json    string // or else by HTTP
 		refused bool
 	}{
-		{name: "100,000 numbers", data: listOf(numbers(1e5))},
-		{name: "32 data of 25,000 numbers", data: listOf(slices.Repeat([][]byte{numbers(25000)}, 32)...)},
-		{name: "200,000 data of 4 numbers", data: listOf(slices.Repeat([][]byte{numbers(4)}, 2e5)...)},
-		{name: "500,000 words", data: listOf(strDatum("text", words(5e5)))},
-		{name: "a million numbers", data: listOf(numbers(1e6)), refused: true},
-		{name: "a million words", data: listOf(strDatum("text", words(1e6))), refused: true},
-		{name: "3 million empty strings", data: listOf(empties), refused: true},
-		{name: "60 MB", data: listOf(strDatum("text", strings.Repeat("x", 60<<20))), refused: true},
+		{name: "100,000 numbers", data: harness.ListOf(numbers(1e5))},
+		{name: "32 data of 25,000 numbers", data: harness.ListOf(slices.Repeat([][]byte{numbers(25000)}, 32)...)},
+		{name: "200,000 data of 4 numbers", data: harness.ListOf(slices.Repeat([][]byte{numbers(4)}, 2e5)...)},
+		{name: "500,000 words", data: harness.ListOf(harness.StrDatum("text", words(5e5)))},
+		{name: "a million numbers", data: harness.ListOf(numbers(1e6)), refused: true},
+		{name: "a million words", data: harness.ListOf(harness.StrDatum("text", words(1e6))), refused: true},
+		{name: "3 million empty strings", data: harness.ListOf(empties), refused: true},
+		{name: "60 MB", data: harness.ListOf(harness.StrDatum("text", strings.Repeat("x", 60<<20))), refused: true},
 		{name: "JSON, a vector of 200,000", json: `{"v":[` + strings.Repeat("1,", 2e5) + `1]}`},
 		{name: "JSON, 400,000 words", json: `{"text":"` + words(4e5) + `"}`},
 		{name: "JSON, a vector of 12 million", json: `{"v":[` + strings.Repeat("1,", 12e6) + `1]}`, refused: true},
 	} {
-		s := serve(b, "jubaclassifier", config, "--memory", fmt.Sprint(limit))
-		rpcRequest := request("classify", r.data)
+		s := harness.Serve(b, "jubaclassifier", config, "--memory", fmt.Sprint(limit))
+		rpcRequest := harness.Request("classify", r.data)
 		send := func() error {
 			if r.json == "" {
-				return callRaw(s.addr, rpcRequest, time.Minute)
+				return harness.CallRaw(s.Addr, rpcRequest, time.Minute)
 			}
-			answer, err := http.Post("http://"+s.addr+"/v1/classify", "application/json", strings.NewReader(r.json))
+			answer, err := http.Post("http://"+s.Addr+"/v1/classify", "application/json", strings.NewReader(r.json))
 			if err != nil {
 				return err
 			}
@@ -85,7 +86,7 @@ func BenchmarkGoalRequests(b *testing.B) {
 		}
 		clients.Wait()
 		goal.Share(b, "of --memory at the peak with "+r.name, float64(peakMemory(b, s.Process.Pid))/limit, 1)
-		s.stop(b)
+		s.Stop(b)
 	}
 }
 

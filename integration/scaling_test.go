@@ -17,6 +17,7 @@ import (
 
 	"github.com/vmihailenco/msgpack/v5"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -101,28 +102,28 @@ func (s scaled) String() string {
 func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 	const perCall = 100
 	config := fmt.Sprintf(`{"edition":%d,"method":"adaptive"}`, edition)
-	g := &group{name: "test", location: embedded(b).location}
+	g := &harness.Group{Name: "test", Location: harness.StartEmbedded(b).Location}
 	for range n {
-		g.servers = append(g.servers, g.server(b, porttest.Addr(b), "-f", writeFile(b, "config.json", config),
+		g.Servers = append(g.Servers, g.Server(b, porttest.Addr(b), "-f", harness.WriteFile(b, "config.json", config),
 			"--state", b.TempDir(), "-s", "0", "-i", "0", "-I", "600", "-Z", "60"))
 	}
-	all := slices.Clone(g.servers)
+	all := slices.Clone(g.Servers)
 	if edition == 3 {
-		all = append(all, serve(b, "jubaclassifier", config, "--state", b.TempDir()))
+		all = append(all, harness.Serve(b, "jubaclassifier", config, "--state", b.TempDir()))
 	}
-	for _, s := range g.servers {
-		s.active(b)
+	for _, s := range g.Servers {
+		s.Active(b)
 	}
 	clients := make([]*rpc.Client, len(all))
 	for i, s := range all {
 		var err error
-		if clients[i], err = rpc.Dial(b.Context(), s.addr, 10*time.Minute); err != nil {
+		if clients[i], err = rpc.Dial(b.Context(), s.Addr, 10*time.Minute); err != nil {
 			b.Fatal(err)
 		}
 		defer clients[i].Close()
 	}
 	call := func(i int, method string, data ...[]byte) []byte {
-		answer, err := clients[i].Call(b.Context(), method, listOf(mpack.AppendRaw(nil, g.name), listOf(data...)))
+		answer, err := clients[i].Call(b.Context(), method, harness.ListOf(mpack.AppendRaw(nil, g.Name), harness.ListOf(data...)))
 		if err != nil {
 			b.Errorf("%s: %v", method, err)
 		}
@@ -144,7 +145,7 @@ func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 			for i := range n {
 				examples := make([][]byte, perCall)
 				for k := range examples {
-					examples[k] = pair(s.next(random))
+					examples[k] = harness.Example(s.next(random))
 				}
 				var calls sync.WaitGroup
 				if len(all) > n && (n == 8 || i == 0) {
@@ -163,7 +164,7 @@ func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 		mixed := times()
 		total += n * result.examples
 		for i := range n {
-			if got := labelTotal(b, clients[i], g.name); got != total {
+			if got := labelTotal(b, clients[i], g.Name); got != total {
 				b.Fatalf("after a MIX, server %d counts %d examples, want %d", i, got, total)
 			}
 			train, mix := trained[i]-began[i], mixed[i]-trained[i]
@@ -193,7 +194,7 @@ func learnTogether(b *testing.B, s source, edition, n int) (result scaled) {
 	for k := 0; n == 8 && k < tested && !b.Failed(); k++ {
 		label, datum := s.next(random)
 		for j, i := range []int{n, n - 1} {
-			if best(b, call(i, "classify", datum)) == label {
+			if harness.BestLabel(b, call(i, "classify", datum)) == label {
 				result.accuracy[j] += 1.0 / tested
 			}
 		}
@@ -247,12 +248,12 @@ func familyTime(b *testing.B, pid int) (total time.Duration) {
 
 // nextClick returns a click whose label depends on four numbers, not all linearly, and on all categories.
 func nextClick(random *rand.Rand) (string, []byte) {
-	c := newClick(random)
-	odds := -1 + 0.6*c.numbers[0] + 0.5*c.numbers[1]*c.numbers[2] + 0.6*(math.Abs(c.numbers[3])-0.8)
-	for i, value := range c.categories {
+	c := harness.NewClick(random)
+	odds := -1 + 0.6*c.Numbers[0] + 0.5*c.Numbers[1]*c.Numbers[2] + 0.6*(math.Abs(c.Numbers[3])-0.8)
+	for i, value := range c.Categories {
 		odds += float64(rand.NewPCG(uint64(i), uint64(value)).Uint64())/(1<<64) - 0.5 // the value's weight
 	}
-	return fmt.Sprint(random.Float64()*(1+math.Exp(-odds)) < 1), c.encode()
+	return fmt.Sprint(random.Float64()*(1+math.Exp(-odds)) < 1), c.Encode()
 }
 
 // nextText returns a text of 50 to 350 words about one of 20 topics.
@@ -277,5 +278,5 @@ func nextText(random *rand.Rand) (string, []byte) {
 		}
 		text = append(text, ' ')
 	}
-	return fmt.Sprint("topic", topic), strDatum("text", string(text))
+	return fmt.Sprint("topic", topic), harness.StrDatum("text", string(text))
 }

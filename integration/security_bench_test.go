@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -37,18 +38,18 @@ func BenchmarkTLS(b *testing.B) {
 				dial = node.Dialer(dial)
 				options = append([]string{"--tls", node.Dir()}, options...)
 			}
-			start := func(program string, more ...string) *server {
-				s := &server{addr: porttest.Addr(b), dir: b.TempDir()}
-				_, port, _ := strings.Cut(s.addr, ":")
-				s.process = launch(b, program, append(append(options[:len(options):len(options)], port), more...)...)
-				s.await(b)
+			start := func(program string, more ...string) *harness.Server {
+				s := &harness.Server{Addr: porttest.Addr(b), ModelDir: b.TempDir()}
+				_, port, _ := strings.Cut(s.Addr, ":")
+				s.Program = harness.Launch(b, program, append(append(options[:len(options):len(options)], port), more...)...)
+				s.Await(b)
 				return s
 			}
-			node := start("jubaclassifier", "-n", "bench", "-f", writeFile(b, "config.json", arow(w.rule)), "-s", "0", "-i", "0", "--coord_dir", filepath.Join(b.TempDir(), "coord"))
-			node.active(b)
+			node := start("jubaclassifier", "-n", "bench", "-f", harness.WriteFile(b, "config.json", harness.AROWConfig(w.rule)), "-s", "0", "-i", "0", "--coord_dir", filepath.Join(b.TempDir(), "coord"))
+			node.Active(b)
 			proxy := start("jubaclassifier_proxy", "--coord_slot", "none")
-			call := func(to *server, requests [][]byte) {
-				conn, err := dial(b.Context(), to.addr)
+			call := func(to *harness.Server, requests [][]byte) {
+				conn, err := dial(b.Context(), to.Addr)
 				if err == nil {
 					err = sendAhead(conn, requests)
 				}
@@ -61,10 +62,10 @@ func BenchmarkTLS(b *testing.B) {
 			calls := 0
 			used := make(map[string]float64) // µs
 			for b.Loop() {
-				for name, s := range map[string]*server{"server": node, "proxy": proxy} {
-					before := cpu(b, s.Process.Pid)
+				for name, s := range map[string]*harness.Server{"server": node, "proxy": proxy} {
+					before := harness.CPU(b, s.Process.Pid)
 					call(s, classify)
-					used[name] += float64(cpu(b, s.Process.Pid).since(before).total().Microseconds())
+					used[name] += float64(harness.CPU(b, s.Process.Pid).Since(before).Total().Microseconds())
 				}
 				calls += len(classify)
 			}
@@ -72,8 +73,8 @@ func BenchmarkTLS(b *testing.B) {
 				b.ReportMetric(sum/float64(calls), "µs-cpu/"+name)
 			}
 			b.ReportMetric(0, "ns/op") // is the client's
-			proxy.stop(b)
-			node.stop(b)
+			proxy.Stop(b)
+			node.Stop(b)
 		})
 	}
 }

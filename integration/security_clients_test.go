@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
@@ -19,14 +20,14 @@ func TestClientsWithCertificates(t *testing.T) {
 	node, secret := a.NodeWithToken(t)
 	reader, admin := a.Issue(t, "reader", "read"), a.Issue(t, "operator", "admin")
 	audit := filepath.Join(t.TempDir(), "audit")
-	s := serve(t, "jubaclassifier", tutorial, "--tls", node.Dir(), "--audit", audit)
+	s := harness.Serve(t, "jubaclassifier", harness.TutorialConfig, "--tls", node.Dir(), "--audit", audit)
 
 	t.Run("Go", func(t *testing.T) {
 		certificates, err := goclient.Certificates(reader)
 		if err != nil {
 			t.Fatal(err)
 		}
-		c := goclient.Dial(s.addr, certificates)
+		c := goclient.Dial(s.Addr, certificates)
 		defer c.Close()
 		if _, err := c.Classifier("").GetLabels(t.Context()); err != nil {
 			t.Error(err)
@@ -34,7 +35,7 @@ func TestClientsWithCertificates(t *testing.T) {
 		if err := c.Classifier("").Clear(t.Context()); err == nil || !strings.Contains(err.Error(), "clear needs the role admin; this connection has read") {
 			t.Errorf("a reader clears the model: %v", err)
 		}
-		writer := goclient.Dial(s.addr, certificates, goclient.Token(secret))
+		writer := goclient.Dial(s.Addr, certificates, goclient.Token(secret))
 		defer writer.Close()
 		if _, err := writer.Classifier("").Train(t.Context(), goclient.Example{Label: "a", Data: goclient.Datum{"x": 1}}); err != nil {
 			t.Error(err)
@@ -45,26 +46,26 @@ func TestClientsWithCertificates(t *testing.T) {
 			want string
 			args []string
 		}{
-			{"true", []string{"call", "--tls", admin, s.addr, "", "clear"}},
-			{"access denied", []string{"call", "--tls", reader, s.addr, "", "clear"}},
-			{"1", []string{"call", "--tls", reader, "--token", secret, s.addr, "", "train", `["a", {"x": 1}]`}},
-			{"the token is unknown", []string{"call", "--tls", reader, "--token", "jbt_wrong", s.addr, "", "get_labels"}},
-			{"jubaclassifier", []string{"top", "--tls", reader, "--once", s.addr}},
+			{"true", []string{"call", "--tls", admin, s.Addr, "", "clear"}},
+			{"access denied", []string{"call", "--tls", reader, s.Addr, "", "clear"}},
+			{"1", []string{"call", "--tls", reader, "--token", secret, s.Addr, "", "train", `["a", {"x": 1}]`}},
+			{"the token is unknown", []string{"call", "--tls", reader, "--token", "jbt_wrong", s.Addr, "", "get_labels"}},
+			{"jubaclassifier", []string{"top", "--tls", reader, "--once", s.Addr}},
 		} {
-			p := launch(t, "jubatus", test.args...)
-			<-p.done
-			if out := p.out.String(); !strings.Contains(out, test.want) {
+			p := harness.Launch(t, "jubatus", test.args...)
+			<-p.Done
+			if out := p.Out.String(); !strings.Contains(out, test.want) {
 				t.Errorf("%v prints %q, want %q", test.args, out, test.want)
 			}
 		}
 	})
 	t.Run("Python", func(t *testing.T) {
-		_, port, _ := strings.Cut(s.addr, ":")
-		c := s.dial(t) // from this machine, as an administrator
+		_, port, _ := strings.Cut(s.Addr, ":")
+		c := s.Dial(t) // from this machine, as an administrator
 		if _, err := c.CallArgs(t.Context(), "clear", ""); err != nil {
 			t.Fatal(err)
 		}
-		if out, err := python(t.Context(), t, "-W", "error", "python/security.py", port, reader, secret).CombinedOutput(); err != nil {
+		if out, err := harness.Python(t.Context(), t, "-W", "error", "python/security.py", port, reader, secret).CombinedOutput(); err != nil {
 			t.Errorf("%v\n%s", err, out)
 		}
 	})
@@ -91,5 +92,5 @@ func TestClientsWithCertificates(t *testing.T) {
 		_, err := os.Stat(audit)
 		return err == nil
 	})
-	s.stop(t)
+	s.Stop(t)
 }

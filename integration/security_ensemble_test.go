@@ -14,12 +14,13 @@ import (
 	"time"
 
 	pb "go.etcd.io/etcd/api/v3/etcdserverpb"
-	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.etcd.io/etcd/client/v3"
 	"go.uber.org/zap"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
 	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
@@ -29,15 +30,15 @@ import (
 // where requests come from.
 func TestEnsembleUnderAttack(t *testing.T) {
 	t.Parallel()
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
-	s := startNetwork(t, 1)
-	victim := s.machines[0]
-	slot := victim.ip + ":2379"
-	victim.start(t, "jubavisor", "--cluster", victim.ip)
-	own := ensemble.Slot{Host: victim.ip, Port: 2379, PeerPort: 2380}
-	until(t, func() string {
+	s := harness.StartNetwork(t, 1)
+	victim := s.Machines[0]
+	slot := victim.IP + ":2379"
+	victim.Start(t, "jubavisor", "--cluster", victim.IP)
+	own := ensemble.Slot{Host: victim.IP, Port: 2379, PeerPort: 2380}
+	harness.Until(t, func() string {
 		if a := ensemble.Ask(t.Context(), nil, []string{slot})[slot]; a != nil && a.Member != nil && a.Member.Ensemble.Open {
 			return ""
 		}
@@ -56,7 +57,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 		run  func(ctx context.Context) error
 	}{
 		{"a member that does not exist", func(ctx context.Context) error {
-			_, err := attacker.MemberAdd(ctx, []string{"http://" + outside + ":2380"})
+			_, err := attacker.MemberAdd(ctx, []string{"http://" + harness.OutsideIP + ":2380"})
 			return err
 		}},
 		{"removal of the only member", func(ctx context.Context) error {
@@ -64,7 +65,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 			return err
 		}},
 		{"a wrong address", func(ctx context.Context) error {
-			_, err := attacker.MemberUpdate(ctx, uint64(before.Members[0].ID), []string{"http://" + outside + ":2380"})
+			_, err := attacker.MemberUpdate(ctx, uint64(before.Members[0].ID), []string{"http://" + harness.OutsideIP + ":2380"})
 			return err
 		}},
 		{"a role", func(ctx context.Context) error { _, err := attacker.RoleAdd(ctx, "root"); return err }},
@@ -84,7 +85,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 			return err
 		}},
 		{"another list of members", func(ctx context.Context) error {
-			_, err := attacker.Put(ctx, "/.jubatus/ensemble/wanted", outside+":2379")
+			_, err := attacker.Put(ctx, "/.jubatus/ensemble/wanted", harness.OutsideIP+":2379")
 			return err
 		}},
 		{"no list of members", func(ctx context.Context) error {
@@ -92,7 +93,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 			return err
 		}},
 	} {
-		ctx, cancel := context.WithTimeout(t.Context(), timeout)
+		ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 		if err := attack.run(ctx); status.Code(err) != codes.PermissionDenied {
 			t.Errorf("%s: %v", attack.name, err)
 		}
@@ -100,7 +101,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 	}
 
 	// Nor does our own request add a member for the attacker, or for others.
-	for _, address := range []string{outside + ":2379", slot} {
+	for _, address := range []string{harness.OutsideIP + ":2379", slot} {
 		resp, err := http.Post("http://"+slot+"/jubatus/slot", "application/json",
 			strings.NewReader(`{"slot": "`+address+`", "ensemble": "`+before.ID.String()+`", "token": ""}`))
 		if err != nil {
@@ -112,7 +113,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 		}
 	}
 	survey := ensemble.Look(t.Context(), nil, []ensemble.Slot{own})
-	if err := survey.Change(t.Context(), []ensemble.Slot{{Host: outside, Port: 2379, PeerPort: 2380}}, nil); err == nil || !strings.Contains(err.Error(), "run this on one of "+slot) {
+	if err := survey.Change(t.Context(), []ensemble.Slot{{Host: harness.OutsideIP, Port: 2379, PeerPort: 2380}}, nil); err == nil || !strings.Contains(err.Error(), "run this on one of "+slot) {
 		t.Errorf("another machine changes the members: %v", err)
 	}
 
@@ -125,7 +126,7 @@ func TestEnsembleUnderAttack(t *testing.T) {
 	if _, err := attacker.Put(ctx, "/test", ""); err != nil {
 		t.Errorf("a client cannot write: %v", err)
 	}
-	victim.run(t, "jubatus", "cluster", "check", "--cluster", victim.ip)
+	victim.Run(t, "jubatus", "cluster", "check", "--cluster", victim.IP)
 }
 
 // members returns what a slot's member reports about its ensemble.
@@ -138,15 +139,15 @@ func members(t *testing.T, slot string) ensemble.Ensemble {
 	return a.Member.Ensemble
 }
 
-// credentials writes the certificates of a node to the machine's disk, and
+// writeCredentials writes the certificates of a node to the machine's disk, and
 // returns the options of a process that uses them.
-func (m *machine) credentials(t *testing.T, a *cert.Authority) []string {
+func writeCredentials(t *testing.T, m *harness.Machine, a *cert.Authority) []string {
 	t.Helper()
 	request, key, err := cert.NewRequest()
 	if err != nil {
 		t.Fatal(err)
 	}
-	own, err := a.Issue(request, cert.Subject{Caller: cert.Caller{Name: m.ip, Role: cert.Node}, Addrs: []net.IP{net.ParseIP(m.ip)}}, cert.Lifetime)
+	own, err := a.Issue(request, cert.Subject{Caller: cert.Caller{Name: m.IP, Role: cert.Node}, Addrs: []net.IP{net.ParseIP(m.IP)}}, cert.Lifetime)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -154,7 +155,7 @@ func (m *machine) credentials(t *testing.T, a *cert.Authority) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := filepath.Join(m.dir, "tls")
+	dir := filepath.Join(m.Dir, "tls")
 	if err := cert.Write(dir, authority, own, key); err != nil {
 		t.Fatal(err)
 	}
@@ -166,7 +167,7 @@ func (m *machine) credentials(t *testing.T, a *cert.Authority) []string {
 func TestClosingAnEnsemble(t *testing.T) {
 	need.CI(t)
 	t.Parallel()
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	need.Tools(t, "etcdctl")
@@ -174,59 +175,59 @@ func TestClosingAnEnsemble(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s := startNetwork(t, 3)
+	s := harness.StartNetwork(t, 3)
 	var slots []string
-	for _, m := range s.machines {
-		slots = append(slots, m.ip)
+	for _, m := range s.Machines {
+		slots = append(slots, m.IP)
 	}
 	location := []string{"--cluster", strings.Join(slots, ",")}
-	for _, m := range s.machines {
-		m.start(t, "jubavisor", location...)
+	for _, m := range s.Machines {
+		m.Start(t, "jubavisor", location...)
 	}
-	agents := func(m *machine, options ...string) func() string {
+	agents := func(m *harness.Machine, options ...string) func() string {
 		return func() string {
-			out, err := m.command(t.Context(), "jubactl", slices.Concat([]string{"-c", "status", "-s", "jubastat", "-t", "stat", "-n", "x", "--format", "json"}, location, options)...).Output()
-			var status clusterStatus
-			if json.Unmarshal(out, &status) != nil || len(status.Visors) != len(s.machines) {
-				return fmt.Sprintf("%s sees three agents, not %s (%v)", m.ip, out, err)
+			out, err := m.Command(t.Context(), "jubactl", slices.Concat([]string{"-c", "status", "-s", "jubastat", "-t", "stat", "-n", "x", "--format", "json"}, location, options)...).Output()
+			var status harness.ClusterStatus
+			if json.Unmarshal(out, &status) != nil || len(status.Visors) != len(s.Machines) {
+				return fmt.Sprintf("%s sees three agents, not %s (%v)", m.IP, out, err)
 			}
 			return ""
 		}
 	}
-	until(t, agents(s.machines[0]))
+	harness.Until(t, agents(s.Machines[0]))
 
-	for _, m := range s.machines {
-		options := m.credentials(t, a)
-		stop(t, m.started[0])
-		m.start(t, "jubavisor", slices.Concat(location, options)...) // which adds --insecure
-		until(t, agents(m, options...))
+	for _, m := range s.Machines {
+		options := writeCredentials(t, m, a)
+		stop(t, m.Started[0])
+		m.Start(t, "jubavisor", slices.Concat(location, options)...) // which adds --insecure
+		harness.Until(t, agents(m, options...))
 	}
-	first := s.machines[0]
-	options := []string{"--tls", filepath.Join(first.dir, "tls")}
-	t.Log(first.run(t, "jubatus", slices.Concat([]string{"cluster", "close"}, location, options)...))
-	until(t, agents(first, options...))
-	t.Log(first.run(t, "jubatus", slices.Concat([]string{"cluster", "check"}, location, options)...))
+	first := s.Machines[0]
+	options := []string{"--tls", filepath.Join(first.Dir, "tls")}
+	t.Log(first.Run(t, "jubatus", slices.Concat([]string{"cluster", "close"}, location, options)...))
+	harness.Until(t, agents(first, options...))
+	t.Log(first.Run(t, "jubatus", slices.Concat([]string{"cluster", "check"}, location, options)...))
 
-	list := []string{"--endpoints", "https://" + first.ip + ":2379", "member", "list"}
-	certs := filepath.Join(first.dir, "tls")
-	t.Log(first.run(t, "etcdctl", append([]string{
+	list := []string{"--endpoints", "https://" + first.IP + ":2379", "member", "list"}
+	certs := filepath.Join(first.Dir, "tls")
+	t.Log(first.Run(t, "etcdctl", append([]string{
 		"--cacert", filepath.Join(certs, cert.AuthorityFile), "--cert", filepath.Join(certs, cert.CertFile), "--key", filepath.Join(certs, cert.KeyFile),
 	}, list...)...))
 
 	// Neither another machine nor a member's own machine gets in without a certificate.
-	stranger := s.add(t)
-	for _, m := range []*machine{stranger, first} {
+	stranger := s.Add(t)
+	for _, m := range []*harness.Machine{stranger, first} {
 		for _, args := range [][]string{
-			{"--endpoints", first.ip + ":2379", "--command-timeout", "1s", "member", "list"},
-			{"--cacert", filepath.Join(certs, cert.AuthorityFile), "--endpoints", "https://" + first.ip + ":2379", "--command-timeout", "1s", "member", "list"},
+			{"--endpoints", first.IP + ":2379", "--command-timeout", "1s", "member", "list"},
+			{"--cacert", filepath.Join(certs, cert.AuthorityFile), "--endpoints", "https://" + first.IP + ":2379", "--command-timeout", "1s", "member", "list"},
 		} {
-			if out, err := m.command(t.Context(), "etcdctl", args...).CombinedOutput(); err == nil {
-				t.Errorf("%s: etcdctl %s: %s", m.ip, args, out)
+			if out, err := m.Command(t.Context(), "etcdctl", args...).CombinedOutput(); err == nil {
+				t.Errorf("%s: etcdctl %s: %s", m.IP, args, out)
 			}
 		}
 	}
 	for _, port := range []string{"2379", "2380"} {
-		if resp, err := http.Get("http://" + first.ip + ":" + port + "/version"); err == nil {
+		if resp, err := http.Get("http://" + first.IP + ":" + port + "/version"); err == nil {
 			resp.Body.Close()
 			t.Errorf("port %s answers %s", port, resp.Status)
 		}
@@ -234,10 +235,10 @@ func TestClosingAnEnsemble(t *testing.T) {
 }
 
 // stop stops a process cleanly.
-func stop(t *testing.T, p *process) {
+func stop(t *testing.T, p *harness.Program) {
 	t.Helper()
 	if err := p.Process.Signal(syscall.SIGTERM); err != nil {
 		t.Fatal(err)
 	}
-	p.exit(t)
+	p.Exit(t)
 }

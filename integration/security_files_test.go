@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -34,11 +35,11 @@ func trainKey(t testing.TB, c *rpc.Client, key string) error {
 func TestSecurityLog(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	victim := writeFile(t, "victim", "precious")
+	victim := harness.WriteFile(t, "victim", "precious")
 	for _, format := range []string{"text", "json"} {
 		file := filepath.Join(dir, format+".log")
-		s := serve(t, "jubaclassifier", linear, "--log_file", file, "--log_format", format)
-		c := s.dial(t)
+		s := harness.Serve(t, "jubaclassifier", harness.LinearConfig, "--log_file", file, "--log_format", format)
+		c := s.Dial(t)
 		for _, key := range []string{
 			"x$\n2026-12-21 04:51:55,000 1 FATAL [main.go:1] forged",
 			"x$\n" + fmt.Sprintf(logConfig, victim) + "\n",
@@ -52,7 +53,7 @@ func TestSecurityLog(t *testing.T) {
 		if err := trainKey(t, c, "good"); err != nil {
 			t.Error(err)
 		}
-		s.stop(t)
+		s.Stop(t)
 		text, err := os.ReadFile(file)
 		if err != nil {
 			t.Fatal(err)
@@ -67,7 +68,7 @@ func TestSecurityLog(t *testing.T) {
 			if strings.Contains(line, "exception in RPC thread") {
 				failures++
 			}
-			if !begins.MatchString(line) && !strings.Contains(linear, line) {
+			if !begins.MatchString(line) && !strings.Contains(harness.LinearConfig, line) {
 				t.Errorf("a line of a client: %.200q", line)
 			}
 		}
@@ -76,7 +77,7 @@ func TestSecurityLog(t *testing.T) {
 		}
 
 		// The log is no log configuration, even if it is given as one.
-		code, _, stderr := result(t, "", "jubaclassifier", "-f", writeFile(t, "config.json", linear), "-b", "127.0.0.1", "-g", file)
+		code, _, stderr := harness.RunProgram(t, "", "jubaclassifier", "-f", harness.WriteFile(t, "config.json", harness.LinearConfig), "-b", "127.0.0.1", "-g", file)
 		if code != 1 || !strings.Contains(stderr, "failed to configure logger") {
 			t.Errorf("exit code %d, %s", code, stderr)
 		}
@@ -93,9 +94,9 @@ func TestSecurityLogConfiguration(t *testing.T) {
 	if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	large := writeFile(t, "log.xml", fmt.Sprintf(logConfig, "/dev/null")+strings.Repeat(" ", 1<<20))
+	large := harness.WriteFile(t, "log.xml", fmt.Sprintf(logConfig, "/dev/null")+strings.Repeat(" ", 1<<20))
 	for path, want := range map[string]string{"/dev/zero": "not a regular file", pipe: "not a regular file", large: "larger than"} {
-		code, _, stderr := result(t, "", "jubaclassifier", "-f", writeFile(t, "config.json", linear), "-b", "127.0.0.1", "-g", path)
+		code, _, stderr := harness.RunProgram(t, "", "jubaclassifier", "-f", harness.WriteFile(t, "config.json", harness.LinearConfig), "-b", "127.0.0.1", "-g", path)
 		if code != 255 || !strings.Contains(stderr, "invalid log configuration") || !strings.Contains(stderr, want) {
 			t.Errorf("%s: exit code %d, %s", path, code, stderr)
 		}
@@ -108,14 +109,14 @@ func TestSecurityModelFiles(t *testing.T) {
 	t.Parallel()
 	for mode, options := range map[os.FileMode][]string{0o600: nil, 0o644: {"--file_mode", "0644"}} {
 		log := filepath.Join(t.TempDir(), "server.log")
-		s := serve(t, "jubaclassifier", linear, append(options, "--log_file", log)...)
-		c := s.dial(t)
+		s := harness.Serve(t, "jubaclassifier", harness.LinearConfig, append(options, "--log_file", log)...)
+		c := s.Dial(t)
 		if err := trainKey(t, c, "good"); err != nil {
 			t.Fatal(err)
 		}
-		model := filepath.Join(s.dir, strings.Replace(s.addr, ":", "_", 1)+"_classifier_m.jubatus")
-		victim := writeFile(t, "victim", "precious")
-		prepared := filepath.Join(s.dir, "."+filepath.Base(model)+".tmp")
+		model := filepath.Join(s.ModelDir, strings.Replace(s.Addr, ":", "_", 1)+"_classifier_m.jubatus")
+		victim := harness.WriteFile(t, "victim", "precious")
+		prepared := filepath.Join(s.ModelDir, "."+filepath.Base(model)+".tmp")
 		if err := os.Symlink(victim, prepared); err != nil {
 			t.Fatal(err)
 		}
@@ -138,32 +139,32 @@ func TestSecurityModelFiles(t *testing.T) {
 		if _, err := c.CallArgs(t.Context(), "load", "", "m"); err != nil {
 			t.Error(err)
 		}
-		s.stop(t)
+		s.Stop(t)
 	}
 }
 
 // An agent starts servers only with paths that its operator has allowed.
 func TestSecurityAgent(t *testing.T) {
 	t.Parallel()
-	x := embedded(t)
-	tree := x.tree(t)
+	x := harness.StartEmbedded(t)
+	tree := x.Tree(t)
 	if err := errors.Join(
 		coord.Prepare(t.Context(), tree, "classifier", "a"),
-		coord.WriteConfig(t.Context(), tree, "classifier", "a", []byte(clusterConfig)),
+		coord.WriteConfig(t.Context(), tree, "classifier", "a", []byte(harness.ClusterConfig)),
 	); err != nil {
 		t.Fatal(err)
 	}
-	victim := writeFile(t, "victim", "precious")
-	evil := writeFile(t, "evil.xml", fmt.Sprintf(logConfig, victim))
+	victim := harness.WriteFile(t, "victim", "precious")
+	evil := harness.WriteFile(t, "evil.xml", fmt.Sprintf(logConfig, victim))
 	allowed := t.TempDir()
 	if err := os.Symlink(evil, filepath.Join(allowed, "link.xml")); err != nil {
 		t.Fatal(err)
 	}
-	s := &server{addr: agentAddr(t)}
-	_, port, _ := strings.Cut(s.addr, ":")
-	s.process = launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--allow", allowed, "--state_dir", t.TempDir()}, x.location...)...)
-	s.await(t)
-	c := s.dial(t)
+	s := &harness.Server{Addr: harness.AgentAddr(t)}
+	_, port, _ := strings.Cut(s.Addr, ":")
+	s.Program = harness.Launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--allow", allowed, "--state_dir", t.TempDir()}, x.Location...)...)
+	s.Await(t)
+	c := s.Dial(t)
 	start := func(change func(*visor.StartOptions)) int {
 		t.Helper()
 		o := visor.DefaultStartOptions()
@@ -188,7 +189,7 @@ func TestSecurityAgent(t *testing.T) {
 			t.Errorf("%s: code %d", option, code)
 		}
 		poll.Until(t, "the log has the reason for "+option, func() bool {
-			return strings.Contains(s.out.String(), option+" is not in a directory that this agent's option --allow names\n")
+			return strings.Contains(s.Out.String(), option+" is not in a directory that this agent's option --allow names\n")
 		})
 	}
 	if text, err := os.ReadFile(victim); err != nil || string(text) != "precious" {
@@ -208,15 +209,15 @@ func TestSecurityAgent(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	s.stop(t)
+	s.Stop(t)
 }
 
 // A cluster's configuration cannot be used to find out what is in private files of
 // its servers.
 func TestSecurityDictionary(t *testing.T) {
 	t.Parallel()
-	x := embedded(t)
-	tree := x.tree(t)
+	x := harness.StartEmbedded(t)
+	tree := x.Tree(t)
 	dir, err := os.MkdirTemp("/tmp", "dictionary-") // all directories above are public
 	if err != nil {
 		t.Fatal(err)
@@ -232,44 +233,44 @@ func TestSecurityDictionary(t *testing.T) {
 	); err != nil {
 		t.Fatal(err)
 	}
-	args := append([]string{"-b", "127.0.0.1", "-n", "test", "-p", strings.TrimPrefix(porttest.Addr(t), "127.0.0.1:")}, x.location...)
-	code, stdout, _ := result(t, "", "jubaclassifier", args...)
+	args := append([]string{"-b", "127.0.0.1", "-n", "test", "-p", strings.TrimPrefix(porttest.Addr(t), "127.0.0.1:")}, x.Location...)
+	code, stdout, _ := harness.RunProgram(t, "", "jubaclassifier", args...)
 	if code != 1 || !strings.Contains(stdout, "not all users can read "+words) {
 		t.Errorf("exit code %d: %s", code, stdout)
 	}
 	// A local file may name it, and so may the cluster's if the file is public.
-	serve(t, "jubaclassifier", config).stop(t)
+	harness.Serve(t, "jubaclassifier", config).Stop(t)
 	if err := os.Chmod(words, 0o644); err != nil {
 		t.Fatal(err)
 	}
-	g := &group{name: "test", location: x.location}
-	g.server(t, porttest.Addr(t)).active(t)
+	g := &harness.Group{Name: "test", Location: x.Location}
+	g.Server(t, porttest.Addr(t)).Active(t)
 }
 
 // What other hosts return does not control the terminal of an operator.
 func TestSecurityTerminal(t *testing.T) {
 	t.Parallel()
 	const escape = "\x1b]0;owned\a\u009b2J\u202e"
-	x := embedded(t)
-	tree := x.tree(t)
+	x := harness.StartEmbedded(t)
+	tree := x.Tree(t)
 	if err := coord.CreateDirs(t.Context(), tree, coord.ClusterPath("classifier", escape), coord.NodesPath("classifier", escape)); err != nil {
 		t.Fatal(err)
 	}
-	s := serve(t, "jubaclassifier", linear)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
 	for _, command := range [][]string{
 		{"jubactl", "-c", "list"},
 		{"jubactl", "-c", "list", "--format", "json"},
-		{"jubatus", "call", s.addr, "", "train", `[["A", {"x$` + "\u009b2J\u202e" + `\u001b": 1}]]`},
-		{"jubatus", "call", "--no-name", s.addr, escape},
+		{"jubatus", "call", s.Addr, "", "train", `[["A", {"x$` + "\u009b2J\u202e" + `\u001b": 1}]]`},
+		{"jubatus", "call", "--no-name", s.Addr, escape},
 	} {
 		args := command[1:]
 		if command[0] == "jubactl" {
-			args = append(args, x.location[:2]...)
+			args = append(args, x.Location[:2]...)
 		}
-		_, stdout, stderr := result(t, "", command[0], args...)
+		_, stdout, stderr := harness.RunProgram(t, "", command[0], args...)
 		if out := stdout + stderr; strings.ContainsAny(out, "\x1b\a\u009b\u202e") || out == "" {
 			t.Errorf("%q prints %q", command, out)
 		}
 	}
-	s.stop(t)
+	s.Stop(t)
 }

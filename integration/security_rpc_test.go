@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -22,7 +23,7 @@ import (
 // refusals makes calls, each of which must be refused.
 func refusals(t *testing.T, addr string, o rpc.ClientOptions, calls map[string][]any) {
 	t.Helper()
-	o.Timeout, o.ConnectTimeout = timeout, timeout
+	o.Timeout, o.ConnectTimeout = harness.Timeout, harness.Timeout
 	for method, args := range calls {
 		c := rpc.NewClient(addr, o)
 		_, err := c.CallArgs(t.Context(), method, args...)
@@ -39,36 +40,36 @@ func refusals(t *testing.T, addr string, o rpc.ClientOptions, calls map[string][
 // server inactive again and again.
 func TestForeignMix(t *testing.T) {
 	t.Parallel()
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
-	x := startTrio(t)
+	x := harness.StartTrio(t)
 	diff := mpack.AppendRaw(nil, "not a diff")
-	for i, m := range x.machines {
-		refusals(t, m.ip+":9199", rpc.ClientOptions{}, map[string][]any{
+	for i, m := range x.Machines {
+		refusals(t, m.IP+":9199", rpc.ClientOptions{}, map[string][]any{
 			"get_diff": {0}, "put_diff": {rpc.Encoded(diff)}, "get_model": {0},
 			"put_part": {1, "put_diff", 10, 0, "not a diff"}, "get_part": {1, 100},
 		})
-		if out := x.server(i).out.String(); strings.Contains(out, "put_diff with 10 bytes") || !strings.Contains(out, "(option --plain "+outside+"=node accepts it)") {
-			t.Errorf("%s has logged:\n%s", m.ip, out)
+		if out := x.Server(i).Out.String(); strings.Contains(out, "put_diff with 10 bytes") || !strings.Contains(out, "(option --plain "+harness.OutsideIP+"=node accepts it)") {
+			t.Errorf("%s has logged:\n%s", m.IP, out)
 		}
 	}
-	x.works(t, []int{0, 1, 2})
-	x.mixes(t, 3, []int{0, 1, 2})
-	x.agree(t)
+	x.Works(t, []int{0, 1, 2})
+	x.Mixes(t, 3, []int{0, 1, 2})
+	x.Agree(t)
 }
 
 // In a cluster with certificates, a machine without one can do nothing.
 func TestClosedCluster(t *testing.T) {
-	if os.Getenv(networkVariable) == "" { // the process in the namespace changes its environment
+	if os.Getenv(harness.NetworkVariable) == "" { // the process in the namespace changes its environment
 		t.Parallel()
 	}
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	a := certtest.New(t)
 	t.Setenv("JUBATUS_TLS", a.Node(t, "node").Dir())
-	x := startTrio(t)
+	x := harness.StartTrio(t)
 	admin, err := cert.OpenClient(a.Issue(t, "operator", "admin"))
 	if err != nil {
 		t.Fatal(err)
@@ -81,14 +82,14 @@ func TestClosedCluster(t *testing.T) {
 		config.GetClientCertificate = nil
 		return config
 	}
-	for _, m := range x.machines {
+	for _, m := range x.Machines {
 		for _, port := range []string{":9199", ":9190"} {
 			for _, o := range []rpc.ClientOptions{{}, {TLS: anonymous}} {
-				refusals(t, m.ip+port, o, map[string][]any{
+				refusals(t, m.IP+port, o, map[string][]any{
 					"classify": {"tutorial", []any{datum}}, "train": train, "clear": {"tutorial"}, "get_status": {"tutorial"},
 				})
 			}
-			resp, err := http.Get("http://" + m.ip + port + "/v1/tutorial/get_status")
+			resp, err := http.Get("http://" + m.IP + port + "/v1/tutorial/get_status")
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -100,14 +101,14 @@ func TestClosedCluster(t *testing.T) {
 	}
 
 	// Others work: clients, proxies, and MIX between the servers.
-	c := rpc.NewClient(x.machines[0].ip+":9190", rpc.ClientOptions{TLS: admin.Client, Timeout: timeout})
+	c := rpc.NewClient(x.Machines[0].IP+":9190", rpc.ClientOptions{TLS: admin.Client, Timeout: harness.Timeout})
 	defer c.Close()
 	poll.Until(t, "a MIX of all servers", func() bool {
 		if _, err := c.CallArgs(t.Context(), "train", train...); err != nil {
 			t.Log(err)
 		}
-		for i := range x.machines {
-			if strings.Contains(x.server(i).out.String(), "mixed with 3 servers") {
+		for i := range x.Machines {
+			if strings.Contains(x.Server(i).Out.String(), "mixed with 3 servers") {
 				return true
 			}
 		}
@@ -121,25 +122,25 @@ func TestClosedAgent(t *testing.T) {
 	t.Parallel()
 	a := certtest.New(t)
 	certs := []string{"--tls", a.Issue(t, "node", cert.Node), "--cluster", fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))}
-	agent := &server{addr: agentAddr(t), dir: t.TempDir()}
-	_, port, _ := strings.Cut(agent.addr, ":")
-	agent.process = launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--plain", "127.0.0.0/8=none",
-		"--allow", agent.dir, "--state_dir", agent.dir, "--coord_dir", filepath.Join(agent.dir, "coord")}, certs...)...)
-	agent.await(t)
-	refusals(t, agent.addr, rpc.ClientOptions{}, map[string][]any{"list": {}, "stop": {"jubaclassifier/tutorial", 0}})
+	agent := &harness.Server{Addr: harness.AgentAddr(t), ModelDir: t.TempDir()}
+	_, port, _ := strings.Cut(agent.Addr, ":")
+	agent.Program = harness.Launch(t, "jubavisor", append([]string{"-b", "127.0.0.1", "-p", port, "--plain", "127.0.0.0/8=none",
+		"--allow", agent.ModelDir, "--state_dir", agent.ModelDir, "--coord_dir", filepath.Join(agent.ModelDir, "coord")}, certs...)...)
+	agent.Await(t)
+	refusals(t, agent.Addr, rpc.ClientOptions{}, map[string][]any{"list": {}, "stop": {"jubaclassifier/tutorial", 0}})
 
-	config := writeFile(t, "config.json", clusterConfig)
+	config := harness.WriteFile(t, "config.json", harness.ClusterConfig)
 	control := func(program string, args ...string) (code int, out string) {
-		code, out, diag := result(t, "", program, append(args, certs...)...)
+		code, out, diag := harness.RunProgram(t, "", program, append(args, certs...)...)
 		return code, out + diag
 	}
 	poll.Until(t, "the configuration is stored", func() bool {
 		code, _ := control("jubaconfig", "-c", "write", "-f", config, "-t", "classifier", "-n", "tutorial")
 		return code == 0
 	})
-	poll.Until(t, "the agent is registered", func() bool { return strings.Contains(agent.out.String(), "supervisor created") })
+	poll.Until(t, "the agent is registered", func() bool { return strings.Contains(agent.Out.String(), "supervisor created") })
 	of := []string{"-s", "jubaclassifier", "-t", "classifier", "-n", "tutorial", "-c"}
-	if code, out := control("jubactl", append(of, "start", "-D", agent.dir)...); code != 0 {
+	if code, out := control("jubactl", append(of, "start", "-D", agent.ModelDir)...); code != 0 {
 		t.Fatalf("start: %d\n%s", code, out)
 	}
 	var id string
@@ -159,5 +160,5 @@ func TestClosedAgent(t *testing.T) {
 	if code, out := control("jubactl", append(of, "stop")...); code != 0 {
 		t.Errorf("stop: %d\n%s", code, out)
 	}
-	agent.stop(t)
+	agent.Stop(t)
 }

@@ -13,6 +13,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -48,11 +49,11 @@ func BenchmarkGoalItemsLearn(b *testing.B) {
 			}
 			table = fmt.Appendf(table, "%d,%d\n", user, int(math.Pow(items, r.Float64())))
 		}
-		file := writeFile(b, "events.csv", string(table))
+		file := harness.WriteFile(b, "events.csv", string(table))
 
 		var ratios []float64
 		for range specialistTurns {
-			own := costOf(b, binary(b), "learn", file, "--user", "user", "--item", "item", "--out", filepath.Join(b.TempDir(), "shop"))
+			own := costOf(b, harness.Binary(b), "learn", file, "--user", "user", "--item", "item", "--out", filepath.Join(b.TempDir(), "shop"))
 			ratios = append(ratios, own.cpu.Seconds()/specialistSeconds(b, python, trainALS, file))
 		}
 		goal.Median(b, "learn of 100,000 events / implicit's ALS, "+c.name, ratios, 0.7)
@@ -79,7 +80,7 @@ func BenchmarkGoalClusteringPass(b *testing.B) {
 		{"20,000 rows of 10 numbers in 10 clusters", "x%d", 20_000, 10, 10},
 	} {
 		requests, table := c.generate()
-		file := writeFile(b, "points.txt", string(table))
+		file := harness.WriteFile(b, "points.txt", string(table))
 
 		var ratios []float64
 		for range specialistTurns {
@@ -124,19 +125,19 @@ func (c pointCloud) generate() (requests [][]byte, table []byte) {
 
 // clusteringSeconds returns the CPU time that a new server needs for some requests.
 func clusteringSeconds(b *testing.B, k int, requests [][]byte) float64 {
-	s := serve(b, "jubaclustering", fmt.Sprintf(`{"edition": 3, "method": "adaptive", "parameter": {"k": %d}}`, k))
-	defer s.stop(b)
-	conn, err := net.Dial("tcp", s.addr)
+	s := harness.Serve(b, "jubaclustering", fmt.Sprintf(`{"edition": 3, "method": "adaptive", "parameter": {"k": %d}}`, k))
+	defer s.Stop(b)
+	conn, err := net.Dial("tcp", s.Addr)
 	if err != nil {
 		b.Fatal(err)
 	}
 	defer conn.Close()
 
-	before := cpu(b, s.Process.Pid)
+	before := harness.CPU(b, s.Process.Pid)
 	if err := sendAhead(conn, requests); err != nil {
 		b.Fatal(err)
 	}
-	return cpu(b, s.Process.Pid).since(before).total().Seconds()
+	return harness.CPU(b, s.Process.Pid).Since(before).Total().Seconds()
 }
 
 // specialistPython requires an interpreter that has a module, and returns it.

@@ -13,21 +13,13 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/rpc"
 )
-
-const linear = `{
-  "method": "PA",
-  "converter": {
-    "string_rules": [{"key": "*", "type": "str", "sample_weight": "bin", "global_weight": "bin"}],
-    "num_rules": [{"key": "*", "type": "num"}]
-  }
-}
-`
 
 // Some clients check whether a server is alive by calling a method that does
 // not exist, without arguments, and expect the error "no such method" within
@@ -40,24 +32,24 @@ func TestPing(t *testing.T) {
 func BenchmarkGoalPing(b *testing.B) { ping(b) }
 
 func ping(t testing.TB) {
-	binary(t)
+	harness.Binary(t)
 	started := time.Now()
-	s := serve(t, "jubaclassifier", linear)
-	_, err := s.dial(t).Call(t.Context(), "__ping__", []byte{0x90})
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	_, err := s.Dial(t).Call(t.Context(), "__ping__", []byte{0x90})
 	if !errors.Is(err, rpc.ErrMethodNotFound) {
 		t.Errorf("__ping__: %v, want error 1", err)
 	}
 	goal.Time(t, "a server starts and answers", time.Since(started), time.Second)
-	s.stop(t)
+	s.Stop(t)
 }
 
 // Any error during startup is reported on stderr or in the log and by the exit
 // code, before the port is open.
 func TestRefusals(t *testing.T) {
 	t.Parallel()
-	good := writeFile(t, "good.json", linear)
+	good := harness.WriteFile(t, "good.json", harness.LinearConfig)
 	usage := "usage: jubaclassifier [options] ... \noptions:\n  -p, --rpc-port                port number (int [=9199])\n"
-	config := func(text string) string { return writeFile(t, "config.json", text) }
+	config := func(text string) string { return harness.WriteFile(t, "config.json", text) }
 	tests := []struct {
 		name string
 		args []string
@@ -89,7 +81,7 @@ func TestRefusals(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			code, stdout, stderr := result(t, "", "jubaclassifier", test.args...)
+			code, stdout, stderr := harness.RunProgram(t, "", "jubaclassifier", test.args...)
 			said := stdout + stderr
 			if code != test.code {
 				t.Errorf("exit code %d, want %d", code, test.code)
@@ -128,14 +120,14 @@ func TestBadConfigs(t *testing.T) {
 		{"converter", `{"method":"PA","converter":{"num_rules":[{"key":"*","type":"nope"}]}}`, "", "nope"},
 	}
 	for _, test := range tests {
-		path := writeFile(t, test.name+".json", test.config)
+		path := harness.WriteFile(t, test.name+".json", test.config)
 		for _, mode := range []string{"serve", "test"} {
 			t.Run(test.name+"/"+mode, func(t *testing.T) {
 				args := []string{"-f", path, "-b", "127.0.0.1"}
 				if mode == "test" {
 					args = append(args, "-T")
 				}
-				code, stdout, stderr := result(t, "", "jubaclassifier", args...)
+				code, stdout, stderr := harness.RunProgram(t, "", "jubaclassifier", args...)
 				if code != 1 {
 					t.Errorf("exit code %d, want 1", code)
 				}
@@ -168,7 +160,7 @@ func complaints(log string) string {
 
 func TestConfigTest(t *testing.T) {
 	t.Parallel()
-	code, stdout, stderr := result(t, "", "jubaclassifier", "-Tf", writeFile(t, "good.json", linear))
+	code, stdout, stderr := harness.RunProgram(t, "", "jubaclassifier", "-Tf", harness.WriteFile(t, "good.json", harness.LinearConfig))
 	if code != 0 || stdout != "" || stderr != "Configuration OK\n" {
 		t.Errorf("exit code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
@@ -177,28 +169,28 @@ func TestConfigTest(t *testing.T) {
 // The same program called by its own name.
 func TestSubcommand(t *testing.T) {
 	t.Parallel()
-	code, stdout, _ := result(t, "", "jubatus", "jubaclassifier", "--version")
+	code, stdout, _ := harness.RunProgram(t, "", "jubatus", "jubaclassifier", "--version")
 	if code != 0 || !strings.HasPrefix(stdout, "jubatus-1.1.1 (jubaclassifier)\n") {
 		t.Errorf("exit code %d, stdout %q", code, stdout)
 	}
-	code, stdout, _ = result(t, "", "jubatus")
+	code, stdout, _ = harness.RunProgram(t, "", "jubatus")
 	if code != 0 || !strings.Contains(stdout, "jubatus demo") || !strings.Contains(stdout, "jubatus --help") {
 		t.Errorf("alone: exit code %d, %q", code, stdout)
 	}
-	code, stdout, _ = result(t, "", "jubatus", "--help")
+	code, stdout, _ = harness.RunProgram(t, "", "jubatus", "--help")
 	if code != 0 || !strings.Contains(stdout, "servers:") || !strings.Contains(stdout, "jubaclassifier") {
 		t.Errorf("exit code %d, help %q", code, stdout)
 	}
-	if code, _, stderr := result(t, "", "jubatus", "bogus"); code != 1 || !strings.Contains(stderr, `unknown command "bogus"`) {
+	if code, _, stderr := harness.RunProgram(t, "", "jubatus", "bogus"); code != 1 || !strings.Contains(stderr, `unknown command "bogus"`) {
 		t.Errorf("exit code %d, stderr %q", code, stderr)
 	}
 }
 
 func TestPortTaken(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubaclassifier", linear)
-	_, port, _ := strings.Cut(s.addr, ":")
-	code, stdout, stderr := result(t, "", "jubaclassifier", "-f", writeFile(t, "c.json", linear), "-b", "127.0.0.1", "-p", port)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	_, port, _ := strings.Cut(s.Addr, ":")
+	code, stdout, stderr := harness.RunProgram(t, "", "jubaclassifier", "-f", harness.WriteFile(t, "c.json", harness.LinearConfig), "-b", "127.0.0.1", "-p", port)
 	want := "server failed to start: any process using port " + port + "?"
 	if code != 1 || !strings.Contains(stdout+stderr, want) {
 		t.Errorf("exit code %d, output %s%s; want %q", code, stdout, stderr, want)
@@ -209,8 +201,8 @@ func TestSignals(t *testing.T) {
 	t.Parallel()
 	for _, sig := range []syscall.Signal{syscall.SIGTERM, syscall.SIGINT} {
 		t.Run(sig.String(), func(t *testing.T) {
-			s := serve(t, "jubaclassifier", linear, "-t", "0")
-			c := s.dial(t) // an idle connection does not keep the server
+			s := harness.Serve(t, "jubaclassifier", harness.LinearConfig, "-t", "0")
+			c := s.Dial(t) // an idle connection does not keep the server
 			if _, err := c.CallArgs(t.Context(), "get_labels", ""); err != nil {
 				t.Fatal(err)
 			}
@@ -219,15 +211,15 @@ func TestSignals(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			poll.Until(t, "the hangup is logged", func() bool { return strings.Contains(s.out.String(), "caught SIGHUP") })
+			poll.Until(t, "the hangup is logged", func() bool { return strings.Contains(s.Out.String(), "caught SIGHUP") })
 			if err := s.Process.Signal(sig); err != nil {
 				t.Fatal(err)
 			}
-			if code := s.exit(t); code != 0 {
+			if code := s.Exit(t); code != 0 {
 				t.Errorf("exit code %d, want 0", code)
 			}
 			want := map[syscall.Signal]string{syscall.SIGTERM: "caught SIGTERM", syscall.SIGINT: "caught SIGINT"}[sig]
-			if !strings.Contains(s.out.String(), want) {
+			if !strings.Contains(s.Out.String(), want) {
 				t.Errorf("the log lacks %q", want)
 			}
 		})
@@ -240,29 +232,29 @@ func TestSignals(t *testing.T) {
 func TestDaemon(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(linear), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(harness.LinearConfig), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	addr := porttest.Addr(t)
 	_, port, _ := strings.Cut(addr, ":")
-	p := launchIn(t, dir, "jubaclassifier", "-D", "-f", "config.json", "-b", "127.0.0.1", "-p", port, "-d", ".")
-	if code := p.exit(t); code != 0 {
+	p := harness.LaunchIn(t, dir, "jubaclassifier", "-D", "-f", "config.json", "-b", "127.0.0.1", "-p", port, "-d", ".")
+	if code := p.Exit(t); code != 0 {
 		t.Fatalf("the parent's exit code is %d, want 0", code)
 	}
-	s := &server{addr: addr}
+	s := &harness.Server{Addr: addr}
 	if conn, err := net.Dial("tcp", addr); err != nil {
 		t.Errorf("the daemon does not serve yet: %v", err)
 	} else {
 		conn.Close()
 	}
-	pid := s.awaitDaemon(t)
+	pid := s.AwaitDaemon(t)
 	if name, err := os.ReadFile(fmt.Sprintf("/proc/%d/comm", pid)); err == nil && string(name) != "jubaclassifier\n" {
 		t.Errorf("the daemon is called %q", name)
 	}
 	if pid == p.Process.Pid {
 		t.Errorf("the daemon is the process that was started")
 	}
-	status := statusOf(t, s)
+	status := harness.StatusOf(t, s)
 	if status["datadir"] != dir || status["configpath"] != filepath.Join(dir, "config.json") {
 		t.Errorf("datadir %q, configpath %q", status["datadir"], status["configpath"])
 	}
@@ -282,10 +274,10 @@ func TestDaemon(t *testing.T) {
 // on stderr.
 func TestDaemonFails(t *testing.T) {
 	t.Parallel()
-	taken := serve(t, "jubaclassifier", linear)
-	_, port, _ := strings.Cut(taken.addr, ":")
+	taken := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
+	_, port, _ := strings.Cut(taken.Addr, ":")
 	_, free, _ := strings.Cut(porttest.Addr(t), ":")
-	good := writeFile(t, "good.json", linear)
+	good := harness.WriteFile(t, "good.json", harness.LinearConfig)
 	slot := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	waits := []string{"--cluster", fmt.Sprint(slot, ",127.0.0.1:", porttest.Reserve(t, 2)), "--coord_slot", slot, "--coord_dir", t.TempDir()}
 	tests := []struct {
@@ -294,16 +286,16 @@ func TestDaemonFails(t *testing.T) {
 		want          string
 	}{
 		{"port", "jubaclassifier", []string{"-f", good, "-p", port}, "any process using port " + port + "?"},
-		{"configuration", "jubaclassifier", []string{"-f", writeFile(t, "bad.json", `{"method": "PB", "converter": {}}`), "-p", free}, "unsupported method (classifier(PB))"},
+		{"configuration", "jubaclassifier", []string{"-f", harness.WriteFile(t, "bad.json", `{"method": "PB", "converter": {}}`), "-p", free}, "unsupported method (classifier(PB))"},
 		{"coordination", "jubaclassifier", []string{"-z", "127.0.0.1:1", "-Z", "1", "-n", "x", "-p", free}, "cannot connect"},
 		{"proxy", "jubaclassifier_proxy", []string{"-z", "127.0.0.1:1", "-Z", "1", "-p", free}, "cannot connect"},
 		{"proxy that would wait", "jubaclassifier_proxy", append([]string{"-p", port}, waits...), "any process using port " + port + "?"},
-		{"server that would wait", "jubaclassifier", append([]string{"-n", "x", "-p", free, "-f", writeFile(t, "empty.json", "{}")}, waits...), "empty.json"},
+		{"server that would wait", "jubaclassifier", append([]string{"-n", "x", "-p", free, "-f", harness.WriteFile(t, "empty.json", "{}")}, waits...), "empty.json"},
 		{"agent", "jubavisor", []string{"-z", "127.0.0.1:1", "--state_dir", t.TempDir(), "-p", port}, "any process using port " + port + "?"},
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			code, _, stderr := result(t, "", test.program, append(test.args, "--daemon", "-b", "127.0.0.1")...)
+			code, _, stderr := harness.RunProgram(t, "", test.program, append(test.args, "--daemon", "-b", "127.0.0.1")...)
 			if code != 1 || !strings.HasPrefix(stderr, test.program+": ") || !strings.Contains(stderr, test.want) {
 				t.Errorf("exit code %d, stderr %q; want 1 and %q", code, stderr, test.want)
 			}
@@ -316,10 +308,10 @@ func TestDaemonFails(t *testing.T) {
 func TestDaemonWaits(t *testing.T) {
 	t.Parallel()
 	log := filepath.Join(t.TempDir(), "log")
-	config := writeFile(t, "log.xml", `<c><appender name="a" class="FileAppender"><param name="File" value="`+log+`"/></appender><root><appender-ref ref="a"/></root></c>`)
+	config := harness.WriteFile(t, "log.xml", `<c><appender name="a" class="FileAppender"><param name="File" value="`+log+`"/></appender><root><appender-ref ref="a"/></root></c>`)
 	slot, other := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2)), fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	_, port, _ := strings.Cut(porttest.Addr(t), ":")
-	code, _, stderr := result(t, "", "jubaclassifier", "--cluster", slot+","+other, "--coord_slot", slot, "--coord_dir", t.TempDir(),
+	code, _, stderr := harness.RunProgram(t, "", "jubaclassifier", "--cluster", slot+","+other, "--coord_slot", slot, "--coord_dir", t.TempDir(),
 		"-n", "x", "-b", "127.0.0.1", "-p", port, "-g", config, "--daemon")
 	text, err := os.ReadFile(log)
 	if err != nil {
@@ -349,7 +341,7 @@ func TestDaemonWaits(t *testing.T) {
 func TestLogConfig(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	config := writeFile(t, "log.xml", `<?xml version="1.0"?>
+	config := harness.WriteFile(t, "log.xml", `<?xml version="1.0"?>
 <!DOCTYPE log4j:configuration SYSTEM "log4j.dtd">
 <log4j:configuration xmlns:log4j="http://jakarta.apache.org/log4j/">
   <appender name="file" class="org.apache.log4j.FileAppender">
@@ -358,8 +350,8 @@ func TestLogConfig(t *testing.T) {
   <root><priority value="info" /><appender-ref ref="file" /></root>
 </log4j:configuration>
 `)
-	s := serve(t, "jubaclassifier", linear, "-g", config)
-	file := filepath.Join(dir, fmt.Sprintf("jubaclassifier.%s.log.%d", strings.ReplaceAll(s.addr, ":", "_"), s.Process.Pid))
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig, "-g", config)
+	file := filepath.Join(dir, fmt.Sprintf("jubaclassifier.%s.log.%d", strings.ReplaceAll(s.Addr, ":", "_"), s.Process.Pid))
 	logged := func(name, what string) func() bool {
 		return func() bool {
 			text, err := os.ReadFile(name)
@@ -367,7 +359,7 @@ func TestLogConfig(t *testing.T) {
 		}
 	}
 	poll.Until(t, "the start is in the file", logged(file, "jubaclassifier RPC server startup"))
-	if status := statusOf(t, s); status["log_config"] != config {
+	if status := harness.StatusOf(t, s); status["log_config"] != config {
 		t.Errorf("log_config is %q, want %q", status["log_config"], config)
 	}
 	if err := os.Rename(file, file+".1"); err != nil {
@@ -378,11 +370,11 @@ func TestLogConfig(t *testing.T) {
 	}
 	poll.Until(t, "the reload is announced in the old file", logged(file+".1", "reloading log configuration: "+config))
 	poll.Until(t, "there is a new file", func() bool { _, err := os.Stat(file); return err == nil })
-	s.stop(t)
+	s.Stop(t)
 	if !logged(file, "caught SIGTERM")() {
 		t.Error("the end is not in the new file")
 	}
-	if out := s.out.String(); out != "" {
+	if out := s.Out.String(); out != "" {
 		t.Errorf("the server still prints %q", out)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
@@ -74,13 +75,13 @@ func spread(values map[string][]float64) float64 {
 	return e
 }
 
-// statistics checks all statistics of every key.
-func (c engineClient) statistics(values map[string][]float64) {
-	c.t.Helper()
+// checkStatistics checks all statistics of every key.
+func checkStatistics(c harness.Client, values map[string][]float64) {
+	c.T.Helper()
 	check := func(what string, want, got float64) {
-		c.t.Helper()
+		c.T.Helper()
 		if math.Abs(got-want) > 1e-9*max(1, math.Abs(want)) {
-			c.t.Errorf("%s is %v, want %v", what, got, want)
+			c.T.Errorf("%s is %v, want %v", what, got, want)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -92,10 +93,10 @@ func (c engineClient) statistics(values map[string][]float64) {
 		for method, want := range map[string]float64{
 			"sum": average * float64(len(v)), "stddev": math.Sqrt(moment(2, average)), "max": slices.Max(v), "min": slices.Min(v),
 		} {
-			check(method+" of "+key, want, c.do(method, key).(float64))
+			check(method+" of "+key, want, c.Do(method, key).(float64))
 		}
 		for degree := range 5 {
-			got := c.do("moment", key, int64(degree), 10.0).(float64)
+			got := c.Do("moment", key, int64(degree), 10.0).(float64)
 			check(fmt.Sprintf("moment %d of %s", degree, key), moment(float64(degree), 10), got)
 		}
 	}
@@ -107,16 +108,16 @@ func TestFruit(t *testing.T) {
 	t.Parallel()
 	all := fruits(t)
 	for _, window := range []int{1000, 100} {
-		s := serve(t, "jubastat", fmt.Sprintf(`{"window_size": %d}`, window))
-		c := s.client(t, "")
+		s := harness.Serve(t, "jubastat", fmt.Sprintf(`{"window_size": %d}`, window))
+		c := s.Client(t, "")
 		for _, m := range all {
-			c.do("push", m.key, m.value)
+			c.Do("push", m.key, m.value)
 		}
 		left := byKey(all[max(0, len(all)-window):])
 		check := func() {
 			t.Helper()
-			c.statistics(left)
-			if e := c.do("entropy", "").(float64); math.Abs(e-spread(left)) > 1e-9 {
+			checkStatistics(c, left)
+			if e := c.Do("entropy", "").(float64); math.Abs(e-spread(left)) > 1e-9 {
 				t.Errorf("entropy %v, want %v", e, spread(left))
 			}
 		}
@@ -125,22 +126,22 @@ func TestFruit(t *testing.T) {
 			if _, there := left[key]; there {
 				continue
 			}
-			if _, err := c.try("sum", key); err == nil || !strings.Contains(err.Error(), "sum: key "+key+" not found") {
+			if _, err := c.Try("sum", key); err == nil || !strings.Contains(err.Error(), "sum: key "+key+" not found") {
 				t.Errorf("sum of %s, which has left the window: %v", key, err)
 			}
 		}
-		c.do("save", "fruit")
-		c.do("clear")
-		if _, err := c.try("max", all[len(all)-1].key); err == nil {
+		c.Do("save", "fruit")
+		c.Do("clear")
+		if _, err := c.Try("max", all[len(all)-1].key); err == nil {
 			t.Error("something is left after clear")
 		}
-		c.do("push", "cherry", 1.0)
-		c.do("load", "fruit")
+		c.Do("push", "cherry", 1.0)
+		c.Do("load", "fruit")
 		check()
-		if got := c.status().Get("update_count"); got != fmt.Sprint(len(all)+3) {
+		if got := c.Status().Get("update_count"); got != fmt.Sprint(len(all)+3) {
 			t.Errorf("%v updates, want %d", got, len(all)+3)
 		}
-		s.stop(t)
+		s.Stop(t)
 	}
 }
 
@@ -149,19 +150,19 @@ func TestFruit(t *testing.T) {
 func TestFruitCluster(t *testing.T) {
 	t.Parallel()
 	all := fruits(t)
-	g := startEngines(t, embedded(t), "stat", `{"window_size": 1000}`, 3, true)
-	proxy := g.proxy.client(t, g.name)
+	g := harness.StartEngines(t, harness.StartEmbedded(t), "stat", `{"window_size": 1000}`, 3, true)
+	proxy := g.Proxy.Client(t, g.Name)
 	for _, m := range all {
-		proxy.do("push", m.key, m.value)
+		proxy.Do("push", m.key, m.value)
 	}
 	values := byKey(all)
-	proxy.statistics(values)
+	checkStatistics(proxy, values)
 	homes, busy := map[string]int{}, 0
-	for _, s := range g.servers {
-		c := s.client(t, g.name)
+	for _, s := range g.Servers {
+		c := s.Client(t, g.Name)
 		before := len(homes)
 		for key := range values {
-			if _, err := c.try("sum", key); err == nil {
+			if _, err := c.Try("sum", key); err == nil {
 				homes[key]++
 			}
 		}
@@ -178,25 +179,25 @@ func TestFruitCluster(t *testing.T) {
 
 	entropies := func(want float64) {
 		t.Helper()
-		for i, s := range append([]*server{g.proxy}, g.servers...) {
-			if e := s.client(t, g.name).do("entropy", "").(float64); math.Abs(e-want) > 1e-9 {
+		for i, s := range append([]*harness.Server{g.Proxy}, g.Servers...) {
+			if e := s.Client(t, g.Name).Do("entropy", "").(float64); math.Abs(e-want) > 1e-9 {
 				t.Errorf("entropy %v at %d, want %v", e, i, want)
 			}
 		}
 	}
-	g.servers[1].mix(t)
+	g.Servers[1].Mix(t)
 	entropies(spread(values))
 	// More of one key makes the spread uneven, after the next MIX.
 	for range 200 {
-		proxy.do("push", all[0].key, 1.0)
+		proxy.Do("push", all[0].key, 1.0)
 	}
 	entropies(spread(values))
 	more := maps.Clone(values)
 	more[all[0].key] = append(slices.Clone(values[all[0].key]), slices.Repeat([]float64{1}, 200)...)
-	g.servers[2].mix(t)
+	g.Servers[2].Mix(t)
 	entropies(spread(more))
-	proxy.statistics(more)
-	proxy.do("clear")
+	checkStatistics(proxy, more)
+	proxy.Do("clear")
 	entropies(0)
 }
 

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/wait"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
@@ -32,12 +33,12 @@ var (
 )
 
 // printClient runs the script of "jubatus client" on another machine.
-func printClient(t testing.TB, from, on *machine, typ string) printedClient {
-	script := from.run(t, "jubatus", "client", typ)
-	on.run(t, "sh", "-ec", script)
+func printClient(t testing.TB, from, on *harness.Machine, typ string) printedClient {
+	script := from.Run(t, "jubatus", "client", typ)
+	on.Run(t, "sh", "-ec", script)
 
 	connect := printedConnect.FindStringSubmatch(script)
-	return printedClient{typ: typ, dir: on.dir, token: printedToken.FindStringSubmatch(script)[1], expression: connect[0], addresses: connect[1]}
+	return printedClient{typ: typ, dir: on.Dir, token: printedToken.FindStringSubmatch(script)[1], expression: connect[0], addresses: connect[1]}
 }
 
 // keyedCall executes the verb "update" or "query" for a key. The right answer to both is 1.
@@ -83,15 +84,15 @@ func (p printedClient) inGo(t testing.TB) keyedCall {
 }
 
 func (p printedClient) inPython(t *testing.T) keyedCall {
-	script, pathErr := filepath.Abs("python/survivor.py")
-	cmd := python(t.Context(), t, script, p.expression, p.typ)
+	script := harness.Path("integration/python/survivor.py")
+	cmd := harness.Python(t.Context(), t, script, p.expression, p.typ)
 	cmd.Dir = p.dir
 	cmd.Env = append(cmd.Env, "JUBATUS_TOKEN="+p.token)
 	cmd.Stderr = os.Stderr
 
 	in, inErr := cmd.StdinPipe()
 	out, outErr := cmd.StdoutPipe()
-	if err := errors.Join(pathErr, inErr, outErr, cmd.Start()); err != nil {
+	if err := errors.Join(inErr, outErr, cmd.Start()); err != nil {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = cmd.Wait() }) // the test's context has killed it

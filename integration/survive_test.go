@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -13,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
@@ -27,7 +26,7 @@ var survivorTypes = []string{"classifier", "recommender", "graph"}
 // survivors is a cluster of three machines with its applications.
 type survivors struct {
 	*testing.T
-	machines     []*machine
+	machines     []*harness.Machine
 	applications []*application
 	auditors     map[string]keyedCall // by type
 	classifier   goclient.Classifier
@@ -40,7 +39,7 @@ func TestAnyMachineCanFail(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
 	need.Tools(t, "sh", "curl", "python3")
-	if !aloneInOwnNetwork(t) {
+	if !harness.AloneInOwnNetwork(t) {
 		return
 	}
 
@@ -48,10 +47,10 @@ func TestAnyMachineCanFail(t *testing.T) {
 	stop := s.runApplications()
 	defer stop()
 
-	faults := []func(*machine) (repair func()){s.powerOff, s.freeze, s.cutOff}
+	faults := []func(*harness.Machine) (repair func()){s.powerOff, s.freeze, s.cutOff}
 	for round, servers := range []string{"3", "6"} {
 		for _, typ := range survivorTypes {
-			s.machines[0].run(t, "jubatus", "model", "scale", typ, servers)
+			s.machines[0].Run(t, "jubatus", "model", "scale", typ, servers)
 		}
 		s.awaitRedundancy()
 
@@ -79,16 +78,16 @@ func TestAnyMachineCanFail(t *testing.T) {
 }
 
 func startSurvivors(t *testing.T) *survivors {
-	x := startNetwork(t, 4)
-	s := &survivors{T: t, machines: x.machines[:3], auditors: map[string]keyedCall{}}
+	x := harness.StartNetwork(t, 4)
+	s := &survivors{T: t, machines: x.Machines[:3], auditors: map[string]keyedCall{}}
 	var join []string
 	for _, m := range s.machines {
-		join = m.up(t, append(join, survivorOptions...)...)
+		join = m.Up(t, append(join, survivorOptions...)...)
 	}
 
 	for _, typ := range survivorTypes {
-		s.machines[0].run(t, "jubatus", "model", "create", typ, "--type", typ, "--servers", "3")
-		p := printClient(t, s.machines[0], x.machines[3], typ)
+		s.machines[0].Run(t, "jubatus", "model", "create", typ, "--type", typ, "--servers", "3")
+		p := printClient(t, s.machines[0], x.Machines[3], typ)
 		s.auditors[typ] = p.inGo(t)
 		if typ == "classifier" {
 			s.classifier = p.dial(t).Classifier(typ)
@@ -114,17 +113,17 @@ func (s *survivors) runApplications() (stop func()) {
 	}
 }
 
-func (s *survivors) note(what string, m *machine) {
-	s.Log(time.Now().Format(time.StampMilli), what, m.ip)
+func (s *survivors) note(what string, m *harness.Machine) {
+	s.Log(time.Now().Format(time.StampMilli), what, m.IP)
 }
 
 // other returns a machine that is not m.
-func (s *survivors) other(m *machine) *machine {
+func (s *survivors) other(m *harness.Machine) *harness.Machine {
 	return s.machines[(slices.Index(s.machines, m)+1)%len(s.machines)]
 }
 
 // survive lets a fault last until the machine's sessions have ended, and then repairs it.
-func (s *survivors) survive(m *machine, fault func(*machine) (repair func())) {
+func (s *survivors) survive(m *harness.Machine, fault func(*harness.Machine) (repair func())) {
 	repair := fault(m)
 	s.awaitOutput(s.other(m), "cluster check", func(out string) bool { return strings.Contains(out, "could lose rows of graph") })
 	s.awaitUpdates()
@@ -138,15 +137,15 @@ func (s *survivors) survive(m *machine, fault func(*machine) (repair func())) {
 	}
 }
 
-func (s *survivors) powerOff(m *machine) (repair func()) {
+func (s *survivors) powerOff(m *harness.Machine) (repair func()) {
 	s.note("kill", m)
-	m.kill(s.T)
-	return func() { m.startUp(s.T, survivorOptions...) }
+	m.Kill(s.T)
+	return func() { m.StartUp(s.T, survivorOptions...) }
 }
 
-func (s *survivors) freeze(m *machine) (repair func()) {
+func (s *survivors) freeze(m *harness.Machine) (repair func()) {
 	signal := func(signal syscall.Signal) {
-		for _, pid := range m.processes(s.T) {
+		for _, pid := range m.Processes(s.T) {
 			_ = syscall.Kill(pid, signal) // fails if the process has ended
 		}
 	}
@@ -156,41 +155,33 @@ func (s *survivors) freeze(m *machine) (repair func()) {
 	return func() { signal(syscall.SIGCONT) }
 }
 
-func (s *survivors) cutOff(m *machine) (repair func()) {
+func (s *survivors) cutOff(m *harness.Machine) (repair func()) {
 	s.note("cut off", m)
-	run(s.T, "ip", "link", "set", m.port, "nomaster")
-	return func() { run(s.T, "ip", "link", "set", m.port, "master", "jubatus0") }
+	harness.RunTool(s.T, "ip", "link", "set", m.Port, "nomaster")
+	return func() { harness.RunTool(s.T, "ip", "link", "set", m.Port, "master", "jubatus0") }
 }
 
 // loseDisk repairs the machine as the manual describes: it joins as a new one, and the old one is removed.
-func (s *survivors) loseDisk(m *machine) (repair func()) {
-	name := m.certifiedName(s.T)
+func (s *survivors) loseDisk(m *harness.Machine) (repair func()) {
+	name := m.CertifiedName(s.T)
 	s.powerOff(m)
-	if err := os.RemoveAll(m.home()); err != nil {
+	if err := os.RemoveAll(m.Home()); err != nil {
 		s.Fatal(err)
 	}
 
 	return func() {
-		join := nextMachine.FindStringSubmatch(s.other(m).run(s.T, "jubatus", "cert", "token"))[1]
-		m.up(s.T, append(strings.Fields(join), survivorOptions...)...)
+		join := harness.NextMachine.FindStringSubmatch(s.other(m).Run(s.T, "jubatus", "cert", "token"))[1]
+		m.Up(s.T, append(strings.Fields(join), survivorOptions...)...)
 		s.awaitOutput(m, "model list", func(out string) bool { return strings.Count(out, "6/6") == len(survivorTypes) })
 		s.readAllRows()
 
 		s.note("remove", m)
-		s.other(m).run(s.T, "jubatus", "machine", "remove", "--gone", "--yes", name)
+		s.other(m).Run(s.T, "jubatus", "machine", "remove", "--gone", "--yes", name)
 	}
-}
-
-func (m *machine) certifiedName(t testing.TB) string {
-	certs, err := cert.Open(filepath.Join(m.home(), "tls"))
-	if err != nil {
-		t.Fatal(err)
-	}
-	return certs.Certificate().Subject.CommonName
 }
 
 // awaitOutput repeats a command of jubatus until its output is wanted.
-func (s *survivors) awaitOutput(on *machine, command string, wanted func(out string) bool) {
+func (s *survivors) awaitOutput(on *harness.Machine, command string, wanted func(out string) bool) {
 	s.Helper()
 	var out []byte
 	defer func() {
@@ -201,7 +192,7 @@ func (s *survivors) awaitOutput(on *machine, command string, wanted func(out str
 
 	poll.Until(s.T, fmt.Sprint("the output of ", command), func() bool {
 		time.Sleep(500 * time.Millisecond) // each run calls all servers
-		out, _ = on.command(s.Context(), "jubatus", strings.Fields(command)...).CombinedOutput()
+		out, _ = on.Command(s.Context(), "jubatus", strings.Fields(command)...).CombinedOutput()
 		return wanted(string(out))
 	})
 }

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/internal/testkit/tabletest"
@@ -15,18 +16,18 @@ import (
 )
 
 // startStarters starts a standalone server and a group of three with the starter of a type.
-func startStarters(t testing.TB, typ string) (alone *server, g *group) {
+func startStarters(t testing.TB, typ string) (alone *harness.Server, g *harness.Group) {
 	config, _ := docs.Starter(typ)
-	g = &group{name: "test", location: embedded(t).location}
+	g = &harness.Group{Name: "test", Location: harness.StartEmbedded(t).Location}
 	for range 3 {
-		g.servers = append(g.servers, g.start(t, "juba"+typ, porttest.Addr(t),
-			"-n", g.name, "-d", t.TempDir(), "-f", writeFile(t, "config.json", string(config))))
+		g.Servers = append(g.Servers, g.Start(t, "juba"+typ, porttest.Addr(t),
+			"-n", g.Name, "-d", t.TempDir(), "-f", harness.WriteFile(t, "config.json", string(config))))
 	}
-	for _, s := range g.servers {
-		s.active(t)
+	for _, s := range g.Servers {
+		s.Active(t)
 	}
-	g.proxy = g.start(t, "juba"+typ+"_proxy", porttest.Addr(t))
-	return serve(t, "juba"+typ, string(config)), g
+	g.Proxy = g.Start(t, "juba"+typ+"_proxy", porttest.Addr(t))
+	return harness.Serve(t, "juba"+typ, string(config)), g
 }
 
 // One client sends the rows of each table as fast as it can, ten in a call: to one server, and through a proxy to three.
@@ -36,7 +37,7 @@ func BenchmarkGoalTablesShared(b *testing.B) {
 			alone, g := startStarters(b, typ)
 			settle := func() { // as the servers do by themselves within four seconds
 				for range 4 {
-					g.servers[0].mix(b)
+					g.Servers[0].Mix(b)
 				}
 			}
 			lost, tables := 0.0, 0.0
@@ -44,7 +45,7 @@ func BenchmarkGoalTablesShared(b *testing.B) {
 				if table.Stream || table.Regression != (typ == "regression") {
 					continue
 				}
-				one, three := tableFigure(b, table, alone.addr, "", func() {}), tableFigure(b, table, g.proxy.addr, g.name, settle)
+				one, three := tableFigure(b, table, alone.Addr, "", func() {}), tableFigure(b, table, g.Proxy.Addr, g.Name, settle)
 				fmt.Printf("\n%s: one server %.4g, three servers %.4g\n", table.Name, one, three)
 				if tables++; table.Regression {
 					lost += three/one - 1

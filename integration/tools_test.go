@@ -6,11 +6,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 )
 
 func TestConv(t *testing.T) {
 	t.Parallel()
-	config := writeFile(t, "config.json", linear)
+	config := harness.WriteFile(t, "config.json", harness.LinearConfig)
 	tests := []struct {
 		stdin  string
 		args   []string
@@ -32,7 +34,7 @@ func TestConv(t *testing.T) {
 		{args: []string{"-?"}, stderr: "usage: jubaconv [options] ... \noptions:\n  -i, --input-format     input format (json/datum) (string [=json])\n"},
 	}
 	for _, test := range tests {
-		code, stdout, stderr := result(t, test.stdin, "jubaconv", test.args...)
+		code, stdout, stderr := harness.RunProgram(t, test.stdin, "jubaconv", test.args...)
 		if code != test.code || stdout != test.stdout || !strings.Contains(stderr, test.stderr) {
 			t.Errorf("jubaconv %q: code %d, stdout %q, stderr %q", test.args, code, stdout, stderr)
 		}
@@ -42,28 +44,28 @@ func TestConv(t *testing.T) {
 // A shell script can train, read results, and detect errors by exit codes.
 func TestCall(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubaclassifier", linear)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
 	call := func(stdin string, args ...string) (int, string, string) {
-		return result(t, stdin, "jubatus", append([]string{"call"}, args...)...)
+		return harness.RunProgram(t, stdin, "jubatus", append([]string{"call"}, args...)...)
 	}
-	if code, stdout, stderr := call("", s.addr, "", "train", `[["A",[[["k","v"]]]]]`); code != 0 || stdout != "1\n" {
+	if code, stdout, stderr := call("", s.Addr, "", "train", `[["A",[[["k","v"]]]]]`); code != 0 || stdout != "1\n" {
 		t.Errorf("train: code %d, stdout %q, stderr %q", code, stdout, stderr)
 	}
 	lines := strings.Repeat(`[[["B",[[],[["x",1]]]]]]`+"\n", 1000)
-	if code, stdout, stderr := call(lines, s.addr, "", "train", "-"); code != 0 || stdout != strings.Repeat("1\n", 1000) {
+	if code, stdout, stderr := call(lines, s.Addr, "", "train", "-"); code != 0 || stdout != strings.Repeat("1\n", 1000) {
 		t.Errorf("train -: code %d, %d lines, stderr %q", code, strings.Count(stdout, "\n"), stderr)
 	}
-	if code, stdout, _ := call("", s.addr, "", "get_labels"); code != 0 || stdout != `{"A":1,"B":1000}`+"\n" {
+	if code, stdout, _ := call("", s.Addr, "", "get_labels"); code != 0 || stdout != `{"A":1,"B":1000}`+"\n" {
 		t.Errorf("get_labels: code %d, stdout %q", code, stdout)
 	}
-	if code, _, stderr := call("", s.addr, "", "save", `""`); code != 2 || !strings.Contains(stderr, "empty id is not allowed") {
+	if code, _, stderr := call("", s.Addr, "", "save", `""`); code != 2 || !strings.Contains(stderr, "empty id is not allowed") {
 		t.Errorf("save: code %d, stderr %q", code, stderr)
 	}
-	if code, _, stderr := call("", "--no-name", s.addr, "do_mix"); code != 2 {
+	if code, _, stderr := call("", "--no-name", s.Addr, "do_mix"); code != 2 {
 		t.Errorf("do_mix: code %d, stderr %q", code, stderr)
 	}
-	s.stop(t)
-	if code, _, stderr := call("", s.addr, "", "get_labels"); code != 3 {
+	s.Stop(t)
+	if code, _, stderr := call("", s.Addr, "", "get_labels"); code != 3 {
 		t.Errorf("without a server: code %d, stderr %q", code, stderr)
 	}
 }
@@ -71,9 +73,9 @@ func TestCall(t *testing.T) {
 // The benchmark leaves a model alone that has data.
 func TestBench(t *testing.T) {
 	t.Parallel()
-	s := serve(t, "jubaclassifier", linear)
+	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)
 	for _, method := range []string{"train", "classify"} {
-		code, stdout, stderr := result(t, "", "jubatus", "bench", "--duration", "100ms", "--warmup", "0", s.addr)
+		code, stdout, stderr := harness.RunProgram(t, "", "jubatus", "bench", "--duration", "100ms", "--warmup", "0", s.Addr)
 		if code != 0 || !strings.Contains(stdout, "classify") {
 			t.Fatalf("code %d, stdout %q, stderr %q", code, stdout, stderr)
 		}
@@ -88,7 +90,7 @@ func TestBench(t *testing.T) {
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "bin")
-	if code, _, stderr := result(t, "", "jubatus", "link", dir); code != 0 {
+	if code, _, stderr := harness.RunProgram(t, "", "jubatus", "link", dir); code != 0 {
 		t.Fatalf("code %d, stderr %q", code, stderr)
 	}
 	entries, err := os.ReadDir(dir)

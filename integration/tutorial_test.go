@@ -10,6 +10,7 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/zktest"
@@ -23,7 +24,7 @@ import (
 func TestTutorial(t *testing.T) {
 	need.Tools(t, "bash", "curl", "cut")
 	t.Parallel()
-	page := manualBlocks.FindAllStringSubmatch(read(t, "docs/tutorial.md"), -1)
+	page := manualBlocks.FindAllStringSubmatch(harness.ReadFile(t, "docs/tutorial.md"), -1)
 	if len(page) != 5 {
 		t.Fatalf("the tutorial has %d blocks, want 5", len(page))
 	}
@@ -33,13 +34,13 @@ func TestTutorial(t *testing.T) {
 	for _, location := range []string{cluster, zookeeper} {
 		name, _, _ := strings.Cut(location, "=")
 		t.Run(strings.Trim(name, "-"), func(t *testing.T) {
-			if !ownNetwork(t) {
+			if !harness.OwnNetwork(t) {
 				return
 			}
 			if location == zookeeper {
 				zktest.StartAt(t, 2181)
 			}
-			s := &shell{dir: t.TempDir(), bin: startNetwork(t, 0).bin}
+			s := &shell{dir: t.TempDir(), bin: harness.StartNetwork(t, 0).Bin}
 			if err := os.WriteFile(filepath.Join(s.dir, file), []byte(config), 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -80,14 +81,14 @@ func (s *shell) play(t *testing.T, block string) {
 func (s *shell) enter(t *testing.T, text string) string {
 	t.Helper()
 	text, background := strings.CutSuffix(strings.TrimSpace(text), "&")
-	ctx, cancel := context.WithTimeout(context.Background(), timeout)
+	ctx, cancel := context.WithTimeout(context.Background(), harness.Timeout)
 	cmd := exec.CommandContext(ctx, "bash", "-euc", text)
 	if background {
 		cmd = exec.Command("bash", "-euc", "exec "+text) // the test's end is not its end
 	}
 	cmd.Dir = s.dir
 	cmd.Env = append(os.Environ(), "PATH="+s.bin+":"+os.Getenv("PATH"), "HOME="+s.dir, "XDG_STATE_HOME="+s.dir)
-	var out, diag lockedBuffer
+	var out, diag harness.LockedBuffer
 	cmd.Stdout, cmd.Stderr = &out, &diag
 	if !background {
 		defer cancel()
@@ -148,7 +149,7 @@ func (s *shell) lists(t *testing.T) {
 		}
 		return true
 	})
-	if !bytes.Contains(out, []byte(tutorial)) {
+	if !bytes.Contains(out, []byte(harness.TutorialConfig)) {
 		t.Errorf("the configuration is not what was written:\n%s", out)
 	}
 }
@@ -159,7 +160,7 @@ func awaitTutorial(t *testing.T) *rpc.Client {
 	var proxy *rpc.Client
 	poll.Until(t, "the proxy answers", func() bool {
 		var err error
-		proxy, err = rpc.Dial(t.Context(), "localhost:9198", timeout)
+		proxy, err = rpc.Dial(t.Context(), "localhost:9198", harness.Timeout)
 		return err == nil
 	})
 	poll.Until(t, "all servers are active", func() bool {
@@ -184,12 +185,12 @@ func client(t *testing.T, proxy *rpc.Client) {
 	}
 	for range 6 { // so that every server receives some of each
 		for label, text := range documents {
-			if _, err := proxy.Call(t.Context(), "train", renamed(t, "tutorial", labeled(label, []byte(text)))); err != nil {
+			if _, err := proxy.Call(t.Context(), "train", harness.WithClusterName(t, "tutorial", harness.Labeled(label, []byte(text)))); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	server, err := rpc.Dial(t.Context(), "localhost:9180", timeout)
+	server, err := rpc.Dial(t.Context(), "localhost:9180", harness.Timeout)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,11 +200,11 @@ func client(t *testing.T, proxy *rpc.Client) {
 	}
 	for range 6 { // whichever server it is
 		for label, text := range map[string]string{"rec.motorcycles": "<b>helmet</b>", "sci.space": "orbit of a rocket"} {
-			answer, err := proxy.Call(t.Context(), "classify", renamed(t, "tutorial", unlabeled([]byte(text))))
+			answer, err := proxy.Call(t.Context(), "classify", harness.WithClusterName(t, "tutorial", harness.Unlabeled([]byte(text))))
 			if err != nil {
 				t.Fatal(err)
 			}
-			if got := best(t, answer); got != label {
+			if got := harness.BestLabel(t, answer); got != label {
 				t.Errorf("%q belongs to %s, according to the cluster", text, got)
 			}
 		}
@@ -214,19 +215,9 @@ func client(t *testing.T, proxy *rpc.Client) {
 func originalClient(t *testing.T) {
 	need.NoRace(t, "only the stage system installs the package")
 	need.Tools(t, "python3")
-	cmd := exec.CommandContext(t.Context(), "python3", "-B", "testdata/original_client.py")
+	cmd := exec.CommandContext(t.Context(), "python3", "-B", harness.Path("integration/testdata/original_client.py"))
 	cmd.Env = append(os.Environ(), "PYTHONPATH="+need.Downloaded(t, "python-jubatus-1.1.0"))
 	if out, err := cmd.CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
 	}
-}
-
-// renamed inserts the name of a cluster into params without one.
-func renamed(t testing.TB, name string, params []byte) []byte {
-	t.Helper()
-	rest, found := bytes.CutPrefix(params, []byte{0x92, 0xa0})
-	if !found {
-		t.Fatalf("% x is not for a cluster without a name", params)
-	}
-	return append(mpack.AppendRaw([]byte{0x92}, name), rest...)
 }

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	ensemble "github.com/jubatus/jubatus-go/coord/member"
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -22,28 +23,28 @@ import (
 func TestUpGuards(t *testing.T) {
 	need.CI(t)
 	t.Parallel()
-	s := startSingle(t)
+	s := harness.StartLocalMachine(t)
 	name := func(options ...string) string {
-		return regexp.MustCompile(`node +(\S+)`).FindStringSubmatch(says(t, 0, "", append([]string{"cert", "show"}, options...)...))[1]
+		return regexp.MustCompile(`node +(\S+)`).FindStringSubmatch(harness.ExpectOutput(t, 0, "", append([]string{"cert", "show"}, options...)...))[1]
 	}
-	says(t, 1, "would lose the majority", "cert", "remove", name())
-	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
-	says(t, 1, "would lose data of mail", "cert", "remove", name())
+	harness.ExpectOutput(t, 1, "would lose the majority", "cert", "remove", name())
+	harness.ExpectOutput(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	harness.ExpectOutput(t, 1, "would lose data of mail", "cert", "remove", name())
 
-	s.answers(t, "/v1/mail/train", twoExamples, 200, "2")
-	s.answers(t, "/v1/mail/save", `"v1"`, 200, "classifier_mail")
-	archive := says(t, 0, "saved to standard output", "cluster", "backup", "-")
-	says(t, 0, "deleted", "model", "delete", "mail", "--yes")
-	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
-	s.request("/v1/mail/load", `"v1"`)
-	if code, _, stderr := result(t, archive[:len(archive)-1024], "jubatus", "cluster", "load", "-"); code != 1 || !strings.Contains(stderr, "its end is missing") {
+	s.Answers(t, "/v1/mail/train", harness.TwoExamples, 200, "2")
+	s.Answers(t, "/v1/mail/save", `"v1"`, 200, "classifier_mail")
+	archive := harness.ExpectOutput(t, 0, "saved to standard output", "cluster", "backup", "-")
+	harness.ExpectOutput(t, 0, "deleted", "model", "delete", "mail", "--yes")
+	harness.ExpectOutput(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	s.Request("/v1/mail/load", `"v1"`)
+	if code, _, stderr := harness.RunProgram(t, archive[:len(archive)-1024], "jubatus", "cluster", "load", "-"); code != 1 || !strings.Contains(stderr, "its end is missing") {
 		t.Errorf("an incomplete stream: exit code %d, %s", code, stderr)
 	}
-	s.answers(t, "/v1/mail/get_labels", "", 200, "{}")
-	if code, _, stderr := result(t, archive, "jubatus", "cluster", "load", "-"); code != 0 {
+	s.Answers(t, "/v1/mail/get_labels", "", 200, "{}")
+	if code, _, stderr := harness.RunProgram(t, archive, "jubatus", "cluster", "load", "-"); code != 0 {
 		t.Errorf("load: %s", stderr)
 	}
-	s.answers(t, "/v1/mail/get_labels", "", 200, `{"ham":1,"spam":1}`)
+	s.Answers(t, "/v1/mail/get_labels", "", 200, `{"ham":1,"spam":1}`)
 
 	options := func(dir string, more ...string) []string {
 		port := porttest.Reserve(t, 20)
@@ -53,9 +54,9 @@ func TestUpGuards(t *testing.T) {
 		}, more...)
 	}
 	join := func(options []string) (stop func(), out string) {
-		p := launch(t, "jubatus", append(options, strings.Fields(says(t, 0, "--join", "cert", "token"))[2:]...)...)
-		poll.Until(t, "the machine has joined", func() bool { return nextMachine.MatchString(p.out.String()) })
-		return func() { signal(t, &server{process: p}, syscall.SIGINT); p.exit(t) }, p.out.String()
+		p := harness.Launch(t, "jubatus", append(options, strings.Fields(harness.ExpectOutput(t, 0, "--join", "cert", "token"))[2:]...)...)
+		poll.Until(t, "the machine has joined", func() bool { return harness.NextMachine.MatchString(p.Out.String()) })
+		return func() { harness.Signal(t, &harness.Server{Program: p}, syscall.SIGINT); p.Exit(t) }, p.Out.String()
 	}
 	dir, copied := t.TempDir(), t.TempDir()
 	second, tls := options(dir), filepath.Join(dir, "tls")
@@ -71,17 +72,17 @@ func TestUpGuards(t *testing.T) {
 		t.Fatal(err)
 	}
 	before := name("--tls", tls, "--cluster", fmt.Sprint("127.0.0.1:", second[10]))
-	says(t, 1, "the machine "+before+" runs already", options(copied)...)
+	harness.ExpectOutput(t, 1, "the machine "+before+" runs already", options(copied)...)
 
 	stop()
-	says(t, 0, "cannot connect", "cert", "remove", before)
+	harness.ExpectOutput(t, 0, "cannot connect", "cert", "remove", before)
 	certs, err := cert.Open(tls)
 	if err != nil {
 		t.Fatal(err)
 	}
-	first := []string{"127.0.0.1:" + s.options[slices.Index(s.options, "--coord_port")+1]}
+	first := []string{"127.0.0.1:" + s.Options[slices.Index(s.Options, "--coord_port")+1]}
 	poll.Until(t, "the first member refuses it", func() bool { return len(ensemble.Ask(t.Context(), certs, first)) == 0 })
-	says(t, 1, "was removed", second...)
+	harness.ExpectOutput(t, 1, "was removed", second...)
 	stop, out := join(second)
 	defer stop()
 	if !strings.Contains(out, filepath.Join(dir, "removed-")) || name("--tls", tls, "--cluster", fmt.Sprint("127.0.0.1:", second[10])) == before {
@@ -94,36 +95,36 @@ func TestUpNeverFoundsOverData(t *testing.T) {
 	need.CI(t)
 	t.Parallel()
 	dir := t.TempDir()
-	s := startSingle(t, "--dir", dir)
+	s := harness.StartLocalMachine(t, "--dir", dir)
 	stop := func() {
-		signal(t, &server{process: s.process}, syscall.SIGINT)
-		s.process.exit(t)
+		harness.Signal(t, &harness.Server{Program: s.Program}, syscall.SIGINT)
+		s.Program.Exit(t)
 	}
 	hasModel := func() bool {
-		_, labels := s.request("/v1/mail/get_labels", "")
+		_, labels := s.Request("/v1/mail/get_labels", "")
 		return strings.Contains(labels, `{"ham":1,"spam":1}`)
 	}
 	archive := filepath.Join(t.TempDir(), "backup.tar")
-	says(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
-	says(t, 0, "saved", "cluster", "backup", archive)
-	s.answers(t, "/v1/mail/train", twoExamples, 200, "2")
+	harness.ExpectOutput(t, 0, "mail answers", "model", "create", "mail", "--type", "classifier")
+	harness.ExpectOutput(t, 0, "saved", "cluster", "backup", archive)
+	s.Answers(t, "/v1/mail/train", harness.TwoExamples, 200, "2")
 
 	stop()
 	port := strconv.Itoa(porttest.Reserve(t, 2))
-	s.options[slices.Index(s.options, "--coord_port")+1] = port
-	s.start(t)
-	says(t, 0, "mail", "model", "list")
+	s.Options[slices.Index(s.Options, "--coord_port")+1] = port
+	s.Start(t)
+	harness.ExpectOutput(t, 0, "mail", "model", "list")
 	poll.Until(t, "the model answers after the move", hasModel)
 
 	stop()
 	if err := os.RemoveAll(filepath.Join(dir, "coordination", "127.0.0.1_"+port)); err != nil {
 		t.Fatal(err)
 	}
-	s.process = launch(t, "jubatus", s.options...)
+	s.Program = harness.Launch(t, "jubatus", s.Options...)
 	defer stop()
-	poll.Until(t, "the machine waits", func() bool { return strings.Contains(s.process.out.String(), "has no coordination data") })
-	says(t, 1, "jubatus cluster restore", "cluster", "check")
-	says(t, 0, "continues with the new data", "cluster", "restore", archive)
-	says(t, 0, "mail", "model", "list")
+	poll.Until(t, "the machine waits", func() bool { return strings.Contains(s.Program.Out.String(), "has no coordination data") })
+	harness.ExpectOutput(t, 1, "jubatus cluster restore", "cluster", "check")
+	harness.ExpectOutput(t, 0, "continues with the new data", "cluster", "restore", archive)
+	harness.ExpectOutput(t, 0, "mail", "model", "list")
 	poll.Until(t, "the model answers after the restore", hasModel)
 }

@@ -3,7 +3,6 @@ package integration
 import (
 	"encoding/json"
 	"errors"
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -12,149 +11,95 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/cert"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// upOptions make certificates expire and members be replaced within the test.
-var upOptions = []string{"--certificate_lifetime", "60s", "--replace_after", "6s"}
-
-// nextMachine finds the command for the next machine in the output of "jubatus up".
-var nextMachine = regexp.MustCompile(`jubatus up (--join \S+)`)
-
-// startUp starts "jubatus up" on a machine.
-func (m *machine) startUp(t testing.TB, options ...string) *process {
-	t.Helper()
-	t.Cleanup(func() {
-		if t.Failed() {
-			log, _ := os.ReadFile(filepath.Join(m.home(), "log"))
-			t.Logf("%s:\n%s", m.ip, log[max(0, len(log)-6000):])
-		}
-	})
-	return m.start(t, "jubatus", slices.Concat([]string{"up"}, upOptions, options)...)
-}
-
-// up runs "jubatus up" on a machine, and returns the options for the next one.
-func (m *machine) up(t testing.TB, join ...string) (next []string) {
-	t.Helper()
-	p := m.startUp(t, join...)
-	poll.Until(t, m.ip+" is up", func() bool {
-		select {
-		case <-p.done:
-			t.Fatalf("jubatus up has ended:\n%s", p.out.String())
-		default:
-		}
-		found := nextMachine.FindStringSubmatch(p.out.String())
-		if found != nil {
-			next = strings.Fields(found[1])
-		}
-		return found != nil
-	})
-	return next
-}
-
-// home is the directory of "jubatus up".
-func (m *machine) home() string { return filepath.Join(m.dir, "jubatus", "up") }
-
 func TestUp(t *testing.T) {
 	need.System(t)
 	need.Tools(t, "sh", "curl", "etcdctl")
 	t.Parallel()
-	if !ownNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
-	x := startNetwork(t, 3)
+	x := harness.StartNetwork(t, 3)
 	began := time.Now()
-	join, used := x.machines[0].up(t), []string{}
-	for _, m := range x.machines[1:] {
-		join, used = m.up(t, join...), join
+	join, used := x.Machines[0].Up(t), []string{}
+	for _, m := range x.Machines[1:] {
+		join, used = m.Up(t, join...), join
 	}
-	poll.Until(t, "three machines vote", func() bool { return len(x.machines[0].voters(t)) == 3 })
+	poll.Until(t, "three machines vote", func() bool { return len(x.Machines[0].Voters(t)) == 3 })
 	t.Logf("three machines are a cluster after %.1f s", time.Since(began).Seconds())
 
-	t.Run("Servers", x.learn)
-	t.Run("Backup", x.backUp)
+	t.Run("Servers", func(t *testing.T) { startAndTrain(t, x) })
+	t.Run("Backup", func(t *testing.T) { backUpAndLoad(t, x) })
 	t.Run("Etcdctl", func(t *testing.T) {
-		line := regexp.MustCompile(`(?m)^etcdctl .*`).FindString(x.machines[1].run(t, "jubatus", "cert", "show"))
-		if out := x.machines[1].run(t, "sh", "-c", line); !strings.Contains(out, "/jubatus/actors/classifier/first/nodes/"+x.machines[1].ip) {
+		line := regexp.MustCompile(`(?m)^etcdctl .*`).FindString(x.Machines[1].Run(t, "jubatus", "cert", "show"))
+		if out := x.Machines[1].Run(t, "sh", "-c", line); !strings.Contains(out, "/jubatus/actors/classifier/first/nodes/"+x.Machines[1].IP) {
 			t.Errorf("%s prints\n%s", line, out)
 		}
 	})
-	t.Run("Renewal", x.renew)
-	t.Run("Stranger", func(t *testing.T) { x.refuse(t, used) })
-	t.Run("Restart", x.restart)
-	x.reboot(t) // not a subtest, with which the agents would end
-	t.Run("SamePorts", x.samePorts)
-	t.Run("Replacement", func(t *testing.T) { x.replace(t, join) })
+	t.Run("Renewal", func(t *testing.T) { renewCertificates(t, x) })
+	t.Run("Stranger", func(t *testing.T) { refuseStranger(t, x, used) })
+	t.Run("Restart", func(t *testing.T) { restartMachine(t, x) })
+	rebootAll(t, x) // not a subtest, with which the agents would end
+	t.Run("SamePorts", func(t *testing.T) { reusePorts(t, x) })
+	t.Run("Replacement", func(t *testing.T) { replaceVoter(t, x, join) })
 }
 
-// voters returns the members of the ensemble that vote.
-func (m *machine) voters(t testing.TB) (slots []string) {
-	out, err := m.command(t.Context(), "jubactl", "-c", "members", "--format", "json").Output()
-	var all []struct{ Slot, Error string }
-	if err != nil || json.Unmarshal(out, &all) != nil {
-		return nil
-	}
-	for _, one := range all {
-		if one.Error == "" {
-			slots = append(slots, one.Slot)
-		}
-	}
-	return slots
-}
-
-// learn starts a server on each machine with the tools of the original, and trains one of them.
-func (x *network) learn(t *testing.T) {
-	m := x.machines[0]
-	m.run(t, "sh", "-c", "jubatus config classifier > classifier.json")
-	m.run(t, "jubatus", "jubaconfig", "-c", "write", "-t", "classifier", "-n", "first", "-f", "classifier.json")
-	m.run(t, "jubatus", "jubactl", "-c", "start", "-s", "jubaclassifier", "-t", "classifier", "-n", "first", "-N", "3")
+// startAndTrain starts a server on each machine with the tools of the original, and trains one of them.
+func startAndTrain(t *testing.T, x *harness.Network) {
+	m := x.Machines[0]
+	m.Run(t, "sh", "-c", "jubatus config classifier > classifier.json")
+	m.Run(t, "jubatus", "jubaconfig", "-c", "write", "-t", "classifier", "-n", "first", "-f", "classifier.json")
+	m.Run(t, "jubatus", "jubactl", "-c", "start", "-s", "jubaclassifier", "-t", "classifier", "-n", "first", "-N", "3")
 	poll.Until(t, "three servers are active", func() bool {
-		out, err := m.command(t.Context(), "jubactl", "-c", "status", "-s", "jubaclassifier", "-t", "classifier", "-n", "first", "--format", "json").Output()
+		out, err := m.Command(t.Context(), "jubactl", "-c", "status", "-s", "jubaclassifier", "-t", "classifier", "-n", "first", "--format", "json").Output()
 		var s struct{ Actives []string }
 		return err == nil && json.Unmarshal(out, &s) == nil && len(s.Actives) == 3
 	})
-	if status := m.run(t, "jubatus", "call", "localhost:9199", "first", "get_status"); !strings.Contains(status, `"certificate_expires"`) {
+	if status := m.Run(t, "jubatus", "call", "localhost:9199", "first", "get_status"); !strings.Contains(status, `"certificate_expires"`) {
 		t.Errorf("no expiry in %s", status)
 	}
-	m.run(t, "jubatus", "call", "localhost:9199", "first", "train", `[["spam", {"text": "cheap pills"}], ["ham", {"text": "see you at lunch"}]]`)
-	m.run(t, "jubatus", "call", "--no-name", "localhost:9199", "do_mix")
-	other := x.machines[2]
+	m.Run(t, "jubatus", "call", "localhost:9199", "first", "train", `[["spam", {"text": "cheap pills"}], ["ham", {"text": "see you at lunch"}]]`)
+	m.Run(t, "jubatus", "call", "--no-name", "localhost:9199", "do_mix")
+	other := x.Machines[2]
 	poll.Until(t, "another server has learned", func() bool {
-		return strings.Contains(other.run(t, "jubatus", "call", x.machines[1].ip+":9199", "first", "get_labels"), "spam")
+		return strings.Contains(other.Run(t, "jubatus", "call", x.Machines[1].IP+":9199", "first", "get_labels"), "spam")
 	})
 	// check calls the servers with TLS. Its only findings are this test's short-lived certificates.
-	out, err := other.command(t.Context(), "jubatus", "cluster", "check").Output()
+	out, err := other.Command(t.Context(), "jubatus", "cluster", "check").Output()
 	if n := strings.Count(string(out), "the certificate of "); n == 0 || strings.Count(string(out), "\n") != 2*n {
 		t.Errorf("check: %v\n%s", err, out)
 	}
 }
 
-// backUp saves the model, deletes it, and loads it again.
-func (x *network) backUp(t *testing.T) {
+// backUpAndLoad saves the model, deletes it, and loads it again.
+func backUpAndLoad(t *testing.T, x *harness.Network) {
 	file := filepath.Join(t.TempDir(), "backup.tar")
-	x.machines[1].run(t, "jubatus", "cluster", "backup", file)
-	x.machines[1].run(t, "jubatus", "call", "localhost:9199", "first", "clear")
-	x.machines[2].run(t, "jubatus", "cluster", "load", file)
-	for _, m := range x.machines {
-		if labels := m.run(t, "jubatus", "call", "localhost:9199", "first", "get_labels"); !strings.Contains(labels, "spam") {
-			t.Errorf("%s has the labels %s", m.ip, labels)
+	x.Machines[1].Run(t, "jubatus", "cluster", "backup", file)
+	x.Machines[1].Run(t, "jubatus", "call", "localhost:9199", "first", "clear")
+	x.Machines[2].Run(t, "jubatus", "cluster", "load", file)
+	for _, m := range x.Machines {
+		if labels := m.Run(t, "jubatus", "call", "localhost:9199", "first", "get_labels"); !strings.Contains(labels, "spam") {
+			t.Errorf("%s has the labels %s", m.IP, labels)
 		}
 	}
 }
 
-// renew waits until all certificates are renewed, while clients make calls.
-func (x *network) renew(t *testing.T) {
-	before := make(map[*machine]time.Time)
-	expiry := func(m *machine) time.Time {
-		c, err := cert.Read(filepath.Join(m.home(), "tls", cert.CertFile))
+// renewCertificates waits until all certificates are renewed, while clients make calls.
+func renewCertificates(t *testing.T, x *harness.Network) {
+	before := make(map[*harness.Machine]time.Time)
+	expiry := func(m *harness.Machine) time.Time {
+		c, err := cert.Read(filepath.Join(m.Home(), "tls", cert.CertFile))
 		if err != nil {
 			t.Fatal(err)
 		}
 		return c.NotAfter
 	}
-	for _, m := range x.machines {
+	for _, m := range x.Machines {
 		before[m] = expiry(m)
 	}
 	var calls atomic.Int64
@@ -168,7 +113,7 @@ func (x *network) renew(t *testing.T) {
 				return
 			default:
 			}
-			out, err := x.machines[0].command(t.Context(), "jubatus", "call", x.machines[1].ip+":9199", "first", "classify", `{"text": "lunch"}`).CombinedOutput()
+			out, err := x.Machines[0].Command(t.Context(), "jubatus", "call", x.Machines[1].IP+":9199", "first", "classify", `{"text": "lunch"}`).CombinedOutput()
 			if err != nil {
 				ended <- errors.New(string(out))
 				return
@@ -177,10 +122,10 @@ func (x *network) renew(t *testing.T) {
 		}
 	}()
 	deadline := time.Now().Add(time.Minute)
-	for _, m := range x.machines {
+	for _, m := range x.Machines {
 		for !expiry(m).After(before[m]) {
 			if time.Now().After(deadline) {
-				t.Fatalf("the certificate of %s is not renewed", m.ip)
+				t.Fatalf("the certificate of %s is not renewed", m.IP)
 			}
 			time.Sleep(100 * time.Millisecond)
 		}
@@ -192,27 +137,27 @@ func (x *network) renew(t *testing.T) {
 	t.Logf("%d calls during the renewal", calls.Load())
 }
 
-// refuse tries what a machine without a certificate can do.
-func (x *network) refuse(t *testing.T, used []string) {
-	stranger := x.add(t)
-	defer func() { x.machines = x.machines[:len(x.machines)-1] }()
-	m := x.machines[0]
+// refuseStranger tries what a machine without a certificate can do.
+func refuseStranger(t *testing.T, x *harness.Network, used []string) {
+	stranger := x.Add(t)
+	defer func() { x.Machines = x.Machines[:len(x.Machines)-1] }()
+	m := x.Machines[0]
 	for _, attempt := range []string{
-		"jubatus call --no-name " + m.ip + ":9198 list",
-		"jubatus call " + m.ip + ":9199 first get_status",
-		"jubatus call " + m.ip + ":9199 first clear",
-		"curl --fail --silent --max-time 5 http://" + m.ip + ":9199/v1/first/get_status",
-		"curl --fail --silent --max-time 5 --insecure https://" + m.ip + ":9199/v1/first/get_status",
-		"curl --fail --silent --max-time 5 --insecure https://" + m.ip + ":9198/metrics",
-		"curl --fail --silent --max-time 5 --insecure https://" + m.ip + ":2380/members",
-		"curl --fail --silent --max-time 5 http://" + m.ip + ":2380/members",
-		"etcdctl --dial-timeout 2s --command-timeout 2s --endpoints http://" + m.ip + ":2379 get --prefix /",
+		"jubatus call --no-name " + m.IP + ":9198 list",
+		"jubatus call " + m.IP + ":9199 first get_status",
+		"jubatus call " + m.IP + ":9199 first clear",
+		"curl --fail --silent --max-time 5 http://" + m.IP + ":9199/v1/first/get_status",
+		"curl --fail --silent --max-time 5 --insecure https://" + m.IP + ":9199/v1/first/get_status",
+		"curl --fail --silent --max-time 5 --insecure https://" + m.IP + ":9198/metrics",
+		"curl --fail --silent --max-time 5 --insecure https://" + m.IP + ":2380/members",
+		"curl --fail --silent --max-time 5 http://" + m.IP + ":2380/members",
+		"etcdctl --dial-timeout 2s --command-timeout 2s --endpoints http://" + m.IP + ":2379 get --prefix /",
 		// Proxies would call the attacker.
-		"etcdctl --dial-timeout 2s --command-timeout 2s --endpoints http://" + m.ip + ":2379 put /jubatus/actors/classifier/tutorial/actives/" + stranger.ip + "_9199 ''",
-		"etcdctl --dial-timeout 2s --command-timeout 2s --insecure-skip-tls-verify --endpoints https://" + m.ip + ":2379 get --prefix /",
+		"etcdctl --dial-timeout 2s --command-timeout 2s --endpoints http://" + m.IP + ":2379 put /jubatus/actors/classifier/tutorial/actives/" + stranger.IP + "_9199 ''",
+		"etcdctl --dial-timeout 2s --command-timeout 2s --insecure-skip-tls-verify --endpoints https://" + m.IP + ":2379 get --prefix /",
 		"jubatus up " + strings.Join(used, " "),
 	} {
-		if out, err := stranger.command(t.Context(), "sh", "-c", attempt).CombinedOutput(); err == nil {
+		if out, err := stranger.Command(t.Context(), "sh", "-c", attempt).CombinedOutput(); err == nil {
 			t.Errorf("%s succeeds:\n%s", attempt, out)
 		} else {
 			t.Logf("%s\n\t%s", attempt, strings.TrimSpace(string(out)))
@@ -220,49 +165,49 @@ func (x *network) refuse(t *testing.T, used []string) {
 	}
 }
 
-// restart kills everything on a machine, as a power failure does. When its agent is back, so is
+// restartMachine kills everything on a machine, as a power failure does. When its agent is back, so is
 // its server, with what the cluster has learned.
-func (x *network) restart(t *testing.T) {
-	m := x.machines[1]
-	m.kill(t)
-	m.up(t)
+func restartMachine(t *testing.T, x *harness.Network) {
+	m := x.Machines[1]
+	m.Kill(t)
+	m.Up(t)
 	poll.Until(t, "the server has a model again", func() bool {
-		out, err := m.command(t.Context(), "jubatus", "call", "localhost:9199", "first", "get_labels").Output()
+		out, err := m.Command(t.Context(), "jubatus", "call", "localhost:9199", "first", "get_labels").Output()
 		return err == nil && strings.Contains(string(out), "spam")
 	})
 }
 
-// reboot kills everything on all machines. The servers still have what they have learned.
-func (x *network) reboot(t *testing.T) {
-	for _, m := range x.machines {
-		m.kill(t)
+// rebootAll kills everything on all machines. The servers still have what they have learned.
+func rebootAll(t *testing.T, x *harness.Network) {
+	for _, m := range x.Machines {
+		m.Kill(t)
 	}
-	for _, m := range x.machines {
-		m.startUp(t)
+	for _, m := range x.Machines {
+		m.StartUp(t)
 	}
-	x.remembers(t)
+	awaitLearned(t, x)
 }
 
-// samePorts stops the servers and starts new ones, which have the ports and the state of the old ones.
-func (x *network) samePorts(t *testing.T) {
-	m := x.machines[0]
+// reusePorts stops the servers and starts new ones, which have the ports and the state of the old ones.
+func reusePorts(t *testing.T, x *harness.Network) {
+	m := x.Machines[0]
 	cluster := []string{"-s", "jubaclassifier", "-t", "classifier", "-n", "first"}
-	m.run(t, "jubactl", append([]string{"-c", "stop"}, cluster...)...)
-	m.run(t, "jubactl", append([]string{"-c", "start", "-N", "3"}, cluster...)...)
-	x.remembers(t)
-	for _, m := range x.machines {
-		states, err := filepath.Glob(filepath.Join(m.home(), "coordination", "servers", "classifier_first", m.ip+"_*"))
+	m.Run(t, "jubactl", append([]string{"-c", "stop"}, cluster...)...)
+	m.Run(t, "jubactl", append([]string{"-c", "start", "-N", "3"}, cluster...)...)
+	awaitLearned(t, x)
+	for _, m := range x.Machines {
+		states, err := filepath.Glob(filepath.Join(m.Home(), "coordination", "servers", "classifier_first", m.IP+"_*"))
 		if err != nil || len(states) != 1 || !strings.HasSuffix(states[0], "_9199") {
-			t.Errorf("%s has the state directories %q, %v", m.ip, states, err)
+			t.Errorf("%s has the state directories %q, %v", m.IP, states, err)
 		}
 	}
 }
 
-// remembers waits until three servers are active and have learned something.
-func (x *network) remembers(t *testing.T) {
+// awaitLearned waits until three servers are active and have learned something.
+func awaitLearned(t *testing.T, x *harness.Network) {
 	t.Helper()
 	output := func(name string, args ...string) string {
-		out, err := x.machines[0].command(t.Context(), name, args...).Output()
+		out, err := x.Machines[0].Command(t.Context(), name, args...).Output()
 		if err != nil { // until the sessions from before have ended
 			return ""
 		}
@@ -280,21 +225,15 @@ func (x *network) remembers(t *testing.T) {
 	})
 }
 
-// replace kills a voter, which a fourth machine then replaces.
-func (x *network) replace(t *testing.T, join []string) {
-	spare := x.add(t)
-	spare.up(t, join...)
-	dead := x.machines[2]
-	dead.kill(t)
+// replaceVoter kills a voter, which a fourth machine then replaces.
+func replaceVoter(t *testing.T, x *harness.Network, join []string) {
+	spare := x.Add(t)
+	spare.Up(t, join...)
+	dead := x.Machines[2]
+	dead.Kill(t)
 	poll.Until(t, "another machine votes in place of the dead one", func() bool {
-		voters := strings.Join(x.machines[0].voters(t), " ")
-		return strings.Contains(voters, spare.ip+":") && !strings.Contains(voters, dead.ip+":")
+		voters := strings.Join(x.Machines[0].Voters(t), " ")
+		return strings.Contains(voters, spare.IP+":") && !strings.Contains(voters, dead.IP+":")
 	})
-	poll.Until(t, "the new voter has the key of the authority", spare.hasKey)
-}
-
-// hasKey reports whether the machine has the key of the cluster's authority.
-func (m *machine) hasKey() bool {
-	_, err := os.Stat(filepath.Join(m.home(), "tls", cert.AuthorityKeyFile))
-	return err == nil
+	poll.Until(t, "the new voter has the key of the authority", spare.HasKey)
 }

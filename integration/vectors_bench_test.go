@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/learner/datum"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -59,26 +60,26 @@ func BenchmarkVectorEngines(b *testing.B) {
 				return list
 			}
 			for b.Loop() {
-				s := serve(b, w.program, `{"method": `+w.config+converter, "-t", "0")
+				s := harness.Serve(b, w.program, `{"method": `+w.config+converter, "-t", "0")
 				for i, q := range append([]question{w.set}, w.questions...) {
 					n := w.rows
 					if i > 0 {
 						n = 5000
 					}
 					list := requests(q, n)
-					conn, err := net.Dial("tcp", s.addr)
+					conn, err := net.Dial("tcp", s.Addr)
 					if err != nil {
 						b.Fatal(err)
 					}
-					before := cpu(b, s.Process.Pid)
+					before := harness.CPU(b, s.Process.Pid)
 					if err := sendAhead(conn, list); err != nil {
 						b.Fatal(err)
 					}
-					used := cpu(b, s.Process.Pid).since(before)
-					b.ReportMetric(float64(used.total().Microseconds())/float64(n), "µs-cpu/"+q.method)
+					used := harness.CPU(b, s.Process.Pid).Since(before)
+					b.ReportMetric(float64(used.Total().Microseconds())/float64(n), "µs-cpu/"+q.method)
 					conn.Close()
 				}
-				s.stop(b)
+				s.Stop(b)
 			}
 			b.ReportMetric(0, "ns/op") // is the client's
 		})
@@ -103,12 +104,12 @@ func BenchmarkRegression(b *testing.B) {
 		train[i], estimate[i] = t, e
 	}
 	for b.Loop() {
-		s := serve(b, "jubaregression", `{"method": "PA1", "parameter": {"sensitivity": 0.1, "regularization_weight": 1.0},
+		s := harness.Serve(b, "jubaregression", `{"method": "PA1", "parameter": {"sensitivity": 0.1, "regularization_weight": 1.0},
 			"converter": {"num_rules": [{"key": "*", "type": "num"}]}}`, "-t", "0")
 		w := workload{perCall: each, calls: calls}
 		w.measure(b, s, "train", train)
 		w.measure(b, s, "estimate", estimate)
-		s.stop(b)
+		s.Stop(b)
 	}
 	b.ReportMetric(0, "ns/op") // is the client's
 }

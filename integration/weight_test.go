@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 )
 
@@ -25,9 +26,9 @@ type corpus struct {
 // readCorpus reads the first training documents of the tutorial.
 func readCorpus(t testing.TB) *corpus {
 	t.Helper()
-	files := newsFiles(t)
+	files := harness.NewsFiles(t)
 	c := &corpus{frequency: map[string]int{}}
-	for _, text := range documents(t, files, "train.dat", newsTrained) {
+	for _, text := range harness.Documents(t, files, "train.dat", harness.NewsTrained) {
 		if len(c.documents) == weighedLearned {
 			break
 		}
@@ -64,10 +65,6 @@ func (c *corpus) weights(document string, n int) map[string]float64 {
 	return m
 }
 
-func textDatum(text string) goldentest.List {
-	return goldentest.List{goldentest.List{goldentest.List{"text", text}}, goldentest.List{}, goldentest.List{}}
-}
-
 // sameWeights checks that a result has the given weights of words, in the order
 // of the words.
 func sameWeights(t testing.TB, what string, want map[string]float64, answer goldentest.Value) {
@@ -94,7 +91,7 @@ func sameWeights(t testing.TB, what string, want map[string]float64, answer gold
 
 func weightConfig(t testing.TB) string {
 	t.Helper()
-	text, err := os.ReadFile("../docs/examples/weight/tfidf.json")
+	text, err := os.ReadFile(harness.Path("docs/examples/weight/tfidf.json"))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -105,11 +102,11 @@ func weightConfig(t testing.TB) string {
 func TestNewsWeights(t *testing.T) {
 	t.Parallel()
 	c := readCorpus(t)
-	s := serve(t, "jubaweight", weightConfig(t))
-	client := s.client(t, "")
+	s := harness.Serve(t, "jubaweight", weightConfig(t))
+	client := s.Client(t, "")
 	for i, d := range c.documents {
 		c.learn(d)
-		answer := client.do("update", textDatum(d))
+		answer := client.Do("update", harness.TextDatum(d))
 		if i%50 == 0 {
 			sameWeights(t, fmt.Sprint("article ", i), c.weights(d, i+1), answer)
 		}
@@ -118,25 +115,25 @@ func TestNewsWeights(t *testing.T) {
 		t.Helper()
 		for i := range weighedAsked {
 			d := c.documents[7*i] + " neverseenbefore"
-			sameWeights(t, fmt.Sprint("question ", i), c.weights(d, len(c.documents)), client.do("calc_weight", textDatum(d)))
+			sameWeights(t, fmt.Sprint("question ", i), c.weights(d, len(c.documents)), client.Do("calc_weight", harness.TextDatum(d)))
 		}
 	}
 	check()
-	status := client.status()
+	status := client.Status()
 	if n := status.Get("diff_num_document_frequencies"); n != fmt.Sprint(len(c.frequency)) {
 		t.Errorf("%v words are known, want %d", n, len(c.frequency))
 	}
 	if n := status.Get("update_count"); n != "0" {
 		t.Errorf("%v updates, but weighing is none", n)
 	}
-	client.do("save", "news")
-	client.do("clear")
-	if left := client.do("calc_weight", textDatum(c.documents[0])).(goldentest.List); len(left) > 0 {
+	client.Do("save", "news")
+	client.Do("clear")
+	if left := client.Do("calc_weight", harness.TextDatum(c.documents[0])).(goldentest.List); len(left) > 0 {
 		t.Errorf("%d words weigh something after clear", len(left))
 	}
-	client.do("load", "news")
+	client.Do("load", "news")
 	check()
-	s.stop(t)
+	s.Stop(t)
 }
 
 // Three servers receive a third of the articles each. After a MIX, all use the
@@ -144,16 +141,16 @@ func TestNewsWeights(t *testing.T) {
 func TestNewsWeightsCluster(t *testing.T) {
 	t.Parallel()
 	c := readCorpus(t)
-	g := startEngines(t, embedded(t), "weight", weightConfig(t), 3, false)
-	proxy := g.proxy.client(t, g.name)
+	g := harness.StartEngines(t, harness.StartEmbedded(t), "weight", weightConfig(t), 3, false)
+	proxy := g.Proxy.Client(t, g.Name)
 	for _, d := range c.documents {
 		c.learn(d)
-		proxy.do("update", textDatum(d))
+		proxy.Do("update", harness.TextDatum(d))
 	}
 	counts := func(key string) (n []string) {
 		t.Helper()
-		for _, s := range g.servers {
-			n = append(n, fmt.Sprint(s.client(t, g.name).status().Get(key)))
+		for _, s := range g.Servers {
+			n = append(n, fmt.Sprint(s.Client(t, g.Name).Status().Get(key)))
 		}
 		return n
 	}
@@ -164,7 +161,7 @@ func TestNewsWeightsCluster(t *testing.T) {
 			t.Error("one server got all articles")
 		}
 	}
-	g.servers[0].mix(t)
+	g.Servers[0].Mix(t)
 	for i, n := range counts("master_document_count") {
 		if n != fmt.Sprint(len(c.documents)) {
 			t.Errorf("server %d has %s articles, want %d", i, n, len(c.documents))
@@ -173,16 +170,16 @@ func TestNewsWeightsCluster(t *testing.T) {
 	for i := range weighedAsked {
 		d := c.documents[11*i]
 		want := c.weights(d, len(c.documents))
-		for j, s := range append([]*server{g.proxy}, g.servers...) {
-			sameWeights(t, fmt.Sprintf("question %d at %d", i, j), want, s.client(t, g.name).do("calc_weight", textDatum(d)))
+		for j, s := range append([]*harness.Server{g.Proxy}, g.Servers...) {
+			sameWeights(t, fmt.Sprintf("question %d at %d", i, j), want, s.Client(t, g.Name).Do("calc_weight", harness.TextDatum(d)))
 		}
 	}
 	// Later articles are added to these counts on the server that receives
 	// them.
 	d := c.documents[0] + " neverseenbefore"
 	c.learn(d)
-	sameWeights(t, "one more article", c.weights(d, len(c.documents)+1), g.servers[1].client(t, g.name).do("update", textDatum(d)))
-	proxy.do("clear")
+	sameWeights(t, "one more article", c.weights(d, len(c.documents)+1), g.Servers[1].Client(t, g.Name).Do("update", harness.TextDatum(d)))
+	proxy.Do("clear")
 	for i, n := range counts("master_document_count") {
 		if n != "0" {
 			t.Errorf("server %d has %s articles after clear", i, n)

@@ -3,6 +3,7 @@ package need
 
 import (
 	"cmp"
+	"errors"
 	"flag"
 	"fmt"
 	"io"
@@ -106,19 +107,28 @@ func Downloaded(t testing.TB, name string) string {
 // File returns the path of a file in the repository.
 func File(t testing.TB, name string) string { return filepath.Join(root(t), name) }
 
-// root returns the root of the repository.
 func root(t testing.TB) string {
 	t.Helper()
-	dir, err := os.Getwd()
+	dir, err := Root()
 	if err != nil {
 		t.Fatal(err)
 	}
+	return dir
+}
+
+// Root returns the root of the repository.
+func Root() (string, error) {
+	dir, err := os.Getwd()
+	if err != nil {
+		return "", err
+	}
+
 	for {
 		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
-			return dir
+			return dir, nil
 		}
 		if filepath.Dir(dir) == dir {
-			t.Fatal("the test does not run inside the repository")
+			return "", errors.New("the test does not run inside the repository")
 		}
 		dir = filepath.Dir(dir)
 	}

@@ -1,7 +1,8 @@
-package integration
+package harness
 
 import (
 	"context"
+	"encoding/json"
 	"os"
 	"strings"
 	"sync"
@@ -15,24 +16,24 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// tab is a page that is open in Chromium.
-type tab struct {
-	ctx     context.Context
+// Tab is a page that is open in Chromium.
+type Tab struct {
+	Context context.Context
 	mu      sync.Mutex
 	printed []string // errors and warnings on the console
 	refused string   // the end of the URL whose refusal by the server is expected, if any; guarded by mu
 }
 
-// browse starts Chromium without a window. Its tabs do not share anything with the
+// StartBrowser starts Chromium without a window. Its tabs do not share anything with the
 // user's browser.
-func browse(t testing.TB) context.Context {
+func StartBrowser(t testing.TB) context.Context {
 	t.Helper()
 	need.Long(t)
-	need.NoRace(t, longScenario)
+	need.NoRace(t, LongScenario)
 	need.Tools(t, "chromium")
 	options := append(chromedp.DefaultExecAllocatorOptions[:],
 		chromedp.DisableGPU, chromedp.Flag("user-data-dir", t.TempDir()),
-		chromedp.Env("XDG_CONFIG_HOME="+scratch, "XDG_CACHE_HOME="+scratch),
+		chromedp.Env("XDG_CONFIG_HOME="+Scratch, "XDG_CACHE_HOME="+Scratch),
 		chromedp.Flag("disable-quic", true), chromedp.Flag("disable-component-update", true))
 	if os.Geteuid() == 0 {
 		options = append(options, chromedp.NoSandbox) // Chromium refuses to start as root with it
@@ -52,12 +53,12 @@ func browse(t testing.TB) context.Context {
 	return browser
 }
 
-// open opens a page in a theme, light or dark. The test fails if anything goes
+// OpenTab opens a page in a theme, light or dark. The test fails if anything goes
 // wrong in the page.
-func open(t testing.TB, browser context.Context, url, theme string, width, height int64) *tab {
+func OpenTab(t testing.TB, browser context.Context, url, theme string, width, height int64) *Tab {
 	t.Helper()
 	ctx, closeTab := chromedp.NewContext(browser)
-	p := &tab{ctx: ctx}
+	p := &Tab{Context: ctx}
 	messages := chromedp.Console(ctx)
 	read := make(chan struct{})
 	go func() {
@@ -94,59 +95,73 @@ func open(t testing.TB, browser context.Context, url, theme string, width, heigh
 	return p
 }
 
-// tolerate ignores that the server refuses the calls whose URL ends in some way.
-func (p *tab) tolerate(suffix string) {
+// Tolerate ignores that the server refuses the calls whose URL ends in some way.
+func (p *Tab) Tolerate(suffix string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.refused = suffix
 }
 
-func (p *tab) console() string {
+func (p *Tab) console() string {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return strings.Join(p.printed, "\n")
 }
 
-// text returns what the first element for a selector says, or nothing if there is
+// Text returns what the first element for a selector says, or nothing if there is
 // none.
-func (p *tab) text(t testing.TB, selector string) string {
+func (p *Tab) Text(t testing.TB, selector string) string {
 	t.Helper()
-	return evaluate[string](t, p, "document.querySelector(`"+selector+"`)?.innerText ?? ''")
+	return Evaluate[string](t, p, "document.querySelector(`"+selector+"`)?.innerText ?? ''")
 }
 
-// says waits until an element contains a text.
-func (p *tab) says(t testing.TB, selector, text string) {
+// Says waits until an element contains a text.
+func (p *Tab) Says(t testing.TB, selector, text string) {
 	t.Helper()
-	poll.Until(t, selector+" says "+text, func() bool { return strings.Contains(p.text(t, selector), text) })
+	poll.Until(t, selector+" says "+text, func() bool { return strings.Contains(p.Text(t, selector), text) })
 }
 
-// press presses keys, one after the other. Special keys are in package kb.
-func (p *tab) press(t testing.TB, keys string, options ...chromedp.KeyOption) {
+// Press presses keys, one after the other. Special keys are in package kb.
+func (p *Tab) Press(t testing.TB, keys string, options ...chromedp.KeyOption) {
 	t.Helper()
-	if err := chromedp.Do(p.ctx, chromedp.KeyEvent(keys, options...)); err != nil {
+	if err := chromedp.Do(p.Context, chromedp.KeyEvent(keys, options...)); err != nil {
 		t.Fatal(err)
 	}
 }
 
-// tabTo presses Tab until an element has the focus.
-func (p *tab) tabTo(t testing.TB, selector string) {
+// TabTo presses Tab until an element has the focus.
+func (p *Tab) TabTo(t testing.TB, selector string) {
 	t.Helper()
 	for range 60 {
-		if evaluate[bool](t, p, "document.activeElement.matches(`"+selector+"`)") {
+		if Evaluate[bool](t, p, "document.activeElement.matches(`"+selector+"`)") {
 			return
 		}
-		p.press(t, kb.Tab)
+		p.Press(t, kb.Tab)
 	}
 	t.Fatalf("the key Tab does not lead to %s", selector)
 }
 
-// evaluate runs a JavaScript expression, waits for its promise if it is one, and
+// Evaluate runs a JavaScript expression, waits for its promise if it is one, and
 // returns the value.
-func evaluate[T any](t testing.TB, p *tab, expression string) T {
+func Evaluate[T any](t testing.TB, p *Tab, expression string) T {
 	t.Helper()
-	value, err := chromedp.Run(p.ctx, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
+	value, err := chromedp.Run(p.Context, chromedp.Evaluate[T](expression, chromedp.EvalAwaitPromise))
 	if err != nil {
 		t.Fatalf("%.200s: %v", expression, err)
 	}
 	return value
+}
+
+// Fill waits for a field, and replaces its value.
+func (p *Tab) Fill(t *testing.T, selector, value string) {
+	arguments, _ := json.Marshal([]string{selector, value}) // it has only texts
+	poll.Until(t, "the page has "+selector, func() bool {
+		return Evaluate[bool](t, p, `(([selector, value]) => {
+			const field = document.querySelector(selector);
+			if (!field) return false;
+			field.value = value;
+			field.focus();
+			return ['input', 'change'].every(name => field.dispatchEvent(new Event(name)));
+		})(`+string(arguments)+")")
+	})
 }

@@ -1,0 +1,84 @@
+package harness
+
+import (
+	"encoding/json"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+)
+
+// upOptions make certificates expire and members be replaced within the test.
+var upOptions = []string{"--certificate_lifetime", "60s", "--replace_after", "6s"}
+
+// NextMachine finds the command for the next machine in the output of "jubatus up".
+var NextMachine = regexp.MustCompile(`jubatus up (--join \S+)`)
+
+// StartUp starts "jubatus up" on a machine.
+func (m *Machine) StartUp(t testing.TB, options ...string) *Program {
+	t.Helper()
+	t.Cleanup(func() {
+		if t.Failed() {
+			log, _ := os.ReadFile(filepath.Join(m.Home(), "log"))
+			t.Logf("%s:\n%s", m.IP, log[max(0, len(log)-6000):])
+		}
+	})
+	return m.Start(t, "jubatus", slices.Concat([]string{"up"}, upOptions, options)...)
+}
+
+// Up runs "jubatus up" on a machine, and returns the options for the next one.
+func (m *Machine) Up(t testing.TB, join ...string) (next []string) {
+	t.Helper()
+	p := m.StartUp(t, join...)
+	poll.Until(t, m.IP+" is up", func() bool {
+		select {
+		case <-p.Done:
+			t.Fatalf("jubatus up has ended:\n%s", p.Out.String())
+		default:
+		}
+		found := NextMachine.FindStringSubmatch(p.Out.String())
+		if found != nil {
+			next = strings.Fields(found[1])
+		}
+		return found != nil
+	})
+	return next
+}
+
+// Home is the directory of "jubatus up".
+func (m *Machine) Home() string { return filepath.Join(m.Dir, "jubatus", "up") }
+
+// Voters returns the members of the ensemble that vote.
+func (m *Machine) Voters(t testing.TB) (slots []string) {
+	out, err := m.Command(t.Context(), "jubactl", "-c", "members", "--format", "json").Output()
+	var all []struct{ Slot, Error string }
+	if err != nil || json.Unmarshal(out, &all) != nil {
+		return nil
+	}
+	for _, one := range all {
+		if one.Error == "" {
+			slots = append(slots, one.Slot)
+		}
+	}
+	return slots
+}
+
+// HasKey reports whether the machine has the key of the cluster's authority.
+func (m *Machine) HasKey() bool {
+	_, err := os.Stat(filepath.Join(m.Home(), "tls", cert.AuthorityKeyFile))
+	return err == nil
+}
+
+// CertifiedName returns the name in the machine's certificate.
+func (m *Machine) CertifiedName(t testing.TB) string {
+	certs, err := cert.Open(filepath.Join(m.Home(), "tls"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return certs.Certificate().Subject.CommonName
+}

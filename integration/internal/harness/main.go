@@ -1,0 +1,106 @@
+package harness
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/jubatus/jubatus-go/integration/race"
+	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/poll"
+	"github.com/jubatus/jubatus-go/internal/testkit/programtest"
+)
+
+// Timeout limits the wait for events that should happen immediately.
+const Timeout = poll.Limit
+
+// LongScenario is the usual reason why a test does not run with the race detector.
+const LongScenario = "shorter tests run the same code with it"
+
+// Scratch is a directory for the whole test run.
+var Scratch string
+
+// Main is the TestMain of every suite.
+func Main(m *testing.M) {
+	need.Waiting()
+	code, err := withScratch(envtest.Isolate(m).Run)
+	if err != nil {
+		fmt.Fprintln(os.Stderr, "integration:", err)
+		code = 1
+	}
+	os.Exit(code)
+}
+
+func withScratch(run func() int) (int, error) {
+	dir, err := os.MkdirTemp("", "jubatus-integration-")
+	if err != nil {
+		return 0, fmt.Errorf("make a folder for the program: %w", err)
+	}
+	Scratch = dir
+	code := run()
+	return code, os.RemoveAll(dir)
+}
+
+const stateVariable = "XDG_STATE_HOME"
+
+// Environment returns that of all processes of a test, which keep their state in a directory of the
+// test's own: servers in clusters continue from there when their address is used again.
+func Environment(t testing.TB) []string {
+	name, _, _ := strings.Cut(t.Name(), "/")
+	own, _ := variables.Load(name)
+	more, _ := own.([]string)
+	return slices.Concat(os.Environ(), more, []string{stateVariable + "=" + filepath.Join(Scratch, "state", name)})
+}
+
+// variables has further entries for the environment, by the name of a test.
+var variables sync.Map
+
+// Setenv replaces these entries for the processes that a test starts from now on. Unlike t.Setenv, it
+// works in parallel tests.
+func Setenv(t testing.TB, entries ...string) {
+	variables.Store(t.Name(), entries)
+	t.Cleanup(func() { variables.Delete(t.Name()) })
+}
+
+// build makes the program once, with the race detector if the tests have it.
+var build = sync.OnceValues(func() (string, error) {
+	if path := os.Getenv(binaryVariable); path != "" {
+		return path, nil
+	}
+	path := filepath.Join(Scratch, "jubatus")
+	return path, programtest.Build(Path("."), path, fmt.Sprint("-race=", race.Enabled))
+})
+
+// Binary returns the path of the program. Tests that run it are skipped with -short.
+func Binary(t testing.TB) string {
+	t.Helper()
+	need.Long(t)
+	path, err := build()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return path
+}
+
+// Until waits until nothing is missing.
+func Until(t testing.TB, missing func() string) {
+	t.Helper()
+	began := time.Now()
+	for {
+		asked := time.Now()
+		what := missing()
+		if what == "" {
+			return
+		}
+		if time.Since(began) > Timeout {
+			t.Fatalf("not within %v: %s", Timeout, what)
+		}
+		poll.Pause(t, time.Since(began), time.Since(asked))
+	}
+}

@@ -1,0 +1,74 @@
+package harness
+
+import (
+	"fmt"
+	"os"
+	"os/exec"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
+)
+
+// Environment variables of a test process with its own network: a marker, and
+// the path of the program.
+const (
+	NetworkVariable = "JUBATUS_TEST_NETWORK"
+	binaryVariable  = "JUBATUS_TEST_BINARY"
+)
+
+// OwnNetwork runs the test again in a process with a network of its own, in
+// which the test can add machines. It returns true in that process, and false
+// in the first one after that.
+func OwnNetwork(t testing.TB) bool {
+	t.Helper()
+	if os.Getenv(NetworkVariable) != "" {
+		RunTool(t, "ip", "link", "set", "lo", "up")
+		return true
+	}
+	need.Long(t)
+	need.Tools(t, "ip", "unshare", "nsenter", "sleep", "true")
+	isolate := []string{"unshare", "--net", "--mount"}
+	if os.Geteuid() != 0 {
+		isolate = append(isolate, "--user", "--map-root-user")
+	}
+	if out, err := exec.Command(isolate[0], append(isolate[1:], "true")...).CombinedOutput(); err != nil {
+		need.Missing(t, fmt.Sprintf("network namespaces cannot be made here: %v: %s", err, out))
+	}
+	var pattern []string
+	for _, name := range strings.Split(t.Name(), "/") {
+		pattern = append(pattern, "^"+name+"$")
+	}
+	args := append(isolate[1:], os.Args[0], "-test.run="+strings.Join(pattern, "/"), "-test.v")
+	if goal.Measuring(t) {
+		args = append(isolate[1:], os.Args[0], "-test.run=^$", "-test.bench="+strings.Join(pattern, "/"), "-test.benchtime=1x")
+	}
+	cmd := exec.CommandContext(t.Context(), isolate[0], args...)
+	cmd.Env = append(os.Environ(), NetworkVariable+"=1", binaryVariable+"="+Binary(t), "no_proxy=*")
+	out, err := cmd.CombinedOutput()
+	switch {
+	case goal.Measuring(t):
+		fmt.Printf("\n%s", out)
+		if err != nil {
+			t.Error(err)
+		}
+	case err != nil:
+		t.Errorf("%v\n%s", err, regexp.MustCompile(`(?m)^=== .*\n`).ReplaceAll(out, nil)) // the reason comes first
+	case strings.Contains(string(out), "--- SKIP: "+t.Name()+" "):
+		t.Skip(string(out))
+	default:
+		t.Logf("%s", out)
+	}
+	return false
+}
+
+// AloneInOwnNetwork waits until no other large scenario is running, and then calls OwnNetwork.
+func AloneInOwnNetwork(t testing.TB) bool {
+	t.Helper()
+	if os.Getenv(NetworkVariable) == "" { // in the new namespace, the parent process holds the lock
+		need.Alone(t)
+	}
+	return OwnNetwork(t)
+}
