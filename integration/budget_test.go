@@ -40,7 +40,6 @@ const greedy = `{
 // and would get only a small share of the processors beside a test with dozens of servers.
 func TestBudgets(t *testing.T) {
 	need.System(t)
-	need.Alone(t)
 	budgets(t)
 }
 

@@ -116,7 +116,7 @@ func TestContainers(t *testing.T) {
 	if os.Geteuid() != 0 {
 		need.Missing(t, "containers with memory limits need root")
 	}
-	if !harness.AloneInOwnNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	c := buildImage(t)

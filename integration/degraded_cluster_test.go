@@ -38,7 +38,7 @@ var degradableModels = []string{"classifier", "recommender"}
 func onDegradable(t testing.TB, scenario func(*degradable)) {
 	need.Shell(t)
 	need.Tools(t, "sh", "curl", "iptables", "strace")
-	if !harness.AloneInOwnNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 

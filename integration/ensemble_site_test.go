@@ -33,7 +33,7 @@ type site struct {
 // onSite runs a test with a site, in a network of its own. Such tests do not run in
 // parallel, because the processes of one site keep a processor busy.
 func onSite(t testing.TB, machines int, test func(x *site)) {
-	if harness.AloneInOwnNetwork(t) {
+	if harness.OwnNetwork(t) {
 		test(startSite(t, machines))
 	}
 }

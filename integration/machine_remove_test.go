@@ -89,7 +89,7 @@ func (x *everyEngine) complete(m *harness.Machine) {
 // All machines are replaced under load, and nothing is lost. A backup then restores every model in one step.
 func TestMachinesAreReplaced(t *testing.T) {
 	need.System(t)
-	if !harness.AloneInOwnNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	x := harness.StartNetwork(t, 3)

@@ -105,7 +105,7 @@ func (m *movingModel) replace(t *testing.T, i int, file string) {
 func TestLeaveZooKeeper(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
-	if !harness.AloneInOwnNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 	x := harness.StartNetwork(t, 3)

@@ -39,7 +39,7 @@ func TestAnyMachineCanFail(t *testing.T) {
 	need.System(t)
 	need.Shell(t)
 	need.Tools(t, "sh", "curl", "python3")
-	if !harness.AloneInOwnNetwork(t) {
+	if !harness.OwnNetwork(t) {
 		return
 	}
 

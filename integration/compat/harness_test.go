@@ -38,15 +38,12 @@ var scratch string
 
 func TestMain(m *testing.M) {
 	need.Waiting()
-	if need.All() { // the package then runs several clusters at once
-		turn, err := need.AwaitTurn(root)
-		if err != nil {
-			panic(err)
-		}
-		defer turn.Close()
+	endTurn, err := need.AwaitTurn()
+	if err != nil {
+		panic(err)
 	}
+	defer endTurn()
 
-	var err error
 	if scratch, err = os.MkdirTemp("", "jubatus-compat-"); err != nil {
 		panic(err)
 	}

@@ -28,8 +28,7 @@ var Scratch string
 
 // Main is the TestMain of every suite.
 func Main(m *testing.M) {
-	need.Waiting()
-	code, err := withScratch(envtest.Isolate(m).Run)
+	code, err := runSuite(m)
 	if err != nil {
 		fmt.Fprintln(os.Stderr, "integration:", err)
 		code = 1
@@ -37,14 +36,24 @@ func Main(m *testing.M) {
 	os.Exit(code)
 }
 
-func withScratch(run func() int) (int, error) {
-	dir, err := os.MkdirTemp("", "jubatus-integration-")
+func runSuite(m *testing.M) (code int, err error) {
+	if os.Getenv(NetworkVariable) == "" { // in a test's own network, the parent process has the turn
+		endTurn, err := need.AwaitTurn()
+		if err != nil {
+			return 0, err
+		}
+		defer endTurn()
+	}
+
+	need.Waiting()
+	isolated := envtest.Isolate(m)
+	Scratch, err = os.MkdirTemp("", "jubatus-integration-")
 	if err != nil {
 		return 0, fmt.Errorf("make a folder for the program: %w", err)
 	}
-	Scratch = dir
-	code := run()
-	return code, os.RemoveAll(dir)
+
+	code = isolated.Run()
+	return code, os.RemoveAll(Scratch)
 }
 
 const stateVariable = "XDG_STATE_HOME"

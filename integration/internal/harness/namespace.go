@@ -63,12 +63,3 @@ func OwnNetwork(t testing.TB) bool {
 	}
 	return false
 }
-
-// AloneInOwnNetwork waits until no other large scenario is running, and then calls OwnNetwork.
-func AloneInOwnNetwork(t testing.TB) bool {
-	t.Helper()
-	if os.Getenv(NetworkVariable) == "" { // in the new namespace, the parent process holds the lock
-		need.Alone(t)
-	}
-	return OwnNetwork(t)
-}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"flag"
 	"fmt"
-	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -182,21 +181,19 @@ func Torture(t testing.TB) {
 	}
 }
 
-// Alone waits until no other test that has called it is running, in any package. Such a test keeps the processors
-// busy with dozens of processes, and two of them would make each other's commands time out.
-func Alone(t testing.TB) {
-	t.Helper()
-	turn, err := AwaitTurn(root(t))
-	if err != nil {
-		t.Fatal(err)
+// AwaitTurn makes the packages whose TestMain calls it run one at a time, if long scenarios are enabled. These keep
+// the processors busy with dozens of processes, so two packages would make each other's commands time out.
+func AwaitTurn() (end func(), err error) {
+	if !All() && !Torturing() {
+		return func() {}, nil
 	}
-	t.Cleanup(func() { turn.Close() })
-}
 
-// AwaitTurn is Alone for a TestMain, given the root of the repository. The turn ends when it is closed.
-func AwaitTurn(root string) (turn io.Closer, err error) {
+	dir, err := Root()
+	if err != nil {
+		return nil, err
+	}
 	// Locking a file of the repository leaves nothing behind. It cannot be go.mod, which the go command locks.
-	shared, err := os.Open(filepath.Join(root, "Taskfile.yml"))
+	shared, err := os.Open(filepath.Join(dir, "Taskfile.yml"))
 	if err != nil {
 		return nil, err
 	}
@@ -205,7 +202,7 @@ func AwaitTurn(root string) (turn io.Closer, err error) {
 		shared.Close()
 		return nil, fmt.Errorf("wait for other tests: %w", err)
 	}
-	return shared, nil
+	return func() { shared.Close() }, nil
 }
 
 // Waiting lets three times as many tests run in parallel as there are processors, unless the flag
