@@ -1,4 +1,4 @@
-package integration
+package ensemble
 
 import (
 	"context"
