@@ -77,7 +77,7 @@ tasks:
       JUBATUS_TORTURE: "1"
     cmds:
       - .ci/install kafka
-      - go test -count=1 -timeout 20m -v -run TestApacheKafka ./integration
+      - go test -count=1 -timeout 20m -v -run TestApacheKafka ./integration/kafka
 
   spark:
     desc: Run the Spark recipe of docs/python.md against a cluster; needs Java 17

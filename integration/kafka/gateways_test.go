@@ -1,4 +1,4 @@
-package integration
+package kafka
 
 import (
 	"strings"
