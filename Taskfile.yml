@@ -85,14 +85,14 @@ tasks:
       JUBATUS_TORTURE: "1"
     cmds:
       - .ci/install spark
-      - go test -count=1 -timeout 20m -v -run TestSparkRecipe ./integration
+      - go test -count=1 -timeout 20m -v -run TestSparkRecipe ./integration/clients
 
   java:
     desc: Generate the client of docs/java.md, and call a cluster with it; needs a JDK and Maven
     env:
       JUBATUS_TORTURE: "1"
     cmds:
-      - go test -count=1 -timeout 20m -v -run TestJavaRecipe ./integration
+      - go test -count=1 -timeout 20m -v -run TestJavaRecipe ./integration/clients
 
   systemd:
     desc: Test the package under load on three machines with systemd, in namespaces of their own; needs root and mmdebstrap
