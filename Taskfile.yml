@@ -21,7 +21,7 @@ tasks:
   bench:
     desc: Measure what a call costs the server
     cmds:
-      - go test -run '^$' -bench Server -benchtime 1x -timeout 30m ./integration
+      - go test -run '^$' -bench Server -benchtime 1x -timeout 30m ./integration/bench
 
   quality:
     desc: Measure the accuracy of the recommended methods, as in docs/quality.md
