@@ -61,7 +61,7 @@ func newAuthority(t *testing.T) *cert.Authority {
 }
 
 // certify gives all machines certificates of a new authority. Tests here and in
-// package integration cover the same faults with and without them.
+// integration/ensemble cover the same faults with and without them.
 func (m *machines) certify() *cert.Authority {
 	m.t.Helper()
 	a := newAuthority(m.t)

@@ -18,7 +18,7 @@ import (
 var descriptions = regexp.MustCompile(`(?m)^[^/\n]*\b(?:metrics|prometheus)\.(Counter|Gauge|NewDesc)\("(jubatus_\w+)",\s*"([^"]+)"`)
 
 // docs/monitoring/metrics.md lists the metrics that the source describes. TestMonitoring
-// in package integration compares that page with what real processes report.
+// in integration/cluster compares that page with what real processes report.
 func TestReferenceIsCurrent(t *testing.T) {
 	var rows []string
 	source := os.DirFS("../..")

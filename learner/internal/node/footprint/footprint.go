@@ -22,7 +22,7 @@ const (
 	// chunk is how many data of a list are decoded at a time.
 	chunk = 32
 	// perValue and perFeature are the bytes for a decoded value and for a converted one, with the
-	// slices that they have outgrown. BenchmarkGoalRequests in package integration checks them.
+	// slices that they have outgrown. BenchmarkGoalRequests in integration/bench checks them.
 	perValue   = 100
 	perFeature = 200
 	// maxFeatures is where the converter refuses a datum.
