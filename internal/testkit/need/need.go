@@ -81,17 +81,6 @@ func VowpalWabbit(t testing.TB) string {
 	return python
 }
 
-// Data requires a public data set, and returns its path. Data sets are in the folder
-// JUBATUS_TEST_DATA, by default in shared/data beside the repository.
-func Data(t testing.TB, name string) string {
-	t.Helper()
-	path := filepath.Join(cmp.Or(os.Getenv("JUBATUS_TEST_DATA"), filepath.Join(root(t), "..", "shared", "data")), name)
-	if _, err := os.Stat(path); err != nil {
-		Missing(t, "the data set "+path+" is missing; JUBATUS_TEST_DATA names the folder of the data sets, and docs/quality.md says how to get them")
-	}
-	return path
-}
-
 // Downloaded requires a folder that .ci/install downloads to the user's cache, and returns its path.
 func Downloaded(t testing.TB, name string) string {
 	t.Helper()
