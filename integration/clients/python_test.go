@@ -40,6 +40,7 @@ func TestPythonServices(t *testing.T) {
 
 // A local server ends with its owner, and only then.
 func TestPythonOwner(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	if out, err := harness.Python(t.Context(), t, "-W", "error", "python/owner.py").CombinedOutput(); err != nil {
 		t.Errorf("%v\n%s", err, out)
@@ -48,7 +49,7 @@ func TestPythonOwner(t *testing.T) {
 
 // The client takes the data of pandas and numpy, and its estimators work in scikit-learn.
 func TestPythonTables(t *testing.T) {
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	t.Parallel()
 	cmd := harness.Python(t.Context(), t, "python/tables.py")
 	for _, path := range []string{cmd.Path, "/usr/bin/python3"} {
@@ -85,8 +86,7 @@ func TestPythonEstimators(t *testing.T) {
 
 // A table that needs several calls is learned like one call, and an error says how much of it was learned.
 func TestPythonLargeTables(t *testing.T) {
-	need.Long(t)
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	t.Parallel()
 	g := harness.StartEngines(t, harness.StartEmbedded(t), "classifier", harness.ClusterConfig, 1, false)
 	if out, err := harness.Python(t.Context(), t, "-W", "error", "python/large.py", g.Proxy.Addr, g.Name).CombinedOutput(); err != nil {

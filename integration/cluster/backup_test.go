@@ -289,6 +289,7 @@ func TestReturnAfterRestore(t *testing.T) {
 
 // A standalone server's model moves into a cluster and back.
 func TestMoveModel(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for _, e := range []savedEngine{savedClassifier, savedStat, savedRecommender, savedGraph} {
 		t.Run(e.typ, func(t *testing.T) {

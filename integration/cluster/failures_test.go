@@ -188,6 +188,7 @@ func TestOtherConfig(t *testing.T) {
 // A server whose node is deleted stops cleanly, and no call through the proxy
 // fails.
 func TestDeletedNode(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for name, begin := range harness.Services {
 		t.Run(name, func(t *testing.T) {

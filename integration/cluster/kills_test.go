@@ -28,6 +28,7 @@ import (
 // However the processes of a cluster whose servers have state directories are killed, each
 // answered call is counted once, and each other one once or not at all.
 func TestTortureKills(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	torture := need.Torturing()
 	if !torture {

@@ -207,6 +207,7 @@ func TestStoppedPart(t *testing.T) {
 
 // A client that calls the port of one model's server with the name of another trains neither, until the gateway takes that port.
 func TestPortOfAnotherModel(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	up := harness.StartLocalMachine(t)
 	for _, name := range []string{"mail", "news"} {

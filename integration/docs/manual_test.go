@@ -22,7 +22,7 @@ var (
 
 // All commands of the manual work when they are typed in order, and print what it shows.
 func TestManual(t *testing.T) {
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	need.Shell(t)
 	need.Tools(t, "python3")
 	t.Parallel()

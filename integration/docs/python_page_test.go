@@ -12,7 +12,7 @@ import (
 // Every program on the client's page prints what the page shows, except for
 // another port.
 func TestPythonPage(t *testing.T) {
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	t.Parallel()
 	need.Shell(t)
 	need.Tools(t, "python3")

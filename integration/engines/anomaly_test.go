@@ -153,6 +153,7 @@ func TestOddFlowers(t *testing.T) {
 // killed before it has shared its flowers, each is still on another server,
 // which shares it.
 func TestOddFlowersCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	list := flowers(t)
 	for _, method := range []string{"lof", "light_lof"} {
@@ -236,6 +237,7 @@ func TestOddFlowersCluster(t *testing.T) {
 // Three servers behind a proxy return the same scores for a series as one server,
 // although each point arrives at any of them.
 func TestSeriesInCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for _, edition := range []string{"1", "2"} {
 		t.Run("edition "+edition, func(t *testing.T) { seriesInCluster(t, `{"edition": `+edition+`, "method": "tails"}`) })

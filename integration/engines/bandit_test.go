@@ -11,6 +11,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -81,6 +82,7 @@ func seeded(t testing.TB, method string) string {
 // Every method finds the best design, and continues with it after a restart
 // from the saved model.
 func TestShop(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for _, method := range []string{"epsilon_greedy", "epsilon_decreasing", "ucb1", "ts", "softmax", "exp3"} {
 		t.Run(method, func(t *testing.T) {
@@ -118,6 +120,7 @@ func TestShop(t *testing.T) {
 // and no reward received meanwhile is lost. If one is killed, another one
 // continues from there.
 func TestShopCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	g := harness.StartEngines(t, harness.StartEmbedded(t), "bandit", seeded(t, "ts"), 3, true)
 	c := newCampaign(g.Proxy.Client(t, g.Name))

@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 )
@@ -63,6 +64,7 @@ func TestBurst(t *testing.T) {
 // If the articles of newsgroups arrive one group after the other, the words of
 // a group burst when it starts.
 func TestBurstNews(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	files := harness.NewsFiles(t)
 	type article struct {
@@ -151,6 +153,7 @@ func processed(servers []harness.BurstClient) map[string]int {
 // after a MIX. When one is killed, the others continue to count its keywords
 // without a gap; then another one joins.
 func TestBurstCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	var keywords []string
 	for i := range 12 {

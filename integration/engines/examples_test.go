@@ -21,7 +21,7 @@ var examples = harness.Path("docs/examples")
 // server has one for every method that it lists in the error for a misspelled
 // method.
 func TestExamples(t *testing.T) {
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	t.Parallel()
 	folders, err := os.ReadDir(examples)
 	if err != nil {

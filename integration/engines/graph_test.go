@@ -15,6 +15,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -277,6 +278,7 @@ func awaitRing(t testing.TB, g *harness.Group, c coord.Coordinator, n int) {
 // read and changed on their other server, both at once and after the ring has
 // changed. A new server takes its place.
 func TestGraphCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	service := harness.StartEmbedded(t)
 	tree := service.Tree(t)

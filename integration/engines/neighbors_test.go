@@ -108,6 +108,7 @@ func neighborConfig(method, sensitivity, converter string) string {
 // Two servers behind a proxy learn about half of the digits each. After one
 // MIX, both have all digits and the correct number of each.
 func TestNeighborsCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	list := pictures(t)
 	training, tests := list[:300], list[300:400]

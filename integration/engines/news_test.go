@@ -21,6 +21,7 @@ const accuracy = "it checks accuracy, with one call at a time"
 // The tutorial: 20 Newsgroups, trained once and tested, document by document
 // over one connection.
 func TestTwentyNewsgroups(t *testing.T) {
+	need.CI(t)
 	need.NoRace(t, accuracy)
 	t.Parallel()
 	twentyNewsgroups(t)
@@ -163,6 +164,7 @@ const (
 // Three servers learn the beginning of 20 Newsgroups, each a third of it. After
 // one MIX, all give the same results with the expected accuracy.
 func TestTwentyNewsgroupsCluster(t *testing.T) {
+	need.CI(t)
 	need.NoRace(t, accuracy)
 	t.Parallel()
 	files := harness.NewsFiles(t)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/learner/datum"
@@ -149,6 +150,7 @@ func TestRecommendPlayers(t *testing.T) {
 // row is still most similar to itself, and if a server is killed, no row is
 // lost.
 func TestRecommendPlayersCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	list := players(t)
 	for _, m := range []struct{ method, parameter string }{

@@ -207,6 +207,7 @@ func TestWines(t *testing.T) {
 // Two servers behind a proxy each learn about half of the wines. After one MIX,
 // both servers and the proxy give the same, accurate results.
 func TestWinesCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	list := wines(t)
 	tested := list[winesTrained:]

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The part of 20 Newsgroups that is weighted.
@@ -100,6 +101,7 @@ func weightConfig(t testing.TB) string {
 
 // Each article is weighted according to the articles so far, including itself.
 func TestNewsWeights(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	c := readCorpus(t)
 	s := harness.Serve(t, "jubaweight", weightConfig(t))
@@ -139,6 +141,7 @@ func TestNewsWeights(t *testing.T) {
 // Three servers receive a third of the articles each. After a MIX, all use the
 // counts of all articles.
 func TestNewsWeightsCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	c := readCorpus(t)
 	g := harness.StartEngines(t, harness.StartEmbedded(t), "weight", weightConfig(t), 3, false)

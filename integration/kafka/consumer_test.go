@@ -127,6 +127,7 @@ func TestKafkaRebalanceUnderLoad(t *testing.T) {
 }
 
 func TestKafkaConsumerIsKilled(t *testing.T) {
+	need.CI(t)
 	harness.Binary(t)
 	t.Parallel()
 	s := newClickStream(t, kafkatest.Start(t))
@@ -267,6 +268,7 @@ func TestKafkaIsLikeAFile(t *testing.T) {
 
 // A consumer that answers uses the columns that its model learns later.
 func TestKafkaFollowsTheModel(t *testing.T) {
+	need.CI(t)
 	harness.Binary(t)
 	t.Parallel()
 	c, s := kafkatest.Start(t), harness.Serve(t, "jubaclassifier", harness.RecommendedConfig("classifier"))
@@ -321,7 +323,7 @@ func TestKafkaRefusedRecordRepeatsNothing(t *testing.T) {
 
 // Records of 10 MB are learned, answered and rejected like small ones. No first record stops a consumer.
 func TestKafkaUnusualRecords(t *testing.T) {
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	harness.Binary(t)
 	need.Tools(t, "kcat")
 	t.Parallel()

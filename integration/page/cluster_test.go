@@ -11,12 +11,14 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // The page shows what the servers do, and which one was killed. Every server and
 // the proxy show the same.
 func TestPageOfCluster(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	pageOfCluster(t)
 }

@@ -19,7 +19,7 @@ import (
 
 // "jubatus demo --keep" survives the loss of its leader, and prints commands and a page that work.
 func TestDemo(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	t.Parallel()
 	demo := exec.CommandContext(t.Context(), harness.Binary(t), "demo", "--keep")
 	demo.Env = append(demo.Environ(), "TMPDIR="+t.TempDir(), "ETCDCTL_ENDPOINTS=127.0.0.1:1")

@@ -19,6 +19,7 @@ import (
 // Someone who uses only a keyboard teaches two labels, and sees the answer
 // change while typing.
 func TestPageByKeyboard(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	browser := harness.StartBrowser(t)
 	s := harness.Serve(t, "jubaclassifier", harness.ReadFile(t, "docs/examples/classifier/arow.json"))

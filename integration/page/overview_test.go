@@ -13,6 +13,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
 	"github.com/jubatus/jubatus-go/rpc/web/overview"
@@ -158,6 +159,7 @@ func TestOverview(t *testing.T) {
 
 // A server that was killed before anyone looked is shown, too.
 func TestLostServer(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for kind, start := range harness.Services {
 		t.Run(kind, func(t *testing.T) {

@@ -12,12 +12,14 @@ import (
 	"github.com/chromedp/chromedp"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // The view Model marks new versions without a reload, draws the challenger, and says how to go
 // back to the time before a drift. With -artifacts, the test leaves pictures.
 func TestPageShowsVersions(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	browser := harness.StartBrowser(t)
 	s := harness.StartLocalMachine(t)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -69,6 +70,7 @@ func TestUndoWrongExamples(t *testing.T) {
 
 // Once a server has learned 256 MB, another process writes a checkpoint.
 func TestCheckpointProcess(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	const config = `{"method": "PA", "converter": {
 		"string_rules": [{"key": "text", "type": "space", "sample_weight": "bin", "global_weight": "idf"}]}}`

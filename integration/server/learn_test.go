@@ -40,7 +40,7 @@ func learnFile(t *testing.T, args ...string) learned {
 
 // Real tables need nothing but the label.
 func TestLearnRealData(t *testing.T) {
-	need.NoRace(t, harness.LongScenario)
+	need.System(t)
 	t.Parallel()
 	for _, test := range []struct {
 		file, typ string
