@@ -19,10 +19,10 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-// keyKinds returns a pattern for each key in the tables of docs/etcd.md.
+// keyKinds returns a pattern for each key in the tables of docs/internals/keys.md.
 func keyKinds(t *testing.T) (kinds []*regexp.Regexp) {
 	placeholder := regexp.MustCompile(`[A-Z][A-Z0-9]+`)
-	for _, row := range regexp.MustCompile("(?m)^\\| `(/[^`]+)`").FindAllStringSubmatch(harness.ReadFile(t, "docs/etcd.md"), -1) {
+	for _, row := range regexp.MustCompile("(?m)^\\| `(/[^`]+)`").FindAllStringSubmatch(harness.ReadFile(t, "docs/internals/keys.md"), -1) {
 		pattern := strings.ReplaceAll(regexp.QuoteMeta(row[1]), "PATH", ".+")
 		kinds = append(kinds, regexp.MustCompile("^"+placeholder.ReplaceAllString(pattern, "[^/]+")+"$"))
 	}
@@ -91,7 +91,7 @@ func TestEtcdctl(t *testing.T) {
 	for key := range strings.FieldsSeq(must(`etcdctl get --from-key "" --keys-only`)) {
 		kind := slices.IndexFunc(kinds, func(k *regexp.Regexp) bool { return k.MatchString(key) })
 		if kind < 0 {
-			t.Errorf("docs/etcd.md does not list %s", key)
+			t.Errorf("docs/internals/keys.md does not list %s", key)
 		}
 		examples[kind] = key
 	}
