@@ -30,9 +30,13 @@ const OutsideIP = "192.168.0.1"
 func StartNetwork(t testing.TB, n int) *Network {
 	t.Helper()
 	s := &Network{Bin: Links(t), last: 10}
-	RunTool(t, "ip", "link", "add", "jubatus0", "type", "bridge")
+
+	// Without a hardware address of its own, a bridge takes the lowest one of its ports. Adding a machine could then
+	// change it, and the others' packets to this process would be lost for seconds, until their ARP entries expire.
+	RunTool(t, "ip", "link", "add", "jubatus0", "address", "02:00:00:00:00:01", "type", "bridge")
 	RunTool(t, "ip", "addr", "add", OutsideIP+"/24", "dev", "jubatus0")
 	RunTool(t, "ip", "link", "set", "jubatus0", "up")
+
 	for range n {
 		s.Add(t)
 	}
