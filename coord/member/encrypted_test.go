@@ -16,6 +16,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -204,6 +205,7 @@ func etcdctl(t *testing.T, s Slot, dir string, limit time.Duration) (*clientv3.M
 // The machines of an ensemble get certificates one after the other. Then it is
 // encrypted. Clients can read and write all the time.
 func TestEncrypt(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	a := newAuthority(t)
 	m := startMachines(t, 3)

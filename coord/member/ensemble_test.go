@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -122,6 +123,7 @@ func leaderOf(t *testing.T, slots []Slot) int {
 // TestOneProcessHostsAll starts one process with a list of three slots, which
 // are all on its machine.
 func TestOneProcessHostsAll(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	oneProcessHostsAll(t)
 }

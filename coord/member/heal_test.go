@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/coord/etcd"
 	"github.com/jubatus/jubatus-go/internal/cert"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -145,6 +146,7 @@ func (m *machines) nextID(c *etcd.Client) uint64 {
 // A machine that has lost its data starts first, together with one whose data
 // is old. Nothing that was written is lost, and no id is issued again.
 func TestLostDisk(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := startMachines(t, 3)
 	c := m.client()
@@ -173,6 +175,7 @@ func TestLostDisk(t *testing.T) {
 
 // Damaged data is moved aside, and the slot copies it from the others.
 func TestDamagedData(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := startMachines(t, 3)
 	create(t, m.client(), "/p", coord.Persistent)
@@ -219,6 +222,7 @@ func overwrite(from int64, size int) func(string) error {
 // An ensemble of one slot grows to three, and then all are replaced. A client
 // with the first list continues to work.
 func TestChangeMembers(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 4)
 	m.start(0, m.slots[0])
@@ -294,6 +298,7 @@ func (m *machines) survey(certs *cert.Folder, answering ...int) (s *Survey) {
 
 // Two of three machines lose their data, and the third one continues alone.
 func TestRecover(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 3)
 	m.certify()
@@ -326,6 +331,7 @@ func TestRecover(t *testing.T) {
 
 // A backup is restored on machines that have already founded a new ensemble.
 func TestRestore(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 3)
 	m.certify()
@@ -367,6 +373,7 @@ func TestRestore(t *testing.T) {
 // The addresses of all machines change, twice. The first time, one machine stops after the
 // ensemble has its new address, but before its record has.
 func TestNewAddresses(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 3)
 	m.certify()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -54,6 +55,7 @@ func (m *machines) placed(learner int, voters ...int) time.Duration {
 // Machines with certificates join one after another. One that is killed is
 // replaced, and is a client when it returns.
 func TestOffers(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 4)
 	m.certify()
@@ -107,6 +109,7 @@ func TestOffers(t *testing.T) {
 
 // Of two machines, the one with the only voter is lost.
 func TestRecoverFromLearner(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 2)
 	first := m.offering(0)

@@ -16,7 +16,7 @@ import (
 // give ids twice, and after the faults each must lead to an open ensemble.
 func TestSimulation(t *testing.T) {
 	need.Sequential(t)
-	schedules := 2000
+	schedules := need.Sample(200, 2000)
 	if need.Torturing() {
 		schedules *= 500
 	}

@@ -12,12 +12,14 @@ import (
 	"go.uber.org/zap"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // Clients write more than the quota of an ensemble: first to one key, and then to
 // many.
 func TestQuota(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 3)
 	m.quota, m.calm = 8<<20, 2*time.Second

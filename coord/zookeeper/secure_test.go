@@ -62,6 +62,7 @@ func diagnosed(t *testing.T, addr string, config *tls.Config, cause string) {
 }
 
 func TestSecuredServer(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	zktest.EachRelease(t, func(t *testing.T, release zktest.Release) {
 		authority := certtest.New(t)

@@ -94,6 +94,7 @@ func TestConformance(t *testing.T) {
 // session timeout, processes register again, and do not report their nodes as
 // deleted.
 func TestPause(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	server := zktest.Start(t)
 	c := open(t, server.Addr(), time.Second, quiet)
@@ -136,6 +137,7 @@ func TestPause(t *testing.T) {
 
 // A follower that is cut off from its leader answers reads, but does not extend sessions.
 func TestFollowerWithoutLeader(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	link := zktest.NewLink(t, zktest.Start(t).Addr())
 	c := open(t, link.Addr(), 3*time.Second, quiet)
@@ -149,6 +151,7 @@ func TestFollowerWithoutLeader(t *testing.T) {
 }
 
 func TestErrorsNameTheirCause(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	server := zktest.Start(t)
 	if _, err := zookeeper.Open(t.Context(), zookeeper.Config{Hosts: server.Addr() + "/missing", Logger: quiet}); err == nil ||
@@ -212,6 +215,7 @@ func TestBytes(t *testing.T) {
 }
 
 func TestChroot(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	server := zktest.Start(t)
 	outside := open(t, server.Addr(), 10*time.Second, quiet)
@@ -266,6 +270,7 @@ func openFails(t testing.TB) {
 
 // TestLogLines: the log has the lines that scripts look for.
 func TestLogLines(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	server := zktest.Start(t)
 	link := zktest.NewLink(t, server.Addr())
@@ -321,6 +326,7 @@ func (r *recorder) await(t *testing.T, texts ...string) {
 // TestReplaceAnswerLost: when the service has replaced a node's data, but the
 // answer is lost, the call does not report it as another client's.
 func TestReplaceAnswerLost(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	server := zktest.Start(t)
 	link := zktest.NewLink(t, server.Addr())
@@ -358,6 +364,7 @@ func TestReplaceAnswerLost(t *testing.T) {
 // TestBadServersInList: a client skips a server that refuses connections and
 // one that does not answer.
 func TestBadServersInList(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	badServersInList(t)
 }
@@ -383,6 +390,7 @@ func badServersInList(t testing.TB) {
 // TestCloseWithoutService: Close returns soon even if the service does not
 // answer.
 func TestCloseWithoutService(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	closeWithoutService(t)
 }
@@ -411,6 +419,7 @@ func closeWithoutService(t testing.TB) {
 
 // TestAbandonedWatches: watches without subscribers do not accumulate.
 func TestAbandonedWatches(t *testing.T) {
+	need.CI(t)
 	server := zktest.Start(t)
 	c := open(t, server.Addr(), 10*time.Second, quiet)
 	for range 50 {
@@ -428,6 +437,7 @@ func TestAbandonedWatches(t *testing.T) {
 // TestLockWatches: waiting for a lock leaves no watches on the server, although
 // each attempt watches another node.
 func TestLockWatches(t *testing.T) {
+	need.CI(t)
 	server := zktest.Start(t)
 	first, second := open(t, server.Addr(), 10*time.Second, quiet), open(t, server.Addr(), 10*time.Second, quiet)
 	if err := coord.CreateDirs(t.Context(), first, "/lock"); err != nil {
@@ -464,6 +474,7 @@ func TestLockWatches(t *testing.T) {
 
 // An attempt on a lock that is canceled at any moment leaves no node, which would exclude all others for good.
 func TestCanceledLockLeavesNoNode(t *testing.T) {
+	need.CI(t)
 	c := open(t, zktest.Start(t).Addr(), 10*time.Second, quiet)
 	if err := coord.CreateDirs(t.Context(), c, "/lock"); err != nil {
 		t.Fatal(err)

@@ -6,12 +6,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
@@ -45,6 +47,9 @@ const (
 )
 
 var quiet = slog.New(slog.NewTextHandler(io.Discard, nil))
+
+// slow has the tests that take seconds with a real service, most of them because they restart it.
+var slow = []string{"ReplaceInterrupted", "ThousandChildren", "LockAtCutOffMember", "Interruption", "Restored", "Emptied"}
 
 // Run runs the conformance suite. It calls open for each of its tests, which run
 // one after another. Each test uses directories of its own, so that open may
@@ -98,6 +103,9 @@ func Run(t *testing.T, open func(t *testing.T) Backend) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
+			if slices.Contains(slow, test.name) {
+				need.Extra(t)
+			}
 			test.run(t, newEnv(t, open(t), test.sessionTimeout))
 		})
 	}
