@@ -17,7 +17,7 @@ import (
 // Clients change and remove nodes and edges of edition 1, which schedules only create, while servers
 // and the proxy are killed. Both owners of each node must then have what the answered calls have stored.
 func TestOwnersOfNodesAgree(t *testing.T) {
-	for seed := range seeds(30) {
+	for seed := range seeds(2, 30) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			nettest.Simulate(t, func(t *testing.T) {

@@ -9,6 +9,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/activity"
 	"github.com/jubatus/jubatus-go/internal/cluster/manifest"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	kinds "github.com/jubatus/jubatus-go/internal/wire/outcome"
 	"github.com/jubatus/jubatus-go/rpc"
@@ -18,7 +19,8 @@ import (
 
 // withRows runs f for each engine whose rows have two owners, in a world without servers.
 func withRows(t *testing.T, f func(s *schedule)) {
-	for _, typ := range []string{"anomaly", "recommender", "recommender/starter", "graph", "graph/starter"} {
+	types := []string{"anomaly", "recommender", "recommender/starter", "graph", "graph/starter"}
+	for _, typ := range need.Sample([]string{"recommender"}, types) {
 		t.Run(typ, func(t *testing.T) { withoutServers(t, typ, f) })
 	}
 }

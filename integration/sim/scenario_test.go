@@ -16,6 +16,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/daemon"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 )
 
@@ -316,7 +317,8 @@ func TestCallsShareACommit(t *testing.T) {
 func TestRowsChangeDuringFaults(t *testing.T) {
 	e := engineOf("recommender")
 	e.configs[0] = `{"method":"euclid",` + converter + `}`
-	for seed := *first; seed < *first+max(*count, 4); seed++ {
+	n := max(*count, need.Sample[uint64](1, 4))
+	for seed := *first; seed < *first+n; seed++ {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			nettest.Simulate(t, func(t *testing.T) {
@@ -409,7 +411,8 @@ func TestResumedLoadCatchesUp(t *testing.T) {
 
 // A server that is joining while a model is loaded does not hand over nodes of the earlier one.
 func TestLoadDuringAJoin(t *testing.T) {
-	for delay := 100 * time.Millisecond; delay < 250*time.Millisecond; delay += 10 * time.Millisecond {
+	step := need.Sample(100*time.Millisecond, 10*time.Millisecond)
+	for delay := 100 * time.Millisecond; delay < 250*time.Millisecond; delay += step {
 		t.Run(delay.String(), func(t *testing.T) {
 			scenario(t, "graph", 3, func(s *schedule) {
 				s.backUp()

@@ -2,7 +2,7 @@
 // clock, network and coordination service. A seed fixes the steps and their times, but not the
 // order of goroutines. A failure prints its schedule (lines with **) among the processes' logs:
 //
-//	go test ./integration/sim -run 'TestSchedules/^seed=17$' -count 10
+//	JUBATUS_TEST_ALL=1 go test ./integration/sim -run 'TestSchedules/^seed=17$' -count 10
 package sim
 
 import (
@@ -29,7 +29,7 @@ import (
 var (
 	only  = flag.String("engine", "", "the type of server for all schedules, such as stat or stat/starter; by default, the seed decides")
 	first = flag.Uint64("first", 0, "the first seed")
-	count = flag.Uint64("schedules", 0, "how many schedules to run; the default is 200, and 20,000 in task torture")
+	count = flag.Uint64("schedules", 0, "how many schedules to run; by default one for each engine, 200 in CI, and 20,000 in task torture")
 )
 
 func TestMain(m *testing.M) {
@@ -42,8 +42,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// seeds returns those of a test that usually runs n times.
-func seeds(n uint64) iter.Seq[uint64] {
+// seeds returns those of a test that runs n times in CI, and a few times in a plain go test.
+func seeds(few int, n uint64) iter.Seq[uint64] {
 	switch {
 	case *count > 0:
 		n = *count
@@ -53,6 +53,8 @@ func seeds(n uint64) iter.Seq[uint64] {
 		n = (n + 39) / 40
 	case race.Enabled: // which makes each ten times as slow
 		n = n * 3 / 20
+	case !need.All():
+		n = uint64(few)
 	}
 	return func(yield func(uint64) bool) {
 		for seed := *first; seed < *first+n && yield(seed); seed++ {
@@ -61,7 +63,7 @@ func seeds(n uint64) iter.Seq[uint64] {
 }
 
 func TestSchedules(t *testing.T) {
-	for seed := range seeds(200) {
+	for seed := range seeds(len(engines), 200) {
 		t.Run(fmt.Sprint("seed=", seed), func(t *testing.T) {
 			t.Parallel()
 			nettest.Simulate(t, func(t *testing.T) { run(t, seed) })
