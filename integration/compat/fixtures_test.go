@@ -18,6 +18,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 	"github.com/klauspost/compress/zstd"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/listtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
@@ -78,7 +79,16 @@ func eachArchive(t *testing.T, pattern string, test func(t *testing.T, dir strin
 
 // eachCase runs a subtest for each directory ENGINE/NAME in dir.
 func eachCase(t *testing.T, dir string, test func(t *testing.T, engine, dir string)) {
-	for _, path := range glob(t, dir, "*", "*") {
+	runCases(t, glob(t, dir, "*", "*"), test)
+}
+
+// sampleCases is eachCase for slow tests. A plain go test runs only two cases of each engine.
+func sampleCases(t *testing.T, dir string, test func(t *testing.T, engine, dir string)) {
+	runCases(t, goldentest.Sample(t, filepath.Join(dir, "*", "*")), test)
+}
+
+func runCases(t *testing.T, paths []string, test func(t *testing.T, engine, dir string)) {
+	for _, path := range paths {
 		engine := filepath.Base(filepath.Dir(path))
 		t.Run(engine+"/"+filepath.Base(path), func(t *testing.T) { test(t, engine, path) })
 	}

@@ -79,7 +79,7 @@ func expectModel(t *testing.T, c caller, dir string) {
 // calls include further updates, whose effect depends on the state of random generators.
 func TestStateDirectories(t *testing.T) {
 	eachFormat(t, "states", func(t *testing.T, dir string) {
-		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+		sampleCases(t, dir, func(t *testing.T, engine, dir string) {
 			expectRelearned(t, engine, openState(t, engine, dir), dir)
 		})
 	})
@@ -134,7 +134,7 @@ func openState(t testing.TB, engine, dir string) caller {
 func TestStateDirectoriesOfClusters(t *testing.T) {
 	eachFormat(t, "members", func(t *testing.T, dir string) {
 		p := current(t)
-		eachCase(t, dir, func(t *testing.T, engine, dir string) {
+		sampleCases(t, dir, func(t *testing.T, engine, dir string) {
 			expectRelearned(t, engine, openModel(t, engine, p.replay(t, dir)), dir)
 		})
 	})
