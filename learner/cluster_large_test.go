@@ -78,7 +78,7 @@ func (r *running) learnMany(t *testing.T, label string, first int) {
 
 // Another process writes the checkpoints of large models also in a cluster, where MIX changes them.
 func TestLargeModelsInClusters(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	s := newService(t, perceptron)
 	var written [2]atomic.Int32
 	first := largeMember(t, s, &written[0])

@@ -67,7 +67,7 @@ func (x *teacher) teach(ctx context.Context, random *rand.Rand, nodes func() []*
 // However servers of a cluster are killed, each example is counted once.
 func TestClusterCountsOnce(t *testing.T) {
 	need.Long(t)
-	seeds := uint64(4)
+	seeds := need.Sample[uint64](1, 4)
 	if need.Torturing() {
 		seeds = 24
 	}

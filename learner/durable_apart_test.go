@@ -68,7 +68,7 @@ func (s *server) learnWords(t *testing.T, n, texts int) int {
 // Checkpoints of large models are written without copying them, while the server learns. Another
 // model can be loaded at any time, and if there is no other process, the model is copied.
 func TestCheckpointsOfLargeModels(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	state := filepath.Join(t.TempDir(), "state")
 	var written atomic.Int32
 	var other atomic.Pointer[func(ctx context.Context) error] // replaces the other process
@@ -128,7 +128,7 @@ func TestCheckpointsOfLargeModels(t *testing.T) {
 
 // A large model that consists of arrays is copied: no other process replays its journal.
 func TestCheckpointsCopyArrays(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	const config = `{"edition":3,"method":"adaptive"}`
 	state := filepath.Join(t.TempDir(), "state")
 	s := serve(t, "classifier", config, state, begin, func(o *learner.Options) {

@@ -155,7 +155,7 @@ func crash(t *testing.T, state string) string {
 func TestKilledServersRememberAll(t *testing.T) {
 	need.Long(t)
 	t.Parallel()
-	for _, path := range goldentest.Glob(t, "../docs/examples/*/*.json") {
+	for _, path := range goldentest.Sample(t, "../docs/examples/*/*.json") {
 		typ, name := filepath.Base(filepath.Dir(path)), strings.TrimSuffix(filepath.Base(path), ".json")
 		text, err := os.ReadFile(path)
 		if err != nil {

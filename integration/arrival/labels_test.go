@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // selected returns a source of payments of which a share are frauds.
@@ -18,6 +20,7 @@ func selected(share float64) func(*rand.Rand) row {
 }
 
 func TestBackfills(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	history, test := generate(r, 5000, payment), generate(r, 2000, payment)
 	for _, c := range []struct {
@@ -47,6 +50,7 @@ func TestBackfills(t *testing.T) {
 
 // In small calls, a backfill with several labels looks like a wave. Ordinary rows undo its effect.
 func TestMixedBackfillFades(t *testing.T) {
+	need.CI(t)
 	r, s := begin(t), start(t, classifier, recommended, 1)
 	test := generate(r, 2000, payment)
 	s.train(1000, generate(r, 5000, payment))
@@ -60,6 +64,7 @@ func TestMixedBackfillFades(t *testing.T) {
 
 // A new kind of fraud becomes a large share of the traffic.
 func TestWaveIsFollowed(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	newFraud := func(r *rand.Rand) row {
 		return row{label: "fraud", group: fmt.Sprint("shop", r.IntN(3)), x: r.NormFloat64()/2 - 1.5, y: r.NormFloat64()/2 + 1.5}
@@ -106,6 +111,7 @@ func TestRunOfMistakesIsNoContradiction(t *testing.T) {
 }
 
 func TestNightlyLabelsInSingleCalls(t *testing.T) {
+	need.CI(t)
 	r, s := begin(t), start(t, classifier, recommended, 1)
 	for range 8 {
 		s.train(1, sorted(generate(r, dayRows, payment), byOutcome))
@@ -144,6 +150,7 @@ func TestSurprisingBurstIsLearnedSoon(t *testing.T) {
 }
 
 func TestLastingSharesAreFollowed(t *testing.T) {
+	need.CI(t)
 	r, s := begin(t), start(t, classifier, recommended, 1)
 	s.train(1000, generate(r, 5000, payment))
 	s.train(1, generate(r, 1200, selected(0.8)))
@@ -213,6 +220,7 @@ func TestTimesHideNoContradiction(t *testing.T) {
 }
 
 func TestManyLabels(t *testing.T) {
+	need.CI(t)
 	r, s := begin(t), start(t, classifier, recommended, 1)
 	depots := func(n int) func(*rand.Rand) row {
 		return func(r *rand.Rand) row {

@@ -9,6 +9,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 var seeds = flag.Uint64("seeds", 1, "the number of tables of each kind in TestOrders")
@@ -76,6 +78,7 @@ func bounds(t *testing.T, order string) (points, percent float64) {
 
 // In any order, and on one server or three, the same rows give about the model that they give shuffled on one.
 func TestOrders(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for seed := range *seeds {
 		for typ, source := range sources {

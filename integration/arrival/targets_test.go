@@ -5,10 +5,13 @@ import (
 	"math"
 	"math/rand/v2"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // The answers for the other flats stay good at every moment of an import.
 func TestImportedSegments(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	for _, c := range []struct {
 		least, most float64
@@ -42,6 +45,7 @@ func TestImportShiftsTheScale(t *testing.T) {
 }
 
 func TestShopsUploadInTurn(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	levels := []float64{100, 1000, 300, 5000}
 	for _, n := range []int{1, 3} {
@@ -157,6 +161,7 @@ func TestContradictedStackIsForgotten(t *testing.T) {
 
 // With full steps, the network forgets the small flats in about one table of ten. This is such a table.
 func TestImportSortedByAnInput(t *testing.T) {
+	need.CI(t)
 	begin(t)
 	r, s := rand.New(rand.NewPCG(1, 2)), start(t, regression, recommended, 1)
 	s.train(callRows, sorted(generate(r, 4000, flats(30, 150)), byInput))
@@ -165,6 +170,7 @@ func TestImportSortedByAnInput(t *testing.T) {
 
 // Only the network can learn the rents of the new district, and it needs full steps for that.
 func TestNewGroupReachesTheNetwork(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	district := func(r *rand.Rand) row {
 		flat := flats(30, 150)(r)
@@ -189,6 +195,7 @@ func TestNewGroupReachesTheNetwork(t *testing.T) {
 
 // The districts differ too little for a burst of targets.
 func TestGroupsInSingleCalls(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	for range 3 {
 		s := start(t, regression, linear, 1)
@@ -200,6 +207,7 @@ func TestGroupsInSingleCalls(t *testing.T) {
 // Higher rents in one town, new or known, do not contradict those of the others, although none of its
 // districts is frequent.
 func TestManyGroupsAreNoContradiction(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	districts := func(first, n int, level float64) func(*rand.Rand) row {
 		return func(r *rand.Rand) row {
@@ -216,6 +224,7 @@ func TestManyGroupsAreNoContradiction(t *testing.T) {
 }
 
 func TestChangedUnitsAndPrices(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	for _, factor := range []struct{ input, target float64 }{{100, 1}, {0.01, 1}, {2.2, 1}, {1, 100}, {1, 0.01}, {1, 1.2}} {
 		changed := func(r *rand.Rand) row {
@@ -232,6 +241,7 @@ func TestChangedUnitsAndPrices(t *testing.T) {
 }
 
 func TestRareGroupOfLargeTargets(t *testing.T) {
+	need.CI(t)
 	r, s := begin(t), start(t, regression, recommended, 1)
 	for _, share := range []float64{0, 0.02} {
 		s.train(1000, generate(r, 8000, func(r *rand.Rand) row {
@@ -277,6 +287,7 @@ func TestLineContinues(t *testing.T) {
 
 // The trend knows nothing of the districts.
 func TestGroupsContinueBeyondTheRange(t *testing.T) {
+	need.CI(t)
 	r, s := begin(t), start(t, regression, recommended, 1)
 	s.train(1000, generate(r, 3000, flats(30, 150)))
 	s.expect("larger flats", generate(r, 300, flats(200, 300)), 45)
@@ -311,6 +322,7 @@ func TestTrendIsExplained(t *testing.T) {
 
 // A mistyped input far beyond a long tail must not multiply the estimate, also after a MIX and in a model file.
 func TestLongTailIsHardlyExtrapolated(t *testing.T) {
+	need.CI(t)
 	r := begin(t)
 	for _, n := range []int{1, 3} {
 		s := start(t, regression, recommended, n)

@@ -34,6 +34,7 @@ func (n node) lateShare(r *rand.Rand, respond func(i int, arm string) (reward fl
 
 // However late and in whatever order rewards arrive, and wherever their zero is, the best arm wins.
 func TestLateRewards(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	r := rand.New(rand.NewPCG(1, 1))
 	rating := func(base float64) func(float64) float64 {

@@ -29,6 +29,7 @@ func (b *bare) learn(t testing.TB, d document) {
 // Three servers learn a third of 20 Newsgroups each. One that learns everything
 // has 0.861 in edition 1 and 0.873 in edition 2; they lose less than a point.
 func TestAdaptiveNewsgroups(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	t.Run("edition 1", func(t *testing.T) { sharedNewsgroups(t, `{"method":"adaptive"}`, 0.851) })
 	t.Run("edition 2", func(t *testing.T) { sharedNewsgroups(t, `{"edition":2,"method":"adaptive"}`, 0.863) })

@@ -85,6 +85,7 @@ func newsgroups(t testing.TB) (train, test []document) {
 
 // The tutorial learns 11,314 articles and gets seven of ten others right.
 func TestNewsgroups(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	train, test := newsgroups(t)
 	if len(train) != 11314 || len(test) != 7532 {

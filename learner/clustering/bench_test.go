@@ -38,6 +38,7 @@ func cpu(t testing.TB) time.Duration {
 // A hundred thousand points go through k-means with compression, and memory
 // does not grow with them.
 func TestHundredThousandPoints(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	hundredThousandPoints(t)
 }

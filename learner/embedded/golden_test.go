@@ -34,6 +34,9 @@ func TestGolden(t *testing.T) {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // they are no conversation
 		}
+		if !need.Exhaustive() && !strings.HasSuffix(path, "-default.json") {
+			continue // the engines' own tests always replay all recordings
+		}
 		x := goldentest.Read(t, path)
 		if slices.Contains(ordered, x.Name) {
 			continue

@@ -52,7 +52,7 @@ func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, confi
 				if err != nil {
 					t.Fatal(err)
 				}
-				for seed := range uint64(3) {
+				for seed := range need.Sample[uint64](1, 3) {
 					t.Run(fmt.Sprintf("%s/%s/%s/%d", typ, filepath.Base(path), converter, seed), func(t *testing.T) {
 						test(t, typ, string(config), rand.New(rand.NewPCG(2*seed+1, 2*seed+2)))
 					})

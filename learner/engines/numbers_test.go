@@ -265,6 +265,7 @@ var extremes = []float64{
 // No number makes an engine useless: either the call fails and changes nothing,
 // or the engine still learns ordinary data.
 func TestNumbersDoNoHarm(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	for typ, use := range services {
 		t.Run(typ, func(t *testing.T) {

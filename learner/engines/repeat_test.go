@@ -51,7 +51,7 @@ func route(c *goldentest.Cluster, random *rand.Rand, call calltest.Call) {
 func TestRepeat(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
-	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
+	for _, path := range goldentest.Sample(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))
 		text, err := os.ReadFile(path)
 		if err != nil {

@@ -169,7 +169,7 @@ func TestLabelWithWeightZero(t *testing.T) {
 func TestExtremeNumbersInThirdEdition(t *testing.T) {
 	need.Sequential(t)
 	pool := []float64{0, 1, -1, 5e-324, 1e-300, 1e-149, 1e-140, 1e-100, 1e-30, 1e14, 1e30, 4e49, -4e49, 3}
-	for seed := range uint64(60) {
+	for seed := range need.Sample[uint64](6, 60) {
 		typ, r := []string{"regression", "regression", "classifier"}[seed%3], rand.New(rand.NewPCG(seed, 9))
 		n := node(t, typ, `{"edition":3,"method":"adaptive","columns":{"w":"weight","v":"vector"},"parameter":{"linear":`+fmt.Sprint(seed%4 > 0)+`}}`)
 		gen := func() func() float64 {

@@ -74,6 +74,7 @@ func (r running) mistakes(t *testing.T, typ string, season, labels int) (n int) 
 
 // A model drops ids and past seasons, keeps a season that is rare but still comes, and names the column of ids.
 func TestLearningNeverStops(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	t.Parallel()
 	for _, m := range limitedModels {
@@ -164,7 +165,7 @@ func TestReplayRepeatsEvictions(t *testing.T) {
 func TestNodesEvictAlike(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
-	for seed := range uint64(6) {
+	for seed := range need.Sample[uint64](2, 6) {
 		m, r, rows := limitedModels[seed%3], rand.New(rand.NewPCG(seed, 4)), 0
 		fresh := func(i int) running {
 			n := node(t, m.typ, []string{thirdLinear, third}[seed/3])

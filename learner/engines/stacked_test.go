@@ -71,7 +71,7 @@ func mixLate(t *testing.T, nodes []running, missing int, between func()) {
 func TestThirdEditionAgreesAfterMix(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
-	for seed := range uint64(24) {
+	for seed := range need.Sample[uint64](3, 24) {
 		typ, config := []string{"classifier", "classifier", "regression"}[seed%3], []string{third, thirdLinear, thirdLinear, thirdLinear}[seed%4]
 		r, rows := rand.New(rand.NewPCG(seed, 3)), 0
 		nodes := []running{node(t, typ, config), node(t, typ, config), node(t, typ, config)}
@@ -181,6 +181,7 @@ func openThird(t *testing.T, typ, members string, log *slog.Logger) *client.Clie
 
 // Weights count like repetitions, whatever their unit is.
 func TestWeights(t *testing.T) {
+	need.Extra(t)
 	t.Parallel()
 	for _, unit := range []float64{1, 1e-6, 1e6} {
 		const columns = `,"columns":{"w":"weight"}`

@@ -53,7 +53,7 @@ func (r running) do(t testing.TB, c calltest.Call) []byte {
 func TestState(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
-	for _, path := range goldentest.Glob(t, "../../docs/examples/*/*.json") {
+	for _, path := range goldentest.Sample(t, "../../docs/examples/*/*.json") {
 		typ := filepath.Base(filepath.Dir(path))
 		text, err := os.ReadFile(path)
 		if err != nil {
@@ -68,7 +68,7 @@ func TestState(t *testing.T) {
 			t.Parallel()
 			// Loading a model changes the order in which features are added up.
 			rounded := (typ == "recommender" || typ == "nearest_neighbor") && slices.Contains([]string{"cosine", "euclid"}, name)
-			for seed := range uint64(2) {
+			for seed := range need.Sample[uint64](1, 2) {
 				continues(t, typ, config, seed, rounded)
 			}
 		})
@@ -130,7 +130,7 @@ func TestDamagedState(t *testing.T) {
 		if len(state) == 0 {
 			t.Errorf("%s has no state", typ)
 		}
-		for range 300 {
+		for range need.Sample(30, 300) {
 			damaged := bytes.Clone(state)
 			for range 1 + random.IntN(3) {
 				damaged[random.IntN(min(len(damaged), 1+random.IntN(len(damaged))))] = byte(random.IntN(256))

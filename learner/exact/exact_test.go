@@ -221,6 +221,7 @@ func FuzzPut(f *testing.F) {
 // Three nodes that have each received a third of the rows find as many of the nearest
 // ones as a node that has received all of them.
 func TestShare(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	const n, limit = 6000, 10
 	r := rand.New(rand.NewPCG(1, 2))

@@ -456,6 +456,7 @@ func TestNotFinite(t *testing.T) {
 
 // A short text or a few numbers can have very many features, or long ones.
 func TestTooLarge(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	numbers := &datum.Datum{}
 	for i := range 5700 {

@@ -135,6 +135,7 @@ func TestSortMergeByValue(t *testing.T) {
 
 // Converting and sorting in one step gives the same result as in two steps.
 func TestSortedConversion(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	alone, _, _ := strings.Cut(everything, `,
 	"combination_rules"`)

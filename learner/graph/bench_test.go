@@ -51,6 +51,7 @@ func grown() *Graph {
 // What the engine is for at scale: an index run takes seconds at most, answers
 // take well under a millisecond.
 func TestLargeGraph(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	largeGraph(t)
 }

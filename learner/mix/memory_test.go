@@ -208,7 +208,7 @@ func (f *latestFold) Add(r *mpack.Reader) error {
 
 // The memory of the master does not depend on the number of nodes.
 func TestMasterMemory(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	const nodes, size = 20, 4 << 20
 	defer debug.SetGCPercent(debug.SetGCPercent(10)) // so that there is little garbage
 	for name, parts := range map[string]bool{"parts": true, "original": false} {

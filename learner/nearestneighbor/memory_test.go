@@ -17,7 +17,7 @@ import (
 // many there are.
 func TestMemory(t *testing.T) {
 	need.NoRace(t, "the detector takes memory, too")
-	need.Long(t)
+	need.CI(t)
 	var d datum.Datum
 	d.AddNum("x", 1)
 	body := d.Append(nil)
@@ -50,7 +50,7 @@ func TestMemory(t *testing.T) {
 // A million rows of 128 numbers fit into 1 GB, half of which the garbage collector needs.
 func TestMemoryOfVectors(t *testing.T) {
 	need.NoRace(t, "the detector takes memory, too")
-	need.Long(t)
+	need.CI(t)
 	for edition := 1; edition <= 2; edition++ {
 		config := fmt.Sprintf(`{"edition":%d,"method":"euclid","converter":%s}`, edition, numbers)
 		got := bytesPerVector(t, &bare{handlers: goldentest.Build(t, New, config, goldentest.Env(true)).Handlers()})

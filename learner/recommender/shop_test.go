@@ -46,6 +46,7 @@ func (s shop) ranked(method, args string) string {
 
 // However many buyers of a bestseller are more similar or were stored earlier, its accessories are found.
 func TestBestsellers(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	for name, c := range map[string]struct {
 		baskets []baskets

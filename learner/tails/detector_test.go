@@ -174,6 +174,7 @@ func TestNoise(t *testing.T) {
 
 // Glitches, however early, hide neither a spike nor, in a series, a ramp.
 func TestEarlyGlitches(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	for name, shape := range shapes {
 		for _, glitches := range []map[int]float64{
@@ -220,6 +221,7 @@ func TestNewLevel(t *testing.T) {
 
 // A jump of one number of one host is found, although other hosts have such numbers.
 func TestHosts(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	for _, c := range []struct {
 		hosts, numbers int

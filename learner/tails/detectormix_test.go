@@ -49,6 +49,7 @@ func (m *tested) load(packed []byte, from engine.Source) error {
 // After a MIX, all nodes return the same scores and routes, and nothing that was learned is lost
 // or counted twice.
 func TestDetectorMix(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := []*tested{detector(t, "a", "{}"), detector(t, "b", "{}"), detector(t, "c", "{}")}

@@ -25,6 +25,7 @@ var faults = map[string]func(i int, size float64, r *rand.Rand) *datum.Datum{
 }
 
 func TestIncidentsDoNotHideLaterOnes(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	for name, row := range faults {
 		m, r, next := third(t, "node"), seeded(1), 0

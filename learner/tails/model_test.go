@@ -66,6 +66,7 @@ func TestAnomaliesOfData(t *testing.T) {
 
 // Memory is limited, whatever clients send.
 func TestLimits(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	m, s := New("node"), &Scratch{}
 	big := &datum.Datum{}

@@ -45,6 +45,7 @@ func motor(r *rand.Rand, off float64) *datum.Datum {
 }
 
 func TestBrokenRelations(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	const learned = 4000
 	for name, change := range map[string]func(d *datum.Datum, i int, r *rand.Rand){

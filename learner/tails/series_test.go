@@ -43,6 +43,7 @@ func alarms(t *testing.T, seed, n int, number func(i int, r *rand.Rand) float64)
 
 // Anomalies of all kinds are found soon and once, on any scale.
 func TestAnomaliesOfSeries(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	const n, at = 4000, 3500
 	for name, number := range map[string]func(i int, r *rand.Rand) float64{

@@ -32,6 +32,7 @@ func at(minutes float64, r *rand.Rand) *datum.Datum {
 
 // After the numbers of a series have changed their size, it soon finds spikes again, without many false alarms.
 func TestChangeOfUnit(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	for _, name := range []string{"series", "named series", "named row", "constant row", "noisy row"} {
 		for _, factor := range []float64{1e-6, 0.01, 0.1, 100} {

@@ -204,6 +204,7 @@ func fill(rows []compact.Vector) *Index {
 }
 
 func TestImages(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	x := fill(images(t, "train", 10000))
 	if got := x.recall(images(t, "t10k", 200), 10, 1); got < 0.98 {

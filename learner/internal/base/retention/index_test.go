@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/learner/unlearner"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
@@ -126,6 +127,7 @@ func TestRareIDsTakeNoMoreRoom(t *testing.T) {
 }
 
 func TestIrregularIDsAreKeptOnceTheyAreMature(t *testing.T) {
+	need.Extra(t)
 	const ids = 3 * usual
 	c, random := newCounts(ample), rand.New(rand.NewPCG(5, 6))
 	for range (mature + 40) * ids {

@@ -167,6 +167,7 @@ func reload(t testing.TB, c *Column) *Column {
 }
 
 func TestRowsFindThemselves(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	check := func(t *testing.T, c *Column, d datum, row int) {
 		t.Helper()
@@ -228,6 +229,7 @@ func recall(c *Column, rows, queries []datum, distance func(a, b datum) float64)
 }
 
 func TestPlainNumbersKeepTheirPrecision(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	eachKind(t, plainData, func(t *testing.T, g generator) {
 		data := generate(g, 1220)
@@ -443,6 +445,7 @@ func countAsNear(matches, all []topk.Match) (n int) {
 
 // Building indexes takes a bounded amount of work for each change, and little on average.
 func TestWorkOfRebuilding(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	const n, large = 20000, 10000
 	c, total := New(false), 0

@@ -63,6 +63,7 @@ func expectIndexed(t *testing.T, c *Column, queries []datum) {
 }
 
 func TestVectorsBesideOtherColumnsAreIndexed(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	const rows, queries = 700, 15
 	for name, g := range map[string]generator{
