@@ -130,7 +130,7 @@ func (x *trio) answers(file []byte) (all []goldentest.Value) {
 // Files that were saved between two MIXes give the model that a backup has after the second.
 func TestMergeMixes(t *testing.T) {
 	need.Sequential(t)
-	for _, path := range goldentest.Glob(t, examples+"*/*.json") {
+	for _, path := range goldentest.Sample(t, examples+"*/*.json") {
 		example := strings.TrimPrefix(path, examples)
 		t.Run(example, func(t *testing.T) {
 			x := newTrio(t, example)

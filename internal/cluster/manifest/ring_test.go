@@ -72,7 +72,7 @@ func TestLoadMakesAllServersOwners(t *testing.T) {
 func TestCompleteOwnersHaveTheLatestWrite(t *testing.T) {
 	need.Sequential(t)
 	ids, key := []string{"a", "b", "c", "d"}, []byte("key")
-	for seed := range uint64(100) {
+	for seed := range need.Sample[uint64](10, 100) {
 		random, m := rand.New(rand.NewPCG(seed, 0)), founded(serverAt("a", 1))
 		has, receipts, latest := map[string]int{}, map[string]uint64{}, 0
 		for range 80 {

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/wire/trial"
 )
 
@@ -103,6 +104,7 @@ func (s stream) run(seed uint64, measure trial.Measure, n int) Verdict {
 
 // In 1,000 trials of equally good models, with late labels, weights and a look every 100 examples, at most 5 % ever name a winner.
 func TestEqualModelsRarelyHaveAWinner(t *testing.T) {
+	need.Extra(t)
 	equal := [2]float64{1.8, 1.8}
 	for name, c := range map[string]struct {
 		stream

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // sparseTable returns the same rows in LIBSVM text, in that with all zeros written, and as CSV. The
@@ -145,6 +146,7 @@ func TestWrittenZerosOfColumnWithGaps(t *testing.T) {
 
 // A dense file gets the same answers if the model has more rare features than it declares.
 func TestZerosOfManyFeatures(t *testing.T) {
+	need.Extra(t)
 	density := func(j int) float64 { return map[bool]float64{true: 0.1, false: 0.003}[j > 6980] }
 	train, _, _ := sparseTable(1, 1200, 7000, density)
 	omitted, _, table := sparseTable(2, 40, 7000, density)

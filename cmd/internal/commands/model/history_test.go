@@ -16,7 +16,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"github.com/jubatus/jubatus-go/coord"
-	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cluster/versions"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
@@ -147,7 +146,7 @@ func (s *schedule) during(l *ledgertest.Ledger, first int, do func()) {
 // A rollback fails no call, and each update is either in the version that it keeps or in the model after it.
 func TestRollback(t *testing.T) {
 	for i, e := range ledgertest.Engines {
-		if (testing.Short() || race.Enabled) && i%5 != 0 {
+		if sampled() && i%5 != 0 {
 			continue
 		}
 		t.Run(e.Type, func(t *testing.T) {

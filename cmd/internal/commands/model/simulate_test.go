@@ -33,11 +33,15 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/envtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/ledgertest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-var schedules = flag.Uint64("schedules", 0, "how many schedules of commands to run; by default two for each engine")
+var schedules = flag.Uint64("schedules", 0, "how many schedules of commands to run; by default three, and in CI two for each engine")
+
+// sampled reports whether the tests run with only some of the engines.
+func sampled() bool { return testing.Short() || race.Enabled || !need.Exhaustive() }
 
 type worldKey struct{}
 
@@ -81,7 +85,7 @@ func TestCommandsInterfere(t *testing.T) {
 	switch {
 	case *schedules > 0:
 		n = *schedules
-	case testing.Short() || race.Enabled:
+	case sampled():
 		n = 3
 	}
 	for seed := range n {

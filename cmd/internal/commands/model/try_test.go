@@ -14,7 +14,6 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
-	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/cluster/backup"
 	"github.com/jubatus/jubatus-go/internal/cluster/paired"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
@@ -33,7 +32,7 @@ func (s *schedule) challenge() {
 func TestPromotion(t *testing.T) {
 	refused := map[string]string{"bandit": "rewards are only known", "graph": "number its data differently", "anomaly": "number its data differently"}
 	for i, e := range ledgertest.Engines {
-		if (testing.Short() || race.Enabled) && i%5 != 0 {
+		if sampled() && i%5 != 0 {
 			continue
 		}
 		t.Run(e.Type, func(t *testing.T) {

@@ -269,6 +269,7 @@ func TestErrors(t *testing.T) {
 
 // maxColumns limits the columns that a file can make a Reader allocate.
 func TestTooManyColumns(t *testing.T) {
+	need.CI(t)
 	need.Sequential(t)
 	var b strings.Builder
 	for i := range maxColumns + 1 {
