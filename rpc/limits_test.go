@@ -91,7 +91,7 @@ func answersSoon(t testing.TB, addr string) (end func()) {
 
 // Eight requests of 74 MB that never end, where there is memory for two.
 func TestUnfinishedRequests(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	unfinishedRequests(t)
 }
 
@@ -215,7 +215,7 @@ func TestMinimumRate(t *testing.T) {
 
 // 60 clients request 50 MB each and never read.
 func TestRepliesThatAreNotRead(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	s := limited(t, 256, Options{Threads: 2})
 	s.Handle("classify", func(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		body := make([]byte, 50_000_000)
@@ -304,7 +304,7 @@ func TestIdleAfterLargeRequest(t *testing.T) {
 
 // A proxy passes on the largest request, and the error for a response without memory.
 func TestLimitsOfProxy(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	s := limited(t, 256, Options{})
 	s.Handle("classify", func(_ context.Context, req *Request, out []byte) ([]byte, error) {
 		return mpack.AppendRaw(out, make([]byte, 10<<20)), nil

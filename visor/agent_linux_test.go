@@ -223,7 +223,7 @@ func TestExecFailureIsReported(t *testing.T) {
 }
 
 func TestNothingIsLeftBehind(t *testing.T) {
-	need.Long(t)
+	need.CI(t)
 	m := newMachine(t, settings{})
 	descriptors := func() int {
 		entries, err := filepath.Glob("/proc/self/fd/*")

@@ -34,13 +34,16 @@ const tolerance = 1e-9
 // server and through a proxy.
 func TestGolden(t *testing.T) {
 	need.Long(t)
+	// The engines' own tests always replay all recordings. With the race detector, that would take minutes here.
+	onlyDefaults := race.Enabled || !need.Exhaustive()
+
 	for _, path := range goldentest.Glob(t, "../../learner/testdata/golden/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // they are no conversation
 		}
 		recorded := goldentest.Read(t, path)
-		if race.Enabled && !strings.HasSuffix(recorded.Name, "-default") {
-			continue // it would take minutes
+		if onlyDefaults && !strings.HasSuffix(recorded.Name, "-default") {
+			continue
 		}
 		recorded.Calls = recorded.Comparable()
 		s, _ := service.Lookup(recorded.Engine)
