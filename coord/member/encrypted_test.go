@@ -102,6 +102,7 @@ func (m *machines) running() {
 
 // An encrypted ensemble works like any other, but only for its nodes.
 func TestEncrypted(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	m := newMachines(t, 3)
 	a := m.certify()

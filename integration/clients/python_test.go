@@ -21,6 +21,7 @@ import (
 
 // The client's own tests pass.
 func TestPythonClient(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	out, err := harness.Python(t.Context(), t, "-W", "error", "-m", "unittest", "discover", "-s", harness.Path("rpc/python/tests")).CombinedOutput()
 	if err != nil {

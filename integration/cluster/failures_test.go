@@ -141,6 +141,7 @@ func TestOutage(t *testing.T) {
 // Several processes start on a machine at once, and exactly one of them hosts
 // the slot.
 func TestStartTogether(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	ensemble := fmt.Sprint("127.0.0.1:", porttest.Reserve(t, 2))
 	dir := t.TempDir()

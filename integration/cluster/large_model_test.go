@@ -19,6 +19,7 @@ import (
 
 // A cluster accepts new servers whatever the size of its model. Backups can have such models, too.
 func TestJoinWithLargeModel(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	s, file := joinWithModel(t, 4, 2<<20), filepath.Join(t.TempDir(), "backup.tar")
 	s.Tool(t, "backup", file)

@@ -22,6 +22,7 @@ import (
 // network where the addresses are free: with the embedded coordination service,
 // and with ZooKeeper.
 func TestTutorial(t *testing.T) {
+	need.CI(t)
 	need.Tools(t, "bash", "curl", "cut")
 	t.Parallel()
 	page := manualBlocks.FindAllStringSubmatch(harness.ReadFile(t, "docs/tutorial.md"), -1)

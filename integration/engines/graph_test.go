@@ -360,6 +360,7 @@ func TestGraphCluster(t *testing.T) {
 // If two servers both store everything, their scores are those of a standalone
 // server, although they share them through MIX.
 func TestGraphClusterOfTwo(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	g, _ := startSociety(t, harness.StartEmbedded(t).Location, 2)
 	proxy := society{g.Proxy.Dial(t), g.Name}

@@ -196,6 +196,7 @@ func TestKafkaServerIsFull(t *testing.T) {
 
 // For each type, a topic teaches a server or a model file what a file does, and gets the same answers.
 func TestKafkaIsLikeAFile(t *testing.T) {
+	need.CI(t)
 	need.NoRace(t, harness.LongScenario)
 	harness.Binary(t)
 	need.Tools(t, "kcat")

@@ -100,6 +100,7 @@ func gone(p *overview.Process) bool { return p == nil }
 // Every process shows all others. A server that was killed is away, and one that was
 // stopped has left.
 func TestOverview(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	for kind, start := range harness.Services {
 		t.Run(kind, func(t *testing.T) {

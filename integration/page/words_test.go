@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 var clocks = regexp.MustCompile(`\d\d:\d\d(?::\d\d)?`)
@@ -13,6 +14,7 @@ var clocks = regexp.MustCompile(`\d\d:\d\d(?::\d\d)?`)
 // The page says in words how a cluster is doing, and which words of a text speak
 // for an answer.
 func TestPageSentences(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	browser := harness.StartBrowser(t)
 	s := harness.Serve(t, "jubaclassifier", harness.LinearConfig)

@@ -9,12 +9,14 @@ import (
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/internal/testkit/certtest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	goclient "github.com/jubatus/jubatus-go/rpc/client"
 )
 
 // Clients call a server with certificates, with their own certificate or a token.
 func TestClientsWithCertificates(t *testing.T) {
+	need.CI(t)
 	t.Parallel()
 	a := certtest.New(t)
 	node, secret := a.NodeWithToken(t)
