@@ -7,6 +7,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
@@ -175,9 +176,7 @@ var groupRows = regexp.MustCompile("(?m)^\\| (\\w+) \\|[^|\n]+\\| (`[^|\n]+)\\|(
 // in a field of go list.
 func ownPackages(t *testing.T, field string) map[string][]string {
 	t.Helper()
-	list := exec.CommandContext(t.Context(), "go", "list", "-f", "{{.ImportPath}}{{range ."+field+"}} {{.}}{{end}}", "./...")
-	list.Dir = harness.Path(".")
-	out, err := list.Output()
+	out, err := listings[field]()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -192,6 +191,17 @@ func ownPackages(t *testing.T, field string) map[string][]string {
 		all[own[0]] = own[1:]
 	}
 	return all
+}
+
+// listings has the output of go list for each field. It takes a second, so the tests share it.
+var listings = map[string]func() ([]byte, error){"Imports": listOnce("Imports"), "Deps": listOnce("Deps")}
+
+func listOnce(field string) func() ([]byte, error) {
+	return sync.OnceValues(func() ([]byte, error) {
+		list := exec.Command("go", "list", "-f", "{{.ImportPath}}{{range ."+field+"}} {{.}}{{end}}", "./...")
+		list.Dir = harness.Path(".")
+		return list.Output()
+	})
 }
 
 // within reports whether a package is one of the folders or in one.
