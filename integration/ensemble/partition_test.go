@@ -84,7 +84,8 @@ func checkOneMaster(t testing.TB, x *harness.Trio) {
 				if begins == open {
 					t.Fatalf("%s: %q out of order", x.Machines[i].IP, line[0])
 				}
-				if open = begins; begins {
+				open = begins
+				if begins {
 					rounds = append(rounds, round{who: x.Machines[i].IP, begin: at, end: at})
 				} else {
 					rounds[len(rounds)-1].end = at

@@ -67,8 +67,12 @@ func (m *Machine) Running(t testing.TB, program string) (pids []int) {
 		if err != nil {
 			continue
 		}
+
+		// A program runs through a link with its name, or as a subcommand of jubatus.
 		args := strings.Split(string(line), "\x00")
-		if filepath.Base(args[0]) == program || len(args) > 1 && filepath.Base(args[0]) == "jubatus" && args[1] == program {
+		executable := filepath.Base(args[0])
+		asSubcommand := executable == "jubatus" && len(args) > 1 && args[1] == program
+		if executable == program || asSubcommand {
 			pids = append(pids, pid)
 		}
 	}

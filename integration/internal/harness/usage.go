@@ -73,7 +73,8 @@ func Meter(t testing.TB, s *Server, method string, arg []byte) (stop func() []ti
 		for ; ctx.Err() == nil || len(took) == 0; time.Sleep(2 * time.Millisecond) {
 			began := time.Now()
 			_, err := c.Call(t.Context(), method, params)
-			if took = append(took, time.Since(began)); err != nil {
+			took = append(took, time.Since(began))
+			if err != nil {
 				t.Errorf("%s: %v", method, err)
 				return
 			}
