@@ -9,18 +9,22 @@ import (
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
 	"github.com/jubatus/jubatus-go/integration/race"
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // Every recorded conversation has the original's results over the network.
 func TestGolden(t *testing.T) {
 	t.Parallel()
+	// The engines' own tests always replay all recordings, without starting a process for each.
+	onlyDefaults := race.Enabled || !need.Exhaustive()
+
 	for _, path := range goldentest.Glob(t, harness.GoldenDir+"/*-*.json") {
 		if strings.HasPrefix(filepath.Base(path), "vectors-") {
 			continue // not conversations
 		}
 		recorded := goldentest.Read(t, path)
-		if race.Enabled && !strings.HasSuffix(recorded.Name, "-default") {
-			continue // the engines' own tests replay it with the detector, in process
+		if onlyDefaults && !strings.HasSuffix(recorded.Name, "-default") {
+			continue
 		}
 		recorded.Calls = recorded.Comparable()
 		t.Run(recorded.Name, func(t *testing.T) {
