@@ -63,6 +63,7 @@ func TestQualityOfStreams(t *testing.T) {
 // Each of these streams is clearly worse without one of the rules for the order of rows.
 func TestRulesOnStreams(t *testing.T) {
 	need.Sequential(t)
+	need.CI(t)
 	for _, c := range []struct {
 		stream
 		delay int

@@ -25,7 +25,7 @@ import (
 func inEdition2(t *testing.T, types []string, test func(t *testing.T, typ, config string, r *rand.Rand)) {
 	t.Parallel()
 	for _, typ := range types {
-		for _, path := range goldentest.Glob(t, "../../docs/examples/"+typ+"/*.json") {
+		for _, path := range goldentest.Sample(t, "../../docs/examples/"+typ+"/*.json") {
 			text, err := os.ReadFile(path)
 			if err != nil {
 				t.Fatal(err)

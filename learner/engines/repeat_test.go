@@ -60,7 +60,8 @@ func TestRepeat(t *testing.T) {
 		name := strings.TrimSuffix(filepath.Base(path), ".json")
 		t.Run(typ+"/"+name, func(t *testing.T) {
 			t.Parallel()
-			for seed := range uint64(3) {
+			// Only seed 2 makes checkpoints.
+			for _, seed := range need.Sample([]uint64{0, 2}, []uint64{0, 1, 2}) {
 				random := rand.New(rand.NewPCG(seed, 7))
 				c := clusterOf(t, typ, string(text))
 				c.Fault = func(goldentest.PeerCall) error {
