@@ -67,6 +67,7 @@ func (x *teacher) teach(ctx context.Context, random *rand.Rand, nodes func() []*
 // However servers of a cluster are killed, each example is counted once.
 func TestClusterCountsOnce(t *testing.T) {
 	need.Long(t)
+	t.Parallel()
 	seeds := need.Sample[uint64](1, 4)
 	if need.Torturing() {
 		seeds = 24
@@ -189,6 +190,7 @@ func shared(t *testing.T, nodes []*running) {
 
 // A server that was away does not bring back what was cleared, or replaced by a saved model.
 func TestAwayWhileCleared(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{"clear", "load"} {
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
@@ -243,6 +245,7 @@ func TestAwayWhileCleared(t *testing.T) {
 
 // Servers delete changes that all have on disk. After that, none starts alone with an older model.
 func TestFloor(t *testing.T) {
+	t.Parallel()
 	service := newService(t, perceptron)
 	member := func(state string, change ...func(*Options)) *running {
 		return prepareMember(t, service, append(change, func(o *Options) {

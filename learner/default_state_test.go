@@ -14,6 +14,7 @@ import (
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/mix"
 )
@@ -34,6 +35,7 @@ func defaultState(dir string) func(*Options) {
 // If the cluster's configuration is replaced, the servers begin with an empty model. None that
 // returns later brings back an old one, not even if the old configuration is used again.
 func TestReplacedConfiguration(t *testing.T) {
+	t.Parallel()
 	service := newService(t, perceptron)
 	c := service.Open()
 	defer c.Close()
@@ -189,29 +191,31 @@ func TestUnusableState(t *testing.T) {
 	} {
 		t.Run(cause, func(t *testing.T) {
 			t.Parallel()
-			folder := filepath.Join(t.TempDir(), "folder")
-			mend := spoil(folder)
-			service := newService(t, perceptron)
-			r := prepareMember(t, service, defaultState(filepath.Join(folder, "1")))
-			ctx, cancel := context.WithCancel(context.Background())
-			r.cancel = cancel
-			go func() { r.result <- r.Run(ctx) }()
-			defer r.stop(t)
-			poll.Until(t, "it waits", func() bool { return r.log.count("cannot write its state directory") > 0 })
-			r.client = r.dial(t)
-			if got := r.status(t)["state_error"]; !strings.Contains(got, cause) {
-				t.Errorf("state_error %q", got)
-			}
-			if _, failure := r.call(t, "set_label", "lost"); !strings.Contains(failure, cause) {
-				t.Errorf("an update: %q", failure)
-			}
-			mend()
-			r.waitActive(t, service)
-			r.train(t, "kept", "x", 1)
-			r.stop(t)
-			if got := startDefault(t, service, filepath.Join(folder, "1")).labels(t); got != "[{kept 1}]" {
-				t.Errorf("labels %s", got)
-			}
+			nettest.Simulate(t, func(t *testing.T) {
+				folder := filepath.Join(t.TempDir(), "folder")
+				mend := spoil(folder)
+				service := newService(t, perceptron)
+				r := prepareMember(t, service, defaultState(filepath.Join(folder, "1")))
+				ctx, cancel := context.WithCancel(context.Background())
+				r.cancel = cancel
+				go func() { r.result <- r.Run(ctx) }()
+				defer r.stop(t)
+				poll.Until(t, "it waits", func() bool { return r.log.count("cannot write its state directory") > 0 })
+				r.client = r.dial(t)
+				if got := r.status(t)["state_error"]; !strings.Contains(got, cause) {
+					t.Errorf("state_error %q", got)
+				}
+				if _, failure := r.call(t, "set_label", "lost"); !strings.Contains(failure, cause) {
+					t.Errorf("an update: %q", failure)
+				}
+				mend()
+				r.waitActive(t, service)
+				r.train(t, "kept", "x", 1)
+				r.stop(t)
+				if got := startDefault(t, service, filepath.Join(folder, "1")).labels(t); got != "[{kept 1}]" {
+					t.Errorf("labels %s", got)
+				}
+			})
 		})
 	}
 }

@@ -42,6 +42,7 @@ func (s *server) awaitLabels(t *testing.T, want map[string]int) {
 }
 
 func TestDefaultLabel(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{`"edition": 3, "method": "adaptive"`, `"method": "PA", "converter": "auto"`} {
 		config, state := `{`+method+`, "default_label": "no"}`, filepath.Join(t.TempDir(), "state")
 		s := serve(t, "classifier", config, state, begin)

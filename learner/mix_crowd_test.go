@@ -14,6 +14,7 @@ import (
 // Many servers that wait for the lock at the same time write one node each, and
 // all of them get the lock.
 func TestCrowd(t *testing.T) {
+	t.Parallel()
 	nettest.Simulate(t, func(t *testing.T) {
 		const servers = 32
 		service := newService(t, perceptron)
