@@ -231,6 +231,7 @@ func TestOpenServer(t *testing.T) {
 // Connections end when their caller is removed.
 func TestRemovedCallers(t *testing.T) {
 	need.Long(t)
+	t.Parallel()
 	a := certtest.New(t)
 	node := a.Node(t, "server")
 	addr := guarded(t, &access.Policy{Settings: access.Settings{Certs: node}})

@@ -14,6 +14,7 @@ import (
 
 // Calls with and without bodies share a connection.
 func TestCallBody(t *testing.T) {
+	t.Parallel()
 	s := NewServer(Options{})
 	s.Handle("echo", echo)
 	c, err := Dial(t.Context(), serve(t, s), waitLimit)

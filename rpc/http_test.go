@@ -79,6 +79,7 @@ func TestHTTP(t *testing.T) {
 // A request that has been read is answered when the server stops. Idle
 // connections and incomplete requests do not delay this.
 func TestHTTPShutdown(t *testing.T) {
+	t.Parallel()
 	entered, release := make(chan bool), make(chan bool)
 	s := NewServer(Options{IdleTimeout: time.Minute})
 	s.Handle("get_labels", echo)

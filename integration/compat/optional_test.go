@@ -17,6 +17,7 @@ import (
 func TestOptionalFields(t *testing.T) {
 	need.Long(t)
 	need.Tools(t, "python3")
+	t.Parallel()
 	serve := func(t *testing.T, p program, config string) string {
 		file := writeFile(t, []byte(config), t.TempDir(), configFile)
 		return p.listen(t, "jubaclassifier", porttest.Reserve(t, 1), "-f", file, "--timeout", 600).ready(t).addr

@@ -89,6 +89,7 @@ var shapes = map[string]func(x float64, r *rand.Rand) *datum.Datum{
 // A jump after constant or nearly constant numbers is an anomaly, and a larger one scores higher.
 func TestJumpAfterConstant(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	for name, shape := range shapes {
 		for _, c := range []struct {
 			level float64
@@ -127,6 +128,7 @@ func TestJumpAfterConstant(t *testing.T) {
 // After an alarm, only a spike that is much larger raises another one.
 func TestSpikeAfterSpike(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	for name, shape := range shapes {
 		for _, c := range []struct {
 			first, second float64
@@ -206,6 +208,7 @@ func TestEarlyGlitches(t *testing.T) {
 // A level that lasts is no glitch, and becomes usual.
 func TestNewLevel(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	for name, shape := range shapes {
 		m, r, alarms := plain(t), seeded(1), 0
 		for i := range 6000 {
@@ -280,6 +283,7 @@ func daily(i int, r *rand.Rand) float64 {
 // Other ways to write a series give the scores of bare numbers that arrive at their times.
 func TestSameSeries(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	bare, r := plain(t), seeded(1)
 	var values, want []float64
 	for i := range 3000 {
@@ -419,6 +423,7 @@ func TestUnusualRows(t *testing.T) {
 // The number of series is limited, and those that go on are kept.
 func TestSeriesAreLimited(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	m, r := plain(t), seeded(1)
 	for i := range usualSeries * 3 / 2 {
 		m.add(of("host", "web1", "n"+strconv.Itoa(i), 1))

@@ -48,6 +48,7 @@ func TestIncidentsDoNotHideLaterOnes(t *testing.T) {
 
 func TestLastingChangesBecomeUsual(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	for name, row := range faults {
 		m, r := third(t, "node"), seeded(1)
 		changed := func(i int) *datum.Datum { return row(i, 1, r) }

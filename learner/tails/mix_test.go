@@ -93,6 +93,7 @@ func near(a, b []float64) error {
 // After a MIX, all nodes return the same scores, and nothing that was learned is
 // lost or counted twice.
 func TestMix(t *testing.T) {
+	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		nodes := []*Model{New("a"), New("b"), New("c")}
 		r, s := rand.New(rand.NewPCG(1, rapid.Uint64().Draw(t, "seed"))), &Scratch{}

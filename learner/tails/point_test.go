@@ -36,6 +36,7 @@ func TestPointsWithoutPredecessors(t *testing.T) {
 
 func TestRecurringPeaks(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	const perDay, usual = 144, 40 // points, and the first of the peak
 	for name, c := range map[string]struct {
 		every, length, jitter int
@@ -84,6 +85,7 @@ func TestRecurringPeaks(t *testing.T) {
 // A category or an irregular time adds hardly any false alarms to unrelated events.
 func TestEventsAreNoSeries(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	falseAlarms := func(categories int, timed bool) int {
 		m, now := third(t, "node"), start
 		r, labels := seeded(1), seeded(2)

@@ -60,6 +60,7 @@ func TestChangeOfUnit(t *testing.T) {
 
 // Numbers whose distribution stays the same keep their history, however uneven they are.
 func TestSteadyKeysDoNotRestart(t *testing.T) {
+	t.Parallel()
 	m, r := third(t, "node"), seeded(1)
 	for i := range 12_000 {
 		m.add(of("amount", math.Exp(1.5*r.NormFloat64()), "flag", r.IntN(700)/699, "count", r.IntN(30)/29*r.IntN(100), "wave", math.Sin(float64(i)/200)))
@@ -75,6 +76,7 @@ func TestSteadyKeysDoNotRestart(t *testing.T) {
 // Nodes fill a window together, and what a key has forgotten does not come back from a node that was away.
 func TestKeyRestartsInMix(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	a, b, away, loaded, r, row := third(t, "a"), third(t, "b"), third(t, "c"), third(t, "d"), seeded(1), shapes["noisy row"]
 	for i := range 3000 {
 		factor := map[bool]float64{true: 100, false: 1}[i < 1700]

@@ -65,6 +65,7 @@ func TestCluster(t *testing.T) {
 // A stream has an event every second, and ends when the server stops.
 func TestClusterStream(t *testing.T) {
 	need.Long(t)
+	t.Parallel()
 	addr, s := serveCluster(t, "stat")
 	conn, err := net.Dial("tcp", addr)
 	if err != nil {

@@ -34,6 +34,7 @@ const tolerance = 1e-9
 // server and through a proxy.
 func TestGolden(t *testing.T) {
 	need.Long(t)
+	t.Parallel()
 	// The engines' own tests always replay all recordings. With the race detector, that would take minutes here.
 	onlyDefaults := race.Enabled || !need.Exhaustive()
 

@@ -68,6 +68,7 @@ func (c persistent) expectClosed(t *testing.T) {
 
 // However a stream ends, its connection answers further calls or is closed.
 func TestConnectionAfterStream(t *testing.T) {
+	t.Parallel()
 	const line = `["spam",{}]` + "\n"
 	sized := func(body string) string { return fmt.Sprintf("Content-Length: %d\r\n\r\n%s", len(body), body) }
 	chunk := func(body string) string {

@@ -56,6 +56,7 @@ func post(t *testing.T, addr, path string, size int) string {
 // All memory for HTTP requests and responses counts against the server's budget.
 func TestMemory(t *testing.T) {
 	need.Long(t)
+	t.Parallel()
 	memory := budget.New(32 << 20)
 	large := string(mpack.AppendRaw(nil, make([]byte, 3<<20)))
 	addr, s := runWith(t, rpc.Options{Limits: rpc.Limits{Memory: memory}}, "classifier", Options{}, map[string]rpc.Handler{

@@ -12,13 +12,17 @@ import (
 
 	"go.uber.org/goleak"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/service"
 	"github.com/jubatus/jubatus-go/rpc"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) {
+	need.Waiting()
+	goleak.VerifyTestMain(m)
+}
 
 // waitLimit limits the wait for events that should happen immediately.
 const waitLimit = poll.Limit

@@ -206,6 +206,7 @@ func TestUnusualValues(t *testing.T) {
 
 // Rows are there as soon as their lines have arrived, and a context ends the wait for more.
 func TestPipe(t *testing.T) {
+	t.Parallel()
 	for _, text := range [][2]string{{"a,b\n1,2\n3,", "4\n"}, {"{\"a\": 1}\n{\"a\":", " 3}\n"}} {
 		r, w, err := os.Pipe()
 		if err != nil {

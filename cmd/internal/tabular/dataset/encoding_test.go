@@ -125,6 +125,7 @@ func TestAmbiguousFileIsReadLikeTheOneBefore(t *testing.T) {
 
 // The choice does not wait for more rows, and ignores a character that has arrived in part.
 func TestEncodingOfPipe(t *testing.T) {
+	t.Parallel()
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

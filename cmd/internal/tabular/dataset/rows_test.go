@@ -81,6 +81,7 @@ func TestTitleAboveTableWithMargins(t *testing.T) {
 }
 
 func TestPipeWithCarriageReturns(t *testing.T) {
+	t.Parallel()
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)

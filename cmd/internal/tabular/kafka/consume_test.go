@@ -36,7 +36,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	need.Waiting()
+	need.Idling()
 	os.Exit(envtest.Isolate(m).Run())
 }
 

@@ -268,6 +268,7 @@ func TestEmbeddingsAreCompact(t *testing.T) {
 // Columns count equally, whatever their units, their outliers and the order of rows are.
 func TestNumbersAreStandardized(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	units := datum{"a@standard": 0.001, "b@standard": 1, "c@standard": 1e6}
 	table := func(r *rand.Rand, _ int) datum {
 		d := datum{}
@@ -376,6 +377,7 @@ func TestOutliers(t *testing.T) {
 // index finds nearly the same rows as a comparison with all.
 func TestChanges(t *testing.T) {
 	need.Sequential(t)
+	t.Parallel()
 	for _, cosine := range []bool{false, true} {
 		r := rand.New(rand.NewPCG(3, 4))
 		c, loaded, building := New(cosine), New(cosine), 0
