@@ -144,7 +144,13 @@ func (c *rowsClient) ids() (ids []string) {
 // similar returns the rows that are most similar to a player.
 func (c *rowsClient) similar(p *player, n uint64) (ids []string, scores []float64) {
 	c.t.Helper()
-	r := mpack.NewReader(c.call("similar_row_from_datum", p.append(nil), mpack.AppendUint(nil, n)))
+	return c.scoredRows(c.call("similar_row_from_datum", p.append(nil), mpack.AppendUint(nil, n)))
+}
+
+// scoredRows decodes the result of a search for similar rows.
+func (c *rowsClient) scoredRows(answer []byte) (ids []string, scores []float64) {
+	c.t.Helper()
+	r := mpack.NewReader(answer)
 	m, err := r.ArrayHeader()
 	for range m {
 		e := r.Tuple(2)

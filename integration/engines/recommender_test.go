@@ -1,7 +1,6 @@
 package engines
 
 import (
-	"errors"
 	"fmt"
 	"math"
 	"os"
@@ -38,18 +37,7 @@ func (c *rowsClient) recommend(list []player) {
 // similarTo returns the rows that are most similar to the row of a player.
 func (c *rowsClient) similarTo(name string, n uint64) (ids []string, scores []float64) {
 	c.t.Helper()
-	r := mpack.NewReader(c.call("similar_row_from_id", mpack.AppendRaw(nil, name), mpack.AppendUint(nil, n)))
-	m, err := r.ArrayHeader()
-	for range m {
-		e := r.Tuple(2)
-		id, e2 := r.String()
-		score, e3 := r.Float64()
-		ids, scores, err = append(ids, id), append(scores, score), errors.Join(err, e, e2, e3)
-	}
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	return ids, scores
+	return c.scoredRows(c.call("similar_row_from_id", mpack.AppendRaw(nil, name), mpack.AppendUint(nil, n)))
 }
 
 // numbersIn returns the numbers of a datum by key.
