@@ -118,8 +118,7 @@ func waitForCommand(t testing.TB, what string, holds func() bool) {
 type program struct{ path, home string }
 
 var build = sync.OnceValues(func() (string, error) {
-	path := filepath.Join(scratch, "jubatus")
-	return path, programtest.Build(root, path)
+	return programtest.Current(scratch, false)
 })
 
 // current returns the program of the working tree.

@@ -82,8 +82,7 @@ var build = sync.OnceValues(func() (string, error) {
 	if path := os.Getenv(binaryVariable); path != "" {
 		return path, nil
 	}
-	path := filepath.Join(Scratch, "jubatus")
-	return path, programtest.Build(Path("."), path, fmt.Sprint("-race=", race.Enabled))
+	return programtest.Current(Scratch, race.Enabled)
 })
 
 // Binary returns the path of the program. Tests that run it are skipped with -short.
