@@ -66,6 +66,10 @@ func killedServers(t testing.TB) {
 		goal.Time(t, "the coordination answers after its host was killed", time.Since(began), time.Second)
 		x.moreAnalyzed(t, 1000)
 	}
+
+	// Sessions take ten seconds to expire. In a plain go test, other packages get the processors meanwhile.
+	x.slow.Store(!need.Exhaustive())
+
 	// Only the sessions of the killed servers end.
 	g.AwaitExpiry(t, c, g.Servers[0])
 	g.AwaitExpiry(t, c, g.Servers[1])

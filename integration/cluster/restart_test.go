@@ -26,6 +26,7 @@ type traffic struct {
 	analyzed atomic.Int64
 	failed   atomic.Int64
 	last     atomic.Value // error
+	slow     atomic.Bool  // whether clients pause between calls
 }
 
 // startTraffic starts n connections that train and n that classify.
@@ -54,6 +55,10 @@ func startCalls(t testing.TB, proxy, name string, connections int, trains func(c
 		t.Cleanup(c.Close)
 		x.wg.Go(func() {
 			for n := 0; ctx.Err() == nil; n++ {
+				if x.slow.Load() {
+					time.Sleep(20 * time.Millisecond)
+				}
+
 				datum := []any{[]any{}, []any{[]any{"x", float64(n%7 + 1)}}, []any{}}
 				method, arg, count := "classify", []any{datum}, &x.analyzed
 				if trains(i) {
