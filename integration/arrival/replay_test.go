@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/learner/engine"
 	"github.com/jubatus/jubatus-go/rpc/mpack"
 )
@@ -20,7 +21,7 @@ func TestReplayIsExact(t *testing.T) {
 			return x
 		}
 		rows := slices.Concat(sorted(generate(r, 1000, source), byGroup), sorted(generate(r, 700, source), byOutcome), generate(r, 1000, changed))
-		for _, n := range []int{1, 2} {
+		for _, n := range need.Sample([]int{2}, []int{1, 2}) {
 			s := start(t, typ, recommended, n)
 			for part := range slices.Chunk(rows, 90) {
 				label := s.predict(part[0])

@@ -13,6 +13,7 @@ import (
 // The recommended classifier follows data that change after 12,000 rows. The last 500 of 3,500 more are the test.
 func TestChanges(t *testing.T) {
 	need.Sequential(t)
+	need.Extra(t)
 	const before, learned = 12000, 15000
 	for name, change := range map[string]func(latency float64, slow bool) (any, bool){
 		"milliseconds":       func(x float64, slow bool) (any, bool) { return 1000 * x, slow },

@@ -149,7 +149,7 @@ func (s site) meetFault() {
 
 func TestOneDegradedHost(t *testing.T) {
 	types := []string{"recommender", "classifier", "graph/starter", "graph", "anomaly"}
-	for seed := range seeds(len(degradations), uint64(len(types)*len(degradations))) {
+	for seed := range seeds(3, uint64(len(types)*len(degradations))) {
 		typ := types[seed%uint64(len(types))]
 		fault := degradations[seed%uint64(len(degradations))]
 		hosts := []string{"abc", "cab", "bca", "abcc", "aabc", "abcd"}[rand.New(rand.NewPCG(seed, 3)).IntN(6)]

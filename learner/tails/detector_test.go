@@ -128,6 +128,7 @@ func TestJumpAfterConstant(t *testing.T) {
 // After an alarm, only a spike that is much larger raises another one.
 func TestSpikeAfterSpike(t *testing.T) {
 	need.Sequential(t)
+	need.Extra(t)
 	t.Parallel()
 	for name, shape := range shapes {
 		for _, c := range []struct {

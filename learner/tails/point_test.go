@@ -85,6 +85,7 @@ func TestRecurringPeaks(t *testing.T) {
 // A category or an irregular time adds hardly any false alarms to unrelated events.
 func TestEventsAreNoSeries(t *testing.T) {
 	need.Sequential(t)
+	need.Extra(t)
 	t.Parallel()
 	falseAlarms := func(categories int, timed bool) int {
 		m, now := third(t, "node"), start

@@ -76,6 +76,7 @@ func TestSteadyKeysDoNotRestart(t *testing.T) {
 // Nodes fill a window together, and what a key has forgotten does not come back from a node that was away.
 func TestKeyRestartsInMix(t *testing.T) {
 	need.Sequential(t)
+	need.Extra(t)
 	t.Parallel()
 	a, b, away, loaded, r, row := third(t, "a"), third(t, "b"), third(t, "c"), third(t, "d"), seeded(1), shapes["noisy row"]
 	for i := range 3000 {

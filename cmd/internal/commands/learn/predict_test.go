@@ -12,6 +12,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/score"
 	"github.com/jubatus/jubatus-go/docs"
+	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
 // predicted runs predict, and returns the records of its output and its standard error.
@@ -42,7 +43,8 @@ func orders(seed uint64, rows int) string {
 // The recommended method streams a table, and is otherwise asked and trained row by row. Both give the same model.
 func TestStreamLearnsLikeSingleRows(t *testing.T) {
 	table := strings.Replace(orders(1, 1500), ";=low\n", ";\n", 7)
-	for _, test := range [][2]string{{second, "label"}, {second, "price"}, {third, "label"}, {third, "price"}} {
+	tests := [][2]string{{second, "label"}, {third, "price"}, {second, "price"}, {third, "label"}}
+	for _, test := range need.Sample(tests[:2], tests) {
 		config, label := test[0], test[1]
 		folder(t, map[string]string{"a.csv": table, "stream.json": config, "rows.json": strings.Replace(config, "}", `, "evaluate": true}`, 1)})
 		streamed := resultOf(t, "", "a.csv", "--label", label, "--missing", "-999", "--out", "a", "--config", "stream.json")

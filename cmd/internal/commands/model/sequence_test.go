@@ -21,7 +21,7 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 )
 
-var sequences = flag.Uint64("sequences", need.Sample[uint64](2, 6), "how many sequences of commands to run")
+var sequences = flag.Uint64("sequences", need.Sample[uint64](1, 6), "how many sequences of commands to run")
 
 // Random sequences of commands are compared with a reference of what the name should contain: examples or rows, ids
 // that wait for labels, saves and versions. A failure prints the commands (lines with **).

@@ -378,7 +378,7 @@ func TestOutliers(t *testing.T) {
 func TestChanges(t *testing.T) {
 	need.Sequential(t)
 	t.Parallel()
-	for _, cosine := range []bool{false, true} {
+	for _, cosine := range need.Sample([]bool{false}, []bool{false, true}) {
 		r := rand.New(rand.NewPCG(3, 4))
 		c, loaded, building := New(cosine), New(cosine), 0
 		for _, phase := range []struct {
