@@ -1,16 +1,20 @@
 package learner
 
 import (
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/jubatus/jubatus-go/internal/testkit/goldentest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/learner/engine"
+	"github.com/jubatus/jubatus-go/learner/internal/node/handover"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
 
@@ -134,4 +138,47 @@ func TestGraphServersReturn(t *testing.T) {
 			}
 		}
 	}
+}
+
+// New nodes bypass a server that has begun to stop, and once it has resigned, it copies none from the others. If it
+// resigns during an update of such a node, it must refuse the update, so that the proxy turns to the next owner.
+func TestOwnerResignsDuringAnUpdate(t *testing.T) {
+	nettest.Simulate(t, func(t *testing.T) {
+		member := durableCluster(t, "graph", `{"method":"graph_wo_index","parameter":{"damping_factor":0.9,"landmark_num":5}}`)
+		nodes := graphs{member(""), member(""), member("")}
+		nodes.settle(t)
+		time.Sleep(2 * time.Minute) // until no further comparison is due
+
+		const id = "7"
+		home := nodes.homes(t, id)[0]
+		owner := nodes[slices.IndexFunc(nodes, func(r *running) bool { return r.addr() == home.Addr })]
+		ring := owner.cluster.handover
+
+		graph, _ := service.Lookup("graph")
+		method, _ := graph.Method("update_node")
+		routed := &handover.Call{Method: method, Relayed: true, Stamped: true, Stamp: ring.Placement().Stamp, Key: []byte(id)}
+		update := func() error {
+			_, err := owner.client.CallArgs(t.Context(), method.Name, "", id, map[string]string{})
+			return err
+		}
+
+		if err := ring.Execute(t.Context(), routed, update); err == nil || errors.As(err, new(handover.Refusal)) {
+			t.Fatalf("an update of a node that no server has: got %v, want a final error", err)
+		}
+
+		for _, r := range nodes {
+			if r != owner {
+				r.must(t, "create_node_here", "", id)
+			}
+		}
+		err := ring.Execute(t.Context(), routed, func() error {
+			if err := ring.Resign(t.Context()); err != nil {
+				t.Fatal(err)
+			}
+			return update()
+		})
+		if !errors.As(err, new(handover.Refusal)) {
+			t.Errorf("an update of a node that the other servers have: got %v, want a refusal", err)
+		}
+	})
 }

@@ -75,9 +75,16 @@ func (h *Handover) Execute(ctx context.Context, c *Call, do func() error) error 
 	case (reads || c.Method.Name == h.Conditional) && !complete():
 		return errCollecting
 	}
+
 	err := do()
-	if err != nil && !reads && h.Copies > 1 && !mpack.IsCast(err) && !complete() {
-		// For example, it lacks the node that is to be changed.
+	replicatedUpdate := !reads && h.Copies > 1
+	if err == nil || !replicatedUpdate || mpack.IsCast(err) {
+		return err
+	}
+
+	// The update may have failed only here, for example because this server lacks the node that is to be changed.
+	// If the key has moved during the call, the engine has not fetched that node from the other owners.
+	if !complete() || moved(p, h.Member.Placement()) {
 		return refusal("it may lack data of the key: " + err.Error())
 	}
 	return err
