@@ -9,21 +9,14 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/jubatus/jubatus-go/internal/testkit/need"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
 // While the disk is full, a server answers queries, and learns again as soon as there is space.
 func TestFullDisk(t *testing.T) {
 	disk := t.TempDir()
-	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=2m"); err != nil {
-		need.Missing(t, "needs the right to mount file systems: "+err.Error())
-	}
-	t.Cleanup(func() {
-		if err := syscall.Unmount(disk, syscall.MNT_DETACH); err != nil {
-			t.Error(err)
-		}
-	})
+	disktest.MountSmall(t, disk, 2)
 	config := `{"method":"PA","converter":"auto"}`
 	state := filepath.Join(disk, "state")
 	s := serve(t, "classifier", config, state, begin)

@@ -5,11 +5,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
@@ -51,14 +51,7 @@ func (x *site) fullDisk(t testing.TB, m *harness.Machine) {
 	if err := os.MkdirAll(disk, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=96m"); err != nil {
-		t.Fatal(err)
-	}
-	x.t.Cleanup(func() {
-		if err := syscall.Unmount(disk, syscall.MNT_DETACH); err != nil {
-			x.t.Error(err)
-		}
-	})
+	disktest.MountSmall(x.t, disk, 96)
 	x.restart(t, m)
 	ballast := filepath.Join(disk, "ballast")
 	for _, running := range []bool{true, false} {

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/testkit/disktest"
 	"github.com/jubatus/jubatus-go/internal/testkit/need"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -116,10 +117,7 @@ func TestFullDiskDeletesVersions(t *testing.T) {
 		return
 	}
 	disk := t.TempDir()
-	if err := syscall.Mount("tmpfs", disk, "tmpfs", 0, "size=32m"); err != nil {
-		t.Fatal(err)
-	}
-	t.Cleanup(func() { _ = syscall.Unmount(disk, syscall.MNT_DETACH) }) // the namespace ends anyway
+	disktest.MountSmall(t, disk, 32)
 	s := harness.Serve(t, "jubaclassifier", harness.ClusterConfig, "--state", filepath.Join(disk, "state"), "--keep_every", "1s")
 	train := func(datum []byte) {
 		t.Helper()
