@@ -8,14 +8,17 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/version"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
@@ -138,7 +141,7 @@ func TestStartFailures(t *testing.T) {
 		{"broken model", model("broken", stored("stat", `{"window_size":1}`, 0x01)),
 			"FATAL exception in main thread: " + runtimeError + "user data is broken\n"},
 		{"not our address", func(o *Options) { o.Bind, o.Listener = "203.0.113.1", nil },
-			"FATAL server failed to start: bind failed: Cannot assign requested address\n"},
+			"FATAL server failed to start: bind failed: " + errno.Text(syscall.EADDRNOTAVAIL) + "\n"},
 		{"no such host", func(o *Options) { o.Bind, o.Listener = "bad host name", nil },
 			"FATAL server failed to start: failed to resolve host name\n"},
 	}
@@ -209,12 +212,19 @@ func TestStatus(t *testing.T) {
 	})
 	now.Add(42)
 	got := r.status(t)
-	for _, k := range []string{"VIRT", "RSS", "SHR", "user"} {
-		if got[k] == "" || got[k] == "0" {
+	if got["user"] == "" || got["user"] == "0" {
+		t.Errorf("user = %q", got["user"])
+	}
+	delete(got, "user")
+
+	for _, k := range []string{"VIRT", "RSS", "SHR"} {
+		// Only Linux has the file with these sizes.
+		if measured := got[k] != "0"; got[k] == "" || measured != (runtime.GOOS == "linux") {
 			t.Errorf("%s = %q", k, got[k])
 		}
 		delete(got, k)
 	}
+
 	want := map[string]string{
 		"PROGNAME": "jubastat", "VERSION": "1.1.1", "program_version": version.Program, "type": "stat", "pid": fmt.Sprint(os.Getpid()),
 		"clock_time": "1700000042", "start_time": "1700000000", "uptime": "42",

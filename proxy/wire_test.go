@@ -12,11 +12,13 @@ import (
 	"slices"
 	"sync"
 	"sync/atomic"
+	"syscall"
 	"testing"
 	"time"
 
 	"github.com/jubatus/jubatus-go/coord"
 	"github.com/jubatus/jubatus-go/internal/daemon"
+	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/internal/testkit/coordtest"
 	"github.com/jubatus/jubatus-go/internal/testkit/nettest"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
@@ -416,7 +418,7 @@ func TestRunFailures(t *testing.T) {
 		t.Error(err)
 	}
 	p = New(Options{Service: svc, Bind: "192.0.2.1", Addr: "x", Port: 9199})
-	if err := p.Run(t.Context()); err == nil || err.Error() != "server failed to start: bind failed: Cannot assign requested address" {
+	if err := p.Run(t.Context()); err == nil || err.Error() != "server failed to start: bind failed: "+errno.Text(syscall.EADDRNOTAVAIL) {
 		t.Error(err)
 	}
 }

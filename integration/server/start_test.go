@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/jubatus/jubatus-go/integration/internal/harness"
+	"github.com/jubatus/jubatus-go/internal/errno"
 	"github.com/jubatus/jubatus-go/internal/testkit/goal"
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 	"github.com/jubatus/jubatus-go/internal/testkit/porttest"
@@ -76,7 +77,7 @@ func TestRefusals(t *testing.T) {
 		{"zookeeper timeout", []string{"-z", "h:1", "-n", "x", "-Z", "0"}, 1, []string{"can't start with zookeeper_timeout less than 1\n" + usage}},
 		{"interconnect timeout", []string{"-z", "h:1", "-n", "x", "-I", "0"}, 1, []string{"can't start with interconnect_timeout less than 1\n" + usage}},
 		{"mixer", []string{"-x", "foo", "-f", good}, 1, []string{"FATAL", "unsupported mix type (foo)"}},
-		{"address", []string{"-b", "203.0.113.1", "-f", good}, 1, []string{"server failed to start: bind failed: Cannot assign requested address"}},
+		{"address", []string{"-b", "203.0.113.1", "-f", good}, 1, []string{"server failed to start: bind failed: " + errno.Text(syscall.EADDRNOTAVAIL)}},
 		{"broken model", []string{"-m", good}, 1, []string{"FATAL", good}},
 	}
 	for _, test := range tests {
@@ -231,7 +232,10 @@ func TestSignals(t *testing.T) {
 // were resolved before.
 func TestDaemon(t *testing.T) {
 	t.Parallel()
-	dir := t.TempDir()
+	dir, err := filepath.EvalSymlinks(t.TempDir()) // as the daemon does; on macOS, temporary folders are behind a link
+	if err != nil {
+		t.Fatal(err)
+	}
 	if err := os.WriteFile(filepath.Join(dir, "config.json"), []byte(harness.LinearConfig), 0o600); err != nil {
 		t.Fatal(err)
 	}

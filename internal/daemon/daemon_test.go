@@ -6,6 +6,8 @@ import (
 	"net"
 	"syscall"
 	"testing"
+
+	"github.com/jubatus/jubatus-go/internal/errno"
 )
 
 func TestListen(t *testing.T) {
@@ -21,7 +23,7 @@ func TestListen(t *testing.T) {
 		cause error
 	}{
 		{"127.0.0.1", fmt.Sprintf("server failed to start: bind failed: Address already in use (any process using port %d?)", port), syscall.EADDRINUSE},
-		{"203.0.113.1", "server failed to start: bind failed: Cannot assign requested address", syscall.EADDRNOTAVAIL},
+		{"203.0.113.1", "server failed to start: bind failed: " + errno.Text(syscall.EADDRNOTAVAIL), syscall.EADDRNOTAVAIL},
 		{"no name", "server failed to start: failed to resolve host name", nil},
 	}
 	for _, test := range tests {
