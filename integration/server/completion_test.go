@@ -45,7 +45,7 @@ func TestCompletion(t *testing.T) {
 		if _, err := exec.LookPath(shell); err != nil {
 			continue
 		}
-		check := exec.CommandContext(t.Context(), shell, "--no-execute")
+		check := exec.CommandContext(t.Context(), shell, "-n")
 		check.Stdin = strings.NewReader(script)
 		if out, err := check.CombinedOutput(); err != nil {
 			t.Errorf("%s: %v\n%s", shell, err, out)
