@@ -13,16 +13,6 @@ import (
 	"github.com/jubatus/jubatus-go/internal/cell"
 )
 
-// Quote quotes a text for the shell if it needs that.
-func Quote(text string) string {
-	if !strings.ContainsFunc(text, func(r rune) bool {
-		return !(r == '.' || r == '/' || r == ':' || r == '-' || r == '_' || '0' <= r && r <= '9' || 'a' <= r && r <= 'z' || 'A' <= r && r <= 'Z')
-	}) && text != "" {
-		return text
-	}
-	return "'" + strings.ReplaceAll(text, "'", `'\''`) + "'"
-}
-
 // Cut returns at most n characters of a text from a file, in one line and without
 // characters that control a terminal.
 func Cut(text string, n int) string {

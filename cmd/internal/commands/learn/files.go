@@ -17,6 +17,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/training"
 	"github.com/jubatus/jubatus-go/internal/cluster/gateways"
 	"github.com/jubatus/jubatus-go/internal/files"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/learner/modelfile"
 )
 
@@ -124,14 +125,14 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 	for _, file := range p.Files {
 		fmt.Fprintf(w, "%s: %s\n", display.Cut(file, 200), what[filepath.Ext(file)])
 	}
-	addr, path, model := "localhost:9199", "/v1/", display.Quote(r.addr)
+	addr, path, model := "localhost:9199", "/v1/", shell.Quote(r.addr)
 	if r.addr == "" {
-		model = display.Quote(p.Files[0])
+		model = shell.Quote(p.Files[0])
 	} else {
 		addr = gateways.Split(r.addr)[0]
 		if r.name != "" {
 			path += r.name + "/"
-			model += " --name " + display.Quote(r.name)
+			model += " --name " + shell.Quote(r.name)
 		}
 	}
 	fmt.Fprintf(w, "\nAdd the answers to the rows of a file:\n\n  %s %s FILE\n\n", r.called("predict"), model)
@@ -146,6 +147,6 @@ func (r *run) next(w io.Writer, p *report.Report, best *training.Candidate) {
 		if p.Type == examples.NearestNeighbor {
 			request = "[" + request + ", 10]"
 		}
-		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", display.Quote(addr+path+method), display.Quote(request))
+		fmt.Fprintf(w, "\nAsk the server about the first row:\n\n  curl %s -d %s\n", shell.Quote(addr+path+method), shell.Quote(request))
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // likeDate matches the beginning of a date, also of one that no notation covers.
@@ -63,7 +64,7 @@ func unreadDates(c *Column, s *stats, want Choices) string {
 	case s.dates.chosen || s.dates.stated:
 		return fmt.Sprintf("--time and --dates have no effect on the column %.40q, which the model does not declare as times", c.Name)
 	case c.Use == AsNumber && s.likeSerials() && dateName.MatchString(c.Name) && !want.Undeclared:
-		return fmt.Sprintf("the column %.40q is read as numbers. If they are Excel's dates, add --dates %s", c.Name, display.Quote(c.Name+"=excel"))
+		return fmt.Sprintf("the column %.40q is read as numbers. If they are Excel's dates, add --dates %s", c.Name, shell.Quote(c.Name+"=excel"))
 	case s.dates.inherited:
 		return taken("The model that this run replaces has them as texts, and so may its servers. To learn their times, add --dates dmy, mdy or ymd")
 	case s.hasDates() && !want.Undeclared && want.Dates.None:

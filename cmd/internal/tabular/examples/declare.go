@@ -5,8 +5,8 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 )
 
@@ -124,13 +124,13 @@ func (s *schema) listKinds() {
 func (s *schema) PredictOptions() (text string) {
 	for _, c := range s.Columns {
 		if c.isWithheld() {
-			text += " --ignore " + display.Quote(c.Name)
+			text += " --ignore " + shell.Quote(c.Name)
 		} else if c.Use == asText && c.forced {
-			text += " --text " + display.Quote(c.Name)
+			text += " --text " + shell.Quote(c.Name)
 		}
 	}
 	for _, mark := range s.missing {
-		text += " --missing " + display.Quote(mark)
+		text += " --missing " + shell.Quote(mark)
 	}
 	return text
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/config"
 	"github.com/jubatus/jubatus-go/rpc/client"
@@ -119,7 +120,7 @@ func (k *Knowledge) checkLabel(s *schema) error {
 	_, hasTarget := s.byName[target]
 	isInput := slices.ContainsFunc(k.Columns, func(c client.Column) bool { return c.Key == label && c.Count > 0 })
 	if label != target && (hasTarget || isInput) {
-		return fmt.Errorf("the model predicts %q, not %q. Use --label %s, or another model", target, label, display.Quote(target))
+		return fmt.Errorf("the model predicts %q, not %q. Use --label %s, or another model", target, label, shell.Quote(target))
 	}
 	return nil
 }

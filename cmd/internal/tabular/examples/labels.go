@@ -10,6 +10,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dataset"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // knownLabels are the labels that a model has learned, which a file may spell in another way.
@@ -103,7 +104,7 @@ func (s *schema) mergedLabels() (all []string) {
 		texts := groups[label]
 		code := texts[0] != label && strings.ContainsAny(texts[0], "eE") // such as 2E3
 		if (len(texts) > 1 || code) && len(all) < display.MaxWarnings {
-			all = append(all, fmt.Sprintf("the label %s stands for %s. --text %s keeps labels as they are written", label, display.Some(texts), display.Quote(column.Name)))
+			all = append(all, fmt.Sprintf("the label %s stands for %s. --text %s keeps labels as they are written", label, display.Some(texts), shell.Quote(column.Name)))
 		}
 	}
 	return all

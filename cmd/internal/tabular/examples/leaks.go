@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // sighting is the value of a column in a row, with the rank of the row's label.
@@ -83,7 +84,7 @@ func (c *Converter) leaks() (all []string) {
 	for i, column := range c.Columns {
 		if leaking[i] && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q gives the label away: it alone determines %s in nearly all rows. If it is not known before the label, add --ignore %s",
-				display.Cut(column.Name, 40), display.Cut(c.Columns[c.Label].Name, 40), display.Quote(display.Cut(column.Name, 200))))
+				display.Cut(column.Name, 40), display.Cut(c.Columns[c.Label].Name, 40), shell.Quote(display.Cut(column.Name, 200))))
 		}
 	}
 	return all

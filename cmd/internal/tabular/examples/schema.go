@@ -13,6 +13,7 @@ import (
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/dates"
 	"github.com/jubatus/jubatus-go/cmd/internal/tabular/table"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/shell"
 	"github.com/jubatus/jubatus-go/internal/wire/declared"
 	"github.com/jubatus/jubatus-go/learner/service"
 )
@@ -151,7 +152,7 @@ func (s *schema) countMissing(sparse bool) {
 func (s *schema) findLabel(t *table.Table, label string, needed bool) (names []string, err error) {
 	switch names = t.Names(); {
 	case !needed && label != "":
-		err = fmt.Errorf("this type of model has no label; --ignore %s leaves the column out", display.Quote(label))
+		err = fmt.Errorf("this type of model has no label; --ignore %s leaves the column out", shell.Quote(label))
 	case label != "":
 		if s.Label, err = s.find(t, label); err != nil && !t.Named() {
 			if i, ok := onlyText(t); ok {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/jubatus/jubatus-go/cmd/internal/display"
 	"github.com/jubatus/jubatus-go/internal/cell"
+	"github.com/jubatus/jubatus-go/internal/shell"
 )
 
 // problems counts the values that do not fit their columns.
@@ -69,7 +70,7 @@ func (s *schema) storedAsStrings() (all []string) {
 		numbers := c.Use == AsNumber && !c.forced || i == s.Label && s.Type == "regression" && s.Reason != ""
 		if numbers && (s.stats[i].isStrings() || s.stats[i].categorical) && len(all) < display.MaxWarnings {
 			all = append(all, fmt.Sprintf("the column %q is stored as strings or categories, but read as numbers. If these are codes, add --text %s",
-				display.Cut(c.Name, 40), display.Quote(display.Cut(c.Name, 200))))
+				display.Cut(c.Name, 40), shell.Quote(display.Cut(c.Name, 200))))
 		}
 	}
 	return all
