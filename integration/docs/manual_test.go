@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"strings"
 	"syscall"
 	"testing"
 
@@ -13,12 +14,11 @@ import (
 	"github.com/jubatus/jubatus-go/internal/testkit/poll"
 )
 
-var (
-	// manualBlocks matches a block's language and text, and the file name that the manual gives it, if any.
-	manualBlocks = regexp.MustCompile("(?ms)(?:as `([\\w.]+)`:\n\n)?^```(\\w*)\n(.*?)^```$")
-	// otherMachines matches the comment that marks a block whose commands need more than this machine.
-	otherMachines = regexp.MustCompile(`^# on .*machine`)
-)
+// otherMachines precedes a block whose commands need more than this machine.
+const otherMachines = "<!-- needs other machines -->\n"
+
+// manualBlocks matches a block's language and text, and the file name that the manual gives it, if any.
+var manualBlocks = regexp.MustCompile("(?ms)(?:as `([\\w.]+)`:\n\n|" + otherMachines + ")?^```(\\w*)\n(.*?)^```$")
 
 // All commands of the manual work when they are typed in order, and print what it shows.
 func TestManual(t *testing.T) {
@@ -43,7 +43,7 @@ func TestManual(t *testing.T) {
 			case language == "json" || language == "text":
 			case language != "console":
 				t.Errorf("%s has a block that cannot be run:\n%s", chapter, text)
-			case !otherMachines.MatchString(text):
+			case !strings.HasPrefix(block[0], otherMachines):
 				user.Play(t, text)
 			}
 		}
