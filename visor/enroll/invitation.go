@@ -54,7 +54,8 @@ func hashOf(authority []byte) (part [partSize]byte) {
 
 // ParseInvitation parses the text of an invitation, ADDRESS/TOKEN.
 func ParseInvitation(text string) (i Invitation, err error) {
-	addr, token, ok := strings.Cut(text, "/")
+	// The printed command has quotes around an IPv6 address. A shell that runs $(jubatus cert token) passes them on.
+	addr, token, ok := strings.Cut(strings.Trim(text, "'"), "/")
 	if !ok {
 		return i, errors.New("an invitation has the form ADDRESS/TOKEN")
 	}

@@ -19,6 +19,7 @@ func TestInvitationText(t *testing.T) {
 		i.String():                   "10.0.0.1:9198",
 		"10.0.0.1/" + token:          "10.0.0.1:9198",
 		"host.example:1234/" + token: "host.example:1234",
+		"'[::1]:1234/" + token + "'": "[::1]:1234",
 	} {
 		got, err := ParseInvitation(text)
 		want := i

@@ -114,7 +114,8 @@ func (t *tool) issue() error {
 		if err != nil {
 			return err
 		}
-		_, err = fmt.Fprintf(t.cli.App.Writer, "%s can use the files in %s, with --tls or JUBATUS_TLS. To revoke them: jubatus cert remove %s\n", name, dir, name)
+		_, err = fmt.Fprintf(t.cli.App.Writer, "%s can use the files in %s, with --tls or JUBATUS_TLS. To revoke them: jubatus cert remove %s\n",
+			name, dir, shell.Quote(name))
 		return err
 	})
 }
@@ -207,7 +208,7 @@ etcdctl --endpoints %s --cacert %s --cert %s --key %s get --prefix --keys-only /
 
 export ETCDCTL_ENDPOINTS=%[6]s ETCDCTL_CACERT=%[7]s ETCDCTL_CERT=%[8]s ETCDCTL_KEY=%[9]s
 
-curl --cacert %[7]s --cert %[8]s --key %[9]s %[10]s/metrics
-`, s.cluster, cmp.Or(s.name, "-"), s.validity, s.fingerprint, s.dir, s.endpoints, ca, own, key, s.agent)
+curl --cacert %[7]s --cert %[8]s --key %[9]s %[10]s
+`, s.cluster, cmp.Or(s.name, "-"), s.validity, s.fingerprint, s.dir, shell.Quote(s.endpoints), ca, own, key, shell.Quote(s.agent+"/metrics"))
 	return err
 }

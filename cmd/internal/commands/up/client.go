@@ -172,16 +172,18 @@ func (s script) String() string {
 	if s.only != nil {
 		role += " for " + strconv.Quote(s.name) + " only"
 	}
-	return fmt.Sprintf(`# %s
-# The token %s has the role %s, and cannot be shown again.
+
+	// Interactive zsh has no comments, so they are the argument of the command ":", which does nothing.
+	comments := fmt.Sprintf("\n# %s\n# The token %q has the role %s, and cannot be shown again.\n", heading, s.tokenName, role)
+	return fmt.Sprintf(`: %s
 mkdir -p jubatus-tls && cat > jubatus-tls/ca.crt <<'END'
 %sEND
 export JUBATUS_TOKEN=%s
 
 %s %s
 
-%[6]s --output jubatus.zip %[8]s
+%[4]s --output jubatus.zip %[6]s
 PYTHONPATH=jubatus.zip python3 -c %s
-`, heading, strconv.Quote(s.tokenName), role, s.authority, s.token,
+`, shell.Quote(comments), s.authority, s.token,
 		curl, shell.Quote("https://"+s.addrs[0]+"/v1/"+path+"/get_config"), shell.Quote("https://"+s.addrs[0]+"/client/python"), shell.Quote(python))
 }

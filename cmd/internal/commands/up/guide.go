@@ -32,14 +32,15 @@ func (r *run) guide(ctx context.Context, c coord.Coordinator, gateway error) str
 		fmt.Fprintf(&b, `
 Other programs on this machine use another cluster, unless you set
    export JUBATUS_CLUSTER=%s JUBATUS_TLS=%s
-`, m.Cluster(), shell.Quote(m.TLS()))
+`, shell.Quote(m.Cluster()), shell.Quote(m.TLS()))
 	}
 	if r.secret == "" { // which replaces tokens, so that none is written to a container's log
 		command, err := invite(ctx, c, m)
-		if err != nil {
-			command = "jubatus cert token    (prints the command. It failed now: " + err.Error() + ")"
+		if err == nil {
+			fmt.Fprintf(&b, "\nAdd a machine, by running this there within an hour:\n   %s\n", command)
+		} else {
+			fmt.Fprintf(&b, "\nThere is no command for adding a machine yet: %v. This prints one:\n   jubatus cert token\n", err)
 		}
-		fmt.Fprintf(&b, "\nAdd a machine, by running this there within an hour:\n   %s\n", command)
 	}
 	b.WriteString(`
 Create a model, and print what a client on another machine needs:
@@ -93,5 +94,5 @@ func invite(ctx context.Context, c coord.Coordinator, m *coordination.Machine) (
 	if err := i.Store(ctx, c, enroll.InvitationLifetime); err != nil {
 		return "", err
 	}
-	return "jubatus up --join " + i.String(), nil
+	return "jubatus up --join " + shell.Quote(i.String()), nil
 }
