@@ -21,10 +21,11 @@ func Command(usage func(name string) string) *cli.Command {
 		Name:  "completion",
 		Usage: "print a script that completes commands and options in a shell",
 		Args:  "bash|zsh|fish",
-		Description: "To use it in every new shell, add the line for your shell to its configuration:\n\n" +
-			"   source <(jubatus completion bash)     # ~/.bashrc\n" +
-			"   source <(jubatus completion zsh)      # ~/.zshrc, after compinit\n" +
-			"   jubatus completion fish | source      # ~/.config/fish/config.fish",
+		Description: "To use it in every new shell, add the line for your shell to ~/.bashrc, to ~/.zshrc after\n" +
+			"compinit, or to ~/.config/fish/config.fish:\n\n" +
+			"   eval \"$(jubatus completion bash)\"\n" +
+			"   eval \"$(jubatus completion zsh)\"\n" +
+			"   jubatus completion fish | source",
 		Run: func(c *cli.Context, args []string) error {
 			write, ok := shells[args[0]]
 			if !ok {
